@@ -63,7 +63,7 @@ class Node {
       peers,
       effects: {
         send: (request) => void this.sent.push(request),
-        setTimer() {},
+        setTimer: () => () => {},
         persist: (record, token) => {
           this.records.push(record);
           if (token !== undefined) this.#tokens.push(token);

@@ -66,6 +66,7 @@ export class Announcements {
   /** Of the timer; 0 if none is set. */
   #token = 0;
   #lastToken = 0;
+  #cancelTimer: (() => void) | undefined;
 
   /** Announces nothing yet. */
   constructor(options: AnnouncementsOptions) {
@@ -119,7 +120,8 @@ export class Announcements {
     const hopMs = Math.max(sends.latencyMs, bytes / BYTES_PER_MS);
     this.#token = ++this.#lastToken;
     const timer = { type: "announce", token: this.#token } as const;
-    effects.setTimer(Math.min(PERIOD_MAX_MS, Math.max(PERIOD_MIN_MS, PERIOD_HOPS * hopMs)), timer);
+    const periodMs = Math.min(PERIOD_MAX_MS, Math.max(PERIOD_MIN_MS, PERIOD_HOPS * hopMs));
+    this.#cancelTimer = effects.setTimer(periodMs, timer);
   }
 
   #announce(due: ReadonlySet<BatchId>): void {
@@ -151,8 +153,15 @@ export class Announcements {
     this.#unanswered.add(announcement);
     this.#context.sends.send({
       ...{ to: { name, address }, message: announcement.message },
-      done: (ok) => ok && this.#unanswered.delete(announcement),
+      done: (ok) => ok && this.#acknowledged(announcement),
     });
+  }
+
+  #acknowledged(announcement: Announcement): void {
+    this.#unanswered.delete(announcement);
+    if (this.#fresh.size + this.#due.size + this.#unanswered.size > 0) return;
+    this.#cancelTimer?.();
+    this.#token = 0;
   }
 
   /** The alive member that runs gossipcheck whose name follows in order; after the last one, the first. */

@@ -124,3 +124,17 @@ Deno.test("packets of SWIM have the 64 newest ids, or as many as there is room f
   assert(some.length >= 10, `${some.length}`);
   assertEquals(noticed(node, 20), []);
 });
+
+Deno.test("the last ack cancels the timer, and the next batch sets one again", () => {
+  const node = received();
+  const isCancelled = () => node.cancelled.has(node.lastTimer("announce").timer);
+  node.fireLast("announce");
+  node.fireLast("announce");
+  for (const { id } of node.holdSends()) {
+    assert(!isCancelled());
+    node.machine.sent(id, true);
+  }
+  assert(isCancelled());
+  node.receive(pushOf(batchOf("a", { number: 2 }), "b"));
+  assert(!isCancelled());
+});

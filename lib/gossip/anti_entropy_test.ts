@@ -25,7 +25,7 @@ function make(options: { random?: number; maxBatches?: number } = {}) {
   const sent: SendRequest[] = [];
   const effects = {
     send: (request: SendRequest) => void sent.push(request),
-    setTimer: () => {},
+    setTimer: () => () => {},
     persist: () => {},
     emit: () => {},
   };

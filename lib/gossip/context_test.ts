@@ -21,7 +21,7 @@ function make() {
   const events: GossipEvent[] = [];
   const effects: GossipContext["effects"] = {
     send: (request) => begun.push(request),
-    setTimer: () => {},
+    setTimer: () => () => {},
     persist: () => {},
     emit: (event) => events.push(event),
   };

@@ -138,21 +138,23 @@ export class History {
 
   /** All that are whole and not expired, newest first. */
   newestFirst(): RememberedBatch[] {
-    return [...this.#whole.values()].filter((entry) => !this.#expired(entry)).reverse();
+    const nowMs = this.#options.clock.nowMs();
+    return [...this.#whole.values()].filter((entry) => !this.#expired(entry, nowMs)).reverse();
   }
 
   /** Forgets the batches that have expired; their ids stay. */
   expire(): BatchId[] {
+    const nowMs = this.#options.clock.nowMs();
     const expired: BatchId[] = [];
     for (const [id, entry] of this.#whole) {
-      if (this.#expired(entry)) expired.push(id);
+      if (this.#expired(entry, nowMs)) expired.push(id);
     }
     for (const id of expired) this.drop(id);
     return expired;
   }
 
-  #expired(entry: RememberedBatch): boolean {
-    return this.#options.clock.nowMs() >= entry.expiresAtLocalMs;
+  #expired(entry: RememberedBatch, nowMs = this.#options.clock.nowMs()): boolean {
+    return nowMs >= entry.expiresAtLocalMs;
   }
 }
 

@@ -50,6 +50,7 @@ interface Entry {
   attempt: number;
   /** Token of the timer that is not stale. */
   token: number;
+  cancelTimer?: () => void;
 }
 
 /** The reports of one node. */
@@ -230,6 +231,7 @@ export class Outbox {
   }
 
   #delete(entry: Entry): void {
+    entry.cancelTimer?.();
     if (!this.#entries.delete(entry.report.batchId)) return;
     this.#bytes -= entry.report.report.length;
   }
@@ -280,7 +282,9 @@ export class Outbox {
   #schedule(entry: Entry, delayMs: number): void {
     entry.token = ++this.#lastToken;
     const { batchId } = entry.report;
-    this.#context.effects.setTimer(delayMs, { type: "report_retry", batchId, token: entry.token });
+    const timer = { type: "report_retry", batchId, token: entry.token } as const;
+    entry.cancelTimer?.();
+    entry.cancelTimer = this.#context.effects.setTimer(delayMs, timer);
   }
 
   #try(entry: Entry): void {

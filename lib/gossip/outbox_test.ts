@@ -140,3 +140,21 @@ Deno.test("a report is given up after a day, not a millisecond before", () => {
   node.machine.fire(expire);
   assertEquals(node.machine.status().reports, 0);
 });
+
+Deno.test("a report has one timer, and none once it is confirmed", () => {
+  const { node, id } = make();
+  const running = () =>
+    node.timers().filter((timer) => timer.type === "report_retry" && !node.cancelled.has(timer));
+  node.machine.report(id, { state: "running" });
+  node.machine.report(id, DONE);
+  node.takeSends({ ok: false });
+  assertEquals(running(), [node.lastTimer("report_retry").timer]);
+  node.confirm({
+    type: "confirm",
+    from: referenceOf("a"),
+    batchId: id,
+    node: "self",
+    state: "done",
+  });
+  assertEquals(running(), []);
+});

@@ -12,7 +12,7 @@ function make(settings: Partial<GossipSettings>) {
     settings: { ...DEFAULT_GOSSIP_SETTINGS, ...settings },
     effects: {
       send: (request) => begun.push(request),
-      setTimer: () => {},
+      setTimer: () => () => {},
       persist: () => {},
       emit: (event) => events.push(event),
     },

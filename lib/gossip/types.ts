@@ -110,8 +110,11 @@ export interface GossipEffects {
    * are under way.
    */
   send(request: SendRequest): void;
-  /** Hands `timer` to `fire` once, `delayMs` from now. Never from inside this call. */
-  setTimer(delayMs: number, timer: GossipTimer): void;
+  /**
+   * Calls `fire(timer)` once, `delayMs` from now and never from inside this call. The returned function
+   * cancels the timer.
+   */
+  setTimer(delayMs: number, timer: GossipTimer): () => void;
   /**
    * Writes a record to the journal. If `token` is given, owes, later and never from inside this
    * call, exactly one `persisted(token, failure)`: why the record is not durable, or `undefined` if it

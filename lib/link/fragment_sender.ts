@@ -38,8 +38,11 @@ export type RetransmitTimer = {
 export interface FragmentSenderEffects {
   /** Sends a packet. */
   sendPacket(to: string, packet: { readonly header: LinkHeader; readonly body: Uint8Array }): void;
-  /** Calls `fire(timer)` once, `delayMs` from now and never from inside this call. */
-  setTimer(delayMs: number, timer: RetransmitTimer): void;
+  /**
+   * Calls `fire(timer)` once, `delayMs` from now and never from inside this call. The returned function
+   * cancels the timer.
+   */
+  setTimer(delayMs: number, timer: RetransmitTimer): () => void;
   /** Reports whether a message was acknowledged; never from inside `send`. */
   done(id: number, ok: boolean): void;
   /** Whether the receiver may still accept a message with this header. */
@@ -94,6 +97,7 @@ interface Receiver {
   activeBytes: number;
   /** Of the latest timer; 0 for none. */
   token: number;
+  cancelTimer?: () => void;
 }
 
 /** All messages sent as fragments. */
@@ -230,6 +234,7 @@ export class FragmentSender {
       });
     }
     if (receiver.transfers.size > 0) return;
+    receiver.cancelTimer?.();
     this.#receivers.delete(receiver.name);
     this.#remembered.set(receiver.name, receiver.congestion);
   }
@@ -278,7 +283,8 @@ export class FragmentSender {
     if (receiver.transfers.size === 0) return;
     receiver.token = ++this.#lastToken;
     const { congestion, name, token } = receiver;
-    this.#effects.setTimer(congestion.timeoutMs / 2, { type: "retransmit", to: name, token });
+    const timer = { type: "retransmit", to: name, token } as const;
+    receiver.cancelTimer = this.#effects.setTimer(congestion.timeoutMs / 2, timer);
   }
 }
 

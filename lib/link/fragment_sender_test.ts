@@ -38,9 +38,8 @@ class Bench {
           this.packets.push({ sequence, body, atMs: nowMs() }),
         setTimer: (delayMs, timer) => {
           this.timer = timer;
-          if (options.timersRun ?? true) {
-            this.schedule.after(delayMs, () => this.sender.fire(timer));
-          }
+          if (options.timersRun === false) return () => {};
+          return this.schedule.after(delayMs, () => this.sender.fire(timer));
         },
         done: (id, ok) => this.done.push([id, ok, nowMs()]),
         isCurrent: () => this.current,
@@ -392,7 +391,7 @@ Deno.test("a stale timer changes nothing", () => {
   bench.send(100);
   assertEquals(bench.schedule.pending, 1, "there is one timer for all messages");
   bench.ack(1);
+  assertEquals(bench.schedule.pending, 1);
   bench.ack(2);
-  bench.pass(1_000);
-  assertEquals(bench.schedule.pending, 0);
+  assertEquals(bench.schedule.pending, 0, "the last ack cancels it");
 });

@@ -9,7 +9,6 @@
  *     length of name (1) name
  * @module
  */
-import { concat } from "@std/bytes";
 import { WireError } from "../errors.ts";
 import { decodeUtf8, encodeUtf8 } from "../utf8.ts";
 
@@ -19,9 +18,10 @@ export const SEQUENCE_MAX: number = 2 ** 48 - 1;
 /** To be incremented if an older node would misread a message. */
 const LINK_VERSION = 1;
 const SESSION_BYTES = 8;
+const SEQUENCE_BYTES = 6;
 const SEQUENCE_AT = 2 + 2 * SESSION_BYTES;
 /** Length of the header without the name. */
-const FIXED_BYTES = SEQUENCE_AT + 6 + 1;
+const FIXED_BYTES = SEQUENCE_AT + SEQUENCE_BYTES + 1;
 
 /**
  * What follows the header. On a stream: a `message`, and in the other direction its `message_ack`
@@ -76,23 +76,25 @@ export function linkHeaderBytes(name: string): number {
 
 /** Encodes a header. */
 export function encodeLinkHeader(header: LinkHeader): Uint8Array<ArrayBuffer> {
-  const name = encodeUtf8(header.from);
-  const bytes = new Uint8Array(FIXED_BYTES + name.length);
-  const view = new DataView(bytes.buffer);
-  bytes[0] = LINK_VERSION;
-  bytes[1] = KINDS[header.kind];
-  bytes.set(Uint8Array.fromHex(header.toSession), 2);
-  bytes.set(Uint8Array.fromHex(header.fromSession), 2 + SESSION_BYTES);
-  view.setUint16(SEQUENCE_AT, Math.floor(header.sequence / 2 ** 32));
-  view.setUint32(SEQUENCE_AT + 2, header.sequence % 2 ** 32);
-  bytes[FIXED_BYTES - 1] = name.length;
-  bytes.set(name, FIXED_BYTES);
-  return bytes;
+  return withLinkHeader(header, new Uint8Array(0));
 }
 
 /** Encodes a header and appends what follows it. */
 export function withLinkHeader(header: LinkHeader, body: Uint8Array): Uint8Array<ArrayBuffer> {
-  return concat([encodeLinkHeader(header), body]);
+  const name = encodeUtf8(header.from);
+  const bytes = new Uint8Array(FIXED_BYTES + name.length + body.length);
+  // Not `fromHex` or a `DataView`: each would allocate a buffer outside of the heap.
+  bytes.setFromHex(
+    hexOf(LINK_VERSION, 1) + hexOf(KINDS[header.kind], 1) + header.toSession + header.fromSession +
+      hexOf(header.sequence, SEQUENCE_BYTES) + hexOf(name.length, 1),
+  );
+  bytes.set(name, FIXED_BYTES);
+  bytes.set(body, FIXED_BYTES + name.length);
+  return bytes;
+}
+
+function hexOf(value: number, bytes: number): string {
+  return value.toString(16).padStart(2 * bytes, "0");
 }
 
 /** Decodes a header; `body` is a view of what follows it. Throws `WireError`. */

@@ -116,7 +116,7 @@ export class Link {
   send(request: SendRequest): void {
     const { to, id, message } = request;
     const header = this.#sessions.next(to.name);
-    if (header === undefined) return this.#effects.setTimer(0, { type: "send_failed", id });
+    if (header === undefined) return void this.#effects.setTimer(0, { type: "send_failed", id });
     const peer = this.#options.peers.peer(to.name);
     const outgoing = { request, header, isSecondTry: false };
     if (peer?.degraded === "udp") return this.#sendFragments(outgoing, PACKETS_ONLY_TIMEOUT_MS);

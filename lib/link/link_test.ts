@@ -44,7 +44,10 @@ class Bench {
       effects: {
         openStream: (send) => this.streams.push(send),
         sendPacket: (_to, payload) => this.packets.push(payload),
-        setTimer: (delayMs, timer) => this.timers.push([timer, delayMs]),
+        setTimer: (delayMs, timer) => {
+          this.timers.push([timer, delayMs]);
+          return () => {};
+        },
         sent: (id, ok) => this.results.push([id, ok]),
         deliver: (message, from) => this.delivered.push([message, from]),
         reachable: (name, ok) => this.reachable.push([name, ok]),

@@ -89,7 +89,12 @@ export class Reassembly {
 
   /** Adds a fragment whose header `Sessions.check` found acceptable. */
   receive(header: LinkHeader, fragment: Fragment): void {
-    const assembly = this.#assemblies.get(keyOf(header)) ?? this.#start(header, fragment);
+    const started = this.#assemblies.get(keyOf(header));
+    // Most messages fit in one packet, and need neither room nor a timer.
+    if (started === undefined && fragment.bytes.length === fragment.totalBytes) {
+      return this.#effects.complete(header, fragment.bytes.slice());
+    }
+    const assembly = started ?? this.#start(header, fragment);
     if (assembly === undefined) return;
     const { totalBytes, fragmentBytes } = assembly;
     if (totalBytes !== fragment.totalBytes || fragmentBytes !== fragment.fragmentBytes) {

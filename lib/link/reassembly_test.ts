@@ -361,3 +361,17 @@ Deno.test("all senders together reach the limits of messages and of bytes, and d
   assertEquals(many.reassembly.held.messages, ASSEMBLIES_MAX);
   assertEquals(few.reassembly.held.bytes, ASSEMBLIES_MAX_BYTES);
 });
+
+Deno.test("a message of one fragment needs no timer, and no room", () => {
+  const bench = new Bench();
+  const whole = { index: 0, totalBytes: FRAGMENT.bytes.length };
+  bench.receive({ ...whole, sequence: 1 });
+  assertEquals(bench.schedule.pending, 0);
+  for (let count = 0; count < ASSEMBLIES_MAX_PER_SENDER; count++) {
+    bench.receive({ sequence: 10 + count });
+  }
+  bench.receive({ ...whole, sequence: 2 });
+  bench.receive({ ...whole, sequence: 10 });
+  assertEquals(bench.completed, [[1, FRAGMENT.bytes], [2, FRAGMENT.bytes]]);
+  assertEquals(bench.drops.map(([reason]) => reason), ["malformed"]);
+});

@@ -79,8 +79,11 @@ export interface LinkEffects {
   openStream(send: StreamSend): void;
   /** Sends a packet to a member. It may be lost, duplicated or reordered. */
   sendPacket(to: string, payload: Uint8Array): void;
-  /** Calls `fire(timer)` once, `delayMs` from now and never from inside this call. */
-  setTimer(delayMs: number, timer: LinkTimer): void;
+  /**
+   * Calls `fire(timer)` once, `delayMs` from now and never from inside this call. The returned function
+   * cancels the timer.
+   */
+  setTimer(delayMs: number, timer: LinkTimer): () => void;
   /**
    * Reports, exactly once for each `send` and never from inside it, whether the receiver
    * acknowledged the message. `false` does not exclude that the message was delivered.

@@ -115,9 +115,9 @@ export class GossipHost implements GossipEffects {
     this.#link.send(request);
   }
 
-  /** Calls the machine with `timer` after `delayMs`. */
-  setTimer(delayMs: number, timer: GossipTimer): void {
-    this.#timers.after(delayMs, () => this.#options.machine.fire(timer));
+  /** Calls the machine with `timer` after `delayMs`, unless the returned function is called before. */
+  setTimer(delayMs: number, timer: GossipTimer): () => void {
+    return this.#timers.after(delayMs, () => this.#options.machine.fire(timer));
   }
 
   /** Writes a record to the journal; the journal's answer goes to the machine. */
@@ -167,7 +167,7 @@ export class GossipHost implements GossipEffects {
       sendPacket: (to, payload) => {
         if (!this.#timers.closed) members.sendUserPacket(to, payload);
       },
-      setTimer: (delayMs, timer) => void this.#timers.after(delayMs, () => this.#link.fire(timer)),
+      setTimer: (delayMs, timer) => this.#timers.after(delayMs, () => this.#link.fire(timer)),
       sent: (id, ok) => machine.sent(id, ok),
       // In a microtask, so that the sender gets its ack first.
       deliver: (message, from) =>

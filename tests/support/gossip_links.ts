@@ -68,7 +68,7 @@ export function linkHost(options: LinkedHostOptions): Link {
         const bytes = options.packet === undefined ? payload : options.packet(to, payload);
         if (peer !== undefined && bytes !== undefined) socket.send(peer.address, bytes);
       },
-      setTimer: (delayMs, timer) => void process.after(delayMs, () => link.fire(timer)),
+      setTimer: (delayMs, timer) => process.after(delayMs, () => link.fire(timer)),
       sent: (id, ok) => options.sent(id, ok),
       deliver: (message, from) => options.deliver(message, from),
       reachable: (name, ok) => options.reachable?.(name, ok),

@@ -92,6 +92,8 @@ export class GossipRecorder {
   journalHangs = false;
   #sends: RecordedSend[] = [];
   #timers: { atMs: number; timer: GossipTimer }[] = [];
+  /** The timers that the machine has cancelled; a test may fire them all the same. */
+  readonly cancelled = new Set<GossipTimer>();
   #events: GossipEvent[] = [];
   #records: DurableRecord[] = [];
   #unanswered: number[] = [];
@@ -125,7 +127,10 @@ export class GossipRecorder {
           if (inner.type === "report") this.#nonce = inner.nonce;
           this.#sends.push({ id: request.id, to: request.to.name, message, request });
         },
-        setTimer: (delayMs, timer) => this.#timers.push({ atMs: this.nowMs + delayMs, timer }),
+        setTimer: (delayMs, timer) => {
+          this.#timers.push({ atMs: this.nowMs + delayMs, timer });
+          return () => this.cancelled.add(timer);
+        },
         persist: (record, token) => {
           this.recordTypes.push(record.type);
           if (this.failure === undefined) this.#records.push(record);
