@@ -33,8 +33,8 @@ export function formatAddress(address: Address | HostPort): string {
 export function sameAddress(a: Address, b: Address): boolean {
   if (a.port !== b.port) return false;
   if (a.host === b.host) return true;
-  const [one, other] = [ipv4ToNumber(a.host), ipv4ToNumber(b.host)];
-  if (one !== undefined && other !== undefined) return one === other;
+  // An IPv4 address has only one text without a colon.
+  if (!a.host.includes(":") && !b.host.includes(":")) return false;
   const first = parseIp(a.host);
   return first !== undefined && first.toString() === parseIp(b.host)?.toString();
 }

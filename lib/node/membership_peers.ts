@@ -32,8 +32,8 @@ export type MemberMeta = Pick<
 export class MembershipPeers implements PeerView {
   readonly #members: Members;
   readonly #decoded = new WeakMap<Uint8Array, MemberMeta>();
-  /** For `peers`, which dissemination reads whole for each batch. A member that changes is a new object. */
-  readonly #listed = new WeakMap<Member, Peer>();
+  /** Dissemination reads several for each message. A member that changes is a new object. */
+  readonly #peers = new WeakMap<Member, Peer>();
 
   /** Reads the given membership. */
   constructor(members: Members) {
@@ -49,7 +49,7 @@ export class MembershipPeers implements PeerView {
   *peers(): Iterable<Peer> {
     const self = this.#members.self().name;
     for (const member of this.#members.members()) {
-      if (member.name !== self) yield this.#listedPeer(member);
+      if (member.name !== self) yield this.#peer(member);
     }
   }
 
@@ -69,16 +69,16 @@ export class MembershipPeers implements PeerView {
     return meta;
   }
 
-  #listedPeer(member: Member): Peer {
-    const listed = this.#listed.get(member);
+  #peer(member: Member): Peer {
+    const known = this.#peers.get(member);
     const unverified = this.#members.isUnverified?.(member.name) ?? false;
-    if (listed !== undefined && unverified === (listed.unverified ?? false)) return listed;
-    const peer = this.#peer(member);
-    this.#listed.set(member, peer);
+    if (known !== undefined && unverified === (known.unverified ?? false)) return known;
+    const peer = this.#newPeer(member);
+    this.#peers.set(member, peer);
     return peer;
   }
 
-  #peer(member: Member): Peer {
+  #newPeer(member: Member): Peer {
     const { name, address, state, degraded, incarnation } = member;
     return {
       ...{ name, address, state },
