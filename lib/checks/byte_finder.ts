@@ -1,83 +1,27 @@
 /**
  * Searches a stream of chunks for a byte string. A match may span any number of chunks, and the time
- * is linear in the length of the stream for every needle.
+ * is linear in the length of the stream for every needle: the search is that of Knuth, Morris and Pratt
+ * (1977), and while nothing matches it skips ahead as Horspool's does (1980), by pairs of bytes.
  * @module
  */
-import { isUtf8 } from "node:buffer";
-import { concat } from "@std/bytes";
+
+/** Longest skip: it is stored in a byte. */
+const SKIP_MAX_BYTES = 255;
+/** A pair of bytes has a hash of 12 bits, so that the table of skips stays in the processor's cache. */
+const PAIR_SHIFT = 4;
 
 /** A search for one needle in one stream. */
-export interface ByteFinder {
-  /** Searches the next chunk; returns true once the needle is complete. */
-  push(chunk: Uint8Array): boolean;
-}
-
-/**
- * Longest needle for the search of the engine. V8 looks at so many bytes of a needle when it decides
- * how far to skip (`kBMMaxShift`); with a longer one that repeats itself, such as 1,000 times "a" and
- * a "b", it takes seconds for a chunk of "a".
- */
-const NATIVE_MAX_BYTES = 250;
-
-/** Decodes valid UTF-8 several times as fast as the other one, which takes any bytes. */
-const UTF8 = new TextDecoder("utf-8", { ignoreBOM: true });
-/** Decodes each byte as another character. */
-const LATIN1 = new TextDecoder("latin1");
-
-/** Begins a search; `needle` must be valid UTF-8 of at least one byte. */
-export function findBytes(needle: Uint8Array): ByteFinder {
-  return needle.length <= NATIVE_MAX_BYTES ? new NativeFinder(needle) : new PrefixFinder(needle);
-}
-
-/** The search of the engine, in strings: nearly as fast as memory. */
-class NativeFinder implements ByteFinder {
-  readonly #needle: Uint8Array;
-  /** The needle as it stands in text that was decoded by either decoder. */
-  readonly #decoded: { readonly utf8: string; readonly latin1: string };
-  /** The last bytes so far: as many as can begin a match that ends in the next chunk. */
-  #before = new Uint8Array();
-
-  constructor(needle: Uint8Array) {
-    this.#needle = needle;
-    this.#decoded = { utf8: UTF8.decode(needle), latin1: LATIN1.decode(needle) };
-  }
-
-  push(chunk: Uint8Array): boolean {
-    const overlap = this.#needle.length - 1;
-    const border = concat([this.#before, chunk.subarray(0, overlap)]);
-    if (this.#isIn(chunk) || this.#isIn(border)) return true;
-    const last = chunk.length < overlap ? border : chunk;
-    this.#before = last.slice(last.length - Math.min(overlap, last.length));
-    return false;
-  }
-
-  #isIn(bytes: Uint8Array): boolean {
-    const characters = wholeCharacters(bytes);
-    return isUtf8(characters)
-      ? UTF8.decode(characters).includes(this.#decoded.utf8)
-      : LATIN1.decode(bytes).includes(this.#decoded.latin1);
-  }
-}
-
-/** Valid UTF-8 without the parts of characters at both ends, which cannot be part of a match. */
-function wholeCharacters(bytes: Uint8Array): Uint8Array {
-  const isContinuation = (index: number) => (bytes[index]! & 0xc0) === 0x80;
-  let start = 0;
-  while (start < Math.min(3, bytes.length) && isContinuation(start)) start++;
-  let last = bytes.length - 1;
-  while (last > Math.max(start, bytes.length - 4) && isContinuation(last)) last--;
-  const lead = bytes[last] ?? 0;
-  const length = lead < 0xc0 ? 1 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
-  return bytes.subarray(start, last + length > bytes.length ? last : bytes.length);
-}
-
-/** The search of Knuth, Morris and Pratt (1977): at most two comparisons a byte. */
-class PrefixFinder implements ByteFinder {
+export class ByteFinder {
   readonly #needle: Uint8Array;
   /** At `i`: the length of the longest proper prefix of `needle[0..i]` that is also its suffix. */
   readonly #fallback: Uint32Array;
+  /** Index of the last byte of the window, which is the needle or, of a long one, its start. */
+  readonly #last: number;
+  /** By the hash of the pair that ends a window: at how many places from its start no match begins. */
+  readonly #skips = new Uint8Array(0x100 << PAIR_SHIFT);
   #matched = 0;
 
+  /** Begins a search; `needle` must have at least one byte. */
   constructor(needle: Uint8Array) {
     this.#needle = needle;
     this.#fallback = new Uint32Array(needle.length);
@@ -88,17 +32,20 @@ class PrefixFinder implements ByteFinder {
       if (needle[index] === needle[length]) length++;
       this.#fallback[index] = length;
     }
+    this.#last = Math.min(needle.length - 1, SKIP_MAX_BYTES);
+    this.#skips.fill(this.#last);
+    for (let end = 1; end <= this.#last; end++) {
+      this.#skips[pairHash(needle, end)] = this.#last - end;
+    }
   }
 
+  /** Searches the next chunk; returns true once the needle is complete. */
   push(chunk: Uint8Array): boolean {
     const needle = this.#needle;
     let matched = this.#matched;
     for (let index = 0; index < chunk.length && matched < needle.length; index++) {
-      if (matched === 0) {
-        // The native search skips bytes that cannot start a match much faster than this loop.
-        index = chunk.indexOf(needle[0]!, index);
-        if (index === -1) break;
-      }
+      if (matched === 0) index = this.#candidate(chunk, index);
+      if (index === -1) break;
       const byte = chunk[index];
       while (matched > 0 && needle[matched] !== byte) matched = this.#fallback[matched - 1]!;
       if (needle[matched] === byte) matched++;
@@ -106,4 +53,25 @@ class PrefixFinder implements ByteFinder {
     this.#matched = matched;
     return matched === needle.length;
   }
+
+  /** The first index from `start` on at which a match may begin; -1 if there is none. */
+  #candidate(chunk: Uint8Array, start: number): number {
+    const last = this.#last;
+    if (last === 0) return chunk.indexOf(this.#needle[0]!, start);
+    const skips = this.#skips;
+    let end = start + last;
+    while (end < chunk.length) {
+      const skip = skips[pairHash(chunk, end)]!;
+      // The usual case has a branch of its own: the processor then goes on before it has the skip.
+      if (skip === last) end += last;
+      else if (skip === 0) break;
+      else end += skip;
+    }
+    return end - last;
+  }
+}
+
+/** The hash of the two bytes that end at index `end`. */
+function pairHash(bytes: Uint8Array, end: number): number {
+  return bytes[end - 1]! << PAIR_SHIFT ^ bytes[end]!;
 }

@@ -1,7 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { findBytes } from "./byte_finder.ts";
+import { SeededRandom } from "../../tests/support/world_time.ts";
+import { ByteFinder } from "./byte_finder.ts";
 
-/** Long needles are searched in another way: with this behind them, both texts are long ones. */
+/** Of a long needle only the start decides how far to skip: with this behind them, both texts are long ones. */
 const LONG = "-".repeat(300);
 
 /** Whether it is found, in this and with a long needle. */
@@ -16,7 +17,7 @@ function found(haystack: string, options: { needle: string; chunkLength: number 
 function foundIn(haystack: string, options: { needle: string; chunkLength: number }): boolean {
   const encoder = new TextEncoder();
   const bytes = encoder.encode(haystack);
-  const finder = findBytes(encoder.encode(options.needle));
+  const finder = new ByteFinder(encoder.encode(options.needle));
   for (let start = 0; start < bytes.length; start += options.chunkLength) {
     if (finder.push(bytes.subarray(start, start + options.chunkLength))) return true;
   }
@@ -71,12 +72,28 @@ Deno.test("a needle is found for every split of text of any script, and between 
           wanted.every((byte, index) => bytes[start + index] === byte)
         );
         for (let length = 1; length <= bytes.length; length++) {
-          const finder = findBytes(wanted);
+          const finder = new ByteFinder(wanted);
           let isFound = false;
           for (let start = 0; start < bytes.length; start += length) {
             isFound ||= finder.push(bytes.subarray(start, start + length));
           }
           assertEquals(isFound, expected, `${needle} in ${bytes}, ${length} at a time`);
+        }
+      }
+    }
+  }
+});
+
+Deno.test("no skip passes a needle, whatever its length and its place", () => {
+  const random = new SeededRandom(1);
+  const word = (length: number) => Array.from({ length }, () => random.pick([..."abcq"])).join("");
+  for (const length of [2, 3, 7, 26, 255, 256, 257]) {
+    for (let place = 0; place <= 2 * length + 2; place++) {
+      const needle = word(length);
+      for (const before of [word(place), "-".repeat(place)]) {
+        for (const haystack of [before + needle, before + needle.slice(1) + before]) {
+          const chunkLength = 1 + random.below(4 * length);
+          assertEquals(foundIn(haystack, { needle, chunkLength }), haystack.includes(needle));
         }
       }
     }

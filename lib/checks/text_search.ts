@@ -3,7 +3,7 @@
  * @module
  */
 import { HostError } from "../errors.ts";
-import { findBytes } from "./byte_finder.ts";
+import { ByteFinder } from "./byte_finder.ts";
 import type { Matcher } from "./matcher.ts";
 
 /** Longest line in which a regular expression is searched for, in characters. */
@@ -21,7 +21,7 @@ export interface Search {
 
 /** Searches for a text, compared as bytes (the text as UTF-8). */
 export function textSearch(text: string): Search {
-  const finder = findBytes(new TextEncoder().encode(text));
+  const finder = new ByteFinder(new TextEncoder().encode(text));
   let isFound = false;
   return {
     wanted: JSON.stringify(text),
