@@ -2,6 +2,7 @@
  * One abort signal for several.
  * @module
  */
+import { onAbort } from "../on_abort.ts";
 
 /**
  * Aborts `target` when one of `sources` aborts; the returned function ends that. Not
@@ -11,11 +12,10 @@ export function forwardAbort(
   sources: readonly AbortSignal[],
   target: AbortController,
 ): () => void {
-  const ended = new AbortController();
-  for (const source of sources) {
-    if (source.aborted) target.abort(source.reason);
+  const ends = sources.map((source) => {
     const forward = () => target.abort(source.reason);
-    source.addEventListener("abort", forward, { signal: ended.signal });
-  }
-  return () => ended.abort();
+    if (source.aborted) forward();
+    return onAbort(source, forward);
+  });
+  return () => ends.forEach((end) => end());
 }
