@@ -262,8 +262,11 @@ export class Journal implements BatchStore {
   /** If the acceptance could not be written, it is now, or the action does not start. */
   #actionStarting(record: RunRecord & { type: "action_starting" }): void {
     const { batch, check, detached } = record;
-    this.#store.run("INSERT OR IGNORE INTO seen (id) VALUES (?)", batch.id);
-    this.#insertRun(batch);
+    // To insert the run encodes the whole batch, which may have thousands of actions.
+    if (this.#store.query("SELECT 1 FROM run WHERE id = ?", batch.id).length === 0) {
+      this.#store.run("INSERT OR IGNORE INTO seen (id) VALUES (?)", batch.id);
+      this.#insertRun(batch);
+    }
     this.#store.run(
       "INSERT OR IGNORE INTO started_action VALUES (?, ?, ?)",
       batch.id,
