@@ -4,6 +4,13 @@
  */
 import { concat, indexOfNeedle } from "@std/bytes";
 
+/**
+ * Size of the buffer until a read fills it, and from then on. Most processes write little, and the
+ * 64 KiB that Deno would allocate for each read stay until the next full garbage collection.
+ */
+const FIRST_READ_BYTES = 1024;
+const LATER_READ_BYTES = 64 * 1024;
+
 /** Options of a `BoundedOutput`. */
 export interface BoundedOutputOptions {
   /** Number of bytes that are kept. */
@@ -24,7 +31,7 @@ export class BoundedOutput {
    * Never rejects.
    */
   readonly ended: Promise<void>;
-  readonly #reader: ReadableStreamDefaultReader<Uint8Array<ArrayBuffer>>;
+  readonly #reader: ReadableStreamBYOBReader;
   readonly #limitBytes: number;
   readonly #endMark: Uint8Array<ArrayBuffer> | undefined;
   /** Bytes that may be the start of the end mark, and are not counted yet. */
@@ -32,18 +39,25 @@ export class BoundedOutput {
   readonly #chunks: Uint8Array<ArrayBuffer>[] = [];
   #keptBytes = 0;
   #droppedBytes = 0;
+  #isClosed = false;
+  #isWhole = false;
 
-  /** Starts reading; keeps the first `limitBytes`. */
+  /** Starts reading a byte stream; keeps the first `limitBytes`. */
   constructor(stream: ReadableStream<Uint8Array<ArrayBuffer>>, options: BoundedOutputOptions) {
     this.#limitBytes = options.limitBytes;
     this.#endMark = options.endMark;
-    this.#reader = stream.getReader();
+    this.#reader = stream.getReader({ mode: "byob" });
     this.ended = this.#read();
   }
 
   /** Number of bytes that were read and not kept. */
   get droppedBytes(): number {
     return this.#droppedBytes;
+  }
+
+  /** Whether the stream was read to its end: no process can write to the pipe any more. */
+  get isWhole(): boolean {
+    return this.#isWhole;
   }
 
   /** The bytes that were kept so far. */
@@ -53,6 +67,7 @@ export class BoundedOutput {
 
   /** Stops reading and closes this end of the pipe. Resolves when all that was read is kept. */
   async close(): Promise<void> {
+    this.#isClosed = true;
     // A broken pipe is closed already.
     await this.#reader.cancel().catch(() => {});
     await this.ended;
@@ -60,11 +75,14 @@ export class BoundedOutput {
 
   async #read(): Promise<void> {
     try {
-      while (true) {
-        const { done, value } = await this.#reader.read();
+      for (let buffer = new Uint8Array(FIRST_READ_BYTES);;) {
+        const { done, value } = await this.#reader.read(buffer);
         if (done) break;
         if (this.#take(value)) return;
+        const isFull = value.length === FIRST_READ_BYTES;
+        buffer = isFull ? new Uint8Array(LATER_READ_BYTES) : new Uint8Array(value.buffer);
       }
+      this.#isWhole = !this.#isClosed;
     } catch {
       // The pipe broke: the output ends here.
     }

@@ -5,8 +5,7 @@ const MARK = new TextEncoder().encode("<the end>");
 
 /** Reads these chunks; what was kept and how much was dropped. */
 async function read(chunks: readonly string[], limitBytes: number): Promise<[string, number]> {
-  const encoder = new TextEncoder();
-  const stream = ReadableStream.from(chunks.map((chunk) => encoder.encode(chunk)));
+  const stream = streamOf(chunks, { ends: true });
   const output = new BoundedOutput(stream, { limitBytes, endMark: MARK });
   await output.ended;
   await output.close();
@@ -34,11 +33,32 @@ Deno.test("without the mark all is output, up to the end of the stream", async (
 });
 
 Deno.test("closing in the middle keeps what was read", async () => {
-  const { readable, writable } = new TransformStream<Uint8Array<ArrayBuffer>>();
-  const output = new BoundedOutput(readable, { limitBytes: 100, endMark: MARK });
-  const writer = writable.getWriter();
-  await writer.write(new TextEncoder().encode("read <the"));
+  const stream = streamOf(["read <the"], { ends: false });
+  const output = new BoundedOutput(stream, { limitBytes: 100, endMark: MARK });
   await output.close();
   assertEquals(new TextDecoder().decode(output.bytes()), "read <the");
-  await writer.abort().catch(() => {});
+  assertEquals(output.isWhole, false);
 });
+
+Deno.test("output is whole only if its stream has ended before the mark", async () => {
+  const mark = new TextDecoder().decode(MARK);
+  for (const [text, isWhole] of [["x".repeat(70_000), true], [`x${mark}`, false]] as const) {
+    const stream = streamOf([text], { ends: true });
+    const output = new BoundedOutput(stream, { limitBytes: Infinity, endMark: MARK });
+    await output.ended;
+    await output.close();
+    assertEquals([output.isWhole, output.bytes().length], [isWhole, isWhole ? 70_000 : 1]);
+  }
+});
+
+/** A byte stream that gives one chunk for each read. */
+function streamOf(chunks: readonly string[], { ends }: { ends: boolean }) {
+  const rest = chunks.filter((chunk) => chunk !== "");
+  const next = (controller: ReadableByteStreamController) => {
+    if (rest.length > 0) return controller.enqueue(new TextEncoder().encode(rest.shift()));
+    if (!ends) return;
+    controller.close();
+    controller.byobRequest?.respond(0);
+  };
+  return new ReadableStream({ type: "bytes", start: next, pull: next });
+}

@@ -3,37 +3,45 @@
  * @module
  */
 import type { ShellOptions, ShellResult } from "../host.ts";
+import { encodeUtf8 } from "../utf8.ts";
 import { BoundedOutput } from "./bounded_output.ts";
 import { isHelper, isShellOf, killQuietly, settledWithin, spawnSession } from "./helper.ts";
 import { endMarked, markOf, markScript } from "./marked_processes.ts";
 
 /**
- * Runs an action. Its stdout and stderr are one pipe, so that the order of the output is kept: the
- * pipe that the daemon has opened as the shell's stdin, whose other end a relay reads. The relay
- * copies it to the daemon and, once the daemon has closed its end, to nowhere: what the action has
- * left in the background gets no SIGPIPE, whenever it writes, and costs the daemon no descriptor.
- * The relay is no child of the shell, so that `wait` does not wait for it; it ends with the last
- * process that can write to the pipe. Without Linux procfs the daemon reads the output itself.
+ * The drain of an action: a subshell that holds the pipe of the output open for reading (descriptor 4),
+ * and reads lines from the daemon (3). An empty line ends it; any other one it writes to the pipe. If
+ * the daemon closes its end, or dies, the drain copies the pipe to nowhere until the last process that
+ * can write to it has ended: what the action has left in the background gets no SIGPIPE, whenever it
+ * writes, and costs the daemon no descriptor.
+ */
+const DRAIN_SCRIPT = "while read -r line <&3; do " +
+  '[ "$line" ] || exit; printf %s "$line" >/proc/self/fd/4; ' +
+  "done; exec cat <&4";
+/**
+ * Runs an action. Its stdout and stderr are one pipe, so that the order of the output is kept. The
+ * drain is no child of the shell, so that `wait` does not wait for it. Without Linux procfs there is
+ * none.
  */
 const ACTION_SCRIPT = "exec 2>&1 3<&0 </dev/null; " +
-  "if [ -p /proc/self/fd/3 ] && command -v cat >/dev/null; then " +
-  '(trap "" HUP INT TERM PIPE; ' +
-  "{ cat <&3 2>/dev/null || exec cat <&3 >/dev/null 2>&1; } & ); " +
-  "exec >/proc/self/fd/3 2>&1; fi; " +
+  "if [ -p /proc/self/fd/1 ]; then " +
+  '(trap "" HUP INT TERM PIPE; exec 2>/dev/null 4</proc/self/fd/1 >&2; ' +
+  `{ ${DRAIN_SCRIPT}; } & ); fi; ` +
   `exec 3<&-; ${markScript("$1")}; shift; eval "$1"`;
+const LINE_FEED = 0x0a;
 /** `$0` of the shell of an action, in its error messages and in process lists. */
 export const ACTION_NAME = "gossipcheck-action";
 /** Maximum wait for the end of a shell that was killed. */
 const KILL_GRACE_MS = 1_000;
 /**
  * How long output is read after the shell has ended, if a background process keeps the pipe open
- * and no relay says where the shell's output ends.
+ * and no drain says where the shell's output ends.
  */
-const DRAIN_MS = 250;
-/** Maximum wait for a relay to copy the shell's last output. */
-const RELAY_MS = 10_000;
-/** Length of the random bytes that mark the end of the shell's output. */
-const END_MARK_BYTES = 32;
+const LAST_OUTPUT_MS = 250;
+/** Wait for the end of the output after that of the shell: without background processes they coincide. */
+const SAME_TIME_MS = 1;
+/** Maximum wait for the drain to mark the end of the shell's output. */
+const END_MARK_MS = 10_000;
 
 /**
  * Runs `/bin/sh -c command` in its own session and waits until the shell ends. Processes that it left
@@ -49,9 +57,10 @@ export async function runAction(command: string, options: ShellOptions): Promise
     env: { ...options.environment },
     stdin: "piped",
   });
-  const endMark = crypto.getRandomValues(new Uint8Array(END_MARK_BYTES));
+  const endMark = encodeUtf8(crypto.randomUUID());
   const limitBytes = options.outputLimitBytes;
   const output = new BoundedOutput(child.stdout, { limitBytes, endMark });
+  const drain = child.stdin.getWriter();
   const stop = Promise.withResolvers<"timed_out" | "aborted">();
   const timer = setTimeout(() => stop.resolve("timed_out"), options.timeoutMs);
   const onAbort = () => stop.resolve("aborted");
@@ -61,7 +70,7 @@ export async function runAction(command: string, options: ShellOptions): Promise
     const end = typeof first === "string"
       ? { type: first, ...await endAll(child, { output, mark }) }
       : endOf(first);
-    if (typeof first !== "string") await readToMark({ child, output, endMark });
+    if (typeof first !== "string") await readToMark({ drain, output, endMark });
     await output.close();
     const text = new TextDecoder().decode(output.bytes());
     return { end, output: text, droppedBytes: output.droppedBytes };
@@ -69,27 +78,28 @@ export async function runAction(command: string, options: ShellOptions): Promise
     clearTimeout(timer);
     signal?.removeEventListener("abort", onAbort);
     await output.close();
+    if (output.isWhole) await drain.write(Uint8Array.of(LINE_FEED)).catch(() => {});
+    await drain.close().catch(() => {});
   }
 }
 
 /**
- * Reads all that the shell wrote before its end: writes a mark to the pipe, behind that output, and
- * reads until the relay has copied the mark. So it neither cuts the last output nor waits for what
- * the shell left in the background.
+ * Reads all that the shell wrote before its end. If the pipe is still open, the drain writes a mark
+ * behind that output. So it neither cuts the last output nor waits for what the shell left in the
+ * background.
  */
 async function readToMark(
-  { child, output, endMark }: {
-    child: Deno.ChildProcess;
+  { drain, output, endMark }: {
+    drain: WritableStreamDefaultWriter<Uint8Array>;
     output: BoundedOutput;
-    endMark: Uint8Array<ArrayBuffer>;
+    endMark: Uint8Array;
   },
 ): Promise<void> {
-  const writer = child.stdin.getWriter();
-  // Without a relay nobody reads the pipe, and the write fails at once.
-  const unread = new Promise<void>((resolve) => writer.write(endMark).catch(() => resolve()));
-  await settledWithin(Promise.race([output.ended, unread]), RELAY_MS);
-  await settledWithin(output.ended, DRAIN_MS);
-  await writer.abort().catch(() => {});
+  if (output.isWhole || await settledWithin(output.ended, SAME_TIME_MS)) return;
+  // Without a drain the write fails at once.
+  const timeoutMs = await drain.write(Uint8Array.of(...endMark, LINE_FEED))
+    .then(() => END_MARK_MS, () => LAST_OUTPUT_MS);
+  await settledWithin(output.ended, timeoutMs);
 }
 
 /**
@@ -105,12 +115,10 @@ async function endAll(
   child: Deno.ChildProcess,
   { output, mark }: { readonly output: BoundedOutput; readonly mark: string },
 ): Promise<{ survivors?: string }> {
-  const closed = child.stdin.close().catch(() => {});
   const survivors = await endMarked({ mark, group: String(child.pid) });
   // If no helper could be started, at least the shell itself is killed.
   if (!await settledWithin(child.status, KILL_GRACE_MS)) killQuietly(child);
-  await settledWithin(output.ended, DRAIN_MS);
-  await closed;
+  await settledWithin(output.ended, LAST_OUTPUT_MS);
   return survivors === undefined ? {} : { survivors };
 }
 

@@ -80,7 +80,7 @@ async function grow(cluster: TestCluster, names: readonly string[]): Promise<voi
   });
 }
 
-/** The ids of the processes that hold this text and are the shell of an action or of its relay. */
+/** The ids of the processes that hold this text and are the shell of an action or of its drain. */
 function shellsOf(text: string): string[] {
   const found: string[] = [];
   for (const { name } of Deno.readDirSync("/proc")) {
@@ -94,6 +94,24 @@ function shellsOf(text: string): string[] {
   }
   return found;
 }
+
+Deno.test("an action that writes lives on if its daemon is killed", async () => {
+  await using cluster = new TestCluster();
+  const node = await cluster.add("one");
+  const count = cluster.path("count-fast");
+  const file = cluster.writeStampCheck({
+    before: `count='${count}'; echo $$ >"$count.pid"; ${FAST}`,
+  });
+  const client = node.gcheck([`-file=${file}`, "check"]);
+  await grow(cluster, ["fast"]);
+  try {
+    await node.kill();
+    await grow(cluster, ["fast"]);
+  } finally {
+    Deno.kill(-Number(Deno.readTextFileSync(`${count}.pid`)), "SIGKILL");
+    await client;
+  }
+});
 
 Deno.test("programs in the background cost the daemon no descriptor", async () => {
   await using cluster = new TestCluster();
