@@ -8,8 +8,17 @@
 import process from "node:process";
 import vm from "node:vm";
 
-/** How the file of a script begins and ends, around the module in CommonJS format. */
-export const WRAPPER = { head: "(function(exports,module,require){", tail: "\n})" };
+/**
+ * The timers that the sources have. Deno 2.6 takes a script for code of Node and would give it the
+ * timers of Node, which are slower and return other values.
+ */
+const TIMERS = { setTimeout, clearTimeout, setInterval, clearInterval };
+
+/** How the file of a script begins and ends, around the module in CommonJS format; modules are strict. */
+export const WRAPPER: { readonly head: string; readonly tail: string } = {
+  head: `(function(exports,module,require,${Object.keys(TIMERS)}){"use strict";`,
+  tail: "\n})",
+};
 
 /** A script that has run. */
 export interface BundledScript {
@@ -39,7 +48,12 @@ export function runBundledScript(url: URL): BundledScript {
   // Frees its memory at once.
   cachedData?.buffer.transfer(0);
   const module = { exports: {} };
-  script.runInThisContext()(module.exports, module, process.getBuiltinModule);
+  script.runInThisContext()(
+    module.exports,
+    module,
+    process.getBuiltinModule,
+    ...Object.values(TIMERS),
+  );
   return {
     exports: module.exports,
     usesCache: script.cachedDataRejected === false,

@@ -1,10 +1,12 @@
 /** The bundle that the end-to-end tests run, made by `deno task bundle`. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertThrows } from "@std/assert";
 import { join, resolve } from "@std/path";
 import { pathToFileURL } from "node:url";
+import { runBundledScript, WRAPPER } from "../../lib/deno/bundled_script.ts";
 import { engineFlags } from "../../scripts/engine_flags.ts";
 import { mustRun } from "../support/process.ts";
 import { PROJECT } from "../support/programs.ts";
+import { inTemporaryFolder } from "../support/temporary_folder.ts";
 
 const bundle = Deno.env.get("GOSSIPCHECK_BUNDLE") ?? "";
 
@@ -23,3 +25,10 @@ Deno.test({
     }
   },
 });
+
+Deno.test("a bundled script is strict, as its modules were", () =>
+  inTemporaryFolder((folder) => {
+    const path = join(folder, "script");
+    Deno.writeTextFileSync(`${path}.js`, `${WRAPPER.head}Object.freeze({}).a = 1;${WRAPPER.tail}`);
+    assertThrows(() => runBundledScript(pathToFileURL(path)), TypeError, "not extensible");
+  }));
