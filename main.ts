@@ -11,6 +11,7 @@ import { readActionEnvironment, readVariables } from "./lib/deno/action_environm
 import { RotatingFile } from "./lib/deno/append_file.ts";
 import { DenoDetachedActions } from "./lib/deno/detached.ts";
 import { raiseFileLimit } from "./lib/deno/file_limit.ts";
+import { keepReturningFreeMemory } from "./lib/deno/free_memory.ts";
 import { DenoHost } from "./lib/deno/host.ts";
 import { readMachine } from "./lib/deno/machine.ts";
 import { endActionsSync } from "./lib/deno/marked_processes.ts";
@@ -184,6 +185,7 @@ function reapAsFirstProcess(log: StderrLog, calls: WaitCalls | undefined): void 
 
 async function main(args: readonly string[], output: LogOutput): Promise<void> {
   const openFilesMax = raiseFileLimit();
+  keepReturningFreeMemory();
   const waitCalls = openWaitCalls();
   const settings = parseDaemonArguments(args);
   if ("help" in settings) return printOut(settings.help);

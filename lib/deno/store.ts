@@ -19,6 +19,12 @@ const LAZY_COMMITS_MAX = 100;
 /** Commits that are still written after the disk has failed; the log is not emptied any more. */
 const WRITES_AFTER_FAILURE_MAX = 1_000;
 
+/**
+ * SQLite's own cache of pages, by default 2 MB. Records are appended and seldom read: it needs little
+ * more than the last pages of each table, and the kernel caches the others.
+ */
+const CACHE_KIB = 256;
+
 /** Space for essential writes on a full disk: the ends of some hundred actions. */
 const RESERVE_BYTES = 4 * 1024 * 1024;
 
@@ -98,6 +104,7 @@ export class SqliteStore implements Store {
       database.exec("PRAGMA locking_mode=EXCLUSIVE");
       database.exec("PRAGMA journal_mode=WAL");
       database.exec("PRAGMA synchronous=FULL");
+      database.exec(`PRAGMA cache_size=-${CACHE_KIB}`);
       const check = database.prepare("PRAGMA quick_check(1)").get();
       const result = check === undefined ? "no result" : Object.values(check)[0];
       if (result !== "ok") throw new Error(`database disk image is malformed: ${result}`);
@@ -131,10 +138,10 @@ export class SqliteStore implements Store {
    * is on the disk when this call returns. Raises `StoreError`, or the error of `body`.
    */
   transaction<T>(body: () => T): T {
-    this.#guarded(() => this.#database.exec("BEGIN IMMEDIATE"));
+    this.run("BEGIN IMMEDIATE");
     try {
       const result = body();
-      this.#guarded(() => this.#database.exec("COMMIT"));
+      this.run("COMMIT");
       return result;
     } catch (error) {
       // If the disk is full SQLite has rolled back already, and ROLLBACK fails.
