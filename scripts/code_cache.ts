@@ -1,6 +1,6 @@
 /**
- * Records V8's code caches of the bundled programs, the bytecode of their functions: runs a daemon on
- * the loopback interface and sends it batches.
+ * Records V8's code caches of the bundled programs, the bytecode of their functions: runs a small
+ * cluster on the loopback interface and sends it batches.
  * @module
  */
 import { join } from "@std/path";
@@ -10,7 +10,8 @@ import type { CommandLine } from "../tests/support/process.ts";
 const RECORDER = "scripts/record_code.ts";
 /** The script of each program. */
 const SCRIPTS = { gossipcheckd: "main", gcheck: "cli" };
-const BATCHES = 3;
+/** Three actions take longer than a probe interval, so that probes and announcements are recorded. */
+const ACTION_SECONDS = 0.4;
 
 /** Writes `main.cache` and `cli.cache` beside the scripts in `folder`, an absolute path. */
 export async function recordCodeCaches(folder: string): Promise<void> {
@@ -20,10 +21,12 @@ export async function recordCodeCaches(folder: string): Promise<void> {
     size: 1,
     wrap: () => (line) => recorded(line, folder),
   });
-  const checks = cluster.writeStampCheck();
-  for (let batch = 0; batch < BATCHES; batch++) {
-    await cluster.origin.gcheck([`-file=${checks}`, "check"]);
-  }
+  const others = await Promise.all([cluster.add("second"), cluster.add("third")]);
+  await cluster.together();
+  const checks = cluster.writeStampCheck({ before: `sleep ${ACTION_SECONDS}` });
+  // The first daemon is recorded: as a member, and as the origin.
+  for (const node of [...others, cluster.origin]) await node.gcheck([`-file=${checks}`, "check"]);
+  await cluster.origin.leave();
   for (const script of Object.values(SCRIPTS)) {
     await Deno.rename(join(folder, `${script}.recorded`), join(folder, `${script}.cache`));
   }

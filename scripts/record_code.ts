@@ -1,7 +1,6 @@
 /**
  * Runs the bundled program whose script the variable `GOSSIPCHECK_RECORD` names, without `.js`, and
- * writes its code cache to the file `NAME.recorded`. That of the daemon holds what loading it takes: it
- * costs memory for as long as the daemon runs. That of the client holds all that has run until its exit.
+ * writes its code cache to the file `NAME.recorded`. It holds all that has run until the exit.
  * @module
  */
 import { pathToFileURL } from "node:url";
@@ -17,14 +16,9 @@ function record(): void {
   for (let written = 0; written < cache.length;) written += file.writeSync(cache.subarray(written));
 }
 
-const { runDaemon, runGcheck } = exports;
-if (runDaemon !== undefined) {
-  record();
-  await runDaemon(Deno.args);
-}
 const exit = Deno.exit;
 Deno.exit = (status) => {
   record();
   return exit(status);
 };
-await runGcheck?.(Deno.args);
+await (exports.runDaemon ?? exports.runGcheck)?.(Deno.args);
