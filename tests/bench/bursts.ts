@@ -13,7 +13,6 @@ import { type Figure, median, type Section } from "./figure.ts";
 import { EmptyProgram } from "./programs.ts";
 
 const ROUNDS = 20;
-const FLOOR_ROUNDS = 5;
 /** Clusters by their size and fan-out. */
 const CLUSTERS = [
   { size: 20, group: 4 },
@@ -45,16 +44,19 @@ export async function measureRounds(
   cluster: TestCluster,
   { of, empty, tell }: { of: string; empty: EmptyProgram; tell: (figure: Figure) => void },
 ): Promise<void> {
-  const shellsMs = await floorMs(cluster);
-  const floor = { what: "shells and an empty program", value: shellsMs + await empty.again() };
   const usedMs = () => cluster.nodes.reduce((sum, { pid }) => sum + processorMsOf(pid), 0);
-  const beforeMs = usedMs();
   const rounds: Round[] = [];
+  const floors: number[] = [];
+  let daemonsMs = 0;
   for (let round = 0; round < ROUNDS; round++) {
+    floors.push(await shellsMs(cluster, round) + await empty.time());
+    const beforeMs = usedMs();
     rounds.push(await runRound(cluster, round));
     await pause(REST_MS);
+    daemonsMs += usedMs() - beforeMs;
   }
-  const nodeMs = (usedMs() - beforeMs) / ROUNDS / cluster.nodes.length;
+  const floor = { what: "shells and an empty program", value: median(floors) };
+  const nodeMs = daemonsMs / ROUNDS / cluster.nodes.length;
   const last = rounds.map(({ lastMs }) => lastMs);
   const overLast = median(rounds.map(({ lastMs, clientMs }) => clientMs / lastMs));
   tell({ what: `last action, ${of}, median`, value: median(last), unit: "ms", floor });
@@ -94,21 +96,17 @@ async function runRound(cluster: TestCluster, round: number): Promise<Round> {
   return { lastMs: await lastStampMs(stamps, cluster.nodes.length) - startedAtMs, clientMs };
 }
 
-/** Median time in which shells, one for each node and started at once, stamp a file each. */
-async function floorMs(cluster: TestCluster): Promise<number> {
-  const times: number[] = [];
-  for (let round = 0; round < FLOOR_ROUNDS; round++) {
-    const stamps = cluster.path(`floor${round}`);
-    Deno.mkdirSync(stamps);
-    const startedAtMs = Date.now();
-    const shells = cluster.nodes.map(({ name }) => {
-      const args = ["-c", `${stampScript(stamps)}-${name}`];
-      return new Deno.Command("/bin/sh", { args, stdin: "null" }).spawn();
-    });
-    await Promise.all(shells.map(({ status }) => status));
-    times.push(await lastStampMs(stamps, cluster.nodes.length) - startedAtMs);
-  }
-  return median(times);
+/** Time in which shells, one for each node and started at once, stamp a file each. */
+async function shellsMs(cluster: TestCluster, round: number): Promise<number> {
+  const stamps = cluster.path(`floor${round}`);
+  Deno.mkdirSync(stamps);
+  const startedAtMs = Date.now();
+  const shells = cluster.nodes.map(({ name }) => {
+    const args = ["-c", `${stampScript(stamps)}-${name}`];
+    return new Deno.Command("/bin/sh", { args, stdin: "null" }).spawn();
+  });
+  await Promise.all(shells.map(({ status }) => status));
+  return await lastStampMs(stamps, cluster.nodes.length) - startedAtMs;
 }
 
 /** Creates a file whose name begins with the time, in Unix nanoseconds. */

@@ -15,8 +15,9 @@ import { lineOf } from "./figure.ts";
 import { FILES } from "./files.ts";
 import { NETWORKS } from "./networks.ts";
 import { PROGRAMS } from "./programs.ts";
+import { REPAIR } from "./repair.ts";
 
-const SECTIONS = [PROGRAMS, BURSTS, NETWORKS, FILES, CHECKS];
+const SECTIONS = [PROGRAMS, BURSTS, NETWORKS, REPAIR, FILES, CHECKS];
 
 const wanted = Deno.args.length === 0 ? SECTIONS.map(({ name }) => name) : Deno.args;
 for (const name of wanted) {

@@ -9,7 +9,7 @@ import { type CommandLine, mustRun } from "../support/process.ts";
 import { commandOf } from "../support/programs.ts";
 import { pause } from "../support/soak_batches.ts";
 import { processorMsOf } from "../support/soak_gauge.ts";
-import { median, type Section } from "./figure.ts";
+import { type Figure, median, type Section } from "./figure.ts";
 
 const STARTS = 15;
 const MEMBERS = 100;
@@ -18,18 +18,15 @@ const REST_MS = 20_000;
 /** Members settle before their rest is measured: first push/pulls, collected garbage. */
 const SETTLE_MS = 30_000;
 
-/** How long an empty program takes, in milliseconds; made once. */
+/** An empty program, the floor of every start. */
 export class EmptyProgram implements AsyncDisposable {
   readonly #directory: string;
   readonly #line: CommandLine;
-  /** Median time from its start to its end. */
-  readonly startMs: number;
 
   /** Takes what `make` has made. */
-  constructor(made: { directory: string; line: CommandLine; startMs: number }) {
+  constructor(made: { directory: string; line: CommandLine }) {
     this.#directory = made.directory;
     this.#line = made.line;
-    this.startMs = made.startMs;
   }
 
   /** Makes it as the programs are made: an executable if they are, else a module for Deno. */
@@ -47,12 +44,23 @@ export class EmptyProgram implements AsyncDisposable {
     const line = isCompiled
       ? { program: executable, args: [] }
       : { program: Deno.execPath(), args: ["run", "--no-config", module] };
-    return new EmptyProgram({ directory, line, startMs: await timeOf(line) });
+    return new EmptyProgram({ directory, line });
   }
 
-  /** Times it again: for a figure that is compared within the same minute. */
-  again(): Promise<number> {
-    return timeOf(this.#line);
+  /** Runs it once; returns the time from its start to its end, in milliseconds. */
+  time(): Promise<number> {
+    return timeOf(() => mustRun(this.#line));
+  }
+
+  /** The median time of `start` and its own, taken in turn: the speed of a shared machine changes. */
+  async beside(start: (round: number) => Promise<unknown>): Promise<Omit<Figure, "what">> {
+    const [times, floors]: [number[], number[]] = [[], []];
+    for (let round = 0; round < STARTS; round++) {
+      floors.push(await this.time());
+      times.push(await timeOf(() => start(round)));
+    }
+    const floor = { what: "an empty program", value: median(floors) };
+    return { value: median(times), unit: "ms", floor };
   }
 
   /** Removes it. */
@@ -61,15 +69,10 @@ export class EmptyProgram implements AsyncDisposable {
   }
 }
 
-/** Median time that a program takes from its start to its end, in milliseconds. */
-export async function timeOf(line: CommandLine): Promise<number> {
-  const times: number[] = [];
-  for (let start = 0; start < STARTS; start++) {
-    const startedAtMs = performance.now();
-    await mustRun(line);
-    times.push(performance.now() - startedAtMs);
-  }
-  return median(times);
+async function timeOf(run: () => Promise<unknown>): Promise<number> {
+  const startedAtMs = performance.now();
+  await run();
+  return performance.now() - startedAtMs;
 }
 
 /** The section `programs`. */
@@ -77,15 +80,13 @@ export const PROGRAMS: Section = {
   name: "programs",
   measure: async (tell) => {
     await using empty = await EmptyProgram.make();
-    const floor = { what: "an empty program", value: empty.startMs };
-    const versionMs = await timeOf(commandOf("gcheck", ["version"]));
-    tell({ what: "gcheck version", value: versionMs, unit: "ms", floor });
-    tell({
-      what: "daemon, from its start until it listens",
-      value: await startMs(),
-      unit: "ms",
-      floor,
-    });
+    const version = commandOf("gcheck", ["version"]);
+    tell({ what: "gcheck version", ...await empty.beside(() => mustRun(version)) });
+    {
+      await using cluster = new TestCluster();
+      const start = await empty.beside((round) => cluster.add(`start${round}`, { join: [] }));
+      tell({ what: "daemon, from its start until it listens", ...start });
+    }
     {
       await using alone = await startCluster({ size: 1 });
       await pause(SETTLE_MS);
@@ -113,18 +114,6 @@ export const PROGRAMS: Section = {
     }
   },
 };
-
-/** Median time from the start of a daemon until it logs that it listens. */
-async function startMs(): Promise<number> {
-  await using cluster = new TestCluster();
-  const times: number[] = [];
-  for (let start = 0; start < STARTS; start++) {
-    const startedAtMs = performance.now();
-    await cluster.add(`start${start}`, { join: [] });
-    times.push(performance.now() - startedAtMs);
-  }
-  return median(times);
-}
 
 /** Resident memory, and the part of it that no other process shares, in MB. */
 function memoryOf(pid: number): { residentMb: number; ownMb: number } {

@@ -4,10 +4,10 @@ import type { BatchId } from "../../lib/batch/id.ts";
 import { decodeGossip } from "../../lib/gossip/codec.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/gossip/settings.ts";
 import { LAN_SETTINGS } from "../../lib/swim/config.ts";
-import { makeBatch, submissionOf, testId } from "../support/batches.ts";
-import { GossipWorld } from "../support/gossip_world.ts";
+import { submissionOf } from "../support/batches.ts";
 import { seeds } from "../support/seeds.ts";
 import { World, type WorldNode } from "../support/world.ts";
+import { idleRepairBytes } from "./idle_repair.ts";
 
 /** Time to ask for a batch and to get it. */
 const FETCH_MS = 50;
@@ -77,23 +77,5 @@ Deno.test("a node that was cut off in the burst has the batch a probe interval a
 });
 
 Deno.test("nodes that remember the same 2,000 batches send 200 bytes each in a round to find out", async () => {
-  const nodes = 10;
-  using world = new GossipWorld({ seed: 1, nodes, onEvent() {} });
-  const copies = Array.from({ length: 2_000 }, (_, number) => ({
-    batch: makeBatch({ id: testId(number), target: { where: "no=1" } }),
-    ageMs: 0,
-  }));
-  const { name, host: { address } } = world.node(0);
-  const message = { type: "batch", from: { name, address }, asked: true, heads: [] } as const;
-  for (const node of world.nodes.values()) {
-    node.receive({ ...message, copies: copies.slice(0, 1_000) });
-    node.receive({ ...message, copies: copies.slice(1_000) });
-  }
-  await world.pass(10_000);
-  const bytes = () => world.network.traffic.packetBytes + world.network.traffic.streamBytes;
-  const beforeBytes = bytes();
-  const rounds = 10;
-  await world.pass(rounds * DEFAULT_GOSSIP_SETTINGS.advertiseIntervalMs);
-  assertEquals(world.node(0).machine?.status().batches, 2_000);
-  assertLess((bytes() - beforeBytes) / nodes / rounds, 200);
+  assertLess(await idleRepairBytes(), 200);
 });
