@@ -55,6 +55,7 @@ Deno.test("a node that only TCP reaches runs every batch once and reports", asyn
   const isolated = world.node(4);
   world.network.cutPackets(isolated.host.address);
   isolated.degraded = "tcp";
+  world.peersChanged();
   const origins = [isolated, world.node(0)];
   const ids = await world.submitAt(origins);
   await world.passUntil(() => ids.every((id, index) => origins[index]!.allDone(id)), 5_000);

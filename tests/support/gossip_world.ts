@@ -5,8 +5,6 @@
  */
 import type { Batch } from "../../lib/batch/batch.ts";
 import type { BatchId } from "../../lib/batch/id.ts";
-import type { MemberProgress } from "../../lib/batch/progress.ts";
-import { decodeReport } from "../../lib/batch/report.ts";
 import { encodeGossip } from "../../lib/gossip/codec.ts";
 import type { Dissemination } from "../../lib/gossip/dissemination.ts";
 import type { GossipMessage } from "../../lib/gossip/messages.ts";
@@ -22,6 +20,7 @@ import type { NodeState } from "../../lib/wire/messages.ts";
 import { Envelope } from "../../lib/wire/envelope.ts";
 import { submissionOf } from "./batches.ts";
 import { MemoryDisk } from "./memory_disk.ts";
+import { progressText } from "./progress_text.ts";
 import type { VirtualHost, VirtualProcess } from "./world_host.ts";
 import { VirtualNetwork } from "./world_network.ts";
 import type { VirtualDatagramSocket } from "./world_streams.ts";
@@ -60,6 +59,7 @@ export class GossipWorld implements Disposable {
   readonly nodes = new Map<string, GossipNode>();
   readonly options: GossipWorldOptions;
   readonly #disks: MemoryDisk[] = [];
+  #peers: readonly Peer[] | undefined;
   #added = 0;
   #failure: unknown;
 
@@ -129,8 +129,19 @@ export class GossipWorld implements Disposable {
     this.tell(node.name);
   }
 
+  /** How the members see all nodes, as of the last `peersChanged`. */
+  get peers(): readonly Peer[] {
+    return this.#peers ??= Array.from(this.nodes.values(), ({ peer }) => peer);
+  }
+
+  /** To be called when a node was added or removed, or is seen differently. */
+  peersChanged(): void {
+    this.#peers = undefined;
+  }
+
   /** Tells every running node that a member has changed. */
   tell(name: string): void {
+    this.peersChanged();
     for (const node of this.nodes.values()) node.machine?.memberChanged(name);
   }
 
@@ -223,7 +234,7 @@ export class GossipNode {
   start(): void {
     const process = this.host.start();
     const random = new SeededRandom(`${this.name} ${++this.#lives} ${this.#world.options.seed}`);
-    this.session = newSession(random);
+    this.#publish(newSession(random));
     const gossip = this.#makeGossip(process, random);
     this.#gossip = gossip;
     gossip.dissemination.start();
@@ -253,7 +264,7 @@ export class GossipNode {
   /** The members' parts of a batch of its own, as `state` or `state:reason`. */
   states(batchId: BatchId): Record<string, string> {
     const entries = [...this.machine?.progress(batchId) ?? []];
-    return Object.fromEntries(entries.map(([name, progress]) => [name, describe(progress)]));
+    return Object.fromEntries(entries.map(([name, progress]) => [name, progressText(progress)]));
   }
 
   /** Whether every member of a batch of its own is done. */
@@ -268,6 +279,11 @@ export class GossipNode {
     return this.events.filter((event): event is Extract<GossipEvent, { type: T }> =>
       event.type === type
     );
+  }
+
+  #publish(session: Session): void {
+    this.session = session;
+    this.#world.peersChanged();
   }
 
   #makeGossip(process: VirtualProcess, random: SeededRandom): Gossip {
@@ -296,7 +312,7 @@ export class GossipNode {
       settings: { ...DEFAULT_GOSSIP_SETTINGS, ...options.settings },
       admit: (batch) => options.admit?.(batch, this.name),
       onEvent: (event) => this.#onEvent(event),
-      onSession: (next) => this.session = next,
+      onSession: (next) => this.#publish(next),
     });
     this.#deliverTwice(gossip.dissemination);
     // Nothing but user messages goes in packets here, so they need no envelope.
@@ -363,33 +379,13 @@ export class GossipNode {
     const { nodes } = this.#world;
     return {
       self: this.peer,
-      peers: () => [...nodes.values()].filter((node) => node !== this).map(({ peer }) => peer),
+      peers: () => {
+        const self = this.peer;
+        return this.#world.peers.filter((peer) => peer !== self);
+      },
       peer: (name) => nodes.get(name)?.peer,
     };
   }
 }
 
 const log = { write() {} };
-
-function describe(progress: MemberProgress): string {
-  switch (progress.state) {
-    case "done":
-      return describeReport(progress.report);
-    case "unreached":
-      return `unreached:${progress.memberState}`;
-    case "skipped":
-    case "refused":
-      return `${progress.state}:${progress.reason}`;
-    default:
-      return progress.state;
-  }
-}
-
-/** How a run ended: as `#run` wrote it, or, after a crash, as the journal did. */
-function describeReport(bytes: Uint8Array): string {
-  const text = new TextDecoder().decode(bytes);
-  const [, end] = text.match(/^n\d+ (\w+)$/) ?? [];
-  if (end !== undefined) return end;
-  const report = decodeReport(bytes);
-  return report.type === "batch" && report.outcome.status === "skipped" ? "interrupted" : text;
-}
