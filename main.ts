@@ -18,6 +18,7 @@ import { endActionsSync } from "./lib/deno/marked_processes.ts";
 import { StderrLog } from "./lib/deno/log.ts";
 import { LogOutput } from "./lib/deno/log_output.ts";
 import { DenoNetwork } from "./lib/deno/network.ts";
+import { receiveBufferEnlarger } from "./lib/deno/receive_buffers.ts";
 import { replaceSecretFile } from "./lib/deno/replace_secret.ts";
 import { keepReaping, openWaitCalls, type WaitCalls } from "./lib/deno/reaper.ts";
 import { type RemainingNeeds, revokePermissions } from "./lib/deno/permissions.ts";
@@ -186,6 +187,7 @@ function reapAsFirstProcess(log: StderrLog, calls: WaitCalls | undefined): void 
 async function main(args: readonly string[], output: LogOutput): Promise<void> {
   const openFilesMax = raiseFileLimit();
   keepReturningFreeMemory();
+  const enlargeReceiveBuffers = receiveBufferEnlarger();
   const waitCalls = openWaitCalls();
   const settings = parseDaemonArguments(args);
   if ("help" in settings) return printOut(settings.help);
@@ -199,6 +201,7 @@ async function main(args: readonly string[], output: LogOutput): Promise<void> {
   const { tokenFile } = settings;
   const resolved = tokenFile === undefined ? {} : { tokenFile: resolve(tokenFile) };
   const daemon = await Daemon.start({ settings: { ...settings, ...resolved }, runtime });
+  enlargeReceiveBuffers();
   onHangup(() => void daemon.reload());
   revokePermissions(remainingNeeds(settings, daemon));
   try {
