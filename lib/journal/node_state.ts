@@ -18,8 +18,11 @@ import { KNOWN_MEMBERS_SCHEMA, KnownMembers } from "./known_members.ts";
 export interface NodeState {
   /** Batches and the reports of this node. */
   readonly batches: BatchStore;
-  /** Initial state of dissemination; absent without a state directory. */
-  readonly restored?: RestoredState;
+  /**
+   * Returns the initial state of dissemination, once: to keep it would keep its batches and results in
+   * memory after they have expired. Absent without a state directory.
+   */
+  readonly takeRestored?: () => RestoredState | undefined;
   /** The batches whose detached actions may still run; absent without a state directory. */
   readonly resumable?: readonly ResumableRun[];
   /** Members from before the restart; absent without a state directory. */
@@ -136,7 +139,7 @@ function stateIn(
 ): Omit<NodeState, "formerNames"> {
   const { clock, timers, log } = runtime;
   const journal = new Journal({ store, clock, timers, log, endActions });
-  const restored = journal.restored();
+  const restored = [journal.restored()];
   const known = new KnownMembers({
     ...{ store, runningTime: journal.runningTime, timers, log },
     self: name,
@@ -155,7 +158,8 @@ function stateIn(
     journal.close();
     return store.close();
   };
-  return { batches: journal, restored, resumable: journal.resumable, known, close };
+  const takeRestored = () => restored.pop();
+  return { batches: journal, takeRestored, resumable: journal.resumable, known, close };
 }
 
 function checkLayout(store: Store): void {

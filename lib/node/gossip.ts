@@ -14,7 +14,7 @@ export interface GossipOptions extends Omit<GossipHostOptions, "machine"> {
   /** Timings and bounds of dissemination. */
   readonly settings: GossipSettings;
   /** What the journal kept over a restart; absent for a new node. */
-  readonly restored?: RestoredState;
+  readonly restored?: RestoredState | undefined;
   /** Why a batch is refused; `undefined` accepts it. */
   readonly admit: (batch: Batch) => Refusal | undefined;
 }
@@ -31,8 +31,8 @@ export class Gossip {
   readonly dissemination: Dissemination;
 
   /** Sends nothing before `dissemination.start`. */
-  constructor(options: GossipOptions) {
-    const { settings, peers, random, admit, restored, clock } = options;
+  constructor({ restored, ...options }: GossipOptions) {
+    const { settings, peers, random, admit, clock } = options;
     const ages = new SuspendClock(clock);
     this.#ages = ages;
     this.#host = new GossipHost({

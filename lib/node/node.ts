@@ -41,8 +41,8 @@ import { NODE_PROTOCOL } from "../version.ts";
 export interface NodeStores {
   /** The journal. */
   readonly batches: BatchStore;
-  /** What the journal kept over a restart; absent if nothing is kept. */
-  readonly restored?: RestoredState;
+  /** Returns, once, what the journal kept over a restart; absent if nothing is kept. */
+  readonly takeRestored?: () => RestoredState | undefined;
   /** Names that this node had before it was renamed. Default: none. */
   readonly formerNames?: readonly FormerName[];
   /** Remembers where other nodes are; absent if nothing is kept. */
@@ -274,7 +274,7 @@ export class Node {
         advertiseIntervalMs: settings.advertiseIntervalMs,
       },
       store: state.batches,
-      ...(state.restored && { restored: state.restored }),
+      restored: state.takeRestored?.(),
       admit: this.#options.admit,
       onEvent: this.#options.onGossipEvent,
       onSession: (next) => this.#publish({ session: next }),

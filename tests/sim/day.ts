@@ -313,7 +313,8 @@ class Day implements Disposable {
     if (sent === undefined) return this.#violate(`${node.name} ran the old batch ${id}`);
     if (sent.ran.has(node.name)) this.#violate(`${node.name} ran batch ${id} a second time`);
     sent.ran.add(node.name);
-    node.runs.delete(id);
+    // The node's own counts would grow all day.
+    node.runs.clear();
   }
 
   /** Checks that every node that has been up for long has run a batch. */

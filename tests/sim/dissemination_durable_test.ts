@@ -1,6 +1,7 @@
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertLess, assertRejects } from "@std/assert";
 import { RefusedError } from "../../lib/errors.ts";
 import { type GossipNode, GossipWorld } from "../support/gossip_world.ts";
+import { memoryInUseBytes } from "../support/heap.ts";
 import { seeds } from "../support/seeds.ts";
 
 async function restart(
@@ -213,4 +214,20 @@ Deno.test("an origin that lost all its state does not run its own batch again", 
   await world.pass(90_000);
   assertEquals(world.runs(id), [1, 1, 1, 1]);
   assertEquals(origin.machine?.batch(id)?.id, id);
+});
+
+Deno.test("batches that were restored at a restart take no memory once they have expired", async () => {
+  using world = new GossipWorld({ seed: 1, nodes: 2, onEvent() {} });
+  const [count, body] = [40, new Uint8Array(500_000)];
+  await world.submitAt(Array(count).fill(world.node(0)), { body, expiresInMs: 600_000 });
+  await world.pass(60_000);
+  await restart(world, { node: world.node(1), downMs: 1_000 });
+  assertEquals(world.node(1).machine?.status().batches, count);
+  await world.pass(1_200_000);
+  // Buffers that one collection has found to be garbage are freed by the next.
+  const inUseBytes = () => Math.min(memoryInUseBytes(), memoryInUseBytes());
+  const withNode = inUseBytes();
+  world.node(1).kill();
+  await world.pass(60_000);
+  assertLess(withNode - inUseBytes(), count * body.length / 4);
 });

@@ -125,6 +125,7 @@ export class GossipWorld implements Disposable {
   /** Removes a node that has ended; the members forget it. */
   forget(node: GossipNode): void {
     this.nodes.delete(node.name);
+    node.disk.wipe();
     this.network.removeHost(node.host.address);
     this.tell(node.name);
   }
@@ -305,7 +306,7 @@ export class GossipNode {
     const socket = process.listenDatagrams(address);
     const gossip = new Gossip({
       ...{ ...common, network: process, clock, random, session, store: state.batches },
-      ...(state.restored === undefined ? {} : { restored: state.restored }),
+      restored: state.takeRestored?.(),
       ...(options.maxSessions === undefined ? {} : { maxSessions: options.maxSessions }),
       peers: this.#view(),
       members: { sendUserPacket: this.#sender(socket), streamWorked() {}, streamFailed() {} },
