@@ -19,7 +19,7 @@ export interface DayOptions {
   readonly minutes: number;
   /** Minutes until a batch expires. */
   readonly expiresMinutes: number;
-  /** Called with each thing that does not hold, at once: a day takes more than an hour. */
+  /** Called with each thing that does not hold, at once: a day takes about an hour. */
   readonly violated?: (what: string) => void;
   /** Called at the end of each hour. */
   readonly hourEnded?: (hour: HourFigures) => void;
