@@ -93,3 +93,9 @@ Deno.test("pauses that follow each other add up", () => {
     assertEquals(clock.waitedMs(), expectedMs);
   }
 });
+
+Deno.test("a suspension before the first reading counts", () => {
+  const { base, clock } = clocks();
+  base.wall += 60_000;
+  assertEquals(clock.nowMs(), 61_000);
+});

@@ -99,4 +99,6 @@ Deno.test("an identity that a crash left half written does not mix with the next
     const directories = new DenoNodeDirectories({ root });
     directories.writeIdentity("a", "the next");
     assertEquals(directories.find("a")?.identity, "the next");
+    directories.writeIdentity("a", "in a new file");
+    assertEquals(Deno.statSync(join(root, "a", "identity.json")).mode! & 0o777, 0o600);
   }));

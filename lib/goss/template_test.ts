@@ -1,4 +1,4 @@
-/** Templates of Goss files; `tests/long/goss_template_test.ts` compares them with Go's. */
+/** Templates of Goss files; `tests/long/goss_language_test.ts` compares them with Go's. */
 import { assertEquals, assertThrows } from "@std/assert";
 import { CheckFileError } from "../errors.ts";
 import { SourceText } from "../checks/files/source.ts";
@@ -20,6 +20,8 @@ const DATA = {
 const CASES: readonly (readonly [template: string, text: string])[] = [
   ["plain {text}", "plain {text}"],
   ["a {{- /* comment */ -}} b", "ab"],
+  ["a{{/**/}}b", "ab"],
+  ['{{div 7 2}} {{trimAll "-" "--a-b-"}}', "3 a-b"],
   ["{{.Vars.count}} {{ .Vars.ratio }} {{.Env.OS | toUpper}}", "3 0.5 DEBIAN"],
   ["{{range .Vars.users}}{{.}};{{end}}", "ann;bob;"],
   ["{{range $i, $name := .Vars.users}}{{$i}}={{$name}} {{end}}", "0=ann 1=bob "],

@@ -234,3 +234,11 @@ Deno.test("forged batches use up nobody's share", () => {
   node.receive(pushOf(batchOf("a", { number: 99 }), "b"));
   node.expectEvents("batch_accepted");
 });
+
+Deno.test("a start that comes before its batch counts only if the origin sent it", () => {
+  const node = new GossipRecorder({ peers: ["a", "b"] });
+  const batch = batchOf("a", { held: true });
+  node.receive({ type: "start", from: referenceOf("b"), batchId: batch.id });
+  node.receive(pushOf(batch, "b"));
+  assertEquals(node.takeEvents().filter(({ type }) => type === "batch_released"), []);
+});
