@@ -138,10 +138,10 @@ export class SqliteStore implements Store {
    * is on the disk when this call returns. Raises `StoreError`, or the error of `body`.
    */
   transaction<T>(body: () => T): T {
-    this.run("BEGIN IMMEDIATE");
+    this.#guarded(() => this.#database.exec("BEGIN IMMEDIATE"));
     try {
       const result = body();
-      this.run("COMMIT");
+      this.#guarded(() => this.#database.exec("COMMIT"));
       return result;
     } catch (error) {
       // If the disk is full SQLite has rolled back already, and ROLLBACK fails.
