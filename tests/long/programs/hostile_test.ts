@@ -5,7 +5,7 @@
 import { assert, assertEquals, assertLess } from "@std/assert";
 import { print } from "../../../scripts/print.ts";
 import { Attack, type Behaviour, dribbling, pouring, silent } from "../../support/attack.ts";
-import { startCluster, type TestCluster } from "../../support/cluster.ts";
+import { PATIENCE_MS, startCluster, type TestCluster } from "../../support/cluster.ts";
 import { withOpenFiles } from "../../support/open_files.ts";
 import { residentBytes } from "../../support/storm.ts";
 
@@ -93,12 +93,14 @@ async function besiege({ cluster, file, node, client }: Siege) {
     });
     using _watch = every(100, () => most = Math.max(most, residentBytes(victim.pid)));
     const end = performance.now() + ATTACK_MS;
-    while (performance.now() < end) {
+    // A busy machine takes longer to open them.
+    const allOpened = () => Math.min(onNode.opened, onClient.opened) >= CONNECTIONS;
+    while (performance.now() < end + (allOpened() ? 0 : PATIENCE_MS)) {
       await assertBatchRuns(cluster, file);
       honest++;
     }
     const opened = [onNode.opened, onClient.opened];
-    assert(Math.min(...opened) >= CONNECTIONS, `only ${opened} connections were opened`);
+    assert(allOpened(), `only ${opened} connections were opened`);
     print(
       `    ${opened.join(" and ")} connections: ${
         Math.round((most - before) / 2 ** 20)
