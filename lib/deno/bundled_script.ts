@@ -7,6 +7,7 @@
  */
 import process from "node:process";
 import vm from "node:vm";
+import { readEmbeddedFiles } from "./embedded_files.ts";
 
 /**
  * The timers that the sources have. Deno 2.6 takes a script for code of Node and would give it the
@@ -37,16 +38,16 @@ export interface BundledScript {
  * @param url the folder's URL with the script's name, without `.js`
  */
 export function runBundledScript(url: URL): BundledScript {
-  const source = Deno.readTextFileSync(new URL(`${url}.js`));
-  const cachedData = readCache(new URL(`${url}.cache`));
-  const script = new vm.Script(source, {
+  const [source = Deno.readFileSync(new URL(`${url}.js`)), cachedData = readCache(url)] =
+    readEmbedded(url);
+  const script = new vm.Script(new TextDecoder().decode(source), {
     filename: `${url}.js`,
     columnOffset: -WRAPPER.head.length,
     importModuleDynamically: vm.constants.USE_MAIN_CONTEXT_DEFAULT_LOADER,
     ...(cachedData && { cachedData }),
   });
-  // Frees its memory at once.
-  cachedData?.buffer.transfer(0);
+  // Frees their memory at once.
+  for (const bytes of [source, cachedData]) bytes?.buffer.transfer(0);
   const module = { exports: {} };
   script.runInThisContext()(
     module.exports,
@@ -61,9 +62,16 @@ export function runBundledScript(url: URL): BundledScript {
   };
 }
 
+/** The script and its cache, if this is an executable that has them embedded. */
+function readEmbedded(url: URL): Uint8Array<ArrayBuffer>[] {
+  if (!Deno.build.standalone) return [];
+  const name = url.pathname.split("/").pop();
+  return readEmbeddedFiles(Deno.execPath(), [`${name}.js`, `${name}.cache`]);
+}
+
 function readCache(url: URL): Uint8Array<ArrayBuffer> | undefined {
   try {
-    return Deno.readFileSync(url);
+    return Deno.readFileSync(new URL(`${url}.cache`));
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return undefined;
     throw error;

@@ -142,3 +142,14 @@ Deno.test({
       }
     }),
 });
+
+Deno.test({
+  name: "the executable runs from /dev/shm, where Deno lets it open no file",
+  ignore: executable === "" || Deno.uid() !== 0,
+  fn: async () => {
+    const script =
+      'mount -t tmpfs none /dev/shm && cp "$0" /dev/shm/gcheck && /dev/shm/gcheck version';
+    const args = ["--mount", "/bin/sh", "-c", script, executable];
+    assertEquals((await mustRun({ program: "unshare", args })).split(" ")[0], "gcheck");
+  },
+});

@@ -4,12 +4,12 @@
  */
 
 /** Calls `body` with an empty temporary folder and removes it afterwards, also after an error. */
-export async function inTemporaryFolder(
-  body: (folder: string) => void | Promise<void>,
-): Promise<void> {
+export async function inTemporaryFolder<T = void>(
+  body: (folder: string) => T | Promise<T>,
+): Promise<T> {
   const folder = await Deno.makeTempDir();
   try {
-    await body(folder);
+    return await body(folder);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
