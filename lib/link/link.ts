@@ -174,8 +174,10 @@ export class Link {
       return this.#drop(header, "unexpected on a stream, expected message");
     }
     const refusal = this.#sessions.check(header);
-    if (refusal !== undefined) return this.#drop(header, refusal);
     const ack = encodeLinkHeader(this.#sessions.ackHeader(header, "message_ack"));
+    // A small message comes again on a stream if the ack of its packets was lost or late.
+    if (refusal?.duplicate && body.length <= PACKETS_FIRST_MAX_BYTES) return ack;
+    if (refusal !== undefined) return this.#drop(header, refusal);
     this.#sessions.accept(header);
     this.#effects.deliver(body, header.from);
     return ack;

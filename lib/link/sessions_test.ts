@@ -235,3 +235,17 @@ Deno.test("a refusal names the session or the number at fault", () => {
   );
   assertEquals(sessions.check(headerOf("a", 5))?.duplicate, false);
 });
+
+Deno.test("a small message whose acks are lost is acknowledged on a stream, and is no replay", () => {
+  const pair = new LinkPair({ seed: 1 });
+  const { a, b } = pair;
+  b.holdsPackets = true;
+  a.send("b", new Uint8Array(8 * 1024));
+  pair.pass(5_000);
+  assertEquals([a.results, b.delivered.length, reasons(b)], [[[1, true]], 1, []]);
+});
+
+Deno.test("a notice has the sequence number 0, which no message has", () => {
+  const sessions = sessionsOf();
+  assertEquals([sessions.noticeHeader("a")?.sequence, sessions.next("a")?.sequence], [0, 1]);
+});

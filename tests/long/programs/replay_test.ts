@@ -82,12 +82,13 @@ Deno.test("a stream that was captured starts nothing when it comes again, not ev
   const expired = new Promise((resolve) => setTimeout(resolve, EXPIRES_MS + 1_000));
   const [streams, packets] = [[...tap.streams], [...tap.packets]];
 
-  // At once: nothing is taken, nothing is answered, and it is counted.
-  const captured = await withoutAnswer(target!, streams);
-  assertGreater(captured, 0);
-  await droppedAtLeast(victim, { replayed: captured });
-  // Thrown back at who sent it.
-  assertEquals(await withoutAnswer(sender.address, streams), captured);
+  // At once: the batch is neither accepted nor acknowledged, and it is counted.
+  const replayed = await withoutAnswer(target!, streams);
+  assertGreater(replayed, 0);
+  await droppedAtLeast(victim, { replayed });
+  // Sent back to its sender, which also refuses the small messages that the victim acknowledges again.
+  const captured = await withoutAnswer(sender.address, streams);
+  assertGreater(captured, replayed - 1);
   await droppedAtLeast(sender, { wrong_session: captured });
   assertEquals(cluster.stamps(), ["sender", "victim"]);
 
