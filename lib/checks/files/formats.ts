@@ -35,10 +35,12 @@ export function formatOfPath(path: string): Language | undefined {
   return Object.hasOwn(EXTENSIONS, extension) ? EXTENSIONS[extension] : undefined;
 }
 
-/** The format of a text without an extension, as of stdin: JSON begins with a brace. */
+/** The format of a text without an extension, as of stdin: by its first line with content. */
 export function formatOfText(text: string): Language {
   const lines = text.split("\n").map((line) => line.trim());
   const first = lines.find((line) => line !== "" && !line.startsWith("#"));
-  if (first === undefined || /^[{[]?["{[/\]}]|^\{/.test(first)) return "json";
-  return /^\[.+\]$|^[\w".-]+\s*=/.test(first) ? "toml" : "yaml";
+  if (first === undefined) return "json";
+  const unquoted = first.replaceAll(/"[^"]*"|'[^']*'/g, "key");
+  if (/^\[[\w .-]+\]\s*(#|$)|^[\w.-]+\s*=/.test(unquoted)) return "toml";
+  return /^[{[]|^\/[/*]/.test(first) ? "json" : "yaml";
 }

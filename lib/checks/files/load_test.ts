@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { CheckFileError, UsageError } from "../../errors.ts";
 import { formatProblem } from "../parse.ts";
-import { loadChecks, type LoadOptions } from "./load.ts";
+import { loadChecks, type LoadOptions, loadWritten } from "./load.ts";
 
 /** The files of a disk in memory, by path. */
 type Disk = Readonly<Record<string, string>>;
@@ -192,4 +192,13 @@ Deno.test("a check depends on those of other files, and an error names its own f
     problem?.replace(/column \d+/, "column N"),
     'a.yaml line 1, column N: check "web", field "depends_on": names "date", which no check has; the nearest is "data"',
   );
+});
+
+Deno.test("the name of the JSON Schema is not among the written checks", async () => {
+  const text = JSON_FILE.replace("{", '{"$schema": "checks.schema.json",');
+  const written = await loadWritten({ paths: ["a.json"] }, {
+    read: () => Promise.resolve(new TextEncoder().encode(text)),
+    list: () => Promise.resolve(undefined),
+  });
+  assertEquals(written.map(({ name }) => name), ["hosts", "shell"]);
 });
