@@ -100,7 +100,8 @@ export async function runCommand(
     environment: { ...purpose, ...environment, GOSSIPCHECK_COMMAND: command },
     outputLimitBytes: 3 * COMMAND_OUTPUT_MAX_BYTES,
   });
-  const [stdout = "", status, stderr] = output.split(mark);
+  const [stdout = "", status, withDot] = output.split(mark);
+  const stderr = withDot?.slice(0, -1);
   const isLong = (text = "") => utf8Length(text) > COMMAND_OUTPUT_MAX_BYTES;
   if (droppedBytes > 0 || isLong(stdout) || isLong(stderr)) {
     throw new HostError(`the command wrote more than ${COMMAND_OUTPUT_MAX_BYTES} bytes`);
@@ -109,7 +110,7 @@ export async function runCommand(
     throw new HostError("the command was ended by something else");
   }
   if (user !== undefined && stderr.startsWith("su: ")) throw new HostError(stderr.trimEnd());
-  return { status: Number(status), stdout, stderr: stderr.slice(0, -1) };
+  return { status: Number(status), stdout, stderr };
 }
 
 /**

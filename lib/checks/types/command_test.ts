@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { probeHere, problemOf } from "../../../tests/support/service_servers.ts";
 import type { FieldValues } from "../check_type.ts";
 
@@ -29,4 +29,14 @@ Deno.test("command shows its output on demand", async () => {
   assertEquals(await probeHere({ type: "command", command }), { status: "pass" });
   const outcome: unknown = await probeHere({ type: "command", command, output: true });
   assertEquals(outcome, { status: "pass", output: { text: "out\nerr", droppedBytes: 0 } });
+});
+
+Deno.test("command may write 1 MiB to each of its outputs, and no more", async () => {
+  const write = (bytes: number) => `yes | head -c ${bytes}`;
+  const command = `${write(2 ** 20)}; ${write(2 ** 20)} >&2`;
+  assertEquals(await probeHere({ type: "command", command }), { status: "pass" });
+  for (const to of ["", ">&2"]) {
+    const more = () => probeHere({ type: "command", command: `${write(2 ** 20 + 1)} ${to}` });
+    await assertRejects(more, Error, "the command wrote more than 1048576 bytes");
+  }
 });
