@@ -8,9 +8,9 @@ import { join } from "@std/path";
 import { startCluster, type TestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/process.ts";
 import { pause } from "../support/soak_batches.ts";
-import { processorMsOf } from "../support/soak_gauge.ts";
 import { type Figure, median, type Section } from "./figure.ts";
-import { EmptyProgram } from "./programs.ts";
+import { type EmptyProgram, makeEmptyProgram, startMinimalCluster } from "./floors.ts";
+import { meanProcessorMs } from "./programs.ts";
 
 const ROUNDS = 20;
 /** Clusters by their size and fan-out. */
@@ -29,12 +29,13 @@ const REST_MS = 500;
 export const BURSTS: Section = {
   name: "bursts",
   measure: async (tell) => {
-    await using empty = await EmptyProgram.make();
+    await using empty = await makeEmptyProgram();
     for (const { size, group } of CLUSTERS) {
       const flags = [`-gossip-group=${group}`];
       await using cluster = await startCluster({ size, flags });
       await pause(SETTLE_MS);
-      await measureRounds(cluster, { of: `${size} nodes, group ${group}`, empty, tell });
+      const of = `${size} nodes, group ${group}`;
+      await measureRounds(cluster, { of, fanOut: group, empty, tell });
     }
   },
 };
@@ -42,21 +43,24 @@ export const BURSTS: Section = {
 /** Sends batches through a cluster, one after another, and tells what they took. */
 export async function measureRounds(
   cluster: TestCluster,
-  { of, empty, tell }: { of: string; empty: EmptyProgram; tell: (figure: Figure) => void },
+  { of, fanOut, empty, tell }: {
+    of: string;
+    fanOut: number;
+    empty: EmptyProgram;
+    tell: (figure: Figure) => void;
+  },
 ): Promise<void> {
-  const usedMs = () => cluster.nodes.reduce((sum, { pid }) => sum + processorMsOf(pid), 0);
   const rounds: Round[] = [];
   const floors: number[] = [];
   let daemonsMs = 0;
   for (let round = 0; round < ROUNDS; round++) {
     floors.push(await shellsMs(cluster, round) + await empty.time());
-    const beforeMs = usedMs();
+    const beforeMs = meanProcessorMs(cluster);
     rounds.push(await runRound(cluster, round));
     await pause(REST_MS);
-    daemonsMs += usedMs() - beforeMs;
+    daemonsMs += meanProcessorMs(cluster) - beforeMs;
   }
   const floor = { what: "shells and an empty program", value: median(floors) };
-  const nodeMs = daemonsMs / ROUNDS / cluster.nodes.length;
   const last = rounds.map(({ lastMs }) => lastMs);
   const overLast = median(rounds.map(({ lastMs, clientMs }) => clientMs / lastMs));
   tell({ what: `last action, ${of}, median`, value: median(last), unit: "ms", floor });
@@ -66,7 +70,35 @@ export async function measureRounds(
     value: overLast,
     unit: "×",
   });
-  tell({ what: `processor time of a daemon for a batch, ${of}`, value: nodeMs, unit: "ms" });
+  const minimal = await minimalRounds(cluster, { fanOut, empty });
+  tell({
+    what: `processor time of a daemon for a batch, ${of}`,
+    value: daemonsMs / ROUNDS,
+    unit: "ms",
+    floor: { what: "a minimal daemon", value: minimal.processorMs },
+  });
+  const what = `last action of ${cluster.nodes.length} minimal daemons on loopback, median`;
+  tell({ what, value: minimal.lastMs, unit: "ms", floor });
+}
+
+/** The same rounds with as many minimal daemons, and the empty program in place of `gcheck`. */
+async function minimalRounds(
+  cluster: TestCluster,
+  { fanOut, empty }: { fanOut: number; empty: EmptyProgram },
+): Promise<{ lastMs: number; processorMs: number }> {
+  await using minimal = await startMinimalCluster(cluster.nodes.length);
+  const beforeMs = meanProcessorMs(minimal);
+  const last: number[] = [];
+  for (let round = 0; round < ROUNDS; round++) {
+    const stamps = cluster.path(`minimal${round}`);
+    Deno.mkdirSync(stamps);
+    const startedAtMs = Date.now();
+    await empty.time();
+    await minimal.run({ fanOut, action: `${stampScript(stamps)}-$$` });
+    last.push(await lastStampMs(stamps, minimal.nodes.length) - startedAtMs);
+    await pause(REST_MS);
+  }
+  return { lastMs: median(last), processorMs: (meanProcessorMs(minimal) - beforeMs) / ROUNDS };
 }
 
 /** Times from the start of `gcheck`. */

@@ -9,7 +9,7 @@ import type { CommandLine } from "../support/process.ts";
 import { pause } from "../support/soak_batches.ts";
 import { measureRounds } from "./bursts.ts";
 import type { Section } from "./figure.ts";
-import { EmptyProgram } from "./programs.ts";
+import { makeEmptyProgram } from "./floors.ts";
 
 const HOSTS = 50;
 const GROUP = 2;
@@ -27,7 +27,7 @@ export const NETWORKS: Section = {
   name: "networks",
   missing: missingForNetwork,
   measure: async (tell) => {
-    await using empty = await EmptyProgram.make();
+    await using empty = await makeEmptyProgram();
     await using network = await TestNetwork.create(HOSTS);
     await using cluster = await startOn(network);
     await pause(SETTLE_MS);
@@ -42,7 +42,7 @@ export const NETWORKS: Section = {
     });
     await network.setLoss([{ percent: LOSS_PERCENT }]);
     const of = `${HOSTS} nodes, group ${GROUP}, ${LOSS_PERCENT} % loss`;
-    await measureRounds(cluster, { of, empty, tell });
+    await measureRounds(cluster, { of, fanOut: GROUP, empty, tell });
   },
 };
 
