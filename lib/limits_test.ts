@@ -2,7 +2,7 @@
  * The limits in the units of the documentation and of the sources that they come from: a peer, a
  * user or a file of an earlier start relies on the very number.
  */
-import { assert, assertObjectMatch } from "@std/assert";
+import { assert, assertEquals } from "@std/assert";
 import { parseDuration } from "./duration.ts";
 import * as limits from "./limits.ts";
 
@@ -29,6 +29,7 @@ const SIZES: Readonly<Record<string, string>> = {
   ASSEMBLIES_MAX_BYTES_PER_SENDER: "16 MiB",
   // check files and results
   CHECK_FILE_MAX_BYTES: "1 MiB",
+  PROCESS_LIST_MAX_BYTES: "64 MiB",
   PATH_MAX_BYTES: "4 KiB",
   TARGET_NODES_MAX_BYTES: "256 KiB",
   CHECK_NAME_MAX_BYTES: "255 B",
@@ -48,6 +49,22 @@ const SIZES: Readonly<Record<string, string>> = {
   AUDIT_FILE_MAX_BYTES: "16 MiB",
   JOURNAL_BATCHES_MAX_BYTES: "256 MiB",
   JOURNAL_REPORTS_MAX_BYTES: "128 MiB",
+  // others
+  CHECK_TEMPLATE_MAX_BYTES: "255 B",
+  COMMAND_OUTPUT_MAX_BYTES: "1 MiB",
+  DESCRIPTION_MAX_BYTES: "4 KiB",
+  FILE_TEXT_MAX_BYTES: "1 MiB",
+  HTTP_BODY_MAX_BYTES: "1 MiB",
+  HTTP_HEAD_MAX_BYTES: "64 KiB",
+  JOURNAL_MAX_BYTES: "640 MiB",
+  JSON_FILE_MAX_BYTES: "1 MiB",
+  PEM_FILE_MAX_BYTES: "1 MiB",
+  PERFORMANCE_MAX_BYTES: "8 KiB",
+  REFUSAL_REASON_MAX_BYTES: "512 B",
+  SERIAL_MAX_BYTES: "255 B",
+  TARGET_MAX_BYTES: "32 KiB",
+  TITLE_MAX_BYTES: "255 B",
+  YAML_FILE_MAX_BYTES: "256 KiB",
 };
 
 const TIMES: Readonly<Record<string, string>> = {
@@ -73,6 +90,16 @@ const TIMES: Readonly<Record<string, string>> = {
   SIGNED_CLOCK_TOLERANCE_MS: "5m",
   RESULTS_KEEP_MS: "720h",
   KNOWN_MEMBERS_KEEP_MS: "168h",
+  // others
+  ACTIONS_EXPIRE_DEFAULT_MS: "15m",
+  ANNOUNCE_TIMEOUT_MS: "5s",
+  AWAY_MAX_MS: "1442m",
+  CLOCK_STEP_MIN_MS: "30s",
+  RECHECK_FIRST_PAUSE_MS: "100ms",
+  RETRY_DELAY_DEFAULT_MS: "1s",
+  RETURN_GRACE_MS: "2m",
+  SERVICE_TIMEOUT_MS: "10s",
+  STATE_GRACE_MS: "10s",
 };
 
 const NUMBERS: Readonly<Record<string, number>> = {
@@ -114,6 +141,23 @@ const NUMBERS: Readonly<Record<string, number>> = {
   LINK_SESSIONS_MAX: 10_000,
   ASSEMBLIES_MAX: 1_024,
   ASSEMBLIES_MAX_PER_SENDER: 64,
+  // others
+  CARRIED_MAX: 100,
+  CHECK_FILES_MAX: 1_000,
+  CHECK_FILE_MAX_VALUES: 100_000,
+  CHECK_TEMPLATES_MAX: 100,
+  EXPRESSION_MAX_STEPS: 1_100,
+  EXPRESSION_SEARCH_MAX_STEPS: 40_000_000,
+  FIELD_VALUE_MAX_DEPTH: 8,
+  FIELD_VALUE_MAX_VALUES: 1_000,
+  JSON_PATH_MAX_LENGTH: 1_000,
+  RETRY_ATTEMPTS_MAX: 100,
+  TARGET_MAX_DEPTH: 16,
+  TARGET_MAX_PATTERNS: 8,
+  TEMPLATE_EXPRESSIONS_MAX: 20_000,
+  TEMPLATE_MAX_STEPS: 500_000,
+  TEMPLATE_OUTPUT_MAX_LENGTH: 1_048_576,
+  TEMPLATE_VALUES_MAX_LENGTH: 4_194_304,
 };
 
 const UNIT_BYTES: Readonly<Record<string, number>> = { B: 1, KiB: 1_024, MiB: 1_048_576 };
@@ -129,7 +173,7 @@ Deno.test("each limit is the number that its documentation gives", () => {
     ...Object.fromEntries(Object.entries(TIMES).map(([name, time]) => [name, parseDuration(time)])),
     ...NUMBERS,
   };
-  assertObjectMatch({ ...limits }, expected);
+  assertEquals<unknown>({ ...limits }, expected);
 });
 
 Deno.test("what is carried fits in what carries it, with at least 1 KiB for the rest", () => {

@@ -79,7 +79,7 @@ async function askByTcp(
     while (true) {
       const [high = 0, low = 0] = received;
       const end = 2 + high * 256 + low;
-      if (received.length >= 2 && received.length >= end) return received.subarray(2, end);
+      if (received.length >= end) return received.subarray(2, end);
       const bytes = await stream.read();
       if (bytes === undefined) throw new WireError("truncated", "a part of an answer");
       received = Uint8Array.of(...received, ...bytes);

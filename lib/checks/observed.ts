@@ -58,10 +58,11 @@ export function partOfSize(
     readonly whole: number;
   },
 ): Attribute {
+  const percent = percentOf(part, whole);
   return measured(name, {
     expected,
-    read: () => ({ bytes: part, percent: percentOf(part, whole) }),
-    text: ({ bytes = 0, percent = 0 }) => `${bytesText(bytes)} (${tenths(percent)}%)`,
+    read: () => ({ bytes: part, percent }),
+    text: () => `${bytesText(part)} (${tenths(percent)}%)`,
   });
 }
 

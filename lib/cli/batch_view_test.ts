@@ -145,7 +145,7 @@ Deno.test("a repair is a success, unless the view is strict", () => {
     [false, [repaired, FAIL], 1],
   ];
   for (const [strict, results, exitStatus] of cases) {
-    const view = new BatchView({ checks: [], strict });
+    const view = new BatchView({ checks: [], ...(strict && { strict }) });
     view.update(done("x", results));
     const { counts, ...report } = view.report({});
     const { repaired: count, notPassing } = counts;

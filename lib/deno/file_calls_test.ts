@@ -198,3 +198,15 @@ Deno.test("a process that was busy does not take its own delay for that of the f
   await settle();
   assertEquals([call.end, call.stalls, call.helped, due.length], ["found", 0, 0, 0]);
 });
+
+Deno.test("while one call has stalled, the next one stalls after 100 ms", async () => {
+  const time = new VirtualTime();
+  const calls = new FileCalls(time);
+  new TestCall("/m/x").run(calls);
+  await time.pass(1_500);
+  const next = new TestCall("/m/y").run(calls);
+  await time.pass(99);
+  assertEquals(next.helped, 0);
+  await time.pass(1);
+  assertEquals(next.helped, 1);
+});

@@ -11,9 +11,8 @@ import { parseLinks, type ProcessLinks } from "./process_links.ts";
 import { runHelper } from "./helper.ts";
 import { isDetachedShell } from "./detached.ts";
 import { isOwnShell } from "./shell.ts";
+import { PROCESS_LIST_MAX_BYTES } from "../limits.ts";
 
-/** Maximum size of the list of all processes; Linux has no maximum. */
-const LIST_MAX_BYTES = 64 * 1024 * 1024;
 /** Files of each process that the script prints, each as one part. */
 const FILES = ["cmdline", "stat", "status"] as const;
 
@@ -127,7 +126,7 @@ async function readLinks(text: string): Promise<Map<number, ProcessLinks>> {
 /** Runs a script that prints a separator first and after each part, and splits its output. */
 async function runMarked(script: string): Promise<{ helperPid: number; parts: Uint8Array[] }> {
   const nonce = crypto.randomUUID();
-  const options = { args: [nonce], outputLimitBytes: LIST_MAX_BYTES };
+  const options = { args: [nonce], outputLimitBytes: PROCESS_LIST_MAX_BYTES };
   const { pid, stdout, code } = await runHelper(script, options);
   if (code !== 0) {
     throw new HostError(`the process list is incomplete: the helper script exited with ${code}`);

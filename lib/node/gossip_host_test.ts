@@ -9,14 +9,17 @@ import { newSession } from "../link/header.ts";
 import { Envelope } from "../wire/envelope.ts";
 import { Drops } from "./drops.ts";
 import { GossipHost } from "./gossip_host.ts";
+import { StreamReader } from "../wire/stream_reader.ts";
+import { readMessage } from "./stream_io.ts";
 
 const AT = { host: "127.0.0.1", port: 7000 };
 const RECORD: DurableRecord = { type: "cancelled", batchId: testId(1) };
 
 const random = { next: () => 0.5, bytes: (length: number) => new Uint8Array(length) };
+const envelope = new Envelope({ label: "", keyring: undefined, random, compress: false });
 
 /** A host whose journal answers when the test says so, with what reaches the machine in its order. */
-function bench() {
+function bench(more: Partial<Peer> = {}) {
   const time = new VirtualTime();
   const network = new MemoryNetwork();
   const happened: string[] = [];
@@ -24,10 +27,11 @@ function bench() {
   const session = newSession(random);
   const peer = (name: string): Peer => ({
     ...{ name, address: AT, state: "alive", runsGossipcheck: true, tags: new Map(), session },
+    ...more,
   });
   const host = new GossipHost({
     ...{ network, timers: time, clock: time, random, session },
-    envelope: new Envelope({ label: "", keyring: undefined, random, compress: false }),
+    envelope,
     drops: new Drops({ log: { write: (_, event) => happened.push(event) }, timers: time }),
     peers: { self: peer("me"), peers: () => [], peer },
     members: { sendUserPacket: () => true, streamWorked() {}, streamFailed() {} },
@@ -99,4 +103,34 @@ Deno.test("after close no answer of the journal reaches the machine", () => {
   host.close();
   kept[0]?.done?.(undefined);
   assertEquals(happened, []);
+});
+
+Deno.test("an unverified member gets a message only after it has answered a ping with its number", async () => {
+  for (const wrongBy of [0, 1]) {
+    const { host, time, network, happened } = bench({ unverified: true });
+    const listener = network.listenStreams(AT);
+    const received: string[] = [];
+    const serve = async () => {
+      for (let stream; (stream = await listener.accept()) !== undefined; stream.close()) {
+        const message = await readMessage(stream, { reader: new StreamReader({ envelope }) });
+        received.push(message!.type);
+        if (message?.type !== "ping") continue;
+        const ack = { sequence: message.sequence + wrongBy, payload: new Uint8Array() };
+        await stream.write(envelope.sealStream({ type: "ack", ...ack }, { reply: true }));
+      }
+    };
+    const served = serve();
+    host.send({
+      id: 1,
+      to: { name: "n1", address: AT },
+      message: Uint8Array.of(1),
+      timeoutMs: 1_000,
+    });
+    await time.pass(1);
+    assertEquals(received, wrongBy === 0 ? ["ping", "user"] : ["ping"]);
+    assertEquals(happened, ["sent 1 false"]);
+    host.close();
+    listener.close();
+    await served;
+  }
 });

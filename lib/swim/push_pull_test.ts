@@ -152,6 +152,8 @@ Deno.test("members that run gossipcheck are listed with this node's delegate ver
   assertEquals(versionsIn([nodeOf(5, { meta, versions: ours })])["peer-1"], 0);
   me.hear(3, { type: "dead", name: "peer-3", incarnation: 1, from: "peer-3" });
   const listed = versionsIn([serf]);
+  me.hear(7, aliveOf(7, { meta, versions: [1, 5, 2, 4, 5, 5] }));
+  assertEquals(versionsIn([serf])["peer-7"], 4, "the lowest version that it speaks");
   assertEquals([listed["me"], listed["peer-1"], listed["peer-2"]], [4, 4, 0]);
   assertEquals([listed["peer-3"], listed["peer-6"]], [4, 4]);
   assertEquals(me.machine.member("peer-1")?.versions[5], 0);

@@ -188,6 +188,8 @@ Deno.test("uptime is compared in every unit", async () => {
   await assertOutcomes("uptime", { host, cases: cases("pass") });
   host.kernelTexts.set("/proc/uptime", "59.99 100.00");
   await assertOutcomes("uptime", { host, cases: cases("uptime: time is 59s, expected >=10m,<1d") });
+  host.kernelTexts.set("/proc/uptime", "86400.00 100.00");
+  await assertOutcomes("uptime", { host, cases: cases("uptime: time is 24h, expected >=10m,<1d") });
   host.kernelTexts.set("/proc/uptime", "864000.00 100.00");
   await assertOutcomes("uptime", { host, cases: cases("uptime: time is 10d, expected >=10m,<1d") });
 });

@@ -26,6 +26,7 @@ async function check(
   const probing = PING.probe({ host: "web", ...fields }, { host, signal });
   // The name is no part of the command.
   assertEquals(host.shells[0]?.options.environment, { GOSSIPCHECK_HOST: "web" });
+  assertEquals(host.shells[0]?.options.timeoutMs, 12_000, "2 s after the deadline of ping");
   host.shells[0]?.end({ output: OUTPUTS[output], end: { type: "exited", code } });
   const outcome = await probing;
   return "reason" in outcome ? `${outcome.status}: ${outcome.reason}` : outcome.status;

@@ -63,3 +63,13 @@ Deno.test("updates: what is not known is an error", async () => {
     ],
   });
 });
+
+Deno.test("updates: ten packages are named, and more are indicated", async () => {
+  const host = new FakeHost();
+  for (const [names, more] of [["abcdefghij", ""], ["abcdefghijk", ", …"]] as const) {
+    host.inspections.set("all", `apt 7200\n${names.replaceAll(/./g, "update $&\n")}`);
+    const reason = `updates (apt, by lists of 2h ago): pending is ${names.length} ` +
+      `(a, b, c, d, e, f, g, h, i, j${more}), expected 0`;
+    await assertOutcomes("updates", { host, cases: [[{ pending: 0 }, reason]] });
+  }
+});
