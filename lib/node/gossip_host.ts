@@ -24,6 +24,9 @@ import type { Drops } from "./drops.ts";
 import { readMessage, withStream } from "./stream_io.ts";
 import { TimerSet } from "../timer_set.ts";
 
+/** Wait for the ack of an unverified member over UDP; then it is pinged over TCP. */
+const VERIFY_TIMEOUT_MS = 300;
+
 /** The calls of a `GossipHost` into the dissemination machine. */
 export interface GossipInput {
   /** Handles a timer that fired. */
@@ -42,6 +45,8 @@ export interface GossipInput {
 export interface GossipMembers {
   /** Sends one packet to a member; it may be lost. False if the member is unknown. */
   sendUserPacket(name: string, payload: Uint8Array): boolean;
+  /** Pings an unverified member over UDP, and calls back if it answers. */
+  verify(name: string, verified: () => void): void;
   /** Learns that a TCP connection to a member worked. */
   streamWorked(name: string): void;
   /** Learns that a TCP connection to a member failed. */
@@ -110,9 +115,27 @@ export class GossipHost implements GossipEffects {
     });
   }
 
-  /** Sends one encoded message over TCP, or in packets if TCP does not reach the member. */
+  /**
+   * Sends one encoded message over the link. An unverified member is pinged first: if it answers, two
+   * packets take the place of two connections.
+   */
   send(request: SendRequest): void {
-    this.#link.send(request);
+    const { peers, members, clock, machine } = this.#options;
+    const { to: { name }, id, timeoutMs } = request;
+    if (!peers.peer(name)?.unverified || this.#timers.closed) return this.#link.send(request);
+    const untilMs = clock.nowMs() + timeoutMs;
+    let waits = true;
+    const send = () => {
+      if (!waits || this.#timers.closed) return;
+      waits = false;
+      cancel();
+      // The machine may have been suspended meanwhile, and the ages in the message be wrong.
+      if (clock.nowMs() > untilMs) machine.sent(id, false);
+      else this.#link.send(request);
+    };
+    const cancel = this.#timers.after(VERIFY_TIMEOUT_MS, send);
+    // In a microtask, so that the membership machine is not called while it handles the ack.
+    members.verify(name, () => queueMicrotask(send));
   }
 
   /** Calls the machine with `timer` after `delayMs`, unless the returned function is called before. */

@@ -24,6 +24,8 @@ function bench(more: Partial<Peer> = {}) {
   const network = new MemoryNetwork();
   const happened: string[] = [];
   const kept: { readonly record: unknown; readonly done: Recorded | undefined }[] = [];
+  /** Each answers a ping over UDP. */
+  const pings: (() => void)[] = [];
   const session = newSession(random);
   const peer = (name: string): Peer => ({
     ...{ name, address: AT, state: "alive", runsGossipcheck: true, tags: new Map(), session },
@@ -34,7 +36,16 @@ function bench(more: Partial<Peer> = {}) {
     envelope,
     drops: new Drops({ log: { write: (_, event) => happened.push(event) }, timers: time }),
     peers: { self: peer("me"), peers: () => [], peer },
-    members: { sendUserPacket: () => true, streamWorked() {}, streamFailed() {} },
+    members: {
+      sendUserPacket: () => happened.push("packet") > 0,
+      verify: (_, verified) =>
+        pings.push(() => {
+          more = {};
+          verified();
+        }),
+      streamWorked() {},
+      streamFailed() {},
+    },
     machine: {
       fire: ({ type }) => happened.push(`timer ${type}`),
       sent: (id, ok) => happened.push(`sent ${id} ${ok}`),
@@ -46,7 +57,7 @@ function bench(more: Partial<Peer> = {}) {
     onEvent: ({ type }) => happened.push(`event ${type}`),
     onSession() {},
   });
-  return { host, time, network, happened, kept };
+  return { host, time, network, happened, kept, pings };
 }
 
 Deno.test("the journal's answer to a record reaches the machine with the record's token", () => {
@@ -107,7 +118,7 @@ Deno.test("after close no answer of the journal reaches the machine", () => {
 
 Deno.test("an unverified member gets a message only after it has answered a ping with its number", async () => {
   for (const wrongBy of [0, 1]) {
-    const { host, time, network, happened } = bench({ unverified: true });
+    const { host, time, network, happened, pings } = bench({ unverified: true });
     const listener = network.listenStreams(AT);
     const received: string[] = [];
     const serve = async () => {
@@ -126,11 +137,34 @@ Deno.test("an unverified member gets a message only after it has answered a ping
       message: Uint8Array.of(1),
       timeoutMs: 1_000,
     });
+    await time.pass(299);
+    assertEquals(received, [], "the ping over UDP has its time");
     await time.pass(1);
     assertEquals(received, wrongBy === 0 ? ["ping", "user"] : ["ping"]);
     assertEquals(happened, ["sent 1 false"]);
+    pings[0]!();
+    await settle();
+    assertEquals(happened, ["sent 1 false"], "a late ack over UDP sends nothing again");
     host.close();
     listener.close();
     await served;
+  }
+});
+
+Deno.test("an unverified member that answers over UDP gets the message in a packet, if that is in time", async () => {
+  for (const [ms, expected] of [[100, "packet"], [101, "sent 1 false"]] as const) {
+    const { host, time, happened, pings } = bench({ unverified: true });
+    host.send({
+      id: 1,
+      to: { name: "n1", address: AT },
+      message: Uint8Array.of(1),
+      timeoutMs: 100,
+    });
+    await time.pass(ms);
+    assertEquals(happened, []);
+    pings[0]!();
+    await settle();
+    assertEquals(happened, [expected]);
+    host.close();
   }
 });

@@ -24,9 +24,8 @@ import { SwimHost } from "./swim_host.ts";
 const AT = { host: "127.0.0.1", port: 7000 };
 const PING: StreamMessage = { type: "ping", sequence: 7, targetName: "a" };
 const ACK: StreamMessage = { type: "ack", sequence: 7, payload: new Uint8Array() };
-
-const random = { next: () => 0.5, bytes: (length: number) => new Uint8Array(length) };
 const log = { write() {} };
+const random = { next: () => 0.5, bytes: (length: number) => new Uint8Array(length) };
 
 /** A server that acks pings and takes what its gossip host does, on a network of its own. */
 function bench(options: { bufferBytes?: number; key?: Uint8Array; label?: string } = {}) {
@@ -104,6 +103,7 @@ function gossipEnd(name: string, { envelope, network, time, drops }: GossipSetti
     peers: peersOf(name),
     session: SESSIONS.get(name)!,
     members: {
+      verify() {},
       sendUserPacket: (to, payload) => packets.push([to, payload]) > 0,
       streamWorked: (to) => void reachable.push([to, true]),
       streamFailed: (to) => void reachable.push([to, false]),

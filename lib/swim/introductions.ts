@@ -3,6 +3,8 @@
  * cluster key anybody can invent members: their number is limited, and little is sent to them.
  * @module
  */
+import { sameAddress } from "../address.ts";
+import { BoundedMap } from "../bounded_map.ts";
 import type { Address } from "../runtime.ts";
 import type { MemberRecord } from "./members.ts";
 
@@ -10,12 +12,25 @@ import type { MemberRecord } from "./members.ts";
 const FROM_ONE_ADDRESS_MAX = 1_024;
 /** Maximum number in all: more than any cluster that was measured has. */
 const MAX = 20_000;
+/** Pings whose acks are awaited; the oldest is evicted. */
+const PINGS_MAX = 1_024;
+
+/** A ping that is to verify a member. */
+export interface VerifyingPing {
+  readonly record: MemberRecord;
+  /** The address that the member had then. */
+  readonly to: Address;
+  /** Called if it has verified the member. */
+  readonly verified: () => void;
+}
 
 /** Members that are not verified, the oldest first. */
 export class Introductions {
   readonly #bySource = new Map<string, Set<MemberRecord>>();
   /** By member, the IP address of the node that told of it first. */
   readonly #sources = new Map<MemberRecord, string>();
+  /** By sequence number. */
+  readonly #pings = new BoundedMap<number, VerifyingPing>({ max: PINGS_MAX });
 
   /** Whether the member was added and has not answered this node yet. */
   has(record: MemberRecord): boolean {
@@ -36,6 +51,23 @@ export class Introductions {
     if (oldest === undefined) return undefined;
     this.remove(oldest);
     return oldest.verified ? undefined : oldest;
+  }
+
+  /** Notes a ping, whose sequence number only its receiver knows. */
+  pinged(sequence: number, ping: VerifyingPing): void {
+    this.#pings.set(sequence, ping);
+  }
+
+  /** Handles an ack in a packet. Returns false if `sequence` is not that of such a ping. */
+  ack(sequence: number, from: Address): boolean {
+    const ping = this.#pings.get(sequence);
+    if (ping === undefined) return false;
+    this.#pings.delete(sequence);
+    if (sameAddress(from, ping.to) && sameAddress(from, ping.record.member.address)) {
+      ping.record.verified = true;
+      ping.verified();
+    }
+    return true;
   }
 
   /** Removes a member that is no member any more. Does nothing if it was not added. */

@@ -91,6 +91,7 @@ export class Packets {
     const { prober, suspicions, indirectPings, names } = this.#options;
     if (prober.ack(sequence, from) || suspicions.ack(sequence, from)) return;
     if (indirectPings.ack(sequence) || names.ack(sequence)) return;
+    if (this.#node.introductions.ack(sequence, from)) return;
     this.#node.drop("unexpected", { from, detail: "ack without a ping" });
   }
 }

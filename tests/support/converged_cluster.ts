@@ -129,6 +129,7 @@ export class ConvergedNode {
       store: { keep },
       peers: this.#view(),
       members: {
+        verify() {},
         sendUserPacket: (name, payload) => {
           const to = this.#cluster.node(name);
           if (to !== undefined) socket.send(to.host.address, payload);

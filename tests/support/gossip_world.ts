@@ -309,7 +309,12 @@ export class GossipNode {
       restored: state.takeRestored?.(),
       ...(options.maxSessions === undefined ? {} : { maxSessions: options.maxSessions }),
       peers: this.#view(),
-      members: { sendUserPacket: this.#sender(socket), streamWorked() {}, streamFailed() {} },
+      members: {
+        verify() {},
+        sendUserPacket: this.#sender(socket),
+        streamWorked() {},
+        streamFailed() {},
+      },
       settings: { ...DEFAULT_GOSSIP_SETTINGS, ...options.settings },
       admit: (batch) => options.admit?.(batch, this.name),
       onEvent: (event) => this.#onEvent(event),
