@@ -1,8 +1,9 @@
 /**
- * Announcements: a moment after a node got a batch it tells two members its id. A member that the push
+ * Announcements: a moment after a node got a batch it tells a member its id. A member that the push
  * along the tree has missed asks for the batch then (lazy push: Leitão, Pereira and Rodrigues,
- * "Epidemic broadcast trees", 2007). One of the two is the next member by name, or the one after it if
- * that does not answer: so every member has one that tells it.
+ * "Epidemic broadcast trees", 2007). It is the next member by name, or the one after it if that does
+ * not answer: so every member has one that tells it. A node that the push has missed tells a random
+ * member too, since a whole part of the tree may lack the batch.
  *
  * From then on the id is in the pings and acks of SWIM for a while. Each node pings a member in every
  * probe interval: its ack names the batches that the node has missed, however it has missed them.
@@ -132,7 +133,13 @@ export class Announcements {
     const exclude = new Set([this.#context.peers.self.name]);
     const next = this.#nextMember(this.#context.peers.self.name);
     if (next !== undefined) exclude.add(next.name);
-    for (const peer of [next, ...choosePeers(this.#context, { count: 1, exclude })]) {
+    const wasMissed = [...due].some((id) => {
+      const entry = this.#history.whole(id);
+      // How a cancellation came is not remembered.
+      return entry !== undefined && (!entry.pushed || entry.cancelled);
+    });
+    const others = wasMissed ? choosePeers(this.#context, { count: 1, exclude }) : [];
+    for (const peer of [next, ...others]) {
       this.#tell({ message, told: "", attempts: 0 }, peer);
     }
   }

@@ -9,16 +9,16 @@ import { decodeGossip } from "./codec.ts";
 
 const TEN = ["a", "b", "c", "d", "e", "f", "t", "u", "v", "w"];
 
-/** A node that got a batch. */
+/** A node that the push has missed, and that has fetched a batch. */
 function received(options: { readonly bytes?: number } = {}) {
   const node = new GossipRecorder({ peers: TEN });
   const body = new Uint8Array(options.bytes ?? 10);
-  node.receive(pushOf(batchOf("a", { body }), "b"));
+  node.receive({ ...pushOf(batchOf("a", { body }), "b"), asked: true });
   node.takeSends();
   return node;
 }
 
-Deno.test("new batches are announced together after one to two periods, to the next member and another", () => {
+Deno.test("new batches are announced together after one to two periods, to the next member and, if missed, another", () => {
   const node = received();
   assertEquals(node.lastTimer("announce").delayMs, 50);
   node.fireLast("announce");
@@ -35,7 +35,7 @@ Deno.test("new batches are announced together after one to two periods, to the n
     ),
   );
   node.fireLast("announce");
-  assertEquals(node.takeSends({ type: "digest" }).length, 2);
+  assertEquals(node.takeSends({ type: "digest" }).map(({ to }) => to), ["t"], "it was pushed");
   node.fireLast("announce");
   const timers = node.timers().filter(({ type }) => type === "announce");
   timers.forEach((timer) => node.machine.fire(timer));
