@@ -113,7 +113,7 @@ Deno.test("an origin that cannot store its own report retries until it can", asy
   using world = new DaemonWorld({ seed: 1 });
   const one = await world.add("one");
   const asked = one.ask(checkOn(["one"]));
-  await world.pass(1_000);
+  await world.pass(2_000);
   fillDisk(one);
   one.machine.shells[0]?.end();
   await world.pass(10_000);

@@ -20,7 +20,7 @@ Deno.test("reports: running waits a little, done goes at once and ends it", () =
   node.takeSends();
   node.machine.report(id, { state: "running" });
   assertEquals(node.takeSends(), []);
-  assertEquals(node.lastTimer("report_retry").delayMs, 250);
+  assertEquals(node.lastTimer("report_retry").delayMs, 1_000);
   const early = node.lastTimer("report_retry").timer;
   node.machine.report(id, DONE);
   const [report] = node.takeSends({ type: "report" });

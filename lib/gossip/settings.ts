@@ -17,7 +17,7 @@ export interface GossipSettings {
   readonly advertiseIntervalMs: number;
   /** A send fails after this. Longer: slow links succeed, a dead peer is replaced later. */
   readonly sendTimeoutMs: number;
-  /** A run shorter than this reports `done` alone. */
+  /** A run shorter than this reports `done` alone. Shorter: the origin gets more messages. */
   readonly runningAfterMs: number;
   /** A report or `start` without an answer is sent again after this, at first. */
   readonly confirmTimeoutMs: number;
@@ -78,7 +78,7 @@ export const DEFAULT_GOSSIP_SETTINGS: GossipSettings = {
   gossipGroup: 5,
   advertiseIntervalMs: 20_000,
   sendTimeoutMs: 10_000,
-  runningAfterMs: 250,
+  runningAfterMs: 1_000,
   confirmTimeoutMs: 2_000,
   retryMaxMs: 60_000,
   reportKeepMs: 24 * 3_600_000,

@@ -13,7 +13,7 @@ import { DEFAULT_GOSSIP_SETTINGS as DEFAULTS } from "./settings.ts";
 const TIMES = {
   advertiseIntervalMs: "20s",
   sendTimeoutMs: "10s",
-  runningAfterMs: "250ms",
+  runningAfterMs: "1s",
   confirmTimeoutMs: "2s",
   retryMaxMs: "1m",
   reportKeepMs: "24h",

@@ -74,7 +74,7 @@ Deno.test("members that nobody knows after a restart are unreached in the end", 
   using world = new GossipWorld({ seed: 9, nodes: 4, runMs: () => 30_000 });
   const [origin, gone] = [world.node(0), world.node(3)];
   const { id } = await origin.submit();
-  await world.pass(1_000);
+  await world.pass(2_000);
   origin.kill();
   gone.kill();
   world.nodes.delete(gone.name);

@@ -128,7 +128,7 @@ Deno.test("a killed member is unreached, and its late report turns it to done", 
   const origin = world.node(0);
   const killed = world.node(3);
   const { id } = await origin.submit();
-  await world.pass(1_000);
+  await world.pass(2_000);
   assertEquals(origin.states(id)[killed.name], "running");
   killed.kill();
   world.setState(killed, "suspect");
