@@ -32,6 +32,12 @@ const BRIDGES = /^(?:docker|br-|veth|virbr|vnet|lxcbr|lxdbr|incusbr|cni|flannel|
  */
 const LOOKUPS = { active: 8, total: 8 };
 
+/**
+ * Connections that wait to be accepted: the default maximum of Linux (`somaxconn`). If more wait, Linux
+ * drops SYNs, also those of members and clients. Deno's default is 511.
+ */
+const LISTEN_BACKLOG = 4_096;
+
 /** The network of the host that this program runs on. */
 export class DenoNetwork implements Network {
   readonly #lookups = new Lanes(LOOKUPS);
@@ -50,7 +56,7 @@ export class DenoNetwork implements Network {
   listenStreams(local: Address): StreamListener {
     try {
       const { host: hostname, port } = local;
-      return new DenoStreamListener(Deno.listen({ transport: "tcp", hostname, port }));
+      return new DenoStreamListener(Deno.listen({ hostname, port, tcpBacklog: LISTEN_BACKLOG }));
     } catch (error) {
       throw listenError(error, { local, transport: "TCP" });
     }

@@ -140,3 +140,13 @@ Deno.test("an IP address is its own resolution, localhost has one, and an unknow
   assertEquals(error.message, 'cannot resolve the name "a..b": no such name');
   assert(NETWORK.interfaceAddresses().includes("127.0.0.1"));
 });
+
+Deno.test("a busy listener lets 600 connections wait, more than the default of Deno", async () => {
+  using cleanup = new DisposableStack();
+  const listener = NETWORK.listenStreams({ host: "127.0.0.1", port: 0 });
+  cleanup.defer(() => listener.close());
+  for (let count = 0; count < 600; count++) {
+    // It stays in the queue. Without room there, this rejects.
+    (await NETWORK.connect(listener.local, { timeoutMs: 20_000 })).close();
+  }
+});
