@@ -7,8 +7,9 @@
  * mostly idle. `--min-semi-space-size=2` gives it that size from the start, which spares `gcheck` a
  * collection.
  *
- * `--heap-growing-percent=30` collects garbage of the old generation when it has grown by 30 %. V8
- * otherwise lets it grow to several times its size, which a flood of batches does.
+ * `--heap-growing-percent=100` lets the old generation grow by its own size, and V8 by 8 MB at least;
+ * `--incremental-marking-hard-trigger=25` collects its garbage after a quarter of that. V8 otherwise
+ * lets it grow to several times its size, which a flood of batches does.
  *
  * `--no-enable-lazy-source-positions`: V8 otherwise compiles a function a second time if an error is
  * thrown in it, and the outermost function of a bundle is the whole program. A library throws one
