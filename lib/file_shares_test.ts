@@ -30,3 +30,7 @@ Deno.test("without a limit on open files the limits of each kind hold", () => {
     checks: Infinity,
   });
 });
+
+Deno.test("however few files may be open, one check can run", () => {
+  assertEquals(shareFiles(8).checks, 1);
+});

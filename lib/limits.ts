@@ -59,6 +59,8 @@ export const DECOMPRESSION_WINDOW_MS = 10_000;
 export const PUSH_PULL_NODE_MAX_BYTES = 2048;
 /** Stdout of a command that a check runs; the same of its stderr. */
 export const COMMAND_OUTPUT_MAX_BYTES = 1024 * 1024;
+/** Maximum size of the files of /proc and /sys that are read together. */
+export const KERNEL_TEXTS_MAX_BYTES = 32 * 1024 * 1024;
 /** Maximum size of the list of all processes; Linux has no maximum. */
 export const PROCESS_LIST_MAX_BYTES = 64 * 1024 * 1024;
 /** Batch ids that a node remembers, so that no batch runs twice. */

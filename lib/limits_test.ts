@@ -30,6 +30,7 @@ const SIZES: Readonly<Record<string, string>> = {
   // check files and results
   CHECK_FILE_MAX_BYTES: "1 MiB",
   PROCESS_LIST_MAX_BYTES: "64 MiB",
+  KERNEL_TEXTS_MAX_BYTES: "32 MiB",
   PATH_MAX_BYTES: "4 KiB",
   TARGET_NODES_MAX_BYTES: "256 KiB",
   CHECK_NAME_MAX_BYTES: "255 B",

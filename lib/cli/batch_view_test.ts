@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { CheckResult } from "../batch/check.ts";
 import type { SkipReason } from "../batch/progress.ts";
-import { BatchView } from "./batch_view.ts";
+import { BatchView, lacksNodes } from "./batch_view.ts";
 import type { AnsweredNode, NodeResults } from "./node_results.ts";
 
 const PASS: CheckResult = { check: "a", outcome: { status: "pass" }, durationMs: 1 };
@@ -167,4 +167,11 @@ Deno.test("a member that refuses counts as failed, and its report replaces that"
   assertEquals([view.counts().refused, view.report({}).exitStatus], [0, 0]);
   assertEquals(view.update({ node: "x", state: "refused", reason: "late" }), undefined);
   assertEquals(view.report({}).exitStatus, 0);
+});
+
+Deno.test("one name that two nodes have is enough for a batch to lack nodes", () => {
+  const state = { target: {}, cancelled: false };
+  const member = { host: "10.0.0.2", port: 1 };
+  const conflicts = [{ name: "a", member, other: { ...member, port: 2 } }];
+  assertEquals([lacksNodes(state), lacksNodes({ ...state, conflicts })], [false, true]);
 });

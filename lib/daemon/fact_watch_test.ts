@@ -23,8 +23,11 @@ Deno.test("facts that change are noticed within an hour, once", async () => {
   await watch.known;
   assertEquals(Object.fromEntries(watch.facts), { os: "debian", os_version: "12" });
   host.inspections.set("", "os=debian\nos_version=13");
-  await time.pass(3 * 3_600_000);
+  await time.pass(3_599_999);
+  assertEquals(changes.length, 1);
+  await time.pass(1);
   assertEquals(changes.at(-1), { os: "debian", os_version: "13" });
+  await time.pass(2 * 3_600_000);
   assertEquals(changes.length, 2);
   watch.close();
   host.inspections.set("", "os=debian\nos_version=14");

@@ -205,8 +205,18 @@ Deno.test("while one call has stalled, the next one stalls after 100 ms", async 
   new TestCall("/m/x").run(calls);
   await time.pass(1_500);
   const next = new TestCall("/m/y").run(calls);
-  await time.pass(99);
+  await time.pass(99.5);
   assertEquals(next.helped, 0);
-  await time.pass(1);
+  await time.pass(0.5);
   assertEquals(next.helped, 1);
+});
+
+Deno.test("calls that hang hold eight threads, and no more", async () => {
+  const time = new VirtualTime();
+  const calls = new FileCalls(time);
+  const all = Array.from({ length: 12 }, (_, index) => new TestCall(`/m${index}/x`).run(calls));
+  for (const ms of [0, 20_000]) {
+    await time.pass(ms);
+    assertEquals(all.filter(({ started }) => started > 0).length, 8);
+  }
 });

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { isGuardedPath, isNoText } from "./helper_files.ts";
+import { fileSystemThroughHelper, isGuardedPath, isNoText } from "./helper_files.ts";
+import { runHelper } from "./helper.ts";
 
 Deno.test("files of the kernel that are no text are known by their real paths", () => {
   for (const path of ["/proc/kmsg", "/proc/kcore", "/proc/7/mem", "/proc/7/task/8/pagemap"]) {
@@ -12,4 +13,11 @@ Deno.test("files of the kernel that are no text are known by their real paths", 
     assertEquals(isNoText(path), false, path);
   }
   assertEquals(isGuardedPath("/process"), false);
+});
+
+Deno.test("the size of a file system is that which the kernel gives", async () => {
+  const found = await fileSystemThroughHelper("/", new AbortController().signal);
+  const { stdout } = await runHelper("df -Pk /", { args: [], outputLimitBytes: 4_096 });
+  const [, kib] = new TextDecoder().decode(stdout).split("\n")[1]!.split(/ +/);
+  assertEquals([found?.mountPoint, Math.ceil(found!.totalBytes / 1_024)], ["/", Number(kib)]);
 });

@@ -5,13 +5,13 @@
  */
 import { HostError } from "../errors.ts";
 import type { HostCall } from "../host.ts";
+import { KERNEL_TEXTS_MAX_BYTES } from "../limits.ts";
 import { Gathered } from "./gathered.ts";
 import { runHelper } from "./helper.ts";
 import type { Inspections } from "./inspections.ts";
 
 /** Paths in one call of `grep`. */
 const PATHS_MAX = 1_000;
-const OUTPUT_MAX_BYTES = 32 * 1024 * 1024;
 
 /** Prints each line after its path and a colon; nothing for a file that cannot be read. */
 const READ_SCRIPT = 'grep -sH "" -- "$@"; exit 0';
@@ -51,7 +51,10 @@ export class KernelTexts {
 /** The texts of files; `undefined` for one without lines, and for one that has a colon in its path. */
 async function readAll(paths: readonly string[]): Promise<(string | undefined)[]> {
   const args = paths.filter((path) => !path.includes(":"));
-  const { stdout } = await runHelper(READ_SCRIPT, { args, outputLimitBytes: OUTPUT_MAX_BYTES });
+  const { stdout } = await runHelper(READ_SCRIPT, {
+    args,
+    outputLimitBytes: KERNEL_TEXTS_MAX_BYTES,
+  });
   const texts = new Map<string, string>();
   for (const line of new TextDecoder().decode(stdout).split("\n")) {
     const end = line.indexOf(":");

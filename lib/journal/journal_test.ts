@@ -327,3 +327,22 @@ Deno.test("a report stays in the outbox until it is settled, and can be read aft
   assertEquals(rebooted.report(batch.id), REPORT);
   assertEquals(rebooted.report(testId(2)), undefined);
 });
+
+Deno.test("only results of a batch whose action has started may use the reserve of a full disk", async () => {
+  using disk = new Disk();
+  const journal = disk.boot();
+  await disk.keep(journal, accepted(1), accepted(2), {
+    type: "action_starting",
+    batch: hourBatch(1),
+    check: "a",
+  });
+  assertEquals(disk.essential, [false, false, false]);
+  const ended = (
+    number: number,
+  ): JournalRecord[] => [
+    { type: "check_ended", batchId: testId(number), result: RESULT },
+    finished(hourBatch(number), REPORT),
+  ];
+  await disk.keep(journal, ...ended(1), ...ended(2));
+  assertEquals(disk.essential, [true, true, false, false]);
+});

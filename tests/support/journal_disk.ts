@@ -38,6 +38,8 @@ export class Disk implements Store {
   readonly statements: { readonly sql: string; readonly parameters: readonly StoreValue[] }[] = [];
   /** Commits that write one of these ids fail. */
   readonly bad = new Set<StoreValue | undefined>();
+  /** Whether each write of the last commit might have used the reserve of a full disk. */
+  essential: boolean[] = [];
   /** Whether every commit fails. */
   full = false;
   /** Wall clock, in Unix milliseconds. */
@@ -99,9 +101,10 @@ export class Disk implements Store {
   /** Commits writes. */
   async commit(
     writes: readonly (() => void)[],
-    options: { readonly lazy?: boolean } = {},
+    options: { readonly lazy?: boolean; readonly essential?: ReadonlySet<() => void> } = {},
   ): Promise<readonly (StoreError | undefined)[]> {
     if (this.full) return writes.map(() => new StoreError("the disk is full"));
+    this.essential = writes.map((write) => options.essential?.has(write) ?? false);
     this.commits.push(options.lazy ? "lazy" : "waited for");
     return await this.#store.commit(writes, options);
   }

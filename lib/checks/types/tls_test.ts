@@ -133,3 +133,31 @@ Deno.test("tls and cert_file refuse bad values", () => {
   ];
   for (const [fields, problem] of cases) assertEquals(problemOf(fields), problem);
 });
+
+Deno.test("the CAs of the system are trusted, also with the certificate of a client", async () => {
+  const ca = new TestCa();
+  const serve = async (connection: Deno.Conn) => {
+    if (await connection.read(new Uint8Array(4_096)) === null) return;
+    await connection.write(
+      new TextEncoder().encode("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"),
+    );
+  };
+  await using server = serveConnections(serve, { certificate: ca.issue({ names: NAMES }) });
+  using cleanup = new DisposableStack();
+  const read = cleanup.adopt(Deno.readTextFile, (real) => Deno.readTextFile = real);
+  Deno.readTextFile = (path, options) =>
+    path === "/etc/ssl/certs/ca-certificates.crt"
+      ? Promise.resolve(ca.certificate)
+      : read(path, options);
+  const { status } = await probeHere({ type: "tls", host: "127.0.0.1", port: server.port });
+  assertEquals(status, "pass");
+  await inTemporaryFolder(async (folder) => {
+    const cert_file = join(folder, "client.pem");
+    const { certificate, key } = ca.issue({ names: ["client"] });
+    await Deno.writeTextFile(cert_file, certificate + key);
+    const url = `https://web.test:${server.port}/`;
+    assertEquals(await probeHere({ type: "http", url, address: "127.0.0.1", cert_file }), {
+      status: "pass",
+    });
+  });
+});

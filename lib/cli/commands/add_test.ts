@@ -120,3 +120,12 @@ Deno.test("add refuses what it cannot name, see or write, in one line", async ()
   const broken = await add("file /etc/hosts", { path: "a.yaml", text: "a: [" });
   assertEquals([broken.status, broken.written, broken.stdout], [2, "a: [", ""]);
 });
+
+Deno.test("add expects of what is not there that it is absent", async () => {
+  for (const word of ["package", "group", "process"]) {
+    const bench = new CommandBench();
+    bench.host.inspections.set("", "dpkg\nbash 5.2\n");
+    await bench.run("add", word, "none", "-format=json");
+    assertEquals(JSON.parse(bench.stdout)[`${word} none`].absent, true);
+  }
+});
