@@ -29,7 +29,7 @@ interface OpenExecutable {
 
 /**
  * The parts of an executable that also holds `files`, by their names. `undefined` if it does not end
- * with a payload, as those of other systems and of later versions of Deno.
+ * with a payload, and so has another format.
  */
 export function embedFiles(
   executable: Uint8Array<ArrayBuffer>,

@@ -30,7 +30,7 @@ export function lineOf({ what, value, unit, floor }: Figure): string {
   const over = floor === undefined
     ? ""
     : `${rounded(value / floor.value)} × ${rounded(floor.value)} ${unit} (${floor.what})`;
-  return `  ${what.padEnd(64)}${amount}   ${over}`.trimEnd();
+  return `  ${what.padEnd(78)}${amount}   ${over}`.trimEnd();
 }
 
 /** The middle value; the higher one of two. */
