@@ -146,6 +146,10 @@ Deno.test("a node that is killed before it has checked again says that, and runs
     const file = cluster.writeChecks("hour.json", { r: useless(cluster, { recheck: "1h" }) });
     const batch = await send(cluster.origin, file);
     await repairing(cluster);
+    // The journal is written after the audit log, and in order: a later batch waits for this record.
+    await cluster.check(
+      cluster.writeChecks("next.json", { n: { type: "file_exists", path: "/" } }),
+    );
     await cluster.origin.kill();
     await cluster.restart(0);
     const answer = await cluster.results(batch, ({ states }) => assert("done" in states));
