@@ -4,6 +4,7 @@
  */
 import { HostError, ServiceError } from "../errors.ts";
 import type { ServiceCall } from "../services.ts";
+import { startTimer } from "./runtime.ts";
 
 /** Ends everything that belongs to one call. */
 export class CallEnd {
@@ -19,12 +20,12 @@ export class CallEnd {
     const late = new ServiceError(`${subject}: no answer within ${seconds} s`, {
       failure: "unreached",
     });
-    const timer = setTimeout(() => this.#ended.abort(late), Math.max(0, timeoutMs));
+    const cancelTimer = startTimer(timeoutMs, () => this.#ended.abort(late));
     const onAbort = () => this.#ended.abort(new HostError(`${subject}: the check has ended`));
     signal.addEventListener("abort", onAbort);
     if (signal.aborted) onAbort();
     this.#clear = () => {
-      clearTimeout(timer);
+      cancelTimer();
       signal.removeEventListener("abort", onAbort);
     };
   }

@@ -5,6 +5,7 @@
  */
 import { isIP } from "node:net";
 import { sameAddress } from "../address.ts";
+import { startTimer } from "./runtime.ts";
 
 /** A request to one of several addresses of a service. */
 export interface Asking {
@@ -31,7 +32,7 @@ export async function firstAnswer(
   const onAbort = () => answer.reject(signal.reason);
   signal.addEventListener("abort", onAbort);
   if (signal.aborted) onAbort();
-  let timer: ReturnType<typeof setTimeout> | undefined;
+  let cancelTimer = () => {};
   try {
     for (let attempt = 0, refused = 0;; attempt++) {
       const host = addresses[attempt % addresses.length]!;
@@ -47,13 +48,13 @@ export async function firstAnswer(
         continue;
       }
       const paused = Promise.withResolvers<undefined>();
-      timer = setTimeout(() => paused.resolve(undefined), asking.pauseMs);
+      cancelTimer = startTimer(asking.pauseMs, () => paused.resolve(undefined));
       const found = await Promise.race([answer.promise, paused.promise]);
-      clearTimeout(timer);
+      cancelTimer();
       if (found !== undefined) return found;
     }
   } finally {
-    clearTimeout(timer);
+    cancelTimer();
     signal.removeEventListener("abort", onAbort);
     for (const socket of sockets) socket.close();
   }

@@ -10,6 +10,7 @@ import type { DetachedActions, DetachedResult, DetachedStart, DetachedWait } fro
 import { isShellOf, runHelper, spawnSession } from "./helper.ts";
 import { endMarked, markOf, markScript } from "./marked_processes.ts";
 import { ACTION_NAME } from "./shell.ts";
+import { startTimer } from "./runtime.ts";
 
 /** Pause between two looks at the record of an action. */
 const POLL_MS = 250;
@@ -331,10 +332,10 @@ async function mustBeOwnDirectory(path: string): Promise<void> {
 /** Waits a moment, or until a signal aborts that has not aborted yet. */
 async function pause(signals: readonly (AbortSignal | undefined)[]): Promise<void> {
   const over = Promise.withResolvers<void>();
-  const timer = setTimeout(over.resolve, POLL_MS);
+  const cancelTimer = startTimer(POLL_MS, over.resolve);
   const wake = () => over.resolve();
   for (const signal of signals) signal?.addEventListener("abort", wake);
   await over.promise;
-  clearTimeout(timer);
+  cancelTimer();
   for (const signal of signals) signal?.removeEventListener("abort", wake);
 }

@@ -1,3 +1,4 @@
+import { startTimer } from "./runtime.ts";
 /**
  * Connects to the first address of a service that accepts, as "Happy Eyeballs" (RFC 8305): an
  * address that does not answer delays the next one by 250 ms only.
@@ -28,18 +29,18 @@ export function firstConnection<C extends { close(): void }>(
   const attempts = AbortSignal.any([signal, won.signal]);
   const first = Promise.withResolvers<C>();
   const errors = new Map<string, unknown>();
-  let timer: ReturnType<typeof setTimeout> | undefined;
+  let cancelTimer = () => {};
   const onOpen = (connection: C) => {
     if (won.signal.aborted) return connection.close();
-    clearTimeout(timer);
+    cancelTimer();
     first.resolve(connection);
     won.abort();
   };
   const next = () => {
-    clearTimeout(timer);
+    cancelTimer();
     const address = rest.shift();
     if (address === undefined || attempts.aborted) return;
-    if (rest.length > 0) timer = setTimeout(next, ATTEMPT_DELAY_MS);
+    if (rest.length > 0) cancelTimer = startTimer(ATTEMPT_DELAY_MS, next);
     open(address, attempts).then(onOpen, (error) => {
       errors.set(address, error);
       if (attempts.aborted || errors.size === addresses.length) {

@@ -8,6 +8,7 @@ import { HostError } from "../errors.ts";
 import { BoundedOutput } from "./bounded_output.ts";
 import { exists } from "./exists.ts";
 import { recordChild } from "./own_children.ts";
+import { startTimer } from "./runtime.ts";
 
 /** The program that runs all others. */
 export const SHELL = "/bin/sh";
@@ -230,12 +231,12 @@ export async function settledWithin(
   timeoutMs: number,
 ): Promise<boolean> {
   const late = Promise.withResolvers<boolean>();
-  const timer = setTimeout(() => late.resolve(false), timeoutMs);
+  const cancelTimer = startTimer(timeoutMs, () => late.resolve(false));
   const settled = promise.then(() => true, () => true);
   try {
     return await Promise.race([settled, late.promise]);
   } finally {
-    clearTimeout(timer);
+    cancelTimer();
   }
 }
 

@@ -37,19 +37,28 @@ export class DenoRandom implements Random {
   }
 }
 
-/** One-shot timers on `setTimeout`, without its maximum delay. */
+/** One-shot timers of the host. */
 export class DenoTimers implements Timers {
   /** Calls back once after `delayMs`, unless the returned function is called before. */
-  after(delayMs: number, callback: () => void): () => void {
-    let handle: ReturnType<typeof setTimeout>;
-    const wait = (remainingMs: number) => {
-      const stepMs = Math.min(remainingMs, LONGEST_DELAY_MS);
-      handle = setTimeout(
-        () => remainingMs > stepMs ? wait(remainingMs - stepMs) : callback(),
-        stepMs,
-      );
-    };
-    wait(Math.max(0, delayMs));
-    return () => clearTimeout(handle);
-  }
+  readonly after: Timers["after"] = startTimer;
+}
+
+/**
+ * Calls back once after `delayMs`, unless the returned function is called before. Unlike `setTimeout`
+ * it has no maximum delay, and it can always be cancelled: Deno 2.6 ignores `clearTimeout` if the timer
+ * is due in the current turn of the event loop.
+ */
+export function startTimer(delayMs: number, callback: () => void): () => void {
+  let isCancelled = false;
+  let cancelRest: (() => void) | undefined;
+  const handle = setTimeout(() => {
+    if (isCancelled) return;
+    if (delayMs > LONGEST_DELAY_MS) cancelRest = startTimer(delayMs - LONGEST_DELAY_MS, callback);
+    else callback();
+  }, Math.max(0, Math.min(delayMs, LONGEST_DELAY_MS)));
+  return () => {
+    isCancelled = true;
+    if (cancelRest === undefined) clearTimeout(handle);
+    else cancelRest();
+  };
 }

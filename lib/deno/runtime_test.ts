@@ -82,3 +82,12 @@ Deno.test("the clocks go on; the one of the wall has the time of day", () => {
   assert(wallMs >= before && wallMs <= Date.now());
   assert(clock.nowMs() >= start);
 });
+
+Deno.test("a timer that is cancelled does not call back, also if the runtime still fires it", () => {
+  withTimers(({ fire }) => {
+    let calls = 0;
+    new DenoTimers().after(20, () => calls++)();
+    fire();
+    assertEquals(calls, 0);
+  });
+});

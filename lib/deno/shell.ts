@@ -7,6 +7,7 @@ import { encodeUtf8 } from "../utf8.ts";
 import { BoundedOutput } from "./bounded_output.ts";
 import { isHelper, isShellOf, killQuietly, settledWithin, spawnSession } from "./helper.ts";
 import { endMarked, markOf, markScript } from "./marked_processes.ts";
+import { startTimer } from "./runtime.ts";
 
 /**
  * The drain of an action: a subshell that holds the pipe of the output open for reading (descriptor 4),
@@ -62,7 +63,7 @@ export async function runAction(command: string, options: ShellOptions): Promise
   const output = new BoundedOutput(child.stdout, { limitBytes, endMark });
   const drain = child.stdin.getWriter();
   const stop = Promise.withResolvers<"timed_out" | "aborted">();
-  const timer = setTimeout(() => stop.resolve("timed_out"), options.timeoutMs);
+  const cancelTimer = startTimer(options.timeoutMs, () => stop.resolve("timed_out"));
   const onAbort = () => stop.resolve("aborted");
   signal?.addEventListener("abort", onAbort);
   try {
@@ -75,7 +76,7 @@ export async function runAction(command: string, options: ShellOptions): Promise
     const text = new TextDecoder().decode(output.bytes());
     return { end, output: text, droppedBytes: output.droppedBytes };
   } finally {
-    clearTimeout(timer);
+    cancelTimer();
     signal?.removeEventListener("abort", onAbort);
     await output.close();
     if (output.isWhole) await drain.write(Uint8Array.of(LINE_FEED)).catch(() => {});

@@ -7,6 +7,7 @@ import { HostError } from "../errors.ts";
 import type { HostCall, OpenFile } from "../host.ts";
 import { Gathered } from "./gathered.ts";
 import { END_PART, type Part, runInParts } from "./marked_parts.ts";
+import { startTimer } from "./runtime.ts";
 
 /** Maximum length of a small file. */
 export const SMALL_FILE_MAX_BYTES: number = 64 * 1024;
@@ -65,10 +66,10 @@ class ReadFile implements OpenFile {
 async function readAll(paths: readonly string[]): Promise<(Uint8Array | undefined)[]> {
   const late = Promise.withResolvers<Part[]>();
   const stop = new AbortController();
-  const timer = setTimeout(() => {
+  const cancelTimer = startTimer(PATIENCE_MS, () => {
     stop.abort();
     late.resolve([]);
-  }, PATIENCE_MS);
+  });
   const answered = runInParts(READ_SCRIPT, {
     args: paths,
     outputLimitBytes: paths.length * 2 * SMALL_FILE_MAX_BYTES,
@@ -79,7 +80,7 @@ async function readAll(paths: readonly string[]): Promise<(Uint8Array | undefine
   });
   // A process that waits for a file system may not end even if it is killed.
   const parts = await Promise.race([answered, late.promise]);
-  clearTimeout(timer);
+  cancelTimer();
   return paths.map((_, index) => {
     const { output, code } = parts[index] ?? {};
     return code === 0 && output!.length <= SMALL_FILE_MAX_BYTES ? output : undefined;

@@ -7,6 +7,7 @@ import type { CommitOptions, Store, StoreValue } from "../runtime.ts";
 import { errorText, StoreError } from "../errors.ts";
 import { SpaceReserve } from "./space_reserve.ts";
 import { WalFiles } from "./wal_files.ts";
+import { startTimer } from "./runtime.ts";
 
 /** From this size on the log is emptied when nothing is committed: 1000 pages, as in SQLite. */
 const LOG_LARGE_BYTES = 4 * 1024 * 1024;
@@ -88,7 +89,7 @@ export class SqliteStore implements Store {
   #logBytes = 0;
   /** The size from which on it is tried again to empty the log. */
   #emptyAtBytes = 0;
-  #idle: ReturnType<typeof setTimeout> | undefined;
+  #cancelIdle = () => {};
   readonly #emptyAfterMs: number;
 
   /** Opens, locks and checks the database. Raises `StoreError`; the database is then closed. */
@@ -173,7 +174,7 @@ export class SqliteStore implements Store {
   /** Waits for all commits, closes the database and releases its lock. */
   async close(): Promise<void> {
     while (this.#syncing !== undefined) await this.#syncing;
-    clearTimeout(this.#idle);
+    this.#cancelIdle();
     this.#statements.clear();
     // After a failure the log may hold what the database lacks: the next daemon reads both.
     if (!this.#database.isOpen || this.#failure !== undefined) return;
@@ -198,7 +199,7 @@ export class SqliteStore implements Store {
       done(errors);
     } else this.#unsynced.push({ errors, done });
     if (this.#syncing !== undefined || (lazy && this.#unsyncedLazy < LAZY_COMMITS_MAX)) return;
-    clearTimeout(this.#idle);
+    this.#cancelIdle();
     this.#syncing = this.#sync();
   }
 
@@ -255,7 +256,7 @@ export class SqliteStore implements Store {
     // Not in a later microtask: the next commit must find that nothing flushes the log any more.
     this.#syncing = undefined;
     if (!this.#logIsAbove(LOG_LARGE_BYTES)) return;
-    this.#idle = setTimeout(() => this.#syncing ??= this.#sync(true), this.#emptyAfterMs);
+    this.#cancelIdle = startTimer(this.#emptyAfterMs, () => this.#syncing ??= this.#sync(true));
   }
 
   #logIsAbove(bytes: number): boolean {
