@@ -4,6 +4,7 @@
  * @module
  */
 import type { ByteStream, Timers } from "./runtime.ts";
+import { EVICTION_PAUSE_MS, EVICTIONS_PER_PAUSE } from "./limits.ts";
 
 /**
  * Result of `ConnectionLimit.accept`. `accepted`: the new connection counts from now on; the caller
@@ -126,7 +127,7 @@ function first<T>(items: Iterable<T>, matches: (item: T) => boolean): T | undefi
 }
 
 /**
- * The pause of a server after it has evicted or refused a connection. It limits the processor time
+ * The pause of a server after it has evicted or refused some connections. It limits the processor time
  * that a flood of connections costs, and gives each accepted connection time to send data before it
  * can be evicted.
  */
@@ -135,18 +136,19 @@ export class EvictionPause {
   #cancel = () => {};
   #end = () => {};
   #closed = false;
+  #evictions = 0;
 
-  /** Starts no timer before `wait`. */
+  /** Starts no timer before `evicted`. */
   constructor(options: { timers: Timers }) {
     this.#timers = options.timers;
   }
 
-  /** Resolves after `ms`, or as soon as `close` is called. */
-  async wait(ms: number): Promise<void> {
-    if (this.#closed) return;
+  /** Counts an eviction. Resolves when the next connection may be accepted, or `close` is called. */
+  async evicted(): Promise<void> {
+    if (this.#closed || ++this.#evictions % EVICTIONS_PER_PAUSE !== 0) return;
     await new Promise<void>((resolve) => {
       this.#end = resolve;
-      this.#cancel = this.#timers.after(ms, resolve);
+      this.#cancel = this.#timers.after(EVICTION_PAUSE_MS, resolve);
     });
   }
 

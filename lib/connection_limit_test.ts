@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { VirtualTime } from "../tests/support/virtual_time.ts";
+import { settle, VirtualTime } from "../tests/support/virtual_time.ts";
 import { ConnectionLimit, EvictionPause } from "./connection_limit.ts";
 import type { ByteStream } from "./runtime.ts";
 
@@ -89,17 +89,22 @@ Deno.test("authentication fails at its limit, and for a connection that is not o
   assertEquals([limit.authenticate(two!), limit.authenticate(unknown!)], [true, false]);
 });
 
-Deno.test("a pause ends after its time, or at once when it is closed", async () => {
+Deno.test("a pause follows eight evictions, and ends after its time or when it is closed", async () => {
   const time = new VirtualTime();
   const pause = new EvictionPause({ timers: time });
   let ended = 0;
-  const wait = () => pause.wait(5).then(() => ended++);
+  const wait = async () => {
+    for (let count = 0; count < 8; count++) await pause.evicted();
+    ended++;
+  };
   void wait();
-  await time.pass(4);
+  await settle();
+  await time.pass(1);
   assertEquals(ended, 0);
   await time.pass(1);
   assertEquals(ended, 1);
   const waiting = wait();
+  await settle();
   pause.close();
   await Promise.all([waiting, wait()]);
   assertEquals([ended, time.pending], [3, 0]);

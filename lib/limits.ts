@@ -140,7 +140,17 @@ export const CLIENT_WAITING_MAX = 64;
 export const CLIENT_PROMPT_MAX = 16;
 /** Open connections of clients that are not authenticated; a further one evicts the oldest. */
 export const CLIENT_UNAUTHENTICATED_MAX = 1_024;
-/** Pause of a server between an eviction and the next accept. */
+/**
+ * Connections that wait to be accepted: the default maximum of Linux (`somaxconn`). If more wait, Linux
+ * drops SYNs, also those of members and clients.
+ */
+export const LISTEN_BACKLOG = 4_096;
+/**
+ * Connections that a server evicts between two pauses. With fewer, `gcheck` gives up while it waits
+ * behind a full backlog; with more, a new connection has less time before it is evicted.
+ */
+export const EVICTIONS_PER_PAUSE = 8;
+/** Pause of a server that evicts connections, before it accepts the next one. */
 export const EVICTION_PAUSE_MS = 2;
 /** One message of the handshake between `gcheck` and its daemon. */
 export const CLIENT_HANDSHAKE_MAX_BYTES = 1024;

@@ -22,7 +22,6 @@ import {
   CLIENT_PROMPT_MAX,
   CLIENT_REQUEST_MAX_BYTES,
   CLIENT_WAITING_MAX,
-  EVICTION_PAUSE_MS,
 } from "../limits.ts";
 import { shareFiles } from "../file_shares.ts";
 import { utf8Length } from "../utf8.ts";
@@ -133,7 +132,7 @@ export class ClientServer {
     if (result.type === "accepted" && result.evicted === undefined) return;
     if (result.type === "accepted") result.evicted?.close();
     this.#tellCrowded();
-    await this.#pause.wait(EVICTION_PAUSE_MS);
+    await this.#pause.evicted();
   }
 
   /** Logs once each time that the connections reach their bound. */

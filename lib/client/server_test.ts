@@ -21,6 +21,7 @@ import {
   CLIENT_UNAUTHENTICATED_MAX,
   CLIENT_WAITING_MAX,
   EVICTION_PAUSE_MS,
+  LISTEN_BACKLOG,
 } from "../limits.ts";
 import type { ByteStream } from "../runtime.ts";
 import { decodeReply, encodeReply } from "./codec.ts";
@@ -355,4 +356,21 @@ Deno.test("closing the server ends its requests", async () => {
   await desk[Symbol.asyncDispose]();
   const error = await assertRejects(() => asking, UnreachableError);
   assertEquals(error.reason, "lost");
+});
+
+Deno.test("a client behind a full backlog of silent ones is served in half the time that it waits", async () => {
+  await using desk = new Desk();
+  const length = CLIENT_WAITING_MAX + CLIENT_PROMPT_MAX + CLIENT_UNAUTHENTICATED_MAX +
+    LISTEN_BACKLOG;
+  await Promise.all(Array.from({ length }, () => desk.connect()));
+  let replies: unknown;
+  collect(desk.client().request(MEMBERS)).then((got) => replies = got, (error) => replies = error);
+  for (
+    let ms = 0;
+    replies === undefined && ms < CLIENT_HANDSHAKE_TIMEOUT_MS / 2;
+    ms += EVICTION_PAUSE_MS
+  ) {
+    await desk.time.pass(EVICTION_PAUSE_MS);
+  }
+  assertEquals(replies, [{ type: "done" }]);
 });

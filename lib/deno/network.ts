@@ -7,7 +7,7 @@ import { isIP } from "node:net";
 import process from "node:process";
 import { formatAddress } from "../address.ts";
 import { AddressError, StreamError } from "../errors.ts";
-import { DATAGRAM_MAX_BYTES } from "../limits.ts";
+import { DATAGRAM_MAX_BYTES, LISTEN_BACKLOG } from "../limits.ts";
 import { Lanes } from "./lanes.ts";
 import { defaultInterfaces4, defaultInterfaces6, ROUTE_FILES } from "./routes.ts";
 import { readThroughShellSync } from "./helper.ts";
@@ -19,6 +19,7 @@ import type {
   Network,
   StreamListener,
 } from "../runtime.ts";
+import { startTimer } from "./runtime.ts";
 
 /** How an IPv6 socket names an IPv4 peer (RFC 4291, section 2.5.5.2). */
 const MAPPED_PREFIX = "::ffff:";
@@ -31,12 +32,6 @@ const BRIDGES = /^(?:docker|br-|veth|virbr|vnet|lxcbr|lxdbr|incusbr|cni|flannel|
  * long as no name server answers.
  */
 const LOOKUPS = { active: 8, total: 8 };
-
-/**
- * Connections that wait to be accepted: the default maximum of Linux (`somaxconn`). If more wait, Linux
- * drops SYNs, also those of members and clients. Deno's default is 511.
- */
-const LISTEN_BACKLOG = 4_096;
 
 /** The network of the host that this program runs on. */
 export class DenoNetwork implements Network {
@@ -72,7 +67,10 @@ export class DenoNetwork implements Network {
   ): Promise<ByteStream> {
     // The rest of a deadline that has passed is negative.
     const timeoutMs = Math.max(0, Math.ceil(options.timeoutMs));
-    const timeout = AbortSignal.timeout(timeoutMs);
+    // Not `AbortSignal.timeout`, whose timer would wake the program long after the connection is open.
+    const late = new AbortController();
+    const cancelTimer = startTimer(timeoutMs, () => late.abort());
+    const timeout = late.signal;
     const signal = options.signal === undefined
       ? timeout
       : AbortSignal.any([timeout, options.signal]);
@@ -91,6 +89,8 @@ export class DenoNetwork implements Network {
       throw new StreamError(`cannot connect to ${formatAddress(to)} (TCP): ${reason}`, {
         cause: error,
       });
+    } finally {
+      cancelTimer();
     }
   }
 
@@ -277,8 +277,9 @@ function addressOf(address: Deno.Addr): Address {
 }
 
 function unmapped(host: string): string {
+  if (!host.startsWith(MAPPED_PREFIX)) return host;
   const rest = host.slice(MAPPED_PREFIX.length);
-  return host.startsWith(MAPPED_PREFIX) && isIP(rest) === 4 ? rest : host;
+  return isIP(rest) === 4 ? rest : host;
 }
 
 function listenError(

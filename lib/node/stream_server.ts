@@ -8,7 +8,6 @@ import { StreamError, WireError } from "../errors.ts";
 import {
   DECOMPRESSED_MAX_BYTES,
   DECOMPRESSION_WINDOW_MS,
-  EVICTION_PAUSE_MS,
   STREAM_DEADLINE_MS,
   STREAMS_MAX_BYTES,
 } from "../limits.ts";
@@ -70,7 +69,7 @@ export class StreamServer {
       if (result.type === "accepted") void this.#serve(stream);
       else stream.close();
       if (result.type === "refused" || result.evicted !== undefined) {
-        await this.#pause.wait(EVICTION_PAUSE_MS);
+        await this.#pause.evicted();
       }
     }
   }

@@ -21,8 +21,6 @@ const CONNECTIONS = 1_200;
 const ATTACK_MS = 11_000;
 /** Where timers of this very process come so late, a probe that was missed says nothing. */
 const STARVED_MS = 300;
-/** Half of the time that `gcheck` waits for a greeting. */
-const DAEMON_STARVED_MS = 2_500;
 const ATTEMPTS = 6;
 
 /** The beginnings of user messages of 4 GiB and of 8 MiB (memberlist), and of a hello of 1,000 bytes. */
@@ -74,25 +72,11 @@ interface Siege extends Strangers {
 async function withstand(siege: Siege): Promise<void> {
   for (let attempt = 1;; attempt++) {
     using lateness = new Lateness();
-    const { pid } = siege.cluster.origin;
-    const beforeMs = runQueueMs(pid);
     try {
       return await besiege(siege);
     } catch (error) {
-      const waitedMs = runQueueMs(pid) - beforeMs;
-      const greetedLate = String(error).includes("says nothing") && waitedMs >= DAEMON_STARVED_MS;
-      print(`    attempt ${attempt}: the daemon waited ${Math.round(waitedMs)} ms for a core`);
-      if (lateness.latestMs < STARVED_MS && !greetedLate || attempt === ATTEMPTS) throw error;
+      if (lateness.latestMs < STARVED_MS || attempt === ATTEMPTS) throw error;
     }
-  }
-}
-
-/** How long the main thread of a process has waited for a core; 0 if the kernel does not say. */
-function runQueueMs(pid: number): number {
-  try {
-    return Number(Deno.readTextFileSync(`/proc/${pid}/schedstat`).split(" ")[1]) / 1e6;
-  } catch {
-    return 0;
   }
 }
 
