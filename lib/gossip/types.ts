@@ -32,7 +32,7 @@ export interface Peer extends NodeReference {
   /** Whether it is known from before a restart of this node only, and counts as failed until it joins. */
   readonly unheard?: true;
   /** Whether nothing proves yet that it is at its address: it has not answered this node. */
-  readonly unverified?: true;
+  readonly unverified?: boolean;
 }
 
 /** The membership, read when it is needed. */

@@ -17,7 +17,7 @@ export interface LinkPeer {
   /** Set if only this transport reaches the member. */
   readonly degraded?: "udp" | "tcp";
   /** Whether nothing proves yet that it is at its address. */
-  readonly unverified?: true;
+  readonly unverified?: boolean;
 }
 
 /** The membership, read at each use. */

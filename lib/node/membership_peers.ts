@@ -12,8 +12,8 @@ import { NODE_PROTOCOL, type ProtocolVersions } from "../version.ts";
 export interface Members {
   /** This node. */
   self(): Member;
-  /** All members, this node included. */
-  members(): Iterable<Member>;
+  /** All members, this node included; another array after each change. */
+  members(): readonly Member[];
   /** One by name, this node included. */
   member(name: string): Member | undefined;
   /** The address of another live node that has the name of this member. Default: there is none. */
@@ -34,6 +34,8 @@ export class MembershipPeers implements PeerView {
   readonly #decoded = new WeakMap<Uint8Array, MemberMeta>();
   /** Dissemination reads several for each message. A member that changes is a new object. */
   readonly #peers = new WeakMap<Member, Peer>();
+  /** Dissemination reads all members three times for each batch. */
+  #others: { readonly of?: readonly Member[]; readonly peers: readonly Peer[] } = { peers: [] };
 
   /** Reads the given membership. */
   constructor(members: Members) {
@@ -46,11 +48,14 @@ export class MembershipPeers implements PeerView {
   }
 
   /** Every member known but this node, in no order. */
-  *peers(): Iterable<Peer> {
-    const self = this.#members.self().name;
-    for (const member of this.#members.members()) {
-      if (member.name !== self) yield this.#peer(member);
+  peers(): readonly Peer[] {
+    const members = this.#members.members();
+    if (members !== this.#others.of) {
+      const self = this.#members.self().name;
+      const peers = members.filter(({ name }) => name !== self).map((each) => this.#peer(each));
+      this.#others = { of: members, peers };
     }
+    return this.#others.peers;
   }
 
   /** One member by name, this node included. */
@@ -70,23 +75,34 @@ export class MembershipPeers implements PeerView {
   }
 
   #peer(member: Member): Peer {
-    const known = this.#peers.get(member);
-    const unverified = this.#members.isUnverified?.(member.name) ?? false;
-    if (known !== undefined && unverified === (known.unverified ?? false)) return known;
-    const peer = this.#newPeer(member);
+    return this.#peers.get(member) ?? this.#addPeer(member);
+  }
+
+  #addPeer(member: Member): Peer {
+    const { name, address, state, degraded, incarnation } = member;
+    const peer = Object.assign(new Verification(name, this.#members), {
+      ...{ address, state },
+      ...this.meta(member),
+      ...(degraded === undefined ? {} : { degraded }),
+      ...(incarnation === 0 ? { unheard: true as const } : {}),
+    });
     this.#peers.set(member, peer);
     return peer;
   }
+}
 
-  #newPeer(member: Member): Peer {
-    const { name, address, state, degraded, incarnation } = member;
-    return {
-      ...{ name, address, state },
-      ...this.meta(member),
-      ...(degraded === undefined ? {} : { degraded }),
-      ...(incarnation === 0 ? { unheard: true } : {}),
-      ...(this.#members.isUnverified?.(name) ? { unverified: true } : {}),
-    };
+/** The part of a peer that changes while its member stays the same object. */
+class Verification {
+  readonly name: string;
+  readonly #members: Members;
+
+  constructor(name: string, members: Members) {
+    this.name = name;
+    this.#members = members;
+  }
+
+  get unverified(): boolean {
+    return this.#members.isUnverified?.(this.name) ?? false;
   }
 }
 

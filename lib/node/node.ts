@@ -294,7 +294,13 @@ export class Node {
       : this.membership.receiveStream(from, message);
   }
 
+  #onUserPacket({ from, payload }: SwimEvent & { type: "user_message" }): void {
+    if (isSerfMessage(payload)) return;
+    this.#gossip.receiveUserMessage({ from, payload, carrier: "packet" });
+  }
+
   #onMemberEvent(event: SwimEvent): void {
+    if (event.type === "user_message") return this.#onUserPacket(event);
     logMemberEvent(event, { log: this.#options.runtime.log, self: this.#options.name });
     this.#options.state.known?.notice(event);
     this.#formerNames.notice(event);
@@ -312,10 +318,6 @@ export class Node {
         return this.dissemination.memberChanged(event.member.name);
       case "member_forgotten":
         return this.dissemination.memberChanged(event.name);
-      case "user_message":
-        if (isSerfMessage(event.payload)) return;
-        this.#gossip.receiveUserMessage({ ...event, carrier: "packet" });
-        return;
       case "dropped":
         return this.drops.add({ ...event, from: formatAddress(event.from) });
       case "left":

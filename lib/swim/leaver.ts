@@ -105,7 +105,11 @@ export class Leaver {
     this.#state = "leaving";
     node.leaving = true;
     const { name, incarnation } = node.self.member;
-    node.self.member = { ...node.self.member, state: "left", stateSinceMs: node.nowMs() };
+    node.table.update(node.self, {
+      ...node.self.member,
+      state: "left",
+      stateSinceMs: node.nowMs(),
+    });
     const message = encodeMessage({ type: "dead", name, incarnation, from: name });
     node.broadcasts.membership.queue(name, message);
     if (node.table.activeCount > 0) return this.#announce();

@@ -18,8 +18,8 @@ export interface FinalCheck {
 
 /** One member with the machine's bookkeeping. */
 export interface MemberRecord {
-  /** Replaced as a whole at each change, so that a reference to it is a snapshot. */
-  member: Member;
+  /** Replaced as a whole by `MemberTable.update`, so that a reference to it is a snapshot. */
+  readonly member: Member;
   /** Index in the list of active members; -1 for this node and for failed and left members. */
   index: number;
   /** Time of its last ack to a ping of this node, direct, indirect or over TCP. */
@@ -97,6 +97,8 @@ export class MemberTable {
   readonly #left = new Map<string, MemberRecord>();
   /** Members that failed or left recently, oldest first; may hold stale entries. */
   readonly #recent: MemberRecord[] = [];
+  /** What `members` has returned, until a member changes. */
+  #members: readonly Member[] | undefined;
 
   /** Begins empty. */
   constructor(options: { readonly random: Random }) {
@@ -138,9 +140,9 @@ export class MemberTable {
     return this.#byAddress.get(addressKey(address));
   }
 
-  /** All records, in the order in which they were added. */
-  records(): Iterable<MemberRecord> {
-    return this.#byName.values();
+  /** All members; the same array until one of them changes. */
+  members(): readonly Member[] {
+    return this.#members ??= Array.from(this.#byName.values(), ({ member }) => member);
   }
 
   /** The alive and suspect members without this node, in no order. */
@@ -161,6 +163,7 @@ export class MemberTable {
       timerToken: 0,
       timerDueMs: 0,
     };
+    this.#members = undefined;
     this.#byName.set(member.name, record);
     this.#byAddress.set(addressKey(member.address), record);
     if (options.self !== true) this.#addToList(record);
@@ -170,7 +173,8 @@ export class MemberTable {
   /** Replaces a record's member, and moves the record if its state or address has changed. */
   update(record: MemberRecord, member: Member): void {
     const before = record.member;
-    record.member = member;
+    (record as { member: Member }).member = member;
+    this.#members = undefined;
     if (before.address !== member.address) {
       this.#dropAddress(record, before.address);
       record.verified = false;
@@ -188,6 +192,7 @@ export class MemberTable {
     const { name, state, address } = record.member;
     this.#removeFromList(record, state);
     this.#byName.delete(name);
+    this.#members = undefined;
     this.#dropAddress(record, address);
     record.timerToken = -1;
   }

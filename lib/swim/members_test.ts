@@ -76,7 +76,9 @@ Deno.test("the table stays consistent through thousands of changes", () => {
     else setState(table, { name, state: random.pick(states) });
     if (random.chance(0.3)) table.nextToProbe();
   }
-  const held = [...table.records()].filter(({ member }) => member.name !== "self");
+  const held = table.members().map(({ name }) => table.get(name)!).filter(({ member }) =>
+    member.name !== "self"
+  );
   const active = held.filter(({ member }) => ["alive", "suspect"].includes(member.state));
   assertEquals(new Set(table.active()), new Set(active));
   assertEquals(table.activeCount, active.length);

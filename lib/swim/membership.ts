@@ -292,9 +292,9 @@ export class Membership {
     return this.#node.self.member;
   }
 
-  /** All members, this node included, in no order. */
-  *members(): Iterable<Member> {
-    for (const { member } of this.#node.table.records()) yield member;
+  /** All members, this node included, in no order; the same array until one of them changes. */
+  members(): readonly Member[] {
+    return this.#node.table.members();
   }
 
   /** The member with this name, this node included. */

@@ -241,7 +241,7 @@ export class StateMessages {
     this.#suspicions.end(record);
     this.#broadcast(message);
     const { degraded: _, ...member } = record.member;
-    record.member = member;
+    this.#node.table.update(record, member);
     this.#update(record, {
       state: left ? "left" : "dead",
       incarnation: message.incarnation,
