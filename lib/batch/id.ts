@@ -16,7 +16,9 @@ export const ID_BYTES = 16;
 export const ID_CHARACTERS = 26;
 /** Crockford's base 32, as ULIDs use it. */
 const ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
-/** Its characters' codes. */
+/** An id in its canonical form. */
+const CANONICAL = new RegExp(`^[0-7][${ALPHABET}]{${ID_CHARACTERS - 1}}$`);
+/** The codes of the alphabet. */
 const CODES: readonly number[] = Array.from(ALPHABET, (character) => character.charCodeAt(0));
 /** What each character is worth, by its code; -1 for those that are none. */
 const VALUES: readonly number[] = Array.from(
@@ -53,11 +55,7 @@ export function issueTimeOf(id: BatchId): number {
 
 /** Whether a text is an id in its one canonical form. */
 export function isBatchId(text: string): boolean {
-  if (text.length !== ID_CHARACTERS || valueAt(text, 0) > 7) return false;
-  for (let index = 0; index < ID_CHARACTERS; index++) {
-    if (valueAt(text, index) < 0) return false;
-  }
-  return true;
+  return CANONICAL.test(text);
 }
 
 /** The id's 16 bytes, or their place in `into` from `offset`. Raises `WireError` on what is no id. */
@@ -74,7 +72,7 @@ export function idToBytes(
   let bits = 0;
   let held = 0;
   for (let index = ID_CHARACTERS - 1; at > start; index--) {
-    held |= valueAt(id, index) << bits;
+    held |= VALUES[id.charCodeAt(index)]! << bits;
     bits += 5;
     if (bits >= 8) {
       bytes[--at] = held & 0xff;
@@ -100,10 +98,6 @@ export function idFromBytes(bytes: Uint8Array, offset = 0): BatchId {
   }
   // In one go: digests bring ids by the thousand, and a text built of pieces has to be joined later.
   return String.fromCharCode(...codes);
-}
-
-function valueAt(text: string, index: number): number {
-  return VALUES[text.charCodeAt(index)] ?? -1;
 }
 
 /** An id as 16 bytes, as nodes send it. */

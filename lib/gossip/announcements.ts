@@ -99,6 +99,7 @@ export class Announcements {
    * are none.
    */
   notice(maxBytes: number): Uint8Array | undefined {
+    if (this.#noticed.size === 0) return undefined;
     const nowMs = this.#context.clock.nowMs();
     for (const [id, untilMs] of this.#noticed) {
       if (nowMs < untilMs) break;
@@ -146,7 +147,7 @@ export class Announcements {
 
   /** `undefined` if none of the batches is remembered any more. */
   #encode(ids: readonly BatchId[]): Uint8Array | undefined {
-    const batches = ids.flatMap((id) => this.#history.whole(id) ?? []);
+    const batches = this.#history.wholeOf(ids);
     if (batches.length === 0) return undefined;
     return encodeGossip(digestOf(batches, { from: selfReference(this.#context.peers) }));
   }
@@ -176,9 +177,12 @@ export class Announcements {
     let first: Peer | undefined;
     let next: Peer | undefined;
     for (const peer of this.#context.peers.peers()) {
+      const isFirst = first === undefined || peer.name < first.name;
+      const isNext = peer.name > name && (next === undefined || peer.name < next.name);
+      if (!isFirst && !isNext) continue;
       if (peer.state !== "alive" || !peer.runsGossipcheck || peer.unverified) continue;
-      if (first === undefined || peer.name < first.name) first = peer;
-      if (peer.name > name && (next === undefined || peer.name < next.name)) next = peer;
+      if (isFirst) first = peer;
+      if (isNext) next = peer;
     }
     return next ?? first;
   }

@@ -87,7 +87,7 @@ export class AntiEntropy {
       !this.#history.hasSeen(id) && nowMs >= (this.#askedUntilMs.get(id) ?? -Infinity) &&
       nowMs >= (this.#refusedUntilMs.get(refusalKey(id, known)) ?? -Infinity)
     );
-    this.ask(known, lacking);
+    if (lacking.length > 0) this.ask(known, lacking);
     if (message.compare === 0) return;
     const mine = this.#digest({ buckets: message.compare });
     const cancelled = new Set(message.cancelled);

@@ -122,8 +122,8 @@ const MESSAGE: Codec<GossipMessage> = mapped(
     payload: PAYLOAD,
   }),
   {
-    write: ({ from, ...payload }) => ({ version: NODE_PROTOCOL.current, from, payload }),
-    read: ({ from, payload }) => ({ ...payload, from }),
+    write: (payload) => ({ version: NODE_PROTOCOL.current, from: payload.from, payload }),
+    read: ({ from, payload }) => Object.assign(payload, { from }),
   },
 );
 

@@ -95,7 +95,8 @@ export function mayJoinSoon(
 
 /** This node, as it names itself in messages. */
 export function selfReference(peers: PeerView): NodeReference {
-  return { name: peers.self.name, address: peers.self.address };
+  const { name, address } = peers.self;
+  return { name, address };
 }
 
 /** A node with its address by the membership or, if that does not know it, its own. */

@@ -8,7 +8,7 @@ import type { NodeReference } from "../address.ts";
 import type { BatchId } from "../batch/id.ts";
 import type { RememberedBatch } from "./history.ts";
 import type { DigestMessage } from "./messages.ts";
-import { murmur3 } from "./murmur3.ts";
+import { textHash } from "./hashes.ts";
 
 /** Number of buckets. More: fewer ids to send for each difference, and more bytes in every round. */
 const BUCKETS = 16;
@@ -31,8 +31,7 @@ export function digestOf(
 
 /** The hash of an id, 32 bits; all nodes compute the same. */
 export function idHash(id: BatchId): number {
-  const characters = Uint32Array.from(id, (character) => character.charCodeAt(0));
-  return murmur3(characters, { at: 0, count: characters.length, seed: 0 });
+  return textHash(id, 0);
 }
 
 /** Whether an id of this hash is in one of these buckets. */

@@ -15,7 +15,7 @@ const BATCHES = Array.from({ length: 500 }, (_, number) => ({
 }));
 
 Deno.test("the hash of an id is fixed: all nodes compute the same", () => {
-  assertEquals([idHash(testId(0)), idHash(testId(1))], [708_416_502, 4_291_533_244]);
+  assertEquals([idHash(testId(0)), idHash(testId(1))], [3_749_996_332, 2_828_757_049]);
 });
 
 Deno.test("sums do not depend on the order, and differ in the bucket of each change", () => {

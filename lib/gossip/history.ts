@@ -131,6 +131,13 @@ export class History {
     return entry === undefined || this.#expired(entry) ? undefined : entry;
   }
 
+  /** Those of these batches that are held whole and have not expired. */
+  wholeOf(ids: readonly BatchId[]): RememberedBatch[] {
+    const nowMs = this.#options.clock.nowMs();
+    return ids.map((id) => this.#whole.get(id)).filter((entry) => entry !== undefined)
+      .filter((entry) => !this.#expired(entry, nowMs));
+  }
+
   /** How long ago the batch was issued, as far as this node knows. */
   ageMs(entry: RememberedBatch): number {
     return Math.max(0, Math.round(this.#options.clock.nowMs() - entry.issuedAtLocalMs));

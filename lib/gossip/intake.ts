@@ -197,7 +197,7 @@ export class Intake {
 
   /** Whether the batch was cancelled, also if it has not come. */
   isCancelled(batchId: BatchId): boolean {
-    return this.#cancelled.has(batchId);
+    return this.#cancelled.size > 0 && this.#cancelled.has(batchId);
   }
 
   /** Handles `start`, which the origin sends again until this node reports. */

@@ -10,7 +10,7 @@
  */
 import type { BatchId } from "../batch/id.ts";
 import type { GossipContext } from "./context.ts";
-import { TextHash } from "./murmur3.ts";
+import { textHash } from "./hashes.ts";
 import type { OutgoingMessage } from "./sends.ts";
 import type { Peer } from "./types.ts";
 
@@ -35,7 +35,6 @@ interface Placed {
 /** Pushes messages to the members that one node is responsible for. */
 export class PushTree {
   readonly #context: Pick<GossipContext, "peers" | "sends" | "settings">;
-  readonly #hash = new TextHash();
 
   /** Sends nothing until `push`. */
   constructor(context: Pick<GossipContext, "peers" | "sends" | "settings">) {
@@ -48,8 +47,8 @@ export class PushTree {
    */
   push({ batchId, heads, exclude, encode, ...outgoing }: Push): void {
     const { peers, sends, settings: { gossipGroup } } = this.#context;
-    const seed = this.#hash.of(batchId, 0);
-    const self = this.#hash.of(peers.self.name, seed);
+    const seed = textHash(batchId, 0);
+    const self = textHash(peers.self.name, seed);
     const reach = Math.min(RING - 1, ...heads.map((head) => distance(self, head)));
     const members = this.#membersWithin(reach, { seed, self, exclude: new Set(exclude) });
     if (members.length === 0) return;
@@ -72,9 +71,9 @@ export class PushTree {
   ): Placed[] {
     const members: Placed[] = [];
     for (const peer of this.#context.peers.peers()) {
-      if (peer.state !== "alive" || !peer.runsGossipcheck || exclude.has(peer.name)) continue;
-      const away = distance(self, this.#hash.of(peer.name, seed));
-      if (away < reach) members.push({ peer, distance: away });
+      if (peer.state !== "alive" || !peer.runsGossipcheck) continue;
+      const away = distance(self, textHash(peer.name, seed));
+      if (away < reach && !exclude.has(peer.name)) members.push({ peer, distance: away });
     }
     return nearestFirst(members);
   }

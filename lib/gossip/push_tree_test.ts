@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertLess } from "@std/assert";
 import { testId } from "../../tests/support/batches.ts";
 import { peerOf } from "../../tests/support/gossip_recorder.ts";
-import { TextHash } from "./murmur3.ts";
+import { textHash } from "./hashes.ts";
 import { PushTree } from "./push_tree.ts";
 import { Sends } from "./sends.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "./settings.ts";
@@ -89,9 +89,8 @@ Deno.test("every member gets a message once, in as many hops as the fan-out allo
 });
 
 Deno.test("the parts of the node that begins cover the whole ring: the last one ends at itself", () => {
-  const hash = new TextHash();
   const { heads } = pushFrom("n0", { peers: membersOf(50), gossipGroup: 3 });
-  assertEquals(heads.at(-1), hash.of("n0", hash.of(testId(1), 0)));
+  assertEquals(heads.at(-1), textHash("n0", textHash(testId(1), 0)));
 });
 
 Deno.test("each batch has a tree of its own", () => {

@@ -7,9 +7,10 @@
  */
 import type { NodeReference } from "../address.ts";
 import type { Batch } from "../batch/batch.ts";
-import { matchesTarget } from "../batch/target.ts";
+import { matchesTarget, type Target } from "../batch/target.ts";
+import type { Random } from "../runtime.ts";
 import type { GossipContext } from "./context.ts";
-import { TextHash } from "./murmur3.ts";
+import { textHash } from "./hashes.ts";
 import { draw, sample } from "./sample.ts";
 import type { Peer } from "./types.ts";
 
@@ -50,9 +51,7 @@ export function reportWay(
     state === "alive" && runsGossipcheck
   );
   if (members.length <= AT_ONCE) return { delayMs: 0 };
-  const some = sample(members, { count: SAMPLE, random });
-  const reports = members.length * some.filter((peer) => matchesTarget(target, peer)).length /
-    some.length;
+  const reports = members.length * targetedShare(members, { target, random });
   const delayMs = random.next() * REPORT_MS * Math.max(0, reports - AT_ONCE);
   if (reports < POOLED_FROM || bytes > POOLED_MAX_BYTES) return { delayMs };
   const others = draw(members, { count: Math.ceil(members.length * LARGEST_SHARE), random })
@@ -62,17 +61,26 @@ export function reportWay(
   return { delayMs: random.next() * POOLED_REPORT_MS * reports, relay };
 }
 
+/** Estimates which share of the members a batch is for. */
+function targetedShare(
+  members: readonly Peer[],
+  { target, random }: { readonly target: Target; readonly random: Random },
+): number {
+  if (target.where === undefined && target.nodes === undefined) return 1;
+  const some = sample(members, { count: SAMPLE, random });
+  return some.filter((peer) => matchesTarget(target, peer)).length / some.length;
+}
+
 /**
  * The member whose name has the least hash, which is another one for each batch. Nodes that draw at
  * random from the same members mostly find the same few.
  */
 function leastHash(members: readonly Peer[], batchId: string): NodeReference | undefined {
-  const hash = new TextHash();
-  const seed = hash.of(batchId, 0);
+  const seed = textHash(batchId, 0);
   let least = Infinity;
   let found: NodeReference | undefined;
   for (const { name, address } of members) {
-    const hashed = hash.of(name, seed);
+    const hashed = textHash(name, seed);
     if (hashed >= least) continue;
     least = hashed;
     found = { name, address };

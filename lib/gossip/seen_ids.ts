@@ -6,7 +6,7 @@
  */
 import type { BatchId } from "../batch/id.ts";
 import { ID_BYTES, idFromBytes, idToBytes } from "../batch/id.ts";
-import { murmur3 } from "./murmur3.ts";
+import { murmur3 } from "./hashes.ts";
 
 /** Room for ids at first. */
 const FIRST_CAPACITY = 64;

@@ -1,6 +1,6 @@
 /** Published values of MurmurHash3_x86_32, and of another implementation where none are published. */
 import { assertEquals } from "@std/assert";
-import { murmur3 } from "./murmur3.ts";
+import { murmur3 } from "./hashes.ts";
 
 function wordsOf(bytes: Uint8Array<ArrayBuffer>): Uint32Array {
   return new Uint32Array(bytes.buffer);
