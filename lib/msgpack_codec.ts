@@ -80,11 +80,11 @@ export interface DecodeOptions<T> {
  * views of `bytes`. Raises `WireError`.
  */
 export function decodeMessage<T>(bytes: Uint8Array, options: DecodeOptions<T>): T {
-  const { codec, what, maxBytes = Infinity, ...bounds } = options;
+  const { codec, what, maxBytes = Infinity } = options;
   if (bytes.length > maxBytes) {
     throw new WireError("too_large", `${what} is ${bytes.length} bytes long; maximum ${maxBytes}`);
   }
-  const length = scanValue({ bytes, start: 0, end: bytes.length }, bounds);
+  const length = scanValue({ bytes, start: 0, end: bytes.length }, options);
   if (length !== bytes.length) {
     throw new WireError("malformed", `${what} is followed by ${bytes.length - length} bytes`);
   }
@@ -161,9 +161,8 @@ export function bytes({ min = 0, max }: { min?: number; max: number }): Codec<Ui
 /** One of the given strings. */
 export function oneOf<const T extends string>(choices: readonly T[]): Codec<T> {
   return asIs((value, at) => {
-    const found = choices.find((choice) => choice === value);
-    if (found === undefined) throw malformed(at, `one of ${choices.join(", ")}`);
-    return found;
+    if (!choices.includes(value as T)) throw malformed(at, `one of ${choices.join(", ")}`);
+    return value as T;
   });
 }
 
@@ -246,14 +245,14 @@ export function record<T extends object>(fields: Fields<T>): Codec<T> {
   return {
     encode: (value) => {
       const map: Record<string, ValueType> = {};
-      for (const [key, codec] of entries) {
+      for (const { key, codec } of entries) {
         if (value[key] !== undefined) map[key] = codec.encode(value[key]);
       }
       return map;
     },
     decode: (value, at) => {
       const map = mapOf(value, at);
-      return objectOf<T>(entries, { at, valueOf: (key) => own(map, key) });
+      return objectOf<T>(entries, { at, values: entries.map(({ key }) => own(map, key)) });
     },
   };
 }
@@ -265,10 +264,10 @@ export function record<T extends object>(fields: Fields<T>): Codec<T> {
 export function row<T extends object>(fields: Fields<T>): Codec<T> {
   const entries = entriesOf(fields);
   return {
-    encode: (value) => entries.map(([key, codec]) => codec.encode(value[key])),
+    encode: (value) => entries.map(({ key, codec }) => codec.encode(value[key])),
     decode: (value, at) => {
       if (!Array.isArray(value)) throw malformed(at, "an array");
-      return objectOf<T>(entries, { at, valueOf: (_, index) => value[index] });
+      return objectOf<T>(entries, { at, values: value });
     },
   };
 }
@@ -361,23 +360,21 @@ function codecOf<T>(codecs: ReadonlyMap<unknown, Codec<T>>, tag: unknown): Codec
   return codec;
 }
 
-function entriesOf<T>(fields: Fields<T>): [keyof T & string, Codec<unknown>][] {
-  return Object.entries(fields) as [keyof T & string, Codec<unknown>][];
+/** A property and its codec; not a pair, which takes an iterator to destructure. */
+type Entry<T> = { readonly key: keyof T & string; readonly codec: Codec<unknown> };
+
+function entriesOf<T>(fields: Fields<T>): Entry<T>[] {
+  return Object.keys(fields).map((key) => ({ key, codec: fields[key as keyof T] }) as Entry<T>);
 }
 
-/** Decodes each property; undefined ones are left out. */
-function objectOf<T>(
-  entries: readonly [keyof T & string, Codec<unknown>][],
-  { at, valueOf }: {
-    readonly at: string;
-    readonly valueOf: (key: keyof T & string, index: number) => unknown;
-  },
-): T {
+/** Decodes each property from the value at its index; undefined ones are left out. */
+function objectOf<T>(entries: Entry<T>[], { at, values }: { at: string; values: unknown[] }): T {
   const result: Record<string, unknown> = {};
-  entries.forEach(([key, codec], index) => {
-    const found = codec.decode(valueOf(key, index), `${at}.${key}`);
+  for (let index = 0; index < entries.length; index++) {
+    const { key, codec } = entries[index]!;
+    const found = codec.decode(values[index], `${at}.${key}`);
     if (found !== undefined) result[key] = found;
-  });
+  }
   return result as T;
 }
 

@@ -33,7 +33,7 @@ export class ValueScanner {
    * `limitBytes` is the maximum length of the value, `maxValues` the maximum number of values in it
    * (default `MESSAGE_MAX_VALUES`).
    */
-  constructor(options: { limitBytes: number; maxValues?: number }) {
+  constructor(options: { limitBytes: number; maxValues?: number | undefined }) {
     this.#limitBytes = options.limitBytes;
     this.#maxValues = options.maxValues ?? MESSAGE_MAX_VALUES;
   }
@@ -49,7 +49,9 @@ export class ValueScanner {
       const type = bytes[start + this.#offset]!;
       const header = headerBytes(type);
       if (this.#offset + header > arrived) return undefined;
-      this.#step(type, sizeField({ bytes, at: start + this.#offset + 1, width: header - 1 }));
+      const size = header === 1 ? 0 : declaredSize(bytes, start + this.#offset);
+      this.#offset += header + payloadBytes(type, size);
+      this.#count(childCount(type, size));
     }
     return this.#pending.length === 0 && this.#offset <= arrived ? this.#offset : undefined;
   }
@@ -59,9 +61,8 @@ export class ValueScanner {
     return this.#offset + (this.#pending.length > 0 ? 1 : 0);
   }
 
-  #step(type: number, size: number): void {
-    const children = childCount(type, size);
-    this.#offset += headerBytes(type) + payloadBytes(type, size);
+  /** Counts the value that was just passed. */
+  #count(children: number): void {
     // Each child takes at least one byte, so that a count is limited as a length is.
     if (this.#offset + children > this.#limitBytes) {
       throw new WireError(
@@ -91,9 +92,9 @@ export class ValueScanner {
  * Returns the length of the value that starts at `start` and must be complete. `maxValues` as in
  * `ValueScanner`. Raises `WireError`, also (`truncated`) if the value is not complete.
  */
-export function scanValue(window: ScanWindow, options: { maxValues?: number } = {}): number {
+export function scanValue(window: ScanWindow, { maxValues }: { maxValues?: number } = {}): number {
   // All bytes were received, so a declared length needs no limit: a too long value is truncated.
-  const length = new ValueScanner({ limitBytes: Infinity, ...options }).scan(window);
+  const length = new ValueScanner({ limitBytes: Infinity, maxValues }).scan(window);
   if (length === undefined) throw new WireError("truncated", "a message ends in mid-value");
   return length;
 }
@@ -105,16 +106,20 @@ export function scanValue(window: ScanWindow, options: { maxValues?: number } = 
 export function valueEnd(bytes: Uint8Array, at: number): number {
   for (let pending = 1; pending > 0; pending--) {
     const type = bytes[at]!;
-    const size = declaredSize(bytes, at);
+    const header = headerBytes(type);
+    const size = header === 1 ? 0 : declaredSize(bytes, at);
     pending += childCount(type, size);
-    at += headerBytes(type) + payloadBytes(type, size);
+    at += header + payloadBytes(type, size);
   }
   return at;
 }
 
 /** The length or count field of the value that starts at `at`; 0 if it has none. */
 export function declaredSize(bytes: Uint8Array, at: number): number {
-  return sizeField({ bytes, at: at + 1, width: headerBytes(bytes[at]!) - 1 });
+  const end = at + headerBytes(bytes[at]!);
+  let size = 0;
+  while (++at < end) size = size * 256 + bytes[at]!;
+  return size;
 }
 
 /** Bytes of the type and of the length or count field after it, without a fixed-size payload. */
@@ -135,14 +140,6 @@ const FIXED_PAYLOAD_BYTES: readonly number[] = [
   ...[4, 8, 1, 2, 4, 8, 1, 2, 4, 8, 2, 3, 5, 9, 17],
   ...[0, 0, 0, 0, 0, 0, 0],
 ];
-
-function sizeField(field: { bytes: Uint8Array; at: number; width: number }): number {
-  let size = 0;
-  for (let index = 0; index < field.width; index++) {
-    size = size * 256 + field.bytes[field.at + index]!;
-  }
-  return size;
-}
 
 function payloadBytes(type: number, size: number): number {
   if (type >= 0xa0 && type < 0xc0) return type & 0x1f;

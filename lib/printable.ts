@@ -4,10 +4,13 @@
  * @module
  */
 
-/** Unicode categories: control, format, surrogate, line separator, paragraph separator. */
-const UNSAFE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
-/** The characters of `UNSAFE` that `JSON.stringify` does not escape. */
-const UNSAFE_IN_JSON = /[\x7f-\x9f\p{Cf}\p{Zl}\p{Zp}]/gu;
+/** Most text has none of these. An expression with Unicode categories takes a millisecond to make. */
+const NOT_VISIBLE_ASCII = /[^ -~]/;
+
+/** Whether a text has a character of the category "other": control, format, private use, unassigned. */
+export function hasInvisible(text: string): boolean {
+  return NOT_VISIBLE_ASCII.test(text) && /\p{C}/u.test(text);
+}
 
 /**
  * Escapes a text as one line of visible characters: control and format characters become `\n`,
@@ -15,7 +18,9 @@ const UNSAFE_IN_JSON = /[\x7f-\x9f\p{Cf}\p{Zl}\p{Zp}]/gu;
  * escaped.
  */
 export function printable(text: string): string {
-  return text.replace(UNSAFE, (character) => {
+  if (!NOT_VISIBLE_ASCII.test(text)) return text;
+  // Control, format, surrogate, line separator, paragraph separator.
+  return text.replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, (character) => {
     if (character === "\t") return " ";
     if (character === "\n") return "\\n";
     if (character === "\r") return "\\r";
@@ -27,8 +32,11 @@ export function printable(text: string): string {
 
 /** Encodes a value as JSON with the same characters escaped; a parser reads the value unchanged. */
 export function jsonText(value: unknown, options: { indent?: number } = {}): string {
-  return JSON.stringify(value, null, options.indent).replace(
-    UNSAFE_IN_JSON,
+  const text = JSON.stringify(value, null, options.indent);
+  if (!NOT_VISIBLE_ASCII.test(text)) return text;
+  // `JSON.stringify` has escaped the others.
+  return text.replace(
+    /[\x7f-\x9f\p{Cf}\p{Zl}\p{Zp}]/gu,
     (character) =>
       character.split("").map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`)
         .join(""),

@@ -7,6 +7,7 @@ import { UsageError } from "../errors.ts";
 import { inFlag, withSource } from "../flag_errors.ts";
 import { parsePathVariable } from "./flag_values.ts";
 import { parseToken } from "../trust/token.ts";
+import { hasInvisible } from "../printable.ts";
 
 /**
  * Reads a file with a secret; undefined if it does not exist. Raises `UsageError` that names it.
@@ -36,7 +37,7 @@ export function configuredToken(
  * it, and no error repeats its content. Raises `UsageError`.
  */
 export function tokenNamedByDaemon(path: string, read: ReadSecretFile): Uint8Array {
-  if (!/^\/[^\p{C}]*$/u.test(path)) throw new UsageError("the path is not absolute");
+  if (!path.startsWith("/") || hasInvisible(path)) throw new UsageError("the path is not absolute");
   return readToken(path, read);
 }
 

@@ -11,6 +11,7 @@ import { LABEL_MAX_BYTES, NAME_MAX_BYTES, PATH_MAX_BYTES } from "../limits.ts";
 import { literalPath, unexpandedPart } from "../paths.ts";
 import { utf8Length } from "../utf8.ts";
 import type { ValueKind } from "./flags.ts";
+import { hasInvisible } from "../printable.ts";
 
 /** The bounds of a number, in its unit. */
 export interface Range {
@@ -279,7 +280,7 @@ function listEntries(text: string): readonly string[] {
 }
 
 function parseName(text: string): string {
-  if (text.trim() === "" || /\p{C}/u.test(text)) {
+  if (text.trim() === "" || hasInvisible(text)) {
     throw new UsageError(`bad name ${JSON.stringify(text)}: expected visible characters`);
   }
   const bytes = utf8Length(text);

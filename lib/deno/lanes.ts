@@ -70,9 +70,9 @@ export class Lanes {
       const onAbort = () => decide(false);
       const waiter = { ...options, path, decide };
       if (options.signal.aborted) return resolve(false);
-      options.signal.addEventListener("abort", onAbort);
       this.#waiters.add(waiter);
       this.#dispatch(waiter);
+      if (this.#waiters.has(waiter)) options.signal.addEventListener("abort", onAbort);
     });
   }
 

@@ -243,11 +243,12 @@ export class Journal implements BatchStore {
 
   #accepted(record: DurableRecord & { type: "accepted" }): void {
     const { batch, ageMs, cancelled, targeted } = record;
+    const bytes = encodeMessage(BATCH, batch);
     this.#store.run("INSERT OR IGNORE INTO seen (id) VALUES (?)", batch.id);
     this.#store.run(
       "INSERT OR REPLACE INTO batch VALUES (?, ?, ?, ?, ?, ?, ?)",
       batch.id,
-      encodeMessage(BATCH, batch),
+      bytes,
       this.#clock.wallMs(),
       ageMs,
       Number(cancelled),
@@ -255,7 +256,7 @@ export class Journal implements BatchStore {
       this.runningTime.nowMs(),
     );
     this.runningTime.save();
-    if (targeted) this.#insertRun(batch);
+    if (targeted) this.#insertRun(batch, bytes);
     if (record.collection !== undefined) this.#insertCollection(record);
   }
 
@@ -324,8 +325,7 @@ export class Journal implements BatchStore {
     };
   }
 
-  #insertRun(batch: Batch): void {
-    const bytes = encodeMessage(BATCH, batch);
+  #insertRun(batch: Batch, bytes = encodeMessage(BATCH, batch)): void {
     const header = encodeHeader(batch);
     this.#store.run("INSERT OR IGNORE INTO run VALUES (?, ?, ?)", batch.id, header, bytes);
   }

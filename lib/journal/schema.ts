@@ -17,7 +17,8 @@ export const JOURNAL_SCHEMA: readonly string[] = [
      running_ms INTEGER NOT NULL)`,
   `CREATE TABLE IF NOT EXISTS run (id TEXT PRIMARY KEY, header BLOB NOT NULL, bytes BLOB NOT NULL)`,
   `CREATE TABLE IF NOT EXISTS started_action (
-     id TEXT NOT NULL, check_name TEXT NOT NULL, detached BLOB, PRIMARY KEY (id, check_name))`,
+     id TEXT NOT NULL, check_name TEXT NOT NULL, detached BLOB, PRIMARY KEY (id, check_name))
+   WITHOUT ROWID`,
   `CREATE TABLE IF NOT EXISTS ended_check (
      id TEXT NOT NULL, check_name TEXT NOT NULL, result BLOB NOT NULL,
      PRIMARY KEY (id, check_name))`,

@@ -18,6 +18,7 @@ export const SEQUENCE_MAX: number = 2 ** 48 - 1;
 /** To be incremented if an older node would misread a message. */
 const LINK_VERSION = 1;
 const SESSION_BYTES = 8;
+const SESSION_DIGITS = 2 * SESSION_BYTES;
 const SEQUENCE_BYTES = 6;
 const SEQUENCE_AT = 2 + 2 * SESSION_BYTES;
 /** Length of the header without the name. */
@@ -99,7 +100,8 @@ function hexOf(value: number, bytes: number): string {
 
 /** Decodes a header; `body` is a view of what follows it. Throws `WireError`. */
 export function decodeLinkHeader(bytes: Uint8Array): { header: LinkHeader; body: Uint8Array } {
-  const [version, kindNumber] = bytes;
+  const version = bytes[0];
+  const kindNumber = bytes[1];
   if (version !== undefined && version !== LINK_VERSION) {
     throw new WireError(
       "bad_version",
@@ -125,13 +127,13 @@ export function decodeLinkHeader(bytes: Uint8Array): { header: LinkHeader; body:
     const fault = from === undefined ? "not valid UTF-8" : "empty";
     throw new WireError("malformed", `the sender's name in a link header is ${fault}`);
   }
-  const view = new DataView(bytes.buffer, bytes.byteOffset, FIXED_BYTES);
+  const hex = bytes.subarray(2, SEQUENCE_AT + SEQUENCE_BYTES).toHex();
   const header = {
     kind,
-    toSession: bytes.subarray(2, 2 + SESSION_BYTES).toHex(),
+    toSession: hex.slice(0, SESSION_DIGITS),
     from,
-    fromSession: bytes.subarray(2 + SESSION_BYTES, SEQUENCE_AT).toHex(),
-    sequence: view.getUint16(SEQUENCE_AT) * 2 ** 32 + view.getUint32(SEQUENCE_AT + 2),
+    fromSession: hex.slice(SESSION_DIGITS, 2 * SESSION_DIGITS),
+    sequence: parseInt(hex.slice(2 * SESSION_DIGITS), 16),
   };
   return { header, body: bytes.subarray(end) };
 }

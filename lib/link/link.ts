@@ -305,7 +305,7 @@ export class Link {
   }
 
   #open(from: Address, payload: Uint8Array): ReturnType<typeof decodeLinkHeader> | undefined {
-    return this.#decode(formatAddress(from), () => decodeLinkHeader(payload));
+    return this.#decode(from, () => decodeLinkHeader(payload));
   }
 
   #drop(header: LinkHeader, refusal: Refusal | string): undefined {
@@ -316,11 +316,12 @@ export class Link {
   }
 
   /** Decodes input; counts it and returns `undefined` if it is not valid. */
-  #decode<T>(from: string, decode: () => T): T | undefined {
+  #decode<T>(sender: string | Address, decode: () => T): T | undefined {
     try {
       return decode();
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
+      const from = typeof sender === "string" ? sender : formatAddress(sender);
       this.#effects.drop(error.reason, { from, detail: error.message });
       return undefined;
     }

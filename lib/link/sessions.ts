@@ -12,14 +12,7 @@ import { BoundedMap } from "../bounded_map.ts";
 import type { DropReason } from "../errors.ts";
 import { LINK_SESSIONS_MAX } from "../limits.ts";
 import type { Random } from "../runtime.ts";
-import {
-  type LinkHeader,
-  type LinkKind,
-  newSession,
-  senderOf,
-  SEQUENCE_MAX,
-  type Session,
-} from "./header.ts";
+import { type LinkHeader, newSession, senderOf, SEQUENCE_MAX, type Session } from "./header.ts";
 import { REPLAY_WINDOW, ReplayWindow } from "./replay_window.ts";
 import type { LinkPeers } from "./types.ts";
 
@@ -153,9 +146,10 @@ export class Sessions {
   }
 
   #header(
-    fields: { readonly kind: LinkKind; readonly toSession: Session; readonly sequence: number },
+    { kind, toSession, sequence }: Pick<LinkHeader, "kind" | "toSession" | "sequence">,
   ): LinkHeader {
-    return { ...fields, from: this.#options.peers.self.name, fromSession: this.#session };
+    const from = this.#options.peers.self.name;
+    return { kind, toSession, from, fromSession: this.#session, sequence };
   }
 
   #renew(): void {

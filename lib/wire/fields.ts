@@ -18,6 +18,7 @@ import {
 import { decodeUtf8 } from "../utf8.ts";
 
 const UINT32_MAX = 0xffff_ffff;
+const NIL = 0xc0;
 const NO_BYTES = new Uint8Array(0);
 
 /**
@@ -134,9 +135,11 @@ export class Fields {
     const bytes = this.#bytes;
     for (let index = this.#keys.length - 2; index >= 0; index -= 2) {
       const end = this.#keys[index + 1]!;
-      if (!isText(key, { bytes, start: this.#keys[index]!, end })) continue;
+      const start = this.#keys[index]!;
+      if (end - start !== key.length || !startsWith(key, { bytes, start })) continue;
       const type = bytes[end]!;
       if (type < 0x80) return type;
+      if (type === NIL) return undefined;
       if (type >= 0xcc && type <= 0xce) {
         return unsigned({ bytes, start: end + 1, end: valueEnd(bytes, end) });
       }
@@ -189,9 +192,8 @@ function isBinary(type: number): boolean {
   return type >= 0xc4 && type <= 0xc6;
 }
 
-/** Whether the bytes in the window are this ASCII text. */
-function isText(text: string, { bytes, start, end }: ScanWindow): boolean {
-  if (end - start !== text.length) return false;
+/** Whether the bytes from `start` on begin with this ASCII text. */
+function startsWith(text: string, { bytes, start }: Omit<ScanWindow, "end">): boolean {
   for (let index = 0; index < text.length; index++) {
     if (bytes[start + index] !== text.charCodeAt(index)) return false;
   }
