@@ -14,6 +14,7 @@ Deno.test("the link header has the documented parts, and its kinds their numbers
   assertEquals(lengths.reduce((sum, bytes) => sum + bytes, 0), linkHeaderBytes(""));
   const every: Record<LinkKind, true> = {
     ...{ message: true, message_ack: true, fragment: true, fragment_ack: true, notice: true },
+    datagram: true,
   };
   const session = "00".repeat(8);
   const numbers = (Object.keys(every) as LinkKind[]).map((kind) => {

@@ -64,6 +64,7 @@ class Node {
       effects: {
         send: (request) => void this.sent.push(request),
         setTimer: () => () => {},
+        sendDatagram: () => false,
         persist: (record, token) => {
           this.records.push(record);
           if (token !== undefined) this.#tokens.push(token);

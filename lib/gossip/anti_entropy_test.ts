@@ -26,6 +26,7 @@ function make(options: { random?: number; maxBatches?: number } = {}) {
   const effects = {
     send: (request: SendRequest) => void sent.push(request),
     setTimer: () => () => {},
+    sendDatagram: () => false,
     persist: () => {},
     emit: () => {},
   };

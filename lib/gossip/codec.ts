@@ -84,6 +84,7 @@ export const PAYLOAD_FIELDS: Variants<Payload, "type"> = {
       awayMs: optional(count(AWAY_MAX_MS)),
     }),
     nonce: reportNonce,
+    datagram: optional(boolean),
   },
   confirm: {
     ...{ batchId: BATCH_ID, node: nodeName, state: reportState, nonce: reportNonce },

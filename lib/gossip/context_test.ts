@@ -22,6 +22,7 @@ function make() {
   const effects: GossipContext["effects"] = {
     send: (request) => begun.push(request),
     setTimer: () => () => {},
+    sendDatagram: () => false,
     persist: () => {},
     emit: (event) => events.push(event),
   };

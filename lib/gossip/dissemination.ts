@@ -368,11 +368,12 @@ export class Dissemination {
     dropUnexpected(this.#context, { from: from.name, detail });
   }
 
-  #confirm({ report, from, nonce }: ReportMessage, relayed: RelayedMessage | undefined): void {
-    const { clock, peers } = this.#context;
+  #confirm({ report, from, nonce, datagram }: ReportMessage, relayed?: RelayedMessage): void {
+    const { clock, peers, effects } = this.#context;
     const { batchId, node, state } = report;
     const confirmed = { batchId, node, nonce, state, originMs: Math.floor(clock.wallMs()) };
     const message = encodeGossip({ type: "confirm", from: selfReference(peers), ...confirmed });
+    if (datagram && relayed === undefined && effects.sendDatagram(node, message)) return;
     const key = `confirm ${batchId} ${state} ${node}`;
     this.#relays.answer({ to: currentReference(peers, from), message, key }, relayed);
   }

@@ -72,6 +72,8 @@ export interface ReportMessage {
   /** Random, `REPORT_NONCE_BYTES` long: `confirm` repeats it, so only who got the report can confirm it. */
   readonly nonce: Uint8Array;
   readonly report: NodeReport;
+  /** Whether it is sent as a `datagram` of the link; `confirm` then is one too. */
+  readonly datagram?: boolean;
 }
 /** The origin has a report, and it is durable. */
 export interface ConfirmMessage {

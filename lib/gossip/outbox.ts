@@ -1,6 +1,7 @@
 /**
  * Sends a node's reports to their origins: each with back-off, alternately directly and through a
- * random relay, until the origin confirms it.
+ * random relay, until the origin confirms it. A small report is first sent as a datagram: the
+ * confirmation is its only ack, which halves the packets of the origin.
  * @module
  */
 import { equals } from "@std/bytes";
@@ -10,7 +11,7 @@ import type { BatchId } from "../batch/id.ts";
 import type { LocalReport, RestoredReport } from "./types.ts";
 import { clockOffset } from "../clock_offset.ts";
 import { backoffMs, withJitter } from "../backoff.ts";
-import { REPORT_NONCE_BYTES } from "../limits.ts";
+import { PACKET_MAX_BYTES, REPORT_NONCE_BYTES } from "../limits.ts";
 import { encodeGossip } from "./codec.ts";
 import {
   collectorOf,
@@ -24,6 +25,8 @@ import type { History } from "./history.ts";
 import { choosePeers } from "./random_peers.ts";
 import { reportWay } from "./report_spread.ts";
 
+/** Wait for the confirmation of a datagram: a round trip between continents, and a commit. */
+const DATAGRAM_TIMEOUT_MS = 300;
 /** Delay after a send that failed; it doubles with each attempt. */
 const FAILED_SEND_DELAY_MS = 200;
 /** Delay while the origin is failed, left or unknown; when it is alive again, the report is sent at once. */
@@ -46,7 +49,7 @@ interface Entry {
   confirmed: boolean;
   /** The member that is to pool it with other reports; `undefined` once it was sent that way. */
   pooledBy: NodeReference | undefined;
-  /** Attempts so far with this state, without the pooled one. */
+  /** Attempts so far with this state, without the pooled one or the datagram. */
   attempt: number;
   /** Token of the timer that is not stale. */
   token: number;
@@ -287,9 +290,25 @@ export class Outbox {
     entry.cancelTimer = this.#context.effects.setTimer(delayMs, timer);
   }
 
+  /** Returns whether the report was sent as a datagram. */
+  #tryDatagram(entry: Entry): boolean {
+    const { peers, effects, clock } = this.#context;
+    const { origin: { name }, nonce, report } = entry;
+    if (entry.sentMs !== undefined || report.report.length > PACKET_MAX_BYTES) return false;
+    // Datagrams have no congestion control: several reports at once are left to the link.
+    if (this.#entries.size > 1 || name === this.#self || peers.peer(name)?.unverified) return false;
+    const from = selfReference(peers);
+    const message = encodeGossip({ type: "report", from, nonce, report, datagram: true });
+    if (!effects.sendDatagram(name, message)) return false;
+    entry.sentMs = clock.nowMs();
+    this.#schedule(entry, DATAGRAM_TIMEOUT_MS);
+    return true;
+  }
+
   #try(entry: Entry): void {
     const context = this.#context;
     const { pooledBy } = entry;
+    if (pooledBy === undefined && this.#tryDatagram(entry)) return;
     entry.pooledBy = undefined;
     const attempt = pooledBy === undefined ? entry.attempt++ : 0;
     entry.sentMs ??= context.clock.nowMs();

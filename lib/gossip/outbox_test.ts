@@ -1,11 +1,13 @@
 /** When a report is sent again, to the millisecond: jitter adds nothing here. */
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertObjectMatch } from "@std/assert";
 import {
   batchOf,
   GossipRecorder,
+  NONCE,
   peerOf,
   pushOf,
   referenceOf,
+  relayedOf,
 } from "../../tests/support/gossip_recorder.ts";
 
 const DONE = { state: "done", passed: true, report: Uint8Array.of(7) } as const;
@@ -157,4 +159,67 @@ Deno.test("a report has one timer, and none once it is confirmed", () => {
     state: "done",
   });
   assertEquals(running(), []);
+});
+
+Deno.test("a report and its confirmation are one datagram each", () => {
+  const { node, id } = make();
+  node.datagrams = [];
+  node.machine.report(id, DONE);
+  assertObjectMatch(node.datagrams[0]!, { to: "a", message: { type: "report", datagram: true } });
+  node.confirm({
+    type: "confirm",
+    from: referenceOf("a"),
+    batchId: id,
+    node: "self",
+    state: "done",
+  });
+  node.fireLast("report_retry");
+  assertEquals([node.datagrams.length, node.takeSends(), node.machine.status().reports], [
+    1,
+    [],
+    0,
+  ]);
+});
+
+Deno.test("a datagram without a confirmation is followed after 300 ms by a message to the origin", () => {
+  const { node, delay, id } = make();
+  node.datagrams = [];
+  node.machine.report(id, DONE);
+  assertEquals(delay(), 300);
+  node.fireLast("report_retry");
+  const sends = node.takeSends().map((
+    { to, message },
+  ) => [to, message.type, "datagram" in message]);
+  assertEquals([sends, node.datagrams.length, delay()], [[["a", "report", false]], 1, 2_000]);
+});
+
+Deno.test("no datagram goes to an unverified origin, or while another report waits", () => {
+  const { node, become, id } = make();
+  node.datagrams = [];
+  become({ unverified: true });
+  node.machine.report(id, DONE);
+  const other = batchOf("b", { number: 2 });
+  node.receive(pushOf(other, "b"));
+  node.machine.report(other.id, DONE);
+  assertEquals([node.datagrams, node.takeSends({ type: "report" }).length], [[], 2]);
+});
+
+Deno.test("the origin confirms a datagram with one once it is durable, and a message with a message", () => {
+  const node = new GossipRecorder({ peers: ["a", "b"] });
+  const report = { batchId: node.submit().id, node: "a", ...DONE };
+  const message = { type: "report", from: referenceOf("a"), nonce: NONCE, report } as const;
+  node.datagrams = [];
+  const confirmations = () => [node.takeSends({ type: "confirm" }).length, node.datagrams?.length];
+  node.journalHangs = true;
+  node.receive({ ...message, datagram: true });
+  assertEquals(confirmations(), [0, 0]);
+  node.journalHangs = false;
+  assertEquals(confirmations(), [0, 1]);
+  node.receive(message);
+  assertEquals(confirmations(), [1, 1]);
+  node.receive(relayedOf("b", { ...message, datagram: true }));
+  assertEquals(confirmations(), [1, 1]);
+  node.datagrams = undefined;
+  node.receive({ ...message, datagram: true });
+  assertEquals(confirmations(), [1, undefined]);
 });

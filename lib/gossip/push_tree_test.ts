@@ -29,7 +29,7 @@ function pushFrom(
   const settings = { ...DEFAULT_GOSSIP_SETTINGS, gossipGroup };
   const effects = {
     send: (request: SendRequest) => void requests.push(request),
-    ...{ setTimer: () => () => {}, persist() {}, emit() {} },
+    ...{ setTimer: () => () => {}, sendDatagram: () => false, persist() {}, emit() {} },
   };
   const sends = new Sends({ settings, effects, clock: { nowMs: () => 0 } });
   const others = peers.filter(({ name }) => name !== self);

@@ -13,6 +13,7 @@ function make(settings: Partial<GossipSettings>) {
     effects: {
       send: (request) => begun.push(request),
       setTimer: () => () => {},
+      sendDatagram: () => false,
       persist: () => {},
       emit: (event) => events.push(event),
     },

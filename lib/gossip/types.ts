@@ -111,6 +111,11 @@ export interface GossipEffects {
    */
   send(request: SendRequest): void;
   /**
+   * Sends a message to a member in one packet, which may be lost: nobody acknowledges it. Returns false,
+   * and sends nothing, if it does not fit or packets are not known to reach the member.
+   */
+  sendDatagram(to: string, message: Uint8Array): boolean;
+  /**
    * Calls `fire(timer)` once, `delayMs` from now and never from inside this call. The returned function
    * cancels the timer.
    */

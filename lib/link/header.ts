@@ -27,9 +27,16 @@ const FIXED_BYTES = SEQUENCE_AT + SEQUENCE_BYTES + 1;
 /**
  * What follows the header. On a stream: a `message`, and in the other direction its `message_ack`
  * with nothing after the header. In a packet: a `fragment` of a message, and in the other direction
- * a `fragment_ack` (`fragments.ts`); or a `notice`, a whole message that nobody acknowledges.
+ * a `fragment_ack` (`fragments.ts`); or a whole message that nobody acknowledges: a `datagram`, which
+ * is delivered at most once, or a `notice`, which has no sequence number.
  */
-export type LinkKind = "message" | "message_ack" | "fragment" | "fragment_ack" | "notice";
+export type LinkKind =
+  | "message"
+  | "message_ack"
+  | "fragment"
+  | "fragment_ack"
+  | "notice"
+  | "datagram";
 
 /** The numbers are wire format: add, never change. */
 const KINDS: Readonly<Record<LinkKind, number>> = {
@@ -38,6 +45,7 @@ const KINDS: Readonly<Record<LinkKind, number>> = {
   fragment: 3,
   fragment_ack: 4,
   notice: 5,
+  datagram: 6,
 };
 const KIND_BY_NUMBER = new Map(
   Object.entries(KINDS).map(([kind, number]) => [number, kind as LinkKind]),

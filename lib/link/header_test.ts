@@ -39,7 +39,7 @@ Deno.test("headers are decoded as encoded; any other bytes are refused", () => {
   for (let length = 0; length < bytes.length; length++) {
     assertThrows(() => decodeLinkHeader(bytes.subarray(0, length)), WireError);
   }
-  for (const [at, value] of [[0, 2], [1, 0], [1, 6], [NAME_LENGTH, 0], [25, 0xff]]) {
+  for (const [at, value] of [[0, 2], [1, 0], [1, 7], [NAME_LENGTH, 0], [25, 0xff]]) {
     assertThrows(() => decodeLinkHeader(changed(at!, value!)), WireError);
   }
 });
@@ -50,9 +50,10 @@ Deno.test("the encoding of a header is fixed", () => {
     "61" + "0708";
   assertEquals(bytes.toHex(), expected);
   assertEquals(decodeLinkHeader(bytes).body, Uint8Array.of(7, 8));
-  const kinds = (["message", "message_ack", "fragment", "fragment_ack", "notice"] as const)
-    .map((kind) => encodeLinkHeader({ ...HEADER, kind })[1]);
-  assertEquals(kinds, [1, 2, 3, 4, 5]);
+  const kinds =
+    (["message", "message_ack", "fragment", "fragment_ack", "notice", "datagram"] as const)
+      .map((kind) => encodeLinkHeader({ ...HEADER, kind })[1]);
+  assertEquals(kinds, [1, 2, 3, 4, 5, 6]);
 });
 
 Deno.test("every length of name and every sequence number survives encoding", () => {
@@ -81,7 +82,7 @@ Deno.test("a refused header is counted by its fault, and the message has value a
   assertEquals(refusal(changed(0, 3).subarray(0, 1)), ["bad_version", version]);
   assertEquals(refusal(changed(1, 9)), [
     "unknown_type",
-    "unknown link message kind 9 (known: 1, 2, 3, 4, 5)",
+    "unknown link message kind 9 (known: 1, 2, 3, 4, 5, 6)",
   ]);
   assertEquals(refusal(new Uint8Array(0)), [
     "truncated",

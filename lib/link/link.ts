@@ -127,6 +127,21 @@ export class Link {
   }
 
   /**
+   * Sends a message in one packet that nobody acknowledges. Returns false, and sends nothing, if it does
+   * not fit or packets are not known to reach the member.
+   */
+  sendDatagram(to: string, message: Uint8Array): boolean {
+    const { peers, packetRoomBytes } = this.#options;
+    const peer = peers.peer(to);
+    if (peer?.state !== "alive" || peer.degraded === "tcp") return false;
+    if (linkHeaderBytes(peers.self.name) + message.length > packetRoomBytes()) return false;
+    const header = this.#sessions.next(to);
+    if (header === undefined) return false;
+    this.#effects.sendPacket(to, withLinkHeader({ ...header, kind: "datagram" }, message));
+    return true;
+  }
+
+  /**
    * A user message for a packet that goes to a member anyway. `message` is given the bytes that are
    * left for it. It may get lost or, if somebody captures it, come again: its receiver must not mind.
    */
@@ -193,13 +208,15 @@ export class Link {
         return this.#receiveFragment(header, body);
       case "fragment_ack":
         return this.#receiveFragmentAck(header, body);
+      case "datagram":
+        return this.#receiveDatagram(header, body);
       case "notice":
         return this.#receiveNotice(header, body);
       case "message":
       case "message_ack":
         return this.#drop(
           header,
-          "unexpected in a packet, expected fragment, fragment_ack or notice",
+          "unexpected in a packet, expected fragment, fragment_ack, datagram or notice",
         );
       default:
         return header.kind satisfies never;
@@ -264,6 +281,16 @@ export class Link {
     // The ack of the whole message was lost or is on its way.
     if (refusal.duplicate) this.#sendFragmentAck(header, encodeFragmentAck("complete"));
     else this.#drop(header, refusal);
+  }
+
+  #receiveDatagram(header: LinkHeader, body: Uint8Array): void {
+    const refusal = this.#sessions.check(header);
+    // A network may duplicate a packet.
+    if (refusal?.duplicate) return;
+    if (refusal !== undefined) return this.#drop(header, refusal);
+    this.#sessions.accept(header);
+    // A copy: the body is a view of the whole packet.
+    this.#effects.deliver(body.slice(), header.from);
   }
 
   #receiveNotice(header: LinkHeader, body: Uint8Array): void {

@@ -13,6 +13,7 @@ import type { LinkPeer, LinkTimer, StreamSend } from "./types.ts";
 
 /** Long enough for a stream. */
 const MESSAGE = new Uint8Array(10_000).fill(9);
+const ROOM_BYTES = 1_350;
 const OWN = "0000000000000001";
 const PEER = "00000000000000aa";
 const OTHER = "ffffffffffffffff";
@@ -38,7 +39,7 @@ class Bench {
     this.link = new Link({
       peers: { self: { name: "a" }, peer: (name) => name === "b" ? this.peer : undefined },
       session: OWN,
-      packetRoomBytes: () => 1_350,
+      packetRoomBytes: () => ROOM_BYTES,
       clock: { nowMs: () => 0, wallMs: () => 0 },
       random: { next: () => 0, bytes: (length) => new Uint8Array(length) },
       effects: {
@@ -195,7 +196,7 @@ Deno.test("input that does not belong on its transport, or not here, is dropped 
     });
   }
   const onStream = "unexpected on a stream, expected message";
-  const inPacket = "unexpected in a packet, expected fragment, fragment_ack or notice";
+  const inPacket = "unexpected in a packet, expected fragment, fragment_ack, datagram or notice";
   const here = `receiver session ${OTHER} is not this node's session ${OWN}`;
   assertEquals(bench.drops, [
     ["unexpected", "b", `message: ${inPacket}`],
@@ -263,4 +264,36 @@ Deno.test("an ack that ends a message is still valid after its receiver renewed 
   const ack = withLinkHeader({ ...ACK, kind: "fragment_ack" }, encodeFragmentAck("complete"));
   bench.link.receivePacket(AT, ack);
   assertEquals(bench.results, [[1, true]]);
+});
+
+Deno.test("a datagram is one packet without a timer, if it fits and packets reach the member", () => {
+  const bench = new Bench();
+  const send = (bytes: number) => bench.link.sendDatagram("b", new Uint8Array(bytes));
+  const maxBytes = ROOM_BYTES - linkHeaderBytes("a");
+  assertEquals([send(1), send(maxBytes + 1), send(maxBytes)], [true, false, true]);
+  const peers = [undefined, { state: "alive" }, { state: "suspect", session: PEER }, {
+    state: "alive",
+    session: PEER,
+    degraded: "tcp",
+  }] as const;
+  for (const peer of peers) {
+    bench.peer = peer;
+    assertEquals(send(1), false);
+  }
+  const headers = bench.packets.map((packet) => decodeLinkHeader(packet).header);
+  assertEquals(headers.map(({ kind, sequence }) => `${kind} ${sequence}`), [
+    "datagram 1",
+    "datagram 2",
+  ]);
+  assertEquals([bench.timers, bench.streams], [[], []]);
+});
+
+Deno.test("a datagram is delivered once and without an ack, if both sessions are current", () => {
+  const bench = new Bench();
+  const body = Uint8Array.of(7);
+  for (const changes of [{ toSession: OTHER }, { fromSession: OTHER }, {}, {}]) {
+    bench.link.receivePacket(AT, withLinkHeader({ ...ACK, kind: "datagram", ...changes }, body));
+  }
+  assertEquals([bench.delivered, bench.packets], [[[body, "b"]], []]);
+  assertEquals(bench.drops.map(([reason]) => reason), ["wrong_session", "wrong_session"]);
 });

@@ -138,6 +138,11 @@ export class GossipHost implements GossipEffects {
     members.verify(name, () => queueMicrotask(send));
   }
 
+  /** Sends a message in one packet that nobody acknowledges; false if the link cannot. */
+  sendDatagram(to: string, message: Uint8Array): boolean {
+    return this.#link.sendDatagram(to, message);
+  }
+
   /** Calls the machine with `timer` after `delayMs`, unless the returned function is called before. */
   setTimer(delayMs: number, timer: GossipTimer): () => void {
     return this.#timers.after(delayMs, () => this.#options.machine.fire(timer));

@@ -90,6 +90,8 @@ export class GossipRecorder {
   readonly recordTypes: DurableRecord["type"][] = [];
   /** Whether the journal does not answer. */
   journalHangs = false;
+  /** What was sent as datagrams; while it is `undefined`, none can be sent. */
+  datagrams: Pick<RecordedSend, "to" | "message">[] | undefined;
   #sends: RecordedSend[] = [];
   #timers: { atMs: number; timer: GossipTimer }[] = [];
   /** The timers that the machine has cancelled; a test may fire them all the same. */
@@ -126,6 +128,11 @@ export class GossipRecorder {
             : message;
           if (inner.type === "report") this.#nonce = inner.nonce;
           this.#sends.push({ id: request.id, to: request.to.name, message, request });
+        },
+        sendDatagram: (to, bytes) => {
+          const message = decodeGossip(bytes);
+          if (message.type === "report") this.#nonce = message.nonce;
+          return this.datagrams?.push({ to, message }) !== undefined;
         },
         setTimer: (delayMs, timer) => {
           this.#timers.push({ atMs: this.nowMs + delayMs, timer });
