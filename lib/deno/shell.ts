@@ -22,13 +22,15 @@ const DRAIN_SCRIPT = "while read -r line <&3; do " +
 /**
  * Runs an action. Its stdout and stderr are one pipe, so that the order of the output is kept. The
  * drain is no child of the shell, so that `wait` does not wait for it. Without Linux procfs there is
- * none.
+ * none. It starts with `LC_ALL=C`, since setsid(1) takes half as long again to load a locale: `$2` is
+ * `=` and the value for the action, or empty.
  */
 const ACTION_SCRIPT = "exec 2>&1 3<&0 </dev/null; " +
   "if [ -p /proc/self/fd/1 ]; then " +
   '(trap "" HUP INT TERM PIPE; exec 2>/dev/null 4</proc/self/fd/1 >&2; ' +
   `{ ${DRAIN_SCRIPT}; } & ); fi; ` +
-  `exec 3<&-; ${markScript("$1")}; shift; eval "$1"`;
+  `exec 3<&-; ${markScript("$1")}; ` +
+  'if [ "$2" ]; then LC_ALL=${2#=}; else unset LC_ALL; fi; shift 2; eval "$1"';
 const LINE_FEED = 0x0a;
 /** `$0` of the shell of an action, in its error messages and in process lists. */
 export const ACTION_NAME = "gossipcheck-action";
@@ -54,8 +56,10 @@ export async function runAction(command: string, options: ShellOptions): Promise
   const { signal } = options;
   if (signal?.aborted) return { end: { type: "aborted" }, output: "", droppedBytes: 0 };
   const mark = markOf(options.id);
-  const child = spawnSession(["-c", ACTION_SCRIPT, ACTION_NAME, mark, command], {
-    env: { ...options.environment },
+  const { LC_ALL } = options.environment;
+  const locale = LC_ALL === undefined ? "" : `=${LC_ALL}`;
+  const child = spawnSession(["-c", ACTION_SCRIPT, ACTION_NAME, mark, locale, command], {
+    env: { ...options.environment, LC_ALL: "C" },
     stdin: "piped",
   });
   const endMark = encodeUtf8(crypto.randomUUID());

@@ -125,3 +125,11 @@ Deno.test("a shell that has no session of its own yet is ended as well", async (
 Deno.test("an action has the same mark in every release: an updated daemon finds what runs", () => {
   assertEquals(markOf("01JGFJJZ00ABCDEFGHJKMNPQRS"), "1438181616400465");
 });
+
+Deno.test("an action has the LC_ALL that it is given, or none", async () => {
+  const seen = async (environment: Record<string, string>) =>
+    (await run("env | grep ^LC_ALL", { environment })).output;
+  assertEquals(await seen({ LANG: "C.UTF-8" }), "");
+  assertEquals(await seen({ LC_ALL: "C.UTF-8" }), "LC_ALL=C.UTF-8\n");
+  assertEquals(await seen({ LC_ALL: "" }), "LC_ALL=\n");
+});
