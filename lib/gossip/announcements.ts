@@ -4,23 +4,26 @@
  * "Epidemic broadcast trees", 2007). It is the next member by name, or the one after it if that does
  * not answer: so every member has one that tells it. A node that the push has missed tells a random
  * member too, since a whole part of the tree may lack the batch.
- *
- * From then on the id is in the pings and acks of SWIM for a while. Each node pings a member in every
- * probe interval: its ack names the batches that the node has missed, however it has missed them.
+ * From then on the id is in the packets of SWIM for a while (`notices.ts`).
  * @module
  */
 import type { BatchId } from "../batch/id.ts";
-import { BoundedMap } from "../bounded_map.ts";
 import { choosePeers } from "./random_peers.ts";
 import { encodeGossip } from "./codec.ts";
 import { type GossipContext, selfReference } from "./context.ts";
 import { digestOf } from "./digests.ts";
 import type { History } from "./history.ts";
+import { Notices } from "./notices.ts";
 import type { GossipTimer, Peer } from "./types.ts";
 
 /** Shortest and longest period. An id waits for one to two, so that the push comes before it. */
 const PERIOD_MIN_MS = 50;
 const PERIOD_MAX_MS = 1_000;
+/**
+ * Shortest first period if nothing says that the tree is broken: the link has by then sent a lost push
+ * again, and quick checks have their results, which announcements would only delay.
+ */
+const PUSHED_PERIOD_MIN_MS = 350;
 /** The push takes a few hops, each as long as a message and its ack of late. */
 const PERIOD_HOPS = 4;
 /** A hop of a large batch takes at least as long as its bytes at 32 Mbit/s. */
@@ -28,14 +31,6 @@ const BYTES_PER_MS = 4_000;
 
 /** Members that are told one after the other, until one acknowledges it. */
 const MAX_ATTEMPTS = 5;
-
-/**
- * How long an id is in the packets of SWIM: about as long as a member may be silent before it is
- * declared failed. Those that come back later are greeted with all ids (`AntiEntropy.greet`).
- */
-const NOTICE_MS = 10_000;
-/** Ids in one packet, the newest. */
-const NOTICE_MAX_IDS = 64;
 
 /** Ids on their way to one member. */
 interface Announcement {
@@ -60,8 +55,6 @@ export class Announcements {
   #fresh = new Set<BatchId>();
   /** Ids that are announced when the timer fires. */
   #due = new Set<BatchId>();
-  /** Ids that were announced of late, and until when they are in the packets of SWIM. */
-  readonly #noticed = new BoundedMap<BatchId, number>({ max: NOTICE_MAX_IDS });
   /** What no member has acknowledged yet. */
   readonly #unanswered = new Set<Announcement>();
   /** Of the timer; 0 if none is set. */
@@ -69,16 +62,24 @@ export class Announcements {
   #lastToken = 0;
   #cancelTimer: (() => void) | undefined;
 
+  /** The ids that were announced of late. */
+  readonly notices: Notices;
+
   /** Announces nothing yet. */
   constructor(options: AnnouncementsOptions) {
     this.#context = options.context;
     this.#history = options.history;
+    this.notices = new Notices(options);
   }
 
-  /** Announces a batch that was just received or cancelled, together with others. */
-  add(id: BatchId): void {
+  /**
+   * Announces a batch that was just received or cancelled, together with others. `pushed`: it is a new
+   * batch that came along the tree, or begins here.
+   */
+  add(id: BatchId, { pushed }: { readonly pushed: boolean }): void {
     this.#fresh.add(id);
-    if (this.#token === 0) this.#setTimer();
+    this.notices.changed(id);
+    if (this.#token === 0) this.#setTimer(pushed ? PUSHED_PERIOD_MIN_MS : PERIOD_MIN_MS);
   }
 
   /** Handles a timer. */
@@ -94,26 +95,7 @@ export class Announcements {
     else this.#token = 0;
   }
 
-  /**
-   * The ids that were announced of late, in a message of at most `maxBytes` bytes; `undefined` if there
-   * are none.
-   */
-  notice(maxBytes: number): Uint8Array | undefined {
-    if (this.#noticed.size === 0) return undefined;
-    const nowMs = this.#context.clock.nowMs();
-    for (const [id, untilMs] of this.#noticed) {
-      if (nowMs < untilMs) break;
-      this.#noticed.delete(id);
-    }
-    let ids = [...this.#noticed.keys()].reverse();
-    for (; ids.length > 0; ids = ids.slice(0, ids.length / 2)) {
-      const message = this.#encode(ids);
-      if (message === undefined || message.length <= maxBytes) return message;
-    }
-    return undefined;
-  }
-
-  #setTimer(): void {
+  #setTimer(minMs = PERIOD_MIN_MS): void {
     let bytes = 0;
     for (const id of this.#fresh) {
       bytes = Math.max(bytes, this.#history.whole(id)?.batch.content.length ?? 0);
@@ -122,34 +104,24 @@ export class Announcements {
     const hopMs = Math.max(sends.latencyMs, bytes / BYTES_PER_MS);
     this.#token = ++this.#lastToken;
     const timer = { type: "announce", token: this.#token } as const;
-    const periodMs = Math.min(PERIOD_MAX_MS, Math.max(PERIOD_MIN_MS, PERIOD_HOPS * hopMs));
+    const periodMs = Math.min(PERIOD_MAX_MS, Math.max(minMs, PERIOD_HOPS * hopMs));
     this.#cancelTimer = effects.setTimer(periodMs, timer);
   }
 
   #announce(due: ReadonlySet<BatchId>): void {
-    const message = this.#encode([...due]);
-    if (message === undefined) return;
-    const untilMs = this.#context.clock.nowMs() + NOTICE_MS;
-    for (const id of due) this.#noticed.set(id, untilMs);
+    const batches = this.#history.wholeOf([...due]);
+    if (batches.length === 0) return;
+    const message = encodeGossip(digestOf(batches, { from: selfReference(this.#context.peers) }));
+    for (const id of due) this.notices.add(id);
     const exclude = new Set([this.#context.peers.self.name]);
     const next = this.#nextMember(this.#context.peers.self.name);
     if (next !== undefined) exclude.add(next.name);
-    const wasMissed = [...due].some((id) => {
-      const entry = this.#history.whole(id);
-      // How a cancellation came is not remembered.
-      return entry !== undefined && (!entry.pushed || entry.cancelled);
-    });
+    // How a cancellation came is not remembered.
+    const wasMissed = batches.some(({ pushed, cancelled }) => !pushed || cancelled);
     const others = wasMissed ? choosePeers(this.#context, { count: 1, exclude }) : [];
     for (const peer of [next, ...others]) {
       this.#tell({ message, told: "", attempts: 0 }, peer);
     }
-  }
-
-  /** `undefined` if none of the batches is remembered any more. */
-  #encode(ids: readonly BatchId[]): Uint8Array | undefined {
-    const batches = this.#history.wholeOf(ids);
-    if (batches.length === 0) return undefined;
-    return encodeGossip(digestOf(batches, { from: selfReference(this.#context.peers) }));
   }
 
   #tell(announcement: Announcement, peer: Peer | undefined): void {

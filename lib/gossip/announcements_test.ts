@@ -5,7 +5,7 @@ import {
   pushOf,
   referenceOf,
 } from "../../tests/support/gossip_recorder.ts";
-import { decodeGossip } from "./codec.ts";
+import { decodeNotice, encodeNotice } from "./codec.ts";
 
 const TEN = ["a", "b", "c", "d", "e", "f", "t", "u", "v", "w"];
 
@@ -94,9 +94,7 @@ function noticed(node: GossipRecorder, maxBytes = 1_300): readonly string[] {
   const message = node.machine.notice(maxBytes);
   if (message === undefined) return [];
   assert(message.length <= maxBytes);
-  const digest = decodeGossip(message);
-  assert(digest.type === "digest" && digest.compare === 0);
-  return [...digest.ids, ...digest.cancelled];
+  return decodeNotice(message).ids;
 }
 
 Deno.test("an id is in the packets of SWIM for ten seconds from its announcement on", () => {
@@ -137,4 +135,49 @@ Deno.test("the last ack cancels the timer, and the next batch sets one again", (
   assert(isCancelled());
   node.receive(pushOf(batchOf("a", { number: 2 }), "b"));
   assert(!isCancelled());
+});
+
+Deno.test("a batch that was pushed or issued here is announced after 400 ms", () => {
+  for (const isOrigin of [true, false]) {
+    const node = new GossipRecorder({ peers: TEN });
+    if (isOrigin) node.submit();
+    else node.receive(pushOf(batchOf("a"), "b"));
+    node.takeSends();
+    node.fireLast("announce");
+    node.fireLast("announce");
+    assertEquals([node.nowMs, node.takeSends({ type: "digest" }).length], [400, 1]);
+  }
+});
+
+Deno.test("a notice follows new batches and their ends, and names a cancelled one as such at once", () => {
+  const node = new GossipRecorder({ peers: TEN });
+  const [first, second] = [1, 2].map((number) => {
+    const batch = batchOf("a", { number });
+    node.receive(pushOf(batch, "b"));
+    node.fireLast("announce");
+    node.fireLast("announce");
+    assertEquals(noticed(node).length, number);
+    return batch.id;
+  });
+  node.machine.cancel(first!);
+  const notice = () => decodeNotice(node.machine.notice(1_300)!);
+  assertEquals(notice(), { ids: [second!], cancelled: [first!] });
+  node.nowMs += 9_999;
+  assertEquals(notice(), { ids: [second!], cancelled: [] });
+});
+
+Deno.test("a node asks for what a notice names and it lacks, cancels what is cancelled, and drops a bad one", () => {
+  const node = received();
+  node.fireLast("announce");
+  node.fireLast("announce");
+  node.takeSends();
+  const [own, other] = [batchOf("a").id, batchOf("a", { number: 2 }).id];
+  node.machine.receiveNotice(node.machine.notice(1_300)!, "c");
+  node.machine.receiveNotice(encodeNotice({ ids: [other], cancelled: [own] }), "d");
+  const want = { type: "want", from: referenceOf("self"), ids: [other] } as const;
+  assertEquals(node.takeSends().map(({ to, message }) => [to, message]), [["d", want]]);
+  assert(node.machine.isCancelled(own));
+  node.takeEvents();
+  node.machine.receiveNotice(Uint8Array.of(1), "c");
+  node.expectEvents("dropped");
 });

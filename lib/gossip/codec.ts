@@ -39,7 +39,7 @@ import {
 } from "../msgpack_codec.ts";
 import { NODE_PROTOCOL } from "../version.ts";
 import { ALL_BUCKETS, ID_SUMS_BYTES } from "./digests.ts";
-import type { CarriedMessage, GossipMessage, NodeReport } from "./messages.ts";
+import type { CarriedMessage, GossipMessage, NodeReport, Notice } from "./messages.ts";
 
 /** Copies in one message. */
 const MAX_COPIES = 1_000;
@@ -59,6 +59,8 @@ const carriedMessage = bytes({ max: GOSSIP_MESSAGE_MAX_BYTES });
 
 const heads = list(count(2 ** 32 - 1), MAX_HEADS);
 
+const namedIds = { ids: batchIds(DIGEST_MAX_IDS), cancelled: batchIds(DIGEST_MAX_IDS) };
+
 const copies = oneOrMore(
   "batch",
   list(row<BatchCopy>({ batch: BATCH, ageMs: count(AGE_MAX_MS) }), MAX_COPIES),
@@ -68,11 +70,7 @@ const copies = oneOrMore(
 export const PAYLOAD_FIELDS: Variants<Payload, "type"> = {
   batch: { asked: boolean, heads, copies },
   sums: { sums: bytes({ min: ID_SUMS_BYTES, max: ID_SUMS_BYTES }) },
-  digest: {
-    compare: count(ALL_BUCKETS),
-    ids: batchIds(DIGEST_MAX_IDS),
-    cancelled: batchIds(DIGEST_MAX_IDS),
-  },
+  digest: { compare: count(ALL_BUCKETS), ...namedIds },
   want: { ids: batchIds(DIGEST_MAX_IDS) },
   report: {
     report: row<NodeReport>({
@@ -128,6 +126,8 @@ const MESSAGE: Codec<GossipMessage> = mapped(
   },
 );
 
+const NOTICE: Codec<Notice> = row<Notice>(namedIds);
+
 /** A list that is not empty. */
 function oneOrMore<T>(what: string, codec: Codec<readonly T[]>): Codec<readonly T[]> {
   return checked(codec, (found, at) => {
@@ -151,4 +151,14 @@ export function decodeGossip(bytes: Uint8Array): GossipMessage {
     what: "a gossip message",
     maxBytes: GOSSIP_MESSAGE_MAX_BYTES,
   });
+}
+
+/** A notice, to follow a link header. Raises `WireError` on bad ids. */
+export function encodeNotice(notice: Notice): Uint8Array<ArrayBuffer> {
+  return encodeMessage(NOTICE, notice);
+}
+
+/** Reads a notice. Raises `WireError`. */
+export function decodeNotice(bytes: Uint8Array): Notice {
+  return decodeMessage(bytes, { codec: NOTICE, what: "a notice" });
 }

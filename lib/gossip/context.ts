@@ -163,14 +163,25 @@ export function receiveGossip(
   context: Pick<GossipContext, "effects">,
   { payload, from }: { readonly payload: Uint8Array; readonly from?: string | undefined },
 ): GossipMessage | undefined {
-  try {
+  const decode = () => {
     const message = decodeGossip(payload);
     if (from === undefined || message.from.name === from) return message;
     throw new WireError("unexpected", `a message names "${message.from.name}" for its sender`);
+  };
+  return decodeOrDrop(context, { from: from ?? "", decode });
+}
+
+/** What `decode` returns; if it raises `WireError`, drops the input of the member `from`. */
+export function decodeOrDrop<T>(
+  context: Pick<GossipContext, "effects">,
+  { from, decode }: { readonly from: string; readonly decode: () => T },
+): T | undefined {
+  try {
+    return decode();
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     const { reason, message: detail } = error;
-    context.effects.emit({ type: "dropped", reason, from: from ?? "", detail });
+    context.effects.emit({ type: "dropped", reason, from, detail });
     return undefined;
   }
 }

@@ -7,7 +7,7 @@
 import type { NodeReference } from "../address.ts";
 import type { BatchId } from "../batch/id.ts";
 import type { RememberedBatch } from "./history.ts";
-import type { DigestMessage } from "./messages.ts";
+import type { DigestMessage, Notice } from "./messages.ts";
 import { textHash } from "./hashes.ts";
 
 /** Number of buckets. More: fewer ids to send for each difference, and more bytes in every round. */
@@ -24,9 +24,14 @@ export function digestOf(
   batches: readonly RememberedBatch[],
   { from, compare = 0 }: { readonly from: NodeReference; readonly compare?: number },
 ): DigestMessage {
+  return { type: "digest", from, compare, ...idsOf(batches) };
+}
+
+/** The ids of these batches, those that were cancelled apart. */
+export function idsOf(batches: readonly RememberedBatch[]): Notice {
   const ids = (cancelled: boolean) =>
     batches.filter((each) => each.cancelled === cancelled).map(({ batch }) => batch.id);
-  return { type: "digest", from, compare, ids: ids(false), cancelled: ids(true) };
+  return { ids: ids(false), cancelled: ids(true) };
 }
 
 /** The hash of an id, 32 bits; all nodes compute the same. */

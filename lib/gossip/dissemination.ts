@@ -7,7 +7,7 @@
  * `outbox.ts` brings reports to the origin's `results.ts`; `rollouts.ts` starts held batches.
  * @module
  */
-import type { RelayedMessage, ReportMessage } from "./messages.ts";
+import type { RelayedMessage } from "./messages.ts";
 import type { Batch } from "../batch/batch.ts";
 import type { BatchId } from "../batch/id.ts";
 import type { MemberProgress } from "../batch/progress.ts";
@@ -22,15 +22,13 @@ import type {
   Submission,
 } from "./types.ts";
 import { AntiEntropy } from "./anti_entropy.ts";
-import { encodeGossip } from "./codec.ts";
+import { Confirmations } from "./confirmations.ts";
 import {
-  currentReference,
   type DisseminationOptions,
   type DisseminationStatus,
   dropUnexpected,
   type GossipContext,
   receiveGossip,
-  selfReference,
 } from "./context.ts";
 import { DurableRecords } from "./durable_records.ts";
 import { History } from "./history.ts";
@@ -54,6 +52,7 @@ export class Dissemination {
   readonly #results: Results;
   readonly #rollouts: Rollouts;
   readonly #refusals: Refusals;
+  readonly #confirmations: Confirmations;
   readonly #relays: Relays;
   /** The session of each alive member that runs gossipcheck, to notice one that has restarted. */
   readonly #alive = new Map<string, string | undefined>();
@@ -108,6 +107,12 @@ export class Dissemination {
       },
       cancelled: (batchId) => this.#rollouts.cancel(batchId),
       resend: (batchId) => this.#outbox.resend(batchId),
+    });
+    this.#confirmations = new Confirmations({
+      context,
+      intake: this.#intake,
+      results: this.#results,
+      relays: this.#relays,
     });
     if (options.restored !== undefined) this.#restore(options.restored);
   }
@@ -169,7 +174,7 @@ export class Dissemination {
       case "relayed":
         return message.messages.forEach((each) => this.#takeRelayed(message, each));
       case "report":
-        return this.#takeReport(message);
+        return this.#confirmations.take(message);
       case "confirm":
         return this.#outbox.confirm(message);
       case "start":
@@ -186,7 +191,13 @@ export class Dissemination {
    * long; `undefined` if there is nothing to say.
    */
   notice(maxBytes: number): Uint8Array | undefined {
-    return this.#antiEntropy.announcements.notice(maxBytes);
+    return this.#antiEntropy.announcements.notices.encode(maxBytes);
+  }
+
+  /** Handles a notice of the member `from`. A bad one is dropped. */
+  receiveNotice(notice: Uint8Array, from: string): void {
+    const digest = this.#antiEntropy.announcements.notices.decode(notice, from);
+    if (digest !== undefined) this.#intake.takeDigest(digest);
   }
 
   /** Takes the result of a send. */
@@ -351,40 +362,13 @@ export class Dissemination {
     }
   }
 
-  /** At the origin: applies a report, and confirms it the way that it came. */
-  #takeReport(message: ReportMessage, relayed?: RelayedMessage): void {
-    const { peers } = this.#context;
-    const { report, from } = message;
-    const origin = this.#intake.originOf(report.batchId)?.name ?? peers.self.name;
-    // A node that was renamed still collects for the batches that it issued under its former name.
-    const collects = origin === peers.self.name || this.#results.get(report.batchId) !== undefined;
-    if (report.node !== from.name || !collects) {
-      const detail = `a report on batch ${report.batchId} not meant for us`;
-      return dropUnexpected(this.#context, { from: from.name, detail });
-    }
-    const isMember = this.#results.report(report, () => this.#confirm(message, relayed));
-    if (isMember) return;
-    const detail = `a report of "${report.node}", which is no member`;
-    dropUnexpected(this.#context, { from: from.name, detail });
-  }
-
-  #confirm({ report, from, nonce, datagram }: ReportMessage, relayed?: RelayedMessage): void {
-    const { clock, peers, effects } = this.#context;
-    const { batchId, node, state } = report;
-    const confirmed = { batchId, node, nonce, state, originMs: Math.floor(clock.wallMs()) };
-    const message = encodeGossip({ type: "confirm", from: selfReference(peers), ...confirmed });
-    if (datagram && relayed === undefined && effects.sendDatagram(node, message)) return;
-    const key = `confirm ${batchId} ${state} ${node}`;
-    this.#relays.answer({ to: currentReference(peers, from), message, key }, relayed);
-  }
-
   #takeRelayed(relayed: RelayedMessage, payload: Uint8Array): void {
     const carried = receiveGossip(this.#context, { payload });
     switch (carried?.type) {
       case undefined:
         return;
       case "report":
-        return this.#takeReport(carried, relayed);
+        return this.#confirmations.take(carried, relayed);
       case "confirm":
         return this.#outbox.confirm(carried);
       case "start":

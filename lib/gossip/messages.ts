@@ -157,3 +157,6 @@ export type GossipMessage =
   | RelayedMessage
   | CancelMessage
   | RefusalMessage;
+
+/** The batches that the sender has announced of late; the link says who that is (`notices.ts`). */
+export type Notice = Pick<DigestMessage, "ids" | "cancelled">;

@@ -194,7 +194,7 @@ export class Link {
     if (refusal?.duplicate && body.length <= PACKETS_FIRST_MAX_BYTES) return ack;
     if (refusal !== undefined) return this.#drop(header, refusal);
     this.#sessions.accept(header);
-    this.#effects.deliver(body, header.from);
+    this.#effects.deliver(body, header);
     return ack;
   }
 
@@ -290,13 +290,13 @@ export class Link {
     if (refusal !== undefined) return this.#drop(header, refusal);
     this.#sessions.accept(header);
     // A copy: the body is a view of the whole packet.
-    this.#effects.deliver(body.slice(), header.from);
+    this.#effects.deliver(body.slice(), header);
   }
 
   #receiveNotice(header: LinkHeader, body: Uint8Array): void {
     const refusal = this.#sessions.checkSessions(header);
     if (refusal !== undefined) this.#drop(header, refusal);
-    else this.#effects.deliver(body, header.from);
+    else this.#effects.deliver(body, header);
   }
 
   #receiveFragmentAck(header: LinkHeader, body: Uint8Array): void {
@@ -311,7 +311,7 @@ export class Link {
   #receiveReassembled(header: LinkHeader, message: Uint8Array): void {
     this.#sendFragmentAck(header, encodeFragmentAck("complete"));
     this.#sessions.accept(header);
-    this.#effects.deliver(message, header.from);
+    this.#effects.deliver(message, header);
   }
 
   #sendFragmentAck(header: LinkHeader, body: Uint8Array): void {

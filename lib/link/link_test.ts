@@ -31,6 +31,7 @@ class Bench {
   readonly timers: [LinkTimer, delayMs: number][] = [];
   readonly results: [number, boolean][] = [];
   readonly delivered: [Uint8Array, string][] = [];
+  readonly notices: [Uint8Array, string][] = [];
   readonly reachable: [string, boolean][] = [];
   readonly drops: [DropReason, string, string][] = [];
   readonly link: Link;
@@ -50,7 +51,8 @@ class Bench {
           return () => {};
         },
         sent: (id, ok) => this.results.push([id, ok]),
-        deliver: (message, from) => this.delivered.push([message, from]),
+        deliver: (message, { from, kind }) =>
+          (kind === "notice" ? this.notices : this.delivered).push([message, from]),
         reachable: (name, ok) => this.reachable.push([name, ok]),
         drop: (reason, { from, detail }) => this.drops.push([reason, from, detail]),
         sessionChanged: () => {},
@@ -232,7 +234,7 @@ Deno.test("a notice is delivered without an ack, each time that it comes, if bot
   for (const wrong of [{ toSession: OTHER }, { fromSession: OTHER }]) {
     bench.link.receivePacket(AT, withLinkHeader({ ...here, ...wrong }, body));
   }
-  assertEquals(bench.delivered, [[body, "b"], [body, "b"]]);
+  assertEquals(bench.notices, [[body, "b"], [body, "b"]]);
   assertEquals(bench.drops.map(([reason]) => reason), ["wrong_session", "wrong_session"]);
   assertEquals(bench.packets, []);
   for (const peer of [{}, { session: PEER, unverified: true }] as const) {

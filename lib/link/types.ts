@@ -5,7 +5,7 @@
 import type { NodeReference } from "../address.ts";
 import type { DropReason } from "../errors.ts";
 import type { RetransmitTimer } from "./fragment_sender.ts";
-import type { Session } from "./header.ts";
+import type { LinkHeader, Session } from "./header.ts";
 import type { ReassemblyTimer } from "./reassembly.ts";
 
 /** What the link machine needs to know of a member. */
@@ -89,8 +89,8 @@ export interface LinkEffects {
    * acknowledged the message. `false` does not exclude that the message was delivered.
    */
   sent(id: number, ok: boolean): void;
-  /** Delivers a received message. */
-  deliver(message: Uint8Array, from: string): void;
+  /** Delivers a received message, or a notice as often as it comes. */
+  deliver(message: Uint8Array, header: Pick<LinkHeader, "from" | "kind">): void;
   /** Reports whether a stream to a member worked. */
   reachable(name: string, ok: boolean): void;
   /** Counts input that was dropped. */

@@ -44,6 +44,7 @@ export class Gossip {
         sent: (sendId, ok) => this.dissemination.sent(sendId, ok),
         persisted: (token, failure) => this.dissemination.persisted(token, failure),
         receive: (message, from) => this.dissemination.receive(message, from),
+        receiveNotice: (notice, from) => this.dissemination.receiveNotice(notice, from),
         notice: (maxBytes) => this.dissemination.notice(maxBytes),
       },
     });

@@ -37,6 +37,8 @@ export interface GossipInput {
   persisted(token: number, failure: string | undefined): void;
   /** Handles a message from the member of that name. */
   receive(message: Uint8Array, from: string): void;
+  /** Handles a notice from the member of that name. */
+  receiveNotice(notice: Uint8Array, from: string): void;
   /** A message of at most `maxBytes` bytes for a packet that goes to a member anyway. */
   notice(maxBytes: number): Uint8Array | undefined;
 }
@@ -198,9 +200,11 @@ export class GossipHost implements GossipEffects {
       setTimer: (delayMs, timer) => this.#timers.after(delayMs, () => this.#link.fire(timer)),
       sent: (id, ok) => machine.sent(id, ok),
       // In a microtask, so that the sender gets its ack first.
-      deliver: (message, from) =>
+      deliver: (message, { from, kind }) =>
         queueMicrotask(() => {
-          if (!this.#timers.closed) machine.receive(message, from);
+          if (this.#timers.closed) return;
+          if (kind === "notice") machine.receiveNotice(message, from);
+          else machine.receive(message, from);
         }),
       reachable: (name, ok) => ok ? members.streamWorked(name) : members.streamFailed(name),
       drop: (reason, input) => drops.add({ reason, ...input }),

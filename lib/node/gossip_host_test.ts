@@ -51,6 +51,7 @@ function bench(more: Partial<Peer> = {}) {
       sent: (id, ok) => happened.push(`sent ${id} ${ok}`),
       persisted: (token, failure) => happened.push(`persisted ${token} ${failure ?? "durable"}`),
       receive() {},
+      receiveNotice() {},
       notice: () => undefined,
     },
     store: { keep: (record, done) => void kept.push({ record, done }) },

@@ -111,8 +111,7 @@ function gossipEnd(name: string, { envelope, network, time, drops }: GossipSetti
     machine: {
       fire() {},
       sent: (id, ok) => void sent.push([id, ok]),
-      persisted() {},
-      notice: () => undefined,
+      ...{ persisted() {}, receiveNotice() {}, notice: () => undefined },
       receive: (message, from) => void taken.push([from, message]),
     },
     store: { keep() {} },

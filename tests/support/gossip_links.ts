@@ -70,7 +70,7 @@ export function linkHost(options: LinkedHostOptions): Link {
       },
       setTimer: (delayMs, timer) => process.after(delayMs, () => link.fire(timer)),
       sent: (id, ok) => options.sent(id, ok),
-      deliver: (message, from) => options.deliver(message, from),
+      deliver: (message, { from }) => options.deliver(message, from),
       reachable: (name, ok) => options.reachable?.(name, ok),
       drop: (reason, input) => options.drop?.({ reason, ...input }),
       sessionChanged: (session) => options.sessionChanged?.(session),

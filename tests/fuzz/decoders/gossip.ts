@@ -1,7 +1,12 @@
 /** Decoders of messages between nodes about batches. @module */
 import { WireError } from "../../../lib/errors.ts";
 import { BATCH as BATCH_CODEC } from "../../../lib/batch/batch.ts";
-import { decodeGossip, encodeGossip } from "../../../lib/gossip/codec.ts";
+import {
+  decodeGossip,
+  decodeNotice,
+  encodeGossip,
+  encodeNotice,
+} from "../../../lib/gossip/codec.ts";
 import { BATCH, GOSSIP_SAMPLES, PLAIN } from "../../support/gossip_samples.ts";
 import { type Subject, subject } from "../subject.ts";
 import {
@@ -28,6 +33,15 @@ export const GOSSIP_DECODERS: readonly Subject[] = [
     samples: Object.values(GOSSIP_SAMPLES).flat().map((message) => encodeGossip(message)),
     decode: decodeGossip,
     again: (message) => decodeGossip(encodeGossip(message)),
+    errors: [WireError],
+    costly: MSGPACK_COSTLY,
+  }),
+  subject({
+    name: "notices",
+    form: "msgpack",
+    samples: [encodeNotice({ ids: [BATCH.id, PLAIN.id], cancelled: [BATCH.id] })],
+    decode: decodeNotice,
+    again: (notice) => decodeNotice(encodeNotice(notice)),
     errors: [WireError],
     costly: MSGPACK_COSTLY,
   }),
