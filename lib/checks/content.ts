@@ -61,7 +61,7 @@ async function wrongPatterns(
     search: lineSearch({ expected: "a text", matches: (line) => pattern.finds(String(line)) }),
     isFound: false,
   }));
-  for await (const piece of contentOf(file, context.signal)) {
+  for await (const piece of contentOf(file, context)) {
     for (const each of searches) each.isFound ||= each.search.push(piece);
     if (searches.every(({ isFound }) => isFound)) break;
   }

@@ -19,7 +19,7 @@ export async function readText(
   const decoder = new TextDecoder();
   let text = "";
   let bytes = 0;
-  for await (const piece of contentOf(file, context.signal)) {
+  for await (const piece of contentOf(file, context)) {
     bytes += piece.length;
     if (bytes > maxBytes) throw new HostError(`${path} is larger than ${maxBytes} bytes`);
     text += decoder.decode(piece, { stream: true });

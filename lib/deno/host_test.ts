@@ -80,7 +80,7 @@ Deno.test("the pieces of a file are its content, also of a large one; it can be 
         const file = await HOST.openFile(path);
         assert(file !== undefined);
         let bytes = 0;
-        for await (const piece of contentOf(file, new AbortController().signal)) {
+        for await (const piece of contentOf(file, new AbortController())) {
           assert(equals(piece, content.subarray(bytes, bytes + piece.length)), `at ${bytes}`);
           bytes += piece.length;
           if (--pieces === 0) break;

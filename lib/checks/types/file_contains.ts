@@ -44,7 +44,8 @@ export const FILE_CONTAINS: CheckType = defineCheckType({
     const isDecided = () =>
       absent ? found.size > 0 : needed.every((search) => found.has(search)) &&
         (alternatives.length === 0 || alternatives.some((search) => found.has(search)));
-    for await (const piece of contentOf(file, context.signal)) {
+    const isQuick = searches.length === 1 && regex.length === 0;
+    for await (const piece of contentOf(file, { signal: context.signal, isQuick })) {
       for (const search of searches) if (search.push(piece)) found.add(search);
       if (isDecided()) break;
     }

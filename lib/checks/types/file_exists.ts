@@ -150,7 +150,7 @@ async function checksum(
   const file = await context.host.openFile(path, context);
   if (file === undefined) throw new HostError(`${path} was deleted while it was examined`);
   const hash = createHash(algorithm);
-  for await (const chunk of contentOf(file, context.signal)) hash.update(chunk);
+  for await (const chunk of contentOf(file, context)) hash.update(chunk);
   return hash.digest("hex");
 }
 
