@@ -4,21 +4,15 @@
  * @module
  */
 import { Client } from "./lib/client/client.ts";
-import { gatherFacts } from "./lib/checks/facts.ts";
 import { yamlOf } from "./lib/checks/files/extend.ts";
 import { loadChecks, loadWritten, type Translator } from "./lib/checks/files/load.ts";
 import { formatProblem } from "./lib/checks/parse.ts";
-import { presentCheck } from "./lib/checks/present_state.ts";
-import { Prober } from "./lib/checks/probe.ts";
-import { Runner } from "./lib/checks/runner.ts";
-import { fillChecks } from "./lib/checks/variables/node.ts";
 import type { CommandContext, LocalRunner } from "./lib/cli/commands/context.ts";
 import { runCommand } from "./lib/cli/commands/run.ts";
 import { takesFlag } from "./lib/cli/client_flags.ts";
 import type { ClientSettings } from "./lib/cli/client_settings.ts";
 import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./lib/cli/find_token.ts";
 import { exists } from "./lib/deno/exists.ts";
-import { DenoHost } from "./lib/deno/host.ts";
 import { extendCheckFile, listCheckFiles, readCheckFile } from "./lib/deno/check_file.ts";
 import { DenoNetwork } from "./lib/deno/network.ts";
 import { revokePermissions } from "./lib/deno/permissions.ts";
@@ -53,18 +47,29 @@ function interruption(): AbortSignal {
   return first.signal;
 }
 
+/** Loads what looks at this host when it is used: most commands only ask a daemon. */
 function localRunner(clock: DenoClock, timers: DenoTimers): LocalRunner {
-  const on = () => ({ host: new DenoHost({ environment: {} }), clock, timers });
+  const on = async () => {
+    const { DenoHost } = await import("./lib/deno/host.ts");
+    return { host: new DenoHost({ environment: {} }), clock, timers };
+  };
   return {
     async run(sent, options) {
-      const looking = on();
+      const { gatherFacts } = await import("./lib/checks/facts.ts");
+      const { Runner } = await import("./lib/checks/runner.ts");
+      const { fillChecks } = await import("./lib/checks/variables/node.ts");
+      const looking = await on();
       const asksFacts = sent.some(({ templates }) => templates !== undefined);
       const checks = fillChecks(sent, asksFacts ? { facts: await gatherFacts(looking.host) } : {});
       const maxParallel = PARALLEL_PER_CORE * navigator.hardwareConcurrency;
       const runner = new Runner({ ...looking, maxParallel });
       return await runner.run({ checks, node: "", batchId: "", actions: false, ...options });
     },
-    describe: (thing) => presentCheck(thing, new Prober(on())),
+    async describe(thing) {
+      const { presentCheck } = await import("./lib/checks/present_state.ts");
+      const { Prober } = await import("./lib/checks/probe.ts");
+      return await presentCheck(thing, new Prober(await on()));
+    },
   };
 }
 

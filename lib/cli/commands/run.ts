@@ -5,16 +5,14 @@
 import { mustCompile } from "../../batch/target.ts";
 import { inFlag } from "../../flag_errors.ts";
 import type { WorkingCommand } from "../command_table.ts";
-import { add } from "./add.ts";
 import { check, results, run } from "./check_and_results.ts";
-import { keygen } from "./keygen.ts";
 import { cancel } from "./cancel.ts";
 import { convert, validate } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
-import { keys } from "./keys.ts";
 import { facts, listMembers } from "./list_members.ts";
 import { localCheck } from "./local_check.ts";
 
+/** Rare commands with much code of their own are loaded when they run. */
 const RUNS: Readonly<Record<WorkingCommand, (context: CommandContext) => Promise<number>>> = {
   check,
   run,
@@ -23,11 +21,11 @@ const RUNS: Readonly<Record<WorkingCommand, (context: CommandContext) => Promise
   facts,
   results,
   cancel,
-  keygen,
-  keys,
+  keygen: async (context) => (await import("./keygen.ts")).keygen(context),
+  keys: async (context) => (await import("./keys.ts")).keys(context),
   validate,
   convert,
-  add,
+  add: async (context) => (await import("./add.ts")).add(context),
 };
 
 /** Runs a command. Returns the exit status; raises `GossipcheckError`. */
