@@ -19,11 +19,6 @@ import type { GossipTimer, Peer } from "./types.ts";
 /** Shortest and longest period. An id waits for one to two, so that the push comes before it. */
 const PERIOD_MIN_MS = 50;
 const PERIOD_MAX_MS = 1_000;
-/**
- * Shortest first period if nothing says that the tree is broken: the link has by then sent a lost push
- * again, and quick checks have their results, which announcements would only delay.
- */
-const PUSHED_PERIOD_MIN_MS = 350;
 /** The push takes a few hops, each as long as a message and its ack of late. */
 const PERIOD_HOPS = 4;
 /** A hop of a large batch takes at least as long as its bytes at 32 Mbit/s. */
@@ -72,14 +67,11 @@ export class Announcements {
     this.notices = new Notices(options);
   }
 
-  /**
-   * Announces a batch that was just received or cancelled, together with others. `pushed`: it is a new
-   * batch that came along the tree, or begins here.
-   */
-  add(id: BatchId, { pushed }: { readonly pushed: boolean }): void {
+  /** Announces a batch that was just received or cancelled, together with others. */
+  add(id: BatchId): void {
     this.#fresh.add(id);
     this.notices.changed(id);
-    if (this.#token === 0) this.#setTimer(pushed ? PUSHED_PERIOD_MIN_MS : PERIOD_MIN_MS);
+    if (this.#token === 0) this.#setTimer();
   }
 
   /** Handles a timer. */
@@ -95,7 +87,7 @@ export class Announcements {
     else this.#token = 0;
   }
 
-  #setTimer(minMs = PERIOD_MIN_MS): void {
+  #setTimer(): void {
     let bytes = 0;
     for (const id of this.#fresh) {
       bytes = Math.max(bytes, this.#history.whole(id)?.batch.content.length ?? 0);
@@ -104,7 +96,7 @@ export class Announcements {
     const hopMs = Math.max(sends.latencyMs, bytes / BYTES_PER_MS);
     this.#token = ++this.#lastToken;
     const timer = { type: "announce", token: this.#token } as const;
-    const periodMs = Math.min(PERIOD_MAX_MS, Math.max(minMs, PERIOD_HOPS * hopMs));
+    const periodMs = Math.min(PERIOD_MAX_MS, Math.max(PERIOD_MIN_MS, PERIOD_HOPS * hopMs));
     this.#cancelTimer = effects.setTimer(periodMs, timer);
   }
 

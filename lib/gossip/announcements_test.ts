@@ -137,7 +137,7 @@ Deno.test("the last ack cancels the timer, and the next batch sets one again", (
   assert(!isCancelled());
 });
 
-Deno.test("a batch that was pushed or issued here is announced after 400 ms", () => {
+Deno.test("a batch that was pushed or issued here is announced after 100 ms", () => {
   for (const isOrigin of [true, false]) {
     const node = new GossipRecorder({ peers: TEN });
     if (isOrigin) node.submit();
@@ -145,7 +145,7 @@ Deno.test("a batch that was pushed or issued here is announced after 400 ms", ()
     node.takeSends();
     node.fireLast("announce");
     node.fireLast("announce");
-    assertEquals([node.nowMs, node.takeSends({ type: "digest" }).length], [400, 1]);
+    assertEquals([node.nowMs, node.takeSends({ type: "digest" }).length], [100, 1]);
   }
 });
 

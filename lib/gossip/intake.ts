@@ -119,7 +119,6 @@ export class Intake {
         return effects.emit({ type: "batch_not_stored", batchId: batch.id, reason });
       }
       this.#remember(copy, targeted);
-      this.#options.antiEntropy.announcements.add(batch.id, { pushed: true });
       this.#options.issued({ batch, collection });
       this.#push(batch.id, { from: batch.origin.name, heads: [] });
       this.#tellAccepted(batch, targeted);
@@ -149,7 +148,6 @@ export class Intake {
       // Also one that was fetched before the push came: its part of the tree waits for it.
       if (!asked) this.#push(copy.batch.id, { from: from.name, heads });
       if (!isNew) continue;
-      this.#options.antiEntropy.announcements.add(batch.id, { pushed: !asked });
       this.#tellAccepted(copy.batch, targeted);
       this.#startIfEarly(copy.batch);
     }
@@ -187,7 +185,7 @@ export class Intake {
       records.keep({ type: "cancelled", batchId });
     }
     this.#options.cancelled(batchId);
-    this.#options.antiEntropy.announcements.add(batchId, { pushed: false });
+    this.#options.antiEntropy.announcements.add(batchId);
     if (push === undefined) return true;
     const from = selfReference(this.#context.peers);
     this.#tree.push({
@@ -301,6 +299,7 @@ export class Intake {
     const { batch } = copy;
     const cancelled = this.isCancelled(batch.id);
     this.#history.keep(copy, { cancelled, released: targeted });
+    this.#options.antiEntropy.announcements.add(batch.id);
     if (targeted) this.#owed.set(batch.id, batch.origin);
   }
 

@@ -16,7 +16,7 @@ import type { Peer } from "./types.ts";
 
 /** So many reports at once fit into Linux's default receive buffer (208 KiB, 2.3 kB a packet). */
 const AT_ONCE = 64;
-/** What an origin needs for one report: two packets, each about 0.1 ms of processor time. */
+/** What an origin needs for one report: up to two packets, each about 0.1 ms of processor time. */
 const REPORT_MS = 0.25;
 /** The same for a pooled one: half of it to handle it, and its part of the packets. */
 const POOLED_REPORT_MS = 0.06;
