@@ -94,7 +94,8 @@ function noticed(node: GossipRecorder, maxBytes = 1_300): readonly string[] {
   const message = node.machine.notice(maxBytes);
   if (message === undefined) return [];
   assert(message.length <= maxBytes);
-  return decodeNotice(message).ids;
+  const { ids, cancelled } = decodeNotice(message);
+  return [...ids, ...cancelled];
 }
 
 Deno.test("an id is in the packets of SWIM for ten seconds from its announcement on", () => {

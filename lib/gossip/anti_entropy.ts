@@ -87,7 +87,7 @@ export class AntiEntropy {
       !this.#history.hasSeen(id) && nowMs >= (this.#askedUntilMs.get(id) ?? -Infinity) &&
       nowMs >= (this.#refusedUntilMs.get(refusalKey(id, known)) ?? -Infinity)
     );
-    if (lacking.length > 0) this.ask(known, lacking);
+    this.ask(known, lacking);
     if (message.compare === 0) return;
     const mine = this.#digest({ buckets: message.compare });
     const cancelled = new Set(message.cancelled);
@@ -99,6 +99,7 @@ export class AntiEntropy {
 
   /** Asks a member for batches, if there are any, and no other member for a while. */
   ask(member: NodeReference, ids: readonly BatchId[]): void {
+    if (ids.length === 0) return;
     const untilMs = this.#context.clock.nowMs() + this.#context.settings.wantTimeoutMs;
     if (this.#askedUntilMs.size + ids.length > DIGEST_MAX_IDS) this.#forgetUnanswered();
     const asked = ids.slice(0, DIGEST_MAX_IDS - this.#askedUntilMs.size);

@@ -11,6 +11,12 @@ import {
 } from "../../tests/support/gossip_recorder.ts";
 
 const DONE = { state: "done", passed: true, report: Uint8Array.of(7) } as const;
+const CONFIRM = {
+  type: "confirm",
+  from: referenceOf("a"),
+  batchId: batchOf("a").id,
+  node: "self",
+} as const;
 const MIDDLE = { next: () => 0.5, bytes: (length: number) => new Uint8Array(length) };
 
 /** A node that owes its origin `a` a report. */
@@ -99,21 +105,19 @@ Deno.test("a running report that was confirmed is not sent again, and makes room
   node.machine.report(id, { state: "running" });
   node.fireLast("report_retry");
   assertEquals(node.takeSends({ type: "report" }).length, 1);
-  const confirm = { type: "confirm", from: referenceOf("a"), batchId: id, node: "self" } as const;
-  node.confirm({ ...confirm, state: "running" });
+  node.confirm({ ...CONFIRM, state: "running" });
   node.fireLast("report_retry");
   assertEquals(node.takeSends(), []);
   assertEquals(node.machine.status().reports, 1);
   node.machine.report(id, DONE);
   assertEquals(node.takeSends({ type: "report" }).length, 1);
   assertEquals(node.machine.status().reports, 1);
-  node.confirm({ ...confirm, state: "done" });
+  node.confirm({ ...CONFIRM, state: "done" });
   assertEquals(node.machine.status().reports, 0);
 });
 
 Deno.test("a running report that asks for the origin's clock is sent soon, and timed", () => {
   const { node, id } = make();
-  const confirm = { type: "confirm", from: referenceOf("a"), batchId: id, node: "self" } as const;
   node.machine.report(id, { state: "running" });
   assertEquals(node.takeSends(), []);
   node.nowMs += 7;
@@ -123,8 +127,8 @@ Deno.test("a running report that asks for the origin's clock is sent soon, and t
   node.takeEvents();
   node.nowMs += 40;
   const originMs = 1_000_000 + node.nowMs + 1_000;
-  node.confirm({ ...confirm, state: "running", originMs });
-  node.confirm({ ...confirm, state: "running", originMs });
+  node.confirm({ ...CONFIRM, state: "running", originMs });
+  node.confirm({ ...CONFIRM, state: "running", originMs });
   assertEquals(node.takeEvents(), [
     { type: "origin_clock", batchId: id, offsetMs: 1_020, marginMs: 20 },
   ]);
@@ -151,13 +155,7 @@ Deno.test("a report has one timer, and none once it is confirmed", () => {
   node.machine.report(id, DONE);
   node.takeSends({ ok: false });
   assertEquals(running(), [node.lastTimer("report_retry").timer]);
-  node.confirm({
-    type: "confirm",
-    from: referenceOf("a"),
-    batchId: id,
-    node: "self",
-    state: "done",
-  });
+  node.confirm({ ...CONFIRM, state: "done" });
   assertEquals(running(), []);
 });
 
@@ -166,13 +164,7 @@ Deno.test("a report and its confirmation are one datagram each", () => {
   node.datagrams = [];
   node.machine.report(id, DONE);
   assertObjectMatch(node.datagrams[0]!, { to: "a", message: { type: "report", datagram: true } });
-  node.confirm({
-    type: "confirm",
-    from: referenceOf("a"),
-    batchId: id,
-    node: "self",
-    state: "done",
-  });
+  node.confirm({ ...CONFIRM, state: "done" });
   node.fireLast("report_retry");
   assertEquals([node.datagrams.length, node.takeSends(), node.machine.status().reports], [
     1,

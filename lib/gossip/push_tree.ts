@@ -10,6 +10,7 @@
  */
 import type { BatchId } from "../batch/id.ts";
 import type { GossipContext } from "./context.ts";
+import { idHash } from "./digests.ts";
 import { textHash } from "./hashes.ts";
 import type { OutgoingMessage } from "./sends.ts";
 import type { Peer } from "./types.ts";
@@ -47,7 +48,7 @@ export class PushTree {
    */
   push({ batchId, heads, exclude, encode, ...outgoing }: Push): void {
     const { peers, sends, settings: { gossipGroup } } = this.#context;
-    const seed = textHash(batchId, 0);
+    const seed = idHash(batchId);
     const self = textHash(peers.self.name, seed);
     const reach = Math.min(RING - 1, ...heads.map((head) => distance(self, head)));
     const members = this.#membersWithin(reach, { seed, self, exclude: new Set(exclude) });

@@ -10,6 +10,7 @@ import type { Batch } from "../batch/batch.ts";
 import { matchesTarget, type Target } from "../batch/target.ts";
 import type { Random } from "../runtime.ts";
 import type { GossipContext } from "./context.ts";
+import { idHash } from "./digests.ts";
 import { textHash } from "./hashes.ts";
 import { draw, sample } from "./sample.ts";
 import type { Peer } from "./types.ts";
@@ -76,7 +77,7 @@ function targetedShare(
  * random from the same members mostly find the same few.
  */
 function leastHash(members: readonly Peer[], batchId: string): NodeReference | undefined {
-  const seed = textHash(batchId, 0);
+  const seed = idHash(batchId);
   let least = Infinity;
   let found: NodeReference | undefined;
   for (const { name, address } of members) {

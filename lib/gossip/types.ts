@@ -112,7 +112,7 @@ export interface GossipEffects {
   send(request: SendRequest): void;
   /**
    * Sends a message to a member in one packet, which may be lost: nobody acknowledges it. Returns false,
-   * and sends nothing, if it does not fit or packets are not known to reach the member.
+   * and sends nothing, if it does not fit, the member is not alive, or only TCP reaches it.
    */
   sendDatagram(to: string, message: Uint8Array): boolean;
   /**
