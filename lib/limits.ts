@@ -146,11 +146,11 @@ export const CLIENT_UNAUTHENTICATED_MAX = 1_024;
  */
 export const LISTEN_BACKLOG = 4_096;
 /**
- * Connections that a server evicts between two pauses. With fewer, `gcheck` gives up while it waits
- * behind a full backlog; with more, a new connection has less time before it is evicted.
+ * Evictions of connections between two pauses of a server. With fewer, `gcheck` gives up while it waits
+ * behind a full backlog; with more, a new connection has less time to send data.
  */
 export const EVICTIONS_PER_PAUSE = 8;
-/** Pause of a server that evicts connections, before it accepts the next one. */
+/** Pause of a server after `EVICTIONS_PER_PAUSE` evictions, before the next accept. */
 export const EVICTION_PAUSE_MS = 2;
 /** One message of the handshake between `gcheck` and its daemon. */
 export const CLIENT_HANDSHAKE_MAX_BYTES = 1024;

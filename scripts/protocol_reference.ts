@@ -109,7 +109,7 @@ export function settingsReference(): string {
 const DECODERS = [
   ...["wire/codec", "wire/envelope", "wire/fields", "wire/stream_reader", "link/fragments"],
   ...["gossip/codec", "batch/batch", "batch/body", "batch/check", "batch/report", "batch/target"],
-  ...["client/codec", "client/server", "msgpack_scanner"],
+  ...["client/codec", "client/server", "connection_limit", "msgpack_scanner"],
 ];
 
 /** The bounds that decoders apply. */

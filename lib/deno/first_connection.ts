@@ -1,9 +1,9 @@
-import { startTimer } from "./runtime.ts";
 /**
  * Connects to the first address of a service that accepts, as "Happy Eyeballs" (RFC 8305): an
  * address that does not answer delays the next one by 250 ms only.
  * @module
  */
+import { startTimer } from "./runtime.ts";
 
 /** How long one address is alone (RFC 8305, section 5). */
 const ATTEMPT_DELAY_MS = 250;

@@ -22,7 +22,7 @@ const DRAIN_SCRIPT = "while read -r line <&3; do " +
 /**
  * Runs an action. Its stdout and stderr are one pipe, so that the order of the output is kept. The
  * drain is no child of the shell, so that `wait` does not wait for it. Without Linux procfs there is
- * none. It starts with `LC_ALL=C`, since setsid(1) takes half as long again to load a locale: `$2` is
+ * none. It starts with `LC_ALL=C`, since a locale for setsid(1) is a fifth of the start: `$2` is
  * `=` and the value for the action, or empty.
  */
 const ACTION_SCRIPT = "exec 2>&1 3<&0 </dev/null; " +

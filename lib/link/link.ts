@@ -128,7 +128,7 @@ export class Link {
 
   /**
    * Sends a message in one packet that nobody acknowledges. Returns false, and sends nothing, if it does
-   * not fit or packets are not known to reach the member.
+   * not fit, the member is not alive, or only TCP reaches it.
    */
   sendDatagram(to: string, message: Uint8Array): boolean {
     const { peers, packetRoomBytes } = this.#options;
