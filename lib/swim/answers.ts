@@ -28,12 +28,17 @@ export class Answers {
     return this.#waiting.size > 0;
   }
 
-  /** Answers a node, unless it has just been answered. */
+  /**
+   * Answers a node, unless it has just been answered. An unverified member for which the answer is too
+   * long (`answer_limit.ts`) is pinged first.
+   */
   answer(accuser: string, to: Address): void {
     if (this.#waiting.has(accuser) || this.#waiting.size >= WAITING_MAX) return;
-    const mayRepeat = this.#node.authenticates || this.#node.table.at(to)?.verified === true;
+    const record = this.#node.table.at(to);
+    const mayRepeat = this.#node.authenticates || record?.verified === true;
     this.#waiting.set(accuser, { to, times: mayRepeat ? TIMES - 1 : 0 });
-    this.#sendAlive(to);
+    if (record === undefined || this.#node.fits(this.#node.ownAlive(), to)) this.#sendAlive(to);
+    else this.#node.verify(record, () => this.#sendAlive(to));
     this.#node.gossipSoon();
   }
 

@@ -183,3 +183,19 @@ Deno.test("only an ack to a ping that nobody else received verifies an address",
     assertEquals(bytesTo(me, to.host) > 512, !forged);
   }
 });
+
+Deno.test("without a key, a refutation that is too long for an answer follows the ack of a ping", () => {
+  const me = Recorder.among(3);
+  me.machine.updateMeta(new SeededRandom(1).bytes(512));
+  me.clear();
+  me.hear(1, { type: "suspect", name: "me", incarnation: 5, from: "peer-1" });
+  assertEquals(me.sent("alive"), []);
+  const [ping] = me.sent("ping");
+  assertEquals(ping?.to, addressOf(1));
+  me.hear(1, { type: "ack", sequence: ping!.message.sequence, payload: new Uint8Array() });
+  assertEquals(me.sent("alive").map(({ to, message }) => [to, message.incarnation]), [[
+    addressOf(1),
+    6,
+  ]]);
+  assertEquals(me.events.filter(({ type }) => type === "dropped"), []);
+});

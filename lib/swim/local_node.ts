@@ -192,6 +192,19 @@ export class LocalNode {
     if (payload !== undefined) parts.push(encodeMessage({ type: "user", payload }));
   }
 
+  /** Whether a message may be sent to an address now, within the limit on answers. */
+  fits(message: PacketMessage, to: Address): boolean {
+    return this.#roomFor(to, [encodeMessage(message)]) >= 0;
+  }
+
+  /** Pings a member, and calls back if its ack proves that it is at its address. */
+  verify(record: MemberRecord, verified: () => void): void {
+    const { name, address: to } = record.member;
+    const sequence = this.nextSequence();
+    this.introductions.pinged(sequence, { record, to, verified });
+    this.send(to, { messages: [this.ping(sequence, name)], peer: record, piggyback: false });
+  }
+
   /** Bytes that a packet has for further parts. */
   #roomFor(to: Address, parts: readonly Uint8Array[]): number {
     const { envelope } = this.options;

@@ -257,11 +257,7 @@ export class Membership {
   /** Pings an unverified member, and calls back if its ack comes from its address. */
   verify(name: string, verified: () => void): void {
     const record = this.#node.table.get(name);
-    if (record === undefined) return;
-    const [to, sequence] = [record.member.address, this.#node.nextSequence()];
-    this.#node.introductions.pinged(sequence, { record, to, verified });
-    const messages = [this.#node.ping(sequence, name)];
-    this.#node.send(to, { messages, peer: record, piggyback: false });
+    if (record !== undefined) this.#node.verify(record, verified);
   }
 
   /** Handles a timer. Late and repeated timers are ignored if they are stale. */
