@@ -104,7 +104,7 @@ export class Announcements {
     const batches = this.#history.wholeOf([...due]);
     if (batches.length === 0) return;
     const message = encodeGossip(digestOf(batches, { from: selfReference(this.#context.peers) }));
-    for (const id of due) this.notices.add(id);
+    for (const batch of batches) this.notices.add(batch);
     const exclude = new Set([this.#context.peers.self.name]);
     const next = this.#nextMember(this.#context.peers.self.name);
     if (next !== undefined) exclude.add(next.name);

@@ -6,6 +6,7 @@ import {
   referenceOf,
 } from "../../tests/support/gossip_recorder.ts";
 import { decodeNotice, encodeNotice } from "./codec.ts";
+import { lifetimeMs } from "../batch/batch.ts";
 
 const TEN = ["a", "b", "c", "d", "e", "f", "t", "u", "v", "w"];
 
@@ -181,4 +182,17 @@ Deno.test("a node asks for what a notice names and it lacks, cancels what is can
   node.takeEvents();
   node.machine.receiveNotice(Uint8Array.of(1), "c");
   node.expectEvents("dropped");
+});
+
+Deno.test("a notice does not name a batch that has expired", () => {
+  const node = new GossipRecorder({ peers: TEN });
+  const batch = batchOf("a");
+  const expiresAtMs = node.nowMs + 2_000;
+  node.receive({ ...pushOf(batch, "b"), copies: [{ batch, ageMs: lifetimeMs(batch) - 2_000 }] });
+  node.fireLast("announce");
+  node.fireLast("announce");
+  node.nowMs = expiresAtMs - 1;
+  assertEquals(noticed(node), [batch.id]);
+  node.nowMs = expiresAtMs;
+  assertEquals(noticed(node), []);
 });

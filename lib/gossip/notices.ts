@@ -11,7 +11,7 @@ import { BoundedMap } from "../bounded_map.ts";
 import { decodeNotice, encodeNotice } from "./codec.ts";
 import { decodeOrDrop, type GossipContext } from "./context.ts";
 import { idsOf } from "./digests.ts";
-import type { History } from "./history.ts";
+import type { History, RememberedBatch } from "./history.ts";
 import type { DigestMessage } from "./messages.ts";
 
 /**
@@ -39,9 +39,9 @@ export class Notices {
     this.#history = options.history;
   }
 
-  /** Names a batch from now on. */
-  add(id: BatchId): void {
-    this.#untilMs.set(id, this.#context.clock.nowMs() + NOTICE_MS);
+  /** Names a batch from now on, but not after it has expired. */
+  add({ batch: { id }, expiresAtLocalMs }: RememberedBatch): void {
+    this.#untilMs.set(id, Math.min(expiresAtLocalMs, this.#context.clock.nowMs() + NOTICE_MS));
     this.changed(id);
   }
 
@@ -71,10 +71,10 @@ export class Notices {
   }
 
   #renew(nowMs: number): void {
+    this.#staleAtMs = Infinity;
     for (const [id, untilMs] of this.#untilMs) {
-      this.#staleAtMs = untilMs;
-      if (nowMs < untilMs) break;
-      this.#untilMs.delete(id);
+      if (nowMs >= untilMs) this.#untilMs.delete(id);
+      else this.#staleAtMs = Math.min(this.#staleAtMs, untilMs);
     }
     this.#encoded = this.#encodeNewest(NOTICE_MAX_IDS);
   }
