@@ -62,10 +62,12 @@ export class AntiEntropy {
 
   /**
    * A member is alive (again): a few nodes, at random, compare their batches with its own, so that it
-   * learns at once what it missed and not a round later.
+   * learns at once what it missed and not a round later. A node without batches can only learn: it asks
+   * its first members, and no others.
    */
   greet(member: NodeReference, options: { readonly aliveMembers: number }): void {
     const { settings, random } = this.#context;
+    if (this.#history.batchCount === 0 && options.aliveMembers > settings.gossipGroup) return;
     if (random.next() * options.aliveMembers >= settings.gossipGroup) return;
     this.#context.sends.send({ to: member, message: this.#sums() });
   }

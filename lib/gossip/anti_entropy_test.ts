@@ -115,11 +115,20 @@ Deno.test("a batch that has come frees its place among those asked for", () => {
 Deno.test("a member is greeted with a probability of the fan-out by the number of members", () => {
   // Five of ten nodes: those whose random number is below a half.
   for (const [random, greets] of [[0.49, true], [0.5, false]] as const) {
-    const { antiEntropy, messages } = make({ random });
+    const { antiEntropy, history, messages } = make({ random });
+    history.keep({ batch: batchOf("a"), ageMs: 0 }, { cancelled: false, released: false });
     antiEntropy.greet(referenceOf("a"), { aliveMembers: 10 });
     const [greeting] = messages();
     assertEquals(greeting?.type === "sums", greets);
   }
+});
+
+Deno.test("a node without batches greets only as many members as its fan-out", () => {
+  const { antiEntropy, messages } = make();
+  for (let aliveMembers = 1; aliveMembers <= 100; aliveMembers++) {
+    antiEntropy.greet(referenceOf("a"), { aliveMembers });
+  }
+  assertEquals(messages().length, 5);
 });
 
 /** A node that holds batches of these sizes, and the sizes in each answer for all of them. */

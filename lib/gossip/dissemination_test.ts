@@ -211,6 +211,7 @@ Deno.test("greetings: all of few members, some of many", () => {
   const greeted = (members: number): number => {
     const names = Array.from({ length: members }, (_, index) => `m${index}`);
     const node = new GossipRecorder({ peers: names });
+    node.receive(pushOf(batchOf("m0"), "m0"));
     names.forEach((name) => node.machine.memberChanged(name));
     node.takeSends();
     let count = 0;
