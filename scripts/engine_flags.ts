@@ -8,7 +8,7 @@
  * collection.
  *
  * `--heap-growing-percent=100` lets the old generation grow by its own size, and V8 by 8 MB at least;
- * `--incremental-marking-hard-trigger=25` collects its garbage after a quarter of that. V8 otherwise
+ * `--incremental-marking-hard-trigger=15` collects its garbage after 15 % of that. V8 otherwise
  * lets it grow to several times its size, which a flood of batches does.
  *
  * `--no-enable-lazy-source-positions`: V8 otherwise compiles a function a second time if an error is
