@@ -52,6 +52,14 @@ export class NameCheck {
     this.#node = options.node;
   }
 
+  /**
+   * Whether this node has not joined, and another one claims its name. It must then learn of no member
+   * from gossip, or it would join without a push/pull.
+   */
+  get contested(): boolean {
+    return !this.#accepted && this.#node.clusterSize === 1 && this.#conflicts.has(this.#node.name);
+  }
+
   /** The other address at which a node with this name lives; undefined if there is none. */
   conflict(name: string): Address | undefined {
     const conflict = this.#conflicts.get(name);

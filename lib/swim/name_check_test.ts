@@ -54,6 +54,27 @@ Deno.test("a node whose name a live member has knows no members, and is certain 
   me.rejectEvent("name_taken");
 });
 
+Deno.test("a node whose name is in use learns of no members from gossip", () => {
+  const early = new Recorder({});
+  early.machine.start();
+  early.machine.join([addressOf(1)]);
+  // The member's packet about the conflict may come before its reply to the join.
+  early.hear(1, aliveOf(3, { name: "me", incarnation: 7 }));
+  for (const me of [contested(), early]) {
+    // The ack of the node that has the name carries its broadcasts.
+    me.hear(3, aliveOf(2));
+    assertEquals(me.machine.size, 1);
+    me.rejectEvent("member_joined");
+  }
+});
+
+Deno.test("a node that has members goes on learning of others if an intruder claims its name", () => {
+  const me = Recorder.among(1);
+  me.hear(3, aliveOf(3, { name: "me", incarnation: 9 }));
+  me.hear(1, aliveOf(2));
+  assertEquals(me.machine.member("peer-2")?.state, "alive");
+});
+
 Deno.test("a node joins once the entry that has its name has failed, left or is its own", () => {
   const changes: Partial<PushPullNode>[] = [
     { state: "dead" },

@@ -38,7 +38,7 @@ export class Packets {
 
   /** Handles one message. */
   receive(message: PacketMessage, from: Address): void {
-    const { stateMessages, prober, indirectPings } = this.#options;
+    const { stateMessages, prober, indirectPings, names } = this.#options;
     const source = {
       from,
       answerTo: from,
@@ -58,6 +58,7 @@ export class Packets {
         }
         return;
       case "alive":
+        if (names.contested && message.name !== this.#node.name) return;
         return stateMessages.alive(message, source);
       case "suspect":
         return stateMessages.suspect(message, source);
