@@ -129,13 +129,14 @@ function runtimeOf(
 ): DaemonRuntime {
   const root = stateRoot(settings);
   const environment = environmentOfActions(settings, log);
+  const timers = new DenoTimers();
   return {
     clock: new DenoClock(),
     log,
     random: new DenoRandom(),
-    timers: new DenoTimers(),
+    timers,
     network: new DenoNetwork(),
-    host: new DenoHost({ environment }),
+    host: new DenoHost({ environment, spareTimers: timers }),
     readSecretFile,
     replaceSecretFile,
     createSecretFile,

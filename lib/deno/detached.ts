@@ -9,7 +9,7 @@ import { errorText, HostError } from "../errors.ts";
 import type { DetachedActions, DetachedResult, DetachedStart, DetachedWait } from "../host.ts";
 import { isShellOf, runHelper, spawnSession } from "./helper.ts";
 import { endMarked, markOf, markScript } from "./marked_processes.ts";
-import { ACTION_NAME } from "./shell.ts";
+import { ACTION_NAME } from "./action_shells.ts";
 import { startTimer } from "./runtime.ts";
 
 /** Pause between two looks at the record of an action. */

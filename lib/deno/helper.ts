@@ -108,7 +108,7 @@ export function runHelperSync(script: string, args: readonly string[]): string |
   const stdio = { stdin: "null", stdout: "piped", stderr: "null" } as const;
   const env = { ...ENVIRONMENT, GOSSIPCHECK_HELPER: script };
   try {
-    leaveDeletedDirectory();
+    workingDirectory();
     const options = { ...IN_ROOT, ...stdio, args: argumentsOf(args), env, clearEnv: true };
     const { success, stdout } = new Deno.Command(SHELL, options).outputSync();
     return success ? new TextDecoder().decode(stdout) : undefined;
@@ -178,7 +178,7 @@ export function spawnShell(args: string[], options: SpawnOptions): Deno.ChildPro
 function spawn(program: string, options: SpawnOptions): Deno.ChildProcess {
   try {
     const stdio = { stdout: "piped", stderr: "null" } as const;
-    leaveDeletedDirectory();
+    workingDirectory();
     const child = new Deno.Command(program, { ...stdio, ...options, clearEnv: true }).spawn();
     recordChild(child);
     return child;
@@ -192,12 +192,13 @@ function spawn(program: string, options: SpawnOptions): Deno.ChildProcess {
   }
 }
 
-/** Changes to `/` if the working directory was deleted: Deno starts nothing in such a directory. */
-function leaveDeletedDirectory(): void {
+/** The working directory. Changes to `/` if it was deleted: Deno starts nothing in such a directory. */
+export function workingDirectory(): string {
   try {
-    Deno.cwd();
+    return Deno.cwd();
   } catch {
     Deno.chdir("/");
+    return "/";
   }
 }
 

@@ -22,6 +22,7 @@ import type {
   ShellResult,
 } from "../host.ts";
 import { DenoAccounts } from "./accounts.ts";
+import { ActionShells, type ActionShellsOptions } from "./action_shells.ts";
 import { fileStatusOf } from "./file_status.ts";
 import { FileCalls } from "./file_calls.ts";
 import { FollowedFile } from "./followed_file.ts";
@@ -63,11 +64,11 @@ export class DenoHost implements Host {
   readonly #inspections = new Inspections();
   readonly #kernelTexts = new KernelTexts(this.#inspections);
   readonly #smallFiles = new SmallFiles();
-  readonly #environment: Readonly<Record<string, string>>;
+  readonly #shells: ActionShells;
 
-  /** `environment` is that of all actions. */
-  constructor(options: { readonly environment: Readonly<Record<string, string>> }) {
-    this.#environment = options.environment;
+  /** Starts no process yet. */
+  constructor(options: ActionShellsOptions) {
+    this.#shells = new ActionShells(options);
   }
 
   /** The status of the file at `path`; `undefined` if it does not exist. Rejects with `HostError`. */
@@ -139,10 +140,9 @@ export class DenoHost implements Host {
     return this.#inspections.ask(script, call);
   }
 
-  /** Runs `/bin/sh -c command` in its own session; see `runAction`. */
+  /** Runs a command with `/bin/sh` in its own session; see `runAction`. */
   runShell(command: string, options: ShellOptions): Promise<ShellResult> {
-    const environment = { ...this.#environment, ...options.environment };
-    return runAction(command, { ...options, environment });
+    return runAction(command, { ...options, shells: this.#shells });
   }
 
   /** A file whose length is 0 may be one that a file system makes while it is read. */

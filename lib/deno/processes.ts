@@ -10,7 +10,7 @@ import { hidesOthers, parseStat, parseStatus, type ProcessStat } from "./procfs.
 import { parseLinks, type ProcessLinks } from "./process_links.ts";
 import { runHelper } from "./helper.ts";
 import { isDetachedShell } from "./detached.ts";
-import { isOwnShell } from "./shell.ts";
+import { isOwnShell } from "./action_shells.ts";
 import { PROCESS_LIST_MAX_BYTES } from "../limits.ts";
 
 /** Files of each process that the script prints, each as one part. */

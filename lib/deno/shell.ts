@@ -4,36 +4,13 @@
  */
 import type { ShellOptions, ShellResult } from "../host.ts";
 import { encodeUtf8 } from "../utf8.ts";
+import type { ActionShells } from "./action_shells.ts";
 import { BoundedOutput } from "./bounded_output.ts";
-import { isHelper, isShellOf, killQuietly, settledWithin, spawnSession } from "./helper.ts";
-import { endMarked, markOf, markScript } from "./marked_processes.ts";
+import { killQuietly, settledWithin } from "./helper.ts";
+import { endMarked, markOf } from "./marked_processes.ts";
 import { startTimer } from "./runtime.ts";
 
-/**
- * The drain of an action: a subshell that holds the pipe of the output open for reading (descriptor 4),
- * and reads lines from the daemon (3). An empty line ends it; any other one it writes to the pipe. If
- * the daemon closes its end, or dies, the drain copies the pipe to nowhere until the last process that
- * can write to it has ended: what the action has left in the background gets no SIGPIPE, whenever it
- * writes, and costs the daemon no descriptor.
- */
-const DRAIN_SCRIPT = "while read -r line <&3; do " +
-  '[ "$line" ] || exit; printf %s "$line" >/proc/self/fd/4; ' +
-  "done; exec cat <&4";
-/**
- * Runs an action. Its stdout and stderr are one pipe, so that the order of the output is kept. The
- * drain is no child of the shell, so that `wait` does not wait for it. Without Linux procfs there is
- * none. It starts with `LC_ALL=C`, since a locale for setsid(1) is a fifth of the start: `$2` is
- * `=` and the value for the action, or empty.
- */
-const ACTION_SCRIPT = "exec 2>&1 3<&0 </dev/null; " +
-  "if [ -p /proc/self/fd/1 ]; then " +
-  '(trap "" HUP INT TERM PIPE; exec 2>/dev/null 4</proc/self/fd/1 >&2; ' +
-  `{ ${DRAIN_SCRIPT}; } & ); fi; ` +
-  `exec 3<&-; ${markScript("$1")}; ` +
-  'if [ "$2" ]; then LC_ALL=${2#=}; else unset LC_ALL; fi; shift 2; eval "$1"';
 const LINE_FEED = 0x0a;
-/** `$0` of the shell of an action, in its error messages and in process lists. */
-export const ACTION_NAME = "gossipcheck-action";
 /** Maximum wait for the end of a shell that was killed. */
 const KILL_GRACE_MS = 1_000;
 /**
@@ -47,25 +24,22 @@ const SAME_TIME_MS = 1;
 const END_MARK_MS = 10_000;
 
 /**
- * Runs `/bin/sh -c command` in its own session and waits until the shell ends. Processes that it left
+ * Runs a command with one of the `shells`, in its own session and waits until the shell ends. Processes that it left
  * in the background continue, whatever they write: what they write after the end of the shell goes
  * nowhere. After `timeoutMs`, or if `signal` aborts, all that the command started gets SIGTERM, and
  * what runs 2 s later SIGKILL. Rejects with `HostError` if the shell cannot be started.
  */
-export async function runAction(command: string, options: ShellOptions): Promise<ShellResult> {
-  const { signal } = options;
+export async function runAction(
+  command: string,
+  options: ShellOptions & { readonly shells: ActionShells },
+): Promise<ShellResult> {
+  const { signal, shells, environment } = options;
   if (signal?.aborted) return { end: { type: "aborted" }, output: "", droppedBytes: 0 };
   const mark = markOf(options.id);
-  const { LC_ALL } = options.environment;
-  const locale = LC_ALL === undefined ? "" : `=${LC_ALL}`;
-  const child = spawnSession(["-c", ACTION_SCRIPT, ACTION_NAME, mark, locale, command], {
-    env: { ...options.environment, LC_ALL: "C" },
-    stdin: "piped",
-  });
+  const { child, input: drain } = shells.start(command, { mark, environment });
   const endMark = encodeUtf8(crypto.randomUUID());
   const limitBytes = options.outputLimitBytes;
   const output = new BoundedOutput(child.stdout, { limitBytes, endMark });
-  const drain = child.stdin.getWriter();
   const stop = Promise.withResolvers<"timed_out" | "aborted">();
   const cancelTimer = startTimer(options.timeoutMs, () => stop.resolve("timed_out"));
   const onAbort = () => stop.resolve("aborted");
@@ -105,14 +79,6 @@ async function readToMark(
   const timeoutMs = await drain.write(Uint8Array.of(...endMark, LINE_FEED))
     .then(() => END_MARK_MS, () => LAST_OUTPUT_MS);
   await settledWithin(output.ended, timeoutMs);
-}
-
-/**
- * Whether a command line is that of a shell that a gossipcheck program started (this one or
- * another), or of a subshell of it. Its arguments may contain the text that a check searches for.
- */
-export function isOwnShell(commandLine: string): boolean {
-  return isShellOf(commandLine, `${ACTION_SCRIPT} ${ACTION_NAME} `) || isHelper(commandLine);
 }
 
 /** Ends all that an action started, and reads its last output. Resolves with what still runs. */

@@ -1,19 +1,22 @@
 /** Actions and helpers, run by the shell of this host. */
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertNotEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { inTemporaryFolder } from "../../tests/support/temporary_folder.ts";
+import { VirtualTime } from "../../tests/support/virtual_time.ts";
 import { HostError } from "../errors.ts";
 import type { ShellOptions } from "../host.ts";
+import { ActionShells, isOwnShell } from "./action_shells.ts";
 import { runHelper } from "./helper.ts";
 import { endMarked, markOf } from "./marked_processes.ts";
-import { isOwnShell, runAction } from "./shell.ts";
+import { runAction } from "./shell.ts";
 
 const HOUR_MS = 3_600_000;
 
-function run(command: string, options: Partial<ShellOptions> = {}) {
+function run(command: string, options: Partial<ShellOptions & { shells: ActionShells }> = {}) {
   return runAction(command, {
     id: crypto.randomUUID(),
     environment: {},
+    shells: new ActionShells({ environment: {} }),
     timeoutMs: HOUR_MS,
     outputLimitBytes: 1_000,
     ...options,
@@ -132,4 +135,68 @@ Deno.test("an action has the LC_ALL that it is given, or none", async () => {
   assertEquals(await seen({ LANG: "C.UTF-8" }), "");
   assertEquals(await seen({ LC_ALL: "C.UTF-8" }), "LC_ALL=C.UTF-8\n");
   assertEquals(await seen({ LC_ALL: "" }), "LC_ALL=\n");
+});
+
+Deno.test("a command and its variables arrive unchanged, and are in no process list", async () => {
+  const codes = Array.from({ length: 0x17f }, (_, index) => String.fromCharCode(index + 1));
+  const text = ` ${codes.join("")}\u{1f600}'"$2"'\\\n\n `;
+  const options = { environment: { GOSSIPCHECK_MESSAGE: text }, outputLimitBytes: 100_000 };
+  assertEquals((await run("exec printenv GOSSIPCHECK_MESSAGE", options)).output, `${text}\n`);
+  const long = text.repeat(90);
+  assertEquals((await run(`exec cat <<'END'\n${long}\nEND`, options)).output, `${long}\n`);
+  const { output } = await run("cat /proc/$$/cmdline; env # hunter2", options);
+  assert(!output.includes("hunter2"), output);
+});
+
+Deno.test("a command with a NUL character is refused, and does not run without it", async () => {
+  await assertRejects(() => run("ec\0ho"), HostError, "NUL character");
+  await assertRejects(() => run(":", { environment: { GOSSIPCHECK_X: "\0" } }), HostError, "NUL");
+});
+
+/** Shells with a spare one in virtual time, which have run an action. */
+async function afterAction() {
+  const time = new VirtualTime();
+  const environment = { OF_TEST: crypto.randomUUID() };
+  const shells = new ActionShells({ environment, spareTimers: time });
+  await run(":", { shells, environment: { GOSSIPCHECK_OLD: "old" } });
+  /** The id of a process that has the environment of these shells, if there is one. */
+  const find = async () => {
+    const script = 'grep -lsF "$1" /proc/[0-9]*/environ | cut -d/ -f3';
+    const options = { args: [environment.OF_TEST], outputLimitBytes: 1_000 };
+    return new TextDecoder().decode((await runHelper(script, options)).stdout).trim();
+  };
+  while (await find() !== "");
+  await time.pass(300);
+  let spare = "";
+  // Linux shows no environment while a process starts another program.
+  for (let tries = 0; spare === "" && tries < 100; tries++) spare = await find();
+  assertNotEquals(spare, "");
+  return { shells, time, spare };
+}
+
+Deno.test("the next action runs in a spare shell, unless it needs another environment", async () => {
+  const { shells, spare } = await afterAction();
+  const other = await run('echo "$$ $WHAT"', { shells, environment: { WHAT: "this" } });
+  assert(other.output.endsWith(" this\n") && !other.output.startsWith(`${spare} `), other.output);
+  const { output } = await run('echo "$$ $GOSSIPCHECK_OLD$GOSSIPCHECK_NEW$WHAT"', {
+    shells,
+    environment: { GOSSIPCHECK_NEW: "new" },
+  });
+  assertEquals(output, `${spare} new\n`);
+  assertNotEquals((await run("echo $$", { shells })).output, `${spare}\n`);
+});
+
+Deno.test("a spare shell ends after a minute", async () => {
+  const { time, spare } = await afterAction();
+  await time.pass(59_000);
+  assertEquals(await hasEnded(spare), false);
+  await time.pass(1_000);
+  for (let tries = 0; !await hasEnded(spare); tries++) assert(tries < 1_000);
+});
+
+Deno.test("if the spare shell was killed, the next action starts another one", async () => {
+  const { shells, spare } = await afterAction();
+  const script = 'kill "$1"; while [ -e "/proc/$1" ]; do :; done';
+  await runHelper(script, { args: [spare], outputLimitBytes: 0 });
+  assertEquals((await run("echo runs", { shells })).output, "runs\n");
 });

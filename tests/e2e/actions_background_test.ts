@@ -56,7 +56,9 @@ Deno.test("a program that an action starts in the background lives on, whatever 
     assertEquals(answer.result("one", name)?.action?.code, 0);
     return Number(Deno.readTextFileSync(cluster.path(`count-${name}.pid`)));
   });
+  const sessions = pids.map(sessionOf);
   try {
+    assertNotEquals(shellsOf(sessions), []);
     await grow(cluster, Object.keys(writers));
     // They also outlive the daemon, and a daemon that is killed.
     await node.kill();
@@ -66,7 +68,7 @@ Deno.test("a program that an action starts in the background lives on, whatever 
     for (const pid of pids) Deno.kill(pid, "SIGKILL");
   }
   // Nothing of gossipcheck stays when they have ended.
-  await eventually(() => assertEquals(shellsOf(cluster.directory), []));
+  await eventually(() => assertEquals(shellsOf(sessions), []));
 });
 
 /** Waits until each background program has written more than the 64 KiB of a pipe since the call. */
@@ -80,14 +82,20 @@ async function grow(cluster: TestCluster, names: readonly string[]): Promise<voi
   });
 }
 
-/** The ids of the processes that hold this text and are the shell of an action or of its drain. */
-function shellsOf(text: string): string[] {
+function sessionOf(pid: number | string): string | undefined {
+  return Deno.readTextFileSync(`/proc/${pid}/stat`).split(") ").at(-1)?.split(" ")[3];
+}
+
+/** The ids of the processes of these sessions that are the shell of an action or of its drain. */
+function shellsOf(sessions: readonly (string | undefined)[]): string[] {
   const found: string[] = [];
   for (const { name } of Deno.readDirSync("/proc")) {
     if (!/^\d+$/.test(name)) continue;
     try {
       const line = Deno.readTextFileSync(`/proc/${name}/cmdline`);
-      if (line.includes("gossipcheck-action") && line.includes(text)) found.push(name);
+      if (line.includes("gossipcheck-action") && sessions.includes(sessionOf(name))) {
+        found.push(name);
+      }
     } catch {
       // It has ended.
     }

@@ -68,7 +68,11 @@ Deno.test({
     const answer = await cluster.check(file);
     const codes = answer.report.nodes[0]?.results?.map(({ action }) => action?.code);
     assertEquals(codes, [0, 3, 4], "the end of an action was lost");
-    await eventually(() => assertEquals(childStates(daemon), []), { timeoutMs: 10_000 });
+    await eventually(() => {
+      assertEquals(childStates(daemon), ["S"]);
+      const spare = Deno.readTextFileSync(`/proc/${childrenOf(daemon)[0]}/cmdline`);
+      assertMatch(spare, /gossipcheck-action/);
+    }, { timeoutMs: 10_000 });
     assertEquals((await cluster.check(file)).report.nodes[0]?.state, "done");
     node.signal("SIGTERM");
   },
@@ -78,10 +82,13 @@ Deno.test("a daemon whose working directory was deleted runs checks and actions,
   await using cluster = new TestCluster();
   const directory = cluster.path("gone");
   Deno.mkdirSync(directory);
-  await cluster.add("n", {
+  const node = await cluster.add("n", {
     wrap: (line) =>
       line.args.some((word) => word.startsWith("-state-dir")) ? elsewhere(line, directory) : line,
   });
+  // The spare shell that follows an action is in the directory too.
+  await cluster.check(cluster.writeStampCheck());
+  await eventually(() => assertEquals(childrenOf(node.pid).length, 1));
   Deno.removeSync(directory);
   const file = cluster.writeChecks("checks.json", {
     acts: { type: "file_exists", path: cluster.path("never"), action: "pwd; exit 3" },
