@@ -177,7 +177,7 @@ const REPLY: Codec<Reply> = tagged<Reply, "type">("type", {
     missing: optional<readonly NodeProgress[]>(list(PROGRESS)),
     state: optional(record<BatchState>(STATE_FIELDS)),
   },
-  progress: { progress: PROGRESS },
+  progress: { members: list(PROGRESS) },
   state: { state: record<BatchState>(STATE_FIELDS) },
   settled: {},
   members: { members: list(MEMBER) },

@@ -227,26 +227,32 @@ Deno.test("a reply that breaks a rule is refused with its place", () => {
     [{ type: "reboot" }, ".type must be one of accepted, progress"],
     [{ type: "accepted", batchId: "01J", nodes: [] }, ".batchId must be a batch id of 26"],
     [{ type: "accepted", batchId: ID, nodes: [""] }, ".nodes[0] must be text of at least 1"],
-    [{ type: "progress", progress: { ...progress, state: "gone" } }, ".progress.state must be one"],
     [
-      { type: "progress", progress: { ...progress, passed: 1 } },
-      ".progress.passed must be true or",
+      { type: "progress", members: [{ ...progress, state: "gone" }] },
+      ".members[0].state must be one",
     ],
-    [{ type: "progress", progress: { ...progress, report: [] } }, ".progress.report must be bytes"],
+    [
+      { type: "progress", members: [{ ...progress, passed: 1 }] },
+      ".members[0].passed must be true or",
+    ],
+    [
+      { type: "progress", members: [{ ...progress, report: [] }] },
+      ".members[0].report must be bytes",
+    ],
     [
       {
         type: "progress",
-        progress: { ...progress, report: new Uint8Array(REPORT_BODY_MAX_BYTES + 1) },
+        members: [{ ...progress, report: new Uint8Array(REPORT_BODY_MAX_BYTES + 1) }],
       },
-      `.progress.report is ${REPORT_BODY_MAX_BYTES + 1} bytes long; maximum`,
+      `.members[0].report is ${REPORT_BODY_MAX_BYTES + 1} bytes long; maximum`,
     ],
     [
-      { type: "progress", progress: { node: "a", state: "unreached", memberState: "lost" } },
-      ".progress.memberState must be one of alive, suspect, dead, left",
+      { type: "progress", members: [{ node: "a", state: "unreached", memberState: "lost" }] },
+      ".members[0].memberState must be one of alive, suspect, dead, left",
     ],
     [
-      { type: "progress", progress: { node: "a", state: "skipped", reason: "tired" } },
-      ".progress.reason must be one of rollout_stopped, cancelled, expired, not_targeted",
+      { type: "progress", members: [{ node: "a", state: "skipped", reason: "tired" }] },
+      ".members[0].reason must be one of rollout_stopped, cancelled, expired, not_targeted",
     ],
     [{ type: "batches", batches: [{ ...line, batchId: "x" }] }, ".batches[0].batchId must be a"],
     [{ type: "batches", batches: [line, { ...line, summary: { type: "x" } }] }, ".batches[1].summ"],

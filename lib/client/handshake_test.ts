@@ -87,10 +87,10 @@ Deno.test("a client that skips or forges the proof is refused and gets nothing",
 });
 
 /** What an older release speaks, a newer one, and one that nobody has written yet. */
-const OTHER_VERSIONS = [3, 5, 2 ** 40];
+const OTHER_VERSIONS = [4, 6, 2 ** 40];
 
-Deno.test("this release speaks version 4", () => {
-  assertEquals(CLIENT_PROTOCOL_VERSION, 4);
+Deno.test("this release speaks version 5", () => {
+  assertEquals(CLIENT_PROTOCOL_VERSION, 5);
 });
 
 Deno.test("a gcheck of another release is refused, and the daemon logs one line about it", async () => {
@@ -108,7 +108,7 @@ Deno.test("a gcheck of another release is refused, and the daemon logs one line 
       await settle();
       assertEquals(desk.events, ["client_version_unsupported"]);
       assertEquals(desk.lines, [
-        `unsupported client protocol version ${version} (this daemon speaks 4): ` +
+        `unsupported client protocol version ${version} (this daemon speaks 5): ` +
         "use one release of gcheck and gossipcheckd",
       ]);
     }
@@ -139,8 +139,8 @@ Deno.test("gcheck names both versions in one line when the daemon is of another 
     // A later release may say more, and other things, in its hello.
     [
       "a later hello",
-      encode({ ...helloFields(5), node: "n", cluster: ["x", { deep: 1 }], tokenFile: null }),
-      "protocol 5",
+      encode({ ...helloFields(6), node: "n", cluster: ["x", { deep: 1 }], tokenFile: null }),
+      "protocol 6",
     ],
     ["a refusal", encodeHandshake({ type: "refused", code: "version" }), "another protocol"],
   ];
@@ -155,7 +155,7 @@ Deno.test("gcheck names both versions in one line when the daemon is of another 
     assertEquals([error.reason, error.exitStatus], ["version", 4], what);
     assertEquals(
       error.message,
-      `the gossipcheckd at 127.0.0.1:5924 speaks ${theirs}, gcheck protocol 4: ` +
+      `the gossipcheckd at 127.0.0.1:5924 speaks ${theirs}, gcheck protocol 5: ` +
         "use one release of both",
       what,
     );

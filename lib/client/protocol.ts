@@ -27,7 +27,7 @@ import type { Target } from "../batch/target.ts";
 import type { Address } from "../runtime.ts";
 
 /** Rises if an older end could misread a newer one. */
-export const CLIENT_PROTOCOL_VERSION = 4;
+export const CLIENT_PROTOCOL_VERSION = 5;
 /** Name of the protocol in `hello`, so that each end recognizes the other. */
 export const CLIENT_PROTOCOL_NAME = "gossipcheck-client";
 /** A daemon does not send a longer path of its token file. */
@@ -98,7 +98,7 @@ export type Request =
     readonly type: "batches";
   }
   /**
-   * One batch as it stands. Replies: `accepted`, `state`, one `progress` a targeted member, with
+   * One batch as it stands. Replies: `accepted`, `state`, `progress` with all targeted members, with
    * `wait` those that follow until the batch is settled as for `check`, `settled`; or `error` with
    * `unknown_batch`.
    */
@@ -253,11 +253,11 @@ export type Reply =
     /** Present beside `missing`, and if the daemon is not in its cluster. */
     readonly state?: BatchState;
   }
-  /** A member's part of the batch, as it is now. */
+  /** The parts of some members in the batch, as they are now. */
   | {
     readonly type: "progress";
-    /** The member and its progress. */
-    readonly progress: NodeProgress;
+    /** The members and their progress. */
+    readonly members: readonly NodeProgress[];
   }
   /** The batch as a whole, as it is now. */
   | {

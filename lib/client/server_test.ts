@@ -33,7 +33,7 @@ const ID = "01JGFJJZ00ABCDEFGHJKMNPQRS";
 Deno.test("a request reaches the service and its replies come back in order", async () => {
   const replies: Reply[] = [
     { type: "accepted", batchId: ID, nodes: ["a"] },
-    { type: "progress", progress: { node: "a", state: "running" } },
+    { type: "progress", members: [{ node: "a", state: "running" }] },
     { type: "settled" },
   ];
   const seen: Request[] = [];

@@ -1,5 +1,6 @@
 /** Tests of the assembly of a daemon: two daemons in virtual time. */
 import { assert, assertEquals } from "@std/assert";
+import { progressIn } from "../../tests/support/desk_bench.ts";
 import { checkNamed } from "../../tests/support/batches.ts";
 import { DaemonWorld, type WorldDaemon } from "../../tests/support/world_daemons.ts";
 import { encodeBody } from "../batch/body.ts";
@@ -34,9 +35,7 @@ function fillDisk({ disk }: WorldDaemon): void {
 /** The last state of each node's part, with its results if it is done. */
 function partsOf(replies: readonly Reply[]): Record<string, readonly CheckResult[] | string> {
   const parts: Record<string, readonly CheckResult[] | string> = {};
-  for (const reply of replies) {
-    if (reply.type !== "progress") continue;
-    const { progress } = reply;
+  for (const progress of progressIn(replies)) {
     parts[progress.node] = progress.state;
     if (progress.state !== "done") continue;
     const report = decodeReport(progress.report);

@@ -29,7 +29,7 @@ import type { Members, MembershipPeers } from "../node/membership_peers.ts";
 import type { KeyChanges } from "../node/key_changes.ts";
 import { BatchLines, type BatchLookup } from "./batch_lines.ts";
 import { memberReplies } from "./member_replies.ts";
-import { ProgressFeed } from "./progress_feed.ts";
+import { ProgressFeed, progressReplies } from "./progress_feed.ts";
 
 /** The methods of dissemination that requests use. */
 export type BatchDesk =
@@ -145,8 +145,8 @@ export class Desk implements ClientService {
     const members = this.#options.batches.progress(batch.id) ?? new Map<string, MemberProgress>();
     const accepted = { type: "accepted", batchId: batch.id, nodes: [...members.keys()] } as const;
     if (!request.wait) return yield { ...accepted, ...this.#missing(batch.id) };
-    for (const node of members.keys()) {
-      if (this.#shown(batch.id, node)?.state !== "pending") follower.feed.changed(node);
+    for (const { node, state } of this.#shownOf(batch.id, members.keys())) {
+      if (state !== "pending") follower.feed.changed(node);
     }
     if (Array.from(members.values()).every(isSettled)) follower.feed.settled();
     yield accepted;
@@ -160,9 +160,9 @@ export class Desk implements ClientService {
   ): AsyncGenerator<Reply, void, undefined> {
     const state = new StateReplies(() => this.#stateOf(batchId));
     yield* state.changed();
-    for await (const node of feed.changes(signal)) {
-      const latest = this.#shown(batchId, node);
-      if (latest !== undefined) yield { type: "progress", progress: { node, ...latest } };
+    for await (const nodes of feed.changes(signal)) {
+      yield* progressReplies(this.#shownOf(batchId, nodes));
+      // Not after each member: to read the state takes a look at all of them.
       yield* state.changed();
     }
     if (signal.aborted) return;
@@ -264,28 +264,28 @@ export class Desk implements ClientService {
     if (progress === undefined) return yield unknownBatch(batchId, batches.hasSeen(batchId));
     yield { type: "accepted", batchId, nodes: [...progress.keys()] };
     yield { type: "state", state: this.#lines.state(batchId) };
-    for (const [node, each] of progress) yield { type: "progress", progress: { node, ...each } };
+    yield* progressReplies(Array.from(progress, ([node, each]) => ({ node, ...each })));
     yield { type: "settled" };
   }
 
   /** The members that cannot get a new batch now. */
   #missing(batchId: BatchId): Pick<Reply & { type: "accepted" }, "missing" | "state"> {
-    const missing: NodeProgress[] = [];
-    for (const node of this.#options.batches.progress(batchId)?.keys() ?? []) {
-      const shown = this.#shown(batchId, node);
-      const isMissing = shown?.state === "unreached" || shown?.state === "skipped";
-      if (isMissing) missing.push({ node, ...shown });
-    }
+    const missing = [
+      ...this.#shownOf(batchId, this.#options.batches.progress(batchId)?.keys() ?? []),
+    ]
+      .filter(({ state }) => state === "unreached" || state === "skipped");
     const state = this.#stateOf(batchId);
     const isWhole = missing.length === 0 && state.unjoinedPeers === undefined;
     return isWhole ? {} : { missing, state };
   }
 
-  /** A member's progress as operators see it; undefined if this daemon does not collect it. */
-  #shown(batchId: BatchId, node: string): MemberProgress | undefined {
+  /** The progress of members as operators see it, as far as this daemon collects it. */
+  *#shownOf(batchId: BatchId, nodes: Iterable<string>): Generator<NodeProgress, void, undefined> {
     const { batches, peers } = this.#options;
-    const progress = batches.progress(batchId)?.get(node);
-    return progress && shownProgress(progress, peers.peer(node));
+    for (const node of nodes) {
+      const progress = batches.progress(batchId)?.get(node);
+      if (progress !== undefined) yield { node, ...shownProgress(progress, peers.peer(node)) };
+    }
   }
 
   /**
@@ -330,11 +330,12 @@ export class Desk implements ClientService {
   #stateOf(batchId: BatchId): BatchState {
     const { members, batches, unjoinedPeers } = this.#options;
     const state = this.#lines.state(batchId);
-    const names = batches.progress(batchId)?.keys() ?? [];
-    const conflicts = Array.from(names).flatMap((name): NameConflict[] => {
-      const [member, other] = [members.member(name)?.address, members.conflict?.(name)];
-      return member === undefined || other === undefined ? [] : [{ name, member, other }];
-    });
+    const conflicts: NameConflict[] = [];
+    for (const name of batches.progress(batchId)?.keys() ?? []) {
+      const other = members.conflict?.(name);
+      const member = other && members.member(name)?.address;
+      if (other !== undefined && member !== undefined) conflicts.push({ name, member, other });
+    }
     const unjoined = namesAll(state.target) ? [] : unjoinedPeers?.() ?? [];
     return {
       ...state,

@@ -43,7 +43,7 @@ Deno.test("a key operation is sent to all members, with a short expiry, and can 
   assertEquals(replies.map(({ type }) => type), ["accepted", "state", "progress", "settled"]);
   assertEquals(replies[2], {
     type: "progress",
-    progress: { node: "me", state: "done", passed: true, report },
+    members: [{ node: "me", state: "done", passed: true, report }],
   });
   const [listed] = await answerTo(bench.desk, { type: "batches" });
   assertEquals(listed?.type === "batches" && listed.batches[0]?.summary, {

@@ -11,6 +11,7 @@ import {
   ORDER,
   PASS,
   PRESENCE,
+  progressIn,
   STATE,
 } from "../../tests/support/desk_bench.ts";
 import { settle } from "../../tests/support/virtual_time.ts";
@@ -20,6 +21,7 @@ import { encodeReply } from "../client/codec.ts";
 import type { Reply } from "../client/protocol.ts";
 import { BusyError, RefusedError, UsageError } from "../errors.ts";
 import type { GossipEvent } from "../gossip/types.ts";
+import { CLIENT_FRAME_MAX_BYTES, REPORT_BODY_MAX_BYTES } from "../limits.ts";
 import { encodeMeta } from "../swim/meta.ts";
 
 const ID = testId(0);
@@ -41,10 +43,15 @@ Deno.test("check: accepted with all members, then progress, then settled", async
   bench.settleBatch();
   await ended;
   assertEquals(replies.slice(2), [
-    { type: "progress", progress: { node: "b", state: "running" } },
-    { type: "progress", progress: { node: "b", ...done(FAIL) } },
-    { type: "progress", progress: { node: "me", ...done(PASS) } },
-    { type: "progress", progress: { node: "c", state: "unreached", memberState: "dead" } },
+    { type: "progress", members: [{ node: "b", state: "running" }] },
+    {
+      type: "progress",
+      members: [{ node: "b", ...done(FAIL) }, { node: "me", ...done(PASS) }, {
+        node: "c",
+        state: "unreached",
+        memberState: "dead",
+      }],
+    },
     { type: "settled" },
   ]);
 });
@@ -95,7 +102,7 @@ Deno.test("check: a suspect member is unreached while it is waited for, and pend
   bench.settleBatch();
   await asking.ended;
   assertEquals(
-    asking.replies.flatMap((reply) => reply.type === "progress" ? [reply.progress.state] : []),
+    progressIn(asking.replies).map(({ state }) => state),
     ["unreached", "pending", "unreached", "done"],
   );
 });
@@ -109,8 +116,7 @@ Deno.test("check: a client that disconnects ends only its own replies", async ()
   assertEquals(client.replies.map(({ type }) => type), ["accepted", "state"]);
   bench.move("b", done(PASS));
   bench.settleBatch();
-  const [, , ...rest] = await answerTo(bench.desk, RESULTS);
-  assertEquals(rest.at(1), { type: "progress", progress: { node: "b", ...done(PASS) } });
+  assertEquals(progressIn(await answerTo(bench.desk, RESULTS))[1], { node: "b", ...done(PASS) });
 });
 
 Deno.test("check: a report is sent unchanged, also one that cannot be decoded", async () => {
@@ -123,7 +129,7 @@ Deno.test("check: a report is sent unchanged, also one that cannot be decoded", 
   asking.abort.abort();
   await asking.ended;
   const [reply] = asking.replies.slice(2);
-  const progress = reply?.type === "progress" ? reply.progress : undefined;
+  const progress = reply?.type === "progress" ? reply.members[0] : undefined;
   assertEquals(progress, { node: "b", state: "done", passed: false, report });
   assertStrictEquals(progress?.state === "done" && progress.report, report);
 });
@@ -168,7 +174,7 @@ Deno.test("results: for a batch of another origin, only the report of this node"
     assertEquals(await answerTo(desk, RESULTS), [
       { type: "accepted", batchId: ID, nodes: ["me"] },
       { type: "state", state },
-      { type: "progress", progress: { node: "me", state: "done", passed, report } },
+      { type: "progress", members: [{ node: "me", state: "done", passed, report }] },
       { type: "settled" },
     ]);
   }
@@ -180,7 +186,7 @@ Deno.test("results: the report of this node is sent unchanged, also if it cannot
   store.keep({ type: "finished", batch: checkBatch({ id: ID }), passed: true, report });
   const replies = await answerTo(desk, RESULTS);
   assertEquals(replies.filter(({ type }) => type === "progress"), [
-    { type: "progress", progress: { node: "me", state: "done", passed: false, report } },
+    { type: "progress", members: [{ node: "me", state: "done", passed: false, report }] },
   ]);
   // The batch has expired here; its origin is still known.
   const state = { origin: "origin", partial: true, target: {}, cancelled: false };
@@ -194,13 +200,15 @@ Deno.test("results: with wait, what is missing follows until the batch is settle
   const asking = ask(bench.desk, { type: "results", batchId: ID, wait: true });
   await settle();
   assertEquals(asking.replies.map(({ type }) => type), [
-    ...["accepted", "state", "progress", "progress"],
+    "accepted",
+    "state",
+    "progress",
   ]);
   bench.move("b", done(FAIL));
   bench.settleBatch();
   await asking.ended;
-  assertEquals(asking.replies.slice(4), [
-    { type: "progress", progress: { node: "b", ...done(FAIL) } },
+  assertEquals(asking.replies.slice(3), [
+    { type: "progress", members: [{ node: "b", ...done(FAIL) }] },
     { type: "settled" },
   ]);
   const settled = await answerTo(bench.desk, { type: "results", batchId: ID, wait: true });
@@ -256,10 +264,7 @@ Deno.test("results: a skipped member has its reason", async () => {
   await answerTo(bench.desk, { ...CHECK, wait: false });
   bench.move("b", { state: "skipped", reason: "cancelled" });
   const replies = await answerTo(bench.desk, RESULTS);
-  assertEquals(replies[3], {
-    type: "progress",
-    progress: { node: "b", state: "skipped", reason: "cancelled" },
-  });
+  assertEquals(progressIn(replies)[1], { node: "b", state: "skipped", reason: "cancelled" });
 });
 
 Deno.test("check: order, limit and roll-out are passed on unchanged", async () => {
@@ -350,6 +355,21 @@ Deno.test("members: however many there are, no reply is too long", async () => {
     return reply.type === "members" ? reply.members.map(({ name }) => name) : [];
   });
   assertEquals(names, members.map(({ name }) => name));
+});
+
+Deno.test("results: those of many members share replies, none of which is too long", async () => {
+  const members = Array.from({ length: 2_500 }, (_, index) => memberNamed(`n${index}`));
+  const bench = new DeskBench({ members });
+  await answerTo(bench.desk, { ...CHECK, wait: false });
+  const report = new Uint8Array(REPORT_BODY_MAX_BYTES);
+  for (const name of ["n0", "n1", "n2"]) bench.move(name, { state: "done", passed: true, report });
+  const replies = await answerTo(bench.desk, RESULTS);
+  assertEquals(progressIn(replies).map(({ node }) => node), members.map(({ name }) => name));
+  assertEquals(
+    replies.flatMap((reply) => reply.type === "progress" ? [reply.members.length] : []),
+    [1, 1, 1, 1_000, 1_000, 497],
+  );
+  assert(replies.every((reply) => encodeReply(reply).length <= CLIENT_FRAME_MAX_BYTES));
 });
 
 Deno.test("events of batches without followers are ignored", () => {

@@ -6,7 +6,7 @@ import { ProgressFeed } from "./progress_feed.ts";
 function follow(feed: ProgressFeed, signal = new AbortController().signal) {
   const seen: string[] = [];
   const ended = (async () => {
-    for await (const node of feed.changes(signal)) seen.push(node);
+    for await (const nodes of feed.changes(signal)) seen.push(...nodes);
     seen.push("(end)");
   })();
   return { seen, ended };

@@ -27,7 +27,7 @@ function outcome(node: string, reason?: string): Reply {
   const results = [{ check: "hosts", outcome: found, durationMs: 1 }];
   const report = encodeReport({ type: "checks", results });
   const passed = reason === undefined;
-  return { type: "progress", progress: { node, state: "done", passed, report } };
+  return { type: "progress", members: [{ node, state: "done", passed, report }] };
 }
 
 Deno.test("check: exit status and output, the file from stdin", async () => {

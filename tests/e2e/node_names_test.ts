@@ -38,7 +38,7 @@ function daemonOf(names: readonly string[], output = ""): FakeDaemon {
     if (request.type === "members") return [{ type: "members", members }, { type: "settled" }];
     const progress = names.map((node): Reply => ({
       type: "progress",
-      progress: { node, state: "done", passed: false, report },
+      members: [{ node, state: "done", passed: false, report }],
     }));
     return [{ type: "accepted", batchId: BATCH_ID, nodes: names }, ...progress, {
       type: "settled",

@@ -66,7 +66,9 @@ class Bench implements Disposable {
       5_000,
     );
     const done = replies.flatMap((reply) =>
-      reply.type === "progress" && reply.progress.state === "done" ? [reply.progress.node] : []
+      reply.type === "progress"
+        ? reply.members.filter(({ state }) => state === "done").map(({ node }) => node)
+        : []
     );
     return done.sort().join(" ");
   }

@@ -1,5 +1,6 @@
 /** Whole daemons, with checks, journals and clients, in one process and in virtual time. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { progressIn } from "../support/desk_bench.ts";
 import { encodeBody } from "../../lib/batch/body.ts";
 import { type CheckResult, endText } from "../../lib/batch/check.ts";
 import { decodeReport } from "../../lib/batch/report.ts";
@@ -40,11 +41,11 @@ function batch(action: string): Request {
 /** The results of each node that is done. */
 function resultsOf(replies: readonly Reply[]): Map<string, readonly CheckResult[]> {
   const results = new Map<string, readonly CheckResult[]>();
-  for (const reply of replies) {
-    if (reply.type !== "progress" || reply.progress.state !== "done") continue;
-    const report = decodeReport(reply.progress.report);
+  for (const progress of progressIn(replies)) {
+    if (progress.state !== "done") continue;
+    const report = decodeReport(progress.report);
     assert(report.type === "checks");
-    results.set(reply.progress.node, report.results);
+    results.set(progress.node, report.results);
   }
   return results;
 }

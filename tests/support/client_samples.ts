@@ -141,7 +141,10 @@ const SUMMARIES: { readonly [T in BodySummary["type"]]: readonly (BodySummary & 
 /** Replies by type. */
 export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type: T })[] } = {
   accepted: [{ type: "accepted", batchId: ID, nodes: ["a", "b"] }],
-  progress: Object.values(PROGRESS).flat().map((progress) => ({ type: "progress", progress })),
+  progress: Object.values(PROGRESS).flat().map((progress) => ({
+    type: "progress",
+    members: [progress],
+  })),
   state: [
     { type: "state", state: { target: {}, cancelled: true } },
     {

@@ -42,7 +42,7 @@ export function answered(node: string, report: Report): Reply {
   const passed = reportPassed(report);
   return {
     type: "progress",
-    progress: { node, state: "done", passed, report: encodeReport(report) },
+    members: [{ node, state: "done", passed, report: encodeReport(report) }],
   };
 }
 

@@ -9,7 +9,7 @@ import type { BatchId } from "../../lib/batch/id.ts";
 import type { Order } from "../../lib/batch/order.ts";
 import type { DoneProgress, MemberProgress } from "../../lib/batch/progress.ts";
 import { encodeReport } from "../../lib/batch/report.ts";
-import type { BatchState, Reply, Request } from "../../lib/client/protocol.ts";
+import type { BatchState, NodeProgress, Reply, Request } from "../../lib/client/protocol.ts";
 import { Desk, type DeskOptions } from "../../lib/daemon/desk.ts";
 import type { RestoredCollection, Submission } from "../../lib/gossip/types.ts";
 import { MemoryBatchStore } from "../../lib/journal/batch_store.ts";
@@ -92,6 +92,11 @@ export async function answerTo(desk: Desk, request: Request): Promise<Reply[]> {
   const { replies, ended } = ask(desk, request);
   await ended;
   return replies;
+}
+
+/** The progress of members in these replies, in their order. */
+export function progressIn(replies: readonly Reply[]): NodeProgress[] {
+  return replies.flatMap((reply) => reply.type === "progress" ? reply.members : []);
 }
 
 /** The desk of the node `me`. Its batches have the ids `testId(0)`, `testId(1)` and so on. */

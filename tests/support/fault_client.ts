@@ -68,7 +68,9 @@ export class FaultClient {
   async results(batchId: string): Promise<ReadonlyMap<string, NodeProgress> | undefined> {
     const progress = new Map<string, NodeProgress>();
     for await (const reply of this.#client.request({ type: "results", batchId })) {
-      if (reply.type === "progress") progress.set(reply.progress.node, reply.progress);
+      if (reply.type === "progress") {
+        for (const member of reply.members) progress.set(member.node, member);
+      }
       if (reply.type !== "error") continue;
       if (reply.code === "unknown_batch") return undefined;
       throw new RefusedError(reply);

@@ -156,10 +156,12 @@ async function showBatch(context: CommandContext, shown: Shown): Promise<number>
     } else if (reply.type === "state") {
       view.setState(reply.state);
     } else if (reply.type === "progress") {
-      const progress = nodeResults(reply.progress);
-      const results = view.update(progress);
-      if (results === undefined || batchId === undefined) return;
-      const text = format.write(answeredEvent(progress, { batchId, results }), context);
+      let text = "";
+      for (const progress of reply.members.map(nodeResults)) {
+        const results = view.update(progress);
+        if (results === undefined || batchId === undefined) continue;
+        text += format.write(answeredEvent(progress, { batchId, results }), context);
+      }
       if (text !== "") context.print(text);
     }
   };

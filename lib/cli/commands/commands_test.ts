@@ -44,7 +44,7 @@ function done(node: string, results: CheckResult[]): Reply {
 Deno.test("check sends the checks of the file and exits with the status of their results", async () => {
   const unreached: Reply = {
     type: "progress",
-    progress: { node: "b", state: "unreached", memberState: "dead" },
+    members: [{ node: "b", state: "unreached", memberState: "dead" }],
   };
   const cases: [ScriptStep[], number, string][] = [
     [[ACCEPTED, done("a", PASSING), done("b", PASSING), SETTLED], 0, "PASS  2 nodes answered"],
@@ -281,7 +281,7 @@ Deno.test("a stopped roll-out shows its stage, the failures and the skipped memb
   });
   const skipped: Reply = {
     type: "progress",
-    progress: { node: "b", state: "skipped", reason: "rollout_stopped" },
+    members: [{ node: "b", state: "skipped", reason: "rollout_stopped" }],
   };
   const script = [ACCEPTED, state(false), done("a", FAILING), skipped, state(true), SETTLED];
   const bench = new CommandBench({ script: [script], file: FILE });

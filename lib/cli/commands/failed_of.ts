@@ -96,7 +96,9 @@ async function nodesOf(
     take: (reply) => {
       if (reply.type === "accepted") view.expect(reply.nodes);
       if (reply.type === "state") view.setState(reply.state);
-      if (reply.type === "progress") view.update(nodeResults(reply.progress));
+      if (reply.type === "progress") {
+        for (const member of reply.members) view.update(nodeResults(member));
+      }
     },
   });
   if (end === "interrupted") return undefined;

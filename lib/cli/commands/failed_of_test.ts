@@ -16,7 +16,7 @@ function reported(node: string, status: "pass" | "fail" | "warning" | "error"): 
 }
 
 function progress(progress: NodeProgress): Reply {
-  return { type: "progress", progress };
+  return { type: "progress", members: [progress] };
 }
 
 /** The members of the cluster; `gone` is none of them any more. */

@@ -105,7 +105,9 @@ async function gather(
         batchId = reply.batchId;
         view.expect(reply.nodes);
       } else if (reply.type === "state") view.setState(reply.state);
-      else if (reply.type === "progress") view.update(nodeResults(reply.progress));
+      else if (reply.type === "progress") {
+        for (const member of reply.members) view.update(nodeResults(member));
+      }
     },
   });
   if (end === "interrupted") return undefined;

@@ -41,7 +41,7 @@ function sent(operation: KeyOperation): Request {
 
 const UNREACHED: Reply = {
   type: "progress",
-  progress: { node: "b", state: "unreached", memberState: "dead" },
+  members: [{ node: "b", state: "unreached", memberState: "dead" }],
 };
 
 Deno.test("keys list shows the primary key, the other keys and the missing keys of each node", async () => {
