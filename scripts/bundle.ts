@@ -1,6 +1,6 @@
 /**
  * Bundles the programs: writes the daemon (`main.js`) and the client (`cli.js`) to a folder as one
- * minified script each, with V8's code cache (`code_cache.ts`) and a source map, and the modules that
+ * minified script each, with V8's code cache (`code_cache.ts`) and a source map, their lazy libraries, and the modules that
  * run them: `gossipcheck.js`, which is the entry of the executable, `gossipcheckd.js` and `gcheck.js`.
  * They start faster than the sources and take less memory.
  *
@@ -10,20 +10,24 @@
  * @module
  */
 import { fromFileUrl, join, resolve } from "@std/path";
-import { WRAPPER } from "../lib/deno/bundled_script.ts";
+import { LAZY_LIBRARIES, WRAPPER } from "../lib/deno/bundled_script.ts";
 import { recordCodeCaches } from "./code_cache.ts";
 import { printError } from "./print.ts";
 
+const WITHOUT_LAZY = LAZY_LIBRARIES.map((name) => `--external=*/std/${name}.ts`);
+
 /** What is bundled, each by itself: no program loads a file that holds parts of the other one. */
 const BUNDLES = [
-  ["--format=cjs", "main.ts"],
-  ["--format=cjs", "cli.ts"],
+  ["--format=cjs", ...WITHOUT_LAZY, "main.ts"],
+  ["--format=cjs", ...WITHOUT_LAZY, "cli.ts"],
+  ["--format=cjs", ...LAZY_LIBRARIES.map((name) => `lib/std/${name}.ts`)],
   ["lib/deno/bundled_script.ts"],
   ["--external=./main.ts", "--external=./cli.ts", "gossipcheck.ts"],
 ];
 
-const SCRIPTS = ["main.js", "cli.js"];
-const CACHES = ["main.cache", "cli.cache"];
+const NAMES = ["main", "cli", ...LAZY_LIBRARIES];
+const SCRIPTS = NAMES.map((name) => `${name}.js`);
+const CACHES = NAMES.map((name) => `${name}.cache`);
 
 /** The files of a bundle that the executable needs beside its modules. */
 export const EXECUTABLE_FILES = [...SCRIPTS, ...CACHES];

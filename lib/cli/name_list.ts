@@ -2,7 +2,7 @@
  * Formats lists of names: sorted in natural order, and long lists folded into ranges.
  * @module
  */
-import { stringWidth } from "../std/string_width.ts";
+import { displayWidth } from "./display_width.ts";
 
 /** Up to this many names are listed without folding. */
 const LISTED_MAX = 8;
@@ -91,14 +91,14 @@ export function describeNames(
   const prefix = names.length > FOLD_MIN ? `${names.length} nodes: ` : "";
   const text = prefix + foldNames(names).join(", ");
   const { maxColumns = Infinity } = options;
-  return stringWidth(text) <= maxColumns ? text : cut(text, maxColumns);
+  return displayWidth(text) <= maxColumns ? text : cut(text, maxColumns);
 }
 
 /** The start of a text that fits, without part of a character, and `…`. */
 function cut(text: string, maxColumns: number): string {
   let start = "";
   for (const character of charactersOf(text)) {
-    if (stringWidth(start + character) > maxColumns - 1) break;
+    if (displayWidth(start + character) > maxColumns - 1) break;
     start += character;
   }
   return `${start.replace(/[\s,]+$/, "")}…`;

@@ -2,7 +2,7 @@
  * Renders a table for a terminal: aligned columns, and colors if wanted.
  * @module
  */
-import { stringWidth } from "../std/string_width.ts";
+import { displayWidth } from "./display_width.ts";
 
 /** A color or weight of text. */
 export type Style = "plain" | "red" | "green" | "yellow" | "dim" | "bold";
@@ -45,7 +45,7 @@ export function table(
   const lines = [heads.map((text): Cell => ({ text, style: "bold" })), ...rows].map(pick);
   const widths = (lines[0] ?? []).map((_, column) =>
     Math.max(
-      ...lines.map((line) => Math.min(COLUMN_MAX_WIDTH, stringWidth(line[column]?.text ?? ""))),
+      ...lines.map((line) => Math.min(COLUMN_MAX_WIDTH, displayWidth(line[column]?.text ?? ""))),
     )
   );
   return lines.map((line) => {
@@ -53,7 +53,7 @@ export function table(
     const cells = line.slice(0, last + 1).map(({ text, style = "plain" }, column) => {
       const padding = column === last
         ? ""
-        : " ".repeat(Math.max(0, widths[column]! - stringWidth(text)));
+        : " ".repeat(Math.max(0, widths[column]! - displayWidth(text)));
       return paint(text, { style, color }) + padding;
     });
     return cells.join("  ") + "\n";

@@ -2,7 +2,8 @@
  * Runs a program from its bundle: one script, with V8's code cache beside it. The cache holds the
  * bytecode of functions that the program ran when the bundle was made, so it neither parses nor
  * compiles them again: `gcheck check` takes a third less processor time with it, and so does the start
- * of a daemon. V8 ignores a cache that another version of it made, or other flags.
+ * of a daemon. V8 ignores a cache that another version of it made, or other flags. Large libraries that
+ * few commands need are scripts of their own, which run when the program first uses one of their exports.
  * @module
  */
 import process from "node:process";
@@ -21,25 +22,63 @@ export const WRAPPER: { readonly head: string; readonly tail: string } = {
   tail: "\n})",
 };
 
+/** The files of `lib/std/` that are scripts of their own, without `.ts` and `.js`. */
+export const LAZY_LIBRARIES: readonly string[] = ["re2", "string_width", "toml", "yaml"];
+
+type Bytes = Uint8Array<ArrayBuffer>;
+
 /** A script that has run. */
 export interface BundledScript {
   /** What its module exports. */
   readonly exports: Readonly<Record<string, (args: readonly string[]) => Promise<never>>>;
   /** Whether there was a code cache that V8 accepted. */
   readonly usesCache: boolean;
+  /** Those of `LAZY_LIBRARIES` that have run. */
+  readonly libraries: ReadonlyMap<string, object>;
   /** Returns the code cache: the bytecode of all functions that have run until now. */
   createCache(): Uint8Array;
 }
 
 /**
- * Runs a script in CommonJS format, whose imports are all modules of Node. The code cache is in the file `NAME.cache`
- * beside `NAME.js`, if there is one.
+ * Runs a script in CommonJS format, whose imports are modules of Node and `LAZY_LIBRARIES`, whose scripts
+ * are in the same folder. The code cache of `NAME.js` is the file `NAME.cache`, if there is one.
  *
  * @param url the folder's URL with the script's name, without `.js`
  */
 export function runBundledScript(url: URL): BundledScript {
-  const [source = Deno.readFileSync(new URL(`${url}.js`)), cachedData = readCache(url)] =
-    readEmbedded(url);
+  const name = url.pathname.split("/").pop() ?? "";
+  // All are read now: an upgrade may replace the files while the program runs.
+  const names = [name, ...LAZY_LIBRARIES];
+  const files = readFiles(url, names.flatMap((each) => [`${each}.js`, `${each}.cache`]));
+  const compiled = (script: string) => {
+    const at = 2 * names.indexOf(script);
+    return compile(new URL(script, url), { source: files[at], cachedData: files[at + 1] });
+  };
+  const libraries = new Map<string, object>();
+  const load = (library: string): object => {
+    const exports = libraries.get(library) ?? run(compiled(library), require);
+    libraries.set(library, exports);
+    return exports;
+  };
+  const require = (path: string) => {
+    const library = /\/std\/(\w+)\.ts$/.exec(path)?.[1];
+    if (library === undefined) return process.getBuiltinModule(path);
+    return new Proxy({}, { get: (_, key) => Reflect.get(load(library), key) });
+  };
+  const script = compiled(name);
+  return {
+    exports: run(script, require),
+    usesCache: script.cachedDataRejected === false,
+    libraries,
+    createCache: () => script.createCachedData(),
+  };
+}
+
+function compile(
+  url: URL,
+  { source, cachedData }: Readonly<Record<"source" | "cachedData", Bytes | undefined>>,
+): vm.Script {
+  if (source === undefined) throw new Deno.errors.NotFound(`the bundle lacks ${url}.js`);
   const script = new vm.Script(new TextDecoder().decode(source), {
     filename: `${url}.js`,
     columnOffset: -WRAPPER.head.length,
@@ -48,32 +87,25 @@ export function runBundledScript(url: URL): BundledScript {
   });
   // Frees their memory at once.
   for (const bytes of [source, cachedData]) bytes?.buffer.transfer(0);
+  return script;
+}
+
+/** Returns the exports of the script. */
+function run(script: vm.Script, require: (path: string) => unknown): BundledScript["exports"] {
   const module = { exports: {} };
-  script.runInThisContext()(
-    module.exports,
-    module,
-    process.getBuiltinModule,
-    ...Object.values(TIMERS),
-  );
-  return {
-    exports: module.exports,
-    usesCache: script.cachedDataRejected === false,
-    createCache: () => script.createCachedData(),
-  };
+  script.runInThisContext()(module.exports, module, require, ...Object.values(TIMERS));
+  return module.exports;
 }
 
-/** The script and its cache, if this is an executable that has them embedded. */
-function readEmbedded(url: URL): Uint8Array<ArrayBuffer>[] {
-  if (!Deno.build.standalone) return [];
-  const name = url.pathname.split("/").pop();
-  return readEmbeddedFiles(Deno.execPath(), [`${name}.js`, `${name}.cache`]);
-}
-
-function readCache(url: URL): Uint8Array<ArrayBuffer> | undefined {
-  try {
-    return Deno.readFileSync(new URL(`${url}.cache`));
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
+/** Files that are embedded in this executable, or else beside `url`; `undefined` for a missing one. */
+function readFiles(url: URL, names: readonly string[]): (Bytes | undefined)[] {
+  const embedded = Deno.build.standalone ? readEmbeddedFiles(Deno.execPath(), names) : [];
+  return embedded.length > 0 ? embedded : names.map((name) => {
+    try {
+      return Deno.readFileSync(new URL(name, url));
+    } catch (error) {
+      if (error instanceof Deno.errors.NotFound) return undefined;
+      throw error;
+    }
+  });
 }

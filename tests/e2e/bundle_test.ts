@@ -2,7 +2,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { join, resolve } from "@std/path";
 import { pathToFileURL } from "node:url";
-import { runBundledScript, WRAPPER } from "../../lib/deno/bundled_script.ts";
+import { LAZY_LIBRARIES, runBundledScript, WRAPPER } from "../../lib/deno/bundled_script.ts";
 import { engineFlags } from "../../scripts/engine_flags.ts";
 import { mustRun } from "../support/process.ts";
 import { PROJECT } from "../support/programs.ts";
@@ -11,17 +11,18 @@ import { inTemporaryFolder } from "../support/temporary_folder.ts";
 const bundle = Deno.env.get("GOSSIPCHECK_BUNDLE") ?? "";
 
 Deno.test({
-  name: "both programs use the code cache of their bundle",
+  name: "all scripts use their code caches, and none loads a lazy library at its start",
   ignore: bundle === "",
   async fn() {
     const folder = pathToFileURL(join(resolve(PROJECT, bundle), "/")).href;
     const program = `
       const { runBundledScript } = await import("${folder}bundled_script.js");
-      console.log(runBundledScript(new URL("${folder}" + Deno.args[0])).usesCache);`;
-    for (const script of ["main", "cli"]) {
+      const script = runBundledScript(new URL("${folder}" + Deno.args[0]));
+      console.log(script.usesCache, script.libraries.size);`;
+    for (const script of ["main", "cli", ...LAZY_LIBRARIES]) {
       const args = ["eval", ...engineFlags(), program, script];
       const printed = await mustRun({ program: Deno.execPath(), args, directory: PROJECT });
-      assertEquals(printed, "true\n", script);
+      assertEquals(printed, "true 0\n", script);
     }
   },
 });

@@ -37,10 +37,8 @@ const EXTENDERS: Readonly<Record<Language, Extend>> = {
 
 /** The text of a check file in YAML with these checks. */
 export async function yamlOf(checks: readonly WrittenCheck[]): Promise<string> {
-  const { dump, DUMP_SCHEMA, realMapTag } = await import("../../std/yaml.ts");
-  const named = new Map(checks.map(({ name, fields }) => [name, fields]));
-  const schema = DUMP_SCHEMA.withTags(realMapTag);
-  return dump(named, { schema, lineWidth: -1, quoteStyle: "double" });
+  const { writeYaml } = await import("./yaml.ts");
+  return writeYaml(new Map(checks.map(({ name, fields }) => [name, fields])));
 }
 
 /**

@@ -6,6 +6,8 @@
 import { CHECK_FILE_MAX_DEPTH, CHECK_FILE_MAX_VALUES } from "../../limits.ts";
 import {
   boolCoreTag,
+  dump,
+  DUMP_SCHEMA,
   type Event,
   EVENT_ID,
   floatCoreTag,
@@ -15,6 +17,7 @@ import {
   NOT_RESOLVED,
   nullCoreTag,
   parseEvents,
+  realMapTag,
   SCALAR_STYLE,
   type ScalarEvent,
   type ScalarTagDefinition,
@@ -240,4 +243,10 @@ function offsetOf(event: Event): number | undefined {
     default:
       return undefined;
   }
+}
+
+/** A value as YAML, without folded lines; the entries of a `Map` keep their order. */
+export function writeYaml(value: unknown): string {
+  const schema = DUMP_SCHEMA.withTags(realMapTag);
+  return dump(value, { schema, lineWidth: -1, quoteStyle: "double" });
 }
