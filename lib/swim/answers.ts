@@ -30,15 +30,15 @@ export class Answers {
 
   /**
    * Answers a node, unless it has just been answered. An unverified member for which the answer is too
-   * long (`answer_limit.ts`) is pinged first.
+   * long (`answer_limit.ts`) is pinged first. If that is not possible either, only gossip refutes.
    */
   answer(accuser: string, to: Address): void {
     if (this.#waiting.has(accuser) || this.#waiting.size >= WAITING_MAX) return;
     const record = this.#node.table.at(to);
     const mayRepeat = this.#node.authenticates || record?.verified === true;
     this.#waiting.set(accuser, { to, times: mayRepeat ? TIMES - 1 : 0 });
-    if (record === undefined || this.#node.fits(this.#node.ownAlive(), to)) this.#sendAlive(to);
-    else this.#node.verify(record, () => this.#sendAlive(to));
+    if (this.#node.fits(this.#node.ownAlive(), to)) this.#sendAlive(to);
+    else if (record !== undefined) this.#node.verify(record, () => this.#sendAlive(to));
     this.#node.gossipSoon();
   }
 

@@ -199,3 +199,22 @@ Deno.test("without a key, a refutation that is too long for an answer follows th
   ]]);
   assertEquals(me.events.filter(({ type }) => type === "dropped"), []);
 });
+
+Deno.test("without a key, a refutation for which no answer has room is gossiped, and is no fault", () => {
+  for (const from of ["peer-1", "stranger"]) {
+    const me = Recorder.among(10);
+    me.machine.updateMeta(new SeededRandom(1).bytes(512));
+    me.clear();
+    // The broadcasts that piggyback on the ack use up the limit.
+    const ping = { type: "ping", sequence: 1, targetName: "" } as const;
+    me.hear(from === "stranger" ? 99 : 1, ping, {
+      type: "suspect",
+      name: "me",
+      incarnation: 5,
+      from,
+    });
+    assertEquals(me.events.filter(({ type }) => type === "dropped"), [], from);
+    me.pass(1_000);
+    assert(me.sent("alive").some(({ message }) => message.incarnation === 6), from);
+  }
+});

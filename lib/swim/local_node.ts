@@ -197,12 +197,16 @@ export class LocalNode {
     return this.#roomFor(to, [encodeMessage(message)]) >= 0;
   }
 
-  /** Pings a member, and calls back if its ack proves that it is at its address. */
+  /**
+   * Pings a member, and calls back if its ack proves that it is at its address. Does nothing if the limit
+   * on answers leaves no room for the ping.
+   */
   verify(record: MemberRecord, verified: () => void): void {
     const { name, address: to } = record.member;
-    const sequence = this.nextSequence();
-    this.introductions.pinged(sequence, { record, to, verified });
-    this.send(to, { messages: [this.ping(sequence, name)], peer: record, piggyback: false });
+    const ping = this.ping(this.nextSequence(), name);
+    if (!this.fits(ping, to)) return;
+    this.introductions.pinged(ping.sequence, { record, to, verified });
+    this.send(to, { messages: [ping], peer: record, piggyback: false });
   }
 
   /** Bytes that a packet has for further parts. */
