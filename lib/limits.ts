@@ -93,8 +93,10 @@ export const TARGET_NODES_MAX_BYTES: number = 256 * 1024;
 export const SIGNATURE_MAX_BYTES = 1024;
 /** Batch ids in one digest. */
 export const DIGEST_MAX_IDS = 20_000;
-/** Messages for third members in one message to or from a relay. */
+/** Messages in one `bundle`, and in one message to or from a relay. */
 export const CARRIED_MAX = 100;
+/** Bytes of these messages together, if they are several: the link then sends them in packets. */
+export const CARRIED_MAX_BYTES = 7 * 1024;
 /** The random number of a report, which its confirmation repeats. */
 export const REPORT_NONCE_BYTES = 16;
 /** Output of one action that is kept. */

@@ -57,6 +57,8 @@ const reportState = oneOf(["running", "detached", "done", "provisional"]);
 const reportNonce = bytes({ min: REPORT_NONCE_BYTES, max: REPORT_NONCE_BYTES });
 const carriedMessage = bytes({ max: GOSSIP_MESSAGE_MAX_BYTES });
 
+const messages = oneOrMore("message", list(carriedMessage, CARRIED_MAX));
+
 const heads = list(count(2 ** 32 - 1), MAX_HEADS);
 
 const namedIds = { ids: batchIds(DIGEST_MAX_IDS), cancelled: batchIds(DIGEST_MAX_IDS) };
@@ -96,7 +98,8 @@ export const PAYLOAD_FIELDS: Variants<Payload, "type"> = {
       list(row<CarriedMessage>({ to: NODE_REFERENCE, message: carriedMessage }), CARRIED_MAX),
     ),
   },
-  relayed: { pooled: boolean, messages: oneOrMore("message", list(carriedMessage, CARRIED_MAX)) },
+  relayed: { pooled: boolean, messages },
+  bundle: { messages },
   cancel: { batchId: BATCH_ID, heads },
   refusal: {
     batchId: BATCH_ID,

@@ -144,7 +144,7 @@ export function sendVia(
   const wrapped: GossipMessage = { type: "relay", from, pooled, carried: [{ to, message }] };
   return context.sends.send({
     to: relay ?? to,
-    message: relay === undefined ? message : encodeGossip(wrapped),
+    ...(relay === undefined ? { message, bundleFrom: from } : { message: encodeGossip(wrapped) }),
     ...(done === undefined ? {} : { done }),
     ...(key === undefined ? {} : { key: `${key} ${relay === undefined ? "straight" : "relayed"}` }),
   });

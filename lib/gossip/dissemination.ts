@@ -7,7 +7,7 @@
  * `outbox.ts` brings reports to the origin's `results.ts`; `rollouts.ts` starts held batches.
  * @module
  */
-import type { RelayedMessage } from "./messages.ts";
+import type { BundleMessage, RelayedMessage } from "./messages.ts";
 import type { Batch } from "../batch/batch.ts";
 import type { BatchId } from "../batch/id.ts";
 import type { MemberProgress } from "../batch/progress.ts";
@@ -172,7 +172,8 @@ export class Dissemination {
       case "relay":
         return this.#relays.passOn(message);
       case "relayed":
-        return message.messages.forEach((each) => this.#takeRelayed(message, each));
+      case "bundle":
+        return message.messages.forEach((each) => this.#takeCarried(message, each));
       case "report":
         return this.#confirmations.take(message);
       case "confirm":
@@ -362,8 +363,10 @@ export class Dissemination {
     }
   }
 
-  #takeRelayed(relayed: RelayedMessage, payload: Uint8Array): void {
-    const carried = receiveGossip(this.#context, { payload });
+  #takeCarried(outer: RelayedMessage | BundleMessage, payload: Uint8Array): void {
+    const relayed = outer.type === "relayed" ? outer : undefined;
+    const from = relayed === undefined ? outer.from.name : undefined;
+    const carried = receiveGossip(this.#context, { payload, from });
     switch (carried?.type) {
       case undefined:
         return;
@@ -375,7 +378,7 @@ export class Dissemination {
         return this.#intake.takeStart(carried);
       default:
         dropUnexpected(this.#context, {
-          from: relayed.from.name,
+          from: outer.from.name,
           detail: `a carried message of the type "${carried?.type}"`,
         });
     }

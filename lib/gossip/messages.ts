@@ -123,6 +123,14 @@ export interface RelayedMessage {
   /** An encoded `report`, `confirm` or `start` each; at least one. */
   readonly messages: readonly Uint8Array[];
 }
+/** Small messages that have waited to be sent to the same member, such as the reports on concurrent batches. */
+export interface BundleMessage {
+  readonly type: "bundle";
+  /** The sender of all of them. */
+  readonly from: NodeReference;
+  /** An encoded `report`, `confirm` or `start` each; at least one. */
+  readonly messages: readonly Uint8Array[];
+}
 /** Cancels a batch: what has not started does not start, running actions are ended. Pushed like a batch. */
 export interface CancelMessage {
   readonly type: "cancel";
@@ -155,6 +163,7 @@ export type GossipMessage =
   | StartMessage
   | RelayMessage
   | RelayedMessage
+  | BundleMessage
   | CancelMessage
   | RefusalMessage;
 

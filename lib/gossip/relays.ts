@@ -5,7 +5,7 @@
  * @module
  */
 import type { NodeReference } from "../address.ts";
-import { CARRIED_MAX } from "../limits.ts";
+import { CARRIED_MAX, CARRIED_MAX_BYTES } from "../limits.ts";
 import { encodeGossip } from "./codec.ts";
 import {
   currentReference,
@@ -19,13 +19,11 @@ import type { GossipTimer } from "./types.ts";
 
 /** How long the first message of a pool waits for others, on average. */
 const POOL_MS = 20;
-/** A pool is sent before it gets larger, so that the link sends it in packets. */
-const POOL_MAX_BYTES = 7 * 1024;
 /** Pools at once; further messages are sent one by one. */
 const POOLS_MAX = 1_000;
 
 /** Messages of which each is for a third member, on their way to one member. */
-interface Bundle {
+interface Forwarding {
   readonly type: "relay" | "relayed";
   /** The relay, or whom all messages are for. */
   readonly next: NodeReference;
@@ -34,8 +32,8 @@ interface Bundle {
   readonly carried: readonly CarriedMessage[];
 }
 
-/** A bundle that waits for further messages. */
-interface Pool extends Bundle {
+/** A `Forwarding` that waits for further messages. */
+interface Pool extends Forwarding {
   readonly carried: CarriedMessage[];
   readonly token: number;
   bytes: number;
@@ -63,9 +61,14 @@ export class Relays {
         continue;
       }
       const next = { name: peer.name, address: peer.address };
-      const bundle: Bundle = { type: "relayed", next, pooled, carried: [{ to: next, message }] };
-      if (pooled) this.#pool(bundle);
-      else this.#send(bundle);
+      const forwarding: Forwarding = {
+        type: "relayed",
+        next,
+        pooled,
+        carried: [{ to: next, message }],
+      };
+      if (pooled) this.#pool(forwarding);
+      else this.#send(forwarding);
     }
     if (lost.length === 0) return;
     const detail = `${lost.length} messages to carry, the first to "${lost[0]}", no other member`;
@@ -93,21 +96,21 @@ export class Relays {
     if (this.#pools.get(key)?.token === token) this.#empty(key);
   }
 
-  #pool(bundle: Bundle): void {
-    const key = `${bundle.type} ${bundle.next.name}`;
-    const bytes = bundle.carried.reduce((sum, { message }) => sum + message.length, 0);
+  #pool(forwarding: Forwarding): void {
+    const key = `${forwarding.type} ${forwarding.next.name}`;
+    const bytes = forwarding.carried.reduce((sum, { message }) => sum + message.length, 0);
     const pool = this.#pools.get(key);
     if (pool !== undefined) {
-      if (pool.carried.length < CARRIED_MAX && pool.bytes + bytes <= POOL_MAX_BYTES) {
-        pool.carried.push(...bundle.carried);
+      if (pool.carried.length < CARRIED_MAX && pool.bytes + bytes <= CARRIED_MAX_BYTES) {
+        pool.carried.push(...forwarding.carried);
         pool.bytes += bytes;
         return;
       }
       this.#empty(key);
     }
-    if (this.#pools.size >= POOLS_MAX) return this.#send(bundle);
+    if (this.#pools.size >= POOLS_MAX) return this.#send(forwarding);
     const token = ++this.#lastToken;
-    this.#pools.set(key, { ...bundle, carried: [...bundle.carried], bytes, token });
+    this.#pools.set(key, { ...forwarding, carried: [...forwarding.carried], bytes, token });
     const { effects, random } = this.#context;
     // Random, so that the relays of a batch do not send all at once.
     effects.setTimer(2 * POOL_MS * random.next(), { type: "pool", key, token });
@@ -119,7 +122,7 @@ export class Relays {
     if (pool !== undefined) this.#send(pool);
   }
 
-  #send({ type, next, pooled, carried }: Bundle): void {
+  #send({ type, next, pooled, carried }: Forwarding): void {
     const from = selfReference(this.#context.peers);
     const messages = carried.map(({ message }) => message);
     const message = type === "relay"

@@ -1,9 +1,12 @@
 /**
  * Queues of messages to be sent. The sends under way are bounded in all and for each peer, so that a
  * peer that accepts nothing does not delay the others; further messages wait in order, within bounds.
+ * Small ones that have waited for the same peer are sent in one `bundle`.
  * @module
  */
 import type { NodeReference } from "../address.ts";
+import { CARRIED_MAX, CARRIED_MAX_BYTES } from "../limits.ts";
+import { encodeGossip } from "./codec.ts";
 import type { AgeClock } from "./context.ts";
 import type { GossipEffects } from "./types.ts";
 import type { GossipSettings } from "./settings.ts";
@@ -20,6 +23,8 @@ export interface OutgoingMessage {
   readonly untilMs?: number;
   /** While a message with this key waits, another one is not queued: it would say the same. */
   readonly key?: string;
+  /** This node, if the message is one that a `bundle` may hold. */
+  readonly bundleFrom?: NodeReference;
 }
 
 /** What a `Sends` is made of. */
@@ -168,13 +173,15 @@ export class Sends {
       const isLate = this.#isLate(outgoing);
       if (!isLate && !this.#free(lane, outgoing.message.length)) continue;
       this.#turns.delete(name);
-      lane.waiting.shift();
-      if (outgoing.key !== undefined) this.#keys.delete(outgoing.key);
-      this.#waiting--;
-      this.#waitingBytes -= outgoing.message.length;
+      const taken = lane.waiting.splice(0, bundledCount(lane.waiting));
+      for (const { key, message } of taken) {
+        if (key !== undefined) this.#keys.delete(key);
+        this.#waiting--;
+        this.#waitingBytes -= message.length;
+      }
       // Deleted and added again it is the last, and this loop reaches it again for its next message.
       if (lane.waiting.length > 0) this.#turns.add(name);
-      if (!isLate) this.#begin(outgoing, lane);
+      if (!isLate) this.#begin(taken.length === 1 ? outgoing : bundleOf(taken), lane);
     }
   }
 
@@ -207,4 +214,24 @@ export class Sends {
     return (lane.underWay === 0 || lane.bytesUnderWay + bytes <= maxSendBytesPerPeer) &&
       (this.#underWay.size === 0 || this.#bytesUnderWay + bytes <= maxSendBytes);
   }
+}
+
+/** How many of these messages are sent next, together; at least one. */
+function bundledCount(waiting: readonly OutgoingMessage[]): number {
+  let bytes = 0;
+  const end = waiting.findIndex(({ bundleFrom, message }, index) =>
+    bundleFrom === undefined || index === CARRIED_MAX ||
+    (bytes += message.length) > CARRIED_MAX_BYTES
+  );
+  return end === -1 ? waiting.length : Math.max(1, end);
+}
+
+function bundleOf(parts: readonly OutgoingMessage[]): OutgoingMessage {
+  const { to, bundleFrom } = parts.at(-1)!;
+  const messages = parts.map(({ message }) => message);
+  return {
+    to,
+    message: encodeGossip({ type: "bundle", from: bundleFrom!, messages }),
+    done: (ok) => parts.forEach(({ done }) => done?.(ok)),
+  };
 }

@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import type { GossipEvent, SendRequest } from "./types.ts";
 import { DEFAULT_GOSSIP_SETTINGS, type GossipSettings } from "./settings.ts";
+import { decodeGossip } from "./codec.ts";
 import { Sends } from "./sends.ts";
 
 function make(settings: Partial<GossipSettings>) {
@@ -175,4 +176,24 @@ Deno.test("a message that says how old batches are is not sent after half a minu
     "timed_out",
     "timed_out",
   ]);
+});
+
+Deno.test("small messages that have waited share bundles, in their order and within the bounds", () => {
+  const { sends, begun } = make({ maxSendsPerPeer: 1 });
+  const to = { name: "a", address: { host: "10.0.0.1", port: 1 } };
+  const ends: boolean[] = [];
+  const lengths = [1, ...Array(101).fill(2), 0, 3_584, 3_584, 4, 7_169];
+  for (const length of lengths) {
+    const bundled = length === 0 ? {} : { bundleFrom: { ...to, name: "self" } };
+    sends.send({ to, message: new Uint8Array(length), ...bundled, done: (ok) => ends.push(ok) });
+  }
+  // The first bundle fails.
+  for (const { id } of begun) sends.sent(id, id !== 2);
+  const sent = begun.map(({ message }) => {
+    const bundle = message.some((byte) => byte !== 0) ? decodeGossip(message) : undefined;
+    return bundle?.type === "bundle" ? bundle.messages.map(({ length }) => length) : message.length;
+  });
+  assertEquals(sent, [1, Array(100).fill(2), 2, 0, [3_584, 3_584], 4, 7_169]);
+  assertEquals(ends, lengths.map((_, index) => index === 0 || index > 100));
+  assertEquals([sends.pending, sends.busy], [0, false]);
 });

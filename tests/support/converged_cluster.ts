@@ -150,7 +150,7 @@ export class ConvergedNode {
       const decoded = decodeGossip(message);
       const { type } = decoded;
       options.onMessage?.(this, type);
-      if (type === "relayed") {
+      if (type === "relayed" || type === "bundle") {
         this.host.queues.handleMs(this.#cluster.nowMs, CARRIED_MS * decoded.messages.length);
       }
       if (type !== "batch") return receive(message, from);

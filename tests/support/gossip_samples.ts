@@ -89,6 +89,7 @@ export const GOSSIP_SAMPLES: {
     carried: [{ to: BATCH.origin, message: Uint8Array.of(1) }, { to: FROM, message: NONCE }],
   }],
   relayed: [{ type: "relayed", from: FROM, pooled: false, messages: [Uint8Array.of(1), NONCE] }],
+  bundle: [{ type: "bundle", from: FROM, messages: [Uint8Array.of(1), NONCE] }],
   cancel: [{ type: "cancel", from: FROM, heads: [7], batchId: ID }],
   refusal: [
     { type: "refusal", from: FROM, batchId: ID, signature: Uint8Array.of(9), reason: "not signed" },

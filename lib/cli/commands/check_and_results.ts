@@ -156,12 +156,11 @@ async function showBatch(context: CommandContext, shown: Shown): Promise<number>
     } else if (reply.type === "state") {
       view.setState(reply.state);
     } else if (reply.type === "progress") {
-      let text = "";
-      for (const progress of reply.members.map(nodeResults)) {
+      const text = reply.members.map(nodeResults).map((progress) => {
         const results = view.update(progress);
-        if (results === undefined || batchId === undefined) continue;
-        text += format.write(answeredEvent(progress, { batchId, results }), context);
-      }
+        if (results === undefined || batchId === undefined) return "";
+        return format.write(answeredEvent(progress, { batchId, results }), context);
+      }).join("");
       if (text !== "") context.print(text);
     }
   };
@@ -183,11 +182,8 @@ async function showBatch(context: CommandContext, shown: Shown): Promise<number>
   }
   const see = seeLater(context, batchId);
   if (end === "interrupted") {
-    const id = printable(batchId);
-    printError(
-      `gcheck: interrupted; batch ${id} continues: show it with "${see}", ` +
-        `cancel it with "${cancelCommand(context, batchId)}"\n`,
-    );
+    const how = `show it with "${see}", cancel it with "${cancelCommand(context, batchId)}"`;
+    printError(`gcheck: interrupted; batch ${printable(batchId)} continues: ${how}\n`);
     return EXIT_STATUS.interrupted;
   }
   const elapsed = shown.follows ? { elapsedMs: clock.nowMs() - startMs } : {};
