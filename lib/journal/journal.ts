@@ -12,9 +12,9 @@ import type { StoreError } from "../errors.ts";
 import type { DurableRecord, RestoredCollection, RestoredState } from "../gossip/types.ts";
 import { decodeMessage, encodeMessage } from "../msgpack_codec.ts";
 import type { Clock, Log, Store, Timers } from "../runtime.ts";
+import { TimerSet } from "../timer_set.ts";
 import type { BatchStore, JournalRecord, Recorded, RunRecord } from "./batch_store.ts";
 import { bytesOf, memberColumns, textOf } from "./columns.ts";
-import { Flushes, type Urgency } from "./flushes.ts";
 import {
   detachedOf,
   type InterruptedRun,
@@ -62,7 +62,7 @@ export class Journal implements BatchStore {
   readonly #store: Store;
   readonly #clock: Clock;
   readonly #log: Log;
-  readonly #flushes: Flushes;
+  readonly #timers: TimerSet;
   readonly #trimmer: JournalTrimmer;
   readonly #endActions: EndActions;
   #waiting: Waiting[] = [];
@@ -79,7 +79,7 @@ export class Journal implements BatchStore {
     this.#store = options.store;
     this.#clock = options.clock;
     this.#log = options.log;
-    this.#flushes = new Flushes(options.timers, () => void this.#flush());
+    this.#timers = new TimerSet(options.timers);
     this.#endActions = options.endActions ?? (() => new Map());
     this.runningTime = new RunningTime(options);
     this.#trimmer = new JournalTrimmer({ store: options.store, runningTime: this.runningTime });
@@ -121,10 +121,10 @@ export class Journal implements BatchStore {
     };
   }
 
-  /** Stores a record; it is written with all others that wait, see `#urgency`. */
+  /** Stores a record; it is written with all others of this turn of the event loop. */
   keep(record: JournalRecord, done?: Recorded): void {
     this.#waiting.push({ record, done });
-    this.#flushes.request(this.#urgency({ record, done }));
+    if (this.#waiting.length === 1) this.#timers.after(0, () => void this.#flush());
   }
 
   /**
@@ -152,7 +152,7 @@ export class Journal implements BatchStore {
 
   /** Hands the waiting records to the store. Calls no `done` from now on. */
   close(): void {
-    this.#flushes.close();
+    this.#timers.close();
     void this.#write(this.#waiting.splice(0), () => this.runningTime.save());
   }
 
@@ -163,19 +163,10 @@ export class Journal implements BatchStore {
       .find(({ batch }) => batch.id === batchId);
   }
 
-  /**
-   * A run that waits for its record does not wait for the event loop too, unless others can share its
-   * commit. That a report is settled waits for the next commit: after a crash it is only sent again.
-   */
-  #urgency({ record: { type }, done }: Waiting): Urgency {
-    if (done === undefined) return type === "report_settled" ? "later" : "turn";
-    return type === "progress" || this.#writing.size > 0 ? "turn" : "now";
-  }
-
   async #flush(): Promise<void> {
     const waiting = this.#waiting.splice(0);
     const errors = await this.#write(waiting);
-    if (this.#flushes.closed) return;
+    if (this.#timers.closed) return;
     for (const { record } of waiting) {
       if (record.type === "accepted") this.#trimmer.accepted(record.batch.content.length);
     }
@@ -194,10 +185,8 @@ export class Journal implements BatchStore {
     const essential = new Set(writes.filter((_, index) => this.#isEssential(waiting[index]!)));
     const errors = await this.#store.commit([...writes, ...further], { lazy, essential });
     this.#writing.delete(waiting);
-    for (const { record } of waiting.filter((_, index) => errors[index] === undefined)) {
-      if (record.type === "action_starting") this.#started.add(record.batch.id);
-      if (record.type === "finished") this.#started.delete(record.batch.id);
-    }
+    waiting.filter((_, index) => errors[index] === undefined)
+      .forEach(({ record }) => this.#noteStart(record));
     for (const message of new Set(errors.map((error) => error?.message))) {
       if (message !== undefined) this.#log.write("error", "store_failed", message);
     }
@@ -210,6 +199,11 @@ export class Journal implements BatchStore {
     if (record.type === "progress") return record.progress.state === "done";
     if (record.type === "check_ended") return this.#started.has(record.batchId);
     return record.type === "finished" && this.#started.has(record.batch.id);
+  }
+
+  #noteStart(record: JournalRecord): void {
+    if (record.type === "action_starting") this.#started.add(record.batch.id);
+    if (record.type === "finished") this.#started.delete(record.batch.id);
   }
 
   #apply(record: JournalRecord): void {

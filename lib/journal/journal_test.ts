@@ -1,5 +1,4 @@
 import { assert, assertEquals } from "@std/assert";
-import { settle } from "../../tests/support/virtual_time.ts";
 import { checkBatch, testId } from "../../tests/support/batches.ts";
 import {
   accepted,
@@ -48,43 +47,6 @@ Deno.test("a record without done is written lazily, or with the next record that
   await disk.keep(journal, accepted(3));
   assertEquals(disk.commits, ["lazy", "waited for"]);
   assertEquals([...disk.boot().restored().batches].length, 3);
-});
-
-Deno.test("a run does not wait for a timer, and reports of members share a commit", async () => {
-  using disk = new Disk();
-  const journal = disk.boot();
-  const answered: string[] = [];
-  journal.keep(accepted(1));
-  journal.keep(
-    { type: "action_starting", batch: hourBatch(1), check: "a" },
-    () => answered.push("start"),
-  );
-  await settle();
-  assertEquals([answered, disk.commits, disk.time.pending], [["start"], ["waited for"], 0]);
-  for (const node of ["a", "b"]) {
-    const progress = { state: "done", passed: true, report: REPORT } as const;
-    journal.keep(
-      { type: "progress", batchId: testId(1), node, progress },
-      () => answered.push(node),
-    );
-    await settle();
-  }
-  await disk.time.pass(0);
-  assertEquals([answered, disk.commits.length], [["start", "a", "b"], 2]);
-});
-
-Deno.test("that a report is settled is written with the next commit, or after 5 s", async () => {
-  using disk = new Disk();
-  const journal = disk.boot();
-  await disk.keep(journal, finished(hourBatch(1), REPORT));
-  journal.keep({ type: "report_settled", batchId: testId(1) });
-  await disk.time.pass(4_999);
-  await disk.keep(journal, finished(hourBatch(2), REPORT));
-  journal.keep({ type: "report_settled", batchId: testId(2) });
-  await disk.time.pass(4_999);
-  assertEquals(disk.commits, ["waited for", "waited for"]);
-  await disk.time.pass(1);
-  assertEquals([...disk.boot().restored().reports], []);
 });
 
 Deno.test("if the transaction fails, each record is written by itself; only the bad ones get the error, which is logged once", async () => {
