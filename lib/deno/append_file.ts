@@ -4,7 +4,6 @@
  */
 import type { AppendFile } from "../runtime.ts";
 import { errorText, HostError } from "../errors.ts";
-import { statusAt } from "./exists.ts";
 import { fileFault } from "./own_files.ts";
 
 /**
@@ -17,7 +16,6 @@ export class RotatingFile implements AppendFile {
   readonly #keep: number;
   readonly #encoder = new TextEncoder();
   #file: Deno.FsFile;
-  #inode: number | null = null;
   #mustReopen = false;
 
   /** Opens the file, and creates it if it does not exist. Raises `HostError`. */
@@ -32,10 +30,11 @@ export class RotatingFile implements AppendFile {
    * `HostError`.
    */
   append(line: string): number {
-    let before = this.#status();
+    const status = () => this.#guarded(() => this.#file.statSync());
+    let before = status();
     if (this.#mustReopen || before.nlink === 0) {
       this.reopen();
-      before = this.#status();
+      before = status();
     }
     return this.#guarded(() => {
       const bytes = this.#encoder.encode(line);
@@ -85,12 +84,6 @@ export class RotatingFile implements AppendFile {
     this.#file.close();
   }
 
-  /** For the status of an open file Deno resolves each part of its path, but not for that of a path. */
-  #status(): Deno.FileInfo {
-    const atPath = statusAt(this.#path);
-    return atPath?.ino === this.#inode ? atPath : this.#guarded(() => this.#file.statSync());
-  }
-
   #open(): Deno.FsFile {
     // To open a pipe, or to write to it, may take for ever.
     const fault = this.#guarded(() => fileFault(this.#path));
@@ -101,7 +94,6 @@ export class RotatingFile implements AppendFile {
       try {
         // After a crash the last line may be incomplete; the next line must start on its own line.
         if (!endsLine(file)) file.writeSync(this.#encoder.encode("\n"));
-        this.#inode = file.statSync().ino;
         return file;
       } catch (error) {
         file.close();

@@ -13,12 +13,3 @@ export function exists(path: string): boolean {
     throw error;
   }
 }
-
-/** The status of the file at `path`, after links; `undefined` on any error. */
-export function statusAt(path: string): Deno.FileInfo | undefined {
-  try {
-    return Deno.statSync(path);
-  } catch {
-    return undefined;
-  }
-}

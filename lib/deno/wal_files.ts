@@ -3,7 +3,6 @@
  * @module
  */
 import { dirname, resolve } from "@std/path";
-import { statusAt } from "./exists.ts";
 import { runHelper } from "./helper.ts";
 
 /** Flushes the file `$1`: `fsync` covers what other processes have written to it as well. */
@@ -77,5 +76,13 @@ export class WalFiles {
   close(): void {
     this.#log.close();
     this.#database.close();
+  }
+}
+
+function statusAt(path: string): Deno.FileInfo | undefined {
+  try {
+    return Deno.statSync(path);
+  } catch {
+    return undefined;
   }
 }
