@@ -5,6 +5,7 @@ import { DenoRandom } from "../../../lib/deno/runtime.ts";
 import { Envelope } from "../../../lib/wire/envelope.ts";
 import { Keyring } from "../../../lib/wire/keyring.ts";
 import type { StreamMessage } from "../../../lib/wire/messages.ts";
+import { StreamReader } from "../../../lib/wire/stream_reader.ts";
 import { PATIENCE_MS, TestCluster } from "../../support/cluster.ts";
 import { freePort } from "../../support/free_port.ts";
 import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";
@@ -53,7 +54,16 @@ async function droppedAtLeast(node: GossipcheckNode, want: { [reason: string]: n
   }
 }
 
-/** What says something to a node, the others' questions for its state left out. */
+/** Whether a stream has a message of the link, and no ping or push/pull that happened meanwhile. */
+function isUserMessage(stream: Uint8Array): boolean {
+  const keyring = new Keyring({ keys: [KEY] });
+  const envelope = new Envelope({ label: "", keyring, random: new DenoRandom(), compress: false });
+  const reader = new StreamReader({ envelope });
+  reader.push(stream);
+  return reader.take()?.type === "user";
+}
+
+/** How many of these streams a node does not answer. */
 async function withoutAnswer(to: string, streams: readonly Uint8Array[]): Promise<number> {
   let count = 0;
   for (const stream of streams) {
@@ -80,7 +90,7 @@ Deno.test("a stream that was captured starts nothing when it comes again, not ev
   const answer = await cluster.check(checks, [`-expires=${EXPIRES_MS}ms`]);
   assertEquals(answer.states, { done: ["sender", "victim"] });
   const expired = new Promise((resolve) => setTimeout(resolve, EXPIRES_MS + 1_000));
-  const [streams, packets] = [[...tap.streams], [...tap.packets]];
+  const [streams, packets] = [tap.streams.filter(isUserMessage), [...tap.packets]];
 
   // At once: the batch is neither accepted nor acknowledged, and it is counted.
   const replayed = await withoutAnswer(target!, streams);
