@@ -1,6 +1,6 @@
 /**
  * Kills a daemon at a given step of a batch. Preloaded into its process: counts the writes of a
- * batch, the flushes after them and the spawned actions, and sends the process SIGKILL right before or
+ * batch, the flushes after them and the starts of actions, and sends the process SIGKILL right before or
  * after one of them.
  * @module
  */
@@ -43,7 +43,6 @@ class CrashCounter {
   readonly #plan: CrashPlan;
   /** Batches first seen before the marker existed. */
   readonly #old = new Set<string>();
-  readonly #command = Deno.Command;
   #steps = 0;
   #writes: string[] | undefined;
   #unflushed = false;
@@ -85,15 +84,14 @@ class CrashCounter {
     const flush = (action: () => Promise<void>) => {
       const counts = this.#unflushed;
       this.#unflushed = false;
-      return counts ? this.#flush(action) : action();
+      return counts ? this.#asyncStep("flush", action) : action();
     };
     Deno.FsFile.prototype.syncData = function (this: Deno.FsFile): Promise<void> {
       return flush(() => syncData.call(this));
     };
   }
 
-  async #flush(action: () => Promise<void>): Promise<void> {
-    const what = "flush";
+  async #asyncStep(what: string, action: () => Promise<void>): Promise<void> {
     const dies = this.#begin(what);
     await action();
     this.#end({ what, dies });
@@ -123,21 +121,15 @@ class CrashCounter {
     StatementSync.prototype.run = patched as StatementSync["run"];
   }
 
-  /** Makes the start of an action's process one step: the process outlives the daemon. */
+  /** Makes it one step that a shell gets the command of an action, which outlives the daemon. */
   #patchCommand(): void {
-    const { spawn } = this.#command.prototype;
-    const step = <T>(action: () => T) => this.#step("spawn of the action", action);
-    const names = new WeakMap<Deno.Command, string>();
-    const counts = (id: string) => this.#counts(id);
-    Deno.Command = class extends this.#command {
-      constructor(program: string, options: Deno.CommandOptions) {
-        super(program, options);
-        names.set(this, options.env?.["GOSSIPCHECK_BATCH"] ?? "");
-      }
-      override spawn(): Deno.ChildProcess {
-        if (!counts(names.get(this) ?? "")) return spawn.call(this);
-        return step(() => spawn.call(this));
-      }
+    const { write } = WritableStreamDefaultWriter.prototype;
+    const step = (chunk: Uint8Array, action: () => Promise<void>) => {
+      const id = /GOSSIPCHECK_BATCH='(\w+)'/.exec(new TextDecoder().decode(chunk))?.[1] ?? "";
+      return this.#counts(id) ? this.#asyncStep("start of the action", action) : action();
+    };
+    WritableStreamDefaultWriter.prototype.write = function (chunk: Uint8Array): Promise<void> {
+      return step(chunk, () => write.call(this, chunk));
     };
   }
 
@@ -174,7 +166,7 @@ class CrashCounter {
   #die(what: string): never {
     tell({ event: CRASH_EVENTS.dying, ...this.#plan.point, what });
     const args = ["-c", "kill -s KILL $PPID; sleep 10"];
-    new this.#command("/bin/sh", { args, stdout: "null", stderr: "null" }).outputSync();
+    new Deno.Command("/bin/sh", { args, stdout: "null", stderr: "null" }).outputSync();
     throw new Error("the daemon survived SIGKILL");
   }
 }

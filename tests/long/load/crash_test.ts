@@ -36,7 +36,7 @@ const RUNNER_MOMENTS = {
   "journalled as received": /INTO batch.*INTO run/,
   "action's start journalled": /INTO started_action/,
   "on the disk": /^flush$/,
-  "action started": /spawn of the action/,
+  "action started": /start of the action/,
   "action's end journalled": /INTO ended_check/,
   "result in the outbox": /INTO outcome/,
   "result acknowledged": /UPDATE outcome SET settled/,
