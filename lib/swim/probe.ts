@@ -36,7 +36,11 @@ interface Probe {
   readonly sequence: number;
   /** Of the indirect pings, which their helpers receive. */
   readonly indirectSequence: number;
-  readonly deadlineMs: number;
+  deadlineMs: number;
+  /** Time at which its next timeout is due. */
+  timeoutDueMs: number;
+  /** `due` once one of its timers was late: see `GRACE_INTERVALS`. */
+  grace: "none" | "due" | "given";
   /** Cancel its timers. */
   readonly cancels: (() => void)[];
   /** Number of indirect pings that asked for a nack. */
@@ -49,6 +53,14 @@ interface Probe {
 const URGENT_MAX = 256;
 /** Number of recent probes, the current one included, whose late acks still count. */
 const RECENT_MAX = 16;
+/** A timer that fires this late shows that the host is short of processor time. */
+const LATE_MS = 25;
+/**
+ * A probe of which a timer was late gets this many more probe intervals, once. The ack may wait in this
+ * node's own socket. And a batch keeps all members busy at the same time: they would suspect each other,
+ * and the gossip about that would keep them busier still.
+ */
+const GRACE_INTERVALS = 2;
 
 /** Probes one member after another. */
 export class Prober {
@@ -98,13 +110,14 @@ export class Prober {
   timeout(timer: SwimTimer & { readonly type: "probe_timeout" }): void {
     const probe = this.#probe;
     if (probe?.sequence !== timer.sequence) return;
+    this.#noteLateness(probe, probe.timeoutDueMs);
     if (timer.attempt === 1) this.#sendIndirectPings(probe);
     // Under packet loss another ping costs least; its ack is the same.
     this.#ping(probe);
     this.#armTimeout(probe, timer.attempt + 1);
   }
 
-  /** Ends the probe without an ack: suspects the member unless it answered over TCP. */
+  /** Ends the probe without an ack, or gives it its grace: suspects the member unless it answered over TCP. */
   deadline(timer: SwimTimer & { readonly type: "probe_deadline" }): void {
     const probe = this.#probe;
     if (probe?.sequence !== timer.sequence) return;
@@ -112,6 +125,11 @@ export class Prober {
     if (this.#node.nowMs() - probe.deadlineMs > settings.probeTimeoutMs) {
       awareness.apply(1);
       return this.#abandon();
+    }
+    this.#noteLateness(probe, probe.deadlineMs);
+    if (probe.grace === "due") {
+      probe.grace = "given";
+      return this.#armDeadline(probe, GRACE_INTERVALS * settings.probeIntervalMs);
     }
     if (probe.streamAcked) {
       awareness.apply(-1);
@@ -160,13 +178,13 @@ export class Prober {
   #start(): void {
     const record = this.#next();
     if (record === undefined) return;
-    const { probeIntervalMs } = this.#node.settings;
-    const interval = this.#node.awareness.scale(probeIntervalMs);
     const probe: Probe = {
       record,
       sequence: this.#node.nextSequence(),
       indirectSequence: this.#node.nextSequence(),
-      deadlineMs: this.#node.nowMs() + interval,
+      deadlineMs: Infinity,
+      timeoutDueMs: Infinity,
+      grace: "none",
       cancels: [],
       nacksWanted: 0,
       nacks: 0,
@@ -175,9 +193,7 @@ export class Prober {
     this.#probe = probe;
     this.#recent.set(probe.sequence, { record, direct: true });
     this.#recent.set(probe.indirectSequence, { record, direct: false });
-    const { effects } = this.#node.options;
-    const { sequence } = probe;
-    probe.cancels.push(effects.setTimer(interval, { type: "probe_deadline", sequence }));
+    this.#armDeadline(probe, this.#node.awareness.scale(this.#node.settings.probeIntervalMs));
     this.#armTimeout(probe, 1);
     this.#ping(probe);
     this.#options.reachability.probed(record);
@@ -234,10 +250,23 @@ export class Prober {
     this.#options.pingStream(probe.record, { sequence: probe.sequence, timeoutMs });
   }
 
+  #noteLateness(probe: Probe, dueMs: number): void {
+    if (probe.grace === "none" && this.#node.nowMs() - dueMs >= LATE_MS) probe.grace = "due";
+  }
+
+  #armDeadline(probe: Probe, delayMs: number): void {
+    const { cancels, sequence } = probe;
+    probe.deadlineMs = this.#node.nowMs() + delayMs;
+    cancels.push(
+      this.#node.options.effects.setTimer(delayMs, { type: "probe_deadline", sequence }),
+    );
+  }
+
   #armTimeout(probe: Probe, attempt: number): void {
     const { probeTimeoutMs } = this.#node.settings;
     const delayMs = attempt === 1 ? probeTimeoutMs : probeTimeoutMs / 2;
-    if (this.#node.nowMs() + delayMs >= probe.deadlineMs) return;
+    probe.timeoutDueMs = this.#node.nowMs() + delayMs;
+    if (probe.timeoutDueMs >= probe.deadlineMs) return;
     const { effects } = this.#node.options;
     const { cancels, sequence } = probe;
     cancels.push(effects.setTimer(delayMs, { type: "probe_timeout", sequence, attempt }));

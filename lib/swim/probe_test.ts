@@ -214,6 +214,40 @@ Deno.test("a process that was stopped abandons a probe even if its deadline is h
   me.rejectEvent("member_suspected");
 });
 
+/** The ways in which the timers of a probe fire 100 ms late, up to its deadline. */
+const LATE_TIMERS: Readonly<Record<string, (me: Recorder) => void>> = {
+  timeout: (me) => {
+    me.stopFor(600);
+    me.pass(400);
+  },
+  deadline: (me) => {
+    me.pass(950);
+    me.stopFor(150);
+  },
+};
+
+for (const [timer, passLate] of Object.entries(LATE_TIMERS)) {
+  Deno.test(`a busy node whose probe ${timer} was late takes an ack after the deadline`, () => {
+    const me = Recorder.among(6);
+    const { number, sequence } = me.nextPing();
+    passLate(me);
+    me.pass(1_900);
+    me.hear(number, ack(sequence));
+    me.pass(200);
+    me.rejectEvent("member_suspected");
+  });
+
+  Deno.test(`a busy node whose probe ${timer} was late suspects a silent member two intervals later`, () => {
+    const me = Recorder.among(6);
+    const { number } = me.nextPing();
+    passLate(me);
+    me.pass(1_950);
+    me.rejectEvent("member_suspected");
+    me.stopFor(150);
+    assertEquals(me.expectEvent("member_suspected").member.name, `peer-${number}`);
+  });
+}
+
 Deno.test("nacks and acks without a ping are dropped", () => {
   const me = Recorder.among(2);
   me.hear(1, ack(12_345));
