@@ -9,12 +9,9 @@ import type { Verdict } from "./trial.ts";
 export interface Summary {
   /** Tried, and a test failed or timed out. */
   readonly noticed: number;
-  /** All but the equivalent ones. */
   readonly tried: number;
   /** Tried, and all tests passed. */
   readonly survived: number;
-  /** Not tried: no test can notice them. */
-  readonly equivalent: number;
 }
 
 /** A way to print the results. */
@@ -32,7 +29,7 @@ export function summarize(verdicts: readonly Verdict[]): Summary {
   const count = (status: Verdict["status"]) =>
     verdicts.filter((verdict) => verdict.status === status).length;
   const [noticed, survived] = [count("noticed"), count("survived")];
-  return { noticed, tried: noticed + survived, survived, equivalent: count("equivalent") };
+  return { noticed, tried: noticed + survived, survived };
 }
 
 /** For people: a line for each mutant, then the survivors with their source lines, then the sums. */
@@ -43,13 +40,11 @@ export const TEXT_REPORT: Report = {
     return `${verdict.status.padEnd(10)}  ${what}  ${explanation(verdict)}`;
   },
   end(verdicts) {
-    const { noticed, tried, survived, equivalent } = summarize(verdicts);
+    const { noticed, tried, survived } = summarize(verdicts);
     const percent = tried === 0 ? 100 : Math.round(100 * noticed / tried);
     return [
-      ...section("equivalent", verdicts),
-      ...section("survived", verdicts),
-      `noticed ${noticed} of ${tried} (${percent} %), ` +
-      `${survived} survived, ${equivalent} equivalent`,
+      ...survivors(verdicts),
+      `noticed ${noticed} of ${tried} (${percent} %), ${survived} survived`,
     ].join("\n");
   },
 };
@@ -75,16 +70,14 @@ function explanation(verdict: Verdict): string {
     }
     case "survived":
       return verdict.stages.length === 0 ? "no test loads it" : verdict.stages.join(", ");
-    case "equivalent":
-      return verdict.reason;
   }
 }
 
-function section(status: Verdict["status"], verdicts: readonly Verdict[]): string[] {
-  const lines = verdicts.filter((verdict) => verdict.status === status)
+function survivors(verdicts: readonly Verdict[]): string[] {
+  const lines = verdicts.filter((verdict) => verdict.status === "survived")
     .toSorted(({ mutant: a }, { mutant: b }) =>
       a.file < b.file ? -1 : a.file > b.file ? 1 : a.offset - b.offset
     )
     .map((verdict) => `${TEXT_REPORT.listed(verdict.mutant)}\n    ${explanation(verdict)}`);
-  return lines.length === 0 ? [] : ["", `${status}:`, ...lines, ""];
+  return lines.length === 0 ? [] : ["", "survived:", ...lines, ""];
 }

@@ -42,7 +42,6 @@ const VERDICTS: readonly Verdict[] = [
   },
   { mutant: MUTANT, status: "survived", stages: ["room", "unit"], processorMs: 5 },
   { mutant: NEGATION, status: "survived", stages: [], processorMs: 0 },
-  { mutant: MUTANT, status: "equivalent", reason: "b is never a" },
 ];
 
 Deno.test("each mutant has a line with its place, its mutation and what became of it", () => {
@@ -52,28 +51,22 @@ Deno.test("each mutant has a line with its place, its mutation and what became o
     "noticed     lib/b.ts:3:7  < -> <=  unit: ended without naming a test",
     "survived    lib/b.ts:3:7  < -> <=  room, unit",
     "survived    lib/a.ts:3:7  ! removed  no test loads it",
-    "equivalent  lib/b.ts:3:7  < -> <=  b is never a",
   ]);
 });
 
-Deno.test("the end lists equivalents and survivors with their source lines, then the sums", () => {
+Deno.test("the end lists survivors with their source lines, then the sums", () => {
   assertEquals(
     TEXT_REPORT.end(VERDICTS),
     `
-equivalent:
-lib/b.ts:3:7  < -> <=  |  if (a < b) return;
-    b is never a
-
-
 survived:
 lib/a.ts:3:7  ! removed  |  if (a < b) return;
     no test loads it
 lib/b.ts:3:7  < -> <=  |  if (a < b) return;
     room, unit
 
-noticed 3 of 5 (60 %), 2 survived, 1 equivalent`,
+noticed 3 of 5 (60 %), 2 survived`,
   );
-  assertEquals(TEXT_REPORT.end([]), "noticed 0 of 0 (100 %), 0 survived, 0 equivalent");
+  assertEquals(TEXT_REPORT.end([]), "noticed 0 of 0 (100 %), 0 survived");
 });
 
 Deno.test("JSON lines hold everything of a mutant and its verdict, and the sums", () => {
@@ -84,12 +77,10 @@ Deno.test("JSON lines hold everything of a mutant and its verdict, and the sums"
     stages: ["room", "unit"],
     processorMs: 5,
   });
-  assertEquals(lines[5], { ...MUTANT, status: "equivalent", reason: "b is never a" });
   assertEquals(JSON.parse(JSON_REPORT.end(VERDICTS)), {
     noticed: 3,
     tried: 5,
     survived: 2,
-    equivalent: 1,
   });
 });
 

@@ -3,7 +3,6 @@
  * runs without any change, which gives its time limits.
  * @module
  */
-import { type Equivalent, equivalentOf } from "./equivalents.ts";
 import { type Mutant, mutate } from "./mutant.ts";
 import type { Limits, Sandbox, TestRun } from "./sandbox.ts";
 import { stagesFor, type TestFile } from "./suites.ts";
@@ -29,8 +28,7 @@ export type Verdict =
     readonly stages: readonly string[];
     /** Processor time that its tests took. */
     readonly processorMs: number;
-  }
-  | { readonly mutant: Mutant; readonly status: "equivalent"; readonly reason: string };
+  };
 
 /** Test files may take this many times what they take without a mutation, and a start besides. */
 const LIMIT_FACTOR = 4;
@@ -58,8 +56,7 @@ export class Trials {
    */
   async run(mutants: readonly Mutant[], done: (verdict: Verdict) => void): Promise<void> {
     await this.#inSandboxes(mutants, async (mutant, sandbox) => {
-      const equivalent = equivalentOf(mutant);
-      done(equivalent === undefined ? await this.#try(mutant, sandbox) : known(mutant, equivalent));
+      done(await this.#try(mutant, sandbox));
     });
   }
 
@@ -112,10 +109,6 @@ async function measure(path: string, sandbox: Sandbox): Promise<TestRun> {
   const run = await sandbox.runTests([path], BASELINE_LIMITS);
   if (!run.passed) throw new Error(`${path} fails without any mutation: ${whyFailed(run)}`);
   return run;
-}
-
-function known(mutant: Mutant, { reason }: Equivalent): Verdict {
-  return { mutant, status: "equivalent", reason };
 }
 
 function whyFailed({ timedOut, failed, errors }: TestRun): string {
