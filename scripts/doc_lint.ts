@@ -1,10 +1,10 @@
 /**
  * The documentation lint of `deno task check`: the findings of `deno doc --lint`, except a missing
- * comment on a field of an interface. The name and the type of a field often say all, and a comment
- * that repeats them is worse than none. A field that holds a function is a method, and needs one.
+ * comment on a constructor or on a field of an interface. Their names and types often say all, and a
+ * comment that repeats them is worse than none. A field that holds a function is a method, and needs one.
  *
- * `deno run --allow-run --allow-read scripts/doc_lint.ts FILE...` prints the findings and exits with
- * status 1 if there are any.
+ * `deno run --allow-run --allow-read scripts/doc_lint.ts [FILE...]` prints the findings and exits with
+ * status 1 if there are any. Without files it checks the sources of `lib/` except `lib/std/`.
  * @module
  */
 import { fromFileUrl } from "@std/path";
@@ -16,6 +16,9 @@ interface Finding {
   readonly place: string;
   readonly text: string;
 }
+
+/** A finding whose quoted source line starts a constructor. */
+const CONSTRUCTOR = /^\d+ \|[\s/]+constructor\(/m;
 
 interface Finished {
   readonly ok: boolean;
@@ -86,14 +89,26 @@ async function lint(files: readonly string[]): Promise<readonly string[]> {
       .flatMap(placesOf),
   );
   return findings
-    .filter(({ code, place }) => code !== "missing-jsdoc" || !exempt.has(place))
+    .filter(({ code, place, text }) =>
+      code !== "missing-jsdoc" || !(exempt.has(place) || CONSTRUCTOR.test(text))
+    )
     .map(({ text }) => text);
 }
 
+/** The sources below a folder, except those of `lib/std/`, which others have documented. */
+function sourcesIn(folder: string): string[] {
+  return [...Deno.readDirSync(folder)].flatMap(({ name, isDirectory }) => {
+    const path = `${folder}/${name}`;
+    if (isDirectory) return path === "lib/std" ? [] : sourcesIn(path);
+    return /(?<!_test|_bench)\.ts$/.test(name) ? [path] : [];
+  });
+}
+
 if (import.meta.main) {
-  const found = await lint(Deno.args);
+  const files = Deno.args.length > 0 ? Deno.args : sourcesIn("lib");
+  const found = await lint(files);
   if (found.length === 0) {
-    print(`checked the documentation of ${Deno.args.length} files`);
+    print(`checked the documentation of ${files.length} files`);
   } else {
     for (const text of found) printError(`${text}\n`);
     printError(`doc_lint: found ${found.length} documentation lint errors`);

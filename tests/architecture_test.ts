@@ -115,15 +115,6 @@ Deno.test("Deno's standard library is imported by @std names, other libraries by
   assertGreater(named.length, 5);
 });
 
-Deno.test("deno task check asks for documentation in every room but lib/std", () => {
-  const { tasks } = JSON.parse(text("deno.json"));
-  const globs = [...tasks.check.command.matchAll(/lib\/\S+/g)].map(([glob]) => globToRegExp(glob));
-  const left = SOURCES.filter((path) => path.startsWith("lib/"))
-    .filter((path) => !globs.some((glob) => glob.test(path)));
-  assertEquals(left.filter((path) => !path.startsWith("lib/std/")), []);
-  assertGreater(left.length, 0);
-});
-
 Deno.test("types are written by hand for deno-std alone, which ships none", () => {
   for (const path of LIBRARY_FILES) {
     const types = path.replace(/\.ts$/, ".d.ts");

@@ -32,6 +32,21 @@ export namespace Room {
 `,
     findings: [],
   },
+  "a constructor needs no comment": {
+    source: `/** A counter. */
+export class Counter {
+  #count: number;
+  constructor(count: number) {
+    this.#count = count;
+  }
+}
+/** A timer. */
+export class Timer {
+  constructor() {}
+}
+`,
+    findings: [],
+  },
   "a method needs a comment, also one that is written as a field": {
     source: `/** What one can do. */
 export interface Action {

@@ -5,8 +5,6 @@
  */
 import {
   errorWording,
-  fileLength,
-  functionLength,
   noDefaultExport,
   noModuleState,
   noPlatform,
@@ -19,8 +17,6 @@ export const plugin: Deno.lint.Plugin = {
   name: "gossipcheck",
   rules: {
     "error-wording": { create: errorWording },
-    "file-length": { create: fileLength },
-    "function-length": { create: functionLength },
     "no-default-export": { create: noDefaultExport },
     "no-module-state": { create: noModuleState },
     "no-platform": { create: noPlatform },

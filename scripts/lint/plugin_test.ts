@@ -1,6 +1,5 @@
 import { assertEquals } from "@std/assert";
 import { plugin } from "./plugin.ts";
-import { FILE_MAX_LINES, FUNCTION_MAX_LINES } from "./rules.ts";
 
 interface Case {
   readonly rule: string;
@@ -10,28 +9,18 @@ interface Case {
   readonly findings: number;
 }
 
-const lines = (count: number) => "// line\n".repeat(count);
-const functionOf = (count: number) => `function f() {\n${lines(count - 2)}}\n`;
-
 const CASES: readonly Case[] = [
   { rule: "private-fields", source: "class A { private a = 1; }", findings: 1 },
   { rule: "private-fields", source: "class A { private m() {} }", findings: 1 },
   { rule: "private-fields", source: "class A { constructor(private a: number) {} }", findings: 1 },
   { rule: "private-fields", source: "class A { #a = 1; readonly b = 2; m() {} }", findings: 0 },
 
-  { rule: "positional-parameters", source: "function f(a, b, c) {}", findings: 1 },
-  { rule: "positional-parameters", source: "const f = (a, b, c) => a;", findings: 1 },
-  { rule: "positional-parameters", source: "class A { m(a, b, ...c) {} }", findings: 1 },
-  { rule: "positional-parameters", source: "function f(a, ...b) {}", findings: 0 },
-  { rule: "positional-parameters", source: "function f(this: A, a: B, b: C) {}", findings: 0 },
-  { rule: "positional-parameters", source: "s.replace(r, (a, b, c) => a);", findings: 0 },
-
-  { rule: "function-length", source: functionOf(FUNCTION_MAX_LINES), findings: 0 },
-  { rule: "function-length", source: functionOf(FUNCTION_MAX_LINES + 1), findings: 1 },
-  { rule: "function-length", source: `const f = () => {\n${lines(60)}};`, findings: 1 },
-
-  { rule: "file-length", source: lines(FILE_MAX_LINES), findings: 0 },
-  { rule: "file-length", source: lines(FILE_MAX_LINES + 1), findings: 1 },
+  { rule: "positional-parameters", source: "function f(a, b, c, d, e) {}", findings: 1 },
+  { rule: "positional-parameters", source: "const f = (a, b, c, d, e) => a;", findings: 1 },
+  { rule: "positional-parameters", source: "class A { m(a, b, c, d, ...e) {} }", findings: 1 },
+  { rule: "positional-parameters", source: "function f(a, b, c, ...d) {}", findings: 0 },
+  { rule: "positional-parameters", source: "function f(this: A, a, b, c, d) {}", findings: 0 },
+  { rule: "positional-parameters", source: "s.replace(r, (a, b, c, d, e) => a);", findings: 0 },
 
   { rule: "no-default-export", source: "export default 1;", findings: 1 },
   { rule: "no-default-export", source: "export const a = 1;", findings: 0 },

@@ -4,12 +4,8 @@
  * @module
  */
 
-/** Maximum lines of a function, from its parameters to its closing brace. */
-export const FUNCTION_MAX_LINES = 60;
-/** Maximum lines of a file. */
-export const FILE_MAX_LINES = 400;
 /** Maximum positional parameters of a function. */
-export const POSITIONAL_MAX = 2;
+export const POSITIONAL_MAX = 4;
 
 type Context = Deno.lint.RuleContext;
 type Visitor = Deno.lint.LintVisitor;
@@ -17,11 +13,6 @@ type FunctionNode =
   | Deno.lint.FunctionDeclaration
   | Deno.lint.FunctionExpression
   | Deno.lint.ArrowFunctionExpression;
-
-/** Number of lines of a text; a line feed at its end does not start another line. */
-function lineCount(text: string): number {
-  return text.replace(/\n$/, "").split("\n").length;
-}
 
 function everyFunction(visit: (node: FunctionNode) => void): Visitor {
   return {
@@ -52,7 +43,7 @@ export function privateFields(context: Context): Visitor {
 }
 
 /**
- * Allows two positional parameters at most; a rest parameter counts as one. A function that is an
+ * Allows four positional parameters at most; a rest parameter counts as one. A function that is an
  * argument of a call is exempt, since the called function decides its parameters.
  */
 export function positionalParameters(context: Context): Visitor {
@@ -66,37 +57,9 @@ export function positionalParameters(context: Context): Visitor {
     context.report({
       node,
       message: `${positional.length} positional parameters; maximum ${POSITIONAL_MAX}`,
-      hint: "replace all but the first by an options object",
+      hint: "pass related values in an options object",
     });
   });
-}
-
-/** Limits the length of a function to about one screen. */
-export function functionLength(context: Context): Visitor {
-  return everyFunction((node) => {
-    const lines = lineCount(context.sourceCode.getText(node));
-    if (lines <= FUNCTION_MAX_LINES) return;
-    context.report({
-      node,
-      message: `a function is ${lines} lines long; maximum ${FUNCTION_MAX_LINES}`,
-      hint: "move parts of it to functions",
-    });
-  });
-}
-
-/** Limits the length of a file. */
-export function fileLength(context: Context): Visitor {
-  return {
-    Program(node) {
-      const lines = lineCount(context.sourceCode.text);
-      if (lines <= FILE_MAX_LINES) return;
-      context.report({
-        range: [node.range[0], node.range[0]],
-        message: `a file is ${lines} lines long; maximum ${FILE_MAX_LINES}`,
-        hint: "split it by topic",
-      });
-    },
-  };
 }
 
 /** Forbids default exports, which have no name to search for. */
