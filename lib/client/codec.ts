@@ -112,6 +112,7 @@ const MEMBER: Codec<MemberLine> = record<MemberLine>({
   state: oneOf(["alive", "suspect", "left", "failed"]),
   tags: dictionary(text({ max: META_MAX_BYTES })),
   facts: optional(dictionary(text({ max: META_MAX_BYTES }))),
+  version: optional(text({ max: META_MAX_BYTES })),
   runsGossipcheck: boolean,
   unsupported: optional(text({ max: REFUSAL_REASON_MAX_BYTES })),
   degraded: optional(oneOf(["udp", "tcp"])),

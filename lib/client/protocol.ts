@@ -128,6 +128,8 @@ export interface MemberLine {
   readonly tags: Readonly<Record<string, string>>;
   /** What it has published of its machine; absent if it has published nothing. */
   readonly facts?: Readonly<Record<string, string>>;
+  /** Its release; absent if it publishes none, as 0.1.0 does. */
+  readonly version?: string;
   /** Whether it takes batches; other members of a memberlist cluster do not. */
   readonly runsGossipcheck: boolean;
   /** Why it takes no batches of this daemon although it runs gossipcheck. */

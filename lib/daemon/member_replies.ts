@@ -27,7 +27,7 @@ export function* memberReplies(source: MemberSource): Generator<Reply, void, und
 function memberLines({ members, peers }: MemberSource): MemberLine[] {
   const self = members.self().name;
   return Array.from(members.members(), (member): MemberLine => {
-    const { runsGossipcheck, tags, facts, unsupported } = peers.meta(member);
+    const { runsGossipcheck, tags, facts, version, unsupported } = peers.meta(member);
     const conflict = members.conflict?.(member.name);
     return {
       name: member.name,
@@ -35,6 +35,7 @@ function memberLines({ members, peers }: MemberSource): MemberLine[] {
       state: member.state === "dead" ? "failed" : member.state,
       tags: Object.fromEntries(tags),
       ...(facts && { facts: Object.fromEntries(facts) }),
+      ...(version === undefined ? {} : { version }),
       runsGossipcheck,
       ...(unsupported === undefined ? {} : { unsupported }),
       self: member.name === self,

@@ -25,6 +25,8 @@ export interface Peer extends NodeReference {
   readonly tags: ReadonlyMap<string, string>;
   /** What it has published of its machine; absent if it has published nothing. */
   readonly facts?: Facts;
+  /** Its release; absent if it publishes none, as 0.1.0 does. */
+  readonly version?: string;
   /** Its current session, which link messages are addressed to; absent if it publishes none. */
   readonly session?: string;
   /** Present if only this transport reaches it. */

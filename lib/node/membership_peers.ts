@@ -25,7 +25,7 @@ export interface Members {
 /** What a member publishes. */
 export type MemberMeta = Pick<
   Peer,
-  "runsGossipcheck" | "tags" | "facts" | "session" | "unsupported"
+  "runsGossipcheck" | "tags" | "facts" | "version" | "session" | "unsupported"
 >;
 
 /** Reads the membership on demand; each member's metadata is decoded once. */
@@ -111,10 +111,11 @@ function memberMeta(bytes: Uint8Array): MemberMeta {
   const { runsGossipcheck, tags, presence } = decodeMeta(bytes);
   if (!runsGossipcheck) return { runsGossipcheck, tags };
   const unsupported = unsupportedReason(presence?.protocol);
-  if (unsupported !== undefined) return { runsGossipcheck: false, tags, unsupported };
+  const release = presence?.version === undefined ? {} : { version: presence.version };
+  if (unsupported !== undefined) return { runsGossipcheck: false, tags, unsupported, ...release };
   if (presence === undefined) return { runsGossipcheck, tags };
   const { session, facts } = presence;
-  return { runsGossipcheck, tags, session, ...(facts && { facts }) };
+  return { runsGossipcheck, tags, session, ...release, ...(facts && { facts }) };
 }
 
 /** Each of two nodes must read what the other one writes. */

@@ -35,7 +35,7 @@ import { MembershipPeers } from "./membership_peers.ts";
 import type { NodeRuntime, NodeSettings } from "./settings.ts";
 import { StreamServer } from "./stream_server.ts";
 import { SwimHost } from "./swim_host.ts";
-import { NODE_PROTOCOL } from "../version.ts";
+import { NODE_PROTOCOL, VERSION } from "../version.ts";
 
 /** What a node keeps over a restart, opened. */
 export interface NodeStores {
@@ -105,7 +105,7 @@ export class Node {
     this.#swimHost = this.#makeSwimHost();
     const session = newSession(random);
     const { facts = new Map() } = options;
-    this.#presence = { session, protocol: NODE_PROTOCOL, facts };
+    this.#presence = { session, protocol: NODE_PROTOCOL, facts, version: VERSION };
     this.membership = new Membership({
       name: options.name,
       address: options.address,

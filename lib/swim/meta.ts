@@ -17,10 +17,13 @@ const RESERVED_TAG = "gossipcheck";
 /** Its value without a session. */
 const MARK = "1";
 /**
- * Its value: the mark, the session, three versions, and the values of the facts in the order of
- * `FACT_NAMES` with commas in between. Further words, and further facts, are left to later releases.
+ * Its value, in words: the mark, the session, three protocol versions, the values of the facts in the
+ * order of `FACT_NAMES` with commas in between (an empty word without facts), and the release. Further
+ * words, and further facts, are left to later releases.
  */
-const VALUE = /^1 ([0-9a-f]{16}) (\d{1,6}) (\d{1,6}) (\d{1,6})(?: (\S*))?(?: |$)/;
+const VALUE = /^1 ([0-9a-f]{16}) (\d{1,6}) (\d{1,6}) (\d{1,6})(?: (\S*))?(?: (\S*))?(?: |$)/;
+/** A release in the syntax of semantic versioning; another word in its place is ignored. */
+const RELEASE = /^\d+\.\d+\.\d+[\w.+-]*$/;
 
 /** What a node that runs gossipcheck publishes beside its tags. */
 export interface Presence {
@@ -30,6 +33,8 @@ export interface Presence {
   readonly protocol: ProtocolVersions;
   /** What it knows of its machine. */
   readonly facts?: Facts;
+  /** Its release, such as `0.2.0`. Absent for 0.1.0, and if the tags leave no room for it. */
+  readonly version?: string;
 }
 
 /** Decoded metadata of a member. */
@@ -43,31 +48,23 @@ export interface Meta {
 }
 
 /**
- * Encodes this node's metadata. The facts are left out if there is no room for them. Raises
- * `UsageError` if a tag has the reserved name or if the result is longer than `META_MAX_BYTES` without
- * them.
+ * Encodes this node's metadata. If it is longer than `META_MAX_BYTES`, the release is left out, or else
+ * the facts, or else both: targets depend on the facts, nothing depends on the release. Raises
+ * `UsageError` if a tag has the reserved name or if the tags do not fit even then.
  */
 export function encodeMeta(tags: ReadonlyMap<string, string>, presence?: Presence): Uint8Array {
   if (tags.has(RESERVED_TAG)) {
     throw new UsageError(`tag "${RESERVED_TAG}" is reserved; choose another name`);
   }
-  const body = encode({
-    ...Object.fromEntries(tags),
-    [RESERVED_TAG]: presence === undefined ? MARK : valueOf(presence),
-  });
-  if (body.length + 1 > META_MAX_BYTES) {
-    if (presence?.facts !== undefined) {
-      const { facts: _, ...others } = presence;
-      return encodeMeta(tags, others);
-    }
-    throw new UsageError(
-      `tags take ${body.length + 1} bytes; maximum ${META_MAX_BYTES}; shorten or remove some`,
-    );
+  let bytes = 0;
+  for (const value of presence === undefined ? [MARK] : valuesOf(presence)) {
+    const body = encode({ ...Object.fromEntries(tags), [RESERVED_TAG]: value });
+    bytes = body.length + 1;
+    if (bytes <= META_MAX_BYTES) return Uint8Array.of(TAGS_FORM, ...body);
   }
-  const meta = new Uint8Array(body.length + 1);
-  meta[0] = TAGS_FORM;
-  meta.set(body, 1);
-  return meta;
+  throw new UsageError(
+    `tags take ${bytes} bytes; maximum ${META_MAX_BYTES}; shorten or remove some`,
+  );
 }
 
 /**
@@ -96,18 +93,23 @@ export function decodeMeta(meta: Uint8Array): Meta {
   return { runsGossipcheck, tags, ...(presence === undefined ? {} : { presence }) };
 }
 
-function valueOf({ session, protocol: { min, max, current }, facts }: Presence): string {
-  const values = facts === undefined || facts.size === 0
-    ? []
-    : [FACT_NAMES.map((name) => facts.get(name) ?? "").join(",")];
-  return [MARK, session, min, max, current, ...values].join(" ");
+/** The possible values of the reserved tag, the preferred one first. */
+function valuesOf({ session, protocol, facts, version = "" }: Presence): string[] {
+  const required = [MARK, session, protocol.min, protocol.max, protocol.current].join(" ");
+  const values = facts?.size ? FACT_NAMES.map((name) => facts.get(name) ?? "").join(",") : "";
+  return [`${values} ${version}`, values, ` ${version}`, ""]
+    .map((optional) => `${required} ${optional}`.trimEnd());
 }
 
 function presenceOf(value: string): Presence | undefined {
-  const [, session, min, max, current, facts] = VALUE.exec(value) ?? [];
+  const [, session, min, max, current, facts = "", version = ""] = VALUE.exec(value) ?? [];
   if (session === undefined) return undefined;
-  const protocol = { min: Number(min), max: Number(max), current: Number(current) };
-  return { session, protocol, ...(facts !== undefined && { facts: factsOf(facts) }) };
+  return {
+    session,
+    protocol: { min: Number(min), max: Number(max), current: Number(current) },
+    ...(facts !== "" && { facts: factsOf(facts) }),
+    ...(RELEASE.test(version) && { version }),
+  };
 }
 
 function factsOf(text: string): Facts {

@@ -2,7 +2,8 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { encode } from "@std/msgpack";
 import { UsageError } from "../errors.ts";
 import { META_MAX_BYTES } from "../limits.ts";
-import { decodeMeta, encodeMeta } from "./meta.ts";
+import { decode } from "../std/msgpack_decode.ts";
+import { decodeMeta, encodeMeta, type Presence } from "./meta.ts";
 
 Deno.test("tags survive a round trip, and mark a node that runs gossipcheck", () => {
   const tags = new Map([["role", "web"], ["zone", "bö"], ["", ""]]);
@@ -41,6 +42,34 @@ Deno.test("facts survive a round trip, and are left out if the tags leave no roo
   const long = new Map([["a", "x".repeat(440)]]);
   assertEquals(decoded(long), presence);
   assertThrows(() => decoded(new Map([["a", "x".repeat(512)]])), UsageError, "maximum 512");
+});
+
+Deno.test("the release survives a round trip, and takes no room from tags or facts", () => {
+  const required = { session: "0".repeat(16), protocol: { min: 3, max: 4, current: 3 } };
+  const facts = new Map([["os", "debian"], ["kernel", "6.1.0-18-amd64"]]);
+  const version = "0.2.0-rc.1";
+  const seen = new Set<string>();
+  for (let length = 400; length <= 468; length++) {
+    const tags = new Map([["a", "x".repeat(length)]]);
+    const decoded = (presence: Presence) => decodeMeta(encodeMeta(tags, presence)).presence;
+    const found = decoded({ ...required, facts, version });
+    assertEquals(found?.facts, decoded({ ...required, facts })?.facts);
+    seen.add(`${found?.facts?.size} ${found?.version}`);
+  }
+  const expected = [`2 ${version}`, "2 undefined", `undefined ${version}`, "undefined undefined"];
+  assertEquals([...seen], expected);
+});
+
+Deno.test("release 0.1.0 reads the reserved tag with a release in it", () => {
+  const released = /^1 ([0-9a-f]{16}) (\d{1,6}) (\d{1,6}) (\d{1,6})(?: (\S*))?(?: |$)/;
+  const required = { session: "0".repeat(16), protocol: { min: 3, max: 4, current: 3 } };
+  for (const facts of [new Map(), new Map([["os", "debian"]])]) {
+    const meta = encodeMeta(new Map(), { ...required, facts, version: "0.2.0" });
+    const { gossipcheck } = decode(meta.subarray(1)) as { gossipcheck: string };
+    const [, ...words] = released.exec(gossipcheck)!;
+    assertEquals(words.slice(0, 4), [required.session, "3", "4", "3"]);
+    assertEquals(words[4]!.split(",")[0], facts.get("os") ?? "");
+  }
 });
 
 Deno.test("Serf's tags are decoded, and the node does not run gossipcheck", () => {
