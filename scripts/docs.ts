@@ -47,6 +47,11 @@ function checkSection(type: CheckType): string {
   if (type.addition !== undefined) {
     parts.push(`\`gcheck add ${type.addition.word ?? type.name} …\` writes one.`);
   }
+  if (type.comparedWith !== undefined) {
+    const { tools, notTried } = type.comparedWith;
+    const rest = notTried === undefined ? "" : ` Not tried: ${notTried.join("; ")}.`;
+    parts.push(`Compared with ${tools.join(", ")}.${rest}`);
+  }
   const example = { [`my_${type.name}`]: { type: type.name, ...type.example } };
   parts.push("```json\n" + JSON.stringify(example, null, 2) + "\n```");
   return parts.join("\n\n");

@@ -60,6 +60,14 @@ export interface Addition {
 /** What a probe found, with what its command wrote and measured. */
 export type ProbeOutcome = Outcome & Pick<CheckResult, "performance" | "output">;
 
+/** What the differential tests in tests/oracles/ cover of a check type, for the reference. */
+export interface Comparison {
+  /** The real tools with their versions, such as `findmnt 2.38`. */
+  readonly tools: readonly string[];
+  /** Systems or cases that the type is meant for, but that no test runs. */
+  readonly notTried?: readonly string[];
+}
+
 /** One check type. */
 export interface CheckType {
   /** Value of `type` in a check file. */
@@ -76,6 +84,8 @@ export interface CheckType {
   commandOf?(fields: FieldValues): string;
   /** Present if `gcheck add` makes checks of this type. */
   readonly addition?: Addition;
+  /** Present if its outcomes are compared with those of real tools. */
+  readonly comparedWith?: Comparison;
   /** Fields of an example, for help and the reference. */
   readonly example: FieldValues;
   /**
