@@ -8,7 +8,7 @@ import { createCipheriv, createDecipheriv } from "node:crypto";
 import { parseKey } from "../encryption_key.ts";
 import { KEY_SIZES } from "../key_format.ts";
 import { UsageError, WireError } from "../errors.ts";
-import { decryptGcm192, encryptGcm192 } from "./aes_192_gcm.ts";
+import { gcm } from "../std/aes_gcm.ts";
 
 /** Length of a nonce, in bytes. */
 export const NONCE_BYTES = 12;
@@ -120,7 +120,7 @@ export class Keyring {
     const key = this.primary();
     const algorithm = nativeAlgorithm(key);
     if (algorithm === undefined) {
-      sealed.set(encryptGcm192(padded, { key, nonce, associatedData }), at);
+      sealed.set(gcm(key, nonce, associatedData).encrypt(padded), at);
       return sealed;
     }
     const cipher = createCipheriv(algorithm, key, nonce, { authTagLength: TAG_BYTES });
@@ -165,8 +165,7 @@ export class Keyring {
     const algorithm = nativeAlgorithm(key);
     try {
       if (algorithm === undefined) {
-        const options = { key, nonce, associatedData };
-        return decryptGcm192(sealed.subarray(1 + NONCE_BYTES), options);
+        return gcm(key, nonce, associatedData).decrypt(sealed.subarray(1 + NONCE_BYTES));
       }
       const decipher = createDecipheriv(algorithm, key, nonce, { authTagLength: TAG_BYTES });
       if (associatedData.length > 0) decipher.setAAD(Buffer.from(associatedData));

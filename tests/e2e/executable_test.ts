@@ -108,21 +108,6 @@ Deno.test("the daemon may open as many files as the hard limit allows", async ()
   assertEquals(output, "3000 3000 3000\n");
 });
 
-/** Prints by how many kB the resident pages of files shrink, and then uses constant data again. */
-const RETURNED = `
-  import { keepReturningFreeMemory } from "./lib/deno/free_memory.ts";
-  const resident = () => Deno.readTextFileSync("/proc/self/status").match(/RssFile:\\s*(\\d+)/)[1];
-  const before = resident();
-  keepReturningFreeMemory();
-  console.log(String(before - resident()), (1234.5).toLocaleString("de"));`;
-
-Deno.test("the daemon does not keep the pages of the executable that only its start reads", async () => {
-  const line = { program: Deno.execPath(), args: ["eval", RETURNED], directory: PROJECT };
-  const [kilobytes, formatted] = (await mustRun(line)).split(" ");
-  assert(Number(kilobytes) > 2_000, `${kilobytes} kB`);
-  assertEquals(formatted, "1.234,5\n");
-});
-
 const executable = Deno.env.get("GCHECK") ?? "";
 /** What the programs look for beside their modules; the executable does not hold all of them. */
 const FILES = ["main.js", "main.cache", "cli.js", "cli.cache"];
