@@ -5,7 +5,6 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { embedFiles } from "../lib/deno/embedded_files.ts";
 import { bundlePrograms, EXECUTABLE_FILES } from "./bundle.ts";
 import { engineFlags } from "./engine_flags.ts";
 import { print, printError } from "./print.ts";
@@ -50,26 +49,16 @@ async function checksum(path: string): Promise<string> {
   return createHash("sha256").update(await Deno.readFile(path)).digest("hex");
 }
 
-/** Compiles the modules of the bundle, and the other files of it that are named. */
-function denoCompile(included: readonly string[]): Promise<Finished> {
+/** Compiles the modules of the bundle, and includes its scripts and their code caches. */
+function denoCompile(): Promise<Finished> {
   return run(Deno.execPath(), [
     ...["compile", "--quiet", "--permission-set=gossipcheck", "--no-prompt"],
     // That cache would be a file in the temporary folder, which any user of the machine can write.
     "--no-code-cache",
     ...engineFlags(),
-    ...included.map((name) => `--include=${BUNDLE}/${name}`),
+    ...EXECUTABLE_FILES.map((name) => `--include=${BUNDLE}/${name}`),
     ...[`--output=${EXECUTABLE}`, `${BUNDLE}/gossipcheck.js`],
   ]);
-}
-
-/** Embeds the scripts and their caches in the executable; false if its format does not allow it. */
-async function embedBundles(): Promise<boolean> {
-  const files = new Map(
-    EXECUTABLE_FILES.map((name) => [name, Deno.readFileSync(`${BUNDLE}/${name}`)]),
-  );
-  const parts = embedFiles(await Deno.readFile(EXECUTABLE), files);
-  if (parts !== undefined) await Deno.writeFile(EXECUTABLE, ReadableStream.from(parts));
-  return parts !== undefined;
 }
 
 /** Builds the executable. Returns what is wrong, if anything is. */
@@ -78,8 +67,7 @@ async function compile(): Promise<string | undefined> {
     await Deno.remove(path, { recursive: true }).catch(() => {});
   }
   await bundlePrograms(BUNDLE);
-  let compiled = await denoCompile([]);
-  if (compiled.ok && !await embedBundles()) compiled = await denoCompile(EXECUTABLE_FILES);
+  const compiled = await denoCompile();
   if (!compiled.ok) return explain(compiled.output);
   for (const path of PROGRAMS) {
     await Deno.link(EXECUTABLE, path);

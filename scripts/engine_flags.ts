@@ -14,12 +14,6 @@
  * `--no-enable-lazy-source-positions`: V8 otherwise compiles a function a second time if an error is
  * thrown in it, and the outermost function of a bundle is the whole program. A library throws one
  * while it is loaded.
- *
- * The others suit a daemon, which runs much code a few times for each batch and then waits.
- * `--no-lazy-feedback-allocation` gives a function its inline caches at its first call and not at its
- * eighth. With `--no-sparkplug` and ten times the `--invocation-count-for-…` V8 makes machine code only
- * of long loops and of functions that are called thousands of times. Together they save 2 MB and a
- * twentieth of the processor time of a batch; a file of 2,000 checks takes a tenth longer.
  * @module
  */
 

@@ -8,7 +8,6 @@
  */
 import process from "node:process";
 import vm from "node:vm";
-import { readEmbeddedFiles } from "./embedded_files.ts";
 
 /**
  * The timers that the sources have. Deno 2.6 takes a script for code of Node and would give it the
@@ -23,7 +22,7 @@ export const WRAPPER: { readonly head: string; readonly tail: string } = {
 };
 
 /** The files of `lib/std/` that are scripts of their own, without `.ts` and `.js`. */
-export const LAZY_LIBRARIES: readonly string[] = ["re2", "string_width", "toml", "yaml"];
+export const LAZY_LIBRARIES: readonly string[] = ["aes_gcm", "re2", "string_width", "toml", "yaml"];
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
@@ -46,17 +45,9 @@ export interface BundledScript {
  * @param url the folder's URL with the script's name, without `.js`
  */
 export function runBundledScript(url: URL): BundledScript {
-  const name = url.pathname.split("/").pop() ?? "";
-  // All are read now: an upgrade may replace the files while the program runs.
-  const names = [name, ...LAZY_LIBRARIES];
-  const files = readFiles(url, names.flatMap((each) => [`${each}.js`, `${each}.cache`]));
-  const compiled = (script: string) => {
-    const at = 2 * names.indexOf(script);
-    return compile(new URL(script, url), { source: files[at], cachedData: files[at + 1] });
-  };
   const libraries = new Map<string, object>();
   const load = (library: string): object => {
-    const exports = libraries.get(library) ?? run(compiled(library), require);
+    const exports = libraries.get(library) ?? run(compile(new URL(library, url)), require);
     libraries.set(library, exports);
     return exports;
   };
@@ -65,7 +56,7 @@ export function runBundledScript(url: URL): BundledScript {
     if (library === undefined) return process.getBuiltinModule(path);
     return new Proxy({}, { get: (_, key) => Reflect.get(load(library), key) });
   };
-  const script = compiled(name);
+  const script = compile(url);
   return {
     exports: run(script, require),
     usesCache: script.cachedDataRejected === false,
@@ -74,11 +65,9 @@ export function runBundledScript(url: URL): BundledScript {
   };
 }
 
-function compile(
-  url: URL,
-  { source, cachedData }: Readonly<Record<"source" | "cachedData", Bytes | undefined>>,
-): vm.Script {
-  if (source === undefined) throw new Deno.errors.NotFound(`the bundle lacks ${url}.js`);
+function compile(url: URL): vm.Script {
+  const source = Deno.readFileSync(new URL(`${url}.js`));
+  const cachedData = readOptional(new URL(`${url}.cache`));
   const script = new vm.Script(new TextDecoder().decode(source), {
     filename: `${url}.js`,
     columnOffset: -WRAPPER.head.length,
@@ -97,15 +86,12 @@ function run(script: vm.Script, require: (path: string) => unknown): BundledScri
   return module.exports;
 }
 
-/** Files that are embedded in this executable, or else beside `url`; `undefined` for a missing one. */
-function readFiles(url: URL, names: readonly string[]): (Bytes | undefined)[] {
-  const embedded = Deno.build.standalone ? readEmbeddedFiles(Deno.execPath(), names) : [];
-  return embedded.length > 0 ? embedded : names.map((name) => {
-    try {
-      return Deno.readFileSync(new URL(name, url));
-    } catch (error) {
-      if (error instanceof Deno.errors.NotFound) return undefined;
-      throw error;
-    }
-  });
+/** Reads a file of the bundle; `undefined` if it is missing. */
+function readOptional(url: URL): Bytes | undefined {
+  try {
+    return Deno.readFileSync(url);
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return undefined;
+    throw error;
+  }
 }
