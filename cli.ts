@@ -22,7 +22,7 @@ async function main(args: readonly string[]): Promise<number> {
     printOut(settings.help);
     return EXIT_STATUS.ok;
   }
-  const { runClient } = await import("./client.ts");
+  const { runClient } = await import("./lib/cli/run_client.ts");
   return await runClient(settings);
 }
 

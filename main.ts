@@ -4,7 +4,7 @@
  * stops; a second signal ends the program at once with status 130.
  * @module
  */
-import { type DaemonSettings, parseDaemonArguments } from "./lib/cli/daemon_settings.ts";
+import { type DaemonSettings, parseDaemonArguments } from "./lib/config/daemon_settings.ts";
 import { Daemon } from "./lib/daemon/daemon.ts";
 import { type DaemonRuntime, needsInterfaces, needsProcesses } from "./lib/daemon/settings.ts";
 import { readActionEnvironment, readVariables } from "./lib/deno/action_environment.ts";

@@ -11,8 +11,8 @@ import { CHECK_TYPES } from "../lib/checks/registry.ts";
 import { checkFileSchema } from "../lib/checks/schema.ts";
 import { CLIENT_FLAGS } from "../lib/cli/client_flags.ts";
 import { COMMANDS } from "../lib/cli/command_table.ts";
-import { DAEMON_FLAGS } from "../lib/cli/daemon_flags.ts";
-import { commandTableMarkdown, flagListMarkdown } from "../lib/cli/help.ts";
+import { DAEMON_FLAGS } from "../lib/config/settings_table.ts";
+import { commandTableMarkdown, flagListMarkdown } from "../lib/config/help.ts";
 import { fromFileUrl, join } from "@std/path";
 import {
   boundsReference,

@@ -64,7 +64,7 @@ export function gossipReference(): string {
 
 /** The messages between `gcheck` and its daemon. */
 export function clientReference(): string {
-  const source = sourceOf("lib/client/protocol.ts");
+  const source = sourceOf("lib/api/protocol.ts");
   return ["Handshake", "Request", "Reply"].map((union) =>
     [`### ${union}`, ...variantsOf(source, union).map(section)].join("\n\n")
   ).join("\n\n");
@@ -74,7 +74,7 @@ export function clientReference(): string {
 export function structuresReference(): string {
   const declared = [
     ...["lib/gossip/messages.ts", "lib/batch/batch.ts", "lib/batch/target.ts"],
-    "lib/client/protocol.ts",
+    "lib/status/read_model.ts",
   ].flatMap(interfacesIn).filter(({ name }) => !/Message$|^(?:TargetedMember|Batch)$/.test(name));
   return declared.map(section).join("\n\n");
 }
@@ -109,7 +109,7 @@ export function settingsReference(): string {
 const DECODERS = [
   ...["wire/codec", "wire/envelope", "wire/fields", "wire/stream_reader", "link/fragments"],
   ...["gossip/codec", "batch/batch", "batch/body", "batch/check", "batch/report", "batch/target"],
-  ...["client/codec", "client/server", "connection_limit", "msgpack_scanner"],
+  ...["api/codec", "api/server", "connection_limit", "msgpack_scanner"],
 ];
 
 /** The bounds that decoders apply. */

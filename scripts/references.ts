@@ -36,7 +36,7 @@ export function fieldTable(properties: readonly DeclaredProperty[]): string {
 /** The objects of `-output json` and `-output jsonl`, each with its fields. */
 export function outputReference(): string {
   const records = [
-    ...interfacesIn("lib/cli/json_types.ts"),
+    ...interfacesIn("lib/status/json_types.ts"),
     ...interfacesIn("lib/errors.ts").filter(({ name }) => name === "Problem"),
   ];
   return records.map((record) => {

@@ -4,8 +4,8 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import type { OutputOptions } from "../lib/cli/output_format.ts";
-import { OUTPUTS } from "../lib/cli/outputs/registry.ts";
+import type { OutputOptions } from "../lib/status/report_format.ts";
+import { OUTPUTS } from "../lib/status/formats/registry.ts";
 import { OUTPUT_CASES, type OutputCase } from "./support/output_cases.ts";
 
 const FOLDER = new URL("golden/", import.meta.url);

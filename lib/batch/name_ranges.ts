@@ -1,6 +1,6 @@
 /**
  * Ranges of numbers in node names, `web-[1-3,07].example.com`, as in the host lists of pdsh and
- * Slurm: lists of names are printed in this form (`lib/cli/name_list.ts`), and `-nodes` accepts it.
+ * Slurm: lists of names are printed in this form (`lib/status/name_list.ts`), and `-nodes` accepts it.
  * @module
  */
 import { UsageError } from "../errors.ts";

@@ -28,9 +28,9 @@ import {
   REMOTE_ADDRESS,
   SIGNER_NAME,
   VARIABLES,
-} from "./flag_values.ts";
-import type { Flag, FlagTable, ValueKind } from "./flags.ts";
-import { OUTPUT_NAMES, OUTPUTS } from "./outputs/registry.ts";
+} from "../config/value_kinds.ts";
+import type { Flag, FlagTable, ValueKind } from "../config/flags.ts";
+import { OUTPUT_NAMES, OUTPUTS } from "../status/formats/registry.ts";
 
 /** One entry of the table: a flag and the commands that use it. */
 export type ClientFlag = Flag & {

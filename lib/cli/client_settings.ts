@@ -21,8 +21,8 @@ import {
   parseFlags,
   type SettingsOf,
   type TextRequest,
-} from "./flags.ts";
-import { commandHelp, type HelpRequest, programHelp, versionText } from "./help.ts";
+} from "../config/flags.ts";
+import { commandHelp, type HelpRequest, programHelp, versionText } from "../config/help.ts";
 
 /** The fields that the flags of `gcheck` fill: each comes from an entry of `CLIENT_FLAGS`. */
 export type ClientFlagSettings = SettingsOf<typeof CLIENT_FLAGS>;

@@ -2,6 +2,7 @@
  * The commands of `gcheck`, for parsing and help. The flags of each are in `client_flags.ts`.
  * @module
  */
+import type { CommandDefinition } from "../config/help.ts";
 
 /** The name of a command. */
 export type CommandName =
@@ -22,20 +23,6 @@ export type CommandName =
 
 /** The commands other than `help` and `version`. */
 export type WorkingCommand = Exclude<CommandName, "help" | "version">;
-
-/** The help text and the arguments of a command. */
-export interface CommandDefinition {
-  /** What it does, in a few words. */
-  readonly summary: string;
-  /** The rest of `gcheck help COMMAND`. */
-  readonly details: string;
-  /** Placeholder of its argument in help, in brackets if optional; absent if it has none. */
-  readonly argument?: string;
-  /** Whether a second argument may follow. */
-  readonly takesSecondArgument?: boolean;
-  /** Whether any number of further arguments may follow. */
-  readonly takesWords?: true;
-}
 
 /** All commands by name, in the order of help. */
 export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {

@@ -5,7 +5,7 @@
  */
 import { UsageError } from "../errors.ts";
 import { inFlag, withSource } from "../flag_errors.ts";
-import { parsePathVariable } from "./flag_values.ts";
+import { parsePathVariable } from "../config/value_kinds.ts";
 import { parseToken } from "../trust/token.ts";
 import { hasInvisible } from "../printable.ts";
 

@@ -2,12 +2,18 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { VERSION } from "../version.ts";
 import { CLIENT_FLAGS } from "./client_flags.ts";
 import { parseClientArguments } from "./client_settings.ts";
-import { type CommandDefinition, COMMANDS } from "./command_table.ts";
-import { DAEMON_FLAGS } from "./daemon_flags.ts";
-import { parseDaemonArguments } from "./daemon_settings.ts";
-import { FILE, integerBetween, LABEL } from "./flag_values.ts";
-import type { FlagTable } from "./flags.ts";
-import { commandHelp, commandTableMarkdown, flagListMarkdown, programHelp } from "./help.ts";
+import { COMMANDS } from "./command_table.ts";
+import type { CommandDefinition } from "../config/help.ts";
+import { DAEMON_FLAGS } from "../config/settings_table.ts";
+import { parseDaemonArguments } from "../config/daemon_settings.ts";
+import { FILE, integerBetween, LABEL } from "../config/value_kinds.ts";
+import type { FlagTable } from "../config/flags.ts";
+import {
+  commandHelp,
+  commandTableMarkdown,
+  flagListMarkdown,
+  programHelp,
+} from "../config/help.ts";
 
 Deno.test("every usual spelling of the help and version flags works", () => {
   for (const args of [["-h"], ["-help"], ["--help"], ["-bind", ":1", "-h"]]) {

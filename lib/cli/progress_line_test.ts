@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { VirtualTime } from "../../tests/support/virtual_time.ts";
-import { BatchView } from "./batch_view.ts";
+import { BatchView } from "../status/batch_report.ts";
 import { ProgressLine } from "./progress_line.ts";
 
 function lineOn(time: VirtualTime, live: boolean) {

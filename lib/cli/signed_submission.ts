@@ -5,9 +5,9 @@
  */
 import { encodeBatchContent } from "../batch/batch.ts";
 import { newBatchId } from "../batch/id.ts";
-import type { RequestSource } from "../client/client.ts";
+import type { RequestSource } from "../api/client.ts";
 import type { Order } from "../batch/order.ts";
-import type { Request } from "../client/protocol.ts";
+import type { Request } from "../api/protocol.ts";
 import { inFlag } from "../flag_errors.ts";
 import type { Clock, Random } from "../runtime.ts";
 import { signBatch } from "../trust/batch_signature.ts";

@@ -7,7 +7,7 @@ import { detachedId } from "../checks/detached.ts";
 import { CHECK_TYPES } from "../checks/registry.ts";
 import { Runner } from "../checks/runner.ts";
 import type { NodeValues } from "../checks/variables/node.ts";
-import { ClientServer } from "../client/server.ts";
+import { ClientServer } from "../api/server.ts";
 import { readBody, summaryOf } from "../batch/body.ts";
 import { shareFiles } from "../file_shares.ts";
 import type { GossipEvent, ProgressChanged } from "../gossip/types.ts";
@@ -21,7 +21,7 @@ import {
 import { bindAll, type Bound } from "../node/bind.ts";
 import { BatchRuns } from "./batch_runs.ts";
 import { OriginClocks } from "./origin_clocks.ts";
-import { Desk } from "./desk.ts";
+import { RequestHandler } from "../api/request_handler.ts";
 import { FactWatch } from "./fact_watch.ts";
 import { clusterEnvelope } from "../node/keyring_source.ts";
 import { Node } from "../node/node.ts";
@@ -53,7 +53,7 @@ export class Daemon {
   readonly #runner: Runner;
   readonly #runs: BatchRuns;
   readonly #origins: OriginClocks;
-  readonly #desk: Desk;
+  readonly #requests: RequestHandler;
   readonly #clients: ClientServer | undefined;
   #stopping = false;
 
@@ -132,7 +132,7 @@ export class Daemon {
       report: (id, report) => dissemination.report(id, report),
       ...{ clock, timers, log },
     });
-    this.#desk = new Desk({
+    this.#requests = new RequestHandler({
       members,
       peers,
       batches: dissemination,
@@ -144,7 +144,7 @@ export class Daemon {
     });
     const { token } = trust;
     this.#clients = bound.clients && new ClientServer({
-      ...{ listener: bound.clients, service: this.#desk, log, timers, random },
+      ...{ listener: bound.clients, service: this.#requests, log, timers, random },
       openFilesMax: runtime.openFilesMax,
       drop: (input) => this.#node.drops.add(input),
       ...(token === undefined ? {} : { token: token.token, tokenFile: token.file }),
@@ -170,14 +170,14 @@ export class Daemon {
     const { runtime: { log }, trust, facts } = this.#options;
     this.#stopping = true;
     facts.close();
-    this.#desk.stop();
+    this.#requests.stop();
     this.#runner.close("this node is stopping");
     log.write("info", "daemon_stopping", "waiting for running actions, then leaving the cluster", {
       running: this.#runs.running,
     });
     await this.#runs.drain(graceMs);
     await this.#runs.reportsSettled(REPORT_GRACE_MS);
-    this.#desk.close();
+    this.#requests.close();
     await this.#node.leave(LEAVE_TIMEOUT_MS);
     this.#clients?.close();
     this.#node.close();
@@ -291,7 +291,7 @@ export class Daemon {
       default:
         event satisfies never;
     }
-    this.#desk.notice(event);
+    this.#requests.notice(event);
   }
 
   /** Logs, at the origin, that a member refuses a batch. */

@@ -89,7 +89,7 @@ export function noModuleState(context: Context): Visitor {
 
 /** Paths that may use `Deno`: lib/deno, the programs, scripts and tests. */
 const PLATFORM_PATHS =
-  /^(lib\/deno\/.+|(main|cli|client|gossipcheck)\.ts|scripts\/.+|tests\/.+|(.+\/)?[^/]+(_test|_bench)\.ts)$/;
+  /^(lib\/deno\/.+|(main|cli|gossipcheck)\.ts|scripts\/.+|tests\/.+|(.+\/)?[^/]+(_test|_bench)\.ts)$/;
 const ROOT = decodeURIComponent(new URL("../../", import.meta.url).pathname);
 
 /**

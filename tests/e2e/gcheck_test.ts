@@ -4,7 +4,7 @@
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { encodeReport } from "../../lib/batch/report.ts";
-import type { Reply } from "../../lib/client/protocol.ts";
+import type { Reply } from "../../lib/api/protocol.ts";
 import { DenoRandom } from "../../lib/deno/runtime.ts";
 import { newTokenText, parseToken } from "../../lib/trust/token.ts";
 import { FakeDaemon, gcheck, quoted } from "../support/fake_daemon.ts";

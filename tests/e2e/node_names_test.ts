@@ -4,7 +4,8 @@
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { encodeReport } from "../../lib/batch/report.ts";
-import type { MemberLine, Reply, Request } from "../../lib/client/protocol.ts";
+import type { Reply, Request } from "../../lib/api/protocol.ts";
+import type { MemberLine } from "../../lib/status/read_model.ts";
 import { stringWidth } from "../../lib/std/string_width.ts";
 import { withCluster } from "../support/cluster.ts";
 import { FakeDaemon, gcheck, quoted } from "../support/fake_daemon.ts";

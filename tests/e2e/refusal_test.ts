@@ -1,6 +1,6 @@
 /** Nodes that refuse a batch: the origin learns of it at once, and why, with real programs. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import type { BatchRecord } from "../../lib/cli/json_types.ts";
+import type { BatchRecord } from "../../lib/status/json_types.ts";
 import { PATIENCE_MS, TestCluster } from "../support/cluster.ts";
 import { missingForHook, shiftedClock, withCode } from "../support/hooked_node.ts";
 import { newSigner } from "../support/signers.ts";

@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import { encodeBody } from "../../lib/batch/body.ts";
 import type { BatchId } from "../../lib/batch/id.ts";
 import { formatDuration } from "../../lib/duration.ts";
-import type { Reply, Request } from "../../lib/client/protocol.ts";
+import type { Reply, Request } from "../../lib/api/protocol.ts";
 import { DaemonWorld, type WorldDaemon } from "../support/world_daemons.ts";
 
 const HOUR_MS = 3_600_000;

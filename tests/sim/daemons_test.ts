@@ -1,10 +1,10 @@
 /** Whole daemons, with checks, journals and clients, in one process and in virtual time. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { progressIn } from "../support/desk_bench.ts";
+import { progressIn } from "../support/handler_bench.ts";
 import { encodeBody } from "../../lib/batch/body.ts";
 import { type CheckResult, endText } from "../../lib/batch/check.ts";
 import { decodeReport } from "../../lib/batch/report.ts";
-import type { Reply, Request } from "../../lib/client/protocol.ts";
+import type { Reply, Request } from "../../lib/api/protocol.ts";
 import { UnreachableError } from "../../lib/errors.ts";
 import { DaemonWorld, type WorldDaemon } from "../support/world_daemons.ts";
 

@@ -1,7 +1,7 @@
 /** Nodes and daemons whose disk takes two seconds for each commit: only what must wait for it waits. */
 import { assert, assertEquals } from "@std/assert";
 import { encodeBody } from "../../lib/batch/body.ts";
-import type { Request } from "../../lib/client/protocol.ts";
+import type { Request } from "../../lib/api/protocol.ts";
 import { type GossipNode, GossipWorld } from "../support/gossip_world.ts";
 import { seeds } from "../support/seeds.ts";
 import { DaemonWorld, type WorldDaemon } from "../support/world_daemons.ts";

@@ -8,8 +8,9 @@ import { type BodySummary, encodeBody } from "../../lib/batch/body.ts";
 import type { Order } from "../../lib/batch/order.ts";
 import type { SkipReason } from "../../lib/batch/progress.ts";
 import { encodeReport, reportPassed } from "../../lib/batch/report.ts";
-import type { Handshake, NodeProgress, Reply, Request } from "../../lib/client/protocol.ts";
-import { REPLY_ERROR_CODES } from "../../lib/client/protocol.ts";
+import type { Handshake, Reply, Request } from "../../lib/api/protocol.ts";
+import type { NodeProgress } from "../../lib/status/read_model.ts";
+import { REPLY_ERROR_CODES } from "../../lib/api/protocol.ts";
 import type { NodeState } from "../../lib/wire/messages.ts";
 import { BODIES, REPORTS } from "./check_samples.ts";
 

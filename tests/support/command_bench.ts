@@ -14,8 +14,8 @@ import { UsageError } from "../../lib/errors.ts";
 import type { CommandContext } from "../../lib/cli/commands/context.ts";
 import { runCommand } from "../../lib/cli/commands/run.ts";
 import { parseClientArguments } from "../../lib/cli/client_settings.ts";
-import type { Reply, Request } from "../../lib/client/protocol.ts";
-import { Counter } from "./client_desk.ts";
+import type { Reply, Request } from "../../lib/api/protocol.ts";
+import { Counter } from "./api_server.ts";
 import { FakeHost } from "./fake_host.ts";
 import { settle, VirtualTime } from "./virtual_time.ts";
 

@@ -4,8 +4,8 @@
  */
 import { join } from "@std/path";
 import type { ActionResult, Check, CheckResult } from "../../lib/batch/check.ts";
-import { nodeResults } from "../../lib/cli/node_results.ts";
-import type { NodeProgress } from "../../lib/client/protocol.ts";
+import { nodeResults } from "../../lib/status/node_results.ts";
+import type { NodeProgress } from "../../lib/status/read_model.ts";
 
 /** The actions of a batch. */
 export interface StampingChecks {

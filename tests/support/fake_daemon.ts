@@ -2,8 +2,8 @@
  * Runs `gcheck` as a process, under its permission set, against a client server in the test.
  * @module
  */
-import { ClientServer } from "../../lib/client/server.ts";
-import type { Reply, Request } from "../../lib/client/protocol.ts";
+import { ClientServer } from "../../lib/api/server.ts";
+import type { Reply, Request } from "../../lib/api/protocol.ts";
 import { DenoNetwork } from "../../lib/deno/network.ts";
 import { DenoRandom, DenoTimers } from "../../lib/deno/runtime.ts";
 import { commandOf } from "./programs.ts";

@@ -3,10 +3,10 @@
  * @module
  */
 import type { CheckResult } from "../../lib/batch/check.ts";
-import type { BatchState } from "../../lib/client/protocol.ts";
-import { BatchView } from "../../lib/cli/batch_view.ts";
-import type { NodeResults } from "../../lib/cli/node_results.ts";
-import type { OutputEvent } from "../../lib/cli/output_format.ts";
+import type { BatchState } from "../../lib/status/read_model.ts";
+import { BatchView } from "../../lib/status/batch_report.ts";
+import type { NodeResults } from "../../lib/status/node_results.ts";
+import type { OutputEvent } from "../../lib/status/report_format.ts";
 import type { Problem } from "../../lib/errors.ts";
 import {
   conditions,

@@ -3,8 +3,8 @@
  * @module
  */
 import type { CheckResult } from "../../lib/batch/check.ts";
-import type { MemberLine } from "../../lib/client/protocol.ts";
-import type { NodeResults } from "../../lib/cli/node_results.ts";
+import type { MemberLine } from "../../lib/status/read_model.ts";
+import type { NodeResults } from "../../lib/status/node_results.ts";
 
 /** A check that passed. */
 export function pass(check: string): CheckResult {

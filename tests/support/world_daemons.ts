@@ -3,8 +3,8 @@
  * files, a shell and clients.
  * @module
  */
-import { Client, type RequestSource } from "../../lib/client/client.ts";
-import type { Reply } from "../../lib/client/protocol.ts";
+import { Client, type RequestSource } from "../../lib/api/client.ts";
+import type { Reply } from "../../lib/api/protocol.ts";
 import { Daemon } from "../../lib/daemon/daemon.ts";
 import type { DaemonOptions, DaemonRuntime } from "../../lib/daemon/settings.ts";
 import { UsageError } from "../../lib/errors.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import { EXIT_STATUS } from "../../errors.ts";
-import { outputNamed } from "../outputs/registry.ts";
+import { outputNamed } from "../../status/formats/registry.ts";
 import type { CommandContext } from "./context.ts";
 import { batchIdOf, seeLater } from "./find_batch.ts";
 import { ask } from "./daemon_replies.ts";

@@ -6,19 +6,19 @@
 import { encodeBody } from "../../batch/body.ts";
 import type { Check, CheckResult } from "../../batch/check.ts";
 import type { Target } from "../../batch/target.ts";
-import type { RequestSource } from "../../client/client.ts";
-import type { Reply } from "../../client/protocol.ts";
+import type { RequestSource } from "../../api/client.ts";
+import type { Reply } from "../../api/protocol.ts";
 import { EXIT_STATUS, UnreachableError, UsageError } from "../../errors.ts";
 import {
   ACTION_TIMEOUT_MAX_MS,
   ACTIONS_EXPIRE_DEFAULT_MS,
   BATCH_EXPIRES_DEFAULT_MS,
 } from "../../limits.ts";
-import { missingLines, owedLines, unjoinedLines } from "../batch_status_text.ts";
-import { type BatchReport, BatchView, lacksNodes, owedNodes } from "../batch_view.ts";
-import { type NodeResults, nodeResults } from "../node_results.ts";
-import type { OutputEvent } from "../output_format.ts";
-import { outputNamed } from "../outputs/registry.ts";
+import { missingLines, owedLines, unjoinedLines } from "../../status/text/batch_status.ts";
+import { type BatchReport, BatchView, lacksNodes, owedNodes } from "../../status/batch_report.ts";
+import { type NodeResults, nodeResults } from "../../status/node_results.ts";
+import type { OutputEvent } from "../../status/report_format.ts";
+import { outputNamed } from "../../status/formats/registry.ts";
 import { printable } from "../../printable.ts";
 import { batchRequest, signerOf } from "../signed_submission.ts";
 import { ProgressLine } from "../progress_line.ts";

@@ -6,7 +6,7 @@
 import type { Check } from "../../batch/check.ts";
 import type { LoadOptions } from "../../checks/files/load.ts";
 import { CheckFileError, EXIT_STATUS, type Problem, UsageError } from "../../errors.ts";
-import { outputNamed } from "../outputs/registry.ts";
+import { outputNamed } from "../../status/formats/registry.ts";
 import { printable } from "../../printable.ts";
 import { shownPath } from "../../paths.ts";
 import type { CommandContext } from "./context.ts";

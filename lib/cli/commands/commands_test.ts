@@ -11,7 +11,8 @@ import type { CheckResult } from "../../batch/check.ts";
 import { decodeBody } from "../../batch/body.ts";
 import { parseCheckFile } from "../../checks/parse.ts";
 import type { Order } from "../../batch/order.ts";
-import type { MemberLine, Reply, Request } from "../../client/protocol.ts";
+import type { Reply, Request } from "../../api/protocol.ts";
+import type { MemberLine } from "../../status/read_model.ts";
 import { GossipcheckError, UnreachableError, UsageError } from "../../errors.ts";
 
 const FILE = JSON.stringify({

@@ -2,8 +2,8 @@
  * Sends a request to the daemon and reads its replies, until the last one, `-timeout` or Control-C.
  * @module
  */
-import type { RequestSource } from "../../client/client.ts";
-import type { Reply } from "../../client/protocol.ts";
+import type { RequestSource } from "../../api/client.ts";
+import type { Reply } from "../../api/protocol.ts";
 import { formatAddress } from "../../address.ts";
 import { formatDuration } from "../../duration.ts";
 import { UnreachableError, UsageError } from "../../errors.ts";

@@ -3,7 +3,8 @@ import { answered, CommandBench } from "../../../tests/support/command_bench.ts"
 import { settle } from "../../../tests/support/virtual_time.ts";
 import { decodeBody } from "../../batch/body.ts";
 import type { Outcome } from "../../batch/check.ts";
-import type { BatchState, MemberLine, NodeProgress, Reply } from "../../client/protocol.ts";
+import type { Reply } from "../../api/protocol.ts";
+import type { BatchState, MemberLine, NodeProgress } from "../../status/read_model.ts";
 import { UnreachableError, UsageError } from "../../errors.ts";
 
 const ID = "01JA0000000000000000000000";

@@ -4,7 +4,7 @@
  * @module
  */
 import { type BatchId, ID_CHARACTERS, isBatchId } from "../../batch/id.ts";
-import type { BatchLine } from "../../client/protocol.ts";
+import type { BatchLine } from "../../status/read_model.ts";
 import { formatAddress } from "../../address.ts";
 import { UsageError } from "../../errors.ts";
 import { CLIENT_FLAGS } from "../client_flags.ts";

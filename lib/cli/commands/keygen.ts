@@ -7,7 +7,7 @@ import { fingerprintOf } from "../../encryption_key.ts";
 import { EXIT_STATUS } from "../../errors.ts";
 import { formatAllowedSigner } from "../../trust/allowed_signers.ts";
 import { generateSigningKey, parseSigningKey } from "../../trust/signing.ts";
-import { outputNamed } from "../outputs/registry.ts";
+import { outputNamed } from "../../status/formats/registry.ts";
 import type { CommandContext } from "./context.ts";
 
 /** AES-256. */

@@ -13,9 +13,14 @@ import { isFingerprint } from "../../key_format.ts";
 import { EXIT_STATUS, UsageError } from "../../errors.ts";
 import { inFlag, withSource } from "../../flag_errors.ts";
 import { KEY_OPERATION_EXPIRES_MS } from "../../limits.ts";
-import { type BatchReport, BatchView } from "../batch_view.ts";
-import { heldKeyLabel, KEYS_LABEL, type NodeResults, nodeResults } from "../node_results.ts";
-import { outputNamed } from "../outputs/registry.ts";
+import { type BatchReport, BatchView } from "../../status/batch_report.ts";
+import {
+  heldKeyLabel,
+  KEYS_LABEL,
+  type NodeResults,
+  nodeResults,
+} from "../../status/node_results.ts";
+import { outputNamed } from "../../status/formats/registry.ts";
 import { batchRequest, signerOf } from "../signed_submission.ts";
 import { shownPath } from "../../paths.ts";
 import type { CommandContext } from "./context.ts";

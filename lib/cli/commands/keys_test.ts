@@ -3,7 +3,7 @@ import { answered, CommandBench, type ScriptStep } from "../../../tests/support/
 import { encodeBody } from "../../batch/body.ts";
 import type { Outcome } from "../../batch/check.ts";
 import type { KeyOperation } from "../../batch/key_operation.ts";
-import type { Reply, Request } from "../../client/protocol.ts";
+import type { Reply, Request } from "../../api/protocol.ts";
 import { fingerprintOf } from "../../encryption_key.ts";
 import { UsageError } from "../../errors.ts";
 import { KEY_OPERATION_EXPIRES_MS } from "../../limits.ts";

@@ -4,11 +4,11 @@
  */
 import { isPattern } from "../../batch/node_patterns.ts";
 import { matchesTarget, type Target } from "../../batch/target.ts";
-import type { MemberLine } from "../../client/protocol.ts";
+import type { MemberLine } from "../../status/read_model.ts";
 import { EXIT_STATUS, UsageError } from "../../errors.ts";
-import { compareNames } from "../name_list.ts";
-import type { OutputEvent } from "../output_format.ts";
-import { outputNamed } from "../outputs/registry.ts";
+import { compareNames } from "../../status/name_list.ts";
+import type { OutputEvent } from "../../status/report_format.ts";
+import { outputNamed } from "../../status/formats/registry.ts";
 import type { CommandContext } from "./context.ts";
 import { follow, silent } from "./daemon_replies.ts";
 

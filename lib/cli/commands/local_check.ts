@@ -4,8 +4,8 @@
  */
 import type { Check, CheckResult } from "../../batch/check.ts";
 import { EXIT_STATUS } from "../../errors.ts";
-import { BatchView } from "../batch_view.ts";
-import { outputNamed } from "../outputs/registry.ts";
+import { BatchView } from "../../status/batch_report.ts";
+import { outputNamed } from "../../status/formats/registry.ts";
 import { readChecks } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 

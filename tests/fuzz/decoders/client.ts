@@ -6,9 +6,9 @@ import {
   encodeHandshake,
   encodeReply,
   encodeRequest,
-} from "../../../lib/client/codec.ts";
-import { encodeFrame, readFrame } from "../../../lib/client/frames.ts";
-import type { Handshake, Reply, Request } from "../../../lib/client/protocol.ts";
+} from "../../../lib/api/codec.ts";
+import { encodeFrame, readFrame } from "../../../lib/api/frames.ts";
+import type { Handshake, Reply, Request } from "../../../lib/api/protocol.ts";
 import { WireError } from "../../../lib/errors.ts";
 import type { ByteStream } from "../../../lib/runtime.ts";
 import { HANDSHAKES, REPLIES, REQUESTS } from "../../support/client_samples.ts";

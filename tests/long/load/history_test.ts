@@ -3,7 +3,7 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
 import { splitHostPort } from "../../../lib/address.ts";
 import { encodeBody } from "../../../lib/batch/body.ts";
-import { Client } from "../../../lib/client/client.ts";
+import { Client } from "../../../lib/api/client.ts";
 import { DenoNetwork } from "../../../lib/deno/network.ts";
 import { DenoRandom, DenoTimers } from "../../../lib/deno/runtime.ts";
 import { RESULTS_IN_MEMORY_MAX } from "../../../lib/limits.ts";

@@ -1,0 +1,47 @@
+/**
+ * The list of members as `gcheck list-members` gets it.
+ * @module
+ */
+import type { Reply } from "./protocol.ts";
+import type { MemberLine } from "../status/read_model.ts";
+import type { Members, MembershipPeers } from "../node/membership_peers.ts";
+
+/** Members in one reply: with the longest names and tags it takes about a megabyte. */
+const MEMBERS_PER_REPLY = 1_000;
+
+/** What the membership machine knows of the members. */
+export interface MemberSource {
+  readonly members: Members;
+  /** Tags of the members. */
+  readonly peers: MembershipPeers;
+}
+
+/** Yields all members in parts, so that no reply is too long. */
+export function* memberReplies(source: MemberSource): Generator<Reply, void, undefined> {
+  const members = memberLines(source);
+  for (let start = 0; start < members.length; start += MEMBERS_PER_REPLY) {
+    yield { type: "members", members: members.slice(start, start + MEMBERS_PER_REPLY) };
+  }
+  yield { type: "settled" };
+}
+
+function memberLines({ members, peers }: MemberSource): MemberLine[] {
+  const self = members.self().name;
+  return Array.from(members.members(), (member): MemberLine => {
+    const { runsGossipcheck, tags, facts, version, unsupported } = peers.meta(member);
+    const conflict = members.conflict?.(member.name);
+    return {
+      name: member.name,
+      address: member.address,
+      state: member.state === "dead" ? "failed" : member.state,
+      tags: Object.fromEntries(tags),
+      ...(facts && { facts: Object.fromEntries(facts) }),
+      ...(version === undefined ? {} : { version }),
+      runsGossipcheck,
+      ...(unsupported === undefined ? {} : { unsupported }),
+      self: member.name === self,
+      ...(member.degraded === undefined ? {} : { degraded: member.degraded }),
+      ...(conflict === undefined ? {} : { conflict }),
+    };
+  });
+}

@@ -1,0 +1,391 @@
+/**
+ * Handles the requests of `gcheck`.
+ * @module
+ */
+import { formatAddress, type HostPort } from "../address.ts";
+import { type Batch, decodeBatchContent } from "../batch/batch.ts";
+import { decodeBody } from "../batch/body.ts";
+import { type BatchId, issueTimeOf } from "../batch/id.ts";
+import type { DoneProgress, MemberProgress } from "../batch/progress.ts";
+import { decodeReport, reportPassed } from "../batch/report.ts";
+import { namesAll, type Target } from "../batch/target.ts";
+import type { Order } from "../batch/order.ts";
+import type { Reply, Request } from "./protocol.ts";
+import type { BatchEnd, BatchState, NameConflict, NodeProgress } from "../status/read_model.ts";
+import type { ClientService } from "./server.ts";
+import { BusyError, RefusedError, StoreError, UsageError, WireError } from "../errors.ts";
+import type { Dissemination } from "../gossip/dissemination.ts";
+import { isSettled, shownProgress } from "../gossip/stages.ts";
+import type { GossipEvent } from "../gossip/types.ts";
+import type { BatchStore } from "../journal/batch_store.ts";
+import { BATCH_LINES_MAX, KEY_OPERATION_EXPIRES_MS } from "../limits.ts";
+import type { Members, MembershipPeers } from "../node/membership_peers.ts";
+import type { KeyChanges } from "../node/key_changes.ts";
+import { BatchLines, type BatchLookup } from "./batch_lines.ts";
+import { memberReplies } from "./member_replies.ts";
+import { ProgressFeed, progressReplies } from "./progress_feed.ts";
+
+/** The methods of dissemination that requests use. */
+export type BatchOperations =
+  & BatchLookup
+  & Pick<Dissemination, "submit" | "cancel" | "progress" | "hasSeen">;
+
+/** Options of a `RequestHandler`. */
+export interface RequestHandlerOptions {
+  readonly members: Members;
+  /** Tags of the members. */
+  readonly peers: MembershipPeers;
+  readonly batches: BatchOperations;
+  /** Reports of this node. */
+  readonly store: Pick<BatchStore, "report" | "origin" | "collection">;
+  /** A report of this node that could not be stored yet. Default: there is none. */
+  readonly unstored?: (batchId: BatchId) => DoneProgress | undefined;
+  /** Validates key operations; absent if the node has no cluster keys. */
+  readonly keys?: Pick<KeyChanges, "refusal" | "latest">;
+  /** Name of the trusted key that signed a batch. Default: always undefined. */
+  readonly signerOf?: (batch: Batch) => string | undefined;
+  /** The peers of a cluster that this node has not joined. Default: always none. */
+  readonly unjoinedPeers?: () => readonly HostPort[];
+}
+
+/**
+ * Handles requests of clients. Any number of clients may follow one batch; the batch continues
+ * without them.
+ */
+export class RequestHandler implements ClientService {
+  readonly #options: RequestHandlerOptions;
+  readonly #lines: BatchLines;
+  readonly #feeds = new Map<BatchId, Set<ProgressFeed>>();
+  /**
+   * By batch that is not durable yet: called when it is issued, or with the reason why it was not.
+   */
+  readonly #issuing = new Map<BatchId, (failure: string | undefined) => void>();
+  #stopping = false;
+
+  /** Subscribes to nothing: `notice` must be called with every event of dissemination. */
+  constructor(options: RequestHandlerOptions) {
+    this.#options = options;
+    this.#lines = new BatchLines({
+      batches: options.batches,
+      self: () => this.node,
+      store: options.store,
+      peers: options.peers,
+      signerOf: options.signerOf ?? (() => undefined),
+    });
+  }
+
+  /** Name of this node. */
+  get node(): string {
+    return this.#options.members.self().name;
+  }
+
+  /** Refuses new batches from now on. */
+  stop(): void {
+    this.#stopping = true;
+  }
+
+  /** Answers the clients whose batches are not recorded yet. To be called after `stop`. */
+  close(): void {
+    for (const batchId of [...this.#issuing.keys()]) {
+      const stops =
+        "the daemon stops before the disk has stored the batch: it may still send it, also " +
+        `when it starts again; "gcheck cancel ${batchId}" then ends it`;
+      this.#issued(batchId, stops);
+    }
+  }
+
+  /** Handles an event of dissemination. To be called with every event. */
+  notice(event: GossipEvent): void {
+    switch (event.type) {
+      case "batch_accepted":
+        return this.#issued(event.batch.id, undefined);
+      case "batch_not_stored":
+        return this.#issued(event.batchId, event.reason);
+      case "progress":
+        for (const feed of this.#feeds.get(event.batchId) ?? []) feed.changed(event.node);
+        return;
+      case "batch_settled":
+        for (const feed of this.#feeds.get(event.batchId) ?? []) feed.settled();
+        return;
+    }
+  }
+
+  /** Handles one request and yields its replies. */
+  async *handle(request: Request, signal: AbortSignal): AsyncGenerator<Reply, void, undefined> {
+    switch (request.type) {
+      case "check":
+        return yield* this.#issue(request, signal);
+      case "members":
+        return yield* memberReplies(this.#options);
+      case "batches":
+        return yield { type: "batches", batches: this.#lines.newest(BATCH_LINES_MAX) };
+      case "results":
+        return yield* this.#results(request, signal);
+      case "cancel":
+        return yield this.#cancel(request.batchId);
+      default:
+        return request satisfies never;
+    }
+  }
+
+  async *#issue(
+    request: Request & { type: "check" },
+    signal: AbortSignal,
+  ): AsyncGenerator<Reply, void, undefined> {
+    const batch = this.#submit(request);
+    if ("code" in batch) return yield batch;
+    using follower = this.#follow(batch.id);
+    await this.#untilIssued(batch.id);
+    const members = this.#options.batches.progress(batch.id) ?? new Map<string, MemberProgress>();
+    const accepted = { type: "accepted", batchId: batch.id, nodes: [...members.keys()] } as const;
+    if (!request.wait) return yield { ...accepted, ...this.#missing(batch.id) };
+    for (const { node, state } of this.#shownOf(batch.id, members.keys())) {
+      if (state !== "pending") follower.feed.changed(node);
+    }
+    if (Array.from(members.values()).every(isSettled)) follower.feed.settled();
+    yield accepted;
+    yield* this.#followed(batch.id, { feed: follower.feed, signal });
+  }
+
+  /** Yields the state and the progress of a batch as they change, until it is settled. */
+  async *#followed(
+    batchId: BatchId,
+    { feed, signal }: { readonly feed: ProgressFeed; readonly signal: AbortSignal },
+  ): AsyncGenerator<Reply, void, undefined> {
+    const state = new StateReplies(() => this.#stateOf(batchId));
+    yield* state.changed();
+    for await (const nodes of feed.changes(signal)) {
+      yield* progressReplies(this.#shownOf(batchId, nodes));
+      // Not after each member: to read the state takes a look at all of them.
+      yield* state.changed();
+    }
+    if (signal.aborted) return;
+    yield* state.changed();
+    yield { type: "settled" };
+  }
+
+  #submit(request: Request & { type: "check" }): Batch | ErrorReply {
+    if (this.#stopping) {
+      return { type: "error", code: "busy", message: "this daemon is stopping; try another one" };
+    }
+    const { type: _, wait: _wait, ...submission } = request;
+    try {
+      const after = this.#validate(request);
+      return this.#options.batches.submit({ ...submission, ...(after && { after }) });
+    } catch (error) {
+      const { message } = error instanceof Error ? error : { message: "" };
+      if (error instanceof BusyError) return { type: "error", code: "busy", message };
+      if (error instanceof RefusedError) return { type: "error", code: "refused", message };
+      if (error instanceof UsageError || error instanceof WireError) {
+        return { type: "error", code: "bad_request", message };
+      }
+      throw error;
+    }
+  }
+
+  /**
+   * Validates a batch before it is issued, so that no batch is sent that nodes cannot decode. Returns
+   * the id that its own must sort after, if it is a key operation. Raises `WireError`, and
+   * `UsageError` for a key operation that is not for all members, or would not count as the newest.
+   */
+  #validate({ order, limit, rollout }: Request & { type: "check" }): BatchId | undefined {
+    const { body, target, expiresInMs, id } = sentBatch(order);
+    const sent = decodeBody(body);
+    if (sent.type !== "keys") return undefined;
+    const { keys } = this.#options;
+    const refusal = keys === undefined ? "this daemon has no keys to change" : keys.refusal();
+    if (refusal !== undefined) throw new UsageError(refusal);
+    const isForAll = Object.keys(target).length === 0 && limit === undefined &&
+      rollout === undefined;
+    if (!isForAll || expiresInMs !== KEY_OPERATION_EXPIRES_MS) {
+      throw new UsageError(
+        `a key operation must be for all members at once and expire after ${KEY_OPERATION_EXPIRES_MS} ms`,
+      );
+    }
+    const latest = keys?.latest;
+    if (sent.operation.type === "list") return undefined;
+    if (id === undefined || latest === undefined || id > latest) return latest;
+    throw new UsageError(
+      "an earlier key operation was signed by a clock that is ahead of yours: set the clocks right, " +
+        `and sign this one again after ${new Date(issueTimeOf(latest)).toISOString()}`,
+    );
+  }
+
+  /** Resolves when the batch is issued. Rejects with `StoreError` if it could not be stored. */
+  async #untilIssued(batchId: BatchId): Promise<void> {
+    const failure = await new Promise<string | undefined>((resolve) => {
+      this.#issuing.set(batchId, resolve);
+    });
+    if (failure !== undefined) throw new StoreError(failure);
+  }
+
+  #issued(batchId: BatchId, failure: string | undefined): void {
+    this.#issuing.get(batchId)?.(failure);
+    this.#issuing.delete(batchId);
+  }
+
+  #follow(batchId: BatchId): Disposable & { feed: ProgressFeed } {
+    const feed = new ProgressFeed();
+    const feeds = this.#feeds.get(batchId) ?? new Set();
+    this.#feeds.set(batchId, feeds.add(feed));
+    const leave = () => {
+      feeds.delete(feed);
+      if (feeds.size === 0) this.#feeds.delete(batchId);
+    };
+    return { feed, [Symbol.dispose]: leave };
+  }
+
+  async *#results(
+    { batchId, wait = false }: Request & { type: "results" },
+    signal: AbortSignal,
+  ): AsyncGenerator<Reply, void, undefined> {
+    const members = this.#options.batches.progress(batchId);
+    if (members === undefined) return yield* this.#storedResults(batchId);
+    using follower = this.#follow(batchId);
+    for (const node of members.keys()) follower.feed.changed(node);
+    if (!wait || Array.from(members.values()).every(isSettled)) follower.feed.settled();
+    yield { type: "accepted", batchId, nodes: [...members.keys()] };
+    yield* this.#followed(batchId, { feed: follower.feed, signal });
+  }
+
+  /**
+   * Results that the journal alone holds: those that this node has collected and that are too old for
+   * its memory, or its own part of another node's batch.
+   */
+  *#storedResults(batchId: BatchId): Generator<Reply, void, undefined> {
+    const { store, batches } = this.#options;
+    const progress = store.collection(batchId)?.members ?? this.#ownProgress(batchId);
+    if (progress === undefined) return yield unknownBatch(batchId, batches.hasSeen(batchId));
+    yield { type: "accepted", batchId, nodes: [...progress.keys()] };
+    yield { type: "state", state: this.#lines.state(batchId) };
+    yield* progressReplies(Array.from(progress, ([node, each]) => ({ node, ...each })));
+    yield { type: "settled" };
+  }
+
+  /** The members that cannot get a new batch now. */
+  #missing(batchId: BatchId): Pick<Reply & { type: "accepted" }, "missing" | "state"> {
+    const missing = [
+      ...this.#shownOf(batchId, this.#options.batches.progress(batchId)?.keys() ?? []),
+    ]
+      .filter(({ state }) => state === "unreached" || state === "skipped");
+    const state = this.#stateOf(batchId);
+    const isWhole = missing.length === 0 && state.unjoinedPeers === undefined;
+    return isWhole ? {} : { missing, state };
+  }
+
+  /** The progress of members as operators see it, as far as this daemon collects it. */
+  *#shownOf(batchId: BatchId, nodes: Iterable<string>): Generator<NodeProgress, void, undefined> {
+    const { batches, peers } = this.#options;
+    for (const node of nodes) {
+      const progress = batches.progress(batchId)?.get(node);
+      if (progress !== undefined) yield { node, ...shownProgress(progress, peers.peer(node)) };
+    }
+  }
+
+  /**
+   * Progress of a batch of another origin: of this node only. Undefined if the batch is unknown.
+   */
+  #ownProgress(batchId: BatchId): ReadonlyMap<string, MemberProgress> | undefined {
+    const node = this.#options.members.self().name;
+    const unstored = this.#options.unstored?.(batchId);
+    if (unstored !== undefined) return new Map([[node, unstored]]);
+    const report = this.#options.store.report(batchId);
+    if (report !== undefined) {
+      return new Map([[node, { state: "done", passed: hasPassed(report), report }]]);
+    }
+    return this.#options.batches.batch(batchId) && new Map();
+  }
+
+  #cancel(batchId: BatchId): Reply {
+    const { batches } = this.#options;
+    const ended = this.#end(batchId);
+    const { origin, partial } = this.#lines.state(batchId);
+    const elsewhere = partial === true && origin !== undefined ? { origin } : {};
+    if (batches.cancel(batchId)) return { type: "done", ...(ended && { ended }), ...elsewhere };
+    if (batches.isCancelled(batchId)) return { type: "done", ...elsewhere };
+    return ended === undefined ? unknownBatch(batchId) : { type: "done", ended };
+  }
+
+  /** Why nothing of a batch can be stopped any more; undefined if something can. */
+  #end(batchId: BatchId): BatchEnd | undefined {
+    const { batches, store } = this.#options;
+    const members = batches.progress(batchId) ?? store.collection(batchId)?.members;
+    if (members === undefined || !Array.from(members.values()).every(isSettled)) return undefined;
+    const reported = [...members.values()].filter(({ state }) => state === "done").length;
+    if (batches.batch(batchId) === undefined) return { reason: "expired", reported };
+    const isOver = this.#lines.owed(batchId, members).length === 0;
+    return isOver ? { reason: "reported", reported } : undefined;
+  }
+
+  /**
+   * The state of a batch, with what keeps nodes out that it is for: conflicts over the names of its
+   * members, and a cluster that this node has not joined.
+   */
+  #stateOf(batchId: BatchId): BatchState {
+    const { members, batches, unjoinedPeers } = this.#options;
+    const state = this.#lines.state(batchId);
+    const conflicts: NameConflict[] = [];
+    for (const name of batches.progress(batchId)?.keys() ?? []) {
+      const other = members.conflict?.(name);
+      const member = other && members.member(name)?.address;
+      if (other !== undefined && member !== undefined) conflicts.push({ name, member, other });
+    }
+    const unjoined = namesAll(state.target) ? [] : unjoinedPeers?.() ?? [];
+    return {
+      ...state,
+      ...(conflicts.length === 0 ? {} : { conflicts }),
+      ...(unjoined.length === 0 ? {} : { unjoinedPeers: unjoined.map(formatAddress) }),
+    };
+  }
+}
+
+type ErrorReply = Reply & { type: "error" };
+
+/** Yields the state of a batch as a reply whenever it has changed. */
+class StateReplies {
+  readonly #read: () => BatchState;
+  #last = "";
+
+  constructor(read: () => BatchState) {
+    this.#read = read;
+  }
+
+  *changed(): Generator<Reply, void, undefined> {
+    const state = this.#read();
+    const text = JSON.stringify(state);
+    if (text === this.#last) return;
+    this.#last = text;
+    yield { type: "state", state };
+  }
+}
+
+/** The fields of a batch that the daemon validates. */
+function sentBatch(order: Order): {
+  readonly body: Uint8Array;
+  readonly target: Target;
+  readonly expiresInMs: number;
+  /** Absent if this node is to issue it. */
+  readonly id?: BatchId;
+} {
+  if (order.type === "unsigned") return order;
+  const { id, body, target, issuedAtMs, expiresAtMs } = decodeBatchContent(order.content);
+  return { id, body, target, expiresInMs: expiresAtMs === 0 ? 0 : expiresAtMs - issuedAtMs };
+}
+
+/** Whether all outcomes of a report are `pass`; false if the report cannot be decoded. */
+function hasPassed(report: Uint8Array): boolean {
+  try {
+    return reportPassed(decodeReport(report));
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error;
+    return false;
+  }
+}
+
+function unknownBatch(batchId: BatchId, hadIt = false): Reply {
+  const message = hadIt
+    ? `the results of batch ${batchId} were deleted here: they were too old, or took too much space`
+    : `this daemon does not know batch ${JSON.stringify(batchId)}; ` +
+      '"gcheck results" lists the newest that it knows';
+  return { type: "error", code: "unknown_batch", message };
+}

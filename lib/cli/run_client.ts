@@ -1,0 +1,138 @@
+/**
+ * Runs the commands of `gcheck` with the sockets, files and processes of Deno. The first Control-C
+ * ends the command, a second one ends the program at once with status 130.
+ * @module
+ */
+import { Client } from "../api/client.ts";
+import { yamlOf } from "../checks/files/extend.ts";
+import { loadChecks, loadWritten, type Translator } from "../checks/files/load.ts";
+import { formatProblem } from "../checks/parse.ts";
+import type { CommandContext, LocalRunner } from "./commands/context.ts";
+import { runCommand } from "./commands/run.ts";
+import { takesFlag } from "./client_flags.ts";
+import type { ClientSettings } from "./client_settings.ts";
+import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./find_token.ts";
+import { exists } from "../deno/exists.ts";
+import { extendCheckFile, listCheckFiles, readCheckFile } from "../deno/check_file.ts";
+import { DenoNetwork } from "../deno/network.ts";
+import { revokePermissions } from "../deno/permissions.ts";
+import { createSecretFile, readSecretFile } from "../deno/secret_file.ts";
+import { DenoClock, DenoRandom, DenoTimers } from "../deno/runtime.ts";
+import { describeTerminal, interruptSignal, readEnvironment } from "../deno/terminal.ts";
+import { printMessage, printOut } from "../deno/write_all.ts";
+import { isGossFile } from "../goss/recognize.ts";
+import { UsageError } from "../errors.ts";
+import { CLIENT_HANDSHAKE_TIMEOUT_MS, PARALLEL_PER_CORE } from "../limits.ts";
+
+/** The check files that it reads. */
+const FILES = { read: readCheckFile, list: listCheckFiles };
+
+/** Translates Goss files, whose templates see `env`; the translation is loaded when one comes. */
+function gossTranslator(env: Readonly<Record<string, string>>): Translator {
+  return {
+    recognizes: isGossFile,
+    load: async (file, { access, variables }) => {
+      const { loadGossFile } = await import("../goss/load.ts");
+      return await loadGossFile(file, { access, vars: variables, env });
+    },
+  };
+}
+
+/** Loads what looks at this host when it is used: most commands only ask a daemon. */
+function localRunner(clock: DenoClock, timers: DenoTimers): LocalRunner {
+  const on = async () => {
+    const { DenoHost } = await import("../deno/host.ts");
+    return { host: new DenoHost({ environment: {} }), clock, timers };
+  };
+  return {
+    async run(sent, options) {
+      const { gatherFacts } = await import("../checks/facts.ts");
+      const { Runner } = await import("../checks/runner.ts");
+      const { fillChecks } = await import("../checks/variables/node.ts");
+      const looking = await on();
+      const asksFacts = sent.some(({ templates }) => templates !== undefined);
+      const checks = fillChecks(sent, asksFacts ? { facts: await gatherFacts(looking.host) } : {});
+      const maxParallel = PARALLEL_PER_CORE * navigator.hardwareConcurrency;
+      const runner = new Runner({ ...looking, maxParallel });
+      return await runner.run({ checks, node: "", batchId: "", actions: false, ...options });
+    },
+    async describe(thing) {
+      const { presentCheck } = await import("../checks/present_state.ts");
+      const { Prober } = await import("../checks/probe.ts");
+      return await presentCheck(thing, new Prober(await on()));
+    },
+  };
+}
+
+/** Reads a key, and then gives up the permission for processes, which looking at mounts needs. */
+async function readSecret(path: string): Promise<string> {
+  try {
+    if (path === "-") return new TextDecoder().decode(await readCheckFile(path));
+    const text = readSecretFile(path);
+    if (text === undefined) throw new UsageError(`${path} does not exist`);
+    return text;
+  } finally {
+    revokePermissions({ processes: false, files: false });
+  }
+}
+
+function contextOf(settings: ClientSettings): CommandContext {
+  const clock = new DenoClock();
+  const timers = new DenoTimers();
+  const environment = readEnvironment();
+  const terminal = describeTerminal();
+  const timeoutMs = Math.min(settings.timeoutMs, CLIENT_HANDSHAKE_TIMEOUT_MS);
+  const { command, server, tokenFile } = settings;
+  const random = new DenoRandom();
+  const paths = { flag: tokenFile, variable: environment[TOKEN_VARIABLE] };
+  const token = takesFlag(command, "server") ? configuredToken(paths, readTokenFile) : undefined;
+  const goss = gossTranslator(environment);
+  let interrupted: AbortSignal | undefined;
+  const writesFile = settings.outFile !== undefined || command === "add";
+  const looks = command === "local-check" || command === "add";
+  const readsKey = command !== "keygen" && (settings.signKeyFile ?? settings.keyFile) !== undefined;
+  revokePermissions({ processes: looks || readsKey, files: writesFile });
+  return {
+    settings,
+    print: printOut,
+    printError: printMessage,
+    terminal: terminal.stdout,
+    verbose: settings.verbose,
+    color: terminal.color,
+    live: terminal.redraws,
+    clock,
+    timers,
+    // Control-C ends the program until a command first asks: it reads its files before, and the
+    // writer of a FIFO or of a terminal may never write.
+    get interrupted() {
+      return interrupted ??= interruptSignal();
+    },
+    client: new Client({
+      ...{ timers, random, server, timeoutMs },
+      network: new DenoNetwork(),
+      ...(token === undefined ? {} : { token }),
+      findToken: (file) => tokenNamedByDaemon(file, readTokenFile),
+    }),
+    runner: localRunner(clock, timers),
+    loadChecks: (options) => loadChecks({ ...options, goss }, FILES),
+    convertChecks: async (options) => yamlOf(await loadWritten({ ...options, goss }, FILES)),
+    checkFile: {
+      read: async (path) => exists(path) ? await readCheckFile(path) : undefined,
+      extend: extendCheckFile,
+    },
+    readSecret,
+    createSecret: createSecretFile,
+    random,
+    formatProblem,
+  };
+}
+
+/** Reads a token file; root may use the daemon of any user. */
+function readTokenFile(path: string): string | undefined {
+  return readSecretFile(path, { rootReadsAll: true });
+}
+
+/** Runs the command that the settings name. Returns the exit status; raises `GossipcheckError`. */
+export function runClient(settings: ClientSettings): Promise<number> {
+  return runCommand(contextOf(settings));
+}

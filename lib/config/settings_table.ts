@@ -1,0 +1,238 @@
+/**
+ * The flags of `gossipcheckd`. To add one, add an entry: the settings' type, parsing, help and the
+ * reference in docs/ come from it.
+ * @module
+ */
+import { formatDuration } from "../duration.ts";
+import {
+  ADVERTISE_INTERVAL_DEFAULT_MS,
+  DEFAULT_CLIENT_PORT,
+  DEFAULT_NODE_PORT,
+  GOSSIP_GROUP_DEFAULT,
+  GOSSIP_GROUP_MAX,
+  META_MAX_BYTES,
+  PARALLEL_PER_CORE,
+} from "../limits.ts";
+import type { LogLevel } from "../runtime.ts";
+import {
+  DIRECTORY_OR_NONE,
+  durationBetween,
+  FILE,
+  integerBetween,
+  LABEL,
+  LISTEN_ADDRESS,
+  NODE_NAME,
+  oneOf,
+  PEER_LIST,
+  REMOTE_ADDRESS,
+  secretText,
+  TAGS,
+  VARIABLE_NAMES,
+  wordList,
+} from "./value_kinds.ts";
+import type { FlagTable } from "./flags.ts";
+
+const LOG_LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"];
+
+/** The flags of `gossipcheckd`. */
+export const DAEMON_FLAGS = {
+  bind: {
+    field: "bind",
+    value: LISTEN_ADDRESS,
+    default: `:${DEFAULT_NODE_PORT}`,
+    meaning: "Address to listen on for other nodes, UDP and TCP on the same port. An empty host " +
+      "means all interfaces, of IPv4 and IPv6; IPv6 is written in brackets, as in [::1]:2000.",
+  },
+  advertise: {
+    field: "advertise",
+    value: REMOTE_ADDRESS,
+    unset:
+      "the address of -bind; if that is all interfaces, the address of the interface that has " +
+      "the default route, or else the first private address of this host, or its first one that is " +
+      "not loopback",
+    meaning:
+      "Address that other nodes use to reach this node. Without the flag, a node that listens " +
+      "on all interfaces notices if its host loses the address, and publishes the new one.",
+  },
+  "cli-bind": {
+    field: "clientBind",
+    value: LISTEN_ADDRESS,
+    default: `127.0.0.1:${DEFAULT_CLIENT_PORT}`,
+    meaning: "Address to listen on for gcheck, TCP.",
+  },
+  "no-cli": {
+    field: "clientBind",
+    on: undefined,
+    meaning: "Do not listen for gcheck.",
+  },
+  "gossip-group": {
+    field: "gossipGroup",
+    value: integerBetween({ least: 1, most: GOSSIP_GROUP_MAX }),
+    default: String(GOSSIP_GROUP_DEFAULT),
+    meaning: "Fan-out: the number of peers that a node passes a batch on to.",
+    tradeOff: "With a higher value a batch reaches all nodes in fewer steps, and a node that " +
+      "passes on a large one sends more; every node gets it once either way.",
+  },
+  peers: {
+    field: "peers",
+    value: PEER_LIST,
+    default: "",
+    meaning: "Members to join through, separated by commas. One without a port uses the port of " +
+      "-bind. Names are resolved, all their addresses are tried, and failures are retried. A name " +
+      "is looked up again until it was reached, and again if all other members are lost.",
+  },
+  name: {
+    field: "name",
+    value: NODE_NAME,
+    unset: `the host name, followed by :PORT if the port is not ${DEFAULT_NODE_PORT}`,
+    meaning: "Name of this node, unique in the cluster.",
+  },
+  tags: {
+    field: "tags",
+    value: TAGS,
+    default: "",
+    meaning: "Tags of this node, which all members see. They must fit in the " +
+      `${META_MAX_BYTES} bytes of a node's metadata.`,
+  },
+  "advertise-interval": {
+    field: "advertiseIntervalMs",
+    value: durationBetween({ least: 10, most: 24 * 3_600_000 }),
+    default: formatDuration(ADVERTISE_INTERVAL_DEFAULT_MS),
+    meaning: "Period of anti-entropy, in which a node compares its batches with those of another " +
+      "one, and both fetch what they lack.",
+    tradeOff:
+      "A shorter period brings a batch sooner to nodes that missed the burst and all that " +
+      "was said about it in the ten seconds after; a longer one saves a little traffic.",
+  },
+  encrypt: {
+    field: "encryptionKey",
+    value: secretText({ placeholder: "BASE64" }),
+    unset: "none",
+    meaning: "Cluster key, 16, 24 or 32 bytes in base64. It encrypts all traffic between nodes; " +
+      "traffic from nodes without it is dropped. Every user of this host can see it in the process " +
+      "list: prefer -keyring-file.",
+  },
+  "keyring-file": {
+    field: "keyringFile",
+    value: FILE,
+    unset: "none",
+    meaning: "File with the cluster keys: the output of gcheck keygen, or a JSON array of base64 " +
+      "strings, as in Serf's keyring file. The first key encrypts, every key decrypts. The file " +
+      "must be readable by its owner only, unless it is on a read-only mount.",
+  },
+  plaintext: {
+    field: "plaintext",
+    value: oneOf(["refuse", "accept", "send"], { placeholder: "MODE" }),
+    default: "refuse",
+    meaning:
+      "With a cluster key: what to do with traffic that is not encrypted. refuse drops it; " +
+      "accept accepts it and encrypts what this node sends; send also sends without encryption. " +
+      "For turning encryption on in a running cluster; until it is refused, the node treats the " +
+      "network as if it had no key.",
+  },
+  label: {
+    field: "label",
+    value: LABEL,
+    default: "",
+    meaning: "Label of the cluster: traffic with another label is dropped. Not a secret.",
+  },
+  "state-dir": {
+    field: "stateDirectory",
+    value: DIRECTORY_OR_NONE,
+    unset: "/var/lib/gossipcheck as root, else $XDG_STATE_HOME/gossipcheck, else " +
+      "~/.local/state/gossipcheck",
+    meaning: "Directory for the node's state, in a subdirectory named after the node: batches " +
+      "that it ran, results not yet delivered, members that it knew. After a restart, no result " +
+      "is lost and nothing runs twice. The word none keeps the state in memory only.",
+  },
+  "state-moved": {
+    field: "stateMoved",
+    on: true,
+    meaning: "Use the state in -state-dir although another machine wrote it, or although it is a " +
+      "copy: for a disk that was moved to new hardware. Needed once. Give it only if the original is " +
+      "not used any more: two nodes with the same state run nothing twice only as long as they know " +
+      "of each other.",
+  },
+  "max-parallel": {
+    field: "maxParallel",
+    value: integerBetween({ least: 1, most: 10_000 }),
+    unset: `${PARALLEL_PER_CORE} per processor`,
+    meaning: "Maximum number of checks that run at once, and of actions; the others wait in a " +
+      "queue. An action that hangs holds up no checks.",
+    tradeOff: "A higher value finishes large batches sooner, for more load on this host.",
+  },
+  "token-file": {
+    field: "tokenFile",
+    value: FILE,
+    unset: "the file token in the node's state directory, created at the first start",
+    meaning:
+      "File with the token that gcheck must know, 64 hex digits. The file must be readable " +
+      "by its owner only, unless it is on a read-only mount.",
+  },
+  insecure: {
+    field: "insecure",
+    on: true,
+    meaning: "Allow actions of other nodes without a cluster key, and gcheck without a token, on " +
+      "every address: anyone who can reach the port can run any command on this host.",
+  },
+  "trusted-keys": {
+    field: "trustedKeysFile",
+    value: FILE,
+    unset: "none: batches need no signature",
+    meaning: "File with public keys: only batches signed by one of them are run and forwarded. " +
+      "One key per line, NAME ssh-ed25519 BASE64, as in ssh's allowed signers file. SIGHUP " +
+      "reloads it.",
+  },
+  "no-actions": {
+    field: "noActions",
+    on: true,
+    meaning: "Run checks but no actions; results show each action as refused.",
+  },
+  "allow-actions": {
+    field: "allowActionsFile",
+    value: FILE,
+    unset: "none: every command is allowed",
+    meaning: "File with the commands that actions may run, one per line; a command must be equal " +
+      "to a whole line.",
+  },
+  "allow-commands": {
+    field: "allowCommandsFile",
+    value: FILE,
+    unset: "none: they may run what actions may",
+    meaning: "File with the commands that checks of type command may run, as in -allow-actions; " +
+      "they run also with -no-actions.",
+  },
+  "action-env": {
+    field: "actionVariables",
+    value: VARIABLE_NAMES,
+    default: "",
+    meaning: "Variables of the daemon's environment that actions get as well, by name. Of itself " +
+      "an action has only PATH, HOME, LANG and those that begin with GOSSIPCHECK_.",
+  },
+  "check-env": {
+    field: "checkVariables",
+    value: VARIABLE_NAMES,
+    default: "",
+    meaning:
+      "Variables of the daemon's environment that check files may use, as {{env.NAME}}. Who " +
+      "sends checks can read them.",
+  },
+  checks: {
+    field: "checkTypes",
+    value: wordList({ placeholder: "TYPE,…" }),
+    unset: "all",
+    meaning: "Check types that this node runs, separated by commas.",
+  },
+  "log-level": {
+    field: "logLevel",
+    value: oneOf(LOG_LEVELS, { placeholder: "LEVEL" }),
+    default: "info",
+    meaning: `Minimum level of the log on stderr: ${LOG_LEVELS.join(", ")}.`,
+  },
+  "log-format": {
+    field: "logFormat",
+    value: oneOf(["text", "json"], { placeholder: "FORMAT" }),
+    default: "text",
+    meaning: "Format of the log: text, or json for one JSON object per line.",
+  },
+} as const satisfies FlagTable;

@@ -1,0 +1,41 @@
+/**
+ * The terminal and the environment of `gcheck`.
+ * @module
+ */
+import { EXIT_STATUS } from "../errors.ts";
+
+/** What the standard streams are connected to. */
+export interface Terminal {
+  /** Whether stdout is a terminal. */
+  readonly stdout: boolean;
+  /** Whether stdout is a terminal with colors, and `NO_COLOR` is not set. */
+  readonly color: boolean;
+  /** Whether stderr is a terminal that can redraw a line. */
+  readonly redraws: boolean;
+}
+
+/** Inspects stdout, stderr and `TERM`. */
+export function describeTerminal(): Terminal {
+  const isDumb = Deno.env.get("TERM") === "dumb";
+  const stdout = Deno.stdout.isTerminal();
+  return {
+    stdout,
+    color: stdout && !Deno.noColor && !isDumb,
+    redraws: Deno.stderr.isTerminal() && !isDumb,
+  };
+}
+
+/** Returns a signal that aborts at the first Control-C; a second one exits at once. */
+export function interruptSignal(): AbortSignal {
+  const first = new AbortController();
+  Deno.addSignalListener("SIGINT", () => {
+    if (first.signal.aborted) Deno.exit(EXIT_STATUS.interrupted);
+    first.abort();
+  });
+  return first.signal;
+}
+
+/** All environment variables of this process. */
+export function readEnvironment(): Readonly<Record<string, string>> {
+  return Deno.env.toObject();
+}

@@ -1,0 +1,135 @@
+/**
+ * Formats lists of names: sorted in natural order, and long lists folded into ranges.
+ * @module
+ */
+import { displayWidth } from "./text/display_width.ts";
+
+/** Up to this many names are listed without folding. */
+const LISTED_MAX = 8;
+/** Fewer names that differ in one number are not folded. */
+const FOLD_MIN = 3;
+/** Numbers of a name that may become ranges; further ones are kept as they are. */
+const NUMBERS_MAX = 8;
+
+/**
+ * Compares two names for sorting in natural order, `web-2` before `web-10`: below 0 if `a` comes
+ * first. `Intl.Collator` takes longer to create than most commands take.
+ */
+export function compareNames(a: string, b: string): number {
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at++;
+  // Where the names differ they may be inside a number, which began before.
+  while (at > 0 && /\d/.test(a[at - 1]!)) at--;
+  const [one, other] = [a, b].map((name) => /^\d+/.exec(name.slice(at))?.[0]);
+  const difference = Number(one) - Number(other);
+  return difference || (a < b ? -1 : Number(a > b));
+}
+
+/** The names in natural order. */
+export function sortNames(names: Iterable<string>): string[] {
+  return [...names].sort(compareNames);
+}
+
+/**
+ * The names in natural order, without duplicates. If there are more than eight, names that differ
+ * in one number only are folded: `web-1.x, web-2.x, web-3.x` becomes `web-[1-3].x`, as in the host
+ * lists of pdsh and Slurm. `-nodes` accepts the result (`lib/batch/name_ranges.ts`).
+ */
+export function foldNames(names: Iterable<string>): string[] {
+  const sorted = sortNames(new Set(names));
+  if (sorted.length <= LISTED_MAX) return sorted;
+  const folded = new Map<string, string>();
+  const used = new Set<string>();
+  for (const { head, tail, members } of candidates(sorted)) {
+    const left = members.filter(({ name }) => !used.has(name));
+    const [first] = left;
+    if (first === undefined || left.length < FOLD_MIN) continue;
+    for (const { name } of left) used.add(name);
+    const ranges = runs(left.map(({ number }) => number)).join(",");
+    folded.set(first.name, `${head}[${ranges}]${tail}`);
+  }
+  return sorted.flatMap((name) => folded.get(name) ?? (used.has(name) ? [] : [name]));
+}
+
+/** Names that differ in one number only. */
+interface Candidate {
+  readonly head: string;
+  readonly tail: string;
+  /** In natural order. */
+  readonly members: { readonly name: string; readonly number: string }[];
+}
+
+/** All groups of names that could be folded, the largest first; a name may be in several. */
+function candidates(names: readonly string[]): readonly Candidate[] {
+  const found = new Map<string, Candidate>();
+  for (const name of names) {
+    // A bracket or comma of a name would be read as one of a range.
+    if (/[[\],]/.test(name)) continue;
+    for (const match of Array.from(name.matchAll(/\d+/g)).slice(0, NUMBERS_MAX)) {
+      const [number] = match;
+      if (number.length > 15) continue;
+      const head = name.slice(0, match.index);
+      const tail = name.slice(match.index + number.length);
+      const key = JSON.stringify([head, tail]);
+      const candidate = found.get(key) ?? { head, tail, members: [] };
+      candidate.members.push({ name, number });
+      found.set(key, candidate);
+    }
+  }
+  return [...found.values()].filter(({ members }) => members.length >= FOLD_MIN)
+    .sort((a, b) => b.members.length - a.members.length);
+}
+
+/**
+ * The names as one text, such as `412 nodes: web-[1-400], db-[1-12]`. Three names or fewer have no
+ * count in front. A text wider than `maxColumns` is cut, with `…` as its end.
+ */
+export function describeNames(
+  names: readonly string[],
+  options: { readonly maxColumns?: number },
+): string {
+  const prefix = names.length > FOLD_MIN ? `${names.length} nodes: ` : "";
+  const text = prefix + foldNames(names).join(", ");
+  const { maxColumns = Infinity } = options;
+  return displayWidth(text) <= maxColumns ? text : cut(text, maxColumns);
+}
+
+/** The start of a text that fits, without part of a character, and `…`. */
+function cut(text: string, maxColumns: number): string {
+  let start = "";
+  for (const character of charactersOf(text)) {
+    if (displayWidth(start + character) > maxColumns - 1) break;
+    start += character;
+  }
+  return `${start.replace(/[\s,]+$/, "")}…`;
+}
+
+/** The characters as users see them; some consist of several code points, but none of ASCII. */
+function charactersOf(text: string): Iterable<string> {
+  // A segmenter is slow to create.
+  if (/^[\x20-\x7e]*$/.test(text)) return text;
+  return Array.from(new Intl.Segmenter("en").segment(text), ({ segment }) => segment);
+}
+
+/** One run of numbers, each one more than the one before. */
+interface Run {
+  readonly first: string;
+  last: string;
+}
+
+/**
+ * The ranges of numbers in natural order, such as `1-4` and `7`. A range has the width of its first
+ * number: 09 and 10 are in one, 9 and 010 are not.
+ */
+function runs(numbers: readonly string[]): string[] {
+  const found: Run[] = [];
+  const continued = new Map<string, Run>();
+  for (const number of numbers) {
+    const known = continued.get(number);
+    const run = known ?? { first: number, last: number };
+    if (known === undefined) found.push(run);
+    run.last = number;
+    continued.set(String(Number(number) + 1).padStart(run.first.length, "0"), run);
+  }
+  return found.map(({ first, last }) => first === last ? first : `${first}-${last}`);
+}

@@ -1,0 +1,72 @@
+/**
+ * Formats the whole output of actions, and the descriptions of checks that need attention, for `-v`.
+ * @module
+ */
+import { type ActionResult, endText, isSuccess } from "../../batch/check.ts";
+import { printable } from "../../printable.ts";
+import { foldNames } from "../name_list.ts";
+import type { NodeResults } from "../node_results.ts";
+
+/** Put before each line of an output, so that no output can pass for a line of `gcheck`. */
+const INDENT = "  | ";
+
+/** Nodes with the same end and output of the action of one check. */
+interface Group {
+  readonly check: string;
+  readonly action: ActionResult;
+  readonly nodes: string[];
+}
+
+/**
+ * The output of every action under a heading with its check and nodes; empty if no action wrote
+ * anything. Nodes with the same output share it.
+ */
+export function actionOutputs(nodes: readonly NodeResults[]): string {
+  const groups = new Map<string, Group>();
+  for (const progress of nodes) {
+    if (progress.state !== "done") continue;
+    for (const { check, action } of progress.results) {
+      if (action === undefined || (action.output === "" && action.droppedBytes === 0)) continue;
+      const { end, output, droppedBytes } = action;
+      const key = JSON.stringify([check, end, output, droppedBytes]);
+      const group = groups.get(key) ?? { check, action, nodes: [] };
+      group.nodes.push(printable(progress.node));
+      groups.set(key, group);
+    }
+  }
+  return [...groups.values()].map(groupText).join("");
+}
+
+/** The description of each check that did not succeed on some node, once. */
+export function descriptions(nodes: readonly NodeResults[]): string {
+  const texts = new Map<string, string>();
+  for (const progress of nodes) {
+    if (progress.state !== "done") continue;
+    for (const { check, description, outcome } of progress.results) {
+      if (description !== undefined && !isSuccess(outcome)) texts.set(check, description);
+    }
+  }
+  return Array.from(texts, ([check, text]) => blockOf(`about ${printable(check)}:`, linesOf(text)))
+    .join("");
+}
+
+/** The lines of a text, each printable. */
+export function linesOf(text: string): string[] {
+  // A program that redraws its line ends it with a carriage return.
+  return text.replace(/\r?\n$/, "").split(/\r\n|\n|\r/).map(printable);
+}
+
+/** A heading and indented lines under it. */
+export function blockOf(head: string, lines: readonly string[]): string {
+  return [head, ...lines.map((line) => INDENT + line)].map((line) => `${line.trimEnd()}\n`).join(
+    "",
+  );
+}
+
+function groupText({ check, action, nodes }: Group): string {
+  const { end, output, droppedBytes } = action;
+  const head = `action of ${printable(check)} on ${foldNames(nodes).join(", ")}: ` +
+    `${printable(endText(end))}, output:`;
+  const rest = droppedBytes === 0 ? [] : [`(${droppedBytes} more bytes were not kept)`];
+  return blockOf(head, [...output === "" ? [] : linesOf(output), ...rest]);
+}

@@ -1,0 +1,223 @@
+/**
+ * Formats the status of a batch for people: its target, expiry, cancellation and roll-out, and the
+ * headings over the members that did not report.
+ * @module
+ */
+import { formatAddress } from "../../address.ts";
+import { printable } from "../../printable.ts";
+import type { BatchLine, BatchState, NameConflict } from "../read_model.ts";
+import type { NodeResults } from "../node_results.ts";
+import type { RolloutStanding, SkipReason } from "../../batch/progress.ts";
+import type { Target } from "../../batch/target.ts";
+import { foldNames, sortNames } from "../name_list.ts";
+
+/** Maximum number of lines about members that refuse the batch, but for one that counts the rest. */
+const REFUSAL_LINES_MAX = 20;
+
+/** The heading over the members that skipped a batch, by reason. */
+const SKIPPED: Readonly<Record<SkipReason, string>> = {
+  rollout_stopped: "skipped, the roll-out stopped before their stage",
+  cancelled: "skipped, cancelled before they started",
+  expired: "skipped, the batch expired before they answered",
+  not_targeted: "skipped, no longer in the target because their tags changed",
+  not_alive: "left out, failed or suspect",
+};
+
+/**
+ * The heading over the members without a report in this state; undefined for one with a report, and
+ * for one that refuses the batch, which is shown with its reason.
+ */
+function missingHead(progress: NodeResults): string | undefined {
+  switch (progress.state) {
+    case "done":
+    case "refused":
+      return undefined;
+    case "pending":
+      return "not answered";
+    case "running":
+      return progress.awayMs === undefined
+        ? "not answered, running"
+        : "not answered, running a detached action";
+    case "unreached":
+      return `unreached, ${memberStateName(progress.memberState)}`;
+    case "skipped":
+      return SKIPPED[progress.reason];
+    default:
+      return progress satisfies never;
+  }
+}
+
+/** The names of the members without a report, a line for each state. */
+export function missingLines(nodes: readonly NodeResults[]): string[] {
+  const byHead = new Map<string, string[]>();
+  for (const progress of nodes) {
+    const head = missingHead(progress);
+    if (head === undefined) continue;
+    const names = byHead.get(head) ?? [];
+    byHead.set(head, names);
+    names.push(printable(progress.node));
+  }
+  return sortNames(byHead.keys()).map((head) => {
+    const names = byHead.get(head) ?? [];
+    return `${head} (${names.length}): ${foldNames(names).join(", ")}`;
+  });
+}
+
+/**
+ * The names of the members that refuse the batch, a line for each reason, that of most members first.
+ * If there are many reasons and not `verbose`, the last line counts the rest.
+ */
+export function refusalLines(
+  nodes: readonly NodeResults[],
+  { verbose = false }: { readonly verbose?: boolean },
+): string[] {
+  const byReason = new Map<string, string[]>();
+  for (const progress of nodes) {
+    if (progress.state !== "refused") continue;
+    const names = byReason.get(progress.reason) ?? [];
+    byReason.set(progress.reason, names);
+    names.push(printable(progress.node));
+  }
+  const sorted = [...byReason].toSorted(([, a], [, b]) => b.length - a.length);
+  const shown = verbose ? sorted.length : REFUSAL_LINES_MAX;
+  const lines = sorted.slice(0, shown).map(([reason, names]) =>
+    `refused (${names.length}): ${foldNames(names).join(", ")}: ${printable(reason)}`
+  );
+  const rest = sorted.slice(shown);
+  if (rest.length === 0) return lines;
+  const count = rest.reduce((sum, [, names]) => sum + names.length, 0);
+  return [...lines, `refused (${count}): ${rest.length} more reasons: -v shows all`];
+}
+
+/** The line that names the members whose results may still change; none if there are none. */
+export function provisionalLines(nodes: readonly NodeResults[]): string[] {
+  const names = nodes.filter((progress) => progress.state === "done" && progress.provisional)
+    .map(({ node }) => printable(node));
+  if (names.length === 0) return [];
+  const listed = foldNames(names).join(", ");
+  return [`provisional, the node could not store its results (${names.length}): ${listed}`];
+}
+
+/** The name that users see for a member state of SWIM: `dead` is `failed`. */
+export function memberStateName(state: string): string {
+  return state === "dead" ? "failed" : state;
+}
+
+/** Formats a target: `role=web,zone!=b`, `nodes a,web-*`, both joined by `and`, or `all`. */
+export function targetText({ where, nodes = [] }: Target): string {
+  const isList = nodes.length > 0 && /[\s,]/.test(where ?? "");
+  const parts = [
+    ...(where === undefined ? [] : [isList ? `(${where})` : where]),
+    ...(nodes.length === 0 ? [] : [`nodes ${foldNames(nodes).join(",")}`]),
+  ];
+  return parts.length === 0 ? "all" : parts.join(" and ");
+}
+
+/**
+ * The line that names the members that are still to run a batch, and until when, without a newline;
+ * none if there are none.
+ */
+export function owedLines(owed: ReadonlySet<string>, state: BatchState | undefined): string[] {
+  if (owed.size === 0 || state?.expiresAtMs === undefined) return [];
+  const until = state.expiresAtMs === 0
+    ? ", which never expires"
+    : `, until ${secondsText(state.expiresAtMs)}`;
+  const names = foldNames([...owed].map(printable)).join(", ");
+  return [`still to run the batch${until} (${owed.size}): ${names}`];
+}
+
+/** The line that says whom to ask for the rest of a batch, without a newline; none if it is whole. */
+export function partialLines(
+  { origin, partial }: BatchState,
+  { batchId = "" }: { readonly batchId?: string },
+): string[] {
+  if (partial !== true) return [];
+  if (origin === undefined) {
+    return ["a part only: the results of other nodes are not known here any more"];
+  }
+  const name = printable(origin);
+  const command = `gcheck results ${printable(batchId)}`;
+  return [`a part only: only ${name} has the results of all nodes: run "${command}" there`];
+}
+
+/**
+ * The state column of the batch list, such as `stage 1/4`, `2 still to run it, expires in
+ * 14m` or `finished`. A roll-out or a sample starts no member that returns after all others have
+ * ended: it is then finished although it has not reached that one.
+ */
+export function stateText(batch: BatchLine, { nowMs }: { nowMs: number }): string {
+  const { cancelled, rollout, held = false, expiresAtMs, counts } = batch;
+  if (cancelled) return "cancelled";
+  if (rollout?.stopped === true) return `stopped at stage ${rollout.stage}/${rollout.stages}`;
+  const leftMs = (expiresAtMs ?? 0) - nowMs;
+  const expired = expiresAtMs !== 0 && leftMs <= 0;
+  if (counts !== undefined && counts.owed === 0) {
+    const { answered, targeted, refused, skipped, unreached } = counts;
+    const ended = answered + refused + (held ? unreached : 0) + (expired ? 0 : skipped);
+    if (ended === targeted) {
+      return unreached === 0 ? "finished" : `finished, ${unreached} unreached`;
+    }
+  }
+  if (expired) return "expired";
+  if (rollout !== undefined && isOpen(batch)) return `stage ${rollout.stage}/${rollout.stages}`;
+  const expiry = expiresAtMs === 0 ? "never expires" : `expires in ${ageText(leftMs)}`;
+  const owed = counts?.owed ?? 0;
+  return owed === 0 ? expiry : `${owed} still to run it, ${expiry}`;
+}
+
+/** Whether members of a batch have neither reported nor skipped it. */
+export function isOpen({ counts }: BatchLine): boolean {
+  return counts !== undefined &&
+    counts.answered + counts.skipped + counts.refused < counts.targeted;
+}
+
+/** The lines under a batch's table, without newlines: that it was cancelled, or its stage. */
+export function standingLines(
+  { cancelled, rollout, conflicts = [], unjoinedPeers }: BatchState,
+  options: { isOpen: boolean },
+): string[] {
+  const lines = [
+    ...unjoinedLines(unjoinedPeers),
+    ...conflicts.map((conflict) => printable(conflictText(conflict))),
+    ...(cancelled ? ["cancelled: nothing more was started"] : []),
+  ];
+  if (rollout === undefined || cancelled) return lines;
+  if (rollout.stopped) return [...lines, `roll-out stopped at ${stageText(rollout)}`];
+  return options.isOpen ? [...lines, `roll-out at ${stageText(rollout)}`] : lines;
+}
+
+/** Formats an age in the largest unit of which it has at least one: `3d`, `50m`, `4s`. */
+export function ageText(ageMs: number): string {
+  const seconds = Math.max(0, Math.floor(ageMs / 1_000));
+  for (const [unit, length] of [["d", 86_400], ["h", 3_600], ["m", 60]] as const) {
+    if (seconds >= length) return `${Math.floor(seconds / length)}${unit}`;
+  }
+  return `${seconds}s`;
+}
+
+/** The line that says that the daemon is not in its cluster; none if it is. */
+export function unjoinedLines(peers: readonly string[] | undefined): string[] {
+  if (peers === undefined) return [];
+  const names = peers.map(printable).join(", ");
+  return [`the daemon has not joined its cluster: no peer of -peers was reached (${names})`];
+}
+
+/** The line about a name that two live nodes have. */
+export function conflictText({ name, member, other }: NameConflict): string {
+  return `name conflict: the nodes at ${formatAddress(member)} and ${
+    formatAddress(other)
+  } are both ` +
+    `named ${JSON.stringify(name)}, and only one of them has a part in this batch`;
+}
+
+/** A time in ISO 8601, to the second; in Unix milliseconds if it is beyond the range of `Date`. */
+function secondsText(timeMs: number): string {
+  return Math.abs(timeMs) <= 8.64e15
+    ? new Date(timeMs).toISOString().replace(/\.\d+Z$/, "Z")
+    : String(timeMs);
+}
+
+function stageText({ stage, stages, failures, maxFailures }: RolloutStanding): string {
+  const nodes = failures === 1 ? "1 node" : `${failures} nodes`;
+  return `stage ${stage} of ${stages}: ${nodes} failed or unreached, -max-failures allows ${maxFailures}`;
+}

@@ -1,0 +1,40 @@
+import { assertEquals } from "@std/assert";
+import type { CommandOutput } from "../../batch/check.ts";
+import { commandOutputs } from "./command_output.ts";
+import type { NodeResults } from "../node_results.ts";
+
+function wrote(node: string, written: string | CommandOutput): NodeResults {
+  const output = typeof written === "string" ? { text: written, droppedBytes: 0 } : written;
+  const result = { check: "x", outcome: { status: "pass" }, durationMs: 1, output } as const;
+  return { node, state: "done", about: "checks", results: [result] };
+}
+
+const LONG = Array.from({ length: 10 }, (_, line) => `line ${line}`).join("\n");
+
+Deno.test("equal outputs are shown once, and one with few differences by these", () => {
+  const nodes = [
+    wrote("d", LONG.replace("line 3", "\x1b[31m3")),
+    wrote("a", LONG),
+    wrote("b", LONG),
+    wrote("c", { text: "all else", droppedBytes: 7 }),
+    wrote("e", ""),
+    { node: "f", state: "pending" } as const,
+  ];
+  const whole = (
+    name: string,
+    text: string,
+  ) => [`${name}:`, ...text.split("\n").map((line) => `  | ${line}`)];
+  const most = whole("a, b", LONG);
+  const rest = [
+    ...whole("c", "all else\n(7 more bytes were not kept)"),
+    ...whole("e", "(no output)"),
+  ];
+  const text = (...lines: string[]) => `${lines.join("\n")}\n`;
+  assertEquals(
+    commandOutputs(nodes, {}),
+    text(...most, "d: as a, b, but", "  | - line 3", "  | + \\x1b[31m3", ...rest),
+  );
+  const changed = whole("d", LONG.replace("line 3", "\\x1b[31m3"));
+  assertEquals(commandOutputs(nodes, { verbose: true }), text(...most, ...changed, ...rest));
+  assertEquals(commandOutputs([], {}), "");
+});

@@ -1,0 +1,55 @@
+/**
+ * The facts of members as text: each value once, with the members that have it.
+ * @module
+ */
+import type { MemberLine } from "../read_model.ts";
+import { FACT_NAMES } from "../../facts.ts";
+import { printableCell } from "./cell_text.ts";
+import { compareNames, describeNames } from "../name_list.ts";
+import type { OutputOptions } from "../report_format.ts";
+import { type Cell, table } from "./table.ts";
+
+/** The width of the list of members on a terminal. */
+const NAMES_MAX_COLUMNS = 60;
+
+/**
+ * A row for each value of each fact, the most common one first. A fact that no member knows is left
+ * out, and so is the list of members if it has all of them.
+ */
+export function factsText(members: readonly MemberLine[], options: OutputOptions): string {
+  if (members.length === 0) return "no facts\n";
+  const rows = FACT_NAMES.flatMap((name) => {
+    const byValue = Map.groupBy(members, ({ facts }) => facts?.[name] ?? "");
+    if (byValue.size === 1 && byValue.has("")) return [];
+    const values = [...byValue].sort(([a, some], [b, others]) =>
+      others.length - some.length || compareNames(a, b)
+    );
+    return values.map(([value, having]): Cell[] => [
+      { text: name },
+      value === "" ? { text: "unknown", style: "dim" } : { text: printableCell(value) },
+      { text: having.length === members.length ? "" : nodesText(having, options) },
+    ]);
+  });
+  return table(["FACT", "VALUE", "NODES"], { rows, ...options }) + aboutText(members);
+}
+
+function nodesText(
+  members: readonly MemberLine[],
+  { terminal, verbose }: OutputOptions,
+): string {
+  const names = members.map(({ name }) => name);
+  const isCut = terminal === true && verbose !== true;
+  return printableCell(describeNames(names, isCut ? { maxColumns: NAMES_MAX_COLUMNS } : {}), {
+    whole: true,
+  });
+}
+
+/** How many members there are, and of which only the last known facts are shown. */
+function aboutText(members: readonly MemberLine[]): string {
+  const gone = members.filter(({ state }) => state !== "alive").map(({ name }) => name);
+  const count = members.length === 1 ? "1 member" : `${members.length} members`;
+  if (gone.length === 0) return `${count}\n`;
+  return `${count}; not alive, as last known: ${
+    printableCell(describeNames(gone, {}), { whole: true })
+  }\n`;
+}
