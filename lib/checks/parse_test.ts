@@ -94,7 +94,7 @@ Deno.test("a file that is not a check file is refused with the position of the e
 });
 
 Deno.test("a file that is not UTF-8 is refused with the line", () => {
-  const message = "the file is not UTF-8; save it as UTF-8";
+  const message = "the file is not UTF-8, perhaps Latin-1; save it as UTF-8";
   assertEquals(problems(new Uint8Array([0x7b, 0x0a, 0xc3, 0x28])), [`line 2: ${message}`]);
   for (
     const [line, bytes] of [[1, [0xc3, 0x28]], [1, [0xff, 0x0a, 0x7d]], [3, [
@@ -105,9 +105,12 @@ Deno.test("a file that is not UTF-8 is refused with the line", () => {
   ) {
     assertEquals(problems(Uint8Array.from(bytes)), [`line ${line}: ${message}`]);
   }
-  for (const bytes of [[0xff, 0xfe, 0x7b, 0x00], [0xfe, 0xff, 0x00, 0x7b]]) {
-    assertEquals(problems(Uint8Array.from(bytes)), ["the file is UTF-16; save it as UTF-8"]);
-  }
+});
+
+Deno.test("a file in UTF-16 is read", () => {
+  const text = '\ufeff{"ü": {"type": "file_exists", "path": "/"}}\r\n';
+  const bytes = new Uint8Array(Uint16Array.from(text, (each) => each.charCodeAt(0)).buffer);
+  assertEquals(parseCheckFile(bytes).map(({ name }) => name), ["ü"]);
 });
 
 const TYPE_NAMES = CHECK_TYPES.map(({ name }) => name).join(", ");

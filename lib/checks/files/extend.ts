@@ -4,6 +4,7 @@
  * @module
  */
 import { UsageError } from "../../errors.ts";
+import { wideEncodingOf } from "../../text_encoding.ts";
 import type { FieldValues } from "../check_type.ts";
 import { readCheckSources } from "../parse.ts";
 import { quote } from "../quote.ts";
@@ -42,6 +43,17 @@ export async function yamlOf(checks: readonly WrittenCheck[]): Promise<string> {
 }
 
 /**
+ * The text of a file that gets more checks, with its own line ends. Raises `CheckFileError` if it is
+ * not UTF-8, or too long.
+ */
+export function textToExtend(content: Uint8Array): string {
+  const source = SourceText.decode(content);
+  const encoding = wideEncodingOf(content);
+  if (encoding === undefined) return new TextDecoder().decode(content);
+  throw source.refusal(`is ${encoding}; save it as UTF-8 to add checks to it`);
+}
+
+/**
  * The text with one more check at its end. Rejects with `CheckFileError` if the text or the check is
  * not valid, and with `UsageError` if it has a check of that name or nothing can be put at its end.
  */
@@ -56,7 +68,9 @@ export async function extendedText(
   if (before.includes(name)) {
     throw new UsageError(`it has a check named ${quote(name)} already: remove or rename that one`);
   }
-  const extended = await EXTENDERS[format](text, check);
+  const added = await EXTENDERS[format](text, check);
+  const hasOnlyCrlf = text.includes("\r\n") && !/(?<!\r)\n/.test(text);
+  const extended = hasOnlyCrlf ? added.replace(/(?<!\r)\n/g, "\r\n") : added;
   const names = await namesIn(extended, format).catch(() => []);
   if (JSON.stringify(names) === JSON.stringify([...before, name])) return extended;
   throw new UsageError("nothing can be added at its end: write one check under the other");

@@ -6,6 +6,7 @@
 import type { FieldValue } from "../../batch/check.ts";
 import { CheckFileError } from "../../errors.ts";
 import { CHECK_FILE_MAX_BYTES, CHECK_FILE_MAX_DEPTH } from "../../limits.ts";
+import { decodeText, firstLineNotUtf8 } from "../../text_encoding.ts";
 
 /** Characters of the message of a parser, which may quote a part of the file of any length. */
 const MESSAGE_MAX_LENGTH = 200;
@@ -71,14 +72,18 @@ export class SourceText implements Positions {
   }
 
   /**
-   * Decodes UTF-8, with or without a byte order mark. Raises `CheckFileError` if `content` is longer
-   * than `CHECK_FILE_MAX_BYTES` or not UTF-8.
+   * Decodes a file in UTF-8, UTF-16 or UTF-32. Raises `CheckFileError` if `content` is longer than
+   * `CHECK_FILE_MAX_BYTES` or in another encoding: a wrong guess would change paths and commands.
    */
   static decode(content: Uint8Array): SourceText {
     if (content.length > CHECK_FILE_MAX_BYTES) {
       throw unreadable(`is ${content.length} bytes long; maximum ${CHECK_FILE_MAX_BYTES}`);
     }
-    return new SourceText(decodeText(content));
+    const { text, encoding } = decodeText(content);
+    if (encoding !== "Latin1") return new SourceText(text);
+    throw unreadable("is not UTF-8, perhaps Latin-1; save it as UTF-8", {
+      line: firstLineNotUtf8(content) ?? 1,
+    });
   }
 
   /** The line of the UTF-16 unit at `offset`, from 1. */
@@ -116,30 +121,6 @@ export class SourceText implements Positions {
   /** The error for a value that is nested too deep. */
   tooDeep(offset: number): CheckFileError {
     return this.refusal(`is nested over ${CHECK_FILE_MAX_DEPTH} levels deep`, offset);
-  }
-}
-
-function decodeText(content: Uint8Array): string {
-  const decoder = new TextDecoder("utf-8", { fatal: true });
-  try {
-    return decoder.decode(content);
-  } catch {
-    const [first, second] = content;
-    if ((first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff)) {
-      throw unreadable("is UTF-16; save it as UTF-8");
-    }
-    let line = 1;
-    for (let start = 0; start < content.length; line++) {
-      const newline = content.indexOf(0x0a, start);
-      const end = newline === -1 ? content.length : newline + 1;
-      try {
-        decoder.decode(content.subarray(start, end));
-      } catch {
-        break;
-      }
-      start = end;
-    }
-    throw unreadable("is not UTF-8; save it as UTF-8", { line });
   }
 }
 

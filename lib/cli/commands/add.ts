@@ -2,10 +2,9 @@
  * The command `add`: writes checks from the present state of this machine.
  * @module
  */
-import { extendedText } from "../../checks/files/extend.ts";
+import { extendedText, textToExtend } from "../../checks/files/extend.ts";
 import { type Language, LANGUAGES } from "../../checks/files/format_names.ts";
 import { formatOfPath } from "../../checks/files/formats.ts";
-import { SourceText } from "../../checks/files/source.ts";
 import type { PresentCheck } from "../../checks/present_state.ts";
 import { CheckFileError, EXIT_STATUS, UsageError } from "../../errors.ts";
 import { printable } from "../../printable.ts";
@@ -57,7 +56,7 @@ async function addToFile(
   { path, ...added }: AddedChecks & { readonly path: string },
 ): Promise<void> {
   const content = await checkFile.read(path) ?? new Uint8Array();
-  const { text: before } = SourceText.decode(content);
+  const before = textToExtend(content);
   const after = await withChecks(before, added).catch((error) => {
     if (!(error instanceof UsageError)) throw error;
     throw new UsageError(`cannot add to ${JSON.stringify(path)}: ${error.message}`);
