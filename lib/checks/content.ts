@@ -20,6 +20,7 @@ export type WantedContent = (path: string, context: ProbeContext) => Attribute;
 
 /** A list of patterns, or a matcher of the text. */
 export const CONTENT: Kind<WantedContent> = {
+  isSearched: true,
   name: "lines",
   schema: MATCHER.schema,
   read(value) {

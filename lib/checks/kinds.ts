@@ -34,6 +34,8 @@ export interface Kind<T> {
   readonly schema: JsonSchema;
   /** Set if a text is a shell command, in which templates quote their values. */
   readonly isShell?: true;
+  /** Set if a text is searched for. As in a command, double braces that name no variable stay. */
+  readonly isSearched?: boolean;
   /**
    * Reads a value. Raises `UsageError` with a message that follows the name of the field, such as
    * `must be a string, not a number`.
@@ -76,12 +78,16 @@ function unless(problem: (text: string) => string | undefined): (text: string) =
 }
 
 /** A text to search for or to compare with. */
-export const TEXT: Kind<string> = textual("text", { read: (text) => text });
+export const TEXT: Kind<string> = {
+  ...textual("text", { read: (text) => text }),
+  isSearched: true,
+};
 
 /** A regular expression in the syntax of Go (RE2), for a line. */
-export const EXPRESSION: Kind<Matcher> = textual("regular expression", {
-  read: (text) => compileMatcher({ "match-regexp": text }),
-});
+export const EXPRESSION: Kind<Matcher> = {
+  ...textual("regular expression", { read: (text) => compileMatcher({ "match-regexp": text }) }),
+  isSearched: true,
+};
 
 /** An absolute path, in which a backslash makes a special character an ordinary one. */
 export const PATH: Kind<string> = textual("path", {
@@ -248,6 +254,7 @@ export const LIST_MATCHER: Kind<Matcher> = {
 /** Like `MATCHER`, for a text of several lines: a list holds patterns of its lines. */
 export const LINES_MATCHER: Kind<Matcher> = {
   name: "lines",
+  isSearched: true,
   schema: { $ref: "#/$defs/matcher" },
   read: (value) => compileMatcher(Array.isArray(value) ? { "have-patterns": value } : value),
 };
@@ -256,6 +263,7 @@ export const LINES_MATCHER: Kind<Matcher> = {
 export function listOf<T>(kind: Kind<T>): Kind<readonly T[]> {
   return {
     name: `${kind.name}, or a list`,
+    isSearched: kind.isSearched ?? false,
     schema: { anyOf: [kind.schema, { type: "array", items: kind.schema, minItems: 1 }] },
     read(value) {
       if (!Array.isArray(value)) return [kind.read(value)];

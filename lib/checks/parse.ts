@@ -76,9 +76,12 @@ export function parseCheckFile(content: Uint8Array): Check[] {
   return readCheckSources([{ root: parseJson(text), positions: text, variables: {} }]);
 }
 
+/** Gets a warning: something in a file that is accepted, but probably not what its author meant. */
+export type Warn = (warning: Problem) => void;
+
 /** Reads the checks of several files as those of one. Raises `CheckFileError` as `parseCheckFile`. */
-export function readCheckSources(sources: readonly CheckSource[]): Check[] {
-  return new CheckFileReader().read(sources);
+export function readCheckSources(sources: readonly CheckSource[], warn?: Warn): Check[] {
+  return new CheckFileReader(warn).read(sources);
 }
 
 /** Formats a problem as one line: `line 3, column 5: check "web", field "path": is missing; …`. */
@@ -99,6 +102,13 @@ class CheckFileReader {
   #source: Pick<CheckSource, "positions" | "file"> = { positions: new SourceText("") };
   readonly #problems: Problem[] = [];
   readonly #found: FoundCheck[] = [];
+  readonly #warn: Warn | undefined;
+  /** The values that have a warning: one is enough for all checks of a `for`. */
+  readonly #warned = new Set<string>();
+
+  constructor(warn: Warn | undefined) {
+    this.#warn = warn;
+  }
 
   read(sources: readonly CheckSource[]): Check[] {
     const instances = sources.flatMap((source) =>
@@ -213,7 +223,8 @@ class CheckFileReader {
   #fill(found: FoundCheck, names: Names | undefined): FoundCheck {
     if (!found.fields.values().some(({ value }) => hasBraces(value))) return found;
     const raw = new Map([...found.fields].map(([field, { value }]) => [field, value]));
-    const { values, templates, problems } = fillFields(raw, names);
+    const { values, templates, problems, warnings } = fillFields(raw, names);
+    for (const warning of warnings) this.#addWarning(found, warning);
     for (const problem of problems) this.#addField(found, problem);
     const open = new Set([...templates, ...problems.map(({ field }) => field)]);
     const fields = new Map<string, FoundField>();
@@ -326,6 +337,16 @@ class CheckFileReader {
   #addField(found: FoundCheck, problem: FieldProblem): void {
     const field = problem.field === undefined ? undefined : found.fields.get(problem.field);
     this.#add(field?.valueOffset ?? found.keyOffset, { check: found.name, ...problem });
+  }
+
+  #addWarning(found: FoundCheck, warning: FieldProblem): void {
+    const { positions, file } = this.#source;
+    const offset = found.fields.get(warning.field ?? "")?.valueOffset ?? found.keyOffset;
+    const place = `${file}:${offset}`;
+    if (this.#warned.has(place) || this.#warned.size === CHECK_PROBLEMS_MAX) return;
+    this.#warned.add(place);
+    const where = { ...(file !== undefined && { file }), ...positions.position(offset) };
+    this.#warn?.({ check: found.name, ...warning, ...where });
   }
 
   /**

@@ -6,7 +6,7 @@ import type { Check } from "../../batch/check.ts";
 import { CheckFileError, type Problem, UsageError } from "../../errors.ts";
 import { CHECK_FILES_MAX, CHECK_PROBLEMS_MAX } from "../../limits.ts";
 import type { FieldValues } from "../check_type.ts";
-import { type CheckSource, readCheckSources } from "../parse.ts";
+import { type CheckSource, readCheckSources, type Warn } from "../parse.ts";
 import { fillIn } from "../variables/fill.ts";
 import { loadVariables, type VariableSources } from "../variables/load.ts";
 import { clientNames, type Variables } from "../variables/names.ts";
@@ -31,6 +31,8 @@ export interface TranslatorContext {
   /** Reads the files that they include. */
   readonly access: FileAccess;
   readonly variables: Variables;
+  /** A warning without a `file` is about the file that is translated. */
+  readonly warn: Warn;
 }
 
 /** A file whose text was read. */
@@ -48,6 +50,8 @@ export interface LoadOptions extends VariableSources {
   readonly format?: FormatName;
   /** Of the format `goss`. */
   readonly goss?: Translator;
+  /** Gets each warning as it is found, also if the files are then refused. */
+  readonly warn?: Warn;
 }
 
 /**
@@ -123,7 +127,8 @@ class Loader {
       const positions = SourceText.decode(content);
       const { goss, format: named } = this.#options;
       if (goss && (named === "goss" || !named && goss.recognizes(positions.text))) {
-        const context = { access: this.#access, variables: this.#variables };
+        const warn: Warn = (warning) => this.#options.warn?.({ file, ...warning });
+        const context = { access: this.#access, variables: this.#variables, warn };
         this.#sources.push(...await goss.load({ path, source: positions }, context));
         // Its templates can put the name of a variable together.
         for (const name of Object.keys(this.#variables)) this.#named.add(name);
@@ -230,7 +235,7 @@ class Loader {
       return [];
     }
     try {
-      return readCheckSources(this.#sources);
+      return readCheckSources(this.#sources, this.#options.warn);
     } catch (error) {
       if (!(error instanceof CheckFileError)) throw error;
       this.#problems.push(...error.problems);

@@ -14,6 +14,7 @@ interface FilledField {
   readonly value: FieldValue;
   /** As in `FilledFields`. */
   readonly templates: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 /** The fields of a check, filled in. */
@@ -25,6 +26,7 @@ export interface FilledFields {
    */
   readonly templates: readonly string[];
   readonly problems: readonly FieldProblem[];
+  readonly warnings: readonly FieldProblem[];
 }
 
 /** Fills in the fields of a check, whose types their own type tells. */
@@ -35,6 +37,7 @@ export function fillFields(
   const values = new Map<string, FieldValue>();
   const templates: string[] = [];
   const problems: FieldProblem[] = [];
+  const warnings: FieldProblem[] = [];
   let definitions: CheckType["fields"] = COMMON_FIELDS;
   const typeFirst = [...fields].toSorted(([a], [b]) => Number(b === "type") - Number(a === "type"));
   for (const [field, value] of typeFirst) {
@@ -42,6 +45,7 @@ export function fillFields(
       const filled = fillField(value, { field, definitions, names });
       values.set(field, filled.value);
       templates.push(...filled.templates);
+      warnings.push(...filled.warnings.map((message) => ({ field, message })));
       if (field === "type") {
         definitions = { ...checkType(String(filled.value))?.fields, ...COMMON_FIELDS };
       }
@@ -51,7 +55,7 @@ export function fillFields(
       problems.push({ field, message: error.message });
     }
   }
-  return { values, templates, problems };
+  return { values, templates, problems, warnings };
 }
 
 function fillField(
@@ -64,10 +68,12 @@ function fillField(
 ): FilledField {
   if (field === "only_if" && isObject(value)) return fillCondition(value, names);
   const definition = Object.hasOwn(definitions, field) ? definitions[field] : undefined;
-  const filled = fillIn(value, { names, kind: definition?.kind });
-  if (filled.later === undefined) return { value: filled.value, templates: [] };
+  const warnings: string[] = [];
+  const warn = (message: string) => warnings.push(message);
+  const filled = fillIn(value, { names, kind: definition?.kind, warn });
+  if (filled.later === undefined) return { value: filled.value, templates: [], warnings };
   if (field === "action" || !Object.hasOwn(COMMON_FIELDS, field)) {
-    return { value: filled.value, templates: [field] };
+    return { value: filled.value, templates: [field], warnings };
   }
   throw new UsageError(
     `has ${filled.later}, which only each node knows; expected vars or item: what only a node knows ` +
@@ -79,7 +85,8 @@ function fillCondition(
   fields: Readonly<Record<string, FieldValue>>,
   names: Names | undefined,
 ): FilledField {
-  const { values, templates, problems } = fillFields(new Map(Object.entries(fields)), names);
+  const given = new Map(Object.entries(fields));
+  const { values, templates, problems, warnings } = fillFields(given, names);
   const [problem] = problems;
   if (problem !== undefined) {
     throw new UsageError(`is not valid: ${problem.field} ${problem.message}`);
@@ -87,6 +94,7 @@ function fillCondition(
   return {
     value: Object.fromEntries(values),
     templates: templates.map((name) => `only_if.${name}`),
+    warnings: warnings.map(({ field, message }) => `${field} ${message}`),
   };
 }
 

@@ -11,6 +11,7 @@ import { describe } from "../quote.ts";
 import { ShellText } from "./shell_text.ts";
 import {
   type Expression,
+  mistypedVariable,
   parseTemplate,
   type Part,
   shown,
@@ -46,18 +47,22 @@ export interface FillOptions {
   readonly names: Names | undefined;
   /** The kind of value that the field takes; a text gets its type if it is a number's. */
   readonly kind?: Kind<unknown> | undefined;
+  /** Gets each warning, as a message that follows the name of the field. */
+  readonly warn?: (message: string) => void;
 }
 
 /** What becomes of a text that is nothing but an expression whose value is a text. */
 type Mode = "text" | "typed" | "template";
 
 /** Fills in all texts of a value. Raises `UsageError` with a message that follows a field's name. */
-export function fillIn(value: FieldValue, { names, kind }: FillOptions): Filled {
+export function fillIn(value: FieldValue, { names, kind, warn }: FillOptions): Filled {
   if (names === undefined || !hasBraces(value)) return { value };
   const isShell = kind?.isShell === true && typeof value === "string";
-  const filler = new Filler(names, { isShell });
+  const keepsBraces = kind?.isShell === true || kind?.isSearched === true;
+  const filler = new Filler(names, { isShell, keepsBraces });
   const text = filler.fill(value, "text");
-  const { later } = filler;
+  const { later, warning } = filler;
+  if (warning !== undefined) warn?.(warning);
   if (later !== undefined) return { value: filler.fill(value, "template"), later };
   if (isShell || kind === undefined || valueProblem(kind, text) === undefined) {
     return { value: text };
@@ -80,12 +85,16 @@ type Reduced =
 class Filler {
   readonly #names: Names;
   readonly #isShell: boolean;
+  readonly #keepsBraces: boolean;
   /** The first expression that only each node knows. */
   later: string | undefined;
+  /** About the first double braces that look like a mistyped variable. */
+  warning: string | undefined;
 
-  constructor(names: Names, { isShell }: { readonly isShell: boolean }) {
+  constructor(names: Names, options: { readonly isShell: boolean; readonly keepsBraces: boolean }) {
     this.#names = names;
-    this.#isShell = isShell;
+    this.#isShell = options.isShell;
+    this.#keepsBraces = options.keepsBraces;
   }
 
   fill(value: FieldValue, mode: Mode): FieldValue {
@@ -98,7 +107,8 @@ class Filler {
   }
 
   #text(text: string, mode: Mode): FieldValue {
-    const parts = parseTemplate(text);
+    const parts = parseTemplate(text, { keepsBraces: this.#keepsBraces });
+    for (const part of parts) if (typeof part === "string") this.warning ??= mistypedVariable(part);
     const [first] = parts;
     if (parts.length === 1 && typeof first === "object" && !this.#isShell) {
       return this.#whole(first, mode);

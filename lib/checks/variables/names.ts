@@ -9,14 +9,13 @@ import { FACT_NAMES } from "../../facts.ts";
 import { nearWord } from "../../near_word.ts";
 import { quote } from "../quote.ts";
 import type { Meaning, Names } from "./fill.ts";
+import { SOURCES } from "./template.ts";
 
 /** Variables by name. */
 export type Variables = Readonly<Record<string, FieldValue>>;
 
 /** What only each node knows, by the first part of a name. */
 export type NodeSource = "node" | "tags" | "facts" | "env";
-
-const SOURCES: readonly SplitName["source"][] = ["vars", "item", "node", "tags", "facts", "env"];
 
 /** A name, split after its first part. */
 export interface SplitName {

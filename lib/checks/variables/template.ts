@@ -4,6 +4,7 @@
  * @module
  */
 import { UsageError } from "../../errors.ts";
+import { nearWord } from "../../near_word.ts";
 import { quote, QUOTED_MAX_LENGTH } from "../quote.ts";
 
 /** A name such as `tags.role`, or a value that the template itself holds. */
@@ -28,18 +29,56 @@ const TERM =
   /\s*(?:("(?:[^"\\]|\\.)*"|-?\d+(?:\.\d+)?(?![\w.])|(?:true|false)(?![\w.]))|'([^']*)'|([A-Za-z_]\w{0,99}(?:\.[^\s|{}"']{1,199})?))\s*/y;
 const NEXT = /(\|\s*default(?=[\s"'])|\}\})/y;
 
-/** Parses a template. Raises `UsageError` with a message that follows the name of a field. */
-export function parseTemplate(text: string): readonly Part[] {
+/** The first words of names: where their values come from. */
+export const SOURCES = ["vars", "item", "node", "tags", "facts", "env"] as const;
+
+/** The start of an expression, as opposed to the double braces of another program. */
+const OWN_START = new RegExp(
+  String.raw`\{\{\s*(?:(?:${SOURCES.join("|")})(?!\w)|` +
+    String.raw`(?:"(?:[^"\\]|\\.)*"|'[^']*')\s*(?:\}\}|\|\s*default))`,
+  "y",
+);
+
+/** One name in double braces, as in Ansible, or a variable as in Goss. */
+const VARIABLE_LIKE =
+  /\{\{\s*((?:\.(?=Vars\.))?[A-Za-z_][\w.-]{0,99})\s*(?:\|\s*default[^{}]{0,99})?\}\}/g;
+/** Words of Go templates that stand alone in double braces. */
+const GO_WORDS = ["end", "else", "break", "continue", "println", "nil", "true", "false"];
+
+/**
+ * Parses a template. With `keepsBraces`, double braces that begin with neither one of `SOURCES` nor a
+ * quoted text are text. Raises `UsageError` with a message that follows the name of a field.
+ */
+export function parseTemplate(text: string, { keepsBraces = false } = {}): readonly Part[] {
   const parts: Part[] = [];
   let at = 0;
-  for (let start; (start = text.indexOf("{{", at)) !== -1;) {
+  for (let start = text.indexOf("{{"); start !== -1;) {
+    OWN_START.lastIndex = start;
+    if (keepsBraces && !OWN_START.test(text)) {
+      start = text.indexOf("{{", start + 1);
+      continue;
+    }
     if (start > at) parts.push(text.slice(at, start));
     const { expression, end } = parseExpression(text, start);
     parts.push(expression);
     at = end;
+    start = text.indexOf("{{", end);
   }
   if (at < text.length) parts.push(text.slice(at));
   return parts;
+}
+
+/** A warning about double braces in a text part that look like a mistyped variable, if it has any. */
+export function mistypedVariable(text: string): string | undefined {
+  const found = text.matchAll(VARIABLE_LIKE).find(([, name]) => !GO_WORDS.includes(name!));
+  if (found === undefined) return undefined;
+  const [braces, name = ""] = found;
+  const [first = "", ...rest] = name.replace(/^\./, "").split(".");
+  const source = nearWord(first, SOURCES);
+  const isComplete = source === "item" || (source !== undefined && rest.length > 0);
+  const meant = isComplete ? [source, ...rest].join(".") : `vars.${name}`;
+  return `has ${quote(braces)}, which is no variable and stays as written; ` +
+    `write {{${meant}}} for a variable, or ${BRACES} for the two braces`;
 }
 
 /** Writes a template that `parseTemplate` reads as these parts. */

@@ -1,5 +1,5 @@
 /** Variables of check files: what the client fills in, and what each node does. */
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, fail } from "@std/assert";
 import { decodeBody, encodeBody } from "../../batch/body.ts";
 import type { Check, FieldValue } from "../../batch/check.ts";
 import { CheckFileError, UsageError } from "../../errors.ts";
@@ -74,10 +74,53 @@ Deno.test("a file without expressions stays as it is, and braces have an escape"
     command: "docker ps --format '{{.Names}}'",
   });
   assertEquals(await fields("{{'{{.Names}}'}}"), { command: "{{.Names}}" });
-  assertEquals(await problems("a: {type: command, command: \"ps '{{.Names}}'\"}"), [
-    'check "a", field "command": has "{{.Names}}"; expected a name such as {{vars.x}} or ' +
+});
+
+Deno.test("braces of other programs stay in commands and searched texts, and nowhere else", async () => {
+  const warn = () => fail("a warning");
+  const texts = ["{{.Id}}", "{{range .A}}{{json .}}{{end}}", "${{ a b }}", '{{"a": 1}}', "{{{"];
+  for (const text of texts) {
+    const [command, words, search] = await load(
+      JSON.stringify({
+        command: { type: "command", command: text, stdout: [text], action: text },
+        words: { type: "command", command: ["echo", text] },
+        search: { type: "file_exists", path: "/x", content: [text] },
+      }),
+      { warn },
+    );
+    assertEquals([command?.action, command?.templates], [text, undefined]);
+    assertEquals(command?.fields, { command: text, stdout: [text] });
+    assertEquals(words?.fields, { command: ["echo", text] });
+    assertEquals(search?.fields, { path: "/x", content: [text] });
+  }
+  assertEquals(await fieldsOf('{type: file_contains, path: /x, check: "{{ .A }}"}'), {
+    path: "/x",
+    check: "{{ .A }}",
+  });
+  assertEquals(await problems('a: {type: file_exists, path: "/{{.Names}}"}'), [
+    'check "a", field "path": has "{{.Names}}"; expected a name such as {{vars.x}} or ' +
     '{{tags.x | default "y"}}, or for two braces {{"{{"}}',
   ]);
+});
+
+Deno.test("in a template for nodes such braces are quoted text, which 0.1.0 reads too", async () => {
+  const text = `a: {type: file_exists, path: /x, action: "ps '{{.Id}}' {{tags.app}}"}`;
+  assertEquals((await load(text))[0]?.action, `ps '{{"{{"}}.Id}}' {{tags.app}}`);
+  assertEquals((await filled(text))[0]?.action, "ps '{{.Id}}' shop");
+});
+
+Deno.test("braces that look like a mistyped variable get one warning", async () => {
+  const meant = { "var.x": "vars.x", " port ": "vars.port", ".Vars.x": "vars.x", itme: "item" };
+  for (const [typed, name] of Object.entries(meant)) {
+    const warnings: string[] = [];
+    const text = `"a{{item}}": {for: [1, 2], type: command, command: "echo {{${typed}}}"}`;
+    const [check] = await load(text, { warn: (each) => warnings.push(formatProblem(each)) });
+    assertEquals(check?.fields, { command: `echo {{${typed}}}` });
+    assertEquals(warnings, [
+      `line 1, column 52: check "a1", field "command": has "{{${typed}}}", which is no variable ` +
+      `and stays as written; write {{${name}}} for a variable, or {{"{{"}} for the two braces`,
+    ]);
+  }
 });
 
 Deno.test("for makes a check of each item of a list", async () => {
@@ -107,8 +150,8 @@ Deno.test("what the client knows to be wrong is refused with its field", async (
       'write a default, {{vars.x | default "x"}}',
     ],
     [
-      file("action: 'echo {{tag.x}}'"),
-      'check "a", field "action": has the unknown name "tag.x"; the nearest is tags; expected one ' +
+      file("title: 'echo {{tag.x}}'"),
+      'check "a", field "title": has the unknown name "tag.x"; the nearest is tags; expected one ' +
       "that begins with vars, item, node, tags, facts, env",
     ],
     [

@@ -61,15 +61,17 @@ interface FileRead<T> {
 }
 
 async function read<T>(
-  { settings }: CommandContext,
+  context: CommandContext,
   load: (options: LoadOptions) => Promise<T>,
 ): Promise<FileRead<T>> {
-  const { files: paths = [], format, variables, variableFiles } = settings;
+  const { files: paths = [], format, variables, variableFiles } = context.settings;
   if (paths.length === 0) throw new UsageError("no check file: give -file FILE");
   const file = paths.map(shownPath).join(", ");
   try {
     const found = await load({
       paths,
+      warn: ({ message, ...place }) =>
+        printProblems(context, { file, problems: [{ ...place, message: `warning: ${message}` }] }),
       ...(format && { format }),
       ...(variables && { variables }),
       ...(variableFiles && { variableFiles }),
