@@ -7,6 +7,10 @@ import configuration from "../deno.json" with { type: "json" };
 /** The version, as in deno.json. */
 export const VERSION: string = configuration.version;
 
+/** The commit of the build, which `scripts/bundle.ts` sets; undefined if the sources are run. */
+export const COMMIT: string | undefined =
+  (globalThis as { gossipcheckCommit?: string }).gossipcheckCommit;
+
 /** The versions of a protocol that a node reads, and the one that it writes. */
 export interface ProtocolVersions {
   readonly min: number;

@@ -14,6 +14,7 @@ import { LAZY_LIBRARIES, WRAPPER } from "../lib/deno/bundled_script.ts";
 import { recordCodeCaches } from "./code_cache.ts";
 import { printError } from "./print.ts";
 
+const ROOT = fromFileUrl(new URL("..", import.meta.url));
 const WITHOUT_LAZY = LAZY_LIBRARIES.map((name) => `--external=*/std/${name}.ts`);
 
 /** What is bundled, each by itself: no program loads a file that holds parts of the other one. */
@@ -33,17 +34,33 @@ const CACHES = NAMES.map((name) => `${name}.cache`);
 export const EXECUTABLE_FILES = [...SCRIPTS, ...CACHES];
 
 /** Modules that run a script and export its program, and modules that run a program. */
-const MODULES = {
-  "main.mjs": moduleOf("main", "runDaemon"),
-  "cli.mjs": moduleOf("cli", "runGcheck"),
-  "gossipcheckd.js": 'import { runDaemon } from "./main.mjs";\nawait runDaemon(Deno.args);\n',
-  "gcheck.js": 'import { runGcheck } from "./cli.mjs";\nawait runGcheck(Deno.args);\n',
-};
-
-function moduleOf(script: string, program: string): string {
-  return `import { runBundledScript } from "./bundled_script.js";
+function modulesOf(commit: string | undefined): Record<string, string> {
+  const moduleOf = (script: string, program: string) =>
+    `import { runBundledScript } from "./bundled_script.js";
+globalThis.gossipcheckCommit = ${JSON.stringify(commit)};
 export const { ${program} } = runBundledScript(new URL("${script}", import.meta.url)).exports;
 `;
+  return {
+    "main.mjs": moduleOf("main", "runDaemon"),
+    "cli.mjs": moduleOf("cli", "runGcheck"),
+    "gossipcheckd.js": 'import { runDaemon } from "./main.mjs";\nawait runDaemon(Deno.args);\n',
+    "gcheck.js": 'import { runGcheck } from "./cli.mjs";\nawait runGcheck(Deno.args);\n',
+  };
+}
+
+/** The commit of the sources, with `-dirty` if they were changed; undefined outside a git clone. */
+async function currentCommit(): Promise<string | undefined> {
+  try {
+    const { success, stdout } = await new Deno.Command("git", {
+      // Without --git-dir, git would describe a repository in a parent folder.
+      args: ["--git-dir=.git", "describe", "--always", "--dirty", "--exclude=*"],
+      cwd: ROOT,
+    }).output();
+    return success ? new TextDecoder().decode(stdout).trim() : undefined;
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return undefined;
+    throw error;
+  }
 }
 
 /** Writes the bundles to `directory`, which is created if it does not exist. Raises `Error`. */
@@ -61,7 +78,7 @@ export async function bundlePrograms(directory: string): Promise<void> {
   // The bundler leaves the names of external modules as they are.
   const text = (await Deno.readTextFile(entry)).replaceAll(/"\.\/(main|cli)\.ts"/g, '"./$1.mjs"');
   await Deno.writeTextFile(entry, text);
-  for (const [name, source] of Object.entries(MODULES)) {
+  for (const [name, source] of Object.entries(modulesOf(await currentCommit()))) {
     await Deno.writeTextFile(join(folder, name), source);
   }
   await recordCodeCaches(folder);
@@ -70,7 +87,7 @@ export async function bundlePrograms(directory: string): Promise<void> {
 async function bundle(args: readonly string[], folder: string): Promise<void> {
   const { success, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["bundle", "--quiet", "--minify", "--sourcemap=linked", `--outdir=${folder}`, ...args],
-    cwd: fromFileUrl(new URL("..", import.meta.url)),
+    cwd: ROOT,
     // Deno downloads its bundler, esbuild, once. Unlike later versions, Deno 2.6 trusts only its own
     // certificates, and not those that the system trusts, such as that of a proxy.
     env: {

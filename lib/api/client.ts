@@ -14,6 +14,7 @@ import {
 import { CLIENT_FRAME_MAX_BYTES, CLIENT_HANDSHAKE_MAX_BYTES } from "../limits.ts";
 import { Channel } from "./channel.ts";
 import { decodeHandshake, decodeReply, encodeHandshake, encodeRequest } from "./codec.ts";
+import { FIRST_RELEASE, isOlder, releaseNeededBy } from "./compatibility.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
 import { isProof, proofOf, type SessionSecrets } from "./proof.ts";
 import {
@@ -50,6 +51,8 @@ export interface ClientOptions {
 export interface DaemonIdentity {
   /** Its name in the cluster; proven if there is a token. */
   readonly node: string;
+  /** Its release, such as `0.2.0`. */
+  readonly release: string;
 }
 
 /** A request, or a function that makes one once the daemon is known. */
@@ -83,6 +86,7 @@ export class Client {
     try {
       const { channel, daemon } = await this.#greet(stream);
       const request = typeof source === "function" ? source(daemon) : source;
+      this.#requireRelease(daemon, releaseNeededBy(request));
       await channel.send(encodeRequest(request));
       for (;;) {
         const payload = await channel.receive({ maxBytes: CLIENT_FRAME_MAX_BYTES });
@@ -166,11 +170,12 @@ export class Client {
         nonce,
       });
       const hello = await this.#receive(stream);
-      const { answer, secrets, daemon } = this.#answer(hello, nonce);
+      const { answer, secrets, node } = this.#answer(hello, nonce);
       await send(stream, answer);
       const welcome = await this.#receive(stream);
       if (welcome.type === "refused") throw this.#refused(welcome.code);
       if (welcome.type !== "welcome") throw this.#stranger();
+      const daemon = { node, release: this.#releaseOf(welcome, secrets) };
       const sealed = secrets === undefined ? {} : { secrets };
       return { channel: new Channel(stream, { self: "gcheck", ...sealed }), daemon };
     } catch (error) {
@@ -198,7 +203,7 @@ export class Client {
     if (hello.node === undefined) throw this.#stranger();
     const { node, tokenFile } = hello;
     if (hello.proof === undefined) {
-      if (this.#options.token === undefined) return { answer: { type: "proof" }, daemon: { node } };
+      if (this.#options.token === undefined) return { answer: { type: "proof" }, node };
       throw this.#unauthorised("it did not prove that it knows the token that gcheck has");
     }
     const secrets = { token: this.#token(tokenFile), clientNonce, daemonNonce: hello.nonce };
@@ -206,7 +211,28 @@ export class Client {
       throw this.#unauthorised("its token is not the one that gcheck has");
     }
     const answer = { type: "proof", proof: proofOf({ ...secrets, prover: "gcheck" }) } as const;
-    return { answer, secrets, daemon: { node } };
+    return { answer, secrets, node };
+  }
+
+  /** The release that the daemon names. A relay that removes it can only make requests fail. */
+  #releaseOf(
+    { release, proof }: Handshake & { type: "welcome" },
+    secrets?: SessionSecrets,
+  ): string {
+    if (release === undefined) return FIRST_RELEASE;
+    if (secrets && !isProof(proof, { ...secrets, prover: "daemon", said: [release] })) {
+      throw this.#unauthorised("a message was changed on its way");
+    }
+    return release;
+  }
+
+  #requireRelease({ release }: DaemonIdentity, needed: string): void {
+    if (!isOlder(release, needed)) return;
+    throw new UnreachableError(
+      `the gossipcheckd at ${this.#where} is version ${release}, and this command needs ${needed} ` +
+        "or later: upgrade the daemon and restart it",
+      { reason: "version" },
+    );
   }
 
   #token(file: string | undefined): Uint8Array {
@@ -286,7 +312,7 @@ export class Client {
 interface Answer {
   readonly answer: Handshake;
   readonly secrets?: SessionSecrets;
-  readonly daemon: DaemonIdentity;
+  readonly node: string;
 }
 
 async function send(stream: ByteStream, message: Handshake): Promise<void> {

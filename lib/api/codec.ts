@@ -35,6 +35,7 @@ import {
   encodeMessage,
   type Fields,
   list,
+  mapped,
   oneOf,
   optional,
   record,
@@ -46,6 +47,7 @@ import {
   type Handshake,
   type Reply,
   REPLY_ERROR_CODES,
+  type ReplyErrorCode,
   type Request,
   TOKEN_PATH_MAX_BYTES,
 } from "./protocol.ts";
@@ -73,7 +75,10 @@ const HANDSHAKE: Codec<Handshake> = tagged<Handshake, "type">("type", {
     tokenFile: optional(text({ min: 1, max: TOKEN_PATH_MAX_BYTES })),
   },
   proof: { proof: optional(bytes({ max: CLIENT_HANDSHAKE_MAX_BYTES })) },
-  welcome: {},
+  welcome: {
+    release: optional(text({ min: 1, max: CLIENT_HANDSHAKE_MAX_BYTES })),
+    proof: optional(bytes({ max: CLIENT_HANDSHAKE_MAX_BYTES })),
+  },
   refused: { code: oneOf(["version", "unauthorised"]) },
 });
 
@@ -173,6 +178,12 @@ const BATCH_LINE: Codec<BatchLine> = record<BatchLine>({
   })),
 });
 
+/** A code of a later release is read as `refused`, so that its message reaches the user. */
+const ERROR_CODE: Codec<ReplyErrorCode> = mapped(freeText, {
+  write: (code) => code,
+  read: (code) => REPLY_ERROR_CODES.find((known) => known === code) ?? "refused",
+});
+
 const REPLY: Codec<Reply> = tagged<Reply, "type">("type", {
   accepted: {
     batchId: BATCH_ID_TEXT,
@@ -192,7 +203,7 @@ const REPLY: Codec<Reply> = tagged<Reply, "type">("type", {
     })),
     origin: optional(nodeName),
   },
-  error: { code: oneOf(REPLY_ERROR_CODES), message: freeText },
+  error: { code: ERROR_CODE, message: freeText },
 });
 
 /** A handshake message's bytes, without their length in front. */

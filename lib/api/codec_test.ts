@@ -266,7 +266,7 @@ Deno.test("a reply that breaks a rule is refused with its place", () => {
     ],
     [{ type: "batches", batches: [{ ...line, counts }] }, ".batches[0].counts.notPassing must be"],
     [{ type: "members", members: [{ name: "a" }] }, ".members[0].address must be a map"],
-    [{ type: "error", code: "tired", message: "" }, ".code must be one of unknown_batch"],
+    [{ type: "error", code: 7, message: "" }, ".code must be text"],
   ];
   for (const [reply, expected] of cases) {
     const error = assertThrows(() => decodeReply(encode(reply as ValueType)), WireError);

@@ -22,6 +22,7 @@ import { MemoryNetwork } from "../../tests/support/memory_network.ts";
 import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
 import { UnreachableError, type UnreachableReason, UsageError } from "../errors.ts";
 import type { ByteStream } from "../runtime.ts";
+import { VERSION } from "../version.ts";
 import { Client } from "./client.ts";
 import { encodeHandshake } from "./codec.ts";
 import { encodeFrame } from "./frames.ts";
@@ -231,7 +232,7 @@ Deno.test("the request is made for the daemon that answers, and what raises ther
   await assertRejects(() => collect(client.request(raise)), UsageError, "no such key");
 });
 
-/** A relay between `gcheck` and the served that lets `alter` change each message's bytes in place. */
+/** A relay between `gcheck` and the server that lets `alter` change each message's bytes in place. */
 async function throughRelay(
   served: TestServer,
   alter: (bytes: Uint8Array) => void,
@@ -284,6 +285,7 @@ Deno.test("a relay in the middle can carry a request, and change none of its wor
     ["the request", [good, evil], 0, /closed the connection/],
     ["the reply", ["full-house", "room-house"], 1, /changed on its way/],
     ["the node's name", ["desk", "evil"], 0, /its token is not the one/],
+    ["the release", [VERSION, "9".repeat(VERSION.length)], 0, /changed on its way/],
     ["the token's file", ["/state/token", "/etc/passwds"], 0, /its token is not the one/],
   ];
   for (const [what, words, expected, message] of cases) {

@@ -7,7 +7,7 @@
  *                                     <-    hello (version, nonce, node's name; if it has a
  *                                           token, a proof and the path of its file)
  *     proof (if there is a token)    ->
- *                                     <-    welcome, or refused
+ *                                     <-    welcome (release), or refused
  *     request                         ->
  *                                     <-    reply, reply, …
  *
@@ -30,7 +30,10 @@ import type {
   NodeProgress,
 } from "../status/read_model.ts";
 
-/** Rises if an older end could misread a newer one. */
+/**
+ * The version of the handshake and the framing. Both ends must have the same, so new requests and
+ * fields do not raise it (`compatibility.ts`).
+ */
 export const CLIENT_PROTOCOL_VERSION = 5;
 /** Name of the protocol in `hello`, so that each end recognizes the other. */
 export const CLIENT_PROTOCOL_NAME = "gossipcheck-client";
@@ -66,6 +69,10 @@ export type Handshake =
   /** From the daemon: the request may come. */
   | {
     readonly type: "welcome";
+    /** The daemon's release, such as `0.2.0`; absent from 0.1.0. */
+    readonly release?: string;
+    /** Only from a daemon with a token: its proof of `release`. */
+    readonly proof?: Uint8Array;
   }
   /** From the daemon, in place of `hello` or `welcome`; it closes the connection after it. */
   | {

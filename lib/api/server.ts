@@ -25,6 +25,7 @@ import {
 } from "../limits.ts";
 import { shareFiles } from "../file_shares.ts";
 import { utf8Length } from "../utf8.ts";
+import { VERSION } from "../version.ts";
 import { Channel } from "./channel.ts";
 import { decodeHandshake, decodeRequest, encodeHandshake, encodeReply } from "./codec.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
@@ -72,6 +73,8 @@ export interface ClientServerOptions {
   readonly openFilesMax?: number | undefined;
   /** The path of the token's file, which is sent to clients. */
   readonly tokenFile?: string;
+  /** The release that is named to clients. Default `VERSION`. */
+  readonly release?: string;
 }
 
 /** Serves one listener from `run` to `close`. */
@@ -206,7 +209,9 @@ export class ClientServer {
       });
       return await refuse(stream, "unauthorised");
     }
-    await send(stream, { type: "welcome" });
+    const { release = VERSION } = this.#options;
+    const proof = secrets && proofOf({ prover: "daemon", ...secrets, said: [release] });
+    await send(stream, { type: "welcome", release, ...(proof && { proof }) });
     return new Channel(stream, { self: "daemon", ...(secrets === undefined ? {} : { secrets }) });
   }
 
@@ -370,8 +375,9 @@ async function refuse(stream: ByteStream, code: "version" | "unauthorised"): Pro
   return undefined;
 }
 
-function badRequest({ message }: WireError): Reply {
-  return { type: "error", code: "bad_request", message };
+function badRequest({ reason, message }: WireError): Reply {
+  const hint = reason === "unknown_type" ? `; this gossipcheckd is version ${VERSION}` : "";
+  return { type: "error", code: "bad_request", message: message + hint };
 }
 
 function errorReply(error: unknown): Reply {

@@ -24,6 +24,7 @@ import {
   LISTEN_BACKLOG,
 } from "../limits.ts";
 import type { ByteStream } from "../runtime.ts";
+import { VERSION } from "../version.ts";
 import { decodeReply, encodeReply } from "./codec.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
 import type { Reply, Request } from "./protocol.ts";
@@ -129,7 +130,7 @@ async function greeted(served: TestServer): Promise<ByteStream> {
   await say(stream, hello());
   await hear(stream);
   await say(stream, { type: "proof" });
-  assertEquals(await hear(stream), { type: "welcome" });
+  assertEquals(await hear(stream), { type: "welcome", release: VERSION });
   return stream;
 }
 
@@ -239,7 +240,7 @@ Deno.test("a byte now and then does not stretch the time of a request", async ()
   await say(stream, hello());
   await hear(stream);
   await say(stream, { type: "proof" });
-  assertEquals(await hear(stream), { type: "welcome" });
+  assertEquals(await hear(stream), { type: "welcome", release: VERSION });
   await stream.write(new Uint8Array([0, 0, 1, 0]));
   for (let second = 0; second < CLIENT_FRAME_TIMEOUT_MS / 1_000; second++) {
     assertEquals(served.server.connections, 1);

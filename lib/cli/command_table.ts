@@ -53,8 +53,8 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
   "list-members": {
     summary: "show the members of the cluster as the daemon sees them",
     details: "For each member that -target and -nodes select: its name, address, state (alive, " +
-      "suspect, left, failed), whether it runs gossipcheck, and its tags. Exit status: 0 they are " +
-      "shown, 2 bad usage or no member with a name of -nodes, 4 no daemon.",
+      "suspect, left, failed), whether it runs gossipcheck and which version, and its tags. Exit " +
+      "status: 0 they are shown, 2 bad usage or no member with a name of -nodes, 4 no daemon.",
   },
   facts: {
     summary: "show what the members say of their machines, each value once",
@@ -127,5 +127,8 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
     details: "The same as -help.",
     argument: "[COMMAND]",
   },
-  version: { summary: "show the version", details: "The same as -version." },
+  version: {
+    summary: "show the version, and the commit of the build",
+    details: "The same as -version.",
+  },
 };

@@ -2,7 +2,7 @@
  * Formats help texts and the reference in docs from the tables of flags and commands.
  * @module
  */
-import { VERSION } from "../version.ts";
+import { COMMIT, VERSION } from "../version.ts";
 import type { Flag, FlagTable } from "./flags.ts";
 
 /** The user asked for help or the version: print the text and exit with status 0. */
@@ -71,9 +71,9 @@ export function commandHelp(
   return lines.join("\n") + "\n";
 }
 
-/** The version text, which `-version` prints. */
+/** The version text, which `-version` prints: `gcheck 0.2.0 (commit 1a2b3c4)`. */
 export function versionText(program: string): string {
-  return `${program} ${VERSION}\n`;
+  return `${program} ${VERSION}${COMMIT === undefined ? "" : ` (commit ${COMMIT})`}\n`;
 }
 
 /** The reference's list of a program's flags, in Markdown: a line for each, ending in a newline. */

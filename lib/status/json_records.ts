@@ -6,6 +6,8 @@ import type { ActionResult, CheckResult } from "../batch/check.ts";
 import { parsePerformance } from "../batch/performance.ts";
 import type { RolloutStanding } from "../batch/progress.ts";
 import type { BatchLine, BatchState, MemberLine, NameConflict } from "./read_model.ts";
+import type { Target } from "../batch/target.ts";
+import { parseExpression, type TargetExpression } from "../batch/target_expression.ts";
 import { formatAddress } from "../address.ts";
 import type { Problem } from "../errors.ts";
 import { conflictText, memberStateName } from "./text/batch_status.ts";
@@ -24,6 +26,7 @@ import type {
   RolloutRecord,
   SentRecord,
   StateRecord,
+  TargetRecord,
 } from "./json_types.ts";
 import { type NodeResults, summaryNames } from "./node_results.ts";
 
@@ -145,6 +148,7 @@ export function memberRecord(member: MemberLine): MemberRecord {
     tags: member.tags,
     ...optional("facts", member.facts),
     gossipcheck: member.runsGossipcheck,
+    ...optional("version", member.version),
     ...optional("unsupported", member.unsupported),
     ...optional("degraded", member.degraded),
     ...optional("name_conflict", member.conflict && formatAddress(member.conflict)),
@@ -182,7 +186,7 @@ function stateRecord(state: BatchState): StateRecord {
   return {
     ...optional("origin", origin),
     ...(partial === true ? { partial } : {}),
-    target: { where: target.where ?? "", nodes: target.nodes ?? [] },
+    target: targetRecord(target),
     ...(expiresAtMs === undefined
       ? {}
       : { expires_at: expiresAtMs === 0 ? null : isoTime(expiresAtMs) }),
@@ -192,6 +196,23 @@ function stateRecord(state: BatchState): StateRecord {
     ...optional("name_conflicts", conflicts?.map(conflictRecord)),
     ...optional("unjoined_peers", state.unjoinedPeers),
   };
+}
+
+function targetRecord({ where, nodes = [] }: Target): TargetRecord {
+  const tags = where === undefined ? [] : tagConditions(parseExpression(where));
+  return { where: where ?? "", ...optional("tags", tags), nodes };
+}
+
+/** An expression as a list of `NAME=VALUE` and `NAME!=VALUE`; undefined if it has no such form. */
+function tagConditions(expression: TargetExpression): string[] | undefined {
+  if (expression.type === "all") {
+    const parts = expression.of.map(tagConditions);
+    return parts.every((part) => part !== undefined) ? parts.flat() : undefined;
+  }
+  if (expression.type !== "condition") return undefined;
+  const { name, operator, value } = expression;
+  const isTag = (operator === "=" || operator === "!=") && !/[=!]/.test(name);
+  return isTag ? [`${name}${operator}${value}`] : undefined;
 }
 
 function conflictRecord({ name, member, other }: NameConflict): ConflictRecord {

@@ -133,14 +133,27 @@ export interface ConflictRecord {
   readonly addresses: readonly [string, string];
 }
 
+/** The members that a batch is for; every field is empty for all members. */
+export interface TargetRecord {
+  /** The conditions, as in `-target`. */
+  readonly where: string;
+  /**
+   * The same conditions, each as `NAME=VALUE` or `NAME!=VALUE`; all must hold. Absent if `where`
+   * cannot be written so, as with `or`, `not` and other operators.
+   */
+  readonly tags?: readonly string[];
+  /** Node names, as in `-nodes`. */
+  readonly nodes: readonly string[];
+}
+
 /** The state of a batch as a whole. */
 export interface StateRecord {
   /** The node that collects its results; absent if it is not known any more. */
   readonly origin?: string;
   /** True if the daemon has only its own part: `origin` has the whole. */
   readonly partial?: true;
-  /** Conditions as in `-target`, and node names as in `-nodes`; both empty for all members. */
-  readonly target: { readonly where: string; readonly nodes: readonly string[] };
+  /** The members that it is for. */
+  readonly target: TargetRecord;
   /** When it expires, in ISO 8601, UTC; null for never. Absent after it has expired. */
   readonly expires_at?: string | null;
   readonly cancelled: boolean;
@@ -206,6 +219,11 @@ export interface MemberRecord {
   readonly facts?: Readonly<Record<string, string>>;
   /** Whether it takes batches. */
   readonly gossipcheck: boolean;
+  /**
+   * Its version of gossipcheck, such as `0.2.0`. Absent if it publishes none (version 0.1.0, or tags
+   * that leave no room), and for all members if the daemon that replied is of version 0.1.0.
+   */
+  readonly version?: string;
   /** Why it takes none although it runs gossipcheck: its version; absent for all others. */
   readonly unsupported?: string;
   /** The only transport that reaches it, `udp` or `tcp`; absent if both do. */

@@ -1,6 +1,7 @@
 /** How real daemons find each other, lose each other and say so. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import type { MemberRecord } from "../../lib/status/json_types.ts";
+import { VERSION } from "../../lib/version.ts";
 import { PATIENCE_MS, TestCluster, withCluster } from "../support/cluster.ts";
 import { freePort } from "../support/free_port.ts";
 import type { GossipcheckNode } from "../support/gossipcheck_node.ts";
@@ -30,6 +31,7 @@ Deno.test("list-members shows name, address, state, tags and who runs gossipchec
         state: "alive",
         tags: {},
         gossipcheck: true,
+        version: VERSION,
         self: true,
       },
       {
@@ -38,6 +40,7 @@ Deno.test("list-members shows name, address, state, tags and who runs gossipchec
         state: "alive",
         tags: { role: "web", zone: "b" },
         gossipcheck: true,
+        version: VERSION,
         self: false,
       },
     ]);

@@ -283,7 +283,7 @@ async function makeKeys(folder: string): Promise<void> {
 
 Deno.test("version and help need nothing and nobody", async () => {
   const version = await runCommand(gcheck("version"));
-  assertMatch(version.stdout, /^gcheck \d+\.\d+\.\d+\n$/);
+  assertMatch(version.stdout, /^gcheck \d+\.\d+\.\d+( \(commit [0-9a-f]{7,}(-dirty)?\))?\n$/);
   const help = await runCommand(gcheck("-h"));
   assertStringIncludes(help.stdout, "Usage: gcheck [flags] COMMAND");
   assertEquals([version.code, help.code, help.stderr], [0, 0, ""]);

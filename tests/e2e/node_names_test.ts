@@ -22,6 +22,7 @@ function daemonOf(names: readonly string[], output = ""): FakeDaemon {
     state: "alive",
     tags: {},
     runsGossipcheck: true,
+    version: "0.2.0",
     self: false,
   }));
   const action = {

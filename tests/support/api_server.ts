@@ -47,8 +47,9 @@ export class TestServer implements AsyncDisposable {
     token?: string;
     tokenFile?: string;
     bufferBytes?: number;
+    release?: string;
   } = {}) {
-    const { bufferBytes, token, tokenFile } = options;
+    const { bufferBytes, token, tokenFile, release } = options;
     this.network = new MemoryNetwork({
       names: new Map([["daemon.example", ["10.9.9.9", SERVER.host]]]),
       ...(bufferBytes === undefined ? {} : { bufferBytes }),
@@ -67,6 +68,7 @@ export class TestServer implements AsyncDisposable {
       timers: this.time,
       random: new Counter(),
       ...(token === undefined ? {} : { token: new TextEncoder().encode(token) }),
+      ...(release === undefined ? {} : { release }),
       ...(tokenFile === undefined ? {} : { tokenFile }),
     });
     this.#running = this.server.run();

@@ -34,7 +34,7 @@ export const HANDSHAKES: Readonly<Record<Handshake["type"], readonly Handshake[]
     },
   ],
   proof: [{ type: "proof" }, { type: "proof", proof: new Uint8Array(32) }],
-  welcome: [{ type: "welcome" }],
+  welcome: [{ type: "welcome" }, { type: "welcome", release: "0.2.0", proof: new Uint8Array(32) }],
   refused: [{ type: "refused", code: "version" }, { type: "refused", code: "unauthorised" }],
 };
 

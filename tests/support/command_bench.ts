@@ -88,7 +88,9 @@ export class CommandBench {
       interrupted: this.#interrupt.signal,
       client: {
         request: (source, options) => {
-          const request = typeof source === "function" ? source({ node: "desk" }) : source;
+          const request = typeof source === "function"
+            ? source({ node: "desk", release: "0.2.0" })
+            : source;
           return this.#answer(request, options.signal);
         },
       },

@@ -232,6 +232,7 @@ export const OUTPUT_CASES: Readonly<Record<string, OutputCase>> = {
           tags: { zone: "b", role: "web" },
           facts: { os: "debian", cores: "4" },
           runsGossipcheck: true,
+          version: "0.2.0",
           self: true,
         },
         {
@@ -240,6 +241,7 @@ export const OUTPUT_CASES: Readonly<Record<string, OutputCase>> = {
           state: "alive",
           tags: {},
           runsGossipcheck: true,
+          version: "0.10.1",
           degraded: "udp",
           self: false,
         },

@@ -164,6 +164,17 @@ function gossipcheckCell({ runsGossipcheck, unsupported }: MemberLine): string {
   return runsGossipcheck ? "yes" : "no";
 }
 
+const UNKNOWN_VERSION_HINT = "unknown: gossipcheckd 0.1.0 neither publishes nor shows versions\n";
+
+function hasUnknownVersion({ runsGossipcheck, version }: MemberLine): boolean {
+  return runsGossipcheck && version === undefined;
+}
+
+function versionCell(member: MemberLine): Cell {
+  if (hasUnknownVersion(member)) return { text: "unknown", style: "dim" };
+  return { text: printableCell(member.version ?? "") };
+}
+
 function membersText(members: readonly MemberLine[], options: OutputOptions): string {
   const whole = { whole: options.terminal !== true || options.verbose === true };
   const rows = members.map((member): Cell[] => [
@@ -171,6 +182,7 @@ function membersText(members: readonly MemberLine[], options: OutputOptions): st
     { text: printableCell(formatAddress(member.address)) },
     stateCell(member),
     { text: gossipcheckCell(member) },
+    versionCell(member),
     { text: printableCell(tagsText(member.tags), whole) },
     { text: member.self ? "this daemon" : "" },
   ]);
@@ -188,8 +200,12 @@ function membersText(members: readonly MemberLine[], options: OutputOptions): st
   ];
   return (rows.length === 0
     ? ""
-    : table(["NAME", "ADDRESS", "STATE", "GOSSIPCHECK", "TAGS", ""], { rows, ...options })) +
+    : table(["NAME", "ADDRESS", "STATE", "GOSSIPCHECK", "VERSION", "TAGS", ""], {
+      rows,
+      ...options,
+    })) +
     cutHint(rows, options) +
+    (members.some(hasUnknownVersion) ? UNKNOWN_VERSION_HINT : "") +
     [plural(members.length, "member"), parts.join(", ")].filter((part) => part !== "").join(": ") +
     "\n";
 }

@@ -1,0 +1,47 @@
+/**
+ * Compatibility of `gcheck` with daemons of other releases.
+ *
+ * The protocol grows by additions, under the same `CLIENT_PROTOCOL_VERSION`. A daemon ignores the
+ * fields of a request that it does not know, so `gcheck` must not send them: the daemon names its
+ * release in `welcome`, and `gcheck` compares it with the release that its request needs. In the other
+ * direction, a daemon may add fields and error codes to its replies, but may send a new type of reply
+ * or a new state only in answer to a request or a field that is as new.
+ * @module
+ */
+import { compareValues } from "../batch/target_values.ts";
+import type { Request } from "./protocol.ts";
+
+/** The release of a daemon that names none. */
+export const FIRST_RELEASE = "0.1.0";
+
+/**
+ * The first release whose daemon knows each request (`type`) and each of its fields. A new request
+ * or field fails the type check until it is listed here.
+ */
+const SINCE: { readonly [R in Request as R["type"]]: Readonly<Record<keyof R, string>> } = {
+  check: {
+    type: "0.1.0",
+    order: "0.1.0",
+    limit: "0.1.0",
+    rollout: "0.1.0",
+    aliveOnly: "0.1.0",
+    wait: "0.1.0",
+  },
+  members: { type: "0.1.0" },
+  batches: { type: "0.1.0" },
+  results: { type: "0.1.0", batchId: "0.1.0", wait: "0.1.0" },
+  cancel: { type: "0.1.0", batchId: "0.1.0" },
+};
+
+/** The oldest release whose daemon knows a request and all the fields that it sets. */
+export function releaseNeededBy(request: Request): string {
+  const fields: Readonly<Record<string, unknown>> = request;
+  return Object.entries(SINCE[request.type])
+    .filter(([field]) => fields[field] !== undefined)
+    .reduce((needed, [, since]) => isOlder(needed, since) ? since : needed, FIRST_RELEASE);
+}
+
+/** Whether `release` precedes `other`. A release that is no version number precedes all. */
+export function isOlder(release: string, other: string): boolean {
+  return (compareValues(release, other) ?? -1) < 0;
+}

@@ -1,0 +1,92 @@
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { encode } from "@std/msgpack";
+import {
+  answerDone,
+  collect,
+  Counter,
+  hear,
+  hello,
+  MEMBERS,
+  say,
+  SERVER,
+  TestServer,
+} from "../../tests/support/api_server.ts";
+import { MemoryNetwork } from "../../tests/support/memory_network.ts";
+import { VirtualTime } from "../../tests/support/virtual_time.ts";
+import { UnreachableError } from "../errors.ts";
+import { VERSION } from "../version.ts";
+import { Client } from "./client.ts";
+import { decodeReply, encodeReply } from "./codec.ts";
+import { isOlder } from "./compatibility.ts";
+import { encodeFrame, readFrame } from "./frames.ts";
+import type { Handshake } from "./protocol.ts";
+
+Deno.test("releases are ordered by their numbers", () => {
+  assertEquals(isOlder("0.9.0", "0.10.0"), true);
+  assertEquals(isOlder("1.0.0", "0.10.0"), false);
+  assertEquals(isOlder("0.2.0", "0.2.0"), false);
+  assertEquals(isOlder("nightly", "0.1.0"), true);
+});
+
+Deno.test("gcheck learns the daemon's release, and works with a later one", async () => {
+  for (const token of [{}, { token: "secret" }]) {
+    await using served = new TestServer({ ...token, release: "7.0.0" });
+    const replies = await collect(
+      served.client(token).request(({ release }) => {
+        assertEquals(release, "7.0.0");
+        return MEMBERS;
+      }),
+    );
+    assertEquals(replies, [{ type: "done" }]);
+  }
+});
+
+Deno.test("a request that the daemon is too old for is not sent, and names the version", async () => {
+  let handled = 0;
+  const handle = () => (handled++, answerDone());
+  await using served = new TestServer({ release: "0.0.9", handle });
+  const asking = () => collect(served.client().request(MEMBERS));
+  const error = await assertRejects(asking, UnreachableError);
+  assertEquals(
+    error.message,
+    "the gossipcheckd at 127.0.0.1:5924 is version 0.0.9, and this command needs 0.1.0 or later: " +
+      "upgrade the daemon and restart it",
+  );
+  assertEquals([error.exitStatus, handled], [4, 0]);
+});
+
+Deno.test("a daemon that names no release is 0.1.0", async () => {
+  const network = new MemoryNetwork();
+  const listener = network.listenStreams(SERVER);
+  const [timers, random] = [new VirtualTime(), new Counter()];
+  const client = new Client({ network, timers, random, server: SERVER, timeoutMs: 5_000 });
+  const asking = collect(client.request(({ release }) => {
+    assertEquals(release, "0.1.0");
+    return MEMBERS;
+  }));
+  const stream = (await listener.accept())!;
+  await hear(stream);
+  await say(stream, { ...hello(), node: "old" } as Handshake);
+  await hear(stream);
+  await say(stream, { type: "welcome" });
+  await readFrame(stream, { maxBytes: 1024 });
+  await stream.write(encodeFrame(encodeReply({ type: "settled" })));
+  assertEquals(await asking, [{ type: "settled" }]);
+});
+
+Deno.test("a daemon names its version when it refuses a request of a later release", async () => {
+  await using served = new TestServer();
+  const stream = await served.connect();
+  await say(stream, hello());
+  await hear(stream);
+  await say(stream, { type: "proof" });
+  await hear(stream);
+  await stream.write(encodeFrame(encode({ type: "schedules" })));
+  const reply = decodeReply((await readFrame(stream, { maxBytes: 1024 }))!);
+  assertStringIncludes(reply.type === "error" ? reply.message : "", `is version ${VERSION}`);
+});
+
+Deno.test("an error with a code of a later release keeps its message", () => {
+  const reply = encode({ type: "error", code: "forbidden", message: "role view", role: "view" });
+  assertEquals(decodeReply(reply), { type: "error", code: "refused", message: "role view" });
+});
