@@ -1,12 +1,13 @@
 /**
- * Callbacks for the end of an abort signal on which thousands of checks may wait. An `AbortSignal`
- * compares each new listener with all that it has.
+ * Helpers for abort signals on which thousands of checks may wait. `addEventListener` compares each new
+ * listener with all others, so they share one listener.
  * @module
  */
+import type { Timers } from "./runtime.ts";
 
 const WAITING = new WeakMap<AbortSignal, Set<() => void>>();
 
-/** Calls back once when a signal that has not aborted yet aborts. Returns how to end that. */
+/** Calls back once when a signal that has not aborted yet aborts. Returns a function that cancels that. */
 export function onAbort(signal: AbortSignal, callback: () => void): () => void {
   const waiting = WAITING.get(signal) ?? new Set();
   if (!WAITING.has(signal)) {
@@ -16,4 +17,46 @@ export function onAbort(signal: AbortSignal, callback: () => void): () => void {
   }
   waiting.add(callback);
   return () => void waiting.delete(callback);
+}
+
+/** Why a run was ended early, for results. */
+export function abortReason({ reason }: AbortSignal): string {
+  return typeof reason === "string" ? reason : "cancelled";
+}
+
+/** Waits for `delayMs`, or until the signal aborts. */
+export async function pause(delayMs: number, timers: Timers, signal: AbortSignal): Promise<void> {
+  const ended = Promise.withResolvers<void>();
+  const cancelTimer = timers.after(delayMs, ended.resolve);
+  const removeListener = onAbort(signal, ended.resolve);
+  await ended.promise;
+  cancelTimer();
+  removeListener();
+}
+
+/**
+ * A signal that aborts when one of its sources does, until it is disposed of. Unlike
+ * `AbortSignal.any`, it removes its listener from a source that lives as long as the daemon.
+ */
+export class LinkedAbort implements Disposable {
+  readonly #controller = new AbortController();
+  readonly #unlink: readonly (() => void)[];
+
+  constructor(sources: readonly (AbortSignal | undefined)[]) {
+    this.#unlink = sources.filter((source) => source !== undefined).map((source) => {
+      const forward = () => this.#controller.abort(source.reason);
+      if (source.aborted) forward();
+      return onAbort(source, forward);
+    });
+  }
+
+  /** Aborts with the reason of the first source that does. */
+  get signal(): AbortSignal {
+    return this.#controller.signal;
+  }
+
+  /** Stops listening to the sources. */
+  [Symbol.dispose](): void {
+    for (const unlink of this.#unlink) unlink();
+  }
 }

@@ -6,13 +6,11 @@ import { type Check, type CheckResult, isSuccess, type Outcome, resultOf } from 
 import { HostError } from "../errors.ts";
 import { CHECK_TIMEOUT_MS } from "../limits.ts";
 import type { Host } from "../host.ts";
-import { onAbort } from "../on_abort.ts";
+import { abortReason, onAbort, pause } from "../on_abort.ts";
 import type { Clock, Timers } from "../runtime.ts";
-import type { CheckType, ProbeOutcome } from "./check_type.ts";
+import type { CheckType, OriginView, ProbeOutcome } from "./check_type.ts";
 import { environmentOf } from "./environment.ts";
 import { errorOutcome, withShortReason } from "./outcomes.ts";
-import { abortReason, pause } from "./recheck.ts";
-import type { RunOptions } from "./run_options.ts";
 import type { Slot } from "./slots.ts";
 
 /** Why the signal of each probe aborts; to make an error for each takes longer than most probes. */
@@ -24,7 +22,14 @@ export interface Probe {
   readonly type: CheckType;
   /** If it aborts, the outcome is `skipped`. */
   readonly stopping: AbortSignal;
-  readonly options: Pick<RunOptions, "onCommandStarting" | "node" | "batchId" | "origin">;
+  readonly options: {
+    /** The name of this node and the id of the run, for the environment of commands. */
+    readonly node: string;
+    readonly batchId: string;
+    readonly origin?: OriginView | undefined;
+    /** Called before the check runs a command. If it raises `HostError`, the outcome is `error`. */
+    beforeCommand?(command: string): void;
+  };
   /** Released if a file system does not answer. */
   readonly slot: Slot;
 }
@@ -45,7 +50,6 @@ export interface ProberOptions {
 export class Prober {
   readonly #options: ProberOptions;
 
-  /** Keeps no state of its own. */
   constructor(options: ProberOptions) {
     this.#options = options;
   }
@@ -62,7 +66,7 @@ export class Prober {
     let found = await this.find(probe);
     for (let attempt = 1; attempt < attempts && mayChange(found.outcome); attempt++) {
       slot.release();
-      await pause(delayMs, { timers, stopping });
+      await pause(delayMs, timers, stopping);
       if (!await slot.take(stopping)) break;
       const next = await this.find(probe);
       // What was found before says more than that the node stopped.
@@ -100,7 +104,7 @@ export class Prober {
     };
     const look = async () => {
       const command = type.commandOf?.(check.fields);
-      if (command !== undefined) options.onCommandStarting?.(check, command);
+      if (command !== undefined) options.beforeCommand?.(command);
       return await type.probe(check.fields, context);
     };
     look().then(answer.resolve, (error) => answer.resolve(errorOutcome(error)));

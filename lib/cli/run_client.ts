@@ -47,14 +47,14 @@ function localRunner(clock: DenoClock, timers: DenoTimers): LocalRunner {
   return {
     async run(sent, options) {
       const { gatherFacts } = await import("../checks/facts.ts");
-      const { Runner } = await import("../checks/runner.ts");
+      const { Runner } = await import("../run/runner.ts");
       const { fillChecks } = await import("../checks/variables/node.ts");
       const looking = await on();
       const asksFacts = sent.some(({ templates }) => templates !== undefined);
       const checks = fillChecks(sent, asksFacts ? { facts: await gatherFacts(looking.host) } : {});
       const maxParallel = PARALLEL_PER_CORE * navigator.hardwareConcurrency;
       const runner = new Runner({ ...looking, maxParallel });
-      return await runner.run({ checks, node: "", batchId: "", actions: false, ...options });
+      return await runner.run({ checks, mode: "look", ...options });
     },
     async describe(thing) {
       const { presentCheck } = await import("../checks/present_state.ts");

@@ -3,94 +3,81 @@
  * @module
  */
 import type { Batch } from "../batch/batch.ts";
-import { type BatchBody, type ReadBody, readBody } from "../batch/body.ts";
-import {
-  type Check,
-  type CheckResult,
-  isRechecked,
-  isSuccess,
-  type Outcome,
-  resultOf,
-} from "../batch/check.ts";
+import { type ReadBody, readBody } from "../batch/body.ts";
+import { type Check, type CheckResult, type Outcome, resultOf } from "../batch/check.ts";
 import type { BatchId } from "../batch/id.ts";
 import type { KeyOperation } from "../batch/key_operation.ts";
+import type { DoneProgress } from "../batch/progress.ts";
 import { encodeReport, type Report, reportPassed } from "../batch/report.ts";
 import type { OriginView } from "../checks/check_type.ts";
-import { type DetachedCheck, detachedId } from "../checks/detached.ts";
-import type { ResumeOptions, RunOptions } from "../checks/run_options.ts";
 import { fillChecks, type NodeValues } from "../checks/variables/node.ts";
 import { HostError, StoreError } from "../errors.ts";
-import { STATE_GRACE_MS } from "../limits.ts";
-import type { BatchAccepted, BatchReleased, LocalReport } from "../gossip/types.ts";
+import type { LocalReport } from "../gossip/types.ts";
+import type { DetachedActions } from "../host.ts";
 import type { BatchStore, JournalRecord } from "../journal/batch_store.ts";
 import type { ResumableRun } from "../journal/interrupted.ts";
-import { ANNOUNCE_TIMEOUT_MS, RETURN_GRACE_MS } from "../limits.ts";
-import type { DoneProgress } from "../batch/progress.ts";
+import { ANNOUNCE_TIMEOUT_MS, RETURN_GRACE_MS, STATE_GRACE_MS } from "../limits.ts";
+import { detachedId } from "../run/detached.ts";
+import type { Runner } from "../run/runner.ts";
+import type { RunContext } from "../run/types.ts";
+import type { Clock, Timers } from "../runtime.ts";
+import type { Trust } from "../trust/trust.ts";
+import type { DaemonEvents } from "./events.ts";
 import { UnstoredReports } from "./unstored_reports.ts";
-import type { DetachedActions } from "../host.ts";
-import type { Clock, Log, Timers } from "../runtime.ts";
-import type { RunRules } from "../trust/run_rules.ts";
 
 /** Why a run is ended early: the reason in its results. */
-export type StopReason = "the batch was cancelled" | "this node is stopping";
+type StopReason = "the batch was cancelled" | "this node is stopping";
 
 /** Options of `BatchRuns`. */
 export interface BatchRunsOptions {
-  /** Name of this node, in the environment of actions. */
-  readonly node: string;
-  /** The nodes that sent the batches, for their checks. */
+  readonly events: DaemonEvents;
+  /** The nodes that sent the batches, as checks see them. */
   readonly origins: { of(batch: Batch): OriginView };
-  /** Runs checks and actions. */
-  readonly runner: {
-    run(options: RunOptions): Promise<readonly CheckResult[]>;
-    resume(detached: DetachedCheck, options: ResumeOptions): Promise<CheckResult | undefined>;
-  };
-  /** What checks are filled in with here. Default: nothing. */
+  readonly runner: Pick<Runner, "run" | "resume">;
+  /** The values of this node that are filled into checks. Default: none. */
   readonly values?: () => NodeValues;
   /** The records of detached actions; absent without a state directory. */
-  readonly detached?: Pick<DetachedActions, "remove"> | undefined;
+  readonly detached?: Pick<DetachedActions, "remove" | "keepOnly"> | undefined;
   /** Runs key operations on this node's keyring. */
   readonly keys: { run(operation: KeyOperation, batchId: BatchId): Promise<Report> };
-  /** Applies the rules of this node, and writes the audit log. */
-  readonly rules: Pick<RunRules, keyof RunRules>;
-  /** The journal. */
+  readonly trust: Pick<Trust, "authorize" | "contextOf">;
+  /** Whether this node's own client sent a batch. */
+  readonly isOwn: (batchId: BatchId) => boolean;
   readonly store: Pick<BatchStore, "keep">;
   /** Passes a report of this node to dissemination. */
   readonly report: (batchId: BatchId, report: LocalReport) => void;
-  /** Measures durations. */
   readonly clock: Clock;
-  /** For the timeouts of `drain` and `reportsSettled`. */
   readonly timers: Timers;
-  readonly log: Log;
 }
 
-/** One batch to run. */
-interface RunStart {
-  readonly batch: Batch;
-  readonly body: ReadBody;
-  /** Ends the run if it aborts. */
-  readonly signal: AbortSignal;
-}
+/** Makes the report on a batch; `undefined` if detached actions still run when this node stops. */
+type Work = (signal: AbortSignal) => Promise<Report | undefined>;
 
-interface Run {
-  readonly abort: AbortController;
-  readonly ended: Promise<void>;
-}
-
-/** Runs batches, any number at once; the runner limits how many checks run at once. */
+/**
+ * Runs each batch that dissemination accepts for this node or releases, any number at once, and
+ * reports on it. The runner limits how many checks run at once.
+ */
 export class BatchRuns {
   readonly #options: BatchRunsOptions;
-  readonly #runs = new Map<BatchId, Run>();
+  readonly #runs = new Map<BatchId, { abort: AbortController; ended: Promise<void> }>();
+  /** Batches whose reports the origin has not acknowledged. */
   readonly #unsettled = new Set<BatchId>();
   readonly #unstored: UnstoredReports;
-  /** Called when the origin knows that this node may be away. */
-  readonly #announced = new Map<BatchId, () => void>();
   #allSettled: (() => void) | undefined;
 
-  /** Runs nothing before `begin`. */
   constructor(options: BatchRunsOptions) {
     this.#options = options;
     this.#unstored = new UnstoredReports(options);
+    const { events } = options;
+    events.on("batch_accepted", ({ batch, body, targeted, cancelled }) => {
+      if (targeted) this.#begin(batch, body, cancelled);
+    });
+    events.on("batch_released", ({ batch, cancelled }) => {
+      this.#begin(batch, readBody(batch.body), cancelled);
+    });
+    events.on("batch_cancelled", ({ batchId }) => this.#stop(batchId, "the batch was cancelled"));
+    events.on("report_confirmed", ({ batchId }) => this.#settled(batchId));
+    events.on("report_abandoned", ({ batchId }) => this.#settled(batchId));
   }
 
   /** Number of batches that are running. */
@@ -99,35 +86,22 @@ export class BatchRuns {
   }
 
   /**
-   * Runs a batch that dissemination has accepted or released. If it was cancelled already, its
-   * checks are reported as skipped.
+   * Waits for the detached actions that an earlier session of the daemon started, and reports on
+   * their batches. Starts nothing of them. Removes the records of all other detached actions.
    */
-  begin(event: BatchAccepted | BatchReleased, body: ReadBody): void {
-    const { batch, cancelled } = event;
-    const abort = new AbortController();
-    if (cancelled) abort.abort("the batch was cancelled" satisfies StopReason);
-    const ended = this.#run({ batch, body, signal: abort.signal });
-    this.#runs.set(batch.id, { abort, ended });
-  }
-
-  /**
-   * Goes on with a batch whose detached actions an earlier session of the daemon has started: waits
-   * for them, and reports. Nothing of the batch is started.
-   */
-  resume(run: ResumableRun, options: { readonly cancelled: boolean }): void {
-    const abort = new AbortController();
-    if (options.cancelled) abort.abort("the batch was cancelled" satisfies StopReason);
-    this.#runs.set(run.batch.id, { abort, ended: this.#resume(run, abort.signal) });
-  }
-
-  /** To be called when the origin knows that this node may be away. */
-  detachedConfirmed(batchId: BatchId): void {
-    this.#announced.get(batchId)?.();
-  }
-
-  /** Ends the run of a batch: running actions are killed, and no more checks start. */
-  stop(batchId: BatchId, reason: StopReason): void {
-    this.#runs.get(batchId)?.abort.abort(reason);
+  resume(runs: readonly ResumableRun[], isCancelled: (batchId: BatchId) => boolean): void {
+    const { events, detached, report } = this.#options;
+    const ids = runs.flatMap((run) =>
+      run.detached.map(({ index }) => detachedId(run.batch.id, index))
+    );
+    void detached?.keepOnly(new Set(ids));
+    for (const run of runs) {
+      const { batch } = run;
+      events.publish({ type: "batch_resumed", batchId: batch.id, actions: run.detached.length });
+      report(batch.id, awayReport(run.detached.map(({ check }) => check)));
+      const work: Work = (signal) => this.#resumeChecks(run, signal);
+      this.#track(batch, readBody(batch.body), isCancelled(batch.id), work);
+    }
   }
 
   /** The report on a batch that has ended here, if the journal could not store it yet. */
@@ -144,7 +118,7 @@ export class BatchRuns {
     const late = Promise.withResolvers<void>();
     let isLate = false;
     const cancelStop = timers.after(graceMs, () => {
-      for (const batchId of this.#runs.keys()) this.stop(batchId, "this node is stopping");
+      for (const batchId of this.#runs.keys()) this.#stop(batchId, "this node is stopping");
     });
     const cancelLate = timers.after(graceMs + STATE_GRACE_MS, () => {
       isLate = true;
@@ -159,12 +133,6 @@ export class BatchRuns {
     this.#unstored.close();
   }
 
-  /** To be called when the origin has acknowledged a report, or the report was abandoned. */
-  reportSettled(batchId: BatchId): void {
-    this.#unsettled.delete(batchId);
-    if (this.#unsettled.size === 0) this.#allSettled?.();
-  }
-
   /** Waits until all reports are settled, at most `timeoutMs`. */
   async reportsSettled(timeoutMs: number): Promise<void> {
     if (this.#unsettled.size === 0) return;
@@ -174,87 +142,142 @@ export class BatchRuns {
     });
   }
 
-  async #run(start: RunStart): Promise<void> {
-    const { batch } = start;
-    const startedMs = this.#options.clock.nowMs();
+  /** If the batch was cancelled already, its checks are reported as skipped. */
+  #begin(batch: Batch, body: ReadBody, cancelled: boolean): void {
     this.#options.report(batch.id, { state: "running" });
-    await this.#finish(batch, { body: start.body, found: await this.#report(start), startedMs });
+    this.#track(batch, body, cancelled, (signal) => this.#execute(batch, body, signal));
   }
 
-  async #resume({ batch, results, detached }: ResumableRun, signal: AbortSignal): Promise<void> {
-    const { clock, node, report, rules, runner, store, values } = this.#options;
+  #track(batch: Batch, body: ReadBody, cancelled: boolean, work: Work): void {
+    const abort = new AbortController();
+    if (cancelled) abort.abort("the batch was cancelled" satisfies StopReason);
+    this.#runs.set(batch.id, {
+      abort,
+      ended: this.#complete(batch, body, () => work(abort.signal)),
+    });
+  }
+
+  /** Kills the running actions of a batch, and starts no more of its checks. */
+  #stop(batchId: BatchId, reason: StopReason): void {
+    this.#runs.get(batchId)?.abort.abort(reason);
+  }
+
+  #settled(batchId: BatchId): void {
+    this.#unsettled.delete(batchId);
+    if (this.#unsettled.size === 0) this.#allSettled?.();
+  }
+
+  /** Does the work of a batch, then stores its report and sends it. */
+  async #complete(batch: Batch, body: ReadBody, work: () => ReturnType<Work>): Promise<void> {
+    const { clock, events, report } = this.#options;
+    const { id: batchId } = batch;
     const startedMs = clock.nowMs();
-    const timeouts = detached.map(({ check }) => check.actionTimeoutMs);
-    report(batch.id, { state: "detached", awayMs: awayMs(timeouts) });
-    const ended = await Promise.all(detached.map(async ({ check: sent, index, found }) => {
-      const [check = sent] = fillChecks([sent], values?.() ?? {});
-      const result = await runner.resume({ batchId: batch.id, check, index, found }, {
-        ...{ node, origin: this.#options.origins.of(batch), signal },
-        onCommandStarting: ({ name }, command) =>
-          rules.commandStarting(batch, { check: name, command }),
-        onActionEnded: (result) => rules.actionEnded(batch, { check, result }),
-      });
-      if (result === undefined) return undefined;
-      rules.checkEnded(batch, { check, result });
-      store.keep({ type: "check_ended", batchId: batch.id, result });
-      return result;
-    }));
-    const found = ended.includes(undefined) ? undefined : {
-      type: "checks" as const,
-      results: results.map((result) => ended.find((one) => one?.check === result.check) ?? result),
-    };
-    await this.#finish(batch, { body: readBody(batch.body), found, startedMs });
-  }
-
-  /** Reports on a batch; without a report, leaves it to the next session of the daemon. */
-  async #finish(
-    batch: Batch,
-    { body, found, startedMs }: {
-      readonly body: ReadBody;
-      readonly found: Report | undefined;
-      readonly startedMs: number;
-    },
-  ): Promise<void> {
-    const { clock, report, log } = this.#options;
+    const found = await work();
     const durationMs = Math.round(clock.nowMs() - startedMs);
     if (found === undefined) {
-      this.#runs.delete(batch.id);
-      const message =
-        `batch ${batch.id} goes on: a detached action runs while this node is stopped`;
-      return log.write("info", "batch_handed_over", message);
+      this.#runs.delete(batchId);
+      return events.publish({ type: "batch_handed_over", batchId });
     }
     const passed = reportPassed(found);
     const ended = { batch, passed, report: encodeReport(found) };
     const stored = async () => {
-      await this.#removeDetached(batch.id, body);
-      report(batch.id, { state: "done", passed, report: ended.report });
+      await this.#removeDetached(batchId, body);
+      report(batchId, { state: "done", passed, report: ended.report });
     };
-    this.#unsettled.add(batch.id);
+    this.#unsettled.add(batchId);
     const failure = await this.#record({ type: "finished", ...ended });
     if (failure === undefined) await stored();
     else {
       // After a crash now, the node would run the batch again, or report on it as interrupted.
-      report(batch.id, { state: "provisional", passed, report: ended.report });
+      report(batchId, { state: "provisional", passed, report: ended.report });
       this.#unstored.add(ended, () => void stored());
     }
-    this.#runs.delete(batch.id);
-    log.write("info", "batch_done", `ran batch ${batch.id}`, { ...summaryOf(found), durationMs });
+    this.#runs.delete(batchId);
+    events.publish({ type: "batch_done", batchId, report: found, durationMs });
   }
 
-  /** Tells the origin that this node may be away; resolves when it knows, or after a while. */
-  async #announce(batchId: BatchId, { actionTimeoutMs }: Check): Promise<void> {
-    const { report, timers } = this.#options;
+  async #execute(batch: Batch, body: ReadBody, signal: AbortSignal): Promise<Report | undefined> {
+    const { keys, runner, trust } = this.#options;
+    try {
+      trust.authorize(batch);
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+      return uniformReport(body, { status: "error", reason: error.message });
+    }
+    switch (body.type) {
+      case "unreadable":
+        return uniformReport(body, {
+          status: "error",
+          reason: `unsupported: this node cannot read the batch: ${body.reason}`,
+        });
+      case "keys":
+        if (!signal.aborted) return await keys.run(body.operation, batch.id);
+        return uniformReport(body, { status: "skipped", reason: String(signal.reason) });
+      case "checks":
+      case "dry_run": {
+        const checks = this.#filled(body.checks);
+        const mode = body.type === "checks" ? "repair" : "dry_run";
+        const results = await runner.run({ ...this.#contextOf(batch, signal), checks, mode });
+        return results.length === checks.length ? { type: "checks", results } : undefined;
+      }
+      default:
+        return body satisfies never;
+    }
+  }
+
+  async #resumeChecks(run: ResumableRun, signal: AbortSignal): Promise<Report | undefined> {
+    const context = this.#contextOf(run.batch, signal);
+    const ended = await Promise.all(run.detached.map((detached) => {
+      const [check = detached.check] = this.#filled([detached.check]);
+      return this.#options.runner.resume({ ...detached, check }, context);
+    }));
+    if (ended.includes(undefined)) return undefined;
+    const final = (result: CheckResult) =>
+      ended.find((one) => one?.check === result.check) ?? result;
+    return { type: "checks", results: run.results.map(final) };
+  }
+
+  #filled(checks: readonly Check[]): readonly Check[] {
+    return fillChecks(checks, this.#options.values?.() ?? {});
+  }
+
+  #contextOf(batch: Batch, signal: AbortSignal): RunContext {
+    const { isOwn, origins, store, trust } = this.#options;
+    const actionStarting = async (check: Check, found: CheckResult) => {
+      if (check.detach) await this.#announceAbsence(batch.id, check);
+      const detached = check.detach && { detached: found };
+      const why = await this.#record({
+        type: "action_starting",
+        batch,
+        check: check.name,
+        ...detached,
+      });
+      if (why === undefined) return;
+      throw new StoreError(`not started: this node could not record the start: ${why}`);
+    };
+    const keep = (result: CheckResult) =>
+      store.keep({ type: "check_ended", batchId: batch.id, result });
+    return {
+      ...trust.contextOf(batch, isOwn(batch.id)),
+      id: batch.id,
+      origin: origins.of(batch),
+      journal: { actionStarting, keep },
+      signal,
+    };
+  }
+
+  /** Reports that this node may be away; resolves when the origin acknowledges that, or at a timeout. */
+  async #announceAbsence(batchId: BatchId, check: Check): Promise<void> {
+    const { events, report, timers } = this.#options;
     const known = Promise.withResolvers<void>();
-    const earlier = this.#announced.get(batchId);
-    this.#announced.set(batchId, () => {
-      earlier?.();
-      known.resolve();
+    const unsubscribe = events.on("detached_confirmed", (event) => {
+      if (event.batchId === batchId) known.resolve();
     });
     const cancel = timers.after(ANNOUNCE_TIMEOUT_MS, known.resolve);
-    report(batchId, { state: "detached", awayMs: awayMs([actionTimeoutMs]) });
+    report(batchId, awayReport([check]));
     await known.promise;
     cancel();
-    this.#announced.delete(batchId);
+    unsubscribe();
   }
 
   /** Writes a record; resolves with the reason if it could not be written. */
@@ -267,117 +290,15 @@ export class BatchRuns {
   async #removeDetached(batchId: BatchId, body: ReadBody): Promise<void> {
     if (body.type !== "checks") return;
     for (const [index, { detach }] of body.checks.entries()) {
-      if (detach) await this.#options.detached?.remove(detachedId({ batchId, index }));
+      if (detach) await this.#options.detached?.remove(detachedId(batchId, index));
     }
-  }
-
-  /** The report on a batch; `undefined` if detached actions still ran when this node stopped. */
-  async #report(start: RunStart): Promise<Report | undefined> {
-    const { batch, body, signal } = start;
-    const refusal = this.#refusal(start);
-    if (refusal !== undefined) return uniformReport(body, { status: "error", reason: refusal });
-    switch (body.type) {
-      case "unreadable":
-        return uniformReport(body, {
-          status: "error",
-          reason: `unsupported: this node cannot read the batch: ${body.reason}`,
-        });
-      case "keys":
-        if (!signal.aborted) return await this.#options.keys.run(body.operation, batch.id);
-        return uniformReport(body, { status: "skipped", reason: String(signal.reason) });
-      case "checks":
-      case "dry_run":
-        return await this.#runChecks(start, body);
-      default:
-        return body satisfies never;
-    }
-  }
-
-  /** Why the batch is not allowed to run; `undefined` if it is. */
-  #refusal({ batch }: RunStart): string | undefined {
-    try {
-      this.#options.rules.starting(batch);
-      return undefined;
-    } catch (error) {
-      if (!(error instanceof HostError)) throw error;
-      return error.message;
-    }
-  }
-
-  async #runChecks(
-    start: RunStart,
-    { type, checks: sent }: BatchBody & { readonly type: "checks" | "dry_run" },
-  ): Promise<Report | undefined> {
-    const { node, origins, runner, rules, store, values } = this.#options;
-    const checks = fillChecks(sent, values?.() ?? {});
-    const { batch, signal } = start;
-    const named = ({ check }: CheckResult) => checks.find(({ name }) => name === check);
-    let handedOver = false;
-    const results = await runner.run({
-      ...{ checks, node, batchId: batch.id, origin: origins.of(batch), signal },
-      actions: type === "checks",
-      ...(type === "dry_run" && { dryRun: { refusal: rules.actionsRefusal(batch) } }),
-      onCommandStarting: ({ name }, command) =>
-        rules.commandStarting(batch, { check: name, command }),
-      onActionStarting: (check, found) => this.#actionStarting(start, { check, found }),
-      onHandedOver: () => {
-        handedOver = true;
-      },
-      onActionEnded: (result) => {
-        const check = named(result);
-        rules.actionEnded(batch, { check, result });
-        // If the check does not run again, the final result follows at once. A detached action's
-        // end is on record: the next session of the daemon runs the check again.
-        if (check === undefined || !isRechecked(check, result.action) || check.detach) return;
-        store.keep({ type: "check_ended", batchId: batch.id, result });
-      },
-      // Replaced by the result, or removed by the record of the action's start.
-      onActionWaiting: (result) => store.keep({ type: "check_ended", batchId: batch.id, result }),
-      onResult: (result) => {
-        rules.checkEnded(batch, { check: named(result), result });
-        store.keep({ type: "check_ended", batchId: batch.id, result });
-      },
-    });
-    return handedOver ? undefined : { type: "checks", results };
-  }
-
-  /**
-   * Records that an action starts, and resolves when the record is durable. Rejects with
-   * `HostError` if a rule forbids the action, with `StoreError` if it could not be recorded; the
-   * action must then not start. Before a detached action, the origin is told that this node may be
-   * away.
-   */
-  async #actionStarting(
-    { batch, signal }: RunStart,
-    { check, found }: { readonly check: Check; readonly found: CheckResult },
-  ): Promise<void> {
-    this.#options.rules.actionStarting(batch, check);
-    if (check.detach && !signal.aborted) await this.#announce(batch.id, check);
-    const why = await this.#record({
-      type: "action_starting",
-      batch,
-      check: check.name,
-      ...(check.detach && { detached: found }),
-    });
-    if (why === undefined) return;
-    throw new StoreError(`not started: this node could not record the start: ${why}`);
   }
 }
 
-/** How long a node may be away whose detached actions have these timeouts. */
-function awayMs(timeoutsMs: readonly number[]): number {
-  return Math.max(0, ...timeoutsMs) + RETURN_GRACE_MS;
-}
-
-/** What the log says of a report. */
-function summaryOf(report: Report): Readonly<Record<string, number | string>> {
-  if (report.type !== "checks") return { outcome: report.outcome.status };
-  return {
-    checks: report.results.length,
-    notPassing: report.results.filter(({ outcome }) => !isSuccess(outcome)).length,
-    repaired: report.results.filter(({ outcome }) => outcome.status === "repaired").length,
-    actions: report.results.filter(({ action }) => action !== undefined).length,
-  };
+/** The report that this node may be away while the detached actions of these checks run. */
+function awayReport(checks: readonly Check[]): LocalReport {
+  const timeoutsMs = checks.map(({ actionTimeoutMs }) => actionTimeoutMs);
+  return { state: "detached", awayMs: Math.max(0, ...timeoutsMs) + RETURN_GRACE_MS };
 }
 
 /** A report with the same outcome for all checks of a batch. */

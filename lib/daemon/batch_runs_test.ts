@@ -8,9 +8,11 @@ import type { CheckResult } from "../batch/check.ts";
 import type { BatchId } from "../batch/id.ts";
 import type { KeyOperation } from "../batch/key_operation.ts";
 import { decodeReport, type Report } from "../batch/report.ts";
-import type { RunOptions } from "../checks/run_options.ts";
+import type { Run } from "../run/types.ts";
 import { HostError, StoreError } from "../errors.ts";
 import type { BatchAccepted, BatchReleased, LocalReport } from "../gossip/types.ts";
+import { EventBus } from "../event_bus.ts";
+import type { DaemonEvents } from "./events.ts";
 import { BatchRuns, type BatchRunsOptions } from "./batch_runs.ts";
 
 const PASS: CheckResult = { check: "a", outcome: { status: "pass" }, durationMs: 1 };
@@ -24,31 +26,24 @@ function accepted(id: BatchId, fields: Partial<BatchAccepted> = {}): BatchAccept
   return { type: "batch_accepted", batch: checkBatch({ id }), ...rest, ...fields };
 }
 
-const NO_RULES: BatchRunsOptions["rules"] = {
-  starting() {},
-  commandStarting() {},
-  actionsRefusal: () => undefined,
-  actionStarting() {},
-  actionEnded() {},
-  checkEnded() {},
-};
-
 /** Runs that the test ends, and their reports. */
-function bench(options: Partial<Pick<BatchRunsOptions, "store" | "rules">> = {}) {
+function bench(options: Partial<Pick<BatchRunsOptions, "store" | "trust">> = {}) {
   const time = new VirtualTime();
   const reports: string[] = [];
   const done = new Map<BatchId, Uint8Array>();
-  const runs = new Map<string, { options: RunOptions; end: (...results: CheckResult[]) => void }>();
+  const runs = new Map<string, { options: Run; end: (...results: CheckResult[]) => void }>();
   const operations: [KeyOperation, BatchId][] = [];
+  const events: DaemonEvents = new EventBus();
   const batches = new BatchRuns({
     origins: { of: ({ origin: { name } }) => ({ name, clockOffset: () => Promise.reject() }) },
-    node: "n1",
+    events,
+    isOwn: () => false,
     runner: {
       resume: () => Promise.resolve(undefined),
       run: (options) =>
         new Promise((resolve) => {
           const end = (...results: CheckResult[]) => resolve(results);
-          runs.set(options.batchId, { options, end });
+          runs.set(options.id ?? "", { options, end });
           const reason = () =>
             ({ status: "skipped", reason: String(options.signal?.reason) }) as const;
           const skip = () => end({ check: "a", outcome: reason(), durationMs: 0 });
@@ -62,7 +57,7 @@ function bench(options: Partial<Pick<BatchRunsOptions, "store" | "rules">> = {})
         return Promise.resolve({ type: "keys", outcome: { status: "pass" } });
       },
     },
-    rules: NO_RULES,
+    trust: { authorize() {}, contextOf: () => ({}) },
     store: new HeldJournal(),
     report: (id: BatchId, report: LocalReport) => {
       if (report.state === "done") done.set(id, report.report);
@@ -70,16 +65,17 @@ function bench(options: Partial<Pick<BatchRunsOptions, "store" | "rules">> = {})
     },
     clock: time,
     timers: time,
-    log: { write() {} },
     ...options,
   });
   const begin = (event: BatchAccepted | BatchReleased) =>
-    batches.begin(event, readBody(event.batch.body));
+    events.publish(
+      event.type === "batch_accepted" ? { ...event, body: readBody(event.batch.body) } : event,
+    );
   const reportOf = (id: BatchId): Report | undefined => {
     const bytes = done.get(id);
     return bytes && decodeReport(bytes);
   };
-  return { batches, begin, time, reports, done, reportOf, runs, operations };
+  return { batches, events, begin, time, reports, done, reportOf, runs, operations };
 }
 
 function checks(...results: CheckResult[]): Report {
@@ -94,7 +90,7 @@ Deno.test("a batch is reported running, then done with its results", async () =>
   await settle();
   assertEquals(reports, [`${X} running`]);
   const { options } = runs.get(X) ?? {};
-  assertEquals([options?.node, options?.actions], ["n1", true]);
+  assertEquals(options?.mode, "repair");
   assertEquals(options?.checks.map(({ name }) => name), ["a"]);
   runs.get(X)?.end(PASS);
   await settle();
@@ -109,7 +105,7 @@ Deno.test("a batch with an outcome other than pass has not passed", async () => 
   const { begin, reports, runs } = bench();
   begin(accepted(X));
   await settle();
-  runs.get(X)?.end(PASS, FAIL);
+  runs.get(X)?.end(FAIL);
   await settle();
   assertEquals(reports.at(-1), `${X} done false`);
 });
@@ -153,12 +149,12 @@ Deno.test("a key operation is run and reported as such", async () => {
 });
 
 Deno.test("a batch that is cancelled before or while it runs is reported as skipped, with the reason", async () => {
-  const { batches, begin, reportOf } = bench();
+  const { events, begin, reportOf } = bench();
   begin(accepted(X, { cancelled: true }));
   begin(accepted(Y));
   await settle();
-  batches.stop(Y, "the batch was cancelled");
-  batches.stop(Z, "the batch was cancelled");
+  events.publish({ type: "batch_cancelled", batchId: Y });
+  events.publish({ type: "batch_cancelled", batchId: Z });
   await settle();
   for (const id of [X, Y]) {
     assertEquals(reportOf(id), checks({ check: "a", outcome: CANCELLED, durationMs: 0 }));
@@ -192,7 +188,7 @@ Deno.test("drain waits for the runs, and stops them after the grace period", asy
 });
 
 Deno.test("reportsSettled waits until the reports are settled, or for its timeout", async () => {
-  const { batches, begin, time, runs } = bench();
+  const { batches, events, begin, time, runs } = bench();
   await batches.reportsSettled(3_000);
   begin(accepted(X));
   begin(accepted(Y));
@@ -201,10 +197,10 @@ Deno.test("reportsSettled waits until the reports are settled, or for its timeou
   await settle();
   const waits: string[] = [];
   void batches.reportsSettled(3_000).then(() => waits.push("first"));
-  batches.reportSettled(X);
+  events.publish({ type: "report_confirmed", batchId: X });
   await time.pass(2_999);
   assertEquals(waits, []);
-  batches.reportSettled(Y);
+  events.publish({ type: "report_confirmed", batchId: Y });
   await settle();
   assertEquals(waits, ["first"]);
   begin(accepted(Z));
@@ -222,7 +218,7 @@ Deno.test("an action whose start cannot be recorded is not started, a later one 
   begin(accepted(X));
   await settle();
   const { options } = runs.get(X) ?? {};
-  const start = async () => await options?.onActionStarting?.(checkNamed("a"), FAIL);
+  const start = async () => await options?.journal?.actionStarting(checkNamed("a"), FAIL);
   journal.failure = "the disk is full";
   await assertRejects(start, StoreError, "the disk is full");
   journal.failure = undefined;
@@ -253,13 +249,13 @@ Deno.test("a report that the journal cannot store is provisional until it can, a
 });
 
 Deno.test("a batch that a rule forbids does not run, and the reason is reported", async () => {
-  const refusing: BatchRunsOptions["rules"] = {
-    ...NO_RULES,
-    starting() {
+  const refusing: BatchRunsOptions["trust"] = {
+    contextOf: () => ({}),
+    authorize() {
       throw new HostError("not on record");
     },
   };
-  const { begin, runs, operations, reportOf, reports } = bench({ rules: refusing });
+  const { begin, runs, operations, reportOf, reports } = bench({ trust: refusing });
   const outcome = { status: "error", reason: "not on record" } as const;
   const cases: [Uint8Array, Report][] = [
     [checkBatch().body, checks({ check: "a", outcome, durationMs: 0 })],
@@ -273,79 +269,4 @@ Deno.test("a batch that a rule forbids does not run, and the reason is reported"
     assertEquals(reports.splice(0), [`${X} running`, `${X} done false`]);
     assertEquals(reportOf(X), expected);
   }
-});
-
-/** Rules and a journal that note what they are called with, in order. */
-function noting() {
-  const calls: string[] = [];
-  const rules: BatchRunsOptions["rules"] = {
-    starting: ({ id }) => void calls.push(`starting ${id}`),
-    commandStarting() {},
-    actionsRefusal: () => undefined,
-    actionStarting(_batch, { name }) {
-      calls.push(`action ${name}`);
-      if (name === "no") throw new HostError("forbidden");
-    },
-    actionEnded: (_batch, { check, result }) =>
-      void calls.push(`acted ${result.check} of ${check?.type}`),
-    checkEnded: (_batch, { check, result }) =>
-      void calls.push(`ended ${result.check} of ${check?.type}`),
-  };
-  const journal = new HeldJournal();
-  const store: BatchRunsOptions["store"] = {
-    keep(record, done) {
-      calls.push(record.type);
-      journal.keep(record, done);
-    },
-  };
-  return { calls, rules, journal, store };
-}
-
-Deno.test("the rules are applied before an action is recorded, and get every result with its check", async () => {
-  const { calls, rules, journal, store } = noting();
-  const { begin, runs } = bench({ store, rules });
-  const checks = [checkNamed("a", { action: "mend", recheckMs: 1 }), checkNamed("b")];
-  begin(
-    accepted(X, { batch: checkBatch({ id: X, body: encodeBody({ type: "checks", checks }) }) }),
-  );
-  await settle();
-  const { options, end } = runs.get(X) ?? {};
-  await options?.onActionStarting?.(checkNamed("a"), FAIL);
-  await assertRejects(
-    async () => await options?.onActionStarting?.(checkNamed("no"), FAIL),
-    HostError,
-    "forbidden",
-  );
-  const acts = { output: "", droppedBytes: 0, durationMs: 1 };
-  const helped: CheckResult = { ...FAIL, action: { ...acts, end: { type: "exited", code: 0 } } };
-  const refused: CheckResult = {
-    ...FAIL,
-    ...{ check: "b", action: { ...acts, end: { type: "refused", reason: "forbidden" } } },
-  };
-  options?.onActionEnded?.(refused);
-  options?.onResult?.(refused);
-  options?.onActionEnded?.(helped);
-  options?.onResult?.(PASS);
-  end?.(PASS, refused);
-  await settle();
-  assertEquals(calls, [
-    `starting ${X}`,
-    "action a",
-    "action_starting",
-    "action no",
-    "acted b of file_exists",
-    "ended b of file_exists",
-    "check_ended",
-    "acted a of file_exists",
-    "check_ended",
-    "ended a of file_exists",
-    "check_ended",
-    "finished",
-  ]);
-  // What is true if the node goes down before the check has run again, and then its result.
-  const ends = journal.records.filter(({ type }) => type === "check_ended");
-  assertEquals(
-    ends,
-    [refused, helped, PASS].map((result) => ({ type: "check_ended", batchId: X, result })),
-  );
 });

@@ -3,14 +3,13 @@
  * @module
  */
 import { formatAddress } from "../address.ts";
-import { detachedId } from "../checks/detached.ts";
 import { CHECK_TYPES } from "../checks/registry.ts";
-import { Runner } from "../checks/runner.ts";
+import { Runner } from "../run/runner.ts";
+import { EventBus } from "../event_bus.ts";
 import type { NodeValues } from "../checks/variables/node.ts";
 import { ClientServer } from "../api/server.ts";
 import { readBody, summaryOf } from "../batch/body.ts";
 import { shareFiles } from "../file_shares.ts";
-import type { GossipEvent, ProgressChanged } from "../gossip/types.ts";
 import {
   DEFAULT_NODE_PORT,
   LEAVE_TIMEOUT_MS,
@@ -22,12 +21,12 @@ import { bindAll, type Bound } from "../node/bind.ts";
 import { BatchRuns } from "./batch_runs.ts";
 import { OriginClocks } from "./origin_clocks.ts";
 import { RequestHandler } from "../api/request_handler.ts";
+import { type DaemonEvents, logEvents } from "./events.ts";
 import { FactWatch } from "./fact_watch.ts";
 import { clusterEnvelope } from "../node/keyring_source.ts";
 import { Node } from "../node/node.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 import { type NodeState, openState } from "../journal/node_state.ts";
-import type { DetachedActions } from "../host.ts";
 import { Trust } from "../trust/trust.ts";
 
 /** Options of the constructor of `Daemon`. */
@@ -57,6 +56,8 @@ export class Daemon {
   readonly #clients: ClientServer | undefined;
   #stopping = false;
 
+  /** What happens on this node; any module may subscribe. */
+  readonly events: DaemonEvents = new EventBus();
   /** Unique in the cluster. */
   readonly name: string;
   /** Resolves when the node has stopped; rejects on an internal error. */
@@ -98,39 +99,60 @@ export class Daemon {
   constructor(options: DaemonParts) {
     const { settings, runtime, bound, state, trust, facts } = options;
     const { clock, random, timers, host, log } = runtime;
+    const { events } = this;
     this.#options = options;
     this.name = options.name;
     this.#node = new Node({
       name: this.name,
       address: bound.address,
-      ...{ sockets: bound.sockets, settings, runtime },
+      sockets: bound.sockets,
+      settings,
+      runtime,
       envelope: clusterEnvelope(settings, runtime),
       state,
       facts: facts.facts,
-      // Its leaving says enough, and when it is back it runs the batch.
+      // Send no refusal: the origin sees this node leave, and the node runs the batch when it is back.
       admit: (batch) => this.#stopping ? { reason: "this node is stopping" } : trust.admit(batch),
-      onGossipEvent: (event) => this.#onGossipEvent(event),
+      onGossipEvent: (event) =>
+        events.publish(
+          event.type === "batch_accepted" ? { ...event, body: readBody(event.batch.body) } : event,
+        ),
     });
     const { membership: members, peers, dissemination } = this.#node;
     const { checks } = shareFiles(runtime.openFilesMax);
     const maxParallel = settings.maxParallel ?? Math.min(PARALLEL_PER_CORE * runtime.cores, checks);
     const detached = runtime.detachedActions({ name: this.name });
     this.#runner = new Runner({
-      ...{ host, clock, timers, maxParallel, policy: trust.policy },
+      host,
+      clock,
+      timers,
+      maxParallel,
+      detached,
+      policy: trust.policy,
       self: () => ({ ...peers.self, facts: facts.facts }),
-      ...(detached && { detached }),
     });
     this.#origins = this.#makeOriginClocks();
+    // Subscribers are called in this order: a batch is audited and logged before it runs.
+    events.on("batch_accepted", ({ batch, targeted, body }) => {
+      trust.accepted(batch, { runsHere: targeted, summary: summaryOf(body) });
+    });
+    events.on("batch_refused", (event) => trust.refused(event));
+    logEvents(events, log);
+    events.on("origin_clock", (event) => this.#origins.notice(event));
+    events.on("batch_expired", ({ batchId }) => this.#node.keys.expired(batchId));
     this.#runs = new BatchRuns({
-      ...{ node: this.name, origins: this.#origins },
+      events,
+      origins: this.#origins,
       runner: this.#runner,
       values: () => this.#values(),
       detached,
       keys: this.#node.keys,
-      rules: trust.rules({ isOwn: (id) => dissemination.progress(id) !== undefined }),
+      trust,
+      isOwn: (id) => dissemination.progress(id) !== undefined,
       store: state.batches,
       report: (id, report) => dissemination.report(id, report),
-      ...{ clock, timers, log },
+      clock,
+      timers,
     });
     this.#requests = new RequestHandler({
       members,
@@ -142,9 +164,18 @@ export class Daemon {
       signerOf: (batch) => trust.signerOf(batch),
       unjoinedPeers: () => this.#node.unjoinedPeers(),
     });
+    for (
+      const type of ["batch_accepted", "batch_not_stored", "progress", "batch_settled"] as const
+    ) {
+      events.on(type, (event) => this.#requests.notice(event));
+    }
     const { token } = trust;
     this.#clients = bound.clients && new ClientServer({
-      ...{ listener: bound.clients, service: this.#requests, log, timers, random },
+      listener: bound.clients,
+      service: this.#requests,
+      log,
+      timers,
+      random,
       openFilesMax: runtime.openFilesMax,
       drop: (input) => this.#node.drops.add(input),
       ...(token === undefined ? {} : { token: token.token, tokenFile: token.file }),
@@ -152,7 +183,7 @@ export class Daemon {
     facts.onChange((changed) => this.#node.updateFacts(changed));
     trust.logStart();
     this.#logStart();
-    this.#resume(detached);
+    this.#runs.resume(state.resumable ?? [], (id) => dissemination.isCancelled(id));
     this.finished = this.#run();
   }
 
@@ -200,21 +231,6 @@ export class Daemon {
     return { node: new Map([["name", name], ["address", host]]), tags, facts, env };
   }
 
-  /** Goes on with the batches whose detached actions an earlier session has started. */
-  #resume(detached: DetachedActions | undefined): void {
-    const { runtime: { log }, state: { resumable = [] } } = this.#options;
-    const ids = resumable.flatMap(({ batch, detached }) =>
-      detached.map(({ index }) => detachedId({ batchId: batch.id, index }))
-    );
-    void detached?.keepOnly(new Set(ids));
-    for (const run of resumable) {
-      const message = `batch ${run.batch.id} goes on: waiting for its detached actions`;
-      log.write("info", "batch_resumed", message, { actions: run.detached.length });
-      const cancelled = this.#node.dissemination.isCancelled(run.batch.id);
-      this.#runs.resume(run, { cancelled });
-    }
-  }
-
   /** Waits until the state is on the disk, unless the disk takes too long. */
   async #closeState(): Promise<void> {
     const { runtime: { timers, log }, state } = this.#options;
@@ -238,67 +254,6 @@ export class Daemon {
       ...{ node: this.name, timers: this.#options.runtime.timers },
       ask: (id) => this.#node.dissemination.report(id, { state: "running", asksClock: true }),
     });
-  }
-
-  #onGossipEvent(event: GossipEvent): void {
-    const { runtime: { log }, trust } = this.#options;
-    switch (event.type) {
-      case "batch_accepted": {
-        const { batch, targeted } = event;
-        const body = readBody(batch.body);
-        trust.accepted(batch, { runsHere: targeted, summary: summaryOf(body) });
-        log.write("info", event.type, `accepted batch ${batch.id}`, {
-          origin: batch.origin.name,
-          runsHere: targeted,
-        });
-        if (targeted) this.#runs.begin(event, body);
-        break;
-      }
-      case "batch_released":
-        this.#runs.begin(event, readBody(event.batch.body));
-        break;
-      case "batch_cancelled":
-        this.#runs.stop(event.batchId, "the batch was cancelled");
-        break;
-      case "batch_refused":
-        trust.refused(event);
-        log.write("warn", event.type, `refused batch ${event.batchId}: ${event.reason}`, {
-          origin: event.origin,
-          from: event.from,
-        });
-        break;
-      case "progress":
-        this.#logRefusal(event);
-        break;
-      case "report_confirmed":
-      case "report_abandoned":
-        this.#runs.reportSettled(event.batchId);
-        break;
-      case "detached_confirmed":
-        this.#runs.detachedConfirmed(event.batchId);
-        break;
-      case "origin_clock":
-        this.#origins.notice(event);
-        break;
-      case "batch_expired":
-        this.#node.keys.expired(event.batchId);
-        break;
-      case "batch_not_stored":
-      case "batch_settled":
-      case "rollout_stopped":
-      case "dropped":
-        break;
-      default:
-        event satisfies never;
-    }
-    this.#requests.notice(event);
-  }
-
-  /** Logs, at the origin, that a member refuses a batch. */
-  #logRefusal({ batchId, node, progress }: ProgressChanged): void {
-    if (progress.state !== "refused") return;
-    const message = `a member refuses batch ${batchId}: ${progress.reason}`;
-    this.#options.runtime.log.write("warn", "batch_refused_by_member", message, { member: node });
   }
 
   #logStart(): void {

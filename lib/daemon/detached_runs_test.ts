@@ -7,9 +7,12 @@ import { Disk, hourBatch } from "../../tests/support/journal_disk.ts";
 import { settle } from "../../tests/support/virtual_time.ts";
 import { readBody } from "../batch/body.ts";
 import { decodeReport } from "../batch/report.ts";
-import { Runner } from "../checks/runner.ts";
+import type { RunAuditEntry } from "../run/types.ts";
+import { Runner } from "../run/runner.ts";
 import type { BatchAccepted, LocalReport } from "../gossip/types.ts";
 import { ANNOUNCE_TIMEOUT_MS, RETURN_GRACE_MS } from "../limits.ts";
+import { EventBus } from "../event_bus.ts";
+import type { DaemonEvents } from "./events.ts";
 import { BatchRuns } from "./batch_runs.ts";
 
 const ID = testId(1);
@@ -30,27 +33,22 @@ function session(disk: Disk, detached: FakeDetached) {
   host.files.set("/there", "");
   const reports: LocalReport[] = [];
   const audited: string[] = [];
+  const audit = ({ check, event }: RunAuditEntry) => void audited.push(`${check} ${event}`);
   const journal = disk.boot();
   const runner = new Runner({ host, clock: time, timers: time, maxParallel: 10, detached });
+  const events: DaemonEvents = new EventBus();
   const runs = new BatchRuns({
     origins: { of: ({ origin: { name } }) => ({ name, clockOffset: () => Promise.reject() }) },
-    node: "n1",
+    events,
+    isOwn: () => false,
     runner,
     detached,
     keys: { run: () => Promise.resolve({ type: "keys", outcome: { status: "pass" } }) },
-    rules: {
-      starting() {},
-      commandStarting() {},
-      actionsRefusal: () => undefined,
-      actionStarting: (_, { name }) => void audited.push(`${name} started`),
-      actionEnded: (_, { result }) => void audited.push(`${result.check} acted`),
-      checkEnded: (_, { result }) => void audited.push(`${result.check} ended`),
-    },
+    trust: { authorize() {}, contextOf: () => ({ audit: { before: audit, after: audit } }) },
     store: journal,
     report: (_id, report) => void reports.push(report),
     clock: time,
     timers: time,
-    log: { write() {} },
   });
   /** How the checks ended, once the batch has. */
   const ends = () => {
@@ -73,15 +71,15 @@ function session(disk: Disk, detached: FakeDetached) {
       await time.pass(0);
     }
   };
-  return { journal, runs, reports, audited, ends, stop, settled };
+  return { journal, runs, events, reports, audited, ends, stop, settled };
 }
 
 /** Accepts the batch in a session. */
-async function begin(disk: Disk, { journal, runs, settled }: ReturnType<typeof session>) {
+async function begin(disk: Disk, { journal, events, settled }: ReturnType<typeof session>) {
   const { batch } = ACCEPTED;
   const accepted = { type: "accepted", batch, ageMs: 0, targeted: true, cancelled: false } as const;
   await disk.keep(journal, accepted);
-  runs.begin(ACCEPTED, readBody(BATCH.body));
+  events.publish({ ...ACCEPTED, body: readBody(BATCH.body) });
   await settled();
 }
 
@@ -93,7 +91,7 @@ Deno.test("a detached action starts when its origin knows that the node may be a
     await begin(disk, first);
     assertEquals(first.reports, [{ state: "running" }, DETACHED]);
     assertEquals(detached.started.size, 0);
-    if (answers) first.runs.detachedConfirmed(ID);
+    if (answers) first.events.publish({ type: "detached_confirmed", batchId: ID });
     else await disk.time.pass(ANNOUNCE_TIMEOUT_MS);
     await first.settled();
     assertEquals([...detached.started.keys()], [`${ID}-0`]);
@@ -110,28 +108,28 @@ Deno.test("a node that stops does not wait for a detached action, and reports it
   const detached = new FakeDetached();
   const first = session(disk, detached);
   await begin(disk, first);
-  first.runs.detachedConfirmed(ID);
+  first.events.publish({ type: "detached_confirmed", batchId: ID });
   await first.settled();
   const beforeMs = disk.time.nowMs();
   await first.stop();
   assertEquals(disk.time.nowMs(), beforeMs);
   assertEquals([first.ends(), first.audited.toSorted()], [
     undefined,
-    ["a started", "there ended"],
+    ["a action_started"],
   ]);
 
   for (let restart = 0; restart < 2; restart++) {
     const next = session(disk, detached);
     const [run] = next.journal.resumable;
     assert(run !== undefined);
-    next.runs.resume(run, { cancelled: false });
+    next.runs.resume([run], () => false);
     await next.settled();
     assertEquals(next.reports, [DETACHED]);
     if (restart === 0) await next.stop();
     else {
       detached.end(`${ID}-0`);
       await next.settled();
-      assertEquals([next.ends(), next.audited], [["exited", "pass"], ["a acted", "a ended"]]);
+      assertEquals([next.ends(), next.audited], [["exited", "pass"], ["a action_ended"]]);
     }
   }
   assertEquals([detached.started.size, detached.removed], [1, [`${ID}-0`]]);
@@ -145,15 +143,15 @@ Deno.test("a batch that was cancelled meanwhile, or is cancelled later, ends the
     const detached = new FakeDetached();
     const first = session(disk, detached);
     await begin(disk, first);
-    first.runs.detachedConfirmed(ID);
+    first.events.publish({ type: "detached_confirmed", batchId: ID });
     await first.settled();
     await first.stop();
     const next = session(disk, detached);
     const [run] = next.journal.resumable;
     assert(run !== undefined);
-    next.runs.resume(run, { cancelled });
+    next.runs.resume([run], () => cancelled);
     await next.settled();
-    if (!cancelled) next.runs.stop(ID, "the batch was cancelled");
+    if (!cancelled) next.events.publish({ type: "batch_cancelled", batchId: ID });
     await next.settled();
     assertEquals(next.ends(), ["aborted", "pass"]);
   }
@@ -164,7 +162,7 @@ Deno.test("what could not be recorded as finished is kept, and found by the next
   const detached = new FakeDetached();
   const first = session(disk, detached);
   await begin(disk, first);
-  first.runs.detachedConfirmed(ID);
+  first.events.publish({ type: "detached_confirmed", batchId: ID });
   await first.settled();
   disk.full = true;
   detached.end(`${ID}-0`);

@@ -32,7 +32,6 @@ export class FactWatch {
   #facts: Facts = new Map();
   #changed: ((facts: Facts) => void) | undefined;
 
-  /** Begins to look. */
   constructor(options: FactWatchOptions) {
     this.#options = options;
     this.#timers = new TimerSet(options.timers);

@@ -7,8 +7,10 @@ import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
 import { encodeBody, readBody } from "../batch/body.ts";
 import type { ActionEnd } from "../batch/check.ts";
 import { decodeReport } from "../batch/report.ts";
-import { Runner } from "../checks/runner.ts";
+import { Runner } from "../run/runner.ts";
 import type { BatchAccepted, LocalReport } from "../gossip/types.ts";
+import { EventBus } from "../event_bus.ts";
+import type { DaemonEvents } from "./events.ts";
 import { BatchRuns } from "./batch_runs.ts";
 
 const ID = testId(1);
@@ -32,27 +34,21 @@ function bench() {
   host.files.set("/there", "");
   const journal = new HeldJournal({ holds: true });
   const reports: LocalReport[] = [];
+  const events: DaemonEvents = new EventBus();
   const runs = new BatchRuns({
     origins: { of: ({ origin: { name } }) => ({ name, clockOffset: () => Promise.reject() }) },
-    node: "n1",
+    events,
+    isOwn: () => false,
     runner: new Runner({ host, clock: time, timers: time, maxParallel: 10 }),
     keys: { run: () => Promise.resolve({ type: "keys", outcome: { status: "pass" } }) },
-    rules: {
-      starting() {},
-      commandStarting() {},
-      actionsRefusal: () => undefined,
-      actionStarting() {},
-      actionEnded() {},
-      checkEnded() {},
-    },
+    trust: { authorize() {}, contextOf: () => ({}) },
     store: journal,
     report: (_id, report) => void reports.push(report),
     clock: time,
     timers: time,
-    log: { write() {} },
   });
   const begin = (event: Partial<BatchAccepted> = {}) =>
-    runs.begin({ ...ACCEPTED, ...event }, readBody(BATCH.body));
+    events.publish({ ...ACCEPTED, ...event, body: readBody(BATCH.body) });
   /** How the only action ended; `undefined` if the batch has not ended. */
   const actionEnd = (): ActionEnd | undefined => {
     const last = reports.at(-1);
@@ -63,7 +59,7 @@ function bench() {
     assertEquals([a?.outcome.status, there?.outcome.status], ["fail", "pass"]);
     return a?.action?.end;
   };
-  return { time, host, journal, reports, runs, begin, actionEnd };
+  return { time, host, journal, reports, runs, events, begin, actionEnd };
 }
 
 Deno.test("an action is started when the journal has answered, and not before", async () => {
@@ -99,10 +95,10 @@ Deno.test("an action that the journal cannot record is not started, and its resu
 });
 
 Deno.test("an action that is cancelled while the journal is busy is not started", async () => {
-  const { host, journal, runs, begin, actionEnd } = bench();
+  const { host, journal, events, begin, actionEnd } = bench();
   begin();
   await settle();
-  runs.stop(ID, "the batch was cancelled");
+  events.publish({ type: "batch_cancelled", batchId: ID });
   await settle();
   journal.answer();
   await settle();

@@ -24,7 +24,6 @@ export class UnstoredReports {
   #bytes = 0;
   #storing = false;
 
-  /** Holds nothing yet. */
   constructor(options: { readonly store: Pick<BatchStore, "keep">; readonly timers: Timers }) {
     this.#store = options.store;
     this.#timers = new TimerSet(options.timers);

@@ -3,6 +3,7 @@
  * @module
  */
 import { jsonText } from "../printable.ts";
+import type { RunAuditEntry } from "../run/types.ts";
 import type { AppendFile, Clock } from "../runtime.ts";
 
 /** Which batch a record is about. */
@@ -13,14 +14,6 @@ export interface AuditedBatch {
   readonly origin: string;
   /** The name of the trusted key that signed it; absent if it is unsigned or the node has no trusted keys. */
   readonly signer?: string;
-}
-
-/** Which action a record is about. */
-export interface AuditedAction extends AuditedBatch {
-  /** Its check. */
-  readonly check: string;
-  /** The shell command, whole. */
-  readonly command: string;
 }
 
 /** One record; `when`, the time in ISO 8601 UTC, is put before it. */
@@ -51,22 +44,7 @@ export type AuditRecord =
     /** Why the last one was refused. */
     readonly reason: string;
   }
-  | AuditedAction & {
-    /** An action is about to start, or a check is about to run a command. */
-    readonly event: "action_started" | "command_started";
-  }
-  | AuditedAction & {
-    /** An action ended, or was refused. */
-    readonly event: "action_ended" | "action_refused";
-    /** `exit 0`, `signal SIGKILL`, `timed out`, `aborted`, or the refusal's reason. */
-    readonly outcome: string;
-  }
-  | AuditedAction & {
-    /** The check of an action that exited with 0 was run again. */
-    readonly event: "recheck_ended";
-    /** `repaired`, or `fail` or `error` with the reason. */
-    readonly outcome: string;
-  };
+  | AuditedBatch & RunAuditEntry;
 
 /** Writes records, and rotates the file past its maximum size. */
 export class AuditLog {

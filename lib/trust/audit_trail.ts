@@ -3,20 +3,13 @@
  * @module
  */
 import type { Batch } from "../batch/batch.ts";
-import {
-  type ActionResult,
-  type Check,
-  type CheckResult,
-  endText,
-  isRechecked,
-  type Outcome,
-} from "../batch/check.ts";
 import type { BodySummary } from "../batch/body.ts";
 import type { BatchId } from "../batch/id.ts";
 import { BoundedMap } from "../bounded_map.ts";
 import { HostError } from "../errors.ts";
 import type { BatchRefused } from "../gossip/types.ts";
 import { AUDIT_REFUSALS_PER_MINUTE } from "../limits.ts";
+import type { RunAudit, RunAuditEntry } from "../run/types.ts";
 import type { Clock, Log, Timers } from "../runtime.ts";
 import type { AuditedBatch, AuditLog, AuditRecord } from "./audit.ts";
 
@@ -33,7 +26,7 @@ export interface AcceptedBatch {
   readonly summary: BodySummary;
 }
 
-/** What an `AuditTrail` is made of. */
+/** Options of an `AuditTrail`. */
 export interface AuditTrailOptions {
   /** Where records are written; undefined if none are kept. */
   readonly file: Pick<AuditLog, "record" | "reopen" | "close"> | undefined;
@@ -56,7 +49,6 @@ export class AuditTrail {
   #leftOut: { count: number; reason: string } | undefined;
   #disarm = () => {};
 
-  /** Writes nothing yet. */
   constructor(options: AuditTrailOptions) {
     this.#options = options;
   }
@@ -99,45 +91,14 @@ export class AuditTrail {
     this.#leftOut = { count: (this.#leftOut?.count ?? 0) + 1, reason };
   }
 
-  /** Records that an action is about to start. Raises `HostError` if that fails: it must not start then. */
-  actionStarting(batch: Batch, check: Check): void {
-    const command = check.action ?? "";
-    const action = { ...this.#of(batch), check: check.name, command };
-    this.#options.file?.record({ event: "action_started", ...action });
-  }
-
-  /** Records that a check is about to run a command. Raises `HostError` if that fails: it must not run then. */
-  commandStarting(
-    batch: Batch,
-    command: { readonly check: string; readonly command: string },
-  ): void {
-    this.#options.file?.record({ event: "command_started", ...this.#of(batch), ...command });
-  }
-
-  /** Records how the action of a check ended, if it had one. */
-  actionEnded(batch: Batch, options: { check: Check | undefined; result: CheckResult }): void {
-    const { check, result: { check: name, action } } = options;
-    if (action === undefined) return;
-    this.#try({
-      event: action.end.type === "refused" ? "action_refused" : "action_ended",
-      ...this.#of(batch),
-      check: name,
-      command: check?.action ?? "",
-      outcome: endOf(action),
-    });
-  }
-
-  /** Records what a check found after its action, if it ran again. */
-  checkEnded(batch: Batch, options: { check: Check | undefined; result: CheckResult }): void {
-    const { check, result: { check: name, action, outcome } } = options;
-    if (check === undefined || !isRechecked(check, action)) return;
-    this.#try({
-      event: "recheck_ended",
-      ...this.#of(batch),
-      check: name,
-      command: check.action ?? "",
-      outcome: outcomeText(outcome),
-    });
+  /** The audit log of a batch's run: each record names the batch, its origin and its signer. */
+  ofRun(batch: Batch): RunAudit {
+    const recordOf = ({ event, ...entry }: RunAuditEntry) =>
+      ({ event, ...this.#of(batch), ...entry }) as AuditRecord;
+    return {
+      before: (entry) => this.#options.file?.record(recordOf(entry)),
+      after: (entry) => this.#try(recordOf(entry)),
+    };
   }
 
   /** Opens the file again after something else has moved it away. */
@@ -197,13 +158,4 @@ export class AuditTrail {
       ...(signer === undefined ? {} : { signer }),
     };
   }
-}
-
-function endOf({ end }: ActionResult): string {
-  return end.type === "refused" ? end.reason : endText(end);
-}
-
-function outcomeText(outcome: Outcome): string {
-  const { status } = outcome;
-  return status === "pass" || status === "repaired" ? status : `${status}: ${outcome.reason}`;
 }

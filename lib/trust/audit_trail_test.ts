@@ -2,7 +2,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { checkBatch, testId } from "../../tests/support/batches.ts";
 import { VirtualTime } from "../../tests/support/virtual_time.ts";
 import { type BatchBody, encodeBody, readBody, summaryOf } from "../batch/body.ts";
-import type { ActionEnd, Check, CheckResult } from "../batch/check.ts";
+import type { Check } from "../batch/check.ts";
 import type { KeyOperation } from "../batch/key_operation.ts";
 import { HostError } from "../errors.ts";
 import { AUDIT_REFUSALS_PER_MINUTE } from "../limits.ts";
@@ -52,11 +52,8 @@ function bench(options: { signer?: string; file?: "none" } = {}) {
   return { trail, records, logged, disk, time };
 }
 
-function ended(end: ActionEnd): CheckResult {
-  const outcome = { status: "fail", reason: "no" } as const;
-  const action = { end, output: "secret", droppedBytes: 0, durationMs: 1 };
-  return { check: "a", outcome, durationMs: 1, action };
-}
+const STARTED = { event: "action_started", check: "a", command: "mend a" } as const;
+const ENDED = { ...STARTED, event: "action_ended", outcome: "exit 3" } as const;
 
 Deno.test("a batch and its action are recorded, with the signer where there is one", () => {
   const { trail, records } = bench({ signer: "alice" });
@@ -64,55 +61,13 @@ Deno.test("a batch and its action are recorded, with the signer where there is o
   const action = { check: "a", command: "mend a" };
   trail.accepted(BATCH, ACCEPTED);
   trail.starting(BATCH);
-  trail.actionStarting(BATCH, CHECK);
-  trail.actionEnded(BATCH, { check: CHECK, result: ended({ type: "exited", code: 3 }) });
+  trail.ofRun(BATCH).before(STARTED);
+  trail.ofRun(BATCH).after(ENDED);
   assertEquals(records, [
     { event: "batch_accepted", ...of, runsHere: true, checks: ["a"] },
     { event: "action_started", ...of, ...action },
     { event: "action_ended", ...of, ...action, outcome: "exit 3" },
   ]);
-});
-
-Deno.test("every end of an action has its word, and a check without one has no record", () => {
-  const cases: [ActionEnd, string, string][] = [
-    [{ type: "exited", code: 0 }, "action_ended", "exit 0"],
-    [{ type: "signaled", signal: "SIGKILL" }, "action_ended", "signal SIGKILL"],
-    [{ type: "timed_out" }, "action_ended", "timed out"],
-    [{ type: "aborted" }, "action_ended", "aborted"],
-    [{ type: "interrupted" }, "action_ended", "interrupted"],
-    [{ type: "refused", reason: "policy" }, "action_refused", "policy"],
-  ];
-  for (const [end, event, outcome] of cases) {
-    const { trail, records } = bench();
-    trail.actionEnded(BATCH, { check: CHECK, result: ended(end) });
-    const action = { check: "a", command: "mend a" };
-    assertEquals(records, [{ event, ...OF_BATCH, ...action, outcome } as AuditRecord]);
-  }
-  const { trail, records } = bench();
-  const result: CheckResult = { check: "a", outcome: { status: "pass" }, durationMs: 1 };
-  trail.actionEnded(BATCH, { check: CHECK, result });
-  assertEquals(records, []);
-});
-
-Deno.test("what a check found after its action is recorded, if it ran again", () => {
-  const check = { ...CHECK, recheckMs: 10_000 };
-  const acted = ended({ type: "exited", code: 0 });
-  const event = "recheck_ended";
-  const of = { event, ...OF_BATCH, check: "a", command: "mend a" } as const;
-  const cases: [Check | undefined, CheckResult, string | undefined][] = [
-    [check, { ...acted, outcome: { status: "repaired", reason: "no" } }, "repaired"],
-    [check, acted, "fail: no"],
-    [check, { ...acted, outcome: { status: "error", reason: "denied" } }, "error: denied"],
-    [check, ended({ type: "exited", code: 1 }), undefined],
-    [check, { check: "a", outcome: { status: "pass" }, durationMs: 1 }, undefined],
-    [CHECK, acted, undefined],
-    [undefined, acted, undefined],
-  ];
-  for (const [given, result, outcome] of cases) {
-    const { trail, records } = bench();
-    trail.checkEnded(BATCH, { check: given, result });
-    assertEquals(records, outcome === undefined ? [] : [{ ...of, outcome }]);
-  }
 });
 
 /** The record of a batch with this body. */
@@ -153,8 +108,8 @@ Deno.test("what cannot be recorded does not run, and does once it can", () => {
   disk.full = true;
   trail.accepted(BATCH, ACCEPTED);
   assertThrows(() => trail.starting(BATCH), HostError, "no space");
-  assertThrows(() => trail.actionStarting(BATCH, CHECK), HostError, "no space");
-  trail.actionEnded(BATCH, { check: CHECK, result: ended({ type: "exited", code: 0 }) });
+  assertThrows(() => trail.ofRun(BATCH).before(STARTED), HostError, "no space");
+  trail.ofRun(BATCH).after(ENDED);
   trail.refused(refused("C"));
   trail.reopen();
   const line = "error audit_failed: audit log f: no space";
@@ -219,8 +174,8 @@ Deno.test("without a file everything runs and nothing is recorded", () => {
   const { trail, logged } = bench({ file: "none" });
   trail.accepted(BATCH, ACCEPTED);
   trail.starting(BATCH);
-  trail.actionStarting(BATCH, CHECK);
-  trail.actionEnded(BATCH, { check: CHECK, result: ended({ type: "aborted" }) });
+  trail.ofRun(BATCH).before(STARTED);
+  trail.ofRun(BATCH).after(ENDED);
   trail.refused(refused("C"));
   trail.reopen();
   trail.close();

@@ -78,7 +78,7 @@ export class TrustGate {
     }
     if (!verifySignature(batch.content, read)) {
       const claimed = JSON.stringify(signer.name);
-      const reason = `it is not what was signed: the signature that names ${claimed} is false`;
+      const reason = `invalid signature for key ${claimed}`;
       // The origin did not send this.
       return { refusal: { reason } };
     }

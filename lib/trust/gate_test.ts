@@ -104,7 +104,7 @@ Deno.test("a signed batch with any of its fields changed is refused", () => {
   for (const [field, values] of Object.entries(changes)) {
     for (const value of values) {
       const { refusal, signer } = gate.judge(makeBatch({ ...batch, [field]: value }));
-      assertMatch(refusal?.reason ?? "", /^it is not what was signed: .* "alice" is false$/, field);
+      assertMatch(refusal?.reason ?? "", /^invalid signature for key "alice"$/, field);
       assertEquals(refusal?.toOrigin, undefined, "the origin did not send this");
       assertEquals(signer, undefined);
     }
@@ -130,7 +130,7 @@ Deno.test("what a later version has put into a batch is signed too", () => {
   const { content } = later("once a minute");
   assertMatch(
     gate.judge({ ...later("once a day"), content }).refusal?.reason ?? "",
-    /^it is not what was signed/,
+    /^invalid signature/,
   );
 });
 

@@ -4,11 +4,11 @@
  * @module
  */
 import type { Batch } from "../batch/batch.ts";
-import type { BatchId } from "../batch/id.ts";
 import { formatAddress, isLoopback } from "../address.ts";
-import { GossipcheckError, UsageError } from "../errors.ts";
+import { GossipcheckError, HostError, UsageError } from "../errors.ts";
 import type { BatchRefused, Refusal } from "../gossip/types.ts";
 import { AUDIT_FILE_MAX_BYTES } from "../limits.ts";
+import type { RunContext } from "../run/types.ts";
 import type { Address, AppendFile, Clock, Log, Random, Timers } from "../runtime.ts";
 import { AuditLog } from "./audit.ts";
 import type { Policy } from "./policy.ts";
@@ -20,7 +20,6 @@ import {
   nodePolicy,
   type PolicyFlags,
 } from "./node_policy.ts";
-import { RunRules } from "./run_rules.ts";
 import { TrustGate } from "./gate.ts";
 
 /** How to give a daemon a token. */
@@ -42,7 +41,7 @@ export interface TrustSettings extends PolicyFlags {
   readonly insecure?: boolean;
 }
 
-/** What of the machine trust needs. */
+/** The runtime interfaces that `Trust` needs. */
 export interface TrustRuntime {
   /** Signed batches are valid for a time. */
   readonly clock: Clock;
@@ -77,7 +76,7 @@ export interface TrustRuntime {
   readonly openAppendFile: (path: string) => AppendFile;
 }
 
-/** What a `Trust` is made of. */
+/** Options of `Trust`. */
 export interface TrustOptions {
   /** This node. */
   readonly name: string;
@@ -138,18 +137,32 @@ export class Trust {
     this.#trail = new AuditTrail({
       file: this.#openAudit(),
       signerOf: (batch) => this.#gate.signerOf(batch),
-      ...{ log, clock, timers },
+      log,
+      clock,
+      timers,
     });
   }
 
-  /** The rules for batches that run here. `isOwn` says whether this node's own client sent a batch. */
-  rules({ isOwn }: { isOwn: (batchId: BatchId) => boolean }): RunRules {
-    return new RunRules({
-      trail: this.#trail,
-      admit: (batch) => this.admit(batch),
-      networkActionsRefusal: this.#networkActionsRefusal,
-      isOwn,
-    });
+  /**
+   * Call it before anything of an accepted batch runs. Raises `HostError` if nothing may run: the
+   * batch is not in the audit log, or it was held and its signer is no longer trusted.
+   */
+  authorize(batch: Batch): void {
+    const refusal = batch.held ? this.admit(batch) : undefined;
+    if (refusal !== undefined) {
+      throw new HostError(`this node refuses the batch: ${refusal.reason}`);
+    }
+    this.#trail.starting(batch);
+  }
+
+  /**
+   * The restrictions and the audit log of a batch's run.
+   *
+   * @param isOwn whether this node's own client sent the batch; the origin that it names is no proof
+   */
+  contextOf(batch: Batch, isOwn: boolean): Pick<RunContext, "refusal" | "audit"> {
+    const refusal = isOwn ? undefined : this.#networkActionsRefusal;
+    return { refusal, audit: this.#trail.ofRun(batch) };
   }
 
   /** The name of the trusted key that an accepted batch is signed by; undefined if all are accepted. */

@@ -116,14 +116,11 @@ Deno.test("over a network without a key, the start says once that no actions of 
   rules.logStart();
   assertEquals(logged.length, 1);
   assertStringIncludes(logged[0] ?? "", "warn network_actions_refused: this node listens at");
-  const check = { name: "a", type: "t", fields: {}, action: "mend", actionTimeoutMs: 1 };
-  const run = rules.rules({ isOwn: () => false });
-  assertThrows(
-    () => run.actionStarting(BATCH, check),
-    HostError,
+  assertStringIncludes(
+    rules.contextOf(BATCH, false).refusal ?? "",
     "without requiring a cluster key",
   );
-  rules.rules({ isOwn: () => true }).actionStarting(BATCH, check);
+  assertEquals(rules.contextOf(BATCH, true).refusal, undefined);
   for (const settings of [{ encryptionKey: "k" }, { keyringFile: "f" }, { insecure: true }]) {
     const keyed = bench({ bound: ANYWHERE, settings });
     keyed.trust().logStart();
@@ -143,11 +140,8 @@ Deno.test("a node with a key that accepts plaintext is treated as one without a 
       "warn network_actions_refused",
       "warn plaintext_accepted",
     ]);
-    const check = { name: "a", type: "t", fields: {}, action: "mend", actionTimeoutMs: 1 };
-    const run = rules.rules({ isOwn: () => false });
-    assertThrows(
-      () => run.actionStarting(BATCH, check),
-      HostError,
+    assertStringIncludes(
+      rules.contextOf(BATCH, false).refusal ?? "",
       "without requiring a cluster key",
     );
   }
@@ -210,4 +204,9 @@ Deno.test("refusals are on record, and the policy is the flags'", () => {
 Deno.test("a flag that names a check type that this version lacks does not start a node", () => {
   const { trust } = bench({ settings: { checkTypes: ["file_exist"] } });
   assertThrows(trust, UsageError, "the nearest known one is file_exists");
+});
+
+Deno.test("a held batch does not run if its signer is not trusted when it is released", () => {
+  const trust = bench({ settings: { trustedKeysFile: "keys" } }).trust();
+  assertThrows(() => trust.authorize({ ...BATCH, held: true }), HostError, "refuses the batch");
 });

@@ -6,7 +6,7 @@ import { join } from "@std/path";
 import type { Check } from "../../lib/batch/check.ts";
 import { loadChecks, type LoadOptions } from "../../lib/checks/files/load.ts";
 import type { FileAccess } from "../../lib/checks/files/paths.ts";
-import { Runner } from "../../lib/checks/runner.ts";
+import { Runner } from "../../lib/run/runner.ts";
 import { DenoHost } from "../../lib/deno/host.ts";
 import { DenoClock, DenoTimers } from "../../lib/deno/runtime.ts";
 import { CheckFileError, type Problem } from "../../lib/errors.ts";
@@ -62,7 +62,7 @@ export async function judgeHere(resources: readonly GossResource[]): Promise<rea
     timers: new DenoTimers(),
     maxParallel: 16,
   });
-  const results = await runner.run({ checks, node: "", batchId: "", actions: false });
+  const results = await runner.run({ checks, mode: "look" });
   for (const { check, outcome } of results) {
     const reason = "reason" in outcome ? outcome.reason : "";
     // A check that its only_if skips is a success.

@@ -3,8 +3,8 @@
  * @module
  */
 import type { Check, CheckResult } from "../../lib/batch/check.ts";
-import type { RunnerOptions, RunOptions } from "../../lib/checks/run_options.ts";
-import { Runner } from "../../lib/checks/runner.ts";
+import { Runner, type RunnerOptions } from "../../lib/run/runner.ts";
+import type { Run, RunJournal } from "../../lib/run/types.ts";
 import { FakeHost } from "./fake_host.ts";
 import { settle, VirtualTime } from "./virtual_time.ts";
 
@@ -14,11 +14,21 @@ export interface RunnerBench {
   readonly time: VirtualTime;
   readonly runner: Runner;
   /** Runs checks as one batch, by default in parallel and with their actions. */
-  run(checks: readonly Check[], more?: Partial<RunOptions>): Promise<readonly CheckResult[]>;
+  run(checks: readonly Check[], more?: Partial<Run>): Promise<readonly CheckResult[]>;
   /** The commands that were started. */
   started(): readonly string[];
   /** Ends a command, by its number, and waits for what follows at once. */
   end(index: number): Promise<void>;
+}
+
+/** The option `self` of a runner on a node without tags. */
+export function nodeNamed(name: string): NonNullable<RunnerOptions["self"]> {
+  return () => ({ name, tags: new Map() });
+}
+
+/** A journal that accepts every record, unless `methods` say otherwise. */
+export function journalWith(methods: Partial<RunJournal>): RunJournal {
+  return { actionStarting: () => Promise.resolve(), keep() {}, ...methods };
 }
 
 /** Makes a runner, by default for ten checks at once. */
@@ -27,12 +37,10 @@ export function runnerBench(options: Partial<RunnerOptions> = {}): RunnerBench {
   const time = new VirtualTime();
   const runner = new Runner({ host, clock: time, timers: time, maxParallel: 10, ...options });
   return {
-    ...{ host, time, runner },
-    run: (checks, more = {}) =>
-      runner.run({
-        ...{ checks, node: "n1", batchId: "b1", actions: true },
-        ...more,
-      }),
+    host,
+    time,
+    runner,
+    run: (checks, more = {}) => runner.run({ checks, id: "b1", mode: "repair", ...more }),
     started: () => host.shells.map(({ command }) => command),
     async end(index) {
       host.shells[index]?.end();

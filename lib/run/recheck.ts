@@ -5,6 +5,7 @@
 import type { Failure, Outcome } from "../batch/check.ts";
 import { formatDuration } from "../duration.ts";
 import { RECHECK_FIRST_PAUSE_MS, RECHECK_PAUSE_MAX_MS } from "../limits.ts";
+import { abortReason, pause } from "../on_abort.ts";
 import type { Clock, Timers } from "../runtime.ts";
 
 /** Options of `recheck`. */
@@ -32,24 +33,19 @@ export interface RecheckOptions {
  * last. If the batch is cancelled or the node stops before that, the reason says so.
  */
 export async function recheck(options: RecheckOptions): Promise<Outcome> {
-  const { clock, sinceMs, periodMs, look, stopping } = options;
+  const { clock, timers, sinceMs, periodMs, look, stopping } = options;
   let found = options.found;
   let pauseMs = RECHECK_FIRST_PAUSE_MS;
   while (found !== undefined && found.status !== "pass") {
     const leftMs = sinceMs + periodMs - clock.nowMs();
     if (leftMs <= 0 || stopping.aborted) break;
-    await pause(Math.min(pauseMs, leftMs), options);
+    await pause(Math.min(pauseMs, leftMs), timers, stopping);
     pauseMs = Math.min(2 * pauseMs, RECHECK_PAUSE_MAX_MS);
     const next = await look();
     if (next === undefined) break;
     found = next;
   }
   return outcomeOf(found, options);
-}
-
-/** Why a run was ended early, for results. */
-export function abortReason({ reason }: AbortSignal): string {
-  return typeof reason === "string" ? reason : "cancelled";
 }
 
 /** The outcome from what the check found last. */
@@ -72,18 +68,4 @@ function outcomeOf(found: Outcome | undefined, options: RecheckOptions): Outcome
       return { status, reason: `${reason}; ${why}` };
     }
   }
-}
-
-/** Waits; ends early if the node stops or the batch is cancelled. */
-export async function pause(
-  delayMs: number,
-  { timers, stopping }: Pick<RecheckOptions, "timers" | "stopping">,
-): Promise<void> {
-  const ended = Promise.withResolvers<void>();
-  const wake = () => ended.resolve();
-  const disarm = timers.after(delayMs, wake);
-  stopping.addEventListener("abort", wake, { once: true });
-  await ended.promise;
-  disarm();
-  stopping.removeEventListener("abort", wake);
 }

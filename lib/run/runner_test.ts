@@ -1,10 +1,11 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { journalWith, nodeNamed } from "../../tests/support/runner_bench.ts";
 import { FakeHost } from "../../tests/support/fake_host.ts";
 import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
 import { CHECK_TIMEOUT_MS, REASON_MAX_BYTES } from "../limits.ts";
 import type { Check, CheckResult } from "../batch/check.ts";
-import type { ActionPolicy } from "./policy.ts";
-import type { RunOptions } from "./run_options.ts";
+import type { ActionPolicy } from "./authorize.ts";
+import type { Run } from "./types.ts";
 import { Runner } from "./runner.ts";
 
 function check(name: string, more: Partial<Check> = {}): Check {
@@ -16,7 +17,7 @@ interface Bench {
   readonly host: FakeHost;
   readonly time: VirtualTime;
   readonly runner: Runner;
-  run(checks: readonly Check[], more?: Partial<RunOptions>): Promise<readonly CheckResult[]>;
+  run(checks: readonly Check[], more?: Partial<Run>): Promise<readonly CheckResult[]>;
 }
 
 function bench(options: { maxParallel?: number; policy?: ActionPolicy } = {}): Bench {
@@ -28,14 +29,14 @@ function bench(options: { maxParallel?: number; policy?: ActionPolicy } = {}): B
     clock: time,
     timers: time,
     maxParallel,
+    self: nodeNamed("node-1"),
     ...(policy && { policy }),
   });
-  const run = (checks: readonly Check[], more: Partial<RunOptions> = {}) =>
+  const run = (checks: readonly Check[], more: Partial<Run> = {}) =>
     runner.run({
       checks,
-      node: "node-1",
-      batchId: "batch-1",
-      actions: true,
+      id: "batch-1",
+      mode: "repair",
       ...more,
     });
   return { host, time, runner, run };
@@ -121,7 +122,7 @@ Deno.test("a check that waits for a hung file system leaves its slot to others",
 Deno.test("with actions off, a failed check is only reported", async () => {
   const { host, run } = bench();
   const results = await run([check("bad", { action: "mend" }), check("worse")], {
-    actions: false,
+    mode: "look",
   });
   assertEquals(summary(results), ["bad fail", "worse fail"]);
   assertEquals(host.shells, []);
@@ -141,7 +142,7 @@ Deno.test("a dry run says which actions would run, and which the node refuses, a
     check("refused", { fields: { path: "/good" }, action: "break" }),
     check("a", { ...command, skip: true }),
   ];
-  const dry = { actions: false, dryRun: { refusal: undefined } };
+  const dry = { mode: "dry_run" } as const;
   const results = await run(checks, dry);
   assertEquals(summary(results), [
     "bad fail would_run",
@@ -153,7 +154,7 @@ Deno.test("a dry run says which actions would run, and which the node refuses, a
   ]);
   assertEquals(results[0]?.action?.end, { type: "would_run", command: "mend" });
   const reason = "no actions of other nodes";
-  const refused = await run([checks[0]!], { ...dry, dryRun: { refusal: reason } });
+  const refused = await run([checks[0]!], { ...dry, refusal: reason });
   assertEquals(refused[0]?.action?.end, { type: "refused", reason });
   assertEquals(host.shells, []);
 });
@@ -269,7 +270,7 @@ Deno.test("check types and actions that the policy forbids are refused, with the
 Deno.test("an action that cannot be recorded or started is refused", async () => {
   const { host, run } = bench();
   const recorded: string[] = [];
-  const onActionStarting = ({ name }: Check) => {
+  const actionStarting = ({ name }: Check) => {
     assertEquals(host.shells.length, 0);
     recorded.push(name);
     return name === "a" ? Promise.reject(new Error("the disk is full")) : Promise.resolve();
@@ -277,7 +278,7 @@ Deno.test("an action that cannot be recorded or started is refused", async () =>
   host.shellRefusal = "/bin/sh cannot be started";
   const results = await run(
     [check("a", { action: "1" }), check("b", { action: "2" })],
-    { onActionStarting },
+    { journal: journalWith({ actionStarting }) },
   );
   assertEquals(recorded, ["a", "b"]);
   assertEquals(results.map(({ action }) => action?.end), [
@@ -286,12 +287,12 @@ Deno.test("an action that cannot be recorded or started is refused", async () =>
   ]);
 });
 
-Deno.test("an action starts only when onActionStarting resolves, and other actions do not wait", async () => {
+Deno.test("an action starts only when its start is recorded, and other actions do not wait", async () => {
   const { host, time, run } = bench();
   const may = Promise.withResolvers<void>();
-  const onActionStarting = ({ name }: Check) => name === "a" ? may.promise : Promise.resolve();
+  const actionStarting = ({ name }: Check) => name === "a" ? may.promise : Promise.resolve();
   const running = run([check("a", { action: "1" }), check("b", { action: "2" })], {
-    onActionStarting,
+    journal: journalWith({ actionStarting }),
   });
   await time.pass(60_000);
   assertEquals(host.shells.map(({ command }) => command), ["2"]);
@@ -306,7 +307,7 @@ Deno.test("an action starts only when onActionStarting resolves, and other actio
   assertEquals(results[0]?.action?.durationMs, 7, "the wait does not count as duration");
 });
 
-Deno.test("an action is not started if its batch is cancelled or the node stops before onActionStarting resolves", async () => {
+Deno.test("an action is not started if its batch is cancelled or the node stops before its start is recorded", async () => {
   const ends: readonly ((runner: Runner, cancelling: AbortController) => void)[] = [
     (_runner, cancelling) => cancelling.abort("enough"),
     (runner) => runner.close("enough"),
@@ -317,7 +318,7 @@ Deno.test("an action is not started if its batch is cancelled or the node stops 
     const cancelling = new AbortController();
     const running = run([check("a", { action: "mend" })], {
       signal: cancelling.signal,
-      onActionStarting: () => may.promise,
+      journal: journalWith({ actionStarting: () => may.promise }),
     });
     await settle();
     end(runner, cancelling);

@@ -1,10 +1,11 @@
 import { assertEquals } from "@std/assert";
+import { journalWith } from "../../tests/support/runner_bench.ts";
 import { FakeHost } from "../../tests/support/fake_host.ts";
 import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
 import type { Check, CheckResult, Outcome } from "../batch/check.ts";
 import { CHECK_TIMEOUT_MS, REASON_MAX_BYTES, RECHECK_PAUSE_MAX_MS } from "../limits.ts";
 import type { ShellResult } from "../host.ts";
-import type { RunOptions } from "./run_options.ts";
+import type { Run } from "./types.ts";
 import { Runner } from "./runner.ts";
 
 const GONE = "/a does not exist";
@@ -23,15 +24,13 @@ function bench(options: { maxParallel?: number } = {}) {
   const time = new VirtualTime();
   const { maxParallel = 10 } = options;
   const runner = new Runner({ host, clock: time, timers: time, maxParallel });
-  /** What was told: results of actions at their end, and final results. */
+  /** The results in the journal, in the order of their records. */
   const told: string[] = [];
-  const tell = (what: string) => ({ check, outcome }: CheckResult) =>
-    void told.push(`${what} ${check} ${textOf(outcome)}`);
-  const run = (checks: readonly Check[], more: Partial<RunOptions> = {}) =>
+  const keep = ({ check, outcome }: CheckResult) => void told.push(`${check} ${textOf(outcome)}`);
+  const run = (checks: readonly Check[], more: Partial<Run> = {}) =>
     runner.run({
-      ...{ checks, node: "n", batchId: "b", actions: true },
-      onActionEnded: tell("acted"),
-      onResult: tell("ended"),
+      ...{ checks, id: "b", mode: "repair" },
+      journal: journalWith({ keep }),
       ...more,
     });
   /** Runs the check `a` until its action has ended; `/a` is there after it if `mended`. */
@@ -64,8 +63,8 @@ Deno.test("a check that passes right after its action is repaired, with the reas
   assertEquals(result?.action?.end, { type: "exited", code: 0 });
   assertEquals(b.host.asked, ["/a", "/a"]);
   assertEquals(b.told, [
-    `acted a fail: ${GONE}; the node went down before it checked again after the action`,
-    `ended a repaired: ${GONE}`,
+    `a fail: ${GONE}; the node went down before it checked again after the action`,
+    `a repaired: ${GONE}`,
   ]);
   assertEquals(b.time.pending, 0);
 });
@@ -162,7 +161,7 @@ Deno.test("only an action that exits with 0 may have helped, and 0 turns the sec
     const result = await running.result();
     assertEquals(result?.outcome, { status: "fail", reason: GONE }, JSON.stringify(end));
     assertEquals(b.host.asked, ["/a"]);
-    assertEquals(b.told, [`acted a fail: ${GONE}`, `ended a fail: ${GONE}`]);
+    assertEquals(b.told, [`a fail: ${GONE}`]);
   }
 });
 

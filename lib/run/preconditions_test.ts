@@ -4,7 +4,7 @@ import { runnerBench } from "../../tests/support/runner_bench.ts";
 import { settle } from "../../tests/support/virtual_time.ts";
 import { encodeBody, readBody } from "../batch/body.ts";
 import type { Check, CheckResult } from "../batch/check.ts";
-import { parseCheckFile } from "./parse.ts";
+import { parseCheckFile } from "../checks/parse.ts";
 
 /** The checks of a file; each is `file_exists` of `/NAME` if it does not say otherwise. */
 function checks(file: Readonly<Record<string, object>>): readonly Check[] {

@@ -1,10 +1,11 @@
 /** Tests of actions that outlive the runner. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { FakeDetached } from "../../tests/support/fake_detached.ts";
+import { journalWith, nodeNamed } from "../../tests/support/runner_bench.ts";
 import { FakeHost } from "../../tests/support/fake_host.ts";
 import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
 import type { Check, CheckResult } from "../batch/check.ts";
-import type { RunOptions } from "./run_options.ts";
+import type { Run } from "./types.ts";
 import { Runner } from "./runner.ts";
 
 /** A check that fails, with a detached action of its name. */
@@ -20,12 +21,12 @@ const PLAIN = { detach: false };
 function bench(detached: FakeDetached | undefined = new FakeDetached()) {
   const host = new FakeHost();
   const time = new VirtualTime();
-  const options = { host, clock: time, timers: time, maxParallel: 10 };
+  const options = { host, clock: time, timers: time, maxParallel: 10, self: nodeNamed("n1") };
   const again = () => new Runner({ ...options, ...(detached && { detached }) });
   const runner = again();
-  const run = (checks: readonly Check[], more: Partial<RunOptions> = {}) =>
+  const run = (checks: readonly Check[], more: Partial<Run> = {}) =>
     runner.run({
-      ...{ checks, node: "n1", batchId: "b1", actions: true },
+      ...{ checks, id: "b1", mode: "repair" },
       ...more,
     });
   return { host, runner, again, run };
@@ -60,28 +61,29 @@ Deno.test("a detached action is started with its environment, and its end is the
 Deno.test("when the runner is closed a detached action is handed over, others go on, and the next session gets its end", async () => {
   const detached = new FakeDetached();
   const { host, runner, again, run } = bench(detached);
-  const [handedOver, seen]: [string[], string[]] = [[], []];
+  const seen: string[] = [];
   let found: CheckResult | undefined;
   const running = run([check("a"), check("b", PLAIN)], {
-    onActionStarting: ({ name }, result) => {
-      if (name === "a") found = result;
-      return Promise.resolve();
-    },
-    onHandedOver: ({ name }) => handedOver.push(name),
+    journal: journalWith({
+      actionStarting: ({ name }, result) => {
+        if (name === "a") found = result;
+        return Promise.resolve();
+      },
+    }),
     onResult: ({ check }) => seen.push(check),
   });
   await settle();
   runner.close("this node is stopping");
   await settle();
-  assertEquals([handedOver, seen], [["a"], []]);
+  assertEquals(seen, []);
   host.shells[0]?.end();
   assertEquals((await running).map(({ check }) => check), ["b"]);
   const signal = new AbortController().signal;
   const outcome = { status: "fail", reason: "/a does not exist" } as const;
   assertEquals(found, { check: "a", outcome, durationMs: 0 });
   const resumed = again().resume(
-    { batchId: "b1", check: check("a"), index: 0, found: { check: "a", outcome, durationMs: 0 } },
-    { node: "n1", signal },
+    { check: check("a"), index: 0, found: { check: "a", outcome, durationMs: 0 } },
+    { id: "b1", signal },
   );
   detached.end("b1-0");
   const result = await resumed;
@@ -97,12 +99,12 @@ Deno.test("a detached action keeps its turn over a restart", async () => {
   const found: CheckResult = { check: "a", outcome: { status: "fail", reason: "" }, durationMs: 0 };
   const signal = new AbortController().signal;
   const resumed = next.resume(
-    { batchId: "b1", check: check("a", serial), index: 0, found },
-    { node: "n1", signal },
+    { check: check("a", serial), index: 0, found },
+    { id: "b1", signal },
   );
   const running = next.run({
-    ...{ checks: [check("c", { ...serial, ...PLAIN })], node: "n1", batchId: "b2" },
-    ...{ actions: true },
+    ...{ checks: [check("c", { ...serial, ...PLAIN })], id: "b2" },
+    ...{ mode: "repair" },
   });
   await settle();
   assertEquals(host.shells.length, 0);
@@ -120,13 +122,13 @@ Deno.test("a detached action that cannot be recorded, started or kept is refused
   const time = new VirtualTime();
   const stateless = new Runner({ host, clock: time, timers: time, maxParallel: 10 });
   const [alone] = await stateless.run({
-    ...{ checks: [check("a")], node: "n1", batchId: "b1", actions: true },
+    ...{ checks: [check("a")], id: "b1", mode: "repair" },
   });
   assertEquals(alone?.action?.end.type, "refused");
   const why = alone?.action?.end;
   assertStringIncludes(why?.type === "refused" ? why.reason : "", "-state-dir none");
   const [unrecorded] = await run([check("a")], {
-    onActionStarting: () => Promise.reject(new Error("full")),
+    journal: journalWith({ actionStarting: () => Promise.reject(new Error("full")) }),
   });
   assertEquals(unrecorded?.action?.end, { type: "refused", reason: "Error: full" });
   const detached = new FakeDetached();
@@ -149,23 +151,26 @@ Deno.test("a check runs again after its detached action; if the runner is closed
   const detached = new FakeDetached();
   const { host, runner, again, run } = bench(detached);
   const rechecked = check("a", { recheckMs: 60_000 });
-  const handedOver: string[] = [];
-  const running = run([rechecked], { onHandedOver: ({ name }) => handedOver.push(name) });
+  let ended = false;
+  const running = run([rechecked]).finally(() => ended = true);
   await settle();
   detached.end("b1-0");
   await settle();
-  assertEquals(handedOver, []);
+  assertEquals(ended, false);
   runner.close("this node is stopping");
-  assertEquals([await running, handedOver], [[], ["a"]]);
+  assertEquals(await running, []);
   host.files.set("/a", "");
   const ends: string[] = [];
   const reason = "/a does not exist";
   const found: CheckResult = { check: "a", outcome: { status: "fail", reason }, durationMs: 0 };
-  const result = await again().resume({ batchId: "b1", check: rechecked, index: 0, found }, {
-    node: "n1",
-    onActionEnded: ({ outcome }) => ends.push(outcome.status),
+  const result = await again().resume({ check: rechecked, index: 0, found }, {
+    id: "b1",
+    audit: { before() {}, after: ({ event }) => ends.push(event) },
   });
-  assertEquals([result?.outcome, ends], [{ status: "repaired", reason }, ["fail"]]);
+  assertEquals([result?.outcome, ends], [{ status: "repaired", reason }, [
+    "action_ended",
+    "recheck_ended",
+  ]]);
   assertEquals(result?.action?.end, { type: "exited", code: 0 });
 });
 
@@ -177,8 +182,8 @@ Deno.test("after a reboot, which ends a detached action, its check decides wheth
   detached.end("b1-0", { end: { type: "interrupted" } });
   for (const [recheckMs, expected] of [[0, "fail"], [60_000, "repaired"]] as const) {
     host.files.set("/a", "");
-    const resumed = { batchId: "b1", check: check("a", { recheckMs }), index: 0, found };
-    const result = await again().resume(resumed, { node: "n1" });
+    const resumed = { check: check("a", { recheckMs }), index: 0, found };
+    const result = await again().resume(resumed, { id: "b1" });
     assertEquals([result?.outcome.status, result?.action?.end.type], [expected, "interrupted"]);
   }
 });
@@ -190,9 +195,9 @@ Deno.test("a resumed check that this version does not know keeps its outcome and
   const found: CheckResult = { check: "a", outcome: { status: "fail", reason: "" }, durationMs: 0 };
   detached.end("b1-0");
   const ends: string[] = [];
-  const result = await again().resume({ batchId: "b1", check: unknown, index: 0, found }, {
-    node: "n1",
-    onActionEnded: ({ action }) => ends.push(action?.end.type ?? ""),
+  const result = await again().resume({ check: unknown, index: 0, found }, {
+    id: "b1",
+    audit: { before() {}, after: ({ event }) => ends.push(event) },
   });
-  assertEquals([result?.outcome.status, ends], ["fail", ["exited"]]);
+  assertEquals([result?.outcome.status, ends], ["fail", ["action_ended", "recheck_ended"]]);
 });

@@ -1,6 +1,6 @@
 /** Tests of actions that run one after another. */
 import { assertEquals } from "@std/assert";
-import { runnerBench as bench } from "../../tests/support/runner_bench.ts";
+import { journalWith, runnerBench as bench } from "../../tests/support/runner_bench.ts";
 import { settle } from "../../tests/support/virtual_time.ts";
 import type { Check, CheckResult } from "../batch/check.ts";
 import type { Runner } from "./runner.ts";
@@ -106,7 +106,7 @@ Deno.test("a batch that is cancelled or a node that stops does not start what wa
     const other = run([apt("other")]);
     const running = run([apt("a"), apt("b")], {
       signal: cancelling.signal,
-      onActionWaiting: (result) => waiting.push(result),
+      journal: journalWith({ keep: (result) => waiting.push(result) }),
     });
     await settle();
     const reasons = waiting.map(refusal);
@@ -138,8 +138,10 @@ Deno.test("an action that may not run here is refused without a wait", async () 
 Deno.test("a refused or failed start gives up its place, and nothing is left in the queue", async () => {
   const { host, run, started, end } = bench();
   const running = run([apt("a"), apt("b")], {
-    onActionStarting: ({ name }) =>
-      name === "a" ? Promise.reject(new Error("full")) : Promise.resolve(),
+    journal: journalWith({
+      actionStarting: ({ name }) =>
+        name === "a" ? Promise.reject(new Error("full")) : Promise.resolve(),
+    }),
   });
   await settle();
   assertEquals(started(), ["b"]);
@@ -154,7 +156,7 @@ Deno.test("a refused or failed start gives up its place, and nothing is left in 
 
 Deno.test("without actions, serial changes nothing", async () => {
   const { run } = bench();
-  const results = await run([apt("a"), apt("b")], { actions: false });
+  const results = await run([apt("a"), apt("b")], { mode: "look" });
   assertEquals(results.map(({ outcome, action }) => [outcome.status, action]), [
     ["fail", undefined],
     ["fail", undefined],

@@ -5,8 +5,8 @@
 import type { Check } from "../batch/check.ts";
 import { REASON_MAX_BYTES } from "../limits.ts";
 import { truncateUtf8 } from "../utf8.ts";
-import type { CheckType } from "./check_type.ts";
-import { fieldProblems } from "./fields.ts";
+import { fieldProblems } from "../checks/fields.ts";
+import { checkType } from "../checks/registry.ts";
 import { conditionCheck } from "./preconditions.ts";
 
 /** The policy of a node: the check types and actions that may run on it. */
@@ -19,22 +19,15 @@ export interface ActionPolicy {
   checkTypeAllowed(type: string): boolean;
 }
 
-/** What a node has and allows. */
-export interface NodeAbilities {
-  /** The check type with a name; `undefined` if this version has none. */
-  typeOf(name: string): CheckType | undefined;
-  readonly policy: ActionPolicy | undefined;
-}
-
 /** Why a check, or the one of its `only_if`, cannot run on this node; `undefined` if it can. */
-export function checkProblem(check: Check, node: NodeAbilities): string | undefined {
+export function checkProblem(check: Check, policy: ActionPolicy | undefined): string | undefined {
   const condition = conditionCheck(check);
-  const problem = condition && probeProblem(condition, node);
-  return probeProblem(check, node) ?? (problem && `only_if: ${problem}`);
+  const problem = condition && probeProblem(condition, policy);
+  return probeProblem(check, policy) ?? (problem && `only_if: ${problem}`);
 }
 
-function probeProblem(check: Check, { typeOf, policy }: NodeAbilities): string | undefined {
-  const type = typeOf(check.type);
+function probeProblem(check: Check, policy: ActionPolicy | undefined): string | undefined {
+  const type = checkType(check.type);
   if (type === undefined) {
     const typeName = truncateUtf8(JSON.stringify(check.type), REASON_MAX_BYTES).text;
     return `unsupported: this node's version has no check type ${typeName}`;

@@ -1,0 +1,73 @@
+/**
+ * The events that a daemon publishes, and the subscriber that logs them.
+ * @module
+ */
+import type { ReadBody } from "../batch/body.ts";
+import { isSuccess } from "../batch/check.ts";
+import type { BatchId } from "../batch/id.ts";
+import type { Report } from "../batch/report.ts";
+import type { EventBus } from "../event_bus.ts";
+import type { BatchAccepted, GossipEvent } from "../gossip/types.ts";
+import type { Log } from "../runtime.ts";
+
+/** What happened to the run of a batch on this node. */
+export type RunEvent =
+  | {
+    readonly type: "batch_done";
+    readonly batchId: BatchId;
+    readonly report: Report;
+    readonly durationMs: number;
+  }
+  | {
+    /** The node stops while a detached action runs; its next session resumes the batch. */
+    readonly type: "batch_handed_over";
+    readonly batchId: BatchId;
+  }
+  | { readonly type: "batch_resumed"; readonly batchId: BatchId; readonly actions: number };
+
+/** The events of dissemination, with the decoded body of an accepted batch, and those of runs. */
+export type DaemonEvent =
+  | Exclude<GossipEvent, BatchAccepted>
+  | BatchAccepted & { readonly body: ReadBody }
+  | RunEvent;
+
+/** Where the modules of a daemon publish and subscribe. */
+export type DaemonEvents = EventBus<DaemonEvent>;
+
+/** Writes the events that concern an operator to the log. */
+export function logEvents(events: DaemonEvents, log: Log): void {
+  events.on("batch_accepted", ({ type, batch, targeted }) => {
+    const fields = { origin: batch.origin.name, runsHere: targeted };
+    log.write("info", type, `accepted batch ${batch.id}`, fields);
+  });
+  events.on("batch_refused", ({ type, batchId, reason, origin, from }) => {
+    log.write("warn", type, `refused batch ${batchId}: ${reason}`, { origin, from });
+  });
+  events.on("progress", ({ batchId, node, progress }) => {
+    if (progress.state !== "refused") return;
+    const message = `a member refuses batch ${batchId}: ${progress.reason}`;
+    log.write("warn", "batch_refused_by_member", message, { member: node });
+  });
+  events.on("batch_done", ({ type, batchId, report, durationMs }) => {
+    log.write("info", type, `ran batch ${batchId}`, { ...countsOf(report), durationMs });
+  });
+  events.on("batch_handed_over", ({ type, batchId }) => {
+    const message = `batch ${batchId} goes on: a detached action runs while this node is stopped`;
+    log.write("info", type, message);
+  });
+  events.on("batch_resumed", ({ type, batchId, actions }) => {
+    const message = `batch ${batchId} goes on: waiting for its detached actions`;
+    log.write("info", type, message, { actions });
+  });
+}
+
+function countsOf(report: Report): Readonly<Record<string, number | string>> {
+  if (report.type !== "checks") return { outcome: report.outcome.status };
+  const { results } = report;
+  return {
+    checks: results.length,
+    notPassing: results.filter(({ outcome }) => !isSuccess(outcome)).length,
+    repaired: results.filter(({ outcome }) => outcome.status === "repaired").length,
+    actions: results.filter(({ action }) => action !== undefined).length,
+  };
+}

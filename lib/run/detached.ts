@@ -1,0 +1,78 @@
+/**
+ * Detached actions, which outlive the daemon: the session that started one, or a later session, waits
+ * for its end.
+ * @module
+ */
+import type { ActionResult, Check, CheckResult } from "../batch/check.ts";
+import { refusedAction } from "../checks/outcomes.ts";
+import type { DetachedActions } from "../host.ts";
+import { ACTION_OUTPUT_MAX_BYTES } from "../limits.ts";
+
+/** A check whose action is detached. */
+export interface DetachedCheck {
+  readonly check: Check;
+  /** The position of the check in its run, from 0. */
+  readonly index: number;
+  /** The result of the check without its action. */
+  readonly found: CheckResult;
+}
+
+/** Runs the detached actions of one node. */
+export class DetachedRunner {
+  readonly #actions: DetachedActions | undefined;
+  readonly #leave: AbortSignal;
+
+  /** Without a state directory there are no `actions`. If `leave` aborts, all waits end. */
+  constructor(actions: DetachedActions | undefined, leave: AbortSignal) {
+    this.#actions = actions;
+    this.#leave = leave;
+  }
+
+  /** Why the action of a check cannot run here; `undefined` if it can, or is not detached. */
+  refusal({ detach }: Check): string | undefined {
+    if (!detach || this.#actions !== undefined) return undefined;
+    return "a detached action needs a state directory to record how it ended; this node has " +
+      "-state-dir none";
+  }
+
+  /** Starts an action. Rejects with `HostError`. */
+  async start(
+    runId: string,
+    { index }: DetachedCheck,
+    shell: Parameters<DetachedActions["start"]>[1],
+  ): Promise<void> {
+    await this.#actions?.start(detachedId(runId, index), shell);
+  }
+
+  /**
+   * Waits for the end of an action, and kills it if `signal` aborts. Resolves with `undefined` if
+   * `leave` aborts first. Never rejects.
+   */
+  async wait(
+    runId: string,
+    { check, index }: DetachedCheck,
+    signal: AbortSignal | undefined,
+  ): Promise<ActionResult | undefined> {
+    const result = await this.#actions?.wait(detachedId(runId, index), {
+      timeoutMs: check.actionTimeoutMs,
+      outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
+      leave: this.#leave,
+      ...(signal && { signal }),
+    });
+    if (result === undefined) return undefined;
+    if (result.type === "not_started") {
+      return refusedAction(
+        signal?.aborted && typeof signal.reason === "string"
+          ? `not started: ${signal.reason}`
+          : "not started: its shell did not come up",
+      );
+    }
+    const { type: _, ...action } = result;
+    return action;
+  }
+}
+
+/** The id of the detached action of the check at position `index` of a run. */
+export function detachedId(runId: string, index: number): string {
+  return `${runId}-${index}`;
+}

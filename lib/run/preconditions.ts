@@ -1,0 +1,93 @@
+/**
+ * What decides whether a check of a run executes at all: `skip`, `depends_on` and `only_if`.
+ * @module
+ */
+import { type Check, type Condition, isSuccess, type Outcome } from "../batch/check.ts";
+import { matchesTarget, type TargetedMember } from "../batch/target.ts";
+import type { Probe, Prober } from "../checks/probe.ts";
+import { checkType } from "../checks/registry.ts";
+
+/** How a dependency ended, in the reason of the check that depends on it. */
+const ENDED: Readonly<Record<Outcome["status"], string>> = {
+  pass: "passed",
+  repaired: "was repaired",
+  warning: "has a warning",
+  fail: "failed",
+  error: "could not be decided",
+  skipped: "was skipped",
+};
+
+/** The outcomes of the checks of one run, for `depends_on`. */
+export class Dependencies {
+  readonly #decided: ReadonlyMap<string, PromiseWithResolvers<Outcome | undefined>>;
+
+  constructor(checks: readonly Check[]) {
+    this.#decided = new Map(
+      checks.map(({ name }) => [name, Promise.withResolvers<Outcome | undefined>()]),
+    );
+  }
+
+  /** To be called with the final outcome of a check; without one if this session never has it. */
+  decided(name: string, outcome: Outcome | undefined): void {
+    this.#decided.get(name)?.resolve(outcome);
+  }
+
+  /** Waits for all that a check depends on. Resolves with its outcome if it must not run. */
+  async unmet({ skip = false, dependsOn = [] }: Check): Promise<Outcome | undefined> {
+    if (skip) return { status: "skipped", reason: "the check file says skip", planned: true };
+    for (const name of dependsOn) {
+      const outcome = await this.#decided.get(name)?.promise;
+      if (outcome !== undefined && outcome.status !== "skipped" && isSuccess(outcome)) continue;
+      const how = outcome === undefined ? "is not decided" : ENDED[outcome.status];
+      const reason = `it depends on ${JSON.stringify(name)}, which ${how}`;
+      const planned = outcome !== undefined && isSuccess(outcome);
+      return { status: "skipped", reason, ...(planned && { planned }) };
+    }
+    return undefined;
+  }
+}
+
+/** The check that decides whether another one runs; `undefined` if there is none. */
+export function conditionCheck({ onlyIf, ...check }: Check): Check | undefined {
+  if (onlyIf?.type !== "check") return undefined;
+  const { name, timeoutMs } = check;
+  return { name, ...onlyIf.check, actionTimeoutMs: 0, ...(timeoutMs && { timeoutMs }) };
+}
+
+/**
+ * Evaluates `only_if`. Resolves with the outcome of a check that must not run here. Never rejects.
+ *
+ * @param self this node as targets see it; `undefined` without a daemon
+ */
+export async function unmetCondition(
+  probe: Probe,
+  prober: Pick<Prober, "outcome">,
+  self: (() => TargetedMember) | undefined,
+): Promise<Outcome | undefined> {
+  const { onlyIf } = probe.check;
+  if (onlyIf === undefined) return undefined;
+  if (onlyIf.type === "target") return outsideTarget(onlyIf, self?.());
+  const check = conditionCheck(probe.check);
+  const type = check && checkType(check.type);
+  if (check === undefined || type === undefined) return undefined;
+  const outcome = await prober.outcome({ ...probe, check, type });
+  if (isSuccess(outcome)) return undefined;
+  const { status, reason } = outcome;
+  if (status === "skipped") return outcome;
+  return status === "error"
+    ? { status, reason: `cannot decide only_if: ${reason}` }
+    : { status: "skipped", reason: `only_if does not hold: ${reason}`, planned: true };
+}
+
+function outsideTarget(
+  { target }: Condition & { readonly type: "target" },
+  self: TargetedMember | undefined,
+): Outcome | undefined {
+  const { where: text = "" } = target;
+  if (self === undefined) {
+    const reason = `cannot decide only_if ${text}: only a daemon knows the tags of its node`;
+    return { status: "error", reason };
+  }
+  if (matchesTarget(target, self)) return undefined;
+  return { status: "skipped", reason: `only_if does not hold: ${text}`, planned: true };
+}

@@ -1,0 +1,341 @@
+/**
+ * The pipeline of a run. Each check passes these steps:
+ *
+ * 1. authorize: the check is valid, and the node's policy and the run allow its commands;
+ * 2. check: after its dependencies and its `only_if`;
+ * 3. audit and record: the start of its action is in the audit log and durable in the journal;
+ * 4. act: the action starts, at most once, after those before it with the same `serial`;
+ * 5. recheck: the check runs again to see whether the action helped;
+ * 6. report: the result goes to the journal and to the caller.
+ *
+ * Checks and actions have separate limits, so that actions that hang delay no checks.
+ * @module
+ */
+import {
+  actionId,
+  type ActionResult,
+  type Check,
+  type CheckResult,
+  endText,
+  type Failure,
+  isFailure,
+  isRechecked,
+  type Outcome,
+  resultOf,
+} from "../batch/check.ts";
+import { dependencyOrder } from "../batch/dependencies.ts";
+import type { TargetedMember } from "../batch/target.ts";
+import { environmentOf } from "../checks/environment.ts";
+import { messageOf, plannedAction, refusedAction, withShortReason } from "../checks/outcomes.ts";
+import { type Probe, Prober } from "../checks/probe.ts";
+import { checkType } from "../checks/registry.ts";
+import { Slots } from "../checks/slots.ts";
+import { HostError } from "../errors.ts";
+import type { DetachedActions, Host } from "../host.ts";
+import { ACTION_OUTPUT_MAX_BYTES } from "../limits.ts";
+import { abortReason, LinkedAbort } from "../on_abort.ts";
+import type { Clock, Timers } from "../runtime.ts";
+import { type ActionPolicy, checkProblem } from "./authorize.ts";
+import { type DetachedCheck, DetachedRunner } from "./detached.ts";
+import { Dependencies, unmetCondition } from "./preconditions.ts";
+import { recheck } from "./recheck.ts";
+import { type SerialPlace, SerialQueues } from "./serial.ts";
+import type { Run, RunContext } from "./types.ts";
+
+/** Options of a `Runner`. */
+export interface RunnerOptions {
+  readonly host: Host;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** Maximum number of checks that run at once over all runs, and of actions; at least 1. */
+  readonly maxParallel: number;
+  /** Runs detached actions; without it they are refused. */
+  readonly detached?: DetachedActions | undefined;
+  /** Default: all check types and actions are allowed. */
+  readonly policy?: ActionPolicy;
+  /** This node as targets see it; absent without a daemon. */
+  readonly self?: () => TargetedMember;
+}
+
+/** A check on its way through the pipeline. */
+interface Task {
+  readonly run: RunContext;
+  readonly check: Check;
+  /** The position of the check in its run, from 0. */
+  readonly index: number;
+  /** Its place in the queue of its `serial`, if its action may run. */
+  readonly place: SerialPlace | undefined;
+  /** Aborts if the run is cancelled or the runner is closed. */
+  readonly stopping: AbortSignal;
+}
+
+type FailedResult = CheckResult & { readonly outcome: Failure };
+
+/** The signal of a run that nothing cancels. */
+const NEVER: AbortSignal = new AbortController().signal;
+
+/** Executes all runs of one node. */
+export class Runner {
+  readonly #options: RunnerOptions;
+  readonly #checkSlots: Slots;
+  readonly #actionSlots: Slots;
+  readonly #serial = new SerialQueues();
+  readonly #prober: Prober;
+  readonly #detached: DetachedRunner;
+  readonly #closing = new AbortController();
+
+  constructor(options: RunnerOptions) {
+    this.#options = options;
+    this.#prober = new Prober(options);
+    this.#checkSlots = new Slots({ count: options.maxParallel });
+    this.#actionSlots = new Slots({ count: options.maxParallel });
+    this.#detached = new DetachedRunner(options.detached, this.#closing.signal);
+  }
+
+  /**
+   * Resolves with the results in the order of the checks. A check that cannot run has the outcome
+   * `error`. A check with a detached action has no result if the runner is closed before it is
+   * decided: the next session of the daemon must `resume` it. Rejects only if `onResult` throws.
+   */
+  async run(run: Run): Promise<readonly CheckResult[]> {
+    using stopping = new LinkedAbort([this.#closing.signal, run.signal]);
+    const dependencies = new Dependencies(run.checks);
+    // All places are taken now and in the order of the dependencies: runs have their turns in the
+    // order in which they begin, and no check depends on one behind it in its queue.
+    const tasks = dependencyOrder(run.checks).order.map((index): Task => {
+      const check = run.checks[index]!;
+      const acts = run.mode === "repair" && check.action !== undefined;
+      const place = acts ? this.#enterQueue(check) : undefined;
+      return { run, check, index, place, stopping: stopping.signal };
+    });
+    const results: CheckResult[] = [];
+    await Promise.all(tasks.map(async (task) => {
+      const result = await this.#decide(task, run.mode, dependencies);
+      task.place?.leave();
+      dependencies.decided(task.check.name, result?.outcome);
+      if (result !== undefined) results[task.index] = this.#report(task, result);
+    }));
+    return results.filter((result) => result !== undefined);
+  }
+
+  /**
+   * Waits for a detached action of an earlier session and resolves with the result of its check;
+   * with `undefined` if the runner is closed before the check is decided.
+   */
+  async resume(detached: DetachedCheck, run: RunContext): Promise<CheckResult | undefined> {
+    const { check, index, found } = detached;
+    using stopping = new LinkedAbort([this.#closing.signal, run.signal]);
+    // The action is running, so it is the first in its queue.
+    const task = { run, check, index, place: this.#enterQueue(check), stopping: stopping.signal };
+    const action = await this.#detached.wait(run.id ?? "", detached, run.signal);
+    task.place?.leave();
+    if (action === undefined) return undefined;
+    const acted = this.#actionEnded(task, found, action);
+    using slot = this.#checkSlots.slot();
+    const runnable = checkProblem(check, this.#options.policy) === undefined;
+    const result = runnable ? await this.#recheck(task, this.#probeOf(task, slot), acted) : acted;
+    return result && this.#report(task, result);
+  }
+
+  /**
+   * Starts nothing from now on: further checks are `skipped` and further actions `refused`, with
+   * `reason`. Running actions continue; detached ones are no longer waited for.
+   */
+  close(reason: string): void {
+    this.#closing.abort(reason);
+  }
+
+  #enterQueue({ serial }: Check): SerialPlace | undefined {
+    return serial === undefined ? undefined : this.#serial.enter(serial);
+  }
+
+  /** Steps 1 to 5. Never rejects. */
+  async #decide(
+    task: Task,
+    mode: Run["mode"],
+    dependencies: Dependencies,
+  ): Promise<CheckResult | undefined> {
+    const { check, stopping } = task;
+    const notRun = (outcome: Outcome) => resultOf(check, { outcome, durationMs: 0 });
+    const problem = checkProblem(check, this.#options.policy);
+    if (problem !== undefined) return notRun({ status: "error", reason: problem });
+    const unmet = await dependencies.unmet(check);
+    if (unmet !== undefined) return notRun(unmet);
+    using slot = this.#checkSlots.slot();
+    if (!await slot.take(stopping)) {
+      return notRun({ status: "skipped", reason: abortReason(stopping) });
+    }
+    const probe = this.#probeOf(task, slot);
+    const excluded = await unmetCondition(probe, this.#prober, this.#options.self);
+    if (excluded !== undefined) return notRun(excluded);
+    const found = await this.#prober.look(probe);
+    slot.release();
+
+    const { action: command } = check;
+    if (command === undefined || mode === "look") return found;
+    const refusal = this.#options.policy?.refusal(command) ?? task.run.refusal ??
+      this.#detached.refusal(check);
+    if (mode === "dry_run") {
+      if (refusal !== undefined) return { ...found, action: refusedAction(refusal) };
+      return hasFailed(found) ? { ...found, action: plannedAction(command) } : found;
+    }
+    if (!hasFailed(found)) return found;
+    if (refusal !== undefined) return this.#actionEnded(task, found, refusedAction(refusal));
+    return await this.#repair(task, command, found);
+  }
+
+  /** The check of a task, which must have no `checkProblem`, for the prober. */
+  #probeOf({ run, check, stopping }: Task, slot: Probe["slot"]): Probe {
+    const beforeCommand = (command: string) => {
+      if (run.refusal !== undefined) throw new HostError(run.refusal);
+      run.audit?.before({ event: "command_started", check: check.name, command });
+    };
+    const node = this.#options.self?.().name ?? "";
+    const options = { node, batchId: run.id ?? "", origin: run.origin, beforeCommand };
+    return { check, type: checkType(check.type)!, stopping, slot, options };
+  }
+
+  /**
+   * Waits for the action's turn and for a slot, then acts and rechecks. After a wait the check runs
+   * again first, since another action may have repaired what it found.
+   */
+  async #repair(
+    task: Task,
+    command: string,
+    first: FailedResult,
+  ): Promise<CheckResult | undefined> {
+    const { run, check, place, stopping } = task;
+    const queued = place !== undefined && !place.first;
+    const notStarted = (why: string) => {
+      const turn = `it was waiting for its turn (serial ${JSON.stringify(check.serial)})`;
+      return refusedAction(queued ? `not started: ${why}; ${turn}` : why);
+    };
+    const stopped = () => this.#actionEnded(task, first, notStarted(abortReason(stopping)));
+    if (queued) {
+      run.journal?.keep({ ...first, action: notStarted("the node went down") });
+      if (!await place.turn(stopping)) return stopped();
+    }
+    using slot = this.#actionSlots.slot();
+    const waits = queued || !this.#actionSlots.free;
+    if (!await slot.take(stopping)) return stopped();
+    const probe = this.#probeOf(task, slot);
+    const found = waits ? await this.#prober.look(probe) : first;
+    if (found.outcome.status === "skipped") return stopped();
+    if (!hasFailed(found)) return found;
+    // A check releases its slot while a file system does not answer.
+    await slot.take(stopping);
+    const action = await this.#act(task, probe, command, found);
+    place?.leave();
+    return action && await this.#recheck(task, probe, this.#actionEnded(task, found, action));
+  }
+
+  /** Steps 3 and 4; `undefined` if a detached action outlives the runner. Never rejects. */
+  async #act(
+    { run, check, index, stopping }: Task,
+    { options }: Probe,
+    command: string,
+    found: FailedResult,
+  ): Promise<ActionResult | undefined> {
+    const { host, clock } = this.#options;
+    const { signal } = run;
+    if (stopping.aborted) return refusedAction(abortReason(stopping));
+    try {
+      run.audit?.before({ event: "action_started", check: check.name, command });
+      await run.journal?.actionStarting(check, found);
+      if (stopping.aborted) return refusedAction(abortReason(stopping));
+      const environment = environmentOf({ check, message: found.outcome.reason, options });
+      if (check.detach) {
+        const detached = { check, index, found };
+        await this.#detached.start(options.batchId, detached, { command, environment });
+        return await this.#detached.wait(options.batchId, detached, signal);
+      }
+      const startMs = clock.nowMs();
+      const result = await host.runShell(command, {
+        id: actionId({ node: options.node, batchId: options.batchId, check: check.name }),
+        environment,
+        timeoutMs: check.actionTimeoutMs,
+        outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
+        ...(signal && { signal }),
+      });
+      return { ...result, durationMs: Math.round(clock.nowMs() - startMs) };
+    } catch (error) {
+      return refusedAction(messageOf(error));
+    }
+  }
+
+  /** Audits how an action ended, and returns the result with it. */
+  #actionEnded({ run, check }: Task, found: CheckResult, action: ActionResult): CheckResult {
+    const { end } = action;
+    run.audit?.after({
+      event: end.type === "refused" ? "action_refused" : "action_ended",
+      check: check.name,
+      command: check.action ?? "",
+      outcome: end.type === "refused" ? end.reason : endText(end),
+    });
+    return { ...found, action };
+  }
+
+  /**
+   * Step 5, if the action may have helped: the check runs at once, and then, without the slot of
+   * `probe`, until it passes or its time is over. `undefined` if that is left to the next session.
+   */
+  async #recheck(task: Task, probe: Probe, acted: CheckResult): Promise<CheckResult | undefined> {
+    const { run, check, stopping } = task;
+    const { outcome: failure } = acted;
+    if (!isRechecked(check, acted.action) || !isFailure(failure)) return acted;
+    // After a detached action the next session runs the check again.
+    if (!check.detach) {
+      const why = "the node went down before it checked again after the action";
+      const outcome = withShortReason({ ...failure, reason: `${failure.reason}; ${why}` });
+      run.journal?.keep({ ...acted, outcome });
+    }
+    // A node that stops waits for running actions, so only a cancellation ends these checks.
+    const cancelled = run.signal ?? NEVER;
+    const lookOnce = async (slot: Probe["slot"]) => {
+      const outcome = await this.#prober.outcome({ ...probe, slot, stopping: cancelled });
+      return outcome.status === "skipped" ? undefined : outcome;
+    };
+    const { clock, timers } = this.#options;
+    const sinceMs = clock.nowMs();
+    const found = await lookOnce(probe.slot);
+    probe.slot.release();
+    const look = async () => {
+      using slot = this.#checkSlots.slot();
+      return await slot.take(cancelled) ? await lookOnce(slot) : undefined;
+    };
+    const periodMs = check.recheckMs ?? 0;
+    const outcome = await recheck({
+      clock,
+      timers,
+      periodMs,
+      sinceMs,
+      failure,
+      found,
+      look,
+      stopping,
+    });
+    const closed = this.#closing.signal.aborted && !cancelled.aborted;
+    if (check.detach && closed && outcome.status !== "repaired") return undefined;
+    return { ...acted, outcome: withShortReason(outcome) };
+  }
+
+  /** Step 6. Returns the result. */
+  #report({ run, check }: Task, result: CheckResult): CheckResult {
+    if (isRechecked(check, result.action)) {
+      const { status, reason } = result.outcome;
+      run.audit?.after({
+        event: "recheck_ended",
+        check: check.name,
+        command: check.action ?? "",
+        outcome: status === "pass" || status === "repaired" ? status : `${status}: ${reason}`,
+      });
+    }
+    run.journal?.keep(result);
+    run.onResult?.(result);
+    return result;
+  }
+}
+
+function hasFailed(result: CheckResult): result is FailedResult {
+  return isFailure(result.outcome);
+}

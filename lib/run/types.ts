@@ -1,0 +1,73 @@
+/**
+ * A run: checks that a node executes together, and what the pipeline records them in.
+ * @module
+ */
+import type { Check, CheckResult } from "../batch/check.ts";
+import type { OriginView } from "../checks/check_type.ts";
+
+/** What the audit log records of one check of a run. */
+export type RunAuditEntry =
+  & {
+    readonly check: string;
+    /** The shell command, whole. */
+    readonly command: string;
+  }
+  & (
+    | { readonly event: "action_started" | "command_started" }
+    | {
+      readonly event: "action_ended" | "action_refused" | "recheck_ended";
+      /**
+       * Of an action: `exit 0`, `signal SIGKILL`, `timed out`, `aborted`, or why it was refused. Of
+       * a recheck: `repaired`, or `fail` or `error` with the reason.
+       */
+      readonly outcome: string;
+    }
+  );
+
+/** The audit log of one run. */
+export interface RunAudit {
+  /** Records what is about to start. Raises `HostError` if it cannot: the command must not start. */
+  before(entry: RunAuditEntry): void;
+  /** Records what has happened. A failure is logged. */
+  after(entry: RunAuditEntry): void;
+}
+
+/** The durable record of one run, from which the node reports after a crash. */
+export interface RunJournal {
+  /**
+   * Records that the action of a check starts, with what the check found. Resolves when the record
+   * is durable; if it rejects, the action is refused.
+   */
+  actionStarting(check: Check, found: CheckResult): Promise<void>;
+  /** Records the result that holds if the node goes down now; replaces the check's earlier one. */
+  keep(result: CheckResult): void;
+}
+
+/** The circumstances of a run. `local-check` needs none of them. */
+export interface RunContext {
+  /** `GOSSIPCHECK_BATCH` of the commands, and part of the ids of the actions. */
+  readonly id?: string;
+  /** The node that sent the checks, if one did. */
+  readonly origin?: OriginView;
+  /** Why no action and no command of a check may start in this run, whatever the policy allows. */
+  readonly refusal?: string | undefined;
+  readonly audit?: RunAudit;
+  readonly journal?: RunJournal;
+  /**
+   * If it aborts, checks that have not started are `skipped`, and running actions are killed with
+   * their children and `aborted`. Its reason, if a string, is the reason in the results.
+   */
+  readonly signal?: AbortSignal;
+  /** Called with each result as soon as it is final. */
+  onResult?(result: CheckResult): void;
+}
+
+/** Checks to run together. */
+export interface Run extends RunContext {
+  readonly checks: readonly Check[];
+  /**
+   * `look` ignores actions. `dry_run` puts into each result the action that would run, or why this
+   * node refuses it. `repair` runs the actions of the checks that fail.
+   */
+  readonly mode: "look" | "dry_run" | "repair";
+}
