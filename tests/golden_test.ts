@@ -4,8 +4,8 @@
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
-import type { OutputOptions } from "../lib/status/report_format.ts";
-import { OUTPUTS } from "../lib/status/formats/registry.ts";
+import type { TextOptions } from "../lib/status/text/table.ts";
+import { REPORT_FORMATS } from "../lib/status/formats/registry.ts";
 import { OUTPUT_CASES, type OutputCase } from "./support/output_cases.ts";
 
 const FOLDER = new URL("golden/", import.meta.url);
@@ -15,11 +15,10 @@ const UPDATE = Deno.args.includes("--update");
  * The file names of a case, by format; those of a terminal, with colours and with long cells cut,
  * are the text format's alone, and so are those of `-v`.
  */
-function outputs(name: string, { events, exitStatus }: OutputCase): Map<string, string> {
+function outputs(name: string, { print, exitStatus }: OutputCase): Map<string, string> {
   const files = new Map<string, string>();
-  for (const format of OUTPUTS) {
-    const show = (options: OutputOptions) =>
-      events.map((event) => format.write(event, options)).join("");
+  for (const format of REPORT_FORMATS) {
+    const show = (options: TextOptions) => print(format, options);
     const shown = {
       "": show({ color: false }),
       "-color": show({ color: true, terminal: true }),

@@ -30,7 +30,7 @@ import {
   VARIABLES,
 } from "../config/value_kinds.ts";
 import type { Flag, FlagTable, ValueKind } from "../config/flags.ts";
-import { OUTPUT_NAMES, OUTPUTS } from "../status/formats/registry.ts";
+import { REPORT_FORMATS } from "../status/formats/registry.ts";
 
 /** One entry of the table: a flag and the commands that use it. */
 export type ClientFlag = Flag & {
@@ -284,9 +284,11 @@ export const CLIENT_FLAGS = {
   },
   output: {
     field: "output",
-    value: oneOf(OUTPUT_NAMES, { placeholder: "FORMAT" }),
+    value: oneOf(REPORT_FORMATS.map(({ name }) => name), { placeholder: "FORMAT" }),
     default: "text",
-    meaning: `Format: ${OUTPUTS.map(({ name, summary }) => `${name} (${summary})`).join(", ")}.`,
+    meaning: `Format: ${
+      REPORT_FORMATS.map(({ name, summary }) => `${name} (${summary})`).join(", ")
+    }.`,
     commands: [...ASK_DAEMON, "local-check", "keygen", "validate"],
     ignoredElsewhere: true,
   },

@@ -4,7 +4,7 @@
  */
 import type { Clock, Timers } from "../runtime.ts";
 import type { RolloutStanding } from "../batch/progress.ts";
-import { type BatchCounts, skippedCount } from "../status/batch_report.ts";
+import { type BatchCounts, skippedCount } from "../status/verdict.ts";
 
 /** Moves to the start of the line and erases it: ECMA-48, sections 8.3.15 (CR) and 8.3.41 (EL). */
 const ERASE_LINE = "\r\x1b[K";

@@ -1,36 +1,36 @@
 import { assertEquals } from "@std/assert";
 import { VirtualTime } from "../../tests/support/virtual_time.ts";
-import { BatchView } from "../status/batch_report.ts";
+import { ReportBuilder } from "../status/batch_report.ts";
 import { ProgressLine } from "./progress_line.ts";
 
 function lineOn(time: VirtualTime, live: boolean) {
-  const view = new BatchView({ checks: [] });
-  view.expect(["a", "b", "c"]);
+  const builder = new ReportBuilder();
+  builder.expect(["a", "b", "c"]);
   const written: string[] = [];
   const line = new ProgressLine({
     live,
     write: (text) => written.push(text),
     clock: time,
     timers: time,
-    counts: () => view.counts(),
-    rollout: () => view.state?.rollout,
+    counts: () => builder.counts(),
+    rollout: () => builder.state?.rollout,
   });
-  return { view, written, line };
+  return { builder, written, line };
 }
 
 Deno.test("the line is redrawn in place while the batch runs, and erased at its end", async () => {
   const time = new VirtualTime();
-  const { view, written, line } = lineOn(time, true);
+  const { builder, written, line } = lineOn(time, true);
   line.start();
-  view.update({ node: "a", state: "done", about: "checks", results: [] });
+  builder.update({ node: "a", state: "done", about: "checks", results: [] });
   await time.pass(99);
   assertEquals(written.length, 1);
   await time.pass(1);
-  view.update({ node: "b", state: "unreached", memberState: "dead" });
+  builder.update({ node: "b", state: "unreached", memberState: "dead" });
   await time.pass(800);
   const outcome = { status: "repaired", reason: "gone" } as const;
   const results = [{ check: "x", outcome, durationMs: 1 }];
-  view.update({ node: "c", state: "done", about: "checks", results });
+  builder.update({ node: "c", state: "done", about: "checks", results });
   await time.pass(100);
   line.stop();
   assertEquals(written.length, 12);
@@ -43,14 +43,14 @@ Deno.test("the line is redrawn in place while the batch runs, and erased at its 
 
 Deno.test("the line shows the stage and the skipped members if there are any", async () => {
   const time = new VirtualTime();
-  const { view, written, line } = lineOn(time, true);
+  const { builder, written, line } = lineOn(time, true);
   line.start();
   const rollout = { stage: 1, stages: 3, failures: 0, maxFailures: 0, stopped: false };
-  view.setState({ target: {}, cancelled: false, rollout });
+  builder.state = { target: {}, cancelled: false, rollout };
   await time.pass(100);
-  view.update({ node: "b", state: "skipped", reason: "rollout_stopped" });
-  view.update({ node: "c", state: "skipped", reason: "rollout_stopped" });
-  view.update({ node: "a", state: "refused", reason: "it is not signed" });
+  builder.update({ node: "b", state: "skipped", reason: "rollout_stopped" });
+  builder.update({ node: "c", state: "skipped", reason: "rollout_stopped" });
+  builder.update({ node: "a", state: "refused", reason: "it is not signed" });
   await time.pass(100);
   line.stop();
   assertEquals(written[1], "\r\x1b[K0/3 answered, 0 failing, stage 1/3, 0.1s");

@@ -8,7 +8,7 @@ import { yamlOf } from "../checks/files/extend.ts";
 import { loadChecks, loadWritten, type Translator } from "../checks/files/load.ts";
 import { formatProblem } from "../checks/parse.ts";
 import type { CommandContext, LocalRunner } from "./commands/context.ts";
-import { runCommand } from "./commands/run.ts";
+import { runCommand } from "./commands/dispatch.ts";
 import { takesFlag } from "./client_flags.ts";
 import type { ClientSettings } from "./client_settings.ts";
 import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./find_token.ts";

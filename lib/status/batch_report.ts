@@ -1,41 +1,13 @@
 /**
- * Collects the results of a batch by member, counts them, and computes the exit status.
+ * The report on a batch: the results of each member, their counts, and the verdict.
  * @module
  */
 import { allPassed, type CheckResult, isSuccess } from "../batch/check.ts";
 import { owedMembers, type SkipReason } from "../batch/progress.ts";
 import type { BatchState } from "./read_model.ts";
-import { EXIT_STATUS } from "../errors.ts";
 import { compareNames } from "./name_list.ts";
 import type { AnsweredNode, NodeResults } from "./node_results.ts";
-
-/** Numbers of members by state, and of outcomes over all members. */
-export interface BatchCounts {
-  /** Members that the batch is for. */
-  readonly nodes: number;
-  /** Members that reported. */
-  readonly answered: number;
-  /** Those of them that could not store their report, which may therefore still change. */
-  readonly provisional: number;
-  /** Members that failed or left before they reported. */
-  readonly unreached: number;
-  /** Members that refuse the batch. */
-  readonly refused: number;
-  /** Members that have not reported yet. */
-  readonly unanswered: number;
-  /** Members that skipped the batch, by reason. */
-  readonly skippedNodes: Readonly<Record<SkipReason, number>>;
-  /** Members with an outcome that is no success. */
-  readonly notPassing: number;
-  readonly passed: number;
-  readonly repaired: number;
-  readonly warnings: number;
-  readonly failed: number;
-  readonly errors: number;
-  readonly skipped: number;
-  /** Of those that were skipped, the ones that are no success: the check file did not say so. */
-  readonly undecided: number;
-}
+import { type BatchCounts, EXIT_STATUS_OF, type Verdict, verdictOf } from "./verdict.ts";
 
 /** The results of a batch when it is complete, or when the wait for it ended. */
 export interface BatchReport {
@@ -48,14 +20,28 @@ export interface BatchReport {
   /** The members that have not started the batch and are still to run it. */
   readonly owed: ReadonlySet<string>;
   readonly counts: BatchCounts;
-  /** 0, 1 or 3 (see `EXIT_STATUS`), the highest that applies; 3 if only a part is known. */
+  readonly verdict: Verdict;
+  /** The exit status of the verdict: 0, 1 or 3. */
   readonly exitStatus: number;
   /** Time from sending to the end of the wait, in milliseconds; absent for `results`. */
   readonly elapsedMs?: number;
+  /** True for a dry run, which starts no action. */
+  readonly dryRun?: boolean;
 }
 
-/** Collects the replies about one batch and keeps the counts current. */
-export class BatchView {
+/**
+ * Builds the report on one batch from the progress of its members, and keeps the counts current.
+ *
+ *     const builder = new ReportBuilder();
+ *     builder.expect(["web-1", "web-2"]);
+ *     builder.update({ node: "web-1", state: "done", about: "checks", results });
+ *     builder.report().verdict; // "incomplete"
+ */
+export class ReportBuilder {
+  /** The id of the batch; undefined until it is known, and for `local-check`. */
+  batchId: string | undefined;
+  /** The latest state of the batch; undefined until it is known, and for `local-check`. */
+  state: BatchState | undefined;
   readonly #checks: readonly string[];
   readonly #nodes = new Map<string, NodeResults>();
   readonly #strict: boolean;
@@ -78,15 +64,14 @@ export class BatchView {
   };
   #notPassing = 0;
   #provisional = 0;
-  #state: BatchState | undefined;
 
   /**
    * `checks`: the names of the checks that were sent, so that an outcome missing from a report does
-   * not count as a pass; empty if they are not known. `strict`: whether an outcome `repaired`
-   * makes the exit status 1.
+   * not count as a pass; absent if they are not known. `strict`: whether an outcome `repaired`
+   * counts as a failure.
    */
-  constructor(options: { checks: readonly string[]; strict?: boolean }) {
-    this.#checks = options.checks;
+  constructor(options: { checks?: readonly string[]; strict?: boolean } = {}) {
+    this.#checks = options.checks ?? [];
     this.#strict = options.strict ?? false;
   }
 
@@ -99,19 +84,9 @@ export class BatchView {
     }
   }
 
-  /** The last state of the batch that the daemon sent; undefined before the first. */
-  get state(): BatchState | undefined {
-    return this.#state;
-  }
-
-  /** Replaces the state of the batch. */
-  setState(state: BatchState): void {
-    this.#state = state;
-  }
-
   /**
-   * Updates the state of one member. Returns its results if these are its first ones; later ones
-   * replace only provisional results.
+   * Updates the state of one member. Returns the results of a report that is new or replaces a
+   * provisional one; any other later report is ignored.
    */
   update(progress: NodeResults): readonly CheckResult[] | undefined {
     const before = this.#nodes.get(progress.node);
@@ -147,21 +122,21 @@ export class BatchView {
   }
 
   /** The report on the batch as it is now. */
-  report(options: { batchId?: string; elapsedMs?: number }): BatchReport {
+  report(options: Pick<BatchReport, "elapsedMs" | "dryRun"> = {}): BatchReport {
+    const { batchId, state } = this;
     const counts = this.counts();
     const nodes = [...this.#nodes.values()].sort((a, b) => compareNames(a.node, b.node));
-    const state = this.#state === undefined ? {} : { state: this.#state };
-    const exitStatus = this.#exitStatus(counts);
-    return { ...options, ...state, nodes, owed: owedNodes(nodes, this.#state), counts, exitStatus };
-  }
-
-  /**
-   * Of two nodes with one name, one has no part in the batch: it counts as not answered. So do the
-   * other members if only a part of the results is known, or if the daemon has not joined them.
-   */
-  #exitStatus(counts: BatchCounts): number {
-    if (this.#state !== undefined && lacksNodes(this.#state)) return EXIT_STATUS.unanswered;
-    return statusOf(counts, { strict: this.#strict });
+    const verdict = verdictOf(counts, { state, strict: this.#strict });
+    return {
+      ...options,
+      ...(batchId !== undefined && { batchId }),
+      ...(state && { state }),
+      nodes,
+      owed: owedNodes(nodes, state),
+      counts,
+      verdict,
+      exitStatus: EXIT_STATUS_OF[verdict],
+    };
   }
 
   #count(results: readonly CheckResult[], by: 1 | -1): void {
@@ -202,6 +177,28 @@ const SUM_OF = {
   skipped: "skipped",
 } as const;
 
+/**
+ * The report with other results in place of those of each member that reported, counted again. The
+ * results are derived, so no member owes them.
+ */
+export function withResults(
+  report: BatchReport,
+  resultsOf: (node: AnsweredNode) => readonly CheckResult[],
+): BatchReport {
+  const builder = new ReportBuilder();
+  builder.state = report.state;
+  for (const node of report.nodes) {
+    builder.update(node.state === "done" ? { ...node, results: resultsOf(node) } : node);
+  }
+  return { ...report, ...builder.report(), owed: new Set() };
+}
+
+/** Whether the daemon may have more results later. Only the origin ever has. */
+export function mayChange({ counts, state }: BatchReport): boolean {
+  const { nodes, unreached, unanswered, provisional } = counts;
+  return state?.partial !== true && (nodes === 0 || unreached + unanswered + provisional > 0);
+}
+
 /** The names of the members that are still to run a batch; none if its state is not known. */
 export function owedNodes(
   nodes: readonly NodeResults[],
@@ -213,34 +210,4 @@ export function owedNodes(
   const members = nodes.map((progress) => [progress.node, progress] as const);
   const stopped = rollout?.stopped ?? false;
   return new Set(owedMembers(members, { held, cancelled, expired, stopped }));
-}
-
-/** Whether there are nodes that the batch is for, and that have no part in what is known of it. */
-export function lacksNodes(
-  { conflicts = [], partial = false, unjoinedPeers }: BatchState,
-): boolean {
-  return partial || conflicts.length > 0 || unjoinedPeers !== undefined;
-}
-
-/** The number of members that skipped the batch, for any reason. */
-export function skippedCount({ skippedNodes }: BatchCounts): number {
-  return Object.values(skippedNodes).reduce((sum, count) => sum + count, 0);
-}
-
-/**
- * The exit status. A batch without members is not a success, because nothing passed. A member that
- * did not receive the batch before it expired counts as not answered, and so does one whose results
- * are provisional. A member that refuses the batch, or that a stopped roll-out or a cancellation kept from running it, counts as failed. A
- * member that is no longer in the target, or that was left out because it was not alive, does not
- * count.
- */
-function statusOf(counts: BatchCounts, { strict }: { readonly strict: boolean }): number {
-  const { nodes, unreached, refused, unanswered, provisional, notPassing, skippedNodes } = counts;
-  const asked = nodes - skippedNodes.not_targeted - skippedNodes.not_alive;
-  if (asked === 0 || unreached + unanswered + provisional + skippedNodes.expired > 0) {
-    return EXIT_STATUS.unanswered;
-  }
-  const stopped = skippedNodes.rollout_stopped + skippedNodes.cancelled;
-  const failed = notPassing + refused + stopped + (strict ? counts.repaired : 0);
-  return failed > 0 ? EXIT_STATUS.failed : EXIT_STATUS.ok;
 }

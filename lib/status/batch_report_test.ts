@@ -1,7 +1,8 @@
 import { assertEquals } from "@std/assert";
 import type { CheckResult } from "../batch/check.ts";
 import type { SkipReason } from "../batch/progress.ts";
-import { BatchView, lacksNodes } from "./batch_report.ts";
+import { ReportBuilder } from "./batch_report.ts";
+import { lacksNodes } from "./verdict.ts";
 import type { AnsweredNode, NodeResults } from "./node_results.ts";
 
 const PASS: CheckResult = { check: "a", outcome: { status: "pass" }, durationMs: 1 };
@@ -53,15 +54,15 @@ Deno.test("the exit status is the highest that applies", () => {
     ],
   ];
   for (const [what, parts, expected] of cases) {
-    const view = new BatchView({ checks: [] });
-    for (const part of parts) view.update(part);
-    assertEquals(view.report({}).exitStatus, expected, what);
+    const builder = new ReportBuilder();
+    for (const part of parts) builder.update(part);
+    assertEquals(builder.report().exitStatus, expected, what);
   }
 });
 
 Deno.test("a check that a node did not report is an error that took no time", () => {
-  const view = new BatchView({ checks: ["a", "b"] });
-  assertEquals(view.update(done("x", [PASS])), [PASS, {
+  const builder = new ReportBuilder({ checks: ["a", "b"] });
+  assertEquals(builder.update(done("x", [PASS])), [PASS, {
     check: "b",
     outcome: { status: "error", reason: "the node reported no outcome for this check" },
     durationMs: 0,
@@ -69,21 +70,21 @@ Deno.test("a check that a node did not report is an error that took no time", ()
 });
 
 Deno.test("a member's state changes until it has reported, and it is counted once", () => {
-  const view = new BatchView({ checks: [] });
-  view.expect(["x", "y"]);
-  view.expect(["x", "z"]);
-  assertEquals(view.counts().unanswered, 3);
-  view.update({ node: "x", state: "running" });
-  view.update({ node: "x", state: "unreached", memberState: "dead" });
-  assertEquals([view.counts().unreached, view.counts().unanswered], [1, 2]);
-  assertEquals(view.update(done("x", [PASS, FAIL])), [PASS, FAIL]);
-  assertEquals(view.update(done("x", [PASS, FAIL])), undefined);
-  assertEquals(view.update({ node: "x", state: "unreached", memberState: "left" }), undefined);
-  view.update({ node: "y", state: "skipped", reason: "cancelled" });
-  assertEquals([view.counts().skippedNodes.cancelled, view.counts().unanswered], [1, 1]);
-  view.update({ node: "y", state: "pending" });
-  view.update(done("late joiner", [PASS]));
-  assertEquals(view.counts(), {
+  const builder = new ReportBuilder();
+  builder.expect(["x", "y"]);
+  builder.expect(["x", "z"]);
+  assertEquals(builder.counts().unanswered, 3);
+  builder.update({ node: "x", state: "running" });
+  builder.update({ node: "x", state: "unreached", memberState: "dead" });
+  assertEquals([builder.counts().unreached, builder.counts().unanswered], [1, 2]);
+  assertEquals(builder.update(done("x", [PASS, FAIL])), [PASS, FAIL]);
+  assertEquals(builder.update(done("x", [PASS, FAIL])), undefined);
+  assertEquals(builder.update({ node: "x", state: "unreached", memberState: "left" }), undefined);
+  builder.update({ node: "y", state: "skipped", reason: "cancelled" });
+  assertEquals([builder.counts().skippedNodes.cancelled, builder.counts().unanswered], [1, 1]);
+  builder.update({ node: "y", state: "pending" });
+  builder.update(done("late joiner", [PASS]));
+  assertEquals(builder.counts(), {
     nodes: 4,
     provisional: 0,
     answered: 2,
@@ -103,36 +104,36 @@ Deno.test("a member's state changes until it has reported, and it is counted onc
 });
 
 Deno.test("an outcome missing from a report is not a pass", () => {
-  const view = new BatchView({ checks: ["a", "b"] });
-  const results = view.update(done("x", [PASS]));
+  const builder = new ReportBuilder({ checks: ["a", "b"] });
+  const results = builder.update(done("x", [PASS]));
   assertEquals(results?.map(({ check, outcome }) => [check, outcome.status]), [
     ["a", "pass"],
     ["b", "error"],
   ]);
-  assertEquals(view.report({}).exitStatus, 1);
+  assertEquals(builder.report().exitStatus, 1);
   const unreadable: CheckResult = { ...ERROR, check: "(batch)" };
-  assertEquals(view.update({ ...done("y", [unreadable]), about: "batch" }), [unreadable]);
+  assertEquals(builder.update({ ...done("y", [unreadable]), about: "batch" }), [unreadable]);
 });
 
 Deno.test("a report of another type is not a pass of the checks that were sent", () => {
   for (const about of ["batch", "keys"] as const) {
-    const view = new BatchView({ checks: ["a", "b"] });
+    const builder = new ReportBuilder({ checks: ["a", "b"] });
     const odd: CheckResult = { ...PASS, check: `(${about})` };
-    const results = view.update({ ...done("x", [odd]), about });
+    const results = builder.update({ ...done("x", [odd]), about });
     assertEquals(results?.map(({ check, outcome }) => [check, outcome.status]), [
       [`(${about})`, "pass"],
       ["a", "error"],
       ["b", "error"],
     ]);
-    assertEquals(view.report({}).exitStatus, 1);
+    assertEquals(builder.report().exitStatus, 1);
     // If the checks are not known, or for a key operation, the report counts as it is.
-    const open = new BatchView({ checks: [] });
+    const open = new ReportBuilder();
     assertEquals(open.update({ ...done("x", [odd]), about }), [odd]);
-    assertEquals(open.report({}).exitStatus, 0);
+    assertEquals(open.report().exitStatus, 0);
   }
 });
 
-Deno.test("a repair is a success, unless the view is strict", () => {
+Deno.test("a repair is a success, unless the builder is strict", () => {
   const repaired: CheckResult = {
     check: "a",
     outcome: { status: "repaired", reason: "it was missing" },
@@ -145,28 +146,28 @@ Deno.test("a repair is a success, unless the view is strict", () => {
     [false, [repaired, FAIL], 1],
   ];
   for (const [strict, results, exitStatus] of cases) {
-    const view = new BatchView({ checks: [], ...(strict && { strict }) });
-    view.update(done("x", results));
-    const { counts, ...report } = view.report({});
+    const builder = new ReportBuilder({ checks: [], ...(strict && { strict }) });
+    builder.update(done("x", results));
+    const { counts, ...report } = builder.report();
     const { repaired: count, notPassing } = counts;
     assertEquals(count, results.includes(repaired) ? 1 : 0);
     assertEquals(notPassing, results.includes(FAIL) ? 1 : 0);
     assertEquals(report.exitStatus, exitStatus);
-    view.expect(["y"]);
-    assertEquals(view.report({}).exitStatus, 3, "a node is missing");
+    builder.expect(["y"]);
+    assertEquals(builder.report().exitStatus, 3, "a node is missing");
   }
 });
 
 Deno.test("a member that refuses counts as failed, and its report replaces that", () => {
-  const view = new BatchView({ checks: [] });
-  view.expect(["x", "y"]);
-  view.update({ node: "x", state: "refused", reason: "it is not signed" });
-  view.update(done("y", [PASS]));
-  assertEquals([view.counts().refused, view.report({}).exitStatus], [1, 1]);
-  view.update(done("x", [PASS]));
-  assertEquals([view.counts().refused, view.report({}).exitStatus], [0, 0]);
-  assertEquals(view.update({ node: "x", state: "refused", reason: "late" }), undefined);
-  assertEquals(view.report({}).exitStatus, 0);
+  const builder = new ReportBuilder();
+  builder.expect(["x", "y"]);
+  builder.update({ node: "x", state: "refused", reason: "it is not signed" });
+  builder.update(done("y", [PASS]));
+  assertEquals([builder.counts().refused, builder.report().exitStatus], [1, 1]);
+  builder.update(done("x", [PASS]));
+  assertEquals([builder.counts().refused, builder.report().exitStatus], [0, 0]);
+  assertEquals(builder.update({ node: "x", state: "refused", reason: "late" }), undefined);
+  assertEquals(builder.report().exitStatus, 0);
 });
 
 Deno.test("one name that two nodes have is enough for a batch to lack nodes", () => {

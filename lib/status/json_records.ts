@@ -11,14 +11,14 @@ import { parseExpression, type TargetExpression } from "../batch/target_expressi
 import { formatAddress } from "../address.ts";
 import type { Problem } from "../errors.ts";
 import { conflictText, memberStateName } from "./text/batch_status.ts";
-import type { OutputEvent } from "./report_format.ts";
-import { type BatchReport, owedNodes, skippedCount } from "./batch_report.ts";
+import type { ArrivedResults } from "./report_format.ts";
+import { jsonText } from "../printable.ts";
+import type { BatchReport } from "./batch_report.ts";
+import { skippedCount } from "./verdict.ts";
 import type {
   ActionRecord,
   BatchRecord,
-  CancelRecord,
   ConflictRecord,
-  KeyRecord,
   MemberRecord,
   NodeRecord,
   ReportRecord,
@@ -30,10 +30,20 @@ import type {
 } from "./json_types.ts";
 import { type NodeResults, summaryNames } from "./node_results.ts";
 
+/** A value as an indented JSON document. */
+export function jsonDocument(value: unknown): string {
+  return `${jsonText(value, { indent: 2 })}\n`;
+}
+
+/** Values as JSON Lines. */
+export function jsonLines(values: readonly unknown[]): string {
+  return values.map((value) => `${jsonText(value)}\n`).join("");
+}
+
 /** The record of one outcome on one node. */
 export function resultRecord(
   result: CheckResult,
-  from: { batchId?: string; node: string; provisional?: boolean },
+  from: Omit<ArrivedResults, "results">,
 ): ResultRecord {
   return {
     ...optional("batch", from.batchId),
@@ -43,34 +53,36 @@ export function resultRecord(
   };
 }
 
-/** The record of a node without a report; undefined for a node that reported. */
-export function missingRecord(
-  progress: NodeResults,
-  from: { batchId?: string; owed: ReadonlySet<string>; state?: BatchState },
-): ResultRecord | undefined {
-  if (progress.state === "done") return undefined;
-  const { node, state, ...rest } = nodeRecord(progress, from);
-  return { ...optional("batch", from.batchId), node, status: state, ...rest } as ResultRecord;
+/** Members of a batch, and what is known of the batch. */
+export type BatchMembers = Pick<BatchReport, "batchId" | "state" | "nodes" | "owed">;
+
+/**
+ * A record for each member without a report, and then one if the daemon has only a part of the
+ * results or has not joined its cluster.
+ */
+export function missingRecords(batch: BatchMembers): (ResultRecord | PartialRecord)[] {
+  const missing = batch.nodes.filter(({ state }) => state !== "done").map((progress) => {
+    const { node, state, ...rest } = nodeRecord(progress, batch);
+    return { ...optional("batch", batch.batchId), node, status: state, ...rest };
+  });
+  const partial = partialRecord(batch);
+  return partial === undefined ? missing : [...missing, partial];
 }
 
-/** The document of `check -no-wait`. */
-export function sentRecord(
-  { batchId, missing, state }: OutputEvent & { type: "sent" },
-): SentRecord {
-  const from = { owed: owedNodes(missing, state), ...(state && { state }) };
+/** The document of `check -no-wait`; `nodes` are the members that were not alive. */
+export function sentRecord(batch: BatchMembers & { readonly batchId: string }): SentRecord {
   const inState = (wanted: NodeResults["state"]) =>
-    missing.filter((progress) => progress.state === wanted)
-      .map((progress) => nodeRecord(progress, from));
+    batch.nodes.filter(({ state }) => state === wanted).map((node) => nodeRecord(node, batch));
   const [unreached, leftOut] = [inState("unreached"), inState("skipped")];
   return {
-    batch: batchId,
+    batch: batch.batchId,
     ...(unreached.length === 0 ? {} : { unreached }),
     ...(leftOut.length === 0 ? {} : { left_out: leftOut }),
-    ...optional("unjoined_peers", state?.unjoinedPeers),
+    ...optional("unjoined_peers", batch.state?.unjoinedPeers),
   };
 }
 
-/** A record for each name that two live nodes have: one of them has no part in the batch. */
+/** A record for each name that two live nodes have: one of them takes no part in the batch. */
 export function conflictResults({ batchId, state }: BatchReport): ResultRecord[] {
   return (state?.conflicts ?? []).map((conflict) => ({
     ...optional("batch", batchId),
@@ -80,13 +92,10 @@ export function conflictResults({ batchId, state }: BatchReport): ResultRecord[]
   }));
 }
 
-/**
- * The record that says that a batch's results are a part only, or that the daemon is not in its
- * cluster; undefined if neither is so.
- */
-export function partialRecord(
-  { batchId, state }: { readonly batchId?: string; readonly state?: BatchState },
-): Pick<ReportRecord, "batch" | "partial" | "origin" | "unjoined_peers"> | undefined {
+/** The line of `jsonl` that says why members are missing from a batch. */
+export type PartialRecord = Pick<ReportRecord, "batch" | "partial" | "origin" | "unjoined_peers">;
+
+function partialRecord({ batchId, state }: BatchMembers): PartialRecord | undefined {
   if (state?.partial !== true && state?.unjoinedPeers === undefined) return undefined;
   return {
     ...optional("batch", batchId),
@@ -95,41 +104,26 @@ export function partialRecord(
   };
 }
 
-/** The document of `cancel`. */
-export function cancelRecord(
-  { batchId, ended, origin }: OutputEvent & { type: "cancelled" },
-): CancelRecord {
-  return {
-    ...{ batch: batchId, cancelled: true },
-    ...(ended === undefined ? {} : { ended: true }),
-    ...optional("origin", origin),
-  };
-}
-
 /** The document of a batch. */
-export function reportRecord(
-  { report, dryRun = false }: OutputEvent & { type: "report" },
-): ReportRecord {
+export function reportRecord(report: BatchReport): ReportRecord {
   const { nodes, answered, unreached, refused, unanswered } = report.counts;
   const { passed, repaired, warnings, failed, errors, skipped } = report.counts;
   return {
     ...optional("batch", report.batchId),
-    ...(dryRun ? { dry_run: true } : {}),
+    ...(report.dryRun ? { dry_run: true } : {}),
     exit_status: report.exitStatus,
     summary: {
-      ...{
-        nodes,
-        answered,
-        unreached,
-        refused,
-        unanswered,
-        passed,
-        repaired,
-        warnings,
-        failed,
-        errors,
-        skipped,
-      },
+      nodes,
+      answered,
+      unreached,
+      refused,
+      unanswered,
+      passed,
+      repaired,
+      warnings,
+      failed,
+      errors,
+      skipped,
       skipped_nodes: skippedCount(report.counts),
       owed: report.owed.size,
     },
@@ -224,16 +218,6 @@ function rolloutRecord({ maxFailures, ...rollout }: RolloutStanding): RolloutRec
   return { stage, stages, failures, max_failures: maxFailures, stopped };
 }
 
-/** The record of a generated key; with its secret only if it was not written to a file. */
-export function keyRecord(made: OutputEvent & { type: "key_made" }): KeyRecord {
-  const { file, text, fingerprint, trusted } = made;
-  return {
-    ...(file === undefined ? { key: text.trimEnd() } : { file }),
-    ...optional("fingerprint", fingerprint),
-    ...optional("trusted_key", trusted),
-  };
-}
-
 /** The record of an error in a check file, with its properties in a fixed order. */
 export function problemRecord({ file, line, column, check, field, message }: Problem): Problem {
   return {
@@ -294,7 +278,8 @@ function partRecord(progress: NodeResults): NodeRecord {
       return { node, state: "unanswered" };
     case "running":
       return {
-        ...{ node, state: "unanswered" },
+        node,
+        state: "unanswered",
         ...(progress.awayMs === undefined ? {} : { detached: true }),
       };
     case "unreached":
@@ -305,7 +290,8 @@ function partRecord(progress: NodeResults): NodeRecord {
       return { node, state: "refused", reason: progress.reason };
     case "done":
       return {
-        ...{ node, state: "done" },
+        node,
+        state: "done",
         ...(progress.provisional ? { provisional: true } : {}),
         results: progress.results.map(outcomeRecord),
       };

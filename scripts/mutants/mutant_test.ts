@@ -33,7 +33,7 @@ Deno.test("another source more exchanges no mutant for another of the same sourc
 });
 
 Deno.test("product code is mutated; tests, declarations and the doors to libraries are not", () => {
-  for (const path of ["lib/utf8.ts", "lib/wire/lzw.ts", "lib/cli/commands/run.ts"]) {
+  for (const path of ["lib/utf8.ts", "lib/wire/lzw.ts", "lib/cli/commands/dispatch.ts"]) {
     assert(isMutated(path), path);
   }
   for (

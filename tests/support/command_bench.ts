@@ -12,7 +12,7 @@ import { presentCheck } from "../../lib/checks/present_state.ts";
 import { Prober } from "../../lib/checks/probe.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { CommandContext } from "../../lib/cli/commands/context.ts";
-import { runCommand } from "../../lib/cli/commands/run.ts";
+import { runCommand } from "../../lib/cli/commands/dispatch.ts";
 import { parseClientArguments } from "../../lib/cli/client_settings.ts";
 import type { Reply, Request } from "../../lib/api/protocol.ts";
 import { Counter } from "./api_server.ts";

@@ -3,24 +3,56 @@
  * @module
  */
 import { EXIT_STATUS } from "../../errors.ts";
-import { outputNamed } from "../../status/formats/registry.ts";
+import { printable } from "../../printable.ts";
+import type { CancelRecord } from "../../status/json_types.ts";
+import type { BatchEnd } from "../../status/read_model.ts";
+import { type Output, printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";
-import { batchIdOf, seeLater } from "./find_batch.ts";
 import { ask } from "./daemon_replies.ts";
+import { batchIdOf, seeLater } from "./find_batch.ts";
+
+/** A cancellation that the daemon has accepted. */
+export interface Cancellation {
+  readonly batchId: string;
+  /** Why there was nothing to stop; absent if there was. */
+  readonly ended?: BatchEnd;
+  /** The origin, if it is another node; only the origin knows whether the batch had ended. */
+  readonly origin?: string;
+  /** The command that shows the results. */
+  readonly seeLater: string;
+}
 
 /** Cancels the batch whose id begins with the argument. Returns the exit status. */
 export async function cancel(context: CommandContext): Promise<number> {
-  const { settings: { argument = "", output } } = context;
-  const batchId = await batchIdOf(context, argument);
+  const batchId = await batchIdOf(context, context.settings.argument ?? "");
   if (batchId === undefined) return EXIT_STATUS.interrupted;
-  const done = await ask(context, { request: { type: "cancel", batchId }, reply: "done" });
+  const done = await ask(context, { type: "cancel", batchId }, "done");
   if (done === undefined) return EXIT_STATUS.interrupted;
-  const { ended, origin } = done;
-  const event = {
-    ...{ type: "cancelled", batchId, seeLater: seeLater(context, batchId) } as const,
-    ...(ended && { ended }),
+  printOutput(context, cancelOutput({ ...done, batchId, seeLater: seeLater(context, batchId) }));
+  return EXIT_STATUS.ok;
+}
+
+/** The output of `cancel`. */
+export function cancelOutput(cancellation: Cancellation): Output {
+  const { batchId, ended, origin } = cancellation;
+  const document: CancelRecord = {
+    batch: batchId,
+    cancelled: true,
+    ...(ended && { ended: true }),
     ...(origin !== undefined && { origin }),
   };
-  context.print(outputNamed(output).write(event, context));
-  return EXIT_STATUS.ok;
+  return { text: () => cancelText(cancellation), document };
+}
+
+function cancelText({ batchId, ended, origin, seeLater }: Cancellation): string {
+  const batch = `batch ${printable(batchId)}`;
+  if (origin !== undefined) {
+    const see = `run "gcheck results ${printable(batchId)}" there`;
+    return `${batch} is cancelled, unless it had ended: only ${printable(origin)} knows: ${see}\n`;
+  }
+  const see = `see it with "${printable(seeLater)}"`;
+  if (ended === undefined) return `${batch} is cancelled: ${see}\n`;
+  if (ended.reason === "expired") return `${batch} had ended: it had expired: ${see}\n`;
+  const nodes = ended.reported === 1 ? "the only node" : `all ${ended.reported} nodes`;
+  return `${batch} had ended: ${nodes} had reported; members that join later do not start it: ${see}\n`;
 }

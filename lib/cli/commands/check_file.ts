@@ -6,9 +6,13 @@
 import type { Check } from "../../batch/check.ts";
 import type { LoadOptions } from "../../checks/files/load.ts";
 import { CheckFileError, EXIT_STATUS, type Problem, UsageError } from "../../errors.ts";
-import { outputNamed } from "../../status/formats/registry.ts";
 import { printable } from "../../printable.ts";
 import { shownPath } from "../../paths.ts";
+import { problemRecord } from "../../status/json_records.ts";
+import type { ValidationRecord } from "../../status/json_types.ts";
+import { plural } from "../../status/text/counts.ts";
+import { paint } from "../../status/text/table.ts";
+import { type Output, printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";
 
 /**
@@ -37,11 +41,31 @@ export function printProblems(
 /** The command `validate`: shows every error in the file. Returns the exit status. */
 export async function validate(context: CommandContext): Promise<number> {
   const { file, found = [], problems } = await read(context, context.loadChecks);
-  const format = outputNamed(context.settings.output);
   const names = found.map(({ name }) => name);
-  const lines = problems.map(context.formatProblem);
-  context.print(format.write({ type: "validated", file, checks: names, problems, lines }, context));
+  printOutput(context, validationOutput(file, names, problems, context.formatProblem));
   return problems.length === 0 ? EXIT_STATUS.ok : EXIT_STATUS.usage;
+}
+
+/** The output of `validate`; `checks` are the names of the checks, empty if there are problems. */
+export function validationOutput(
+  file: string,
+  checks: readonly string[],
+  problems: readonly Problem[],
+  formatProblem: (problem: Problem) => string,
+): Output {
+  const lines = problems.map(problemRecord);
+  const valid = problems.length === 0;
+  return {
+    text({ color }) {
+      const good = paint("good", { style: "green", color });
+      if (valid) return `${printable(file)}: ${good}, ${plural(checks.length, "check")}\n`;
+      return problems.map((problem) =>
+        `${printable(problem.file ?? file)}: ${printable(formatProblem(problem))}\n`
+      ).join("");
+    },
+    document: { file, valid, checks, problems: lines } satisfies ValidationRecord,
+    lines,
+  };
 }
 
 /** The command `convert`: prints the checks as one file in YAML. Returns the exit status. */

@@ -7,18 +7,20 @@ import type { Reply } from "../../api/protocol.ts";
 import { formatAddress } from "../../address.ts";
 import { formatDuration } from "../../duration.ts";
 import { UnreachableError, UsageError } from "../../errors.ts";
+import type { MemberLine } from "../../status/read_model.ts";
 import type { CommandContext } from "./context.ts";
 
 /** Why the wait for replies ended. */
 export type WaitEnd = "complete" | "timed_out" | "interrupted";
 
 /**
- * Sends a request and calls `take` with each reply. Raises the client's errors, and an `error`
+ * Sends a request and calls `onReply` with each reply. Raises the client's errors, and an `error`
  * reply as an error.
  */
 export async function follow(
   context: CommandContext,
-  options: { request: RequestSource; take: (reply: Reply) => void },
+  request: RequestSource,
+  onReply: (reply: Reply) => void,
 ): Promise<WaitEnd> {
   const ending = new AbortController();
   let end: WaitEnd = "complete";
@@ -32,9 +34,9 @@ export async function follow(
   interrupted.addEventListener("abort", interrupt);
   const cancelTimer = timers.after(settings.timeoutMs, () => stop("timed_out"));
   try {
-    for await (const reply of client.request(options.request, { signal: ending.signal })) {
+    for await (const reply of client.request(request, { signal: ending.signal })) {
       if (reply.type === "error") throw errorOf(reply, context);
-      options.take(reply);
+      onReply(reply);
     }
   } catch (error) {
     if (!ending.signal.aborted) throw error;
@@ -48,18 +50,26 @@ export async function follow(
 /** Sends a request that has one reply and returns it; undefined after Control-C. */
 export async function ask<T extends Reply["type"]>(
   context: CommandContext,
-  options: { request: RequestSource; reply: T },
+  request: RequestSource,
+  type: T,
 ): Promise<Reply & { type: T } | undefined> {
   let found: Reply & { type: T } | undefined;
-  const end = await follow(context, {
-    request: options.request,
-    take: (reply) => {
-      if (isOf(reply, options.reply)) found = reply;
-    },
+  const end = await follow(context, request, (reply) => {
+    if (isOf(reply, type)) found = reply;
   });
   if (end === "interrupted") return undefined;
   if (found === undefined) throw silent(context);
   return found;
+}
+
+/** Fetches all members of the cluster, in no order; undefined after Control-C. */
+export async function fetchMembers(context: CommandContext): Promise<MemberLine[] | undefined> {
+  const members: MemberLine[] = [];
+  const end = await follow(context, { type: "members" }, (reply) => {
+    if (reply.type === "members") members.push(...reply.members);
+  });
+  if (end === "timed_out") throw silent(context);
+  return end === "interrupted" ? undefined : members;
 }
 
 /** The error if the daemon did not reply within `-timeout`. */

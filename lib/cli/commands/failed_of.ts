@@ -2,6 +2,7 @@
  * `-failed-of`: the members that failed in an earlier batch become the target of a new one.
  * @module
  */
+import { addReply } from "../../api/batch_replies.ts";
 import { allPassed } from "../../batch/check.ts";
 import type { BatchId } from "../../batch/id.ts";
 import { limitedPatterns } from "../../batch/node_patterns.ts";
@@ -9,25 +10,31 @@ import type { Target } from "../../batch/target.ts";
 import type { BatchState } from "../../status/read_model.ts";
 import { EXIT_STATUS, UsageError } from "../../errors.ts";
 import { printable } from "../../printable.ts";
-import { BatchView } from "../../status/batch_report.ts";
+import { ReportBuilder } from "../../status/batch_report.ts";
 import { foldNames } from "../../status/name_list.ts";
-import { type NodeResults, nodeResults } from "../../status/node_results.ts";
+import type { NodeResults } from "../../status/node_results.ts";
 import type { CommandContext } from "./context.ts";
-import { ask, follow, silent } from "./daemon_replies.ts";
+import { fetchMembers, follow, silent } from "./daemon_replies.ts";
 import { batchIdOf } from "./find_batch.ts";
 import { isTargeted } from "./list_members.ts";
 
-/** What became of a member in a batch, for people. */
-type Part = "failed" | "refused" | "unreached" | "not reported yet" | "passed" | "did not run it";
+/** How a member did in a batch, in the words of the messages. */
+type MemberState =
+  | "failed"
+  | "refused"
+  | "unreached"
+  | "not reported yet"
+  | "passed"
+  | "did not run it";
 
-/** The parts that make a member a target of the next batch. */
-const FAILED: readonly Part[] = ["failed", "refused", "unreached"];
+/** The states that make a member a target of the next batch. */
+const FAILED: readonly MemberState[] = ["failed", "refused", "unreached"];
 
 /**
- * The target with only those of its members that failed in the batch whose id begins with `typed`,
- * after a line on stderr that names them. A member that has not reported yet is left out, since its
- * actions may still run, and named. If nothing is left to send, the exit status. Raises `UsageError`
- * if the daemon does not have the results of the batch.
+ * Narrows the target to the members that failed in the batch whose id begins with `typed`, and names
+ * them on stderr. Members that have not reported yet are named and left out, since their actions may
+ * still run. Returns an exit status if no member is left. Raises `UsageError` if the daemon does not
+ * have the results of the batch.
  */
 export async function failedTarget(
   context: CommandContext,
@@ -37,19 +44,19 @@ export async function failedTarget(
   const batchId = await batchIdOf(context, typed);
   if (batchId === undefined) return interrupted;
   const nodes = await nodesOf(context, batchId);
-  const known = await ask(context, { request: { type: "members" }, reply: "members" });
+  const known = await fetchMembers(context);
   if (nodes === undefined || known === undefined) return interrupted;
-  const members = new Map(known.members.map((member) => [member.name, member]));
+  const members = new Map(known.map((member) => [member.name, member]));
   const { target } = context.settings;
-  const meant = nodes.filter(({ node }) => {
+  const selected = nodes.filter(({ node }) => {
     const member = members.get(node);
     return member !== undefined && isTargeted(member, target);
   });
-  const byPart = Map.groupBy(meant, partOf);
-  const namesOf = (part: Part) => (byPart.get(part) ?? []).map(({ node }) => node);
+  const byState = Map.groupBy(selected, stateOf);
+  const namesOf = (state: MemberState) => (byState.get(state) ?? []).map(({ node }) => node);
   const failed = FAILED.flatMap(namesOf);
-  const counts = FAILED.map((part) => [namesOf(part).length, part] as const)
-    .filter(([count]) => count > 0).map(([count, part]) => `${count} ${part}`).join(", ");
+  const counts = FAILED.map((state) => [namesOf(state).length, state] as const)
+    .filter(([count]) => count > 0).map(([count, state]) => `${count} ${state}`).join(", ");
   const batch = `batch ${printable(batchId)}`;
   context.printError(
     failed.length === 0
@@ -68,7 +75,7 @@ function listed(names: readonly string[]): string {
   return foldNames(names.map(printable)).join(", ");
 }
 
-function partOf(progress: NodeResults): Part {
+function stateOf(progress: NodeResults): MemberState {
   switch (progress.state) {
     case "done":
       return allPassed(progress.results) ? "passed" : "failed";
@@ -90,22 +97,14 @@ async function nodesOf(
   context: CommandContext,
   batchId: BatchId,
 ): Promise<readonly NodeResults[] | undefined> {
-  const view = new BatchView({ checks: [] });
-  const end = await follow(context, {
-    request: { type: "results", batchId },
-    take: (reply) => {
-      if (reply.type === "accepted") view.expect(reply.nodes);
-      if (reply.type === "state") view.setState(reply.state);
-      if (reply.type === "progress") {
-        for (const member of reply.members) view.update(nodeResults(member));
-      }
-    },
-  });
+  const builder = new ReportBuilder();
+  const request = { type: "results", batchId } as const;
+  const end = await follow(context, request, (reply) => addReply(builder, reply));
   if (end === "interrupted") return undefined;
-  // Of those that are missing, nobody knows whether they failed.
+  // The members that are missing from the replies may have failed.
   if (end === "timed_out") throw silent(context);
-  if (view.state?.partial) throw elsewhere(batchId, view.state);
-  return view.report({}).nodes;
+  if (builder.state?.partial) throw elsewhere(batchId, builder.state);
+  return builder.report().nodes;
 }
 
 function elsewhere(batchId: BatchId, { origin }: BatchState): UsageError {

@@ -20,16 +20,15 @@ function progress(progress: NodeProgress): Reply {
   return { type: "progress", members: [progress] };
 }
 
-/** The members of the cluster; `gone` is none of them any more. */
-const MEMBERS: Reply = {
-  type: "members",
-  members: ["ok", "bad", "warned", "unsure", "refuses", "away", "late", "busy", "out"].map(
-    (name): MemberLine => ({
-      ...{ name, address: { host: "10.0.0.1", port: 1 }, state: "alive", self: false },
-      ...{ tags: { role: name === "bad" ? "db" : "web" }, runsGossipcheck: true },
-    }),
-  ),
-};
+/** The members of the cluster, in several replies as for a large one; `gone` is no member any more. */
+const MEMBERS = [["ok", "bad", "warned", "unsure"], ["refuses", "away", "late", "busy", "out"]]
+  .map((names): Reply => ({ type: "members", members: names.map(member) }));
+
+function member(name: string): MemberLine {
+  const address = { host: "10.0.0.1", port: 1 };
+  const tags = { role: name === "bad" ? "db" : "web" };
+  return { name, address, state: "alive", self: false, tags, runsGossipcheck: true };
+}
 
 /** What the daemon knows of the earlier batch. */
 const EARLIER: readonly Reply[] = [
@@ -49,7 +48,7 @@ const EARLIER: readonly Reply[] = [
 
 async function send(earlier: readonly Reply[], flags: readonly string[] = []) {
   const accepted: Reply = { type: "accepted", batchId: ID, nodes: [] };
-  const bench = new CommandBench({ script: [earlier, [MEMBERS], [accepted]] });
+  const bench = new CommandBench({ script: [earlier, MEMBERS, [accepted]] });
   const status = await bench.run(`-failed-of=${ID}`, "-no-wait", ...flags, "run", "uptime");
   const [, , sent] = bench.requests;
   const order = sent?.type === "check" && sent.order.type === "unsigned" ? sent.order : undefined;

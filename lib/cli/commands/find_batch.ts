@@ -35,8 +35,8 @@ export async function batchIdOf(
         `"${seeLater(context, undefined)}"`,
     );
   }
-  const known = await ask(context, { request: { type: "batches" }, reply: "batches" });
-  return known && listedId(context, { typed, start, batches: known.batches });
+  const known = await ask(context, { type: "batches" }, "batches");
+  return known && listedId(context, typed, start, known.batches);
 }
 
 function isStartOfId(text: string): boolean {
@@ -45,7 +45,9 @@ function isStartOfId(text: string): boolean {
 
 function listedId(
   context: CommandContext,
-  { typed, start, batches }: { typed: string; start: string; batches: readonly BatchLine[] },
+  typed: string,
+  start: string,
+  batches: readonly BatchLine[],
 ): BatchId {
   const [found, ...others] = batches.map(({ batchId }) => batchId)
     .filter((id) => id.startsWith(start));

@@ -7,7 +7,9 @@ import { fingerprintOf } from "../../encryption_key.ts";
 import { EXIT_STATUS } from "../../errors.ts";
 import { formatAllowedSigner } from "../../trust/allowed_signers.ts";
 import { generateSigningKey, parseSigningKey } from "../../trust/signing.ts";
-import { outputNamed } from "../../status/formats/registry.ts";
+import { printable } from "../../printable.ts";
+import type { KeyRecord } from "../../status/json_types.ts";
+import { type Output, printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";
 
 /** AES-256. */
@@ -15,30 +17,44 @@ const CLUSTER_KEY_BYTES = 32;
 
 /** Generates a key. Returns the exit status; raises `UsageError` if its file cannot be created. */
 export function keygen(context: CommandContext): Promise<number> {
-  const { settings: { signKeyFile, outFile, output, signerName }, printError, random } = context;
+  const { settings: { signKeyFile, outFile, signerName }, printError, random } = context;
   const file = outFile === "-" ? undefined : outFile;
-  const format = outputNamed(output);
   const made = signKeyFile === undefined
     ? clusterKey(random.bytes(CLUSTER_KEY_BYTES))
     : signingKey(signerName);
   if (file !== undefined) context.createSecret(file, made.text);
-  context.print(format.write({ type: "key_made", file, ...made }, context));
+  printOutput(context, keyOutput(made, file));
   // On stderr, so that stdout holds only the private key and can be redirected to a key file.
   if (made.trusted !== undefined && file === undefined) printError(`${made.trusted}\n`);
   return Promise.resolve(EXIT_STATUS.ok);
 }
 
-interface MadeKey {
+/** A generated key. */
+export interface GeneratedKey {
+  /** The content of a key file: a secret. */
   readonly text: string;
+  /** The fingerprint of a cluster key. */
   readonly fingerprint?: string;
+  /** For a signing key, its line for a file of `-trusted-keys`. */
   readonly trusted?: string;
 }
 
-function clusterKey(key: Uint8Array): MadeKey {
+/** The output of `keygen`. It contains the secret only if that was not written to a `file`. */
+export function keyOutput({ text, fingerprint, trusted }: GeneratedKey, file?: string): Output {
+  const document: KeyRecord = {
+    ...(file === undefined ? { key: text.trimEnd() } : { file }),
+    ...(fingerprint !== undefined && { fingerprint }),
+    ...(trusted !== undefined && { trusted_key: trusted }),
+  };
+  if (file === undefined) return { text: () => text, document };
+  return { text: () => `${printable(trusted ?? `${file}: key ${fingerprint}`)}\n`, document };
+}
+
+function clusterKey(key: Uint8Array): GeneratedKey {
   return { text: `${Buffer.from(key).toString("base64")}\n`, fingerprint: fingerprintOf(key) };
 }
 
-function signingKey(name: string): MadeKey {
+function signingKey(name: string): GeneratedKey {
   const text = generateSigningKey();
   const { publicKey } = parseSigningKey(text, { source: "the new key" });
   return { text, trusted: formatAllowedSigner({ name, publicKey }) };

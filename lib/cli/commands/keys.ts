@@ -5,6 +5,7 @@
  * the keys of all nodes, and are sent only if every node can carry them out.
  * @module
  */
+import { addReply } from "../../api/batch_replies.ts";
 import { encodeBody } from "../../batch/body.ts";
 import type { CheckResult, Outcome } from "../../batch/check.ts";
 import type { KeyListing, KeyOperation } from "../../batch/key_operation.ts";
@@ -13,14 +14,10 @@ import { isFingerprint } from "../../key_format.ts";
 import { EXIT_STATUS, UsageError } from "../../errors.ts";
 import { inFlag, withSource } from "../../flag_errors.ts";
 import { KEY_OPERATION_EXPIRES_MS } from "../../limits.ts";
-import { type BatchReport, BatchView } from "../../status/batch_report.ts";
-import {
-  heldKeyLabel,
-  KEYS_LABEL,
-  type NodeResults,
-  nodeResults,
-} from "../../status/node_results.ts";
-import { outputNamed } from "../../status/formats/registry.ts";
+import { type BatchReport, ReportBuilder, withResults } from "../../status/batch_report.ts";
+import { heldKeyLabel, KEYS_LABEL, type NodeResults } from "../../status/node_results.ts";
+import { reportFormat } from "../../status/formats/registry.ts";
+import { formatReport } from "../../status/report_format.ts";
 import { batchRequest, signerOf } from "../signed_submission.ts";
 import { shownPath } from "../../paths.ts";
 import type { CommandContext } from "./context.ts";
@@ -36,18 +33,18 @@ export const KEY_STEPS = ["install", "use", "remove", "list"] as const;
 export async function keys(context: CommandContext): Promise<number> {
   const operation = await readOperation(context);
   if (operation.type === "use" || operation.type === "remove") {
-    const before = await gather(context, { type: "list" });
+    const before = await sendOperation(context, { type: "list" });
     if (before === undefined) return interrupted(context, "nothing was changed");
     const reasons = obstacles(operation, before.nodes);
     // A node of an older release that cannot list its keys cannot carry out the step either.
     const isKnown = before.exitStatus === EXIT_STATUS.ok;
-    if (!isKnown || reasons.size > 0) return refuse(context, { before, reasons });
+    if (!isKnown || reasons.size > 0) return refuse(context, before, reasons);
   }
-  const report = await gather(context, operation);
+  const report = await sendOperation(context, operation);
   if (report === undefined) {
     return interrupted(context, 'see the keys of each node with "gcheck keys list"');
   }
-  return show(context, operation.type === "list" ? compared(report) : report);
+  return show(context, operation.type === "list" ? withMissingKeys(report) : report);
 }
 
 async function readOperation(context: CommandContext): Promise<KeyOperation> {
@@ -87,12 +84,12 @@ async function readKey(context: CommandContext, path: string): Promise<Uint8Arra
 }
 
 /** Sends a key operation to all nodes and collects their reports; undefined after Control-C. */
-async function gather(
+async function sendOperation(
   context: CommandContext,
   operation: KeyOperation,
 ): Promise<BatchReport | undefined> {
   const { clock } = context;
-  const view = new BatchView({ checks: [] });
+  const builder = new ReportBuilder();
   const body = encodeBody({ type: "keys", operation });
   const expiresInMs = KEY_OPERATION_EXPIRES_MS;
   const { aliveOnly } = context.settings;
@@ -102,22 +99,10 @@ async function gather(
     wait: true,
   }, await signerOf(context));
   const startMs = clock.nowMs();
-  let batchId: string | undefined;
-  const end = await follow(context, {
-    request,
-    take: (reply) => {
-      if (reply.type === "accepted") {
-        batchId = reply.batchId;
-        view.expect(reply.nodes);
-      } else if (reply.type === "state") view.setState(reply.state);
-      else if (reply.type === "progress") {
-        for (const member of reply.members) view.update(nodeResults(member));
-      }
-    },
-  });
+  const end = await follow(context, request, (reply) => addReply(builder, reply));
   if (end === "interrupted") return undefined;
-  if (batchId === undefined) throw silent(context);
-  return view.report({ batchId, elapsedMs: clock.nowMs() - startMs });
+  if (builder.batchId === undefined) throw silent(context);
+  return builder.report({ elapsedMs: clock.nowMs() - startMs });
 }
 
 /** The reasons why nodes cannot carry out the step, by node. */
@@ -151,46 +136,31 @@ function listingsOf(nodes: readonly NodeResults[]): ReadonlyMap<string, KeyListi
 }
 
 /** Adds to each node's keys a failed row for each key that only other nodes have. */
-function compared(report: BatchReport): BatchReport {
-  const listings = listingsOf(report.nodes);
-  const all = new Set([...listings.values()].flatMap(({ held }) => held));
-  const view = new BatchView({ checks: [] });
-  for (const progress of report.nodes) {
-    const held = listings.get(progress.node)?.held;
-    if (progress.state !== "done" || held === undefined) view.update(progress);
-    else {
-      const lacking = [...all].filter((fingerprint) => !held.includes(fingerprint));
-      const results = lacking.map((fingerprint) =>
-        resultOf(
-          { status: "fail", reason: "this node does not have this key" },
-          heldKeyLabel(fingerprint),
-        )
-      );
-      view.update({ ...progress, results: [...progress.results, ...results] });
-    }
-  }
-  return { ...report, ...view.report({}) };
+function withMissingKeys(report: BatchReport): BatchReport {
+  const all = new Set([...listingsOf(report.nodes).values()].flatMap(({ held }) => held));
+  const outcome: Outcome = { status: "fail", reason: "this node does not have this key" };
+  return withResults(report, ({ listing, results }) => {
+    if (listing === undefined) return results;
+    const missing = [...all].filter((fingerprint) => !listing.held.includes(fingerprint));
+    return [...results, ...missing.map((key) => resultOf(outcome, heldKeyLabel(key)))];
+  });
 }
 
 /** Shows for each node why the step was not sent. */
 function refuse(
   context: CommandContext,
-  { before, reasons }: { before: BatchReport; reasons: ReadonlyMap<string, string> },
+  before: BatchReport,
+  reasons: ReadonlyMap<string, string>,
 ): number {
-  const view = new BatchView({ checks: [] });
-  for (const progress of before.nodes) {
-    if (progress.state !== "done") {
-      view.update(progress);
-      continue;
-    }
-    const reason = reasons.get(progress.node);
-    const isListed = listingsOf([progress]).size > 0;
+  const report = withResults(before, ({ node, listing, results }) => {
+    if (listing === undefined) return results;
+    const reason = reasons.get(node);
     const outcome: Outcome = reason !== undefined
       ? { status: "fail", reason }
       : { status: "skipped", reason: "not sent, because another node cannot carry it out" };
-    view.update({ ...progress, results: isListed ? [resultOf(outcome)] : progress.results });
-  }
-  const status = show(context, { ...before, ...view.report({}) });
+    return [resultOf(outcome)];
+  });
+  const status = show(context, report);
   const hint = before.counts.unreached === 0
     ? ""
     : "; -alive-only leaves out members that are failed or suspect";
@@ -201,14 +171,9 @@ function refuse(
 }
 
 function show(context: CommandContext, report: BatchReport): number {
-  const format = outputNamed(context.settings.output);
-  const batch = report.batchId === undefined ? {} : { batchId: report.batchId };
-  for (const progress of report.nodes) {
-    if (progress.state !== "done") continue;
-    const { node, results } = progress;
-    context.print(format.write({ type: "answered", ...batch, node, results }, context));
-  }
-  context.print(format.write({ type: "report", report, showPassing: true }, context));
+  const { settings, color, terminal, verbose } = context;
+  const options = { color, terminal, verbose, showPassing: true };
+  context.print(formatReport(reportFormat(settings.output), report, options));
   return report.exitStatus;
 }
 

@@ -65,6 +65,15 @@ Deno.test("keys list shows the primary key, the other keys and the missing keys 
   assertEquals(await partly.run("keys", "list"), 3);
 });
 
+Deno.test("keys list is incomplete if the daemon has not joined its cluster", async () => {
+  const state = { target: {}, cancelled: false, unjoinedPeers: ["seed:3505"] };
+  const bench = new CommandBench({
+    script: [[ACCEPTED, { type: "state", state }, holds("a", OLD), holds("b", OLD), SETTLED]],
+  });
+  assertEquals(await bench.run("keys", "list"), 3);
+  assertStringIncludes(bench.stdout, "INCOMPLETE");
+});
+
 Deno.test("keys list shows a node whose keys are not known as it reported", async () => {
   const unreadable: Outcome = { status: "error", reason: "this node cannot read the batch" };
   const other = answered("b", { type: "keys", outcome: unreadable });

@@ -6,45 +6,51 @@ import { isPattern } from "../../batch/node_patterns.ts";
 import { matchesTarget, type Target } from "../../batch/target.ts";
 import type { MemberLine } from "../../status/read_model.ts";
 import { EXIT_STATUS, UsageError } from "../../errors.ts";
+import { memberRecord } from "../../status/json_records.ts";
 import { compareNames } from "../../status/name_list.ts";
-import type { OutputEvent } from "../../status/report_format.ts";
-import { outputNamed } from "../../status/formats/registry.ts";
+import { factsText } from "../../status/text/facts.ts";
+import { membersText } from "../../status/text/members.ts";
+import { type Output, printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";
-import { follow, silent } from "./daemon_replies.ts";
+import { fetchMembers } from "./daemon_replies.ts";
 
 /**
  * Shows the members that `-target` and `-nodes` select, sorted by name. Returns the exit status;
  * raises `UsageError` if a name without wildcards is not that of a member.
  */
 export function listMembers(context: CommandContext): Promise<number> {
-  return showMembers(context, (members) => ({ type: "members", members }));
+  return showMembers(context, membersOutput);
 }
 
-/** The same for their facts, without members that left or have published none. */
+/** Shows the facts of the members that `listMembers` selects. */
 export function facts(context: CommandContext): Promise<number> {
-  return showMembers(context, (members) => ({
-    type: "facts",
-    members: members.filter(({ state, facts }) => state !== "left" && facts !== undefined),
-  }));
+  return showMembers(context, factsOutput);
+}
+
+/** The output of `list-members`. */
+export function membersOutput(members: readonly MemberLine[]): Output {
+  const lines = members.map(memberRecord);
+  return { text: (options) => membersText(members, options), document: { members: lines }, lines };
+}
+
+/** The output of `facts`, without members that left or have published no facts. */
+export function factsOutput(all: readonly MemberLine[]): Output {
+  const members = all.filter(({ state, facts }) => state !== "left" && facts !== undefined);
+  return { ...membersOutput(members), text: (options) => factsText(members, options) };
 }
 
 async function showMembers(
   context: CommandContext,
-  eventOf: (members: readonly MemberLine[]) => OutputEvent,
+  outputOf: (members: readonly MemberLine[]) => Output,
 ): Promise<number> {
-  const all: MemberLine[] = [];
-  const end = await follow(context, {
-    request: { type: "members" },
-    take: (reply) => reply.type === "members" && all.push(...reply.members),
-  });
-  if (end === "interrupted") return EXIT_STATUS.interrupted;
-  if (end === "timed_out") throw silent(context);
-  const { target, output } = context.settings;
-  mustName(target, all);
+  const all = await fetchMembers(context);
+  if (all === undefined) return EXIT_STATUS.interrupted;
+  const { target } = context.settings;
+  requireKnownNames(target, all);
   const members = all
     .filter((member) => isTargeted(member, target))
     .toSorted((a, b) => compareNames(a.name, b.name));
-  context.print(outputNamed(output).write(eventOf(members), context));
+  printOutput(context, outputOf(members));
   return EXIT_STATUS.ok;
 }
 
@@ -58,7 +64,7 @@ export function isTargeted({ name, tags, facts = {} }: MemberLine, target: Targe
 }
 
 /** A mistyped name must not look like an empty cluster. */
-function mustName({ nodes = [] }: Target, members: readonly MemberLine[]): void {
+function requireKnownNames({ nodes = [] }: Target, members: readonly MemberLine[]): void {
   const names = new Set(members.map(({ name }) => name));
   const unknown = nodes.find((name) => !isPattern(name) && !names.has(name));
   if (unknown === undefined) return;

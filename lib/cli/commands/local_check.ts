@@ -4,8 +4,8 @@
  */
 import type { Check, CheckResult } from "../../batch/check.ts";
 import { EXIT_STATUS } from "../../errors.ts";
-import { BatchView } from "../../status/batch_report.ts";
-import { outputNamed } from "../../status/formats/registry.ts";
+import { ReportBuilder } from "../../status/batch_report.ts";
+import { printReport, printResults } from "../output.ts";
 import { readChecks } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 
@@ -16,20 +16,18 @@ const NODE = "localhost";
 export async function localCheck(context: CommandContext): Promise<number> {
   const checks = await readChecks(context);
   if (checks === undefined) return EXIT_STATUS.usage;
-  const { settings, clock, interrupted, runner } = context;
-  const format = outputNamed(settings.output);
-  const view = new BatchView({ checks: checks.map(({ name }) => name) });
-  view.expect([NODE]);
+  const { clock, interrupted, runner } = context;
+  const builder = new ReportBuilder({ checks: checks.map(({ name }) => name) });
+  builder.expect([NODE]);
   const startMs = clock.nowMs();
-  const show = (result: CheckResult) => {
-    const text = format.write({ type: "answered", node: NODE, results: [result] }, context);
-    if (text !== "") context.print(text);
-  };
-  const onResult = inOrder(checks, show);
+  const onResult = inOrder(
+    checks,
+    (result) => printResults(context, [{ node: NODE, results: [result] }]),
+  );
   const results = await runner.run(checks, { signal: interrupted, onResult });
-  view.update({ node: NODE, state: "done", about: "checks", results });
-  const report = view.report({ elapsedMs: clock.nowMs() - startMs });
-  context.print(format.write({ type: "report", report, showPassing: true }, context));
+  builder.update({ node: NODE, state: "done", about: "checks", results });
+  const report = builder.report({ elapsedMs: clock.nowMs() - startMs });
+  printReport(context, report, { showPassing: true });
   return interrupted.aborted ? EXIT_STATUS.interrupted : report.exitStatus;
 }
 

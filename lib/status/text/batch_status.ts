@@ -11,7 +11,7 @@ import type { RolloutStanding, SkipReason } from "../../batch/progress.ts";
 import type { Target } from "../../batch/target.ts";
 import { foldNames, sortNames } from "../name_list.ts";
 
-/** Maximum number of lines about members that refuse the batch, but for one that counts the rest. */
+/** Maximum number of lines with reasons for refusals; one more line counts the rest. */
 const REFUSAL_LINES_MAX = 20;
 
 /** The heading over the members that skipped a batch, by reason. */
@@ -64,7 +64,7 @@ export function missingLines(nodes: readonly NodeResults[]): string[] {
 }
 
 /**
- * The names of the members that refuse the batch, a line for each reason, that of most members first.
+ * The names of the members that refuse the batch, a line for each reason, the most common first.
  * If there are many reasons and not `verbose`, the last line counts the rest.
  */
 export function refusalLines(
@@ -126,10 +126,10 @@ export function owedLines(owed: ReadonlySet<string>, state: BatchState | undefin
   return [`still to run the batch${until} (${owed.size}): ${names}`];
 }
 
-/** The line that says whom to ask for the rest of a batch, without a newline; none if it is whole. */
+/** The line that names the origin if the daemon has only its own results; none otherwise. */
 export function partialLines(
   { origin, partial }: BatchState,
-  { batchId = "" }: { readonly batchId?: string },
+  batchId: string,
 ): string[] {
   if (partial !== true) return [];
   if (origin === undefined) {
@@ -142,8 +142,8 @@ export function partialLines(
 
 /**
  * The state column of the batch list, such as `stage 1/4`, `2 still to run it, expires in
- * 14m` or `finished`. A roll-out or a sample starts no member that returns after all others have
- * ended: it is then finished although it has not reached that one.
+ * 14m` or `finished`. A roll-out or a sample is finished when all reachable members have ended:
+ * it does not start a member that returns later.
  */
 export function stateText(batch: BatchLine, { nowMs }: { nowMs: number }): string {
   const { cancelled, rollout, held = false, expiresAtMs, counts } = batch;
@@ -174,7 +174,7 @@ export function isOpen({ counts }: BatchLine): boolean {
 /** The lines under a batch's table, without newlines: that it was cancelled, or its stage. */
 export function standingLines(
   { cancelled, rollout, conflicts = [], unjoinedPeers }: BatchState,
-  options: { isOpen: boolean },
+  hasUnanswered: boolean,
 ): string[] {
   const lines = [
     ...unjoinedLines(unjoinedPeers),
@@ -183,7 +183,7 @@ export function standingLines(
   ];
   if (rollout === undefined || cancelled) return lines;
   if (rollout.stopped) return [...lines, `roll-out stopped at ${stageText(rollout)}`];
-  return options.isOpen ? [...lines, `roll-out at ${stageText(rollout)}`] : lines;
+  return hasUnanswered ? [...lines, `roll-out at ${stageText(rollout)}`] : lines;
 }
 
 /** Formats an age in the largest unit of which it has at least one: `3d`, `50m`, `4s`. */

@@ -90,7 +90,7 @@ Deno.test("the state of a batch is its cancellation, or its stage, or its end, o
 
 Deno.test("under the table stands that a batch was cancelled, or the stage of an open roll-out", () => {
   const lines = (state: Partial<Parameters<typeof standingLines>[0]>, isOpen = true) =>
-    standingLines({ target: {}, cancelled: false, ...state }, { isOpen });
+    standingLines({ target: {}, cancelled: false, ...state }, isOpen);
   assertEquals(lines({}), []);
   assertEquals(lines({ cancelled: true, rollout: ROLLOUT }), [
     "cancelled: nothing more was started",

@@ -6,8 +6,8 @@ import type { MemberLine } from "../read_model.ts";
 import { FACT_NAMES } from "../../facts.ts";
 import { printableCell } from "./cell_text.ts";
 import { compareNames, describeNames } from "../name_list.ts";
-import type { OutputOptions } from "../report_format.ts";
-import { type Cell, table } from "./table.ts";
+import { plural } from "./counts.ts";
+import { type Cell, table, type TextOptions } from "./table.ts";
 
 /** The width of the list of members on a terminal. */
 const NAMES_MAX_COLUMNS = 60;
@@ -16,7 +16,7 @@ const NAMES_MAX_COLUMNS = 60;
  * A row for each value of each fact, the most common one first. A fact that no member knows is left
  * out, and so is the list of members if it has all of them.
  */
-export function factsText(members: readonly MemberLine[], options: OutputOptions): string {
+export function factsText(members: readonly MemberLine[], options: TextOptions): string {
   if (members.length === 0) return "no facts\n";
   const rows = FACT_NAMES.flatMap((name) => {
     const byValue = Map.groupBy(members, ({ facts }) => facts?.[name] ?? "");
@@ -35,7 +35,7 @@ export function factsText(members: readonly MemberLine[], options: OutputOptions
 
 function nodesText(
   members: readonly MemberLine[],
-  { terminal, verbose }: OutputOptions,
+  { terminal, verbose }: TextOptions,
 ): string {
   const names = members.map(({ name }) => name);
   const isCut = terminal === true && verbose !== true;
@@ -44,12 +44,12 @@ function nodesText(
   });
 }
 
-/** How many members there are, and of which only the last known facts are shown. */
+/** Counts the members, and names those that are not alive, whose facts may be out of date. */
 function aboutText(members: readonly MemberLine[]): string {
-  const gone = members.filter(({ state }) => state !== "alive").map(({ name }) => name);
-  const count = members.length === 1 ? "1 member" : `${members.length} members`;
-  if (gone.length === 0) return `${count}\n`;
+  const notAlive = members.filter(({ state }) => state !== "alive").map(({ name }) => name);
+  const count = plural(members.length, "member");
+  if (notAlive.length === 0) return `${count}\n`;
   return `${count}; not alive, as last known: ${
-    printableCell(describeNames(gone, {}), { whole: true })
+    printableCell(describeNames(notAlive, {}), { whole: true })
   }\n`;
 }

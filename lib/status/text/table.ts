@@ -4,6 +4,16 @@
  */
 import { displayWidth } from "./display_width.ts";
 
+/** How text for people is laid out. */
+export interface TextOptions {
+  /** Whether to use colors. */
+  readonly color: boolean;
+  /** Whether the text goes to a terminal: long cells are cut there. */
+  readonly terminal?: boolean;
+  /** Whether to cut nothing, and to print the whole output of actions (`-v`). */
+  readonly verbose?: boolean;
+}
+
 /** A color or weight of text. */
 export type Style = "plain" | "red" | "green" | "yellow" | "dim" | "bold";
 
@@ -58,4 +68,10 @@ export function table(
     });
     return cells.join("  ") + "\n";
   }).join("");
+}
+
+/** The line that says how to see what was cut from the cells of a table; empty if nothing was. */
+export function cutHint(rows: readonly Cell[][], { verbose = false }: TextOptions): string {
+  const isCut = rows.some((row) => row.some(({ text }) => text.endsWith("…")));
+  return isCut && !verbose ? "… marks text that was cut: -v shows all\n" : "";
 }

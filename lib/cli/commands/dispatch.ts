@@ -5,12 +5,13 @@
 import { mustCompile } from "../../batch/target.ts";
 import { inFlag } from "../../flag_errors.ts";
 import type { WorkingCommand } from "../command_table.ts";
-import { check, results, run } from "./check_and_results.ts";
 import { cancel } from "./cancel.ts";
 import { convert, validate } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 import { facts, listMembers } from "./list_members.ts";
 import { localCheck } from "./local_check.ts";
+import { results } from "./results.ts";
+import { check, run } from "./send_batch.ts";
 
 /** Rare commands with much code of their own are loaded when they run. */
 const RUNS: Readonly<Record<WorkingCommand, (context: CommandContext) => Promise<number>>> = {

@@ -1,0 +1,38 @@
+/**
+ * The command `results`: lists batches, or shows the results of one.
+ * @module
+ */
+import { EXIT_STATUS } from "../../errors.ts";
+import { batchRecord } from "../../status/json_records.ts";
+import type { BatchLine } from "../../status/read_model.ts";
+import { batchesText } from "../../status/text/batches.ts";
+import { type Output, printOutput } from "../output.ts";
+import type { CommandContext } from "./context.ts";
+import { ask } from "./daemon_replies.ts";
+import { batchIdOf } from "./find_batch.ts";
+import { showBatch } from "./show_batch.ts";
+
+/** Lists batches, or shows the one whose id begins with the argument. Returns the exit status. */
+export async function results(context: CommandContext): Promise<number> {
+  const { argument, waitsForMissing } = context.settings;
+  if (argument !== undefined) {
+    const batchId = await batchIdOf(context, argument);
+    if (batchId === undefined) return EXIT_STATUS.interrupted;
+    const wait = waitsForMissing ? { wait: true } : {};
+    return await showBatch(context, { type: "results", batchId, ...wait });
+  }
+  const reply = await ask(context, { type: "batches" }, "batches");
+  if (reply === undefined) return EXIT_STATUS.interrupted;
+  printOutput(context, batchesOutput(reply.batches, context.clock.wallMs()));
+  return EXIT_STATUS.ok;
+}
+
+/** The output of `results` without an id. `nowMs` is the present Unix time. */
+export function batchesOutput(batches: readonly BatchLine[], nowMs: number): Output {
+  const lines = batches.map(batchRecord);
+  return {
+    text: (options) => batchesText(batches, nowMs, options),
+    document: { batches: lines },
+    lines,
+  };
+}

@@ -1,0 +1,128 @@
+/**
+ * The commands `check` and `run`: send a batch and show its results.
+ * @module
+ */
+import { encodeBody } from "../../batch/body.ts";
+import type { Check } from "../../batch/check.ts";
+import type { Target } from "../../batch/target.ts";
+import type { RequestSource } from "../../api/client.ts";
+import { EXIT_STATUS, UsageError } from "../../errors.ts";
+import {
+  ACTION_TIMEOUT_MAX_MS,
+  ACTIONS_EXPIRE_DEFAULT_MS,
+  BATCH_EXPIRES_DEFAULT_MS,
+} from "../../limits.ts";
+import { printable } from "../../printable.ts";
+import { owedNodes } from "../../status/batch_report.ts";
+import { missingRecords, sentRecord } from "../../status/json_records.ts";
+import { type NodeResults, nodeResults } from "../../status/node_results.ts";
+import type { BatchState } from "../../status/read_model.ts";
+import { missingLines, owedLines, unjoinedLines } from "../../status/text/batch_status.ts";
+import { lacksNodes } from "../../status/verdict.ts";
+import { type Output, printOutput } from "../output.ts";
+import { batchRequest, signerOf } from "../signed_submission.ts";
+import { readChecks } from "./check_file.ts";
+import type { CommandContext } from "./context.ts";
+import { ask } from "./daemon_replies.ts";
+import { failedTarget } from "./failed_of.ts";
+import { interruptedEarly, showBatch } from "./show_batch.ts";
+
+/** A command of `run` is killed this long before `-timeout`, so that its nodes can report. */
+const REPORT_MS = 2_000;
+
+/** The command `check`: sends the checks of the files. Returns the exit status. */
+export async function check(context: CommandContext): Promise<number> {
+  const checks = await readChecks(context);
+  return checks === undefined ? EXIT_STATUS.usage : await sendChecks(context, checks);
+}
+
+/** The command `run`: sends a check that runs the command and shows its output. */
+export async function run(context: CommandContext): Promise<number> {
+  const { words = [], isPlugin, timeoutMs, dryRun } = context.settings;
+  if (words.join("").trim() === "") throw new UsageError("the command of run is blank");
+  const fields = {
+    command: words.length === 1 ? words[0]! : words,
+    ...(isPlugin && { plugin: true }),
+    output: true,
+  };
+  const skip = dryRun ? { skip: true } : {};
+  const beforeMs = Math.max(Math.ceil(timeoutMs / 2), timeoutMs - REPORT_MS);
+  const endMs = Math.min(beforeMs, ACTION_TIMEOUT_MAX_MS);
+  return await sendChecks(context, [
+    { name: "command", type: "command", fields, actionTimeoutMs: endMs, timeoutMs: endMs, ...skip },
+  ]);
+}
+
+/** Sends checks and, without `-no-wait`, waits for their results. Returns the exit status. */
+async function sendChecks(context: CommandContext, checks: readonly Check[]): Promise<number> {
+  const { settings } = context;
+  const { failedOf } = settings;
+  const chosen = failedOf === undefined ? settings : await failedTarget(context, failedOf);
+  if ("exitStatus" in chosen) return chosen.exitStatus;
+  const request = await checkRequest(context, checks, chosen.target);
+  if (!settings.wait) return await sendWithoutWaiting(context, request);
+  return await showBatch(context, request, checks.map(({ name }) => name));
+}
+
+/**
+ * Sends a batch, and names the members that cannot get it now. Returns the exit status: 3 if there
+ * are such members.
+ */
+async function sendWithoutWaiting(
+  context: CommandContext,
+  request: RequestSource,
+): Promise<number> {
+  const accepted = await ask(context, request, "accepted");
+  if (accepted === undefined) return interruptedEarly(context);
+  const { batchId, state } = accepted;
+  const missing = (accepted.missing ?? []).map(nodeResults);
+  printOutput(context, sentOutput(batchId, missing, state));
+  const lines = [
+    ...missingLines(missing),
+    ...owedLines(owedNodes(missing, state), state),
+    ...unjoinedLines(state?.unjoinedPeers),
+  ];
+  for (const line of lines) context.printError(`gcheck: ${line}\n`);
+  const isWhole = missing.every((node) => node.state !== "unreached") &&
+    (state === undefined || !lacksNodes(state));
+  return isWhole ? EXIT_STATUS.ok : EXIT_STATUS.unanswered;
+}
+
+/** The output of `-no-wait`; `missing` are the members that were not alive. */
+export function sentOutput(
+  batchId: string,
+  missing: readonly NodeResults[],
+  state?: BatchState,
+): Output {
+  const batch = {
+    batchId,
+    nodes: missing,
+    owed: owedNodes(missing, state),
+    ...(state && { state }),
+  };
+  return {
+    text: () => `${printable(batchId)}\n`,
+    document: sentRecord(batch),
+    lines: [{ batch: batchId }, ...missingRecords(batch)],
+  };
+}
+
+/** Builds the request; encodes the checks, once. */
+async function checkRequest(
+  context: CommandContext,
+  checks: readonly Check[],
+  target: Target,
+): Promise<RequestSource> {
+  const { limit, rollout, expiresInMs, wait, aliveOnly, command, dryRun } = context.settings;
+  const body = encodeBody({ type: dryRun ? "dry_run" : "checks", checks });
+  // A node that returns later should not repair or change anything unexpectedly.
+  const acts = command === "run" || checks.some(({ action }) => action !== undefined);
+  const defaultMs = acts ? ACTIONS_EXPIRE_DEFAULT_MS : BATCH_EXPIRES_DEFAULT_MS;
+  return batchRequest({
+    order: { type: "unsigned", body, target, expiresInMs: expiresInMs ?? defaultMs },
+    ...(limit === undefined ? {} : { limit }),
+    ...(rollout === undefined ? {} : { rollout }),
+    ...(aliveOnly ? { aliveOnly } : {}),
+    wait,
+  }, await signerOf(context));
+}

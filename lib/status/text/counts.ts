@@ -1,0 +1,14 @@
+/**
+ * Numbers with their nouns, for summary lines.
+ * @module
+ */
+
+/** `1 node`, `2 nodes`. */
+export function plural(count: number, noun: string): string {
+  return count === 1 ? `1 ${noun}` : `${count} ${noun}s`;
+}
+
+/** `["2 failed"]`, or no entry if the count is 0. */
+export function countIfAny(count: number, what: string): string[] {
+  return count === 0 ? [] : [`${count} ${what}`];
+}

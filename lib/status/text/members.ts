@@ -1,0 +1,81 @@
+/**
+ * The table of `gcheck list-members`.
+ * @module
+ */
+import { formatAddress } from "../../address.ts";
+import { sortNames } from "../name_list.ts";
+import type { MemberLine } from "../read_model.ts";
+import { printableCell } from "./cell_text.ts";
+import { countIfAny, plural } from "./counts.ts";
+import { type Cell, cutHint, type Style, table, type TextOptions } from "./table.ts";
+
+const UNKNOWN_VERSION_HINT = "unknown: gossipcheckd 0.1.0 neither publishes nor shows versions\n";
+
+const HEADS = ["NAME", "ADDRESS", "STATE", "GOSSIPCHECK", "VERSION", "TAGS", ""];
+
+/** A row for each member, and a line that counts them by state. */
+export function membersText(members: readonly MemberLine[], options: TextOptions): string {
+  const whole = { whole: options.terminal !== true || options.verbose === true };
+  const rows = members.map((member): Cell[] => [
+    { text: printableCell(member.name, whole) },
+    { text: printableCell(formatAddress(member.address)) },
+    stateCell(member),
+    { text: gossipcheckCell(member) },
+    versionCell(member),
+    { text: printableCell(tagsText(member.tags), whole) },
+    { text: member.self ? "this daemon" : "" },
+  ]);
+  const byState = Map.groupBy(members, ({ state }) => state);
+  const states = (["alive", "suspect", "failed", "left"] as const)
+    .flatMap((state) => countIfAny(byState.get(state)?.length ?? 0, state));
+  const foreign = members.filter((member) => gossipcheckCell(member) === "no").length;
+  const unsupported = members.filter((member) => member.unsupported !== undefined).length;
+  const conflicts = members.filter(({ conflict }) => conflict !== undefined).length;
+  const parts = [
+    ...states,
+    ...countIfAny(foreign, "foreign"),
+    ...countIfAny(unsupported, "unsupported"),
+    ...countIfAny(conflicts, conflicts === 1 ? "name conflict" : "name conflicts"),
+  ];
+  const total = plural(members.length, "member");
+  return [
+    rows.length === 0 ? "" : table(HEADS, { rows, ...options }),
+    cutHint(rows, options),
+    members.some(hasUnknownVersion) ? UNKNOWN_VERSION_HINT : "",
+    parts.length === 0 ? `${total}\n` : `${total}: ${parts.join(", ")}\n`,
+  ].join("");
+}
+
+function gossipcheckCell({ runsGossipcheck, unsupported }: MemberLine): string {
+  if (unsupported !== undefined) return "unsupported";
+  return runsGossipcheck ? "yes" : "no";
+}
+
+function hasUnknownVersion({ runsGossipcheck, version }: MemberLine): boolean {
+  return runsGossipcheck && version === undefined;
+}
+
+function versionCell(member: MemberLine): Cell {
+  if (hasUnknownVersion(member)) return { text: "unknown", style: "dim" };
+  return { text: printableCell(member.version ?? "") };
+}
+
+function stateCell({ state, degraded, conflict }: MemberLine): Cell {
+  if (conflict !== undefined) {
+    const other = formatAddress(conflict);
+    return { text: `${state}, name conflict with ${other}`, style: "red" };
+  }
+  const styles: Readonly<Record<MemberLine["state"], Style>> = {
+    alive: "green",
+    suspect: "yellow",
+    failed: "red",
+    left: "dim",
+  };
+  return degraded === undefined
+    ? { text: state, style: styles[state] }
+    : { text: `${state}, ${degraded} only`, style: "yellow" };
+}
+
+function tagsText(tags: Readonly<Record<string, string>>): string {
+  return sortNames(Object.keys(tags)).map((key) => `${key}=${tags[key]}`).join(",");
+}
