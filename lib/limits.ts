@@ -229,6 +229,8 @@ export const CHECK_FILE_MAX_VALUES = 100_000;
 export const TEMPLATE_OUTPUT_MAX_LENGTH: number = CHECK_FILE_MAX_BYTES;
 /** Steps of a template, and items of a list that it counts up. */
 export const TEMPLATE_MAX_STEPS = 500_000;
+/** Bytes of the texts, lists and maps that the functions of a template read or build, in all. */
+export const TEMPLATE_MAX_WORK = 200_000_000;
 /** Messages that are sent to other nodes at once, each over a connection of its own. */
 export const SENDS_MAX = 512;
 /** Open connections from other nodes. */
