@@ -1,10 +1,9 @@
 /**
- * Renders the templates of Goss files: Go's `text/template` with the functions of Goss, and those of
- * Sprig that do not depend on the machine.
+ * Renders the templates of Goss files: Go's `text/template` with the functions of Goss and Sprig.
  * @module
  */
 import { SourceText } from "../checks/files/source.ts";
-import { TemplateFunctions } from "./template/functions.ts";
+import { TemplateFunctions, type TemplateHost } from "./template/functions.ts";
 import { joinOutput } from "./template/output.ts";
 import { parseTemplate } from "./template/parser.ts";
 import { refuse } from "./template/refuse.ts";
@@ -12,19 +11,20 @@ import { Renderer } from "./template/renderer.ts";
 import { TextMap, toValue } from "./template/values.ts";
 
 /** What a template can read. */
-export interface TemplateData {
+export interface TemplateData extends TemplateHost {
   /** `.Vars`, as JSON, YAML or TOML has it. */
   readonly vars: Readonly<Record<string, unknown>>;
-  /** `.Env`, the environment variables. */
-  readonly env: Readonly<Record<string, string>>;
 }
 
 /**
  * Renders a template. The positions of the result are those in the template. Raises `CheckFileError`
  * with line and column for the first error.
  */
-export function renderSource(source: SourceText, { vars, env }: TemplateData): SourceText {
-  const functions = new TemplateFunctions(env);
+export function renderSource(
+  source: SourceText,
+  { vars, env, readFile }: TemplateData,
+): SourceText {
+  const functions = new TemplateFunctions({ env, readFile });
   const data = new Map([["Vars", toValue(vars)], ["Env", new TextMap(Object.entries(env))]]);
   try {
     const program = parseTemplate(source, functions);

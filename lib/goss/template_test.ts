@@ -1,5 +1,5 @@
-/** Templates of Goss files; `tests/long/goss_language_test.ts` compares them with Go's. */
-import { assertEquals, assertThrows } from "@std/assert";
+/** Templates of Goss files; `tests/oracles/goss_functions_test.ts` compares them with Go's. */
+import { assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { CheckFileError } from "../errors.ts";
 import { SourceText } from "../checks/files/source.ts";
 import { renderSource, renderTemplate } from "./template.ts";
@@ -19,6 +19,14 @@ const DATA = {
 
 const CASES: readonly (readonly [template: string, text: string])[] = [
   ["plain {text}", "plain {text}"],
+  ['{{printf "%d %[1]s %s" "a"}}', "%!d(string=a) a %!s(MISSING)"],
+  ['{{regexReplaceAll "(a+)" "baac" "<$1>"}} {{snakecase "HTTPServer"}}', "b<aa>c http_server"],
+  ['{{semverCompare "^1.2" "1.9.0"}} {{(semver "v2.3").Minor}}', "true 3"],
+  ['{{(toDate "2006-01-02Z07" "2024-02-28Z" | dateModify "24h").Format "Jan 2"}}', "Feb 29"],
+  [
+    '{{addf 0.1 0.2}} {{b64enc "é"}} {{dir "/a/b/../c"}} {{dig "one" "a" 5 .Vars}}',
+    "0.3 w6k= /a 0",
+  ],
   ["a {{- /* comment */ -}} b", "ab"],
   ["a{{/**/}}b", "ab"],
   ["{{range list}}some{{else}}none{{end}} {{range list 1}}some{{else}}none{{end}}", "none some"],
@@ -72,6 +80,7 @@ Deno.test("templates are rendered as Go renders them", () => {
   }
 });
 
+const MAXIMUM = "characters; maximum 1048576";
 const REFUSED: readonly (readonly [template: string, place: string, message: string])[] = [
   ["a\nb {{ lowr .Env.OS }}", "2:6", 'unknown function "lowr"'],
   ["{{if false}}{{ nope }}{{end}}", "1:16", 'unknown function "nope"'],
@@ -93,7 +102,38 @@ const REFUSED: readonly (readonly [template: string, place: string, message: str
   ["{{ break }}", "1:4", "break stands in no range"],
   ['{{ "a" "b" }}', "1:4", '"\\"a\\"" is no function, but has arguments'],
   ["{{ ~ }}", "1:4", 'unexpected "~" in the braces of a template'],
-  ["{{ repeat 2000000 `x` }}", "1:4", "makes a text of over 1048576 characters"],
+  ["{{ repeat 2000000 `x` }}", "1:4", `makes a text of at least 2000000 ${MAXIMUM}`],
+  [
+    "{{$s := list 1}}{{range until 60}}{{$s = concat $s $s}}{{end}}",
+    "1:42",
+    "makes a list of 524288 items; maximum 500000",
+  ],
+  [
+    "{{$s := repeat 600000 `x`}}{{replace `x` $s $s}}",
+    "1:30",
+    `makes a text of at least 1200000 ${MAXIMUM}`,
+  ],
+  [
+    "{{$s := repeat 600000 `x`}}{{join $s (until 9999)}}",
+    "1:30",
+    `makes a text of at least 1200003 ${MAXIMUM}`,
+  ],
+  [
+    "{{$s := repeat 600000 `x`}}{{range 60}}{{$s = list $s $s}}{{end}}{{deepCopy $s}}",
+    "1:68",
+    `makes a text of at least 1200001 ${MAXIMUM}`,
+  ],
+  [
+    "{{$all := list}}{{range 999}}{{$all = append $all (repeat 999999 `x`)}}{{end}}",
+    "1:52",
+    "the functions of the template handle over 200000000 bytes in all",
+  ],
+  [
+    "{{if false}}{{genCA}}{{end}}{{genCA}}",
+    "1:31",
+    "genCA is not supported; pass its result as a variable",
+  ],
+  ["{{semverCompare `>1` `one`}}", "1:3", '"one" is not a semantic version such as 1.2.3'],
   [
     "{{range until 2000}}{{repeat 1000 `x`}}{{end}}",
     "1:23",
@@ -130,4 +170,10 @@ Deno.test("a position in the output is the one in the template", () => {
   assertEquals(output.position(output.text.indexOf("bob")), { line: 4, column: 5 });
   assertEquals(output.position(output.text.lastIndexOf("bad")), { line: 4, column: 10 });
   assertEquals(output.line(output.text.indexOf("file")), 2);
+});
+
+Deno.test("random values have their length and their characters", () => {
+  const template = "{{randAlpha 6}} {{randNumeric 3}} {{randAlphaNum 4}} {{randInt 5 6}} " +
+    "{{randBytes 3}} {{shuffle `ab`}} {{len (randAscii 9)}} {{len uuidv4}}";
+  assertMatch(renderTemplate(template, DATA), /^[a-z]{6} \d{3} \w{4} 5 [\w+/]{4} (ab|ba) 9 36$/i);
 });

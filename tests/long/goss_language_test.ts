@@ -28,9 +28,8 @@ function render(template: string): string | undefined {
   }
 }
 
-/** Go writes errors of `printf` into the text. */
 function textOf({ text = "", error }: GossAnswer): string | undefined {
-  return error !== undefined || text.includes("%!") ? undefined : text;
+  return error !== undefined ? undefined : text;
 }
 
 Deno.test({

@@ -13,7 +13,7 @@ export type GossRequest =
     /** Environment variables, also for the following requests. */
     readonly env?: Readonly<Record<string, string>>;
   }
-  & ({ readonly template: string } | {
+  & ({ readonly template: string } | { readonly functions: true } | {
     /** Path of a Goss file, which is loaded. */
     readonly spec: string;
     /** Whether its resources are looked at. */
@@ -34,7 +34,7 @@ export interface GossResult {
 
 /** What Goss made of a request. */
 export interface GossAnswer {
-  /** The rendered template. */
+  /** The rendered template, or the names of Sprig's functions in lines. */
   readonly text?: string;
   readonly report?: { readonly results: readonly GossResult[] };
   readonly error?: string;

@@ -1,6 +1,7 @@
 /** Functions of templates, and the types of their arguments. @module */
 import { UsageError } from "../../errors.ts";
-import { bounded, isList, isMap, typeOf, type Value } from "./values.ts";
+import { checkListLength, checkTextLength } from "./limits.ts";
+import { isList, isMap, typeOf, type Value } from "./values.ts";
 
 /** The types that a function can ask for. */
 export interface Kinds {
@@ -10,7 +11,7 @@ export interface Kinds {
   readonly count: number;
   readonly boolean: boolean;
   readonly list: readonly Value[];
-  readonly map: ReadonlyMap<string, Value>;
+  readonly map: Map<string, Value>;
 }
 
 /** The name of such a type. */
@@ -31,6 +32,12 @@ export type Arguments<Fixed extends readonly Kind[], Rest extends Kind> = [
 
 /** A function, called with its name. Raises `UsageError` for arguments that it does not take. */
 export type TemplateFunction = (name: string, values: readonly Value[]) => Value;
+
+/** Functions by name. */
+export type FunctionTable = Readonly<Record<string, TemplateFunction>>;
+
+/** Any number of arguments of any type. */
+export const ANY = { fixed: [], rest: "any" } as const;
 
 const CHECKS: { readonly [K in Kind]: readonly [string, (value: Value) => boolean] } = {
   any: ["a value", () => true],
@@ -56,12 +63,33 @@ export function define<const Fixed extends readonly Kind[], Rest extends Kind = 
     }
     const converted = values.map((value, index) => {
       const kind = fixed[index] ?? rest!;
+      // Go passes nil as an empty map.
+      if (kind === "map" && value === undefined) return new Map();
       const [expected, isValid] = CHECKS[kind];
       if (!isValid(value)) throw new UsageError(`${name} needs ${expected}, not ${typeOf(value)}`);
       return kind === "count" ? Number(value) : value;
     });
     // deno-lint-ignore no-explicit-any -- the checks above have the types
     const result = run(...converted as any);
-    return typeof result === "string" ? bounded(result) : result;
+    if (typeof result === "string") checkTextLength(result.length);
+    else if (isList(result)) checkListLength(result.length);
+    return result;
   };
+}
+
+/** Calls the method of a table that has this name. Raises `UsageError`. */
+export function callMethod(methods: FunctionTable, name: string, values: readonly Value[]): Value {
+  if (Object.hasOwn(methods, name)) return methods[name]!(name, values);
+  const names = Object.keys(methods).join(", ");
+  throw new UsageError(`there is no method ${name}; expected one of ${names}`);
+}
+
+/** The functions, each also under Sprig's name for the variant that reports errors: `mustFirst`. */
+export function withMust(functions: FunctionTable): FunctionTable {
+  return Object.fromEntries(
+    Object.entries(functions).flatMap(([name, run]) => [
+      [name, run],
+      [`must${name[0]!.toUpperCase()}${name.slice(1)}`, run],
+    ]),
+  );
 }

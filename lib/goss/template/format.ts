@@ -1,83 +1,164 @@
-/** Formats values as Go's `Sprintf`. @module */
+/**
+ * Formats values as Go's `Sprintf`, which writes its errors into the text: `%!d(string=a)`.
+ * @module
+ */
 import { UsageError } from "../../errors.ts";
-import { TEMPLATE_OUTPUT_MAX_LENGTH } from "../../limits.ts";
 import { encodeUtf8 } from "../../utf8.ts";
-import { entriesOf, isList, isMap, textOf, typeOf, type Value } from "./values.ts";
+import { checkTextLength, joinTexts } from "./limits.ts";
+import { entriesOf, goTypeOf, isList, isMap, Struct, textOf, type Value } from "./values.ts";
 
 interface Verb {
-  /** As written. */
-  readonly text: string;
   readonly letter: string;
   readonly flags: string;
   readonly width: number;
   readonly precision: number | undefined;
 }
 
-/** Fills values in. Raises `UsageError` where Go would write an error into the text. */
+/** Flags, width, precision, the number of the value, and the letter. */
+const VERB = /%([-+# 0]*)(\d+|\*)?(?:\.(\d*|\*)(?=.))?(?:\[(\d+)\])?(.?)/gsu;
+/** The decimals that JavaScript formats exactly. */
+const FLOAT_MAX_PRECISION = 50;
+/** The radix of each verb of integers, and the prefix that the flag `#` adds. */
+const RADIXES: Readonly<Record<string, readonly [number, string]>> = {
+  v: [10, ""],
+  d: [10, ""],
+  b: [2, "0b"],
+  o: [8, "0"],
+  x: [16, "0x"],
+  X: [16, "0x"],
+};
+
+/** Fills values in. Raises `UsageError` if the text is too long. */
 export function formatText(pattern: string, values: readonly Value[]): string {
-  let used = 0;
-  const text = pattern.replaceAll(
-    /%([-+# 0]*)(\d*)(?:\.(\d*))?(.?)/gsu,
-    (written, flags: string, width: string, precision: string | undefined, letter: string) => {
-      if (letter === "%") return "%";
-      if (letter === "") throw new UsageError(`printf does not know ${written}`);
-      if (used === values.length) throw new UsageError(`printf has no value for ${written}`);
-      const exact = precision === undefined ? undefined : Number(precision);
-      const verb = { text: written, letter, flags, width: Number(width), precision: exact };
-      if (Math.max(verb.width, exact ?? 0) > TEMPLATE_OUTPUT_MAX_LENGTH) {
-        throw new UsageError(`printf cannot make a text as long as ${written}`);
-      }
-      return formatValue(verb, values[used++]);
-    },
-  );
-  if (used === values.length) return text;
-  throw new UsageError(`printf has ${values.length} values, but uses ${used}`);
+  let next = 0;
+  let isReordered = false;
+  let length = 0;
+  const numberOf = (written: string) => Number(written === "*" ? values[next++] : written) || 0;
+  const fill = (
+    [flags = "", width = "", precision, index, letter = ""]: (string | undefined)[],
+  ) => {
+    if (letter === "%") return "%";
+    if (letter === "") return "%!(NOVERB)";
+    const signedWidth = numberOf(width);
+    const verb = {
+      letter,
+      flags: signedWidth < 0 ? `${flags}-` : flags,
+      width: Math.abs(signedWidth),
+      precision: precision === undefined ? undefined : Math.max(0, numberOf(precision)),
+    };
+    checkTextLength(Math.max(verb.width, verb.precision ?? 0));
+    if (index !== undefined) {
+      isReordered = true;
+      if (Number(index) < 1 || Number(index) > values.length) return `%!${letter}(BADINDEX)`;
+      next = Number(index) - 1;
+    }
+    return next < values.length ? formatValue(verb, values[next++]) : `%!${letter}(MISSING)`;
+  };
+  const text = pattern.replaceAll(VERB, (_written, ...groups) => {
+    const filled = fill(groups);
+    checkTextLength(length += filled.length);
+    return filled;
+  });
+  if (isReordered || next >= values.length) return text;
+  const extra = joinTexts(values.slice(next), (value) => withType(value, textOf(value)), ", ");
+  return `${text}%!(EXTRA ${extra})`;
+}
+
+function withType(value: Value, text: string): string {
+  return value === undefined ? "<nil>" : `${goTypeOf(value)}=${text}`;
 }
 
 function formatValue(verb: Verb, value: Value): string {
-  // Go does not pad a nil in a list or a map.
-  const inner = (each: Value) =>
-    each === undefined && verb.letter === "v" ? "<nil>" : formatValue(verb, each);
-  if (isList(value)) return `[${value.map(inner).join(" ")}]`;
-  if (isMap(value)) {
-    const entries = entriesOf(value).map((entry) => entry.map(inner).join(":"));
-    return `map[${entries.join(" ")}]`;
+  if (verb.letter === "T") return formatValue({ ...verb, letter: "s" }, goTypeOf(value));
+  if (verb.letter === "v" && verb.flags.includes("#") && typeof value === "object") {
+    throw new UsageError("printf does not support %#v for lists and maps; use toJson");
   }
-  const text = scalarText(verb, value);
+  const inner = (each: Value) => each === undefined ? "<nil>" : formatValue(verb, each);
+  if (isList(value)) return `[${joinTexts(value, inner, " ")}]`;
+  if (isMap(value)) {
+    return `map[${joinTexts(entriesOf(value), (entry) => entry.map(inner).join(":"), " ")}]`;
+  }
+  const text = scalarText(verb, value instanceof Struct ? String(value) : value);
   if (text === undefined) {
-    throw new UsageError(`printf cannot show ${typeOf(value)} by ${verb.text}`);
+    return `%!${verb.letter}(${withType(value, formatValue({ ...verb, letter: "v" }, value))})`;
   }
   const length = [...text].length;
   if (length >= verb.width) return text;
   const missing = verb.width - length;
   if (verb.flags.includes("-")) return text + " ".repeat(missing);
-  if (!verb.flags.includes("0") || value === undefined) return " ".repeat(missing) + text;
+  const hasDigitCount = typeof value === "bigint" && verb.precision !== undefined;
+  if (!verb.flags.includes("0") || hasDigitCount) return " ".repeat(missing) + text;
   const sign = typeof value !== "string" && /^[-+ ]/.test(text) ? 1 : 0;
   return text.slice(0, sign) + "0".repeat(missing) + text.slice(sign);
 }
 
 /** The text without padding; `undefined` if the verb does not take such a value. */
-function scalarText({ letter, flags, precision }: Verb, value: Value): string | undefined {
-  if (flags.includes("#")) return undefined;
-  if (typeof value === "string") {
-    const text = precision === undefined ? value : [...value].slice(0, precision).join("");
-    if (letter === "q") return quoteText(text);
-    const hex = encodeUtf8(text).toHex();
-    if (letter === "x" || letter === "X") return letter === "x" ? hex : hex.toUpperCase();
-    return letter === "s" || letter === "v" ? text : undefined;
+function scalarText(verb: Verb, value: Value): string | undefined {
+  // With `v`, the plus asks for the names of fields and not for a sign.
+  const flags = verb.letter === "v" ? verb.flags.replaceAll("+", "") : verb.flags;
+  if (typeof value === "string") return stringText(verb, value);
+  if (typeof value === "bigint") return integerText({ ...verb, flags }, value);
+  if (typeof value === "number") {
+    const text = floatText(verb, value);
+    return text === undefined ? undefined : signed(text, flags);
   }
-  if (typeof value === "number" && (letter === "f" || letter === "F")) {
-    return signed(fixedText(value, precision ?? 6), flags);
+  const fits = verb.letter === "v" || (verb.letter === "t" && value !== undefined);
+  return fits ? textOf(value) : undefined;
+}
+
+function stringText({ letter, flags, precision }: Verb, value: string): string | undefined {
+  if (letter === "x" || letter === "X") {
+    const prefix = flags.includes("#") && value !== "" ? "0x" : "";
+    const hex = prefix + encodeUtf8(value).subarray(0, precision).toHex();
+    return letter === "x" ? hex : hex.toUpperCase();
   }
-  if (precision !== undefined) return undefined;
-  if (typeof value === "bigint") {
-    const radix = { v: 10, d: 10, b: 2, o: 8, x: 16, X: 16 }[letter];
-    if (radix === undefined) return undefined;
-    const digits = signed(value.toString(radix), flags);
-    return letter === "X" ? digits.toUpperCase() : digits;
+  const text = precision === undefined ? value : [...value].slice(0, precision).join("");
+  if (letter === "q" || (letter === "v" && flags.includes("#"))) return quoteText(text);
+  return letter === "s" || letter === "v" ? text : undefined;
+}
+
+function integerText({ letter, flags, precision = 1 }: Verb, value: bigint): string | undefined {
+  if (letter === "c" || letter === "q") {
+    const character = String.fromCodePoint(value >= 0 && value < 0x110000 ? Number(value) : 0xfffd);
+    const escaped = quoteText(character).slice(1, -1).replace('\\"', '"').replace("'", "\\'");
+    return letter === "c" ? character : `'${escaped}'`;
   }
-  if (letter !== "v" && !(letter === "t" && typeof value === "boolean")) return undefined;
-  return typeof value === "number" ? signed(textOf(value), flags) : textOf(value);
+  const [radix, prefix] = RADIXES[letter] ?? [];
+  if (radix === undefined) return undefined;
+  const digits = (value < 0 ? -value : value).toString(radix).replace(/^0/, "");
+  const sign = value < 0 ? "-" : "";
+  const text = `${sign}${flags.includes("#") ? prefix : ""}${digits.padStart(precision, "0")}`;
+  return signed(letter === "X" ? text.toUpperCase() : text, flags);
+}
+
+function floatText({ letter, precision }: Verb, value: number): string | undefined {
+  if ("xXb".includes(letter)) throw new UsageError(`printf does not support %${letter} for floats`);
+  if (!"vfFeEgG".includes(letter)) return undefined;
+  if (!Number.isFinite(value)) return textOf(value);
+  if ((precision ?? 0) > FLOAT_MAX_PRECISION) {
+    throw new UsageError(
+      `printf cannot show ${precision} decimals; maximum ${FLOAT_MAX_PRECISION}`,
+    );
+  }
+  if (letter === "f" || letter === "F") return fixedText(value, precision ?? 6);
+  const text = letter === "e" || letter === "E"
+    ? withTwoDigitExponent(value.toExponential(precision ?? 6))
+    : generalText(value, precision);
+  return letter === "E" || letter === "G" ? text.toUpperCase() : text;
+}
+
+/** A float with at most this number of digits, and an exponent if it is large or small. */
+function generalText(value: number, precision: number | undefined): string {
+  if (precision === undefined) return textOf(value);
+  const digits = Math.max(precision, 1);
+  const rounded = Number(value.toPrecision(digits));
+  const exponent = Number(rounded.toExponential().split("e")[1]);
+  const isPlain = exponent >= -4 && exponent < digits;
+  return isPlain ? String(rounded) : withTwoDigitExponent(rounded.toExponential());
+}
+
+function withTwoDigitExponent(text: string): string {
+  return text.replace(/(?<=e[-+])\d$/, "0$&");
 }
 
 function signed(text: string, flags: string): string {
@@ -87,10 +168,7 @@ function signed(text: string, flags: string): string {
 
 /** A float with this number of decimals. Of two equally near ones Go takes the even one. */
 function fixedText(value: number, decimals: number): string {
-  if (!Number.isFinite(value)) return textOf(value);
-  if (decimals > 50 || Math.abs(value) >= 1e21) {
-    throw new UsageError(`printf cannot show ${value} with ${decimals} decimals`);
-  }
+  if (Math.abs(value) >= 1e21) return `${BigInt(value)}${(0).toFixed(decimals).slice(1)}`;
   const exact = value.toFixed(100);
   const cut = exact.length - 100 + decimals;
   const isTie = /^50*$/.test(exact.slice(cut));

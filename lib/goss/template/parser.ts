@@ -16,8 +16,8 @@ const KEYWORDS = new Set(
 
 /** What the parser needs to know about functions. */
 export interface KnownFunctions {
-  /** Why a function of this name cannot be called; `undefined` if it can. */
-  whyNot(name: string): string | undefined;
+  /** Whether there is a function of this name. */
+  has(name: string): boolean;
 }
 
 /** Parses a template. Raises `CheckFileError` for the first error. */
@@ -215,6 +215,7 @@ class Parser {
     if (piped !== undefined) given.push(piped);
     if (first.type === "call" && word.type === "word") return { ...first, arguments: given };
     if (given.length === 0) return first;
+    if (first.type === "field") return { ...first, arguments: given };
     this.#refuse(word, `${quote(word.text)} is no function, but has arguments`);
   }
 
@@ -256,8 +257,8 @@ class Parser {
     const { text, offset: at } = token;
     if (text === "true" || text === "false") return { type: "value", value: text === "true", at };
     if (text === "nil") return { type: "value", value: undefined, at };
-    const reason = KEYWORDS.has(text) ? `unexpected ${quote(text)}` : this.#functions.whyNot(text);
-    if (reason !== undefined) this.#refuse(token, reason);
+    if (KEYWORDS.has(text)) this.#refuse(token, `unexpected ${quote(text)}`);
+    if (!this.#functions.has(text)) this.#refuse(token, `unknown function ${quote(text)}`);
     return { type: "call", name: text, arguments: [], at };
   }
 }

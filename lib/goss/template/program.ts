@@ -10,6 +10,8 @@ export type Expression =
     readonly type: "field";
     readonly of: Expression;
     readonly name: string;
+    /** Present if it is a method that gets arguments. */
+    readonly arguments?: readonly Expression[];
     readonly at: number;
   }
   | {

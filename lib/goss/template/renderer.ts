@@ -5,12 +5,12 @@
 import type { SourceText } from "../../checks/files/source.ts";
 import { quote } from "../../checks/quote.ts";
 import { CheckFileError, GossipcheckError } from "../../errors.ts";
-import { TEMPLATE_MAX_STEPS, TEMPLATE_OUTPUT_MAX_LENGTH } from "../../limits.ts";
+import { TEMPLATE_MAX_STEPS, TEMPLATE_MAX_WORK, TEMPLATE_OUTPUT_MAX_LENGTH } from "../../limits.ts";
 import type { TemplateFunctions } from "./functions.ts";
 import type { Written } from "./output.ts";
 import type { ControlNode, Expression, Node, Pipeline, Program } from "./program.ts";
 import { refuse } from "./refuse.ts";
-import { entriesOf, isList, isMap, isTrue, textOf, typeOf, type Value } from "./values.ts";
+import { entriesOf, isList, isMap, isTrue, Struct, textOf, typeOf, type Value } from "./values.ts";
 
 /** A variable, with the one that was declared before it. */
 interface Variable {
@@ -25,6 +25,11 @@ const MISSING: Readonly<Record<string, (name: string) => string>> = {
   Env: (name) => `the environment of gcheck has no variable ${quote(name)}`,
 };
 
+/** Functions whose cost does not depend on the size of their arguments. */
+const LOOKUPS = new Set(
+  ["index", "len", "first", "last", "get", "set", "unset", "hasKey", "dig", "default", "empty"],
+);
+
 /** Why a list of nodes ended early. */
 type Signal = "break" | "continue" | undefined;
 
@@ -36,6 +41,8 @@ export class Renderer {
   readonly #written: Written[] = [];
   #length = 0;
   #steps = 0;
+  /** Bytes that functions have read or built. */
+  #work = 0;
   #variables: Variable | undefined;
 
   /** `program` is what the parser made of `source`. */
@@ -192,13 +199,22 @@ export class Renderer {
       case "variable":
         return this.#variable(expression.name).value;
       case "field":
-        return this.#field(expression, this.#evaluate(expression.of, dot));
+        return this.#field(expression, dot);
       case "call":
         return this.#call(expression, dot);
     }
   }
 
-  #field({ name, at, of: parent }: Expression & { readonly type: "field" }, of: Value): Value {
+  #field(field: Expression & { readonly type: "field" }, dot: Value): Value {
+    const { name, at, of: parent, arguments: given = [] } = field;
+    const of = this.#evaluate(parent, dot);
+    if (of instanceof Struct) {
+      const values = given.map((each) => this.#evaluate(each, dot));
+      return this.#guard(at, () => of.call(name, values));
+    }
+    if (given.length > 0) {
+      refuse(this.#source, { at, message: `${quote(name)} is no function, but has arguments` });
+    }
     if (isMap(of) && of.has(name)) return of.get(name);
     const source = parent.type === "field" ? parent.name : "";
     const message = isMap(of) || of === undefined
@@ -220,7 +236,11 @@ export class Renderer {
       return value;
     }
     const values = given.map((each) => this.#evaluate(each, dot));
-    return this.#guard(at, () => this.#functions.call(name, values));
+    const result = this.#guard(at, () => this.#functions.call(name, values));
+    if (!LOOKUPS.has(name)) this.#work += Math.max(weightOf(result), ...values.map(weightOf));
+    if (this.#work <= TEMPLATE_MAX_WORK) return result;
+    const message = `the functions of the template handle over ${TEMPLATE_MAX_WORK} bytes in all`;
+    refuse(this.#source, { at, message });
   }
 
   /** Adds the place in the template to an error. */
@@ -232,4 +252,10 @@ export class Renderer {
       refuse(this.#source, { at, message: error.message });
     }
   }
+}
+
+/** About how many bytes a value takes, without the values in it. */
+function weightOf(value: Value): number {
+  if (typeof value === "string") return value.length;
+  return isList(value) ? 16 * value.length : isMap(value) ? 64 * value.size : 0;
 }

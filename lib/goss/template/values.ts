@@ -2,8 +2,7 @@
  * The values of a template, with the types that Go tells apart, and their texts.
  * @module
  */
-import { UsageError } from "../../errors.ts";
-import { TEMPLATE_OUTPUT_MAX_LENGTH } from "../../limits.ts";
+import { checkTextLength, joinTexts } from "./limits.ts";
 
 /** A value: `undefined` is Go's nil, a bigint its int, a number its float64. */
 export type Value =
@@ -12,8 +11,21 @@ export type Value =
   | bigint
   | number
   | string
+  | Struct
   | readonly Value[]
   | ReadonlyMap<string, Value>;
+
+/** A value with methods: a time or a version. */
+export abstract class Struct {
+  /** The name of its type in Go. */
+  abstract readonly goType: string;
+  /** Calls a method. Raises `UsageError` if there is none, or an argument is not valid. */
+  abstract call(method: string, values: readonly Value[]): Value;
+  /** Its text in the output. */
+  abstract toString(): string;
+  /** Its text in JSON. */
+  abstract toJSON(): string;
+}
 
 /** A map of texts alone, in which a missing key stands for the empty text. */
 export class TextMap extends Map<string, string> {}
@@ -79,41 +91,46 @@ export function integerOf(text: string): bigint | undefined {
 /** The type of a value in errors. */
 export function typeOf(value: Value): string {
   if (value === undefined) return "nil";
+  if (value instanceof Struct) return `a ${value.goType}`;
   if (isList(value)) return "a list";
   if (isMap(value)) return "a map";
   const names = { boolean: "a boolean", bigint: "an integer", number: "a float", string: "a text" };
   return names[typeof value as keyof typeof names];
 }
 
+/** The name of a value's type in Go, as `%T` shows it. All integers are `int`. */
+export function goTypeOf(value: Value): string {
+  if (value === undefined) return "<nil>";
+  if (value instanceof Struct) return value.goType;
+  if (isList(value)) return "[]interface {}";
+  if (isMap(value)) return `map[string]${value instanceof TextMap ? "string" : "interface {}"}`;
+  const names = { boolean: "bool", bigint: "int", number: "float64", string: "string" };
+  return names[typeof value as keyof typeof names];
+}
+
 /** The text of a value, as `%v` of Go formats it. Raises `UsageError` if it is too long. */
 export function textOf(value: Value): string {
   if (value === undefined) return "<nil>";
-  if (isList(value)) return bounded(`[${value.map(textOf).join(" ")}]`);
+  if (isList(value)) return `[${joinTexts(value, textOf, " ")}]`;
   if (!isMap(value)) return typeof value === "number" ? floatText(value) : String(value);
-  return bounded(
-    `map[${entriesOf(value).map(([key, each]) => `${key}:${textOf(each)}`).join(" ")}]`,
-  );
+  return `map[${joinTexts(entriesOf(value), ([key, each]) => `${key}:${textOf(each)}`, " ")}]`;
 }
 
-/** The text of a value as JSON, with the escapes of Go. Raises `UsageError` if it is too long. */
-export function jsonOf(value: Value): string {
-  if (value === undefined) return "null";
-  if (isList(value)) return bounded(`[${value.map(jsonOf).join(",")}]`);
-  if (isMap(value)) {
-    const entries = entriesOf(value).map(([key, each]) => `${jsonOf(key)}:${jsonOf(each)}`);
-    return bounded(`{${entries.join(",")}}`);
-  }
-  if (typeof value !== "string") return String(value);
-  return JSON.stringify(value).replaceAll(
-    /[<>&\u2028\u2029]/g,
-    (each) => `\\u${each.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+/** The texts of a list without its nils, or the text of another value. */
+export function textsOf(value: Value): string[] {
+  let length = 0;
+  return (isList(value) ? value : [value]).filter((each) => each !== undefined).map((each) => {
+    const text = textOf(each);
+    checkTextLength(length += text.length);
+    return text;
+  });
 }
 
-/** Returns a text, unless it is too long to be shown. */
-export function bounded(text: string): string {
-  if (text.length <= TEMPLATE_OUTPUT_MAX_LENGTH) return text;
-  throw new UsageError(`makes a text of over ${TEMPLATE_OUTPUT_MAX_LENGTH} characters`);
+/** A text that two values share if they are deeply equal. Raises `UsageError` if it is too long. */
+export function identityOf(value: Value): string {
+  if (isList(value)) return `[${joinTexts(value, identityOf, ",")}]`;
+  if (isMap(value)) return `{${joinTexts(entriesOf(value), identityOf, ",")}}`;
+  return typeof value === "string" ? JSON.stringify(value) : `${goTypeOf(value)} ${value}`;
 }
 
 /** The entries of a map, sorted by their keys. */

@@ -2,13 +2,15 @@ module gossipcheck/tests/goss
 
 go 1.25.0
 
-require github.com/goss-org/goss v0.4.9
+require (
+	github.com/Masterminds/sprig/v3 v3.3.0
+	github.com/goss-org/goss v0.4.9
+)
 
 require (
 	dario.cat/mergo v1.0.1 // indirect
 	github.com/Masterminds/goutils v1.1.1 // indirect
 	github.com/Masterminds/semver/v3 v3.3.0 // indirect
-	github.com/Masterminds/sprig/v3 v3.3.0 // indirect
 	github.com/achanda/go-sysctl v0.0.0-20160222034550-6be7678c45d2 // indirect
 	github.com/beorn7/perks v1.0.1 // indirect
 	github.com/blang/semver/v4 v4.0.0 // indirect

@@ -5,13 +5,19 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 	"os"
+	"slices"
+	"strings"
 
+	"github.com/Masterminds/sprig/v3"
 	"github.com/goss-org/goss"
 	"github.com/goss-org/goss/util"
 )
 
 type request struct {
+	// Functions asks for the names of Sprig's functions, one on each line.
+	Functions bool
 	// Template is rendered, if it is there; otherwise Spec is loaded.
 	Template *string
 	// Spec is the path of a Goss file.
@@ -43,7 +49,9 @@ func main() {
 		for name, value := range asked.Env {
 			os.Setenv(name, value)
 		}
-		if asked.Template != nil {
+		if asked.Functions {
+			answers[i].Text = strings.Join(slices.Sorted(maps.Keys(sprig.TxtFuncMap())), "\n")
+		} else if asked.Template != nil {
 			answers[i].Text, err = render(asked)
 		} else {
 			answers[i].Report, err = load(asked)
