@@ -225,6 +225,8 @@ export const CHECK_FILE_MAX_DEPTH = 64;
 export const CHECK_FILES_MAX = 1_000;
 /** Values in a check file, with those that its aliases stand for. */
 export const CHECK_FILE_MAX_VALUES = 100_000;
+/** Characters of all check files of a command: as read, and with aliases and variables expanded. */
+export const CHECKS_MAX_LENGTH: number = 32 * 1024 * 1024;
 /** Output of a template, and each text in it, in UTF-16 units: a check file. */
 export const TEMPLATE_OUTPUT_MAX_LENGTH: number = CHECK_FILE_MAX_BYTES;
 /** Steps of a template, and items of a list that it counts up. */

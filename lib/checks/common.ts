@@ -4,6 +4,7 @@
  */
 import type { Check, FieldValue } from "../batch/check.ts";
 import { dependencyOrder, unknownDependencies } from "../batch/dependencies.ts";
+import { CHECK_PROBLEMS_MAX } from "../limits.ts";
 import { nearWord } from "../near_word.ts";
 import { type FieldValues, readFields } from "./check_type.ts";
 import { COMMON_FIELDS, valueProblem } from "./fields.ts";
@@ -50,15 +51,17 @@ export function dependencyProblems<T extends { readonly name: string }>(
     const isValid = value !== undefined && valueProblem(kind, value) === undefined;
     return { name: check.name, dependsOn: isValid ? kind.read(value) : [] };
   });
-  const unknown = dependents.flatMap((check, index) =>
-    unknownDependencies(check, known).map((name) => {
+  const unknown = dependents
+    .flatMap((check, index) => unknownDependencies(check, known).map((name) => ({ index, name })))
+    // The search for a similar name is slow, and no more problems are listed.
+    .slice(0, CHECK_PROBLEMS_MAX + 1)
+    .map(({ index, name }) => {
       const nearest = nearWord(name, names);
       const hint = nearest === undefined
         ? "expected the name of another check"
         : `the nearest is ${quote(nearest)}`;
       return { index, message: `names ${quote(name)}, which no check has; ${hint}` };
-    })
-  );
+    });
   const { cycle } = dependencyOrder(dependents);
   if (cycle === undefined) return unknown;
   const index = names.indexOf(cycle[0] ?? "");

@@ -128,11 +128,13 @@ export interface FieldProblem {
 
 /** Describes why `value` is not a valid value of a kind; `undefined` if it is valid. */
 export function valueProblem(kind: Kind<unknown>, value: FieldValue): string | undefined {
-  if (depthOf(value) > FIELD_VALUE_MAX_DEPTH) {
-    return `is nested over ${FIELD_VALUE_MAX_DEPTH} levels deep`;
+  const depth = depthOf(value);
+  if (depth > FIELD_VALUE_MAX_DEPTH) {
+    return `is nested ${depth} levels deep; maximum ${FIELD_VALUE_MAX_DEPTH}`;
   }
-  if (countOf(value) > FIELD_VALUE_MAX_VALUES) {
-    return `has over ${FIELD_VALUE_MAX_VALUES} values in lists and objects`;
+  const count = countOf(value);
+  if (count > FIELD_VALUE_MAX_VALUES) {
+    return `has ${count} values in lists and objects; maximum ${FIELD_VALUE_MAX_VALUES}`;
   }
   try {
     kind.read(value);
@@ -145,7 +147,7 @@ export function valueProblem(kind: Kind<unknown>, value: FieldValue): string | u
 
 function depthOf(value: FieldValue): number {
   if (value === null || typeof value !== "object") return 0;
-  return 1 + Math.max(0, ...Object.values(value).map(depthOf));
+  return 1 + Object.values(value).reduce((most: number, each) => Math.max(most, depthOf(each)), 0);
 }
 
 function countOf(value: FieldValue): number {

@@ -54,15 +54,15 @@ const INVALID: readonly (readonly [Kind<unknown>, FieldValue, string])[] = [
 Deno.test("a value may be nested, but not too deep for a batch", () => {
   const nested = (levels: number): FieldValue => levels === 0 ? 5 : { not: nested(levels - 1) };
   assertEquals(valueProblem(MATCHER, nested(8)), undefined);
-  assertEquals(valueProblem(MATCHER, nested(9)), "is nested over 8 levels deep");
+  assertEquals(valueProblem(MATCHER, nested(9)), "is nested 9 levels deep; maximum 8");
 });
 
 Deno.test("a value may have many others in it, but not so many that matchers take minutes", () => {
   const wanted = (count: number): FieldValue => Array.from({ length: count }, (_, at) => at);
   assertEquals(valueProblem(MATCHER, wanted(999)), undefined);
-  const message = "has over 1000 values in lists and objects";
+  const message = "has 1001 values in lists and objects; maximum 1000";
   assertEquals(valueProblem(MATCHER, wanted(1_000)), message);
-  assertEquals(valueProblem(MATCHER, { or: [wanted(500), wanted(500)] }), message);
+  assertEquals(valueProblem(MATCHER, { or: [wanted(500), wanted(497)] }), message);
 });
 
 Deno.test("a value beyond the bounds of its kind is refused with the bound", () => {

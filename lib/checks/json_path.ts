@@ -15,6 +15,7 @@ import type { FieldValue } from "../batch/check.ts";
 import { isPattern, matchesPattern } from "../batch/node_patterns.ts";
 import { UsageError } from "../errors.ts";
 import { JSON_PATH_MAX_LENGTH } from "../limits.ts";
+import { compareNumbers, isLongInteger, parseExactJson } from "./numbers.ts";
 
 /** Finds a value; `undefined` if there is none at the path. */
 export type JsonPath = (root: FieldValue) => FieldValue | undefined;
@@ -112,7 +113,7 @@ function queryOf(step: string, { rest, path }: { rest: JsonPath; path: string })
 
 function literalOf(text: string, where: { path: string; step: string }): FieldValue {
   try {
-    return JSON.parse(text);
+    return parseExactJson(text);
   } catch {
     throw unsupported(where.path, where.step);
   }
@@ -120,7 +121,9 @@ function literalOf(text: string, where: { path: string; step: string }): FieldVa
 
 function comparisonOf(operator: string): Comparison {
   const sameKind = (holds: Comparison): Comparison => (one, other) =>
-    typeof one === typeof other && holds(one, other);
+    isNumber(one) && isNumber(other)
+      ? holds(compareNumbers(one, other), 0)
+      : typeof one === typeof other && holds(one, other);
   const like: Comparison = (one, other) => keyPattern(String(other))(String(one));
   const comparisons: Readonly<Record<string, Comparison>> = {
     "==": (one, other) => one === other,
@@ -149,6 +152,10 @@ function keyPattern(pattern: string): (name: string) => boolean {
 
 function withoutWildcards(text: string): string {
   return text.replaceAll("*", "\x00").replaceAll("?", "\x01");
+}
+
+function isNumber(value: FieldValue): value is number | string {
+  return typeof value === "number" || isLongInteger(value);
 }
 
 function isObject(value: FieldValue): value is { readonly [key: string]: FieldValue } {

@@ -3,27 +3,35 @@
  * @module
  */
 import { CheckFileError, type Problem, UsageError } from "../errors.ts";
-import { CHECK_NAME_MAX_BYTES, CHECK_PROBLEMS_MAX, CHECKS_MAX } from "../limits.ts";
+import {
+  CHECK_NAME_MAX_BYTES,
+  CHECK_PROBLEMS_MAX,
+  CHECKS_MAX,
+  CHECKS_MAX_LENGTH,
+} from "../limits.ts";
 import { nearWord } from "../near_word.ts";
 import { utf8Length } from "../utf8.ts";
 import type { Check, FieldValue } from "../batch/check.ts";
 import type { CheckType } from "./check_type.ts";
 import { commonOf, dependencyProblems } from "./common.ts";
 import { COMMON_FIELDS, type FieldProblem, fieldProblems, valueProblem } from "./fields.ts";
+import { fieldValueOf } from "./files/field_value.ts";
 import { parseJson } from "./files/json.ts";
+import { mistakesIn } from "./files/mistakes.ts";
 import {
   type Positions,
   propertyNamed,
   type SourceNode as Node,
   SourceText,
-  valueOf,
+  type Written,
 } from "./files/source.ts";
-import { TEXT } from "./kinds.ts";
+import { NAME, TEXT } from "./kinds.ts";
 import { quote } from "./quote.ts";
 import { CHECK_TYPES, checkType } from "./registry.ts";
+import { Expansion, type Items } from "./variables/expansion.ts";
 import { fillFields } from "./variables/fields.ts";
 import { fillIn, hasBraces, type Names } from "./variables/fill.ts";
-import { clientNames, type Variables } from "./variables/names.ts";
+import { clientNames, NO_VARIABLES, type Variables } from "./variables/names.ts";
 
 /** A parsed check file: an object keyed by check name. */
 export interface CheckSource {
@@ -32,7 +40,7 @@ export interface CheckSource {
   /** Its name in problems, if there are several files. */
   readonly file?: string;
   /** What `{{vars.x}}` stands for; absent if double braces have no meaning in the file. */
-  readonly variables?: Variables;
+  readonly variables?: Written<Variables>;
 }
 
 /** Where a check was defined. */
@@ -57,6 +65,13 @@ interface FoundCheck {
   readonly source: Pick<CheckSource, "positions" | "file">;
 }
 
+/** A check as the file has it, with the items of its `for`. */
+interface Definition {
+  readonly source: CheckSource;
+  readonly property: Node;
+  readonly items?: Items;
+}
+
 /** A check in the file, or one of those that its `for` makes. */
 interface Instance {
   readonly source: CheckSource;
@@ -73,7 +88,7 @@ const TYPE_NAMES = CHECK_TYPES.map((type) => type.name);
  */
 export function parseCheckFile(content: Uint8Array): Check[] {
   const text = SourceText.decode(content);
-  return readCheckSources([{ root: parseJson(text), positions: text, variables: {} }]);
+  return readCheckSources([{ root: parseJson(text), positions: text, variables: NO_VARIABLES }]);
 }
 
 /** Gets a warning: something in a file that is accepted, but probably not what its author meant. */
@@ -102,6 +117,7 @@ class CheckFileReader {
   #source: Pick<CheckSource, "positions" | "file"> = { positions: new SourceText("") };
   readonly #problems: Problem[] = [];
   readonly #found: FoundCheck[] = [];
+  readonly #expansion = new Expansion();
   readonly #warn: Warn | undefined;
   /** The values that have a warning: one is enough for all checks of a `for`. */
   readonly #warned = new Set<string>();
@@ -111,14 +127,12 @@ class CheckFileReader {
   }
 
   read(sources: readonly CheckSource[]): Check[] {
-    const instances = sources.flatMap((source) =>
-      this.#properties(source).flatMap((property) => this.#instances(property, source))
+    const definitions = sources.flatMap((source) =>
+      this.#properties(source).flatMap((property) => this.#definition(property, source))
     );
-    const [first] = sources;
-    if (first !== undefined && this.#problems.length === 0) {
-      this.#source = first;
-      this.#checkCount(first.root, instances.length);
-    }
+    if (sources[0] !== undefined) this.#checkSize(definitions, sources[0]);
+    for (const definition of definitions) this.#checkWriting(definition);
+    const instances = definitions.flatMap(instancesOf);
     const places = new Map<string, Place>();
     const checks: Check[] = [];
     for (const instance of instances) {
@@ -128,8 +142,7 @@ class CheckFileReader {
     }
     this.#checkDependencies();
     if (this.#problems.length === 0) return checks;
-    const problems = this.#problems.length;
-    throw this.#refusal(`${problems} problem${problems === 1 ? "" : "s"}`);
+    throw this.#refusal();
   }
 
   /** The checks of a file, before they are read. */
@@ -143,16 +156,14 @@ class CheckFileReader {
     return [];
   }
 
-  /** The check of a property, or one for each item of its `for`. */
-  #instances(property: Node, source: CheckSource): readonly Instance[] {
+  /** The check of a property with the items of its `for`; none if these have an error. */
+  #definition(property: Node, source: CheckSource): readonly Definition[] {
     const [key, body] = property.children ?? [];
     const { variables } = source;
     const loop = body?.type === "object" ? propertyNamed("for", body) : undefined;
-    const names = variables && clientNames(variables);
-    if (variables === undefined || loop === undefined) return [{ source, property, names }];
+    if (variables === undefined || loop === undefined) return [{ source, property }];
     try {
-      const items = COMMON_FIELDS.for.kind.read(fillIn(valueOf(loop), { names }).value);
-      return items.map((item) => ({ source, property, names: clientNames(variables, { item }) }));
+      return [{ source, property, items: this.#expansion.items(loop, { variables }) }];
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       const problem = { check: String(key?.value), field: "for", message: error.message };
@@ -171,16 +182,51 @@ class CheckFileReader {
     }
   }
 
-  #refusal(what: string): CheckFileError {
-    return new CheckFileError(`the check file has ${what}`, { problems: this.#problems });
+  #refusal(what?: string): CheckFileError {
+    const count = this.#problems.length;
+    const problems = what ?? `${count} problem${count === 1 ? "" : "s"}`;
+    return new CheckFileError(`the check file has ${problems}`, { problems: this.#problems });
   }
 
-  #checkCount(root: Node, count: number): void {
-    if (count > 0 && count <= CHECKS_MAX) return;
-    const message = count === 0
-      ? "the file has no checks; expected at least one"
-      : `the file has ${count} checks; maximum ${CHECKS_MAX}`;
-    this.#add(root.offset, { message });
+  /** Raises `CheckFileError` if the checks would be too many or too long, before any is made. */
+  #checkSize(definitions: readonly Definition[], first: CheckSource): void {
+    const refuse = (message: string) => {
+      this.#source = first;
+      this.#add(first.root.offset, { message });
+      return this.#refusal();
+    };
+    const count = definitions.reduce((sum, { items }) => sum + (items?.value.length ?? 1), 0);
+    if (count === 0 && this.#problems.length === 0) {
+      throw refuse("the file has no checks; expected at least one");
+    }
+    if (count > CHECKS_MAX) throw refuse(`the file has ${count} checks; maximum ${CHECKS_MAX}`);
+    let length = 0;
+    for (const { source: { variables = NO_VARIABLES }, property, items } of definitions) {
+      length += this.#expansion.lengthOf(property, { variables }, items);
+    }
+    if (length <= CHECKS_MAX_LENGTH) return;
+    throw refuse(
+      `the checks are about ${length} characters long with their variables and aliases; ` +
+        `maximum ${CHECKS_MAX_LENGTH}`,
+    );
+  }
+
+  /** Reports what the format of the file has read otherwise than it was written. */
+  #checkWriting({ source, property: { children: [key, body] = [] } }: Definition): void {
+    if (body?.type !== "object") return;
+    this.#source = source;
+    const check = String(key?.value);
+    let loops = 0;
+    for (const { offset, children: [name, value] = [] } of body.children ?? []) {
+      const field = String(name?.value);
+      if (field === "for" && ++loops > 1) {
+        this.#add(offset, { check, field, message: "appears twice; remove one" });
+      }
+      for (const { offset, message, isWarning } of value === undefined ? [] : mistakesIn(value)) {
+        if (isWarning) this.#addWarning(offset, { check, field, message });
+        else this.#add(offset, { check, field, message });
+      }
+    }
   }
 
   #readCheck({ property, names }: Instance, places: Map<string, Place>): Check | undefined {
@@ -224,7 +270,7 @@ class CheckFileReader {
     if (!found.fields.values().some(({ value }) => hasBraces(value))) return found;
     const raw = new Map([...found.fields].map(([field, { value }]) => [field, value]));
     const { values, templates, problems, warnings } = fillFields(raw, names);
-    for (const warning of warnings) this.#addWarning(found, warning);
+    for (const warning of warnings) this.#warnOfField(found, warning);
     for (const problem of problems) this.#addField(found, problem);
     const open = new Set([...templates, ...problems.map(({ field }) => field)]);
     const fields = new Map<string, FoundField>();
@@ -238,7 +284,7 @@ class CheckFileReader {
   #readName(key: Node, names: Names | undefined): string {
     const name = String(key.value);
     try {
-      const { value, later } = fillIn(name, { names });
+      const { value, later } = fillIn(name, { names, kind: NAME });
       if (later === undefined) return String(value);
       throw new UsageError(`has ${later} in its name, which must be the same on every node`);
     } catch (error) {
@@ -315,7 +361,8 @@ class CheckFileReader {
         this.#add(key.offset, { check, field, message: "appears twice; remove one" });
       } else {
         const entry = { keyOffset: key.offset, valueOffset: value.offset };
-        found.set(field, { value: valueOf(value), ...entry });
+        const warn = (message: string) => this.#addWarning(value.offset, { check, field, message });
+        found.set(field, { value: fieldValueOf(value, { field, warn }), ...entry });
       }
     }
     return found;
@@ -339,14 +386,18 @@ class CheckFileReader {
     this.#add(field?.valueOffset ?? found.keyOffset, { check: found.name, ...problem });
   }
 
-  #addWarning(found: FoundCheck, warning: FieldProblem): void {
-    const { positions, file } = this.#source;
+  #warnOfField(found: FoundCheck, warning: FieldProblem): void {
     const offset = found.fields.get(warning.field ?? "")?.valueOffset ?? found.keyOffset;
+    this.#addWarning(offset, { check: found.name, ...warning });
+  }
+
+  #addWarning(offset: number, warning: Problem): void {
+    const { positions, file } = this.#source;
     const place = `${file}:${offset}`;
     if (this.#warned.has(place) || this.#warned.size === CHECK_PROBLEMS_MAX) return;
     this.#warned.add(place);
     const where = { ...(file !== undefined && { file }), ...positions.position(offset) };
-    this.#warn?.({ check: found.name, ...warning, ...where });
+    this.#warn?.({ ...warning, ...where });
   }
 
   /**
@@ -363,6 +414,17 @@ class CheckFileReader {
     const where = { ...(file !== undefined && { file }), ...positions.position(offset) };
     this.#problems.push({ ...problem, ...where });
   }
+}
+
+function instancesOf({ source, property, items }: Definition): readonly Instance[] {
+  const { variables } = source;
+  if (variables === undefined || items === undefined) {
+    return [{ source, property, names: variables && clientNames({ variables }) }];
+  }
+  return items.value.map((value, index) => {
+    const item = { value, written: items.written[index] ?? value };
+    return { source, property, names: clientNames({ variables, item }) };
+  });
 }
 
 function unknownType(name: string): string {

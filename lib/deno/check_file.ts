@@ -2,18 +2,33 @@
  * Reads and extends the check files of `-file`, and lists directories of them.
  * @module
  */
-import { errorText, HostError, UsageError } from "../errors.ts";
+import { CheckFileError, errorText, HostError, UsageError } from "../errors.ts";
 import { CHECK_FILE_MAX_BYTES } from "../limits.ts";
+import { shownPath } from "../paths.ts";
 import { writeAll } from "./write_all.ts";
 
 /** Time until the next read of a non-blocking pipe that is empty. */
 const RETRY_MS = 5;
 
 /**
- * Reads a file, or stdin for `-`, up to one byte more than a check file may have, so that the
- * parser refuses a longer one. Raises `UsageError` that names the file.
+ * Reads a file, or stdin for `-`. Raises `CheckFileError` if it is longer than a check file may be,
+ * and `UsageError` that names the file if it cannot be read.
  */
 export async function readCheckFile(path: string): Promise<Uint8Array> {
+  const content = await readStart(path);
+  if (content.length <= CHECK_FILE_MAX_BYTES) return content;
+  // A pipe has no size, and perhaps no end.
+  const size = path === "-" ? 0 : await Deno.stat(path).then(({ size }) => size, () => 0);
+  const bytes = size >= content.length ? size : `over ${CHECK_FILE_MAX_BYTES}`;
+  const message = `is ${bytes} bytes long; maximum ${CHECK_FILE_MAX_BYTES}`;
+  const file = shownPath(path);
+  throw new CheckFileError(`${file} ${message}`, {
+    problems: [{ file, message: `the file ${message}` }],
+  });
+}
+
+/** Reads up to one byte more than a check file may have. */
+async function readStart(path: string): Promise<Uint8Array> {
   try {
     if (path === "-") return await readBounded(Deno.stdin);
     using file = await Deno.open(path);
@@ -75,7 +90,7 @@ async function readBounded(source: Source): Promise<Uint8Array> {
     if (read === null) break;
     length += read;
   }
-  return buffer.subarray(0, length);
+  return buffer.slice(0, length);
 }
 
 /** Waits also for the writer of a non-blocking pipe. */

@@ -1,20 +1,21 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { inTemporaryFolder } from "../../tests/support/temporary_folder.ts";
-import { UsageError } from "../errors.ts";
+import { CheckFileError, UsageError } from "../errors.ts";
 import { CHECK_FILE_MAX_BYTES } from "../limits.ts";
 import { readCheckFile } from "./check_file.ts";
 
-Deno.test("a file is read whole up to the maximum, and of a longer one a byte more", () =>
+Deno.test("a file is read whole up to the maximum, and a longer one is refused with its size", () =>
   inTemporaryFolder(async (folder) => {
     const path = join(folder, "checks.json");
-    for (const [size, read] of [[0, 0], [5, 5], [1_048_576, 1_048_576], [1_048_577, 1_048_577]]) {
-      const bytes = Uint8Array.from({ length: size! }, (_, index) => index % 251);
+    for (const size of [0, 5, CHECK_FILE_MAX_BYTES]) {
+      const bytes = Uint8Array.from({ length: size }, (_, index) => index % 251);
       Deno.writeFileSync(path, bytes);
-      assertEquals(await readCheckFile(path), bytes.subarray(0, read));
+      assertEquals(await readCheckFile(path), bytes);
     }
-    Deno.writeFileSync(path, new Uint8Array(CHECK_FILE_MAX_BYTES + 5_000));
-    assertEquals((await readCheckFile(path)).length, CHECK_FILE_MAX_BYTES + 1);
+    Deno.truncateSync(path, 5_000_000);
+    const message = "is 5000000 bytes long; maximum 1048576";
+    await assertRejects(() => readCheckFile(path), CheckFileError, message);
   }));
 
 Deno.test("a file that cannot be read is an error that names it and says why", () =>

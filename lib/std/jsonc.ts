@@ -4,6 +4,7 @@ import type { SyntaxKind } from "npm:jsonc-parser@3.3.1";
 export {
   createScanner,
   modify,
+  type Node,
   type ParseError,
   parseTree,
   printParseErrorCode,

@@ -5,12 +5,13 @@
 import { CHECK_FILE_MAX_DEPTH } from "../../limits.ts";
 import {
   createScanner,
+  type Node,
   type ParseError,
   parseTree,
   printParseErrorCode,
   TOKEN,
 } from "../../std/jsonc.ts";
-import type { SourceNode, SourceText } from "./source.ts";
+import { numberNode, type SourceNode, type SourceText } from "./source.ts";
 
 /** Messages for the parser's error codes. */
 const SYNTAX_MESSAGES: Readonly<Record<string, string>> = {
@@ -54,7 +55,10 @@ function parse(source: SourceText, { comments }: { readonly comments: boolean })
     allowTrailingComma: comments,
   });
   const first = errors[0];
-  if (first === undefined && root !== undefined) return root;
+  if (first === undefined && root !== undefined) {
+    keepNumberTexts(root, text);
+    return root;
+  }
   // Most later errors follow from the first.
   if (text.trim() === "") {
     throw source.refusal("is empty; expected JSON");
@@ -63,6 +67,14 @@ function parse(source: SourceText, { comments }: { readonly comments: boolean })
   const what = SYNTAX_MESSAGES[first === undefined ? "" : printParseErrorCode(first.error)];
   const atEnd = offset >= text.trimEnd().length ? ", but the file ends" : "";
   throw source.refusal(`is not JSON: ${what ?? "expected a value"}${atEnd}`, offset);
+}
+
+function keepNumberTexts(node: Node, text: string): void {
+  const { type, value, offset, length, children = [] } = node;
+  if (type === "number") {
+    Object.assign(node, numberNode(value, text.slice(offset, offset + length)));
+  }
+  for (const child of children) keepNumberTexts(child, text);
 }
 
 /**

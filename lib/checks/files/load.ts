@@ -4,19 +4,21 @@
  */
 import type { Check } from "../../batch/check.ts";
 import { CheckFileError, type Problem, UsageError } from "../../errors.ts";
-import { CHECK_FILES_MAX, CHECK_PROBLEMS_MAX } from "../../limits.ts";
+import { CHECK_FILES_MAX, CHECK_PROBLEMS_MAX, CHECKS_MAX_LENGTH } from "../../limits.ts";
 import type { FieldValues } from "../check_type.ts";
 import { type CheckSource, readCheckSources, type Warn } from "../parse.ts";
-import { fillIn } from "../variables/fill.ts";
+import { Expansion } from "../variables/expansion.ts";
+import { escapedTexts } from "../variables/fill.ts";
 import { loadVariables, type VariableSources } from "../variables/load.ts";
-import { clientNames, type Variables } from "../variables/names.ts";
-import { writeTemplate } from "../variables/template.ts";
+import type { Variables } from "../variables/names.ts";
+import { batchProblem } from "./batch_size.ts";
 import type { WrittenCheck } from "./extend.ts";
 import { shownPath } from "../../paths.ts";
+import { fieldValueOf } from "./field_value.ts";
 import type { FormatName } from "./format_names.ts";
 import { formatOfPath, formatOfText, parseSource } from "./formats.ts";
 import { type FileAccess, filesAt, filesMatching } from "./paths.ts";
-import { type SourceNode, SourceText, valueOf } from "./source.ts";
+import { asWritten, type SourceNode, SourceText, type Written } from "./source.ts";
 
 /** Reads the files of another program as checks. */
 export interface Translator {
@@ -50,6 +52,8 @@ export interface LoadOptions extends VariableSources {
   readonly format?: FormatName;
   /** Of the format `goss`. */
   readonly goss?: Translator;
+  /** Whether the checks are refused if they do not fit in a batch. */
+  readonly forBatch?: boolean;
   /** Gets each warning as it is found, also if the files are then refused. */
   readonly warn?: Warn;
 }
@@ -91,16 +95,19 @@ async function loaded(options: LoadOptions, access: FileAccess): Promise<Loader>
 class Loader {
   readonly #options: LoadOptions;
   readonly #access: FileAccess;
-  readonly #variables: Variables;
+  readonly #variables: Written<Variables>;
+  readonly #expansion = new Expansion();
   readonly #seen = new Set<string>();
   /** The variables that any file names. */
   readonly #named = new Set<string>();
   readonly #sources: CheckSource[] = [];
   readonly #problems: Problem[] = [];
+  /** Bytes of the files that were read. */
+  #bytes = 0;
 
   constructor(
     options: LoadOptions,
-    { access, variables }: { readonly access: FileAccess; readonly variables: Variables },
+    { access, variables }: { readonly access: FileAccess; readonly variables: Written<Variables> },
   ) {
     this.#options = options;
     this.#access = access;
@@ -113,7 +120,7 @@ class Loader {
 
   /** Loads a file and what it includes. */
   async load(path: string): Promise<void> {
-    if (this.#seen.has(path)) return;
+    if (this.#seen.has(path) || this.#bytes > CHECKS_MAX_LENGTH) return;
     this.#seen.add(path);
     if (this.#seen.size > CHECK_FILES_MAX) {
       if (this.#seen.size === CHECK_FILES_MAX + 1) {
@@ -121,17 +128,22 @@ class Loader {
       }
       return;
     }
-    const content = await this.#access.read(path);
     const file = shownPath(path);
     try {
+      const content = await this.#access.read(path);
+      this.#bytes += content.length;
+      if (this.#bytes > CHECKS_MAX_LENGTH) {
+        const message = `with it the check files are ${this.#bytes} bytes long; maximum`;
+        return this.refuse({ file, message: `${message} ${CHECKS_MAX_LENGTH}` });
+      }
       const positions = SourceText.decode(content);
       const { goss, format: named } = this.#options;
       if (goss && (named === "goss" || !named && goss.recognizes(positions.text))) {
         const warn: Warn = (warning) => this.#options.warn?.({ file, ...warning });
-        const context = { access: this.#access, variables: this.#variables, warn };
+        const context = { access: this.#access, variables: this.#variables.value, warn };
         this.#sources.push(...await goss.load({ path, source: positions }, context));
         // Its templates can put the name of a variable together.
-        for (const name of Object.keys(this.#variables)) this.#named.add(name);
+        for (const name of Object.keys(this.#variables.value)) this.#named.add(name);
         return;
       }
       const found = named ?? formatOfPath(path) ?? formatOfText(positions.text);
@@ -178,8 +190,7 @@ class Loader {
   }
 
   async #include(pattern: SourceNode, path: string): Promise<void> {
-    const { value, later } = fillIn(valueOf(pattern), { names: clientNames(this.#variables) });
-    if (later !== undefined) throw new UsageError(`has ${later}, which only each node knows`);
+    const { value } = this.#expansion.fill(pattern, { variables: this.#variables });
     if (typeof value !== "string" || value === "") {
       throw new UsageError("must be a path, or a list of paths");
     }
@@ -192,7 +203,11 @@ class Loader {
   checks(): Check[] {
     const checks = this.#read();
     this.#mustUseVariables();
-    if (this.#problems.length === 0) return checks;
+    if (this.#problems.length === 0) {
+      const message = this.#options.forBatch ? batchProblem(checks) : undefined;
+      if (message === undefined) return checks;
+      this.refuse({ message });
+    }
     const order = new Map([...this.#seen].map((path, index) => [shownPath(path), index]));
     const isAlone = order.size === 1 &&
       this.#problems.every(({ file }) => file === undefined || order.has(file));
@@ -212,8 +227,9 @@ class Loader {
       (root.children ?? []).flatMap(({ children: [key, body] = [] }) => {
         // The name of the JSON Schema is no check.
         if (key === undefined || body?.type !== "object") return [];
-        const check = { name: String(key.value), fields: valueOf(body) as FieldValues };
-        return [variables === undefined ? withLiteralBraces(check) : check];
+        const check = { name: String(key.value), fields: writtenFields(body) };
+        // Double braces have no meaning in the file of another program.
+        return [variables === undefined ? escapedTexts(check) as typeof check : check];
       })
     );
   }
@@ -244,14 +260,14 @@ class Loader {
   }
 }
 
-/** The value as a check file has it, if double braces have no meaning where it comes from. */
-function withLiteralBraces<T>(value: T): T {
-  if (typeof value === "string") {
-    return (value.includes("{{") ? writeTemplate([value]) : value) as T;
-  }
-  if (Array.isArray(value)) return value.map(withLiteralBraces) as T;
-  if (typeof value !== "object" || value === null) return value;
-  const entries = Object.entries(value).map(([name, each]) => [name, withLiteralBraces(each)]);
+/** The fields of a check; the items of `for` keep their digits, which may go into texts. */
+function writtenFields({ children = [] }: SourceNode): FieldValues {
+  const entries = children.flatMap(({ children: [key, node] = [] }) => {
+    const field = String(key?.value);
+    if (node === undefined) return [];
+    const value = field === "for" ? asWritten(node).written : fieldValueOf(node, { field });
+    return [[field, value]];
+  });
   return Object.fromEntries(entries);
 }
 

@@ -131,8 +131,8 @@ other:
   const bomb = ["a0: &a0 x", ...levels].join("\n");
   const [problem] = await problems({ "a.yaml": bomb });
   assertEquals(
-    problem?.split(": ")[1],
-    "the file has over 100000 values with those of its aliases",
+    problem,
+    "the file has 1234567901 values with its aliases expanded; maximum 100000",
   );
 });
 

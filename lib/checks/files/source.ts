@@ -7,6 +7,7 @@ import type { FieldValue } from "../../batch/check.ts";
 import { CheckFileError } from "../../errors.ts";
 import { CHECK_FILE_MAX_BYTES, CHECK_FILE_MAX_DEPTH } from "../../limits.ts";
 import { decodeText, firstLineNotUtf8 } from "../../text_encoding.ts";
+import { isLongInteger } from "../numbers.ts";
 
 /** Characters of the message of a parser, which may quote a part of the file of any length. */
 const MESSAGE_MAX_LENGTH = 200;
@@ -16,6 +17,10 @@ export interface SourceNode {
   readonly type: "object" | "array" | "property" | "string" | "number" | "boolean" | "null";
   /** Set for a string, number or boolean. */
   readonly value?: unknown;
+  /** The text of a number, if `String(value)` differs from it: `3.10`, `0x1f`. */
+  readonly written?: string;
+  /** What YAML drops although it looks like a part of the value: `!`, or a comment. */
+  readonly lost?: string;
   /** Index of its first UTF-16 unit. */
   readonly offset: number;
   /**
@@ -29,16 +34,50 @@ export function propertyNamed(name: string, object: SourceNode): SourceNode | un
   return object.children?.find(({ children: [key] = [] }) => key?.value === name)?.children?.[1];
 }
 
-/** The value that a node stands for, without its place; of two properties of one name the last. */
+/** A value, and the same with the text of each number whose value would print otherwise. */
+export interface Written<T> {
+  readonly value: T;
+  readonly written: T;
+}
+
+/**
+ * The value that a node stands for, without its place; of two properties of one name the last. An
+ * integer beyond 2^53 is a text.
+ */
 export function valueOf(node: SourceNode): FieldValue {
+  return mapNode(
+    node,
+    ({ value, written }) => isLongInteger(written) ? written : value as FieldValue,
+  );
+}
+
+/** The value of a node, in both forms. */
+export function asWritten(node: SourceNode): Written<FieldValue> {
+  const written = mapNode(node, (leaf) => leaf.written ?? leaf.value as FieldValue);
+  return { value: valueOf(node), written };
+}
+
+/** The value of a node; `leaf` gives that of each text, number and boolean, and gets its key. */
+export function mapNode(
+  node: SourceNode,
+  leaf: (node: SourceNode, key: string | undefined) => FieldValue,
+  key?: string,
+): FieldValue {
   const children = node.children ?? [];
-  if (node.type === "array") return children.map(valueOf);
-  if (node.type !== "object") return node.type === "null" ? null : node.value as FieldValue;
-  const entries = children.map(({ children: [key, value] = [] }) => [
-    String(key?.value),
-    value === undefined ? null : valueOf(value),
+  if (node.type === "array") return children.map((each) => mapNode(each, leaf));
+  if (node.type !== "object") return node.type === "null" ? null : leaf(node, key);
+  const entries = children.map(({ children: [name, value] = [] }) => [
+    String(name?.value),
+    value === undefined ? null : mapNode(value, leaf, String(name?.value)),
   ]);
   return Object.fromEntries(entries);
+}
+
+/** The node of a number that was written as `text`; one that JSON lacks, such as `inf`, is a text. */
+export function numberNode(value: number, text: string): Omit<SourceNode, "offset"> {
+  if (!Number.isFinite(value)) return { type: "string", value: text };
+  const isPlain = String(value) === text && !isLongInteger(text);
+  return isPlain ? { type: "number", value } : { type: "number", value, written: text };
 }
 
 /** A position in the text. */

@@ -1,9 +1,8 @@
 /**
- * Parses files in YAML 1.2. Anchors, aliases and merge keys (`<<`) are expanded, up to
- * `CHECK_FILE_MAX_VALUES` values: a small file can describe billions.
+ * Parses files in YAML 1.2, with anchors, aliases and merge keys (`<<`).
  * @module
  */
-import { CHECK_FILE_MAX_DEPTH, CHECK_FILE_MAX_VALUES } from "../../limits.ts";
+import { CHECK_FILE_MAX_DEPTH, CHECK_FILE_MAX_VALUES, CHECKS_MAX_LENGTH } from "../../limits.ts";
 import {
   boolCoreTag,
   dump,
@@ -25,12 +24,30 @@ import {
   strTag,
   YAMLException,
 } from "../../std/yaml.ts";
-import type { SourceNode, SourceText } from "./source.ts";
+import { quote } from "../quote.ts";
+import { numberNode, type SourceNode, type SourceText, valueOf } from "./source.ts";
+import { expandedSize } from "./yaml_size.ts";
 
-/** Parses one document. Raises `CheckFileError` with the position of the first error. */
+/**
+ * Parses one document; empty ones beside it are ignored. Raises `CheckFileError` with the position of
+ * the first error.
+ */
 export function parseYaml(source: SourceText): SourceNode {
-  return new Reader(source).document();
+  const [first, second] = new Reader(source, { isData: false }).documents();
+  if (second === undefined) return first;
+  throw source.refusal("has several YAML documents; expected one", second.offset);
 }
+
+/**
+ * Parses the documents of another program's file that are not empty, with any tags and keys. Raises
+ * `CheckFileError`.
+ */
+export function parseYamlData(source: SourceText): readonly SourceNode[] {
+  return new Reader(source, { isData: true }).documents();
+}
+
+/** A line whose value YAML reads as something else than a text: `free: >10%`, `command: echo a: b`. */
+const NEEDS_QUOTES = /^\s*(?:-|[\w -]+:)\s+([>|]\S*[^\s+-]|[@%`*!].*|\w.*:\s.*)/;
 
 /** What a text without quotes and without a tag may be, in this order. */
 const PLAIN = [nullCoreTag, boolCoreTag, intCoreTag, floatCoreTag, strTag];
@@ -43,39 +60,64 @@ const SCALAR_TAGS: ReadonlyMap<string, readonly ScalarTagDefinition[]> = new Map
   ["!!float", [floatCoreTag]],
 ]);
 
-/** Where a value stands. */
-interface Place {
-  readonly depth: number;
-  /** Of what holds it: an empty value has no offset of its own. */
-  readonly offset: number;
-}
-
 /** Reads values from the parser's list of events, in which each collection ends with `POP`. */
 class Reader {
   readonly #source: SourceText;
   readonly #events: readonly Event[];
   /** The index of what each alias stands for, by the index of the alias. */
   readonly #anchored = new Map<number, number>();
+  /** The values that have an anchor, by their index. */
+  readonly #values = new Map<number, SourceNode>();
+  readonly #isData: boolean;
   #next = 0;
-  #count = 0;
 
-  constructor(source: SourceText) {
+  constructor(source: SourceText, { isData }: { readonly isData: boolean }) {
     this.#source = source;
+    this.#isData = isData;
     this.#events = this.#parse();
     this.#findAnchors();
+    this.#checkSize();
   }
 
-  document(): SourceNode {
-    const start = this.#events[this.#next++];
-    if (start === undefined) return { type: "null", offset: 0 };
-    if (start.type === EVENT_ID.DOCUMENT && start.directives.some(({ kind }) => kind === "tag")) {
-      throw this.#source.refusal("has a %TAG directive; expected none", 0);
+  documents(): readonly [SourceNode, ...SourceNode[]] {
+    const documents: SourceNode[] = [];
+    while (this.#next < this.#events.length) {
+      const start = this.#events[this.#next++]!;
+      const directives = start.type === EVENT_ID.DOCUMENT ? start.directives : [];
+      if (!this.#isData && directives.some(({ kind }) => kind === "tag")) {
+        throw this.#source.refusal("has a %TAG directive; expected none", 0);
+      }
+      documents.push(...this.#items(0).filter(({ type }) => type !== "null"));
     }
-    const value = this.#value({ depth: 0, offset: 0 });
-    const second = this.#events.slice(this.#next + 1);
-    if (second.length === 0) return value;
-    const offset = second.map(offsetOf).find((each) => each !== undefined);
-    throw this.#source.refusal("has several YAML documents; expected one", offset);
+    const [first = { type: "null", offset: 0 }, ...further] = documents;
+    return [first, ...further];
+  }
+
+  #checkSize(): void {
+    const { values, length, depth } = expandedSize(this.#events, this.#anchored);
+    if (depth > CHECK_FILE_MAX_DEPTH + 1) throw this.#source.tooDeep(0);
+    const expanded = this.#anchored.size === 0 ? "" : " with its aliases expanded";
+    if (values > CHECK_FILE_MAX_VALUES) {
+      throw this.#source.refusal(
+        `has ${values} values${expanded}; maximum ${CHECK_FILE_MAX_VALUES}`,
+      );
+    }
+    if (length > CHECKS_MAX_LENGTH) {
+      throw this.#source.refusal(
+        `is ${length} characters long${expanded}; maximum ${CHECKS_MAX_LENGTH}`,
+      );
+    }
+  }
+
+  /** The error for a place that may only lack quotes. A message about data quotes nothing of it. */
+  #refusal(message: string, offset = 0): Error {
+    const { text } = this.#source;
+    const [line = ""] = text.slice(text.lastIndexOf("\n", offset - 1) + 1).split("\n", 1);
+    const value = this.#isData ? undefined : NEEDS_QUOTES.exec(line.slice(0, 200))?.[1];
+    const hint = value === undefined
+      ? ""
+      : `; if ${quote(value.trimEnd())} is a text, put it in quotes`;
+    return this.#source.refusal(message + hint, offset);
   }
 
   #parse(): readonly Event[] {
@@ -86,7 +128,7 @@ class Reader {
       if (!(error instanceof YAMLException)) throw error;
       const offset = error.mark?.position ?? 0;
       if (error.reason.includes("maxDepth")) throw this.#source.tooDeep(offset);
-      throw this.#source.refusal(`is not YAML: ${error.reason}`, offset);
+      throw this.#refusal(`is not YAML: ${error.reason}`, offset);
     }
   }
 
@@ -102,43 +144,30 @@ class Reader {
       const anchored = anchors.get(name);
       if (anchored === undefined) {
         const message = `has no anchor &${name} before this alias`;
-        throw this.#source.refusal(message, offsetOf(event));
+        throw this.#refusal(message, offsetOf(event));
       }
       this.#anchored.set(index, anchored);
     }
   }
 
-  #value(place: Place): SourceNode {
+  /** `outer` is the offset of what holds the value: an empty value has none of its own. */
+  #value(outer: number): SourceNode {
     const index = this.#next++;
     const event = this.#events[index]!;
-    const { depth } = place;
-    const offset = offsetOf(event) ?? place.offset;
-    if (depth > CHECK_FILE_MAX_DEPTH) throw this.#source.tooDeep(offset);
-    if (++this.#count > CHECK_FILE_MAX_VALUES) {
-      const message = `has over ${CHECK_FILE_MAX_VALUES} values with those of its aliases`;
-      throw this.#source.refusal(message, offset);
-    }
-    const inside = { depth: depth + 1, offset };
-    switch (event.type) {
-      case EVENT_ID.SCALAR:
-        return { offset, ...this.#scalar(event) };
-      case EVENT_ID.MAPPING:
-        this.#expectTag(event, "!!map");
-        return { type: "object", offset, children: this.#properties(inside) };
-      case EVENT_ID.SEQUENCE:
-        this.#expectTag(event, "!!seq");
-        return { type: "array", offset, children: this.#items(inside) };
-      default:
-        return this.#anchoredValue(this.#anchored.get(index)!, inside);
-    }
+    if (event.type === EVENT_ID.ALIAS) return this.#values.get(this.#anchored.get(index)!)!;
+    const value = this.#read(event, offsetOf(event) ?? outer);
+    if ("anchorStart" in event && event.anchorStart >= 0) this.#values.set(index, value);
+    return value;
   }
 
-  #anchoredValue(index: number, place: Place): SourceNode {
-    const next = this.#next;
-    this.#next = index;
-    const value = this.#value(place);
-    this.#next = next;
-    return value;
+  #read(event: Event, offset: number): SourceNode {
+    if (event.type === EVENT_ID.SCALAR) return { offset, ...this.#scalar(event) };
+    if (event.type === EVENT_ID.MAPPING) {
+      const dropped = this.#expectTag(event, "!!map");
+      return { type: "object", offset, children: this.#properties(offset), ...dropped };
+    }
+    const dropped = this.#expectTag(event as SequenceEvent, "!!seq");
+    return { type: "array", offset, children: this.#items(offset), ...dropped };
   }
 
   /** Whether the collection that is being read has no more entries. */
@@ -148,31 +177,41 @@ class Reader {
     return true;
   }
 
-  #items(place: Place): SourceNode[] {
+  #items(outer: number): SourceNode[] {
     const items: SourceNode[] = [];
-    while (!this.#ends()) items.push(this.#value(place));
+    while (!this.#ends()) items.push(this.#value(outer));
     return items;
   }
 
-  #properties(place: Place): SourceNode[] {
+  #properties(outer: number): SourceNode[] {
     const own: SourceNode[] = [];
     const merged: SourceNode[] = [];
     while (!this.#ends()) {
-      const key = this.#events[this.#next++]!;
-      const offset = offsetOf(key) ?? place.offset;
-      if (key.type !== EVENT_ID.SCALAR) {
-        throw this.#source.refusal("has a key that is no text; write it in quotes", offset);
-      }
-      const name = getScalarValue(this.#source.text, key);
-      const value = this.#value({ ...place, offset });
-      if (name === "<<" && key.style === SCALAR_STYLE.PLAIN) {
-        merged.push(...(value.type === "array" ? value.children ?? [] : [value]));
+      const key = this.#events[this.#next]!;
+      const offset = offsetOf(key) ?? outer;
+      const name = this.#key(key, offset);
+      const value = this.#value(offset);
+      if (name === "<<" && key.type === EVENT_ID.SCALAR && key.style === SCALAR_STYLE.PLAIN) {
+        for (const map of value.type === "array" ? value.children ?? [] : [value]) merged.push(map);
       } else {
         const children = [{ type: "string", value: name, offset } as const, value];
         own.push({ type: "property", offset, children });
       }
     }
     return merged.length === 0 ? own : [...own, ...this.#inherited(merged, own)];
+  }
+
+  #key(event: Event, offset: number): string {
+    if (event.type === EVENT_ID.SCALAR) {
+      if (event.anchorStart >= 0) this.#value(offset);
+      else this.#next++;
+      return getScalarValue(this.#source.text, event);
+    }
+    if (!this.#isData) {
+      throw this.#source.refusal("has a key that is no text; write it in quotes", offset);
+    }
+    const key = valueOf(this.#value(offset));
+    return typeof key === "string" ? key : JSON.stringify(key);
   }
 
   /** The properties of merged maps that neither the map itself nor an earlier one has. */
@@ -189,38 +228,60 @@ class Reader {
     });
   }
 
-  #scalar(event: ScalarEvent): Pick<SourceNode, "type" | "value"> {
+  #scalar(event: ScalarEvent): Omit<SourceNode, "offset"> {
     const text = getScalarValue(this.#source.text, event);
     const tag = this.#tagOf(event);
     const isPlain = event.style === SCALAR_STYLE.PLAIN;
     const types = tag === undefined ? isPlain ? PLAIN : [strTag] : SCALAR_TAGS.get(tag);
     for (const type of types ?? []) {
       const value = type.resolve(text, tag !== undefined, type.tagName);
-      if (value !== NOT_RESOLVED) return typed(value, text);
+      if (value === NOT_RESOLVED) continue;
+      const lost = tag === "!" ? negation(text) : isPlain ? this.#cutComment(event) : undefined;
+      return { ...typed(value, text), ...(lost !== undefined && { lost }) };
     }
+    if (this.#isData) return { type: "string", value: text };
     throw this.#wrongTag(event);
+  }
+
+  /** The comment after a text, if it begins within quotes of that text: `grep " #x" file`. */
+  #cutComment({ valueStart, valueEnd }: ScalarEvent): string | undefined {
+    const { text } = this.#source;
+    if (!text.startsWith(" #", valueEnd)) return undefined;
+    const [comment = ""] = text.slice(valueEnd + 1).split("\n", 1);
+    const value = text.slice(valueStart, valueEnd);
+    const isOpen = (mark: string) => value.split(mark).length % 2 === 0 && comment.includes(mark);
+    return isOpen('"') || isOpen("'") ? comment : undefined;
   }
 
   #tagOf({ tagStart, tagEnd }: ScalarEvent | MappingEvent | SequenceEvent): string | undefined {
     return tagStart < 0 ? undefined : this.#source.text.slice(tagStart, tagEnd);
   }
 
-  #expectTag(event: MappingEvent | SequenceEvent, expected: string): void {
-    if (![undefined, "!", expected].includes(this.#tagOf(event))) throw this.#wrongTag(event);
+  #expectTag(event: MappingEvent | SequenceEvent, expected: string): Pick<SourceNode, "lost"> {
+    const tag = this.#tagOf(event);
+    // The test of a shell, `! [ -e /x ]`, reads as a list.
+    if (tag === "!") return event.type === EVENT_ID.SEQUENCE ? { lost: tag } : {};
+    if (tag === undefined || tag === expected || this.#isData) return {};
+    throw this.#wrongTag(event);
   }
 
   #wrongTag(event: ScalarEvent | MappingEvent | SequenceEvent): Error {
     const message = `has the tag ${this.#tagOf(event)}, which does not fit its value or is unknown`;
-    return this.#source.refusal(message, event.tagStart);
+    return this.#refusal(message, event.tagStart);
   }
 }
 
-/** A number with a leading zero, such as a file's mode, stays a text; so does one that JSON lacks. */
-function typed(value: unknown, text: string): Pick<SourceNode, "type" | "value"> {
+/** A number with a leading zero, such as a file's mode, stays a text. */
+function typed(value: unknown, text: string): Omit<SourceNode, "offset"> {
   if (value === null) return { type: "null" };
   if (typeof value === "boolean") return { type: "boolean", value };
-  const isNumber = typeof value === "number" && Number.isFinite(value) && !/^[+-]?0\d/.test(text);
-  return isNumber ? { type: "number", value } : { type: "string", value: text };
+  const isNumber = typeof value === "number" && !/^[+-]?0\d/.test(text);
+  return isNumber ? numberNode(value, text) : { type: "string", value: text };
+}
+
+/** Before a number, the tag `!` makes it a text; before anything else it looks like a negation. */
+function negation(text: string): "!" | undefined {
+  return /^[\d.]+$/.test(text) ? undefined : "!";
 }
 
 function nameOf(property: SourceNode): unknown {

@@ -1,6 +1,7 @@
 /** Matchers `gt`, `ge`, `lt` and `le`: numbers above or below another. @module */
-import { type MatcherType, toNumber } from "../matcher.ts";
+import { type MatcherType, toNumber, toText } from "../matcher.ts";
 import { numberOf } from "../matcher_values.ts";
+import { compareNumbers, isLongInteger } from "../numbers.ts";
 
 interface Comparison {
   readonly name: string;
@@ -14,10 +15,13 @@ function comparison({ name, words, holds }: Comparison): MatcherType {
     summary: `a number ${words} this one; a text is read as a number`,
     example: 5,
     compile(value) {
-      const bound = numberOf(value, name);
+      const bound = isLongInteger(value) ? value : numberOf(value, name);
       return {
         expected: `a number ${words} ${bound}`,
-        matches: (actual) => holds(toNumber(actual), bound),
+        matches(actual) {
+          const text = toText(actual).trim();
+          return holds(compareNumbers(isLongInteger(text) ? text : toNumber(actual), bound), 0);
+        },
       };
     },
   };

@@ -3,6 +3,7 @@ import type { FieldValue } from "../../batch/check.ts";
 import { HostError, UsageError } from "../../errors.ts";
 import { compileJsonPath } from "../json_path.ts";
 import { kindOf, type MatcherType, shown } from "../matcher.ts";
+import { parseExactJson } from "../numbers.ts";
 
 /** The definition of `gjson`. */
 export const GJSON: MatcherType = {
@@ -36,7 +37,7 @@ export const GJSON: MatcherType = {
 function parse(actual: FieldValue): FieldValue {
   if (typeof actual !== "string") throw new HostError(`${shown(actual)} is not a JSON text`);
   try {
-    return JSON.parse(actual);
+    return parseExactJson(actual);
   } catch {
     throw new HostError(`${shown(actual)} is not valid JSON`);
   }

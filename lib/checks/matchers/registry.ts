@@ -5,6 +5,7 @@
 import type { FieldValue } from "../../batch/check.ts";
 import { UsageError } from "../../errors.ts";
 import { kindOf, type Matcher, type MatcherType, shown, toNumber, toText } from "../matcher.ts";
+import { isLongInteger } from "../numbers.ts";
 import { AND } from "./and.ts";
 import { COMPARISONS } from "./comparisons.ts";
 import { CONSIST_OF } from "./consist_of.ts";
@@ -79,6 +80,10 @@ export function compileMatcher(notation: FieldValue, conversions: Conversions = 
 }
 
 function equalText(expected: string): Matcher {
+  if (isLongInteger(expected)) {
+    // It may have been written as a number, and a number matches whatever blanks surround it.
+    return { expected, matches: (actual) => toText(actual).trim() === expected };
+  }
   return { expected: shown(expected), matches: (actual) => toText(actual) === expected };
 }
 

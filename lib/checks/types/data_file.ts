@@ -14,8 +14,7 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { parseSource } from "../files/formats.ts";
-import { SourceText, valueOf } from "../files/source.ts";
+import { findInDocuments, parseData } from "../files/data.ts";
 import { compileJsonPath, type JsonPath } from "../json_path.ts";
 import { BOOLEAN, type Kind, listOf, mapOf, MATCHER, PATH, TEXT } from "../kinds.ts";
 import { type Matcher, shown } from "../matcher.ts";
@@ -103,12 +102,12 @@ export const DATA_FILES: readonly CheckType[] = FORMATS.map((format) =>
     async probe({ path, values = [], absent = [], secret }, context) {
       const text = await readText(path, { maxBytes: format.maxBytes, context });
       if (text === undefined) return { status: "fail", reason: `${path} does not exist` };
-      const root = await parse(text, { path, format: format.name });
+      const documents = await parse(text, { path, format: format.name });
       return await judge({
         ...{ subject: path, exists: true },
         attributes: [
-          ...values.map((each) => valueAt(each, root)),
-          ...absent.map((each) => valueAt({ ...each, expected: undefined }, root)),
+          ...values.map((each) => valueAt(each, documents)),
+          ...absent.map((each) => valueAt({ ...each, expected: undefined }, documents)),
         ].map((attribute) => ({ ...attribute, secret })),
       });
     },
@@ -118,9 +117,9 @@ export const DATA_FILES: readonly CheckType[] = FORMATS.map((format) =>
 /** The value at a path, to compare with a matcher; without one there must be no value. */
 function valueAt(
   { path, find, expected }: Location & { readonly expected: Matcher | undefined },
-  root: FieldValue,
+  documents: readonly FieldValue[],
 ): Attribute {
-  const value = find(root);
+  const value = findInDocuments(documents, { path, find });
   return {
     name: path,
     expected: {
@@ -135,11 +134,11 @@ function valueAt(
 async function parse(
   text: string,
   { path, format }: { readonly path: string; readonly format: Format["name"] },
-): Promise<FieldValue> {
+): Promise<readonly FieldValue[]> {
   try {
-    const value = valueOf(await parseSource(new SourceText(text), format));
+    const documents = await parseData(text, format);
     // Most text files are one text in YAML; a result does not show what they hold.
-    if (typeof value !== "string") return value;
+    if (documents.some((each) => typeof each !== "string")) return documents;
   } catch (error) {
     if (!(error instanceof CheckFileError)) throw error;
     const { line, column, message }: Problem = error.problems[0] ?? error;

@@ -137,7 +137,7 @@ Deno.test("a file that cannot be read as its format is an error, with the place"
       ],
       [
         { path: "/bomb", absent },
-        "error: /bomb:2:30: the file has over 100000 values with those of its aliases",
+        "error: /bomb: the file has 2345679012 values with its aliases expanded; maximum 100000",
       ],
     ],
   });

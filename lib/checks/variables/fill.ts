@@ -7,6 +7,7 @@ import type { FieldValue } from "../../batch/check.ts";
 import { UsageError } from "../../errors.ts";
 import { valueProblem } from "../fields.ts";
 import type { Kind } from "../kinds.ts";
+import { BOUND_NAMES, numberIn, trailingZeroWarning } from "../numbers.ts";
 import { describe } from "../quote.ts";
 import { ShellText } from "./shell_text.ts";
 import {
@@ -20,9 +21,9 @@ import {
   written,
 } from "./template.ts";
 
-/** What a name stands for. */
+/** What a name stands for; `written` is the value with numbers such as `3.10` as texts. */
 export type Meaning =
-  | { readonly type: "value"; readonly value: FieldValue }
+  | { readonly type: "value"; readonly value: FieldValue; readonly written?: FieldValue }
   /** It has no value here; the reason follows the name. */
   | { readonly type: "none"; readonly reason: string }
   /** Only each node knows it. */
@@ -51,8 +52,12 @@ export interface FillOptions {
   readonly warn?: (message: string) => void;
 }
 
-/** What becomes of a text that is nothing but an expression whose value is a text. */
-type Mode = "text" | "typed" | "template";
+/**
+ * What becomes of a text that is nothing but an expression. `value`: its value as it is. `typed`: a
+ * text that reads as a number or boolean becomes one. `text`: a number or boolean becomes its text.
+ * `template`: a template for the nodes.
+ */
+type Mode = "value" | "typed" | "text" | "template";
 
 /** Fills in all texts of a value. Raises `UsageError` with a message that follows a field's name. */
 export function fillIn(value: FieldValue, { names, kind, warn }: FillOptions): Filled {
@@ -60,15 +65,16 @@ export function fillIn(value: FieldValue, { names, kind, warn }: FillOptions): F
   const isShell = kind?.isShell === true && typeof value === "string";
   const keepsBraces = kind?.isShell === true || kind?.isSearched === true;
   const filler = new Filler(names, { isShell, keepsBraces });
-  const text = filler.fill(value, "text");
-  const { later, warning } = filler;
-  if (warning !== undefined) warn?.(warning);
-  if (later !== undefined) return { value: filler.fill(value, "template"), later };
-  if (isShell || kind === undefined || valueProblem(kind, text) === undefined) {
-    return { value: text };
+  let filled = filler.fill(value, "value");
+  const { later } = filler;
+  if (later !== undefined) filled = filler.fill(value, "template");
+  else if (!isShell && kind !== undefined && valueProblem(kind, filled) !== undefined) {
+    const modes = Iterator.from<Mode>(["typed", "text"]);
+    filled = modes.map((mode) => filler.fill(value, mode))
+      .find((other) => valueProblem(kind, other) === undefined) ?? filled;
   }
-  const typed = filler.fill(value, "typed");
-  return { value: valueProblem(kind, typed) === undefined ? typed : text };
+  if (filler.warning !== undefined) warn?.(filler.warning);
+  return { value: filled, ...(later !== undefined && { later }) };
 }
 
 /** Whether any text in a value has double braces. */
@@ -79,7 +85,7 @@ export function hasBraces(value: FieldValue): boolean {
 
 /** What is left of an expression: its value, or terms of which the first is known later. */
 type Reduced =
-  | { readonly value: FieldValue }
+  | { readonly value: FieldValue; readonly written?: FieldValue }
   | { readonly terms: Expression };
 
 class Filler {
@@ -88,7 +94,7 @@ class Filler {
   readonly #keepsBraces: boolean;
   /** The first expression that only each node knows. */
   later: string | undefined;
-  /** About the first double braces that look like a mistyped variable. */
+  /** The first warning of the latest `fill`. */
   warning: string | undefined;
 
   constructor(names: Names, options: { readonly isShell: boolean; readonly keepsBraces: boolean }) {
@@ -98,20 +104,25 @@ class Filler {
   }
 
   fill(value: FieldValue, mode: Mode): FieldValue {
-    if (typeof value === "string") return this.#text(value, mode);
+    this.warning = undefined;
+    return this.#value(value, mode, "");
+  }
+
+  #value(value: FieldValue, mode: Mode, key: string): FieldValue {
+    if (typeof value === "string") return this.#text(value, mode, key);
     if (value === null || typeof value !== "object") return value;
-    if (Array.isArray(value)) return value.map((each: FieldValue) => this.fill(each, mode));
+    if (Array.isArray(value)) return value.map((each: FieldValue) => this.#value(each, mode, ""));
     return Object.fromEntries(
-      Object.entries(value).map(([key, each]) => [key, this.fill(each, mode)]),
+      Object.entries(value).map(([name, each]) => [name, this.#value(each, mode, name)]),
     );
   }
 
-  #text(text: string, mode: Mode): FieldValue {
+  #text(text: string, mode: Mode, key: string): FieldValue {
     const parts = parseTemplate(text, { keepsBraces: this.#keepsBraces });
     for (const part of parts) if (typeof part === "string") this.warning ??= mistypedVariable(part);
     const [first] = parts;
     if (parts.length === 1 && typeof first === "object" && !this.#isShell) {
-      return this.#whole(first, mode);
+      return this.#whole(first, mode, key);
     }
     const shell = this.#isShell ? new ShellText() : undefined;
     const filled = joined(parts).map((part) => {
@@ -120,7 +131,9 @@ class Filler {
         return part;
       }
       const reduced = this.#reduce(part);
-      if ("value" in reduced) return within(part, { value: reduced.value, shell });
+      if ("value" in reduced) {
+        return within(part, { value: reduced.written ?? reduced.value, shell });
+      }
       shell?.skipValue();
       return reduced.terms;
     });
@@ -128,26 +141,33 @@ class Filler {
   }
 
   /** The value of a text that is one expression keeps its type. */
-  #whole(expression: Expression, mode: Mode): FieldValue {
+  #whole(expression: Expression, mode: Mode, key: string): FieldValue {
     const reduced = this.#reduce(expression);
     if (!("value" in reduced)) return written(reduced.terms);
-    const { value } = reduced;
-    if (typeof value !== "string") return value;
-    if (mode === "template") return written([{ value }]);
-    const isOther = /^(?:-?(?:0|[1-9]\d*)(?:\.\d+)?|true|false)$/.test(value);
-    return mode === "typed" && isOther ? JSON.parse(value) : value;
+    const { value, written: text = value } = reduced;
+    if (mode === "text") return textsOf(text);
+    if (typeof value === "number" && !BOUND_NAMES.includes(key)) {
+      const warning = trailingZeroWarning(String(text));
+      if (warning !== undefined) this.warning ??= `has ${shown(expression)}, ${warning}`;
+    }
+    if (mode === "template") {
+      // As an expression, a text can still become a number on the node.
+      return typeof value === "string" ? written([{ value }]) : escapedTexts(value);
+    }
+    if (mode !== "typed" || typeof value !== "string") return value;
+    return numberIn(value) ?? (/^(?:true|false)$/.test(value) ? value === "true" : value);
   }
 
   #reduce(expression: Expression): Reduced {
     const left: Term[] = [];
     let reason: string | undefined;
     for (const term of expression) {
-      const meaning = "name" in term ? this.#names(term.name) : { type: "value", ...term } as const;
+      const meaning: Meaning = "name" in term ? this.#names(term.name) : { type: "value", ...term };
       if (meaning.type === "none") reason ??= `has ${shown([term])}, ${meaning.reason}`;
       else if (meaning.type === "later") left.push(term);
       else if (left.length === 0) return meaning;
       else {
-        left.push({ value: scalar(expression, meaning.value) });
+        left.push({ value: scalar(expression, meaning.written ?? meaning.value) });
         break;
       }
     }
@@ -156,6 +176,31 @@ class Filler {
     this.later ??= shown([first]);
     return { terms: [first, ...further] };
   }
+}
+
+/** The value with each number and boolean as its text. */
+function textsOf(value: FieldValue): FieldValue {
+  return mapLeaves(value, (leaf) => String(leaf));
+}
+
+/** The value as a template that stands for it: a node fills in nothing that came from a variable. */
+export function escapedTexts(value: FieldValue): FieldValue {
+  return mapLeaves(
+    value,
+    (leaf) => typeof leaf === "string" && leaf.includes("{{") ? writeTemplate([leaf]) : leaf,
+  );
+}
+
+function mapLeaves(
+  value: FieldValue,
+  map: (leaf: string | number | boolean) => FieldValue,
+): FieldValue {
+  if (value === null) return null;
+  if (typeof value !== "object") return map(value);
+  if (Array.isArray(value)) return value.map((each: FieldValue) => mapLeaves(each, map));
+  return Object.fromEntries(
+    Object.entries(value).map(([key, each]) => [key, mapLeaves(each, map)]),
+  );
 }
 
 /** The parts, in which an expression that is a mere text, such as two braces, is part of the text. */

@@ -5,9 +5,10 @@
 import { CheckFileError } from "../../errors.ts";
 import { shownPath } from "../../paths.ts";
 import { formatOfPath, formatOfText, parseSource } from "../files/formats.ts";
+import { mistakesIn } from "../files/mistakes.ts";
 import type { FileAccess } from "../files/paths.ts";
-import { SourceText, valueOf } from "../files/source.ts";
-import type { Variables } from "./names.ts";
+import { asWritten, SourceText, type Written } from "../files/source.ts";
+import { NO_VARIABLES, type Variables } from "./names.ts";
 
 /** Where variables come from. */
 export interface VariableSources {
@@ -24,8 +25,8 @@ export interface VariableSources {
 export async function loadVariables(
   { variableFiles = [], variables = {} }: VariableSources,
   access: Pick<FileAccess, "read">,
-): Promise<Variables> {
-  const found: Variables[] = [];
+): Promise<Written<Variables>> {
+  const found: Written<Variables>[] = [];
   for (const path of variableFiles) {
     const content = await access.read(path);
     try {
@@ -37,13 +38,17 @@ export async function loadVariables(
       throw new CheckFileError("the variables have errors", { problems });
     }
   }
-  return Object.fromEntries([...found, variables].flatMap((each) => Object.entries(each)));
+  found.push({ value: variables, written: variables });
+  const merged = (form: "value" | "written") =>
+    Object.fromEntries(found.flatMap((each) => Object.entries(each[form])));
+  return { value: merged("value"), written: merged("written") };
 }
 
-async function parseVariables(content: Uint8Array, path: string): Promise<Variables> {
+async function parseVariables(content: Uint8Array, path: string): Promise<Written<Variables>> {
   const source = SourceText.decode(content);
-  if (source.text.trim() === "") return {};
+  if (source.text.trim() === "") return NO_VARIABLES;
   const root = await parseSource(source, formatOfPath(path) ?? formatOfText(source.text));
+  if (root.type === "null") return NO_VARIABLES;
   if (root.type !== "object") {
     throw source.refusal(`is no object; expected variables by name, such as "port: 80"`);
   }
@@ -52,5 +57,7 @@ async function parseVariables(content: Uint8Array, path: string): Promise<Variab
     if (names.has(key?.value)) throw source.refusal(`has ${key?.value} twice; remove one`, offset);
     names.add(key?.value);
   }
-  return valueOf(root) as Variables;
+  const mistake = mistakesIn(root).find(({ isWarning }) => !isWarning);
+  if (mistake !== undefined) throw source.refusal(mistake.message, mistake.offset);
+  return asWritten(root) as Written<Variables>;
 }

@@ -7,12 +7,23 @@ import type { FieldValue } from "../../batch/check.ts";
 import { UsageError } from "../../errors.ts";
 import { FACT_NAMES } from "../../facts.ts";
 import { nearWord } from "../../near_word.ts";
+import type { Written } from "../files/source.ts";
 import { quote } from "../quote.ts";
 import type { Meaning, Names } from "./fill.ts";
 import { SOURCES } from "./template.ts";
 
 /** Variables by name. */
 export type Variables = Readonly<Record<string, FieldValue>>;
+
+/** No variables. */
+export const NO_VARIABLES: Written<Variables> = { value: {}, written: {} };
+
+/** What the client knows. */
+export interface Scope {
+  readonly variables: Written<Variables>;
+  /** Present for one of the checks that a `for` makes. */
+  readonly item?: Written<FieldValue>;
+}
 
 /** What only each node knows, by the first part of a name. */
 export type NodeSource = "node" | "tags" | "facts" | "env";
@@ -56,31 +67,25 @@ function near(word: string, known: readonly string[]): string {
   return nearest === undefined ? "" : `; the nearest is ${nearest}`;
 }
 
-/** What the client knows: variables and, for one of the checks that a `for` makes, its item. */
-export function clientNames(
-  variables: Variables,
-  { item }: { readonly item?: FieldValue } = {},
-): Names {
+/** The meanings of names on the client. */
+export function clientNames({ variables, item }: Scope): Names {
   return (name) => {
     const { source, rest } = splitName(name);
     if (source === "vars") {
       const reason = "which is not set; set it by -var or -vars, or write a default, " +
         `{{${name} | default "x"}}`;
-      return valueIn(variables, { path: rest, reason });
+      return meaningIn(variables, { path: rest, reason });
     }
     if (source !== "item") return { type: "later" };
     if (item === undefined) throw new UsageError(`has {{${name}}}, but its check has no "for"`);
-    if (rest === "") return { type: "value", value: item };
-    return valueIn(item, { path: rest, reason: "which this item of the list does not have" });
+    if (rest === "") return { type: "value", ...item };
+    return meaningIn(item, { path: rest, reason: "which this item of the list does not have" });
   };
 }
 
 /** The value at a path such as `web.port` in nested objects. */
-function valueIn(
-  value: FieldValue,
-  { path, reason }: { readonly path: string; readonly reason: string },
-): Meaning {
-  const found = path.split(".").reduce<FieldValue | undefined>(
+export function valueAt(value: FieldValue, path: string): FieldValue | undefined {
+  return path.split(".").reduce<FieldValue | undefined>(
     (inner, key) =>
       inner !== null && typeof inner === "object" && !Array.isArray(inner) &&
         Object.hasOwn(inner, key)
@@ -88,8 +93,14 @@ function valueIn(
         : undefined,
     value,
   );
+}
+
+function meaningIn(
+  within: Written<FieldValue>,
+  { path, reason }: { readonly path: string; readonly reason: string },
+): Meaning {
   // In YAML, null is a name without a value.
-  return found === undefined || found === null
-    ? { type: "none", reason }
-    : { type: "value", value: found };
+  const value = valueAt(within.value, path) ?? null;
+  if (value === null) return { type: "none", reason };
+  return { type: "value", value, written: valueAt(within.written, path) ?? value };
 }

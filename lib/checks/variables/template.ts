@@ -130,7 +130,14 @@ function termAt(
   if (name !== undefined) return { term: { name }, end };
   if (single !== undefined) return { term: { value: single }, end };
   try {
-    if (json !== undefined) return { term: { value: JSON.parse(json) }, end };
+    if (json !== undefined) {
+      const value = JSON.parse(json);
+      // A number such as 3.10 keeps its digits.
+      return {
+        term: { value: typeof value === "number" && `${value}` !== json ? json : value },
+        end,
+      };
+    }
   } catch {
     // An escape that JSON does not have.
   }

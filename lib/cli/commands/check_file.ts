@@ -94,6 +94,7 @@ async function read<T>(
   try {
     const found = await load({
       paths,
+      forBatch: !["local-check", "convert"].includes(context.settings.command),
       warn: ({ message, ...place }) =>
         printProblems(context, { file, problems: [{ ...place, message: `warning: ${message}` }] }),
       ...(format && { format }),

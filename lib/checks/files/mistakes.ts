@@ -1,0 +1,55 @@
+/**
+ * Finds places in a check file or a file of variables where the format reads something else than its
+ * author wrote.
+ * @module
+ */
+import { MATCHERS } from "../matchers/registry.ts";
+import { quote } from "../quote.ts";
+import { type SourceNode, valueOf } from "./source.ts";
+
+/** One such place. */
+export interface Mistake {
+  readonly offset: number;
+  /** Follows the name of a field, or the words "the file". */
+  readonly message: string;
+  /** Set if the value may be as meant; otherwise the file is refused. */
+  readonly isWarning?: true;
+}
+
+/** The mistakes in a value and in all that it holds. */
+export function* mistakesIn(node: SourceNode): Generator<Mistake> {
+  const { offset, value, lost, children = [] } = node;
+  if (lost === "!") {
+    const whole = typeof value === "string" ? quote(`! ${value}`) : "the whole text";
+    const message = `has a "!" that YAML drops as a tag; put ${whole} in quotes`;
+    yield { offset, message };
+  } else if (lost !== undefined) {
+    const message = `ends before ${quote(lost)}, which YAML drops as a comment; ` +
+      "put the whole text in quotes if it goes on";
+    yield { offset, message, isWarning: true };
+  }
+  if (node.type === "object") yield* repeatedKeys(children);
+  for (const child of children) yield* mistakesIn(child);
+}
+
+/** A key that is repeated with the same value loses nothing. */
+function* repeatedKeys(properties: readonly SourceNode[]): Generator<Mistake> {
+  const seen = new Map<unknown, SourceNode>();
+  for (const { offset, children: [key, value] = [] } of properties) {
+    if (value === undefined) continue;
+    const earlier = seen.get(key?.value);
+    seen.set(key?.value, value);
+    if (earlier === undefined || asJson(earlier) === asJson(value)) continue;
+    const message = `has the key ${quote(String(key?.value))} twice; remove one` +
+      (isMatcher(key?.value) ? `, or list both matchers under "and"` : "");
+    yield { offset, message };
+  }
+}
+
+function isMatcher(key: unknown): boolean {
+  return MATCHERS.some(({ name }) => name === key);
+}
+
+function asJson(node: SourceNode): string {
+  return JSON.stringify(valueOf(node));
+}
