@@ -11,7 +11,7 @@ import { CHECK_TYPES } from "../lib/checks/registry.ts";
 import { checkFileSchema } from "../lib/checks/schema.ts";
 import { CLIENT_FLAGS } from "../lib/cli/client_flags.ts";
 import { COMMANDS } from "../lib/cli/command_table.ts";
-import { DAEMON_FLAGS } from "../lib/config/settings_table.ts";
+import { DAEMON_SETTINGS } from "../lib/config/settings_table.ts";
 import { commandTableMarkdown, flagListMarkdown } from "../lib/config/help.ts";
 import { fromFileUrl, join } from "@std/path";
 import {
@@ -81,7 +81,7 @@ function checkReference(): string {
 
 /** Generators of the parts, by the name in the first mark. */
 const GENERATED: Readonly<Record<string, () => string>> = {
-  "flags of gossipcheckd": () => flagListMarkdown(DAEMON_FLAGS),
+  "flags of gossipcheckd": () => flagListMarkdown(DAEMON_SETTINGS),
   "commands of gcheck": () => commandTableMarkdown(COMMANDS),
   "flags of gcheck": () => flagListMarkdown(CLIENT_FLAGS),
   "check reference": checkReference,

@@ -185,7 +185,7 @@ Deno.test("gcheck gets the error of the store as an internal error, and no accep
   const server = new ClientServer({
     listener: network.listenStreams(SERVER),
     service: node.handler,
-    log: { write: (...[level, event, message]) => logged.push(`${level} ${event}: ${message}`) },
+    log: { write: (level, event, message) => logged.push(`${level} ${event}: ${message}`) },
     drop() {},
     timers: node.time,
     random,

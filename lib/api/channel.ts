@@ -13,31 +13,30 @@ import { areEqual, type ClientEnd, type SessionSecrets } from "./proof.ts";
 /** Length of the authentication code at the start of a frame. */
 const CODE_BYTES = 32;
 
-/** What a `Channel` is made of. */
+/** Options of `Channel`. */
 export interface ChannelOptions {
   /** Which end this is. */
   readonly self: ClientEnd;
-  /** What both ends have proven; absent if there is no token, and frames carry no code. */
+  /** The token and nonces of the handshake; without a token, frames carry no HMAC. */
   readonly secrets?: SessionSecrets;
 }
 
 /** Sends and receives frames on a stream that it does not own. */
 export class Channel {
   readonly #stream: ByteStream;
-  readonly #seal: Seal | undefined;
-  readonly #open: Seal | undefined;
+  readonly #sent: FrameAuthenticator | undefined;
+  readonly #received: FrameAuthenticator | undefined;
 
-  /** Takes over a stream after its handshake. */
   constructor(stream: ByteStream, { self, secrets }: ChannelOptions) {
     this.#stream = stream;
     if (secrets === undefined) return;
-    this.#seal = new Seal(secrets, self);
-    this.#open = new Seal(secrets, self === "gcheck" ? "daemon" : "gcheck");
+    this.#sent = new FrameAuthenticator(secrets, self);
+    this.#received = new FrameAuthenticator(secrets, self === "gcheck" ? "daemon" : "gcheck");
   }
 
   /** Sends one frame. Raises `StreamError`. */
   async send(payload: Uint8Array): Promise<void> {
-    const code = this.#seal?.code(payload);
+    const code = this.#sent?.code(payload);
     if (code === undefined) return await this.#stream.write(encodeFrame(payload));
     const sealed = new Uint8Array(CODE_BYTES + payload.length);
     sealed.set(code);
@@ -50,20 +49,20 @@ export class Channel {
    * `WireError` if the frame is not what the other end sent, and what `readFrame` raises.
    */
   async receive({ maxBytes }: { maxBytes: number }): Promise<Uint8Array | undefined> {
-    const open = this.#open;
-    const added = open === undefined ? 0 : CODE_BYTES;
+    const mac = this.#received;
+    const added = mac === undefined ? 0 : CODE_BYTES;
     const frame = await readFrame(this.#stream, { maxBytes: maxBytes + added });
-    if (frame === undefined || open === undefined) return frame;
+    if (frame === undefined || mac === undefined) return frame;
     const payload = frame.subarray(CODE_BYTES);
-    if (!areEqual(frame.subarray(0, CODE_BYTES), open.code(payload))) {
+    if (!areEqual(frame.subarray(0, CODE_BYTES), mac.code(payload))) {
       throw new WireError("bad_checksum", "a message was changed on its way");
     }
     return payload;
   }
 }
 
-/** Computes the authentication codes of one end's frames, in their order. */
-class Seal {
+/** Computes the HMACs of one end's frames, in their order. */
+class FrameAuthenticator {
   readonly #key: Uint8Array;
   readonly #sender: ClientEnd;
   #count = 0;

@@ -26,7 +26,7 @@ import {
   type Request,
 } from "./protocol.ts";
 
-/** What a `Client` is made of. */
+/** Options of `Client`. */
 export interface ClientOptions {
   /** Where connections are made. */
   readonly network: Network;
@@ -38,11 +38,11 @@ export interface ClientOptions {
   readonly server: Address | HostPort;
   /** How long connecting and the handshake may take, in milliseconds. */
   readonly timeoutMs: number;
-  /** The token that both ends prove to know; with it, a daemon without a token is refused. */
+  /** The token that authenticates both ends; with it, a daemon without a token is refused. */
   readonly token?: Uint8Array;
   /**
    * Finds the token if `token` is absent and the daemon asks for one. `file` is the path that the
-   * daemon names, which may be a lie. Raises `UsageError` that says why there is no token.
+   * daemon names, and is not trusted. Raises `UsageError` that says why there is no token.
    */
   readonly findToken?: (file: string) => Uint8Array;
 }
@@ -63,7 +63,6 @@ export class Client {
   readonly #options: ClientOptions;
   readonly #where: string;
 
-  /** Does not connect yet. */
   constructor(options: ClientOptions) {
     this.#options = options;
     this.#where = formatAddress(options.server);
@@ -71,7 +70,7 @@ export class Client {
 
   /**
    * Sends one request and yields its replies as they come, up to the last one. Raises
-   * `UnreachableError` and, once `signal` aborts, its reason. To leave the iteration closes the
+   * `UnreachableError` and, once `signal` aborts, its reason. Ending the iteration closes the
    * connection.
    */
   async *request(
@@ -84,7 +83,7 @@ export class Client {
     const close = () => stream.close();
     signal?.addEventListener("abort", close);
     try {
-      const { channel, daemon } = await this.#greet(stream);
+      const { channel, daemon } = await this.#handshake(stream);
       const request = typeof source === "function" ? source(daemon) : source;
       this.#requireRelease(daemon, releaseNeededBy(request));
       await channel.send(encodeRequest(request));
@@ -126,7 +125,7 @@ export class Client {
     );
   }
 
-  /** The addresses of the daemon's host; a name server may never answer. */
+  /** Resolves the daemon's host name, with a timeout. */
   async #resolve(signal: AbortSignal | undefined): Promise<readonly string[]> {
     const { network, server, timers, timeoutMs } = this.#options;
     // An empty host means all interfaces to a daemon; to a client it is this host.
@@ -155,10 +154,10 @@ export class Client {
   }
 
   /** The handshake, with one deadline over all of it. */
-  async #greet(stream: ByteStream): Promise<{ channel: Channel; daemon: DaemonIdentity }> {
-    let late = false;
+  async #handshake(stream: ByteStream): Promise<{ channel: Channel; daemon: DaemonIdentity }> {
+    let timedOut = false;
     const cancel = this.#options.timers.after(this.#options.timeoutMs, () => {
-      late = true;
+      timedOut = true;
       stream.close();
     });
     try {
@@ -170,18 +169,18 @@ export class Client {
         nonce,
       });
       const hello = await this.#receive(stream);
-      const { answer, secrets, node } = this.#answer(hello, nonce);
+      const { answer, secrets, node } = this.#answerHello(hello, nonce);
       await send(stream, answer);
       const welcome = await this.#receive(stream);
       if (welcome.type === "refused") throw this.#refused(welcome.code);
-      if (welcome.type !== "welcome") throw this.#stranger();
+      if (welcome.type !== "welcome") throw this.#notGossipcheckd();
       const daemon = { node, release: this.#releaseOf(welcome, secrets) };
       const sealed = secrets === undefined ? {} : { secrets };
       return { channel: new Channel(stream, { self: "gcheck", ...sealed }), daemon };
     } catch (error) {
       if (error instanceof UnreachableError) throw error;
-      if (late) throw this.#silent(error);
-      throw error instanceof WireError ? this.#stranger(error) : this.#lost(error);
+      if (timedOut) throw this.#silent(error);
+      throw error instanceof WireError ? this.#notGossipcheckd(error) : this.#lost(error);
     } finally {
       cancel();
     }
@@ -193,21 +192,21 @@ export class Client {
     return decodeHandshake(payload);
   }
 
-  #answer(hello: Handshake, clientNonce: Uint8Array): Answer {
+  #answerHello(hello: Handshake, clientNonce: Uint8Array): Answer {
     if (hello.type === "refused") throw this.#refused(hello.code);
     if (
       hello.type !== "hello" || hello.protocol !== CLIENT_PROTOCOL_NAME ||
       hello.nonce.length !== NONCE_BYTES
-    ) throw this.#stranger();
+    ) throw this.#notGossipcheckd();
     if (hello.version !== CLIENT_PROTOCOL_VERSION) throw this.#otherVersion(hello.version);
-    if (hello.node === undefined) throw this.#stranger();
+    if (hello.node === undefined) throw this.#notGossipcheckd();
     const { node, tokenFile } = hello;
     if (hello.proof === undefined) {
       if (this.#options.token === undefined) return { answer: { type: "proof" }, node };
       throw this.#unauthorised("it did not prove that it knows the token that gcheck has");
     }
     const secrets = { token: this.#token(tokenFile), clientNonce, daemonNonce: hello.nonce };
-    if (!isProof(hello.proof, { ...secrets, prover: "daemon", said: [node, tokenFile] })) {
+    if (!isProof(hello.proof, { ...secrets, prover: "daemon", texts: [node, tokenFile] })) {
       throw this.#unauthorised("its token is not the one that gcheck has");
     }
     const answer = { type: "proof", proof: proofOf({ ...secrets, prover: "gcheck" }) } as const;
@@ -220,7 +219,7 @@ export class Client {
     secrets?: SessionSecrets,
   ): string {
     if (release === undefined) return FIRST_RELEASE;
-    if (secrets && !isProof(proof, { ...secrets, prover: "daemon", said: [release] })) {
+    if (secrets && !isProof(proof, { ...secrets, prover: "daemon", texts: [release] })) {
       throw this.#unauthorised("a message was changed on its way");
     }
     return release;
@@ -271,10 +270,10 @@ export class Client {
   }
 
   #otherVersion(version: number | undefined): UnreachableError {
-    const theirs = version === undefined ? "another protocol" : `protocol ${version}`;
-    const ours = `protocol ${CLIENT_PROTOCOL_VERSION}`;
+    const daemon = version === undefined ? "another protocol" : `protocol ${version}`;
+    const client = `protocol ${CLIENT_PROTOCOL_VERSION}`;
     return new UnreachableError(
-      `the gossipcheckd at ${this.#where} speaks ${theirs}, gcheck ${ours}: use one release of both`,
+      `the gossipcheckd at ${this.#where} speaks ${daemon}, gcheck ${client}: use one release of both`,
       { reason: "version" },
     );
   }
@@ -286,7 +285,7 @@ export class Client {
     );
   }
 
-  #stranger(cause?: unknown): UnreachableError {
+  #notGossipcheckd(cause?: unknown): UnreachableError {
     return new UnreachableError(
       `what listens at ${this.#where} is not a gossipcheckd: expected the address of its -cli-bind`,
       { reason: "not_gossipcheck", cause },

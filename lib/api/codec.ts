@@ -1,6 +1,6 @@
 /**
  * Handshakes, requests and replies as bytes. Ids, names and targets are validated here; the bodies
- * and reports of batches pass through as the bytes that they are.
+ * and reports of batches pass through undecoded.
  * @module
  */
 import { AMOUNT, type Amount } from "../batch/amount.ts";
@@ -53,9 +53,9 @@ import {
 } from "./protocol.ts";
 import type {
   BatchEnd,
-  BatchLine,
+  BatchInfo,
   BatchState,
-  MemberLine,
+  MemberInfo,
   NameConflict,
   NodeProgress,
 } from "../status/read_model.ts";
@@ -64,7 +64,7 @@ const nodeName = text({ min: 1, max: NAME_MAX_BYTES });
 /** Texts that a daemon sends for people. */
 const freeText = text({ max: 64 * 1024 });
 
-/** An end of another release may differ in all but the names and types of these fields. */
+/** Every release must keep the names and types of these fields, to be able to report a mismatch. */
 const HANDSHAKE: Codec<Handshake> = tagged<Handshake, "type">("type", {
   hello: {
     protocol: text({ max: CLIENT_HANDSHAKE_MAX_BYTES }),
@@ -113,7 +113,7 @@ const PROGRESS: Codec<NodeProgress> = tagged<NodeProgress, "state">("state", {
   refused: { node: nodeName, reason: text({ max: REFUSAL_REASON_MAX_BYTES }) },
 });
 
-const MEMBER: Codec<MemberLine> = record<MemberLine>({
+const MEMBER: Codec<MemberInfo> = record<MemberInfo>({
   name: nodeName,
   address: record<Address>({ host: freeText, port: count() }),
   state: oneOf(["alive", "suspect", "left", "failed"]),
@@ -161,13 +161,13 @@ const SUMMARY: Codec<BodySummary> = tagged<BodySummary, "type">("type", {
   unreadable: {},
 });
 
-const BATCH_LINE: Codec<BatchLine> = record<BatchLine>({
+const BATCH_INFO: Codec<BatchInfo> = record<BatchInfo>({
   ...STATE_FIELDS,
   batchId: BATCH_ID_TEXT,
   issuedAtMs: count(),
   origin: nodeName,
   summary: SUMMARY,
-  counts: optional(record<NonNullable<BatchLine["counts"]>>({
+  counts: optional(record<NonNullable<BatchInfo["counts"]>>({
     targeted: count(),
     answered: count(),
     unreached: count(),
@@ -195,7 +195,7 @@ const REPLY: Codec<Reply> = tagged<Reply, "type">("type", {
   state: { state: record<BatchState>(STATE_FIELDS) },
   settled: {},
   members: { members: list(MEMBER) },
-  batches: { batches: list(BATCH_LINE) },
+  batches: { batches: list(BATCH_INFO) },
   done: {
     ended: optional(record<BatchEnd>({
       reason: oneOf(["reported", "expired"]),
@@ -232,8 +232,8 @@ export function encodeReply(reply: Reply): Uint8Array<ArrayBuffer> {
 }
 
 /**
- * Reads a reply. It comes from a daemon that has proven itself, and a fleet has more members than a
- * stranger may send values, so their number is not bounded. Raises `WireError`.
+ * Reads a reply. The number of its values is not bounded: it comes from the daemon after the
+ * handshake, and a large fleet exceeds the bound for untrusted messages. Raises `WireError`.
  */
 export function decodeReply(payload: Uint8Array): Reply {
   return decodeMessage(payload, { codec: REPLY, what: "the reply", maxValues: Infinity });

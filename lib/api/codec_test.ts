@@ -219,7 +219,11 @@ Deno.test("what stands at the bounds of a request is allowed", () => {
 Deno.test("a reply that breaks a rule is refused with its place", () => {
   const progress = { node: "a", state: "done", passed: true, report: new Uint8Array(3) };
   const line = {
-    ...{ batchId: ID, issuedAtMs: 0, origin: "a", target: {}, cancelled: false },
+    batchId: ID,
+    issuedAtMs: 0,
+    origin: "a",
+    target: {},
+    cancelled: false,
     summary: { type: "unreadable" },
   };
   const counts = { targeted: 1, answered: 1, unreached: 0, owed: 0, skipped: 0, refused: 0 };

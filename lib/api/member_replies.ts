@@ -3,31 +3,31 @@
  * @module
  */
 import type { Reply } from "./protocol.ts";
-import type { MemberLine } from "../status/read_model.ts";
+import type { MemberInfo } from "../status/read_model.ts";
 import type { Members, MembershipPeers } from "../node/membership_peers.ts";
 
 /** Members in one reply: with the longest names and tags it takes about a megabyte. */
 const MEMBERS_PER_REPLY = 1_000;
 
-/** What the membership machine knows of the members. */
+/** The member table, and the metadata of its members. */
 export interface MemberSource {
   readonly members: Members;
   /** Tags of the members. */
   readonly peers: MembershipPeers;
 }
 
-/** Yields all members in parts, so that no reply is too long. */
+/** Yields all members in pages, so that no reply is too long. */
 export function* memberReplies(source: MemberSource): Generator<Reply, void, undefined> {
-  const members = memberLines(source);
+  const members = listMembers(source);
   for (let start = 0; start < members.length; start += MEMBERS_PER_REPLY) {
     yield { type: "members", members: members.slice(start, start + MEMBERS_PER_REPLY) };
   }
   yield { type: "settled" };
 }
 
-function memberLines({ members, peers }: MemberSource): MemberLine[] {
+function listMembers({ members, peers }: MemberSource): MemberInfo[] {
   const self = members.self().name;
-  return Array.from(members.members(), (member): MemberLine => {
+  return Array.from(members.members(), (member): MemberInfo => {
     const { runsGossipcheck, tags, facts, version, unsupported } = peers.meta(member);
     const conflict = members.conflict?.(member.name);
     return {

@@ -5,7 +5,7 @@
 import type { Reply } from "./protocol.ts";
 import type { NodeProgress } from "../status/read_model.ts";
 
-/** A reply gets no further member if it has this many, or this many bytes of reports. */
+/** A reply is full at this number of members, or of bytes of reports. */
 const REPLY_FULL = { members: 1_000, bytes: 256 * 1024 };
 
 /** Yields the progress of members in few replies. Reads `members` only as far as the next reply needs. */
@@ -47,7 +47,7 @@ export class ProgressFeed {
   }
 
   /**
-   * Yields the names of all nodes that have changed since it has yielded last, until the batch is settled
+   * Yields the names of all nodes that have changed since the last yield, until the batch is settled
    * and the queue is empty, or `signal` aborts.
    */
   async *changes(signal: AbortSignal): AsyncGenerator<string[], void, undefined> {

@@ -1,7 +1,7 @@
 /**
  * Proofs that an end knows the token: an HMAC-SHA256 with the token as its key, over the role of the
- * prover, both nonces and the other texts of its hello. So neither end's proof works as the other's,
- * none works twice, and a relay cannot change a hello.
+ * prover, both nonces and the other texts of its hello. So a proof cannot be reflected or replayed,
+ * and a relay cannot change a hello.
  * @module
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
@@ -24,8 +24,8 @@ export type ClientEnd = "gcheck" | "daemon";
 export interface ProofInput extends SessionSecrets {
   /** The end that proves. */
   readonly prover: ClientEnd;
-  /** The other texts of the prover's hello, in order. */
-  readonly said?: readonly (string | undefined)[];
+  /** The other texts of the prover's message, in order. */
+  readonly texts?: readonly (string | undefined)[];
 }
 
 /** A proof, 32 bytes long. */
@@ -46,8 +46,8 @@ export function areEqual(code: Uint8Array, expected: Uint8Array): boolean {
 function digest(input: ProofInput): Buffer {
   const hmac = createHmac("sha256", input.token);
   hmac.update(`gossipcheck client proof 2 ${input.prover}\0`);
-  // Both nonces have one length, held by whoever reads a hello, so the parts cannot shift; JSON
-  // keeps the texts apart.
+  // The input is unambiguous: the receiver of a hello checks the length of its nonce, and JSON
+  // delimits the texts.
   hmac.update(input.clientNonce).update(input.daemonNonce);
-  return hmac.update(JSON.stringify((input.said ?? []).map((text) => text ?? null))).digest();
+  return hmac.update(JSON.stringify((input.texts ?? []).map((text) => text ?? null))).digest();
 }

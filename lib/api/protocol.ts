@@ -11,11 +11,10 @@
  *     request                         ->
  *                                     <-    reply, reply, …
  *
- * A proof is an HMAC of both nonces and of the hello, with the token as its key: the token never crosses
- * the socket, and each end knows that the other has it. Every frame after `welcome` carries an HMAC
- * too (`channel.ts`): a relay can end a connection, and no more. If `gcheck` closes the connection,
- * the request ends. A batch's body and the reports on it travel as the bytes that their makers
- * encoded.
+ * A proof is an HMAC of both nonces and of the hello, with the token as its key: the token never
+ * crosses the socket, and both ends are authenticated. Every frame after `welcome` carries an HMAC
+ * too (`channel.ts`), so a relay can only close the connection. If `gcheck` closes the connection,
+ * the request ends. The body of a batch and its reports are passed on without being encoded again.
  * @module
  */
 import type { Amount } from "../batch/amount.ts";
@@ -24,9 +23,9 @@ import type { Order } from "../batch/order.ts";
 import type { RolloutOptions } from "../batch/progress.ts";
 import type {
   BatchEnd,
-  BatchLine,
+  BatchInfo,
   BatchState,
-  MemberLine,
+  MemberInfo,
   NodeProgress,
 } from "../status/read_model.ts";
 
@@ -60,13 +59,13 @@ export type Handshake =
     /** Only beside a proof: the path of the token's file, at most `TOKEN_PATH_MAX_BYTES`. */
     readonly tokenFile?: string;
   }
-  /** From `gcheck`: go on. */
+  /** From `gcheck`: the answer to the daemon's `hello`. */
   | {
     readonly type: "proof";
     /** Present if the daemon asked for one. */
     readonly proof?: Uint8Array;
   }
-  /** From the daemon: the request may come. */
+  /** From the daemon: the handshake is complete, and `gcheck` may send its request. */
   | {
     readonly type: "welcome";
     /** The daemon's release, such as `0.2.0`; absent from 0.1.0. */
@@ -77,11 +76,11 @@ export type Handshake =
   /** From the daemon, in place of `hello` or `welcome`; it closes the connection after it. */
   | {
     readonly type: "refused";
-    /** Which rule was broken. */
+    /** Why the daemon refuses the connection. */
     readonly code: "version" | "unauthorised";
   };
 
-/** What `gcheck` asks. */
+/** A request to a daemon. */
 export type Request =
   /**
    * Sends a batch. Replies: `accepted`, then (unless `wait` is false) `state`, `progress`… with
@@ -109,9 +108,8 @@ export type Request =
     readonly type: "batches";
   }
   /**
-   * One batch as it stands. Replies: `accepted`, `state`, `progress` with all targeted members, with
-   * `wait` those that follow until the batch is settled as for `check`, `settled`; or `error` with
-   * `unknown_batch`.
+   * Reads the results of one batch. Replies: `accepted`, `state`, `progress` of all targeted members,
+   * and `settled`; with `wait`, also later changes as for `check`. Or `error` with `unknown_batch`.
    */
   | {
     readonly type: "results";
@@ -120,7 +118,7 @@ export type Request =
     /** Whether to follow the batch until it is settled. Default false. */
     readonly wait?: boolean;
   }
-  /** Cancels a batch on every node, also for the second time. Replies: `done`; or `error` with `unknown_batch`. */
+  /** Cancels a batch on every node; idempotent. Replies: `done`; or `error` with `unknown_batch`. */
   | {
     readonly type: "cancel";
     /** The whole id. */
@@ -133,13 +131,13 @@ export const REPLY_ERROR_CODES = [
   "unknown_batch",
   /** The request is malformed, or breaks one of the daemon's rules. */
   "bad_request",
-  /** Too much is under way at the daemon. */
+  /** The daemon is at a limit, or is stopping. */
   "busy",
-  /** A rule of the node's operator forbids it. */
+  /** The node's policy forbids the request. */
   "refused",
   /** The reply is longer than `CLIENT_FRAME_MAX_BYTES`. */
   "too_large",
-  /** The daemon is at fault; its log says more. */
+  /** An internal error; the daemon's log has the details. */
   "internal",
 ] as const;
 
@@ -153,40 +151,40 @@ export type Reply =
     readonly type: "accepted";
     /** The batch's id. */
     readonly batchId: BatchId;
-    /** The members that it is for so far, by name; those that `progress` adds joined later. */
+    /** The names of the targeted members; `progress` may add members that join later. */
     readonly nodes: readonly string[];
     /** If `wait` is false: the members that cannot get the batch now; absent if there are none. */
     readonly missing?: readonly NodeProgress[];
     /** Present beside `missing`, and if the daemon is not in its cluster. */
     readonly state?: BatchState;
   }
-  /** The parts of some members in the batch, as they are now. */
+  /** The current progress of some members. */
   | {
     readonly type: "progress";
     /** The members and their progress. */
     readonly members: readonly NodeProgress[];
   }
-  /** The batch as a whole, as it is now. */
+  /** The current state of the batch as a whole. */
   | {
     readonly type: "state";
-    /** It replaces what came before. */
+    /** Replaces the previous state. */
     readonly state: BatchState;
   }
-  /** The last reply: all members have answered or are unreached, or all that is known was sent. */
+  /** The last reply: all members have reported or are unreached, or the daemon has sent all that it has. */
   | {
     readonly type: "settled";
   }
-  /** Some of the members. All replies together have each of them, the answering one included. */
+  /** One page of the member list, which includes the daemon's own node. */
   | {
     readonly type: "members";
     /** In no order. */
-    readonly members: readonly MemberLine[];
+    readonly members: readonly MemberInfo[];
   }
   /** The batches that are remembered. */
   | {
     readonly type: "batches";
     /** Newest first. */
-    readonly batches: readonly BatchLine[];
+    readonly batches: readonly BatchInfo[];
   }
   /** The request was carried out. */
   | {

@@ -1,5 +1,6 @@
 /**
- * Handles the requests of `gcheck`.
+ * Handles the requests of the API, whatever carries them: sends, follows and cancels batches, and
+ * lists batches and members.
  * @module
  */
 import { formatAddress, type HostPort } from "../address.ts";
@@ -21,7 +22,7 @@ import type { BatchStore } from "../journal/batch_store.ts";
 import { BATCH_LINES_MAX, KEY_OPERATION_EXPIRES_MS } from "../limits.ts";
 import type { Members, MembershipPeers } from "../node/membership_peers.ts";
 import type { KeyChanges } from "../node/key_changes.ts";
-import { BatchLines, type BatchLookup } from "./batch_lines.ts";
+import { BatchCatalog, type BatchLookup } from "./batch_catalog.ts";
 import { memberReplies } from "./member_replies.ts";
 import { ProgressFeed, progressReplies } from "./progress_feed.ts";
 
@@ -54,18 +55,18 @@ export interface RequestHandlerOptions {
  */
 export class RequestHandler implements ClientService {
   readonly #options: RequestHandlerOptions;
-  readonly #lines: BatchLines;
+  readonly #catalog: BatchCatalog;
   readonly #feeds = new Map<BatchId, Set<ProgressFeed>>();
   /**
-   * By batch that is not durable yet: called when it is issued, or with the reason why it was not.
+   * Callbacks for batches that are not durable yet; called on issue, or with the reason of a failure.
    */
   readonly #issuing = new Map<BatchId, (failure: string | undefined) => void>();
   #stopping = false;
 
-  /** Subscribes to nothing: `notice` must be called with every event of dissemination. */
+  /** The owner must call `notice` with every event of dissemination. */
   constructor(options: RequestHandlerOptions) {
     this.#options = options;
-    this.#lines = new BatchLines({
+    this.#catalog = new BatchCatalog({
       batches: options.batches,
       self: () => this.node,
       store: options.store,
@@ -118,7 +119,7 @@ export class RequestHandler implements ClientService {
       case "members":
         return yield* memberReplies(this.#options);
       case "batches":
-        return yield { type: "batches", batches: this.#lines.newest(BATCH_LINES_MAX) };
+        return yield { type: "batches", batches: this.#catalog.newest(BATCH_LINES_MAX) };
       case "results":
         return yield* this.#results(request, signal);
       case "cancel":
@@ -134,29 +135,30 @@ export class RequestHandler implements ClientService {
   ): AsyncGenerator<Reply, void, undefined> {
     const batch = this.#submit(request);
     if ("code" in batch) return yield batch;
-    using follower = this.#follow(batch.id);
+    using subscription = this.#subscribe(batch.id);
     await this.#untilIssued(batch.id);
     const members = this.#options.batches.progress(batch.id) ?? new Map<string, MemberProgress>();
     const accepted = { type: "accepted", batchId: batch.id, nodes: [...members.keys()] } as const;
     if (!request.wait) return yield { ...accepted, ...this.#missing(batch.id) };
-    for (const { node, state } of this.#shownOf(batch.id, members.keys())) {
-      if (state !== "pending") follower.feed.changed(node);
+    for (const { node, state } of this.#shownProgress(batch.id, members.keys())) {
+      if (state !== "pending") subscription.feed.changed(node);
     }
-    if (Array.from(members.values()).every(isSettled)) follower.feed.settled();
+    if (Array.from(members.values()).every(isSettled)) subscription.feed.settled();
     yield accepted;
-    yield* this.#followed(batch.id, { feed: follower.feed, signal });
+    yield* this.#streamProgress(batch.id, subscription.feed, signal);
   }
 
   /** Yields the state and the progress of a batch as they change, until it is settled. */
-  async *#followed(
+  async *#streamProgress(
     batchId: BatchId,
-    { feed, signal }: { readonly feed: ProgressFeed; readonly signal: AbortSignal },
+    feed: ProgressFeed,
+    signal: AbortSignal,
   ): AsyncGenerator<Reply, void, undefined> {
     const state = new StateReplies(() => this.#stateOf(batchId));
     yield* state.changed();
     for await (const nodes of feed.changes(signal)) {
-      yield* progressReplies(this.#shownOf(batchId, nodes));
-      // Not after each member: to read the state takes a look at all of them.
+      yield* progressReplies(this.#shownProgress(batchId, nodes));
+      // Once per group of changes, because reading the state visits all members.
       yield* state.changed();
     }
     if (signal.aborted) return;
@@ -224,7 +226,7 @@ export class RequestHandler implements ClientService {
     this.#issuing.delete(batchId);
   }
 
-  #follow(batchId: BatchId): Disposable & { feed: ProgressFeed } {
+  #subscribe(batchId: BatchId): Disposable & { feed: ProgressFeed } {
     const feed = new ProgressFeed();
     const feeds = this.#feeds.get(batchId) ?? new Set();
     this.#feeds.set(batchId, feeds.add(feed));
@@ -241,23 +243,23 @@ export class RequestHandler implements ClientService {
   ): AsyncGenerator<Reply, void, undefined> {
     const members = this.#options.batches.progress(batchId);
     if (members === undefined) return yield* this.#storedResults(batchId);
-    using follower = this.#follow(batchId);
-    for (const node of members.keys()) follower.feed.changed(node);
-    if (!wait || Array.from(members.values()).every(isSettled)) follower.feed.settled();
+    using subscription = this.#subscribe(batchId);
+    for (const node of members.keys()) subscription.feed.changed(node);
+    if (!wait || Array.from(members.values()).every(isSettled)) subscription.feed.settled();
     yield { type: "accepted", batchId, nodes: [...members.keys()] };
-    yield* this.#followed(batchId, { feed: follower.feed, signal });
+    yield* this.#streamProgress(batchId, subscription.feed, signal);
   }
 
   /**
-   * Results that the journal alone holds: those that this node has collected and that are too old for
-   * its memory, or its own part of another node's batch.
+   * Yields results from the journal: those that this node collected and has evicted from memory, or
+   * its own results for a batch of another origin.
    */
   *#storedResults(batchId: BatchId): Generator<Reply, void, undefined> {
     const { store, batches } = this.#options;
     const progress = store.collection(batchId)?.members ?? this.#ownProgress(batchId);
     if (progress === undefined) return yield unknownBatch(batchId, batches.hasSeen(batchId));
     yield { type: "accepted", batchId, nodes: [...progress.keys()] };
-    yield { type: "state", state: this.#lines.state(batchId) };
+    yield { type: "state", state: this.#catalog.state(batchId) };
     yield* progressReplies(Array.from(progress, ([node, each]) => ({ node, ...each })));
     yield { type: "settled" };
   }
@@ -265,7 +267,7 @@ export class RequestHandler implements ClientService {
   /** The members that cannot get a new batch now. */
   #missing(batchId: BatchId): Pick<Reply & { type: "accepted" }, "missing" | "state"> {
     const missing = [
-      ...this.#shownOf(batchId, this.#options.batches.progress(batchId)?.keys() ?? []),
+      ...this.#shownProgress(batchId, this.#options.batches.progress(batchId)?.keys() ?? []),
     ]
       .filter(({ state }) => state === "unreached" || state === "skipped");
     const state = this.#stateOf(batchId);
@@ -273,8 +275,11 @@ export class RequestHandler implements ClientService {
     return isWhole ? {} : { missing, state };
   }
 
-  /** The progress of members as operators see it, as far as this daemon collects it. */
-  *#shownOf(batchId: BatchId, nodes: Iterable<string>): Generator<NodeProgress, void, undefined> {
+  /** The progress of members as it is shown; nothing if this daemon is not the origin. */
+  *#shownProgress(
+    batchId: BatchId,
+    nodes: Iterable<string>,
+  ): Generator<NodeProgress, void, undefined> {
     const { batches, peers } = this.#options;
     for (const node of nodes) {
       const progress = batches.progress(batchId)?.get(node);
@@ -299,7 +304,7 @@ export class RequestHandler implements ClientService {
   #cancel(batchId: BatchId): Reply {
     const { batches } = this.#options;
     const ended = this.#end(batchId);
-    const { origin, partial } = this.#lines.state(batchId);
+    const { origin, partial } = this.#catalog.state(batchId);
     const elsewhere = partial === true && origin !== undefined ? { origin } : {};
     if (batches.cancel(batchId)) return { type: "done", ...(ended && { ended }), ...elsewhere };
     if (batches.isCancelled(batchId)) return { type: "done", ...elsewhere };
@@ -313,17 +318,17 @@ export class RequestHandler implements ClientService {
     if (members === undefined || !Array.from(members.values()).every(isSettled)) return undefined;
     const reported = [...members.values()].filter(({ state }) => state === "done").length;
     if (batches.batch(batchId) === undefined) return { reason: "expired", reported };
-    const isOver = this.#lines.owed(batchId, members).length === 0;
+    const isOver = this.#catalog.owed(batchId, members).length === 0;
     return isOver ? { reason: "reported", reported } : undefined;
   }
 
   /**
-   * The state of a batch, with what keeps nodes out that it is for: conflicts over the names of its
-   * members, and a cluster that this node has not joined.
+   * The state of a batch, with the reasons why targeted nodes may be missing: name conflicts, and a
+   * cluster that this node has not joined.
    */
   #stateOf(batchId: BatchId): BatchState {
     const { members, batches, unjoinedPeers } = this.#options;
-    const state = this.#lines.state(batchId);
+    const state = this.#catalog.state(batchId);
     const conflicts: NameConflict[] = [];
     for (const name of batches.progress(batchId)?.keys() ?? []) {
       const other = members.conflict?.(name);
@@ -382,8 +387,8 @@ function hasPassed(report: Uint8Array): boolean {
   }
 }
 
-function unknownBatch(batchId: BatchId, hadIt = false): Reply {
-  const message = hadIt
+function unknownBatch(batchId: BatchId, wasKnown = false): Reply {
+  const message = wasKnown
     ? `the results of batch ${batchId} were deleted here: they were too old, or took too much space`
     : `this daemon does not know batch ${JSON.stringify(batchId)}; ` +
       '"gcheck results" lists the newest that it knows';

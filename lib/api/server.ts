@@ -46,18 +46,18 @@ export interface ClientService {
   readonly node: string;
   /**
    * The replies to one request, in the order that `Request` documents. They are pulled as fast as the
-   * client reads them, so what waits should be bounded or replaced by what is newer. Must end soon
+   * client reads them, so the service must bound or coalesce the replies that it queues. Must end soon
    * after `signal` aborts (the client has disconnected). A `UsageError` reaches the client as
    * `bad_request`, any other error as `internal`.
    */
   handle(request: Request, signal: AbortSignal): AsyncIterable<Reply>;
 }
 
-/** What a `ClientServer` is made of. */
+/** Options of `ClientServer`. */
 export interface ClientServerOptions {
   /** Where clients connect; the server closes it. */
   readonly listener: StreamListener;
-  /** What answers. */
+  /** Handles the requests. */
   readonly service: ClientService;
   /** Where refusals and broken connections are logged. */
   readonly log: Log;
@@ -84,12 +84,11 @@ export class ClientServer {
   readonly #limit: ConnectionLimit;
   readonly #maxUnauthenticated: number;
   readonly #pause: EvictionPause;
-  #crowded = false;
-  /** Requests under way that wait for results. */
+  #limitLogged = false;
+  /** Number of open requests that wait for results. */
   #waiting = 0;
   #closed = false;
 
-  /** Serves nothing before `run`. */
   constructor(options: ClientServerOptions) {
     this.#options = options;
     const { unauthenticatedClients } = shareFiles(options.openFilesMax);
@@ -134,14 +133,14 @@ export class ClientServer {
     else this.#connections.set(stream, this.#serve(stream));
     if (result.type === "accepted" && result.evicted === undefined) return;
     if (result.type === "accepted") result.evicted?.close();
-    this.#tellCrowded();
+    this.#logLimitReached();
     await this.#pause.evicted();
   }
 
   /** Logs once each time that the connections reach their bound. */
-  #tellCrowded(): void {
-    if (this.#crowded) return;
-    this.#crowded = true;
+  #logLimitReached(): void {
+    if (this.#limitLogged) return;
+    this.#limitLogged = true;
     const connections = this.#limit.size;
     this.#options.log.write(
       "warn",
@@ -154,9 +153,9 @@ export class ClientServer {
 
   async #serve(stream: ByteStream): Promise<void> {
     try {
-      const channel = await this.#greet(stream);
+      const channel = await this.#handshake(stream);
       if (channel === undefined) return;
-      // Without a token a handshake proves nothing; then the request does.
+      // Without a token, a connection counts as authenticated only after a valid request.
       if (this.#options.token !== undefined) this.#limit.authenticate(stream);
       await this.#answer(stream, channel);
     } catch (error) {
@@ -165,7 +164,7 @@ export class ClientServer {
       stream.close();
       this.#connections.delete(stream);
       this.#limit.remove(stream);
-      if (this.#limit.size < this.#maxUnauthenticated / 2) this.#crowded = false;
+      if (this.#limit.size < this.#maxUnauthenticated / 2) this.#limitLogged = false;
     }
   }
 
@@ -182,7 +181,7 @@ export class ClientServer {
   }
 
   /** The handshake; undefined if the client did not pass it. */
-  async #greet(stream: ByteStream): Promise<Channel | undefined> {
+  async #handshake(stream: ByteStream): Promise<Channel | undefined> {
     using deadline = this.#deadline(stream, CLIENT_HANDSHAKE_TIMEOUT_MS);
     const { random, token } = this.#options;
     const hello = await receive(stream, deadline);
@@ -197,7 +196,7 @@ export class ClientServer {
     const secrets = token === undefined ? undefined : { token, ...nonces };
     await send(stream, this.#hello(nonces.daemonNonce, secrets));
     const answer = await receive(stream, deadline);
-    // A gcheck of another version, or without the token, disconnects here: the hello told it why.
+    // A gcheck of another version, or without the token, disconnects here: it has seen the daemon's hello.
     if (answer === undefined) return undefined;
     if (hello.version !== CLIENT_PROTOCOL_VERSION) return await refuse(stream, "version");
     if (answer.type !== "proof") {
@@ -210,7 +209,7 @@ export class ClientServer {
       return await refuse(stream, "unauthorised");
     }
     const { release = VERSION } = this.#options;
-    const proof = secrets && proofOf({ prover: "daemon", ...secrets, said: [release] });
+    const proof = secrets && proofOf({ prover: "daemon", ...secrets, texts: [release] });
     await send(stream, { type: "welcome", release, ...(proof && { proof }) });
     return new Channel(stream, { self: "daemon", ...(secrets === undefined ? {} : { secrets }) });
   }
@@ -235,46 +234,46 @@ export class ClientServer {
       node,
     } as const;
     if (secrets === undefined) return plain;
-    const told = tokenFile !== undefined && utf8Length(tokenFile) <= TOKEN_PATH_MAX_BYTES
+    const named = tokenFile !== undefined && utf8Length(tokenFile) <= TOKEN_PATH_MAX_BYTES
       ? { tokenFile }
       : {};
-    const said = [node, told.tokenFile];
-    return { ...plain, ...told, proof: proofOf({ prover: "daemon", ...secrets, said }) };
+    const texts = [node, named.tokenFile];
+    return { ...plain, ...named, proof: proofOf({ prover: "daemon", ...secrets, texts }) };
   }
 
   async #answer(stream: ByteStream, channel: Channel): Promise<void> {
     const request = await this.#request(stream, channel);
     if (request === undefined) return;
     if (request instanceof WireError) {
-      await this.#write(stream, { channel, reply: badRequest(request) });
+      await this.#write(stream, channel, badRequest(request));
       throw request;
     }
     const waits = waitsForResults(request);
     if (!this.#limit.authenticate(stream) || (waits && this.#waiting >= CLIENT_WAITING_MAX)) {
-      return await this.#write(stream, { channel, reply: waits ? MANY_WAIT : BUSY });
+      return await this.#write(stream, channel, waits ? TOO_MANY_WAITING : BUSY);
     }
     if (waits) this.#waiting++;
-    const gone = new AbortController();
-    const watching = this.#watch(stream, gone);
+    const disconnected = new AbortController();
+    const watching = this.#watch(stream, disconnected);
     try {
-      for await (const reply of this.#options.service.handle(request, gone.signal)) {
-        if (gone.signal.aborted) break;
-        await this.#write(stream, { channel, reply });
+      for await (const reply of this.#options.service.handle(request, disconnected.signal)) {
+        if (disconnected.signal.aborted) break;
+        await this.#write(stream, channel, reply);
       }
     } catch (error) {
-      if (!gone.signal.aborted && !(error instanceof StreamError)) {
-        await this.#write(stream, { channel, reply: errorReply(error) });
+      if (!disconnected.signal.aborted && !(error instanceof StreamError)) {
+        await this.#write(stream, channel, errorReply(error));
       }
       throw error;
     } finally {
       if (waits) this.#waiting--;
-      gone.abort();
+      disconnected.abort();
       stream.close();
       await watching;
     }
   }
 
-  /** The client's request, or what is wrong with it. */
+  /** Reads the client's request; returns the error if it cannot be decoded. */
   async #request(
     stream: ByteStream,
     channel: Channel,
@@ -291,21 +290,22 @@ export class ClientServer {
     }
   }
 
-  /** A client sends nothing after its request: the end of this read ends the request. */
-  async #watch(stream: ByteStream, gone: AbortController): Promise<void> {
+  /** Aborts the request when the client disconnects; a client sends nothing after its request. */
+  async #watch(stream: ByteStream, disconnected: AbortController): Promise<void> {
     try {
       await stream.read(new Uint8Array(1));
     } catch (error) {
       if (!(error instanceof StreamError)) throw error;
     } finally {
-      gone.abort();
+      disconnected.abort();
       stream.close();
     }
   }
 
   async #write(
     stream: ByteStream,
-    { channel, reply }: { channel: Channel; reply: Reply },
+    channel: Channel,
+    reply: Reply,
   ): Promise<void> {
     let payload = encodeReply(reply);
     if (payload.length > CLIENT_FRAME_MAX_BYTES) {
@@ -343,7 +343,7 @@ const BUSY: Reply = {
     "maximum: try again",
 };
 
-const MANY_WAIT: Reply = {
+const TOO_MANY_WAITING: Reply = {
   type: "error",
   code: "busy",
   message:

@@ -29,7 +29,7 @@ import {
   SIGNER_NAME,
   VARIABLES,
 } from "../config/value_kinds.ts";
-import type { Flag, FlagTable, ValueKind } from "../config/flags.ts";
+import type { Flag, FlagTable, ValueKind } from "../config/flag_table.ts";
 import { REPORT_FORMATS } from "../status/formats/registry.ts";
 
 /** One entry of the table: a flag and the commands that use it. */

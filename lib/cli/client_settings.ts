@@ -19,9 +19,9 @@ import {
   type CommandLine,
   firstArgument,
   parseFlags,
-  type SettingsOf,
   type TextRequest,
-} from "../config/flags.ts";
+} from "../config/command_line.ts";
+import type { SettingsOf } from "../config/flag_table.ts";
 import { commandHelp, type HelpRequest, programHelp, versionText } from "../config/help.ts";
 
 /** The fields that the flags of `gcheck` fill: each comes from an entry of `CLIENT_FLAGS`. */
@@ -79,10 +79,12 @@ export function parseClientArguments(args: readonly string[]): ClientSettings | 
   };
 }
 
-/** Only the command decides whether `-sign` has a value. */
+/** `-sign` is a switch for `keygen` and takes a value elsewhere, so the command is read first. */
 function parseClientFlags(args: readonly string[]): CommandLine<typeof CLIENT_FLAGS> | TextRequest {
   const isKeygen = firstArgument(args, KEYGEN_FLAGS) === "keygen";
-  return isKeygen ? parseFlags(args, KEYGEN_FLAGS) : parseFlags(args, CLIENT_FLAGS);
+  return isKeygen
+    ? parseFlags(args, KEYGEN_FLAGS)
+    : parseFlags(args, CLIENT_FLAGS, { verbatimAfter: "run" });
 }
 
 /** Raises `UsageError` if a flag was given that only other commands use. */
@@ -130,7 +132,7 @@ function checkCombinations(
   }
 }
 
-/** The fields that several flags fill together, and all others as they are. */
+/** Combines flags into `target` and `rollout`; the other fields are unchanged. */
 function combined(
   { where, targetNodes, batchSize, maxFailures, ...others }: ClientFlagSettings,
 ): Omit<ClientFlagSettings, CombinedField> & Pick<ClientSettings, "target" | "rollout"> {
@@ -140,7 +142,7 @@ function combined(
       ...(where !== undefined && { where }),
       ...(targetNodes && { nodes: targetNodes }),
     },
-    // Nothing can break in a dry run: stages would only hide what the later ones find.
+    // A dry run changes nothing, and a stopped roll-out would hide the results of later stages.
     ...(batchSize && !others.dryRun && { rollout: { size: batchSize, maxFailures } }),
   };
 }

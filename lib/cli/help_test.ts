@@ -4,10 +4,10 @@ import { CLIENT_FLAGS } from "./client_flags.ts";
 import { parseClientArguments } from "./client_settings.ts";
 import { COMMANDS } from "./command_table.ts";
 import type { CommandDefinition } from "../config/help.ts";
-import { DAEMON_FLAGS } from "../config/settings_table.ts";
+import { DAEMON_SETTINGS } from "../config/settings_table.ts";
 import { parseDaemonArguments } from "../config/daemon_settings.ts";
 import { FILE, integerBetween, LABEL } from "../config/value_kinds.ts";
-import type { FlagTable } from "../config/flags.ts";
+import type { FlagTable } from "../config/flag_table.ts";
 import {
   commandHelp,
   commandTableMarkdown,
@@ -19,7 +19,7 @@ Deno.test("every usual spelling of the help and version flags works", () => {
   for (const args of [["-h"], ["-help"], ["--help"], ["-bind", ":1", "-h"]]) {
     const asked = parseDaemonArguments(args);
     assert("help" in asked);
-    for (const name of Object.keys(DAEMON_FLAGS)) {
+    for (const name of Object.keys(DAEMON_SETTINGS)) {
       assertStringIncludes(asked.help, `  -${name}`);
     }
     assert(asked.help.split("\n").every((line) => line.length <= 80), "wider than 80 columns");
@@ -131,7 +131,7 @@ Deno.test("a table of the reference is aligned, and bars in it are escaped", () 
 });
 
 Deno.test("the reference has a line for every flag and command", () => {
-  for (const flags of [DAEMON_FLAGS, CLIENT_FLAGS]) {
+  for (const flags of [DAEMON_SETTINGS, CLIENT_FLAGS]) {
     const lines = flagListMarkdown(flags).trimEnd().split("\n");
     assertEquals(lines.length, Object.keys(flags).length);
     for (const name of Object.keys(flags)) {

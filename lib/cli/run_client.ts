@@ -24,10 +24,10 @@ import { isGossFile } from "../goss/recognize.ts";
 import { UsageError } from "../errors.ts";
 import { CLIENT_HANDSHAKE_TIMEOUT_MS, PARALLEL_PER_CORE } from "../limits.ts";
 
-/** The check files that it reads. */
+/** Access to check files. */
 const FILES = { read: readCheckFile, list: listCheckFiles };
 
-/** Translates Goss files, whose templates see `env`; the translation is loaded when one comes. */
+/** Translates Goss files, whose templates see `env`; the translator is loaded on first use. */
 function gossTranslator(env: Readonly<Record<string, string>>): Translator {
   return {
     recognizes: isGossFile,
@@ -38,7 +38,7 @@ function gossTranslator(env: Readonly<Record<string, string>>): Translator {
   };
 }
 
-/** Loads what looks at this host when it is used: most commands only ask a daemon. */
+/** Runs checks on this host. Its modules are loaded on first use: most commands only ask a daemon. */
 function localRunner(clock: DenoClock, timers: DenoTimers): LocalRunner {
   const on = async () => {
     const { DenoHost } = await import("../deno/host.ts");
@@ -64,7 +64,7 @@ function localRunner(clock: DenoClock, timers: DenoTimers): LocalRunner {
   };
 }
 
-/** Reads a key, and then gives up the permission for processes, which looking at mounts needs. */
+/** Reads a key, then revokes the permission for processes, which was needed to inspect its mount. */
 async function readSecret(path: string): Promise<string> {
   try {
     if (path === "-") return new TextDecoder().decode(await readCheckFile(path));
@@ -89,9 +89,9 @@ function contextOf(settings: ClientSettings): CommandContext {
   const goss = gossTranslator(environment);
   let interrupted: AbortSignal | undefined;
   const writesFile = settings.outFile !== undefined || command === "add";
-  const looks = command === "local-check" || command === "add";
+  const runsChecks = command === "local-check" || command === "add";
   const readsKey = command !== "keygen" && (settings.signKeyFile ?? settings.keyFile) !== undefined;
-  revokePermissions({ processes: looks || readsKey, files: writesFile });
+  revokePermissions({ processes: runsChecks || readsKey, files: writesFile });
   return {
     settings,
     print: printOut,
@@ -102,13 +102,16 @@ function contextOf(settings: ClientSettings): CommandContext {
     live: terminal.redraws,
     clock,
     timers,
-    // Control-C ends the program until a command first asks: it reads its files before, and the
-    // writer of a FIFO or of a terminal may never write.
+    // The handler is installed on first use, after the command has read its input. Until then
+    // Control-C must end the program, because a read from a FIFO or a terminal may block for ever.
     get interrupted() {
       return interrupted ??= interruptSignal();
     },
     client: new Client({
-      ...{ timers, random, server, timeoutMs },
+      timers,
+      random,
+      server,
+      timeoutMs,
       network: new DenoNetwork(),
       ...(token === undefined ? {} : { token }),
       findToken: (file) => tokenNamedByDaemon(file, readTokenFile),

@@ -3,16 +3,17 @@
  * @module
  */
 import { UsageError } from "../errors.ts";
-import { DAEMON_FLAGS } from "./settings_table.ts";
-import { type CommandLine, parseFlags, type SettingsOf } from "./flags.ts";
+import { DAEMON_SETTINGS } from "./settings_table.ts";
+import { type CommandLine, parseFlags } from "./command_line.ts";
+import type { SettingsOf } from "./flag_table.ts";
 import { type HelpRequest, programHelp, versionText } from "./help.ts";
 
-/** The settings of `gossipcheckd`: each field comes from an entry of `DAEMON_FLAGS`. */
-export type DaemonSettings = SettingsOf<typeof DAEMON_FLAGS>;
+/** The settings of `gossipcheckd`: each field comes from an entry of `DAEMON_SETTINGS`. */
+export type DaemonSettings = SettingsOf<typeof DAEMON_SETTINGS>;
 
 /** Parses the command line of `gossipcheckd`. Raises `UsageError` that names the flag. */
 export function parseDaemonArguments(args: readonly string[]): DaemonSettings | HelpRequest {
-  const parsed = parseFlags(args, DAEMON_FLAGS);
+  const parsed = parseFlags(args, DAEMON_SETTINGS);
   if (parsed.request !== undefined) {
     return { help: parsed.request === "help" ? daemonHelp() : versionText("gossipcheckd") };
   }
@@ -27,7 +28,7 @@ export function parseDaemonArguments(args: readonly string[]): DaemonSettings | 
 }
 
 /** Raises `UsageError` if two flags contradict each other. */
-function checkCombinations({ settings, given }: CommandLine<typeof DAEMON_FLAGS>): void {
+function checkCombinations({ settings, given }: CommandLine<typeof DAEMON_SETTINGS>): void {
   const noClients = settings.clientBind === undefined;
   if (noClients && given.has("cli-bind")) throw contradiction("-no-cli", "-cli-bind");
   if (noClients && given.has("token-file")) throw contradiction("-no-cli", "-token-file");
@@ -50,7 +51,7 @@ function contradiction(one: string, other: string): UsageError {
 
 /** The help of `gossipcheckd`, as `-help` prints it. */
 export function daemonHelp(): string {
-  return programHelp(DAEMON_FLAGS, {
+  return programHelp(DAEMON_SETTINGS, {
     summary: "The daemon that runs on each node of a cluster: runs checks and their actions.",
     usage: "gossipcheckd [flags]",
   });

@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { UsageError } from "../errors.ts";
-import { DAEMON_FLAGS } from "./settings_table.ts";
+import { DAEMON_SETTINGS } from "./settings_table.ts";
 import { type DaemonSettings, parseDaemonArguments } from "./daemon_settings.ts";
 
 const DAEMON_DEFAULTS: DaemonSettings = {
@@ -84,7 +84,9 @@ Deno.test("each flag of gossipcheckd gives its setting; the others keep their de
     assertEquals(parseDaemonArguments(args), { ...DAEMON_DEFAULTS, ...expected }, args.join(" "));
   }
   const tried = ACCEPTED.flatMap(([args]) => args).join(" ");
-  for (const name of Object.keys(DAEMON_FLAGS)) assertMatch(tried, new RegExp(`(^| )-${name}\\b`));
+  for (const name of Object.keys(DAEMON_SETTINGS)) {
+    assertMatch(tried, new RegExp(`(^| )-${name}\\b`));
+  }
 });
 
 Deno.test("Go's four spellings mean the same", () => {

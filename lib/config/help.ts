@@ -3,7 +3,7 @@
  * @module
  */
 import { COMMIT, VERSION } from "../version.ts";
-import type { Flag, FlagTable } from "./flags.ts";
+import type { Flag, FlagTable } from "./flag_table.ts";
 
 /** The user asked for help or the version: print the text and exit with status 0. */
 export interface HelpRequest {

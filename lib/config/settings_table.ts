@@ -1,6 +1,6 @@
 /**
- * The flags of `gossipcheckd`. To add one, add an entry: the settings' type, parsing, help and the
- * reference in docs/ come from it.
+ * The settings of `gossipcheckd`. To add one, add an entry: its type in `DaemonSettings`, its flag,
+ * its help and its reference in docs/ come from the entry.
  * @module
  */
 import { formatDuration } from "../duration.ts";
@@ -30,12 +30,12 @@ import {
   VARIABLE_NAMES,
   wordList,
 } from "./value_kinds.ts";
-import type { FlagTable } from "./flags.ts";
+import type { FlagTable } from "./flag_table.ts";
 
 const LOG_LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 
-/** The flags of `gossipcheckd`. */
-export const DAEMON_FLAGS = {
+/** The settings of `gossipcheckd` by the name of their flag, in the order of help. */
+export const DAEMON_SETTINGS = {
   bind: {
     field: "bind",
     value: LISTEN_ADDRESS,
@@ -100,9 +100,8 @@ export const DAEMON_FLAGS = {
     default: formatDuration(ADVERTISE_INTERVAL_DEFAULT_MS),
     meaning: "Period of anti-entropy, in which a node compares its batches with those of another " +
       "one, and both fetch what they lack.",
-    tradeOff:
-      "A shorter period brings a batch sooner to nodes that missed the burst and all that " +
-      "was said about it in the ten seconds after; a longer one saves a little traffic.",
+    tradeOff: "A shorter period brings a batch sooner to nodes that missed the burst and the " +
+      "notices of the next ten seconds; a longer one saves a little traffic.",
   },
   encrypt: {
     field: "encryptionKey",
@@ -150,8 +149,8 @@ export const DAEMON_FLAGS = {
     on: true,
     meaning: "Use the state in -state-dir although another machine wrote it, or although it is a " +
       "copy: for a disk that was moved to new hardware. Needed once. Give it only if the original is " +
-      "not used any more: two nodes with the same state run nothing twice only as long as they know " +
-      "of each other.",
+      "not used any more: two nodes with the same state may both run a batch unless they can reach " +
+      "each other.",
   },
   "max-parallel": {
     field: "maxParallel",
@@ -206,16 +205,17 @@ export const DAEMON_FLAGS = {
     field: "actionVariables",
     value: VARIABLE_NAMES,
     default: "",
-    meaning: "Variables of the daemon's environment that actions get as well, by name. Of itself " +
-      "an action has only PATH, HOME, LANG and those that begin with GOSSIPCHECK_.",
+    meaning:
+      "Variables of the daemon's environment that actions get as well, by name. By default " +
+      "an action gets only PATH, HOME, LANG and those that begin with GOSSIPCHECK_.",
   },
   "check-env": {
     field: "checkVariables",
     value: VARIABLE_NAMES,
     default: "",
     meaning:
-      "Variables of the daemon's environment that check files may use, as {{env.NAME}}. Who " +
-      "sends checks can read them.",
+      "Variables of the daemon's environment that check files may use, as {{env.NAME}}. Anyone " +
+      "who can send checks can read them.",
   },
   checks: {
     field: "checkTypes",

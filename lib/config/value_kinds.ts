@@ -1,6 +1,6 @@
 /**
  * The kinds of values that flags take: placeholder, range and parser of each. A parser raises
- * `UsageError` or `AddressError` that says what was expected; `parseFlags` puts the flag's name in
+ * `UsageError` or `AddressError` that says what was expected; `resolveSettings` puts the flag's name in
  * front.
  * @module
  */
@@ -10,7 +10,7 @@ import { UsageError } from "../errors.ts";
 import { LABEL_MAX_BYTES, NAME_MAX_BYTES, PATH_MAX_BYTES } from "../limits.ts";
 import { literalPath, unexpandedPart } from "../paths.ts";
 import { utf8Length } from "../utf8.ts";
-import type { ValueKind } from "./flags.ts";
+import type { ValueKind } from "./flag_table.ts";
 import { hasInvisible } from "../printable.ts";
 
 /** The bounds of a number, in its unit. */

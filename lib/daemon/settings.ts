@@ -3,22 +3,19 @@
  * @module
  */
 import { isUnspecified } from "../address.ts";
+import type { DaemonSettings } from "../config/daemon_settings.ts";
 import type { StateRuntime } from "../journal/node_state.ts";
-import type { NodeRuntime, NodeSettings } from "../node/settings.ts";
+import type { NodeRuntime } from "../node/settings.ts";
 import { CHECK_TYPES } from "../checks/registry.ts";
 import type { DetachedActions, Host } from "../host.ts";
 import { needsProcesses as needsProcessesFor } from "../trust/node_policy.ts";
-import type { TrustRuntime, TrustSettings } from "../trust/trust.ts";
+import type { TrustRuntime } from "../trust/trust.ts";
 
-/** The settings of one daemon. */
-export interface DaemonOptions extends NodeSettings, TrustSettings {
-  /** Name of the node, unique in the cluster. Default: derived from the host name. */
-  readonly name?: string;
-  /** Whether state that another machine wrote is to be used here. Default false. */
-  readonly stateMoved?: boolean;
-  /** Maximum number of checks that run at once. Default: `PARALLEL_PER_CORE` per processor core. */
-  readonly maxParallel?: number;
-}
+/** The settings of one daemon, without those that `main.ts` turns into its runtime. */
+export type DaemonOptions = Omit<
+  DaemonSettings,
+  "stateDirectory" | "actionVariables" | "checkVariables" | "logLevel" | "logFormat"
+>;
 
 /** The runtime interfaces that a daemon needs. */
 export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {

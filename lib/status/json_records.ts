@@ -5,7 +5,7 @@
 import type { ActionResult, CheckResult } from "../batch/check.ts";
 import { parsePerformance } from "../batch/performance.ts";
 import type { RolloutStanding } from "../batch/progress.ts";
-import type { BatchLine, BatchState, MemberLine, NameConflict } from "./read_model.ts";
+import type { BatchInfo, BatchState, MemberInfo, NameConflict } from "./read_model.ts";
 import type { Target } from "../batch/target.ts";
 import { parseExpression, type TargetExpression } from "../batch/target_expression.ts";
 import { formatAddress } from "../address.ts";
@@ -134,7 +134,7 @@ export function reportRecord(report: BatchReport): ReportRecord {
 }
 
 /** The record of one member. */
-export function memberRecord(member: MemberLine): MemberRecord {
+export function memberRecord(member: MemberInfo): MemberRecord {
   return {
     name: member.name,
     address: formatAddress(member.address),
@@ -151,7 +151,7 @@ export function memberRecord(member: MemberLine): MemberRecord {
 }
 
 /** The record of one batch in the list. */
-export function batchRecord(batch: BatchLine): BatchRecord {
+export function batchRecord(batch: BatchInfo): BatchRecord {
   const { counts } = batch;
   return {
     batch: batch.batchId,

@@ -15,7 +15,7 @@ export interface ActionRecord {
   readonly signal?: string;
   /** The reason of `refused`. */
   readonly reason?: string;
-  /** What `would_run`, but for the dry run. */
+  /** The command of `would_run`, which a dry run does not start. */
   readonly command?: string;
   /**
    * Names the processes of `timed_out`, `aborted` and `interrupted` that could not be ended and
@@ -53,7 +53,7 @@ export interface ResultRecord {
   readonly check?: string;
   /** The title of the check. */
   readonly title?: string;
-  /** The description of the check, if that did not succeed at once. */
+  /** The description of the check, unless it passed at the first try. */
   readonly description?: string;
   /**
    * `pass`, `repaired`, `warning`, `fail`, `error` or `skipped`; for a whole node `unreached`,
@@ -71,7 +71,7 @@ export interface ResultRecord {
   readonly performance?: readonly PerformanceRecord[];
   /** What the command of the check wrote: present after `gcheck run`, or if the check asks for it. */
   readonly output?: string;
-  /** How many further bytes of that were dropped. */
+  /** Number of bytes that were cut from `output`. */
   readonly dropped_bytes?: number;
   /** The member state of an `unreached` node: `failed`, `left`, `suspect` or `alive`. */
   readonly member_state?: string;
@@ -80,7 +80,7 @@ export interface ResultRecord {
    * `not_alive`.
    */
   readonly skip_reason?: string;
-  /** Until when a whole node is still to run the batch, in ISO 8601, UTC; null for ever. */
+  /** Until when a whole node is still to run the batch, in ISO 8601, UTC; null if the batch never expires. */
   readonly owed_until?: string | null;
   /** True if the node could not store its results, which may therefore still change. */
   readonly provisional?: true;
@@ -103,7 +103,7 @@ export interface NodeRecord {
   readonly skip_reason?: string;
   /** Why a `refused` node refuses the batch. */
   readonly reason?: string;
-  /** Until when the node is still to run the batch, in ISO 8601, UTC; null for ever. */
+  /** Until when the node is still to run the batch, in ISO 8601, UTC; null if the batch never expires. */
   readonly owed_until?: string | null;
   /** True if a `done` node could not store its results, which may therefore still change. */
   readonly provisional?: true;
@@ -150,7 +150,7 @@ export interface TargetRecord {
 export interface StateRecord {
   /** The node that collects its results; absent if it is not known any more. */
   readonly origin?: string;
-  /** True if the daemon has only its own part: `origin` has the whole. */
+  /** True if the daemon has only its own results: `origin` has those of all nodes. */
   readonly partial?: true;
   /** The members that it is for. */
   readonly target: TargetRecord;
@@ -202,7 +202,7 @@ export interface CancelRecord {
   readonly cancelled: true;
   /** True if nothing was left to stop: every member had reported, or it had expired. */
   readonly ended?: true;
-  /** The node that has the results, and knows whether it had ended, if it is another one. */
+  /** The origin, if it is another node; only the origin knows whether the batch had ended. */
   readonly origin?: string;
 }
 
@@ -215,16 +215,16 @@ export interface MemberRecord {
   /** `alive`, `suspect`, `left` or `failed`. */
   readonly state: string;
   readonly tags: Readonly<Record<string, string>>;
-  /** What it says of its machine; what it does not know is absent. */
+  /** The facts of its machine; unknown ones are absent. */
   readonly facts?: Readonly<Record<string, string>>;
-  /** Whether it takes batches. */
+  /** Whether it accepts batches. */
   readonly gossipcheck: boolean;
   /**
    * Its version of gossipcheck, such as `0.2.0`. Absent if it publishes none (version 0.1.0, or tags
    * that leave no room), and for all members if the daemon that replied is of version 0.1.0.
    */
   readonly version?: string;
-  /** Why it takes none although it runs gossipcheck: its version; absent for all others. */
+  /** Why it accepts no batches although it runs gossipcheck: an incompatible version. */
   readonly unsupported?: string;
   /** The only transport that reaches it, `udp` or `tcp`; absent if both do. */
   readonly degraded?: string;

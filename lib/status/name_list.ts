@@ -18,7 +18,7 @@ const NUMBERS_MAX = 8;
 export function compareNames(a: string, b: string): number {
   let at = 0;
   while (at < a.length && a[at] === b[at]) at++;
-  // Where the names differ they may be inside a number, which began before.
+  // Go back to the start of a number that contains the first difference.
   while (at > 0 && /\d/.test(a[at - 1]!)) at--;
   const [one, other] = [a, b].map((name) => /^\d+/.exec(name.slice(at))?.[0]);
   const difference = Number(one) - Number(other);

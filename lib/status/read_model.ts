@@ -8,59 +8,59 @@ import type { MemberProgress, RolloutStanding } from "../batch/progress.ts";
 import type { Target } from "../batch/target.ts";
 import type { Address } from "../runtime.ts";
 
-/** One line of `list-members`. */
-export interface MemberLine {
+/** A member of the cluster, as a daemon sees it. */
+export interface MemberInfo {
   /** The member's unique name. */
   readonly name: string;
   /** Where it listens for other nodes. */
   readonly address: Address;
   /** As the answering daemon sees it; memberlist's `dead` is `failed` here. */
   readonly state: "alive" | "suspect" | "left" | "failed";
-  /** What it publishes about itself, without the reserved tag. */
+  /** Its tags, without the reserved tag. */
   readonly tags: Readonly<Record<string, string>>;
-  /** What it has published of its machine; absent if it has published nothing. */
+  /** Its facts; absent if it has published none. */
   readonly facts?: Readonly<Record<string, string>>;
   /** Its release; absent if it publishes none, as 0.1.0 does. */
   readonly version?: string;
-  /** Whether it takes batches; other members of a memberlist cluster do not. */
+  /** Whether it accepts batches; other members of a memberlist cluster do not. */
   readonly runsGossipcheck: boolean;
-  /** Why it takes no batches of this daemon although it runs gossipcheck. */
+  /** Why it cannot exchange batches with this daemon although it runs gossipcheck. */
   readonly unsupported?: string;
-  /** Set where only this transport reaches it. */
+  /** The only transport that reaches it; absent if both do. */
   readonly degraded?: "udp" | "tcp";
-  /** Where another live node has the same name; absent if there is none. */
+  /** The address of another live node with the same name; absent if there is none. */
   readonly conflict?: Address;
   /** Whether it is the daemon that answers. */
   readonly self: boolean;
 }
 
-/** A name that two live nodes have: at most one of them has a part in a batch. */
+/** A name that two live nodes have: at most one of them takes part in a batch. */
 export interface NameConflict {
   /** The name. */
   readonly name: string;
-  /** Where the member of that name listens for other nodes. */
+  /** The address of the node that is the member. */
   readonly member: Address;
-  /** Where the other node does. */
+  /** The address of the other node. */
   readonly other: Address;
 }
 
-/** What is known of a batch beside its members' parts. */
+/** The state of a batch as a whole, without the progress of its members. */
 export interface BatchState {
   /** The node that collects its results; absent if it is not known any more. */
   readonly origin?: string;
-  /** Whether the daemon that answers has only its own part, as it is not the origin. Default false. */
+  /** Whether the daemon that answers has only its own results, because it is not the origin. Default false. */
   readonly partial?: boolean;
   /** Whether members wait for the origin before they start: a sample, or stages. Default false. */
   readonly held?: boolean;
-  /** The members that it is for. */
+  /** The members that are to run it. */
   readonly target: Target;
   /** When it expires, by its origin's wall clock, in Unix milliseconds; 0 for never. Absent after that. */
   readonly expiresAtMs?: number;
   /** Whether it was cancelled. */
   readonly cancelled: boolean;
-  /** The name of the trusted key that signed it, at the daemon that answers; absent if that one trusts all. */
+  /** The name of the signing key in the daemon's `-trusted-keys`; absent without that flag. */
   readonly signer?: string;
-  /** How far it has rolled out; absent if all start at once, and if the daemon is not its origin. */
+  /** The state of its roll-out; absent if all start at once, and if the daemon is not its origin. */
   readonly rollout?: RolloutStanding;
   /** Names among its members that two live nodes have now; absent if there are none. */
   readonly conflicts?: readonly NameConflict[];
@@ -71,21 +71,21 @@ export interface BatchState {
   readonly unjoinedPeers?: readonly string[];
 }
 
-/** One line of `results`. */
-export interface BatchLine extends BatchState {
+/** A batch in the list of recent batches. */
+export interface BatchInfo extends BatchState {
   /** The batch's id. */
   readonly batchId: BatchId;
   /** When it was issued, by its origin's wall clock, in Unix milliseconds. */
   readonly issuedAtMs: number;
   /** The name of the node that collects its results. */
   readonly origin: string;
-  /** What it holds. */
+  /** A summary of its body. */
   readonly summary: BodySummary;
-  /** How far it is; absent if the daemon is not its origin. */
+  /** Numbers of members by progress; absent if the daemon is not its origin. */
   readonly counts?: {
-    /** Members that it is for. */
+    /** Targeted members. */
     readonly targeted: number;
-    /** Members whose report is in. */
+    /** Members that have reported. */
     readonly answered: number;
     /** Members that failed or left before they answered. */
     readonly unreached: number;
@@ -102,13 +102,13 @@ export interface BatchLine extends BatchState {
 
 /** Why nothing of a batch can be stopped any more. */
 export interface BatchEnd {
-  /** `reported`: each member that it is for has reported, or does not run it. `expired`: it did. */
+  /** `reported`: each targeted member has reported or does not run it. `expired`: the batch expired. */
   readonly reason: "reported" | "expired";
   /** Members that had reported. */
   readonly reported: number;
 }
 
-/** One member's part of a batch as the origin knows it; its report is encoded. A later one replaces an earlier one. */
+/** The progress of one member in a batch, with its report encoded. Replaces any earlier progress. */
 export type NodeProgress = MemberProgress & {
   /** The member's name. */
   readonly node: string;

@@ -5,7 +5,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { encodeReport } from "../../lib/batch/report.ts";
 import type { Reply, Request } from "../../lib/api/protocol.ts";
-import type { MemberLine } from "../../lib/status/read_model.ts";
+import type { MemberInfo } from "../../lib/status/read_model.ts";
 import { stringWidth } from "../../lib/std/string_width.ts";
 import { withCluster } from "../support/cluster.ts";
 import { FakeDaemon, gcheck, quoted } from "../support/fake_daemon.ts";
@@ -16,7 +16,7 @@ const BATCH_ID = "01JGFJJZ00ABCDEFGHJKMNPQRS";
 
 /** A daemon with these members, all alive, on which the check fails and its action says `output`. */
 function daemonOf(names: readonly string[], output = ""): FakeDaemon {
-  const members = names.map((name): MemberLine => ({
+  const members = names.map((name): MemberInfo => ({
     name,
     address: { host: "10.0.0.1", port: 3505 },
     state: "alive",

@@ -55,7 +55,7 @@ export class TestServer implements AsyncDisposable {
       ...(bufferBytes === undefined ? {} : { bufferBytes }),
     });
     const log: Log = {
-      write: (...[, event, message]) => {
+      write: (_level, event, message) => {
         this.events.push(event);
         this.lines.push(message);
       },

@@ -10,7 +10,7 @@ import type { Target } from "../../lib/batch/target.ts";
 import { tokenNamedByDaemon } from "../../lib/cli/find_token.ts";
 import { Client } from "../../lib/api/client.ts";
 import type { Reply, ReplyErrorCode } from "../../lib/api/protocol.ts";
-import type { MemberLine, NodeProgress } from "../../lib/status/read_model.ts";
+import type { MemberInfo, NodeProgress } from "../../lib/status/read_model.ts";
 import { DenoNetwork } from "../../lib/deno/network.ts";
 import { DenoRandom, DenoTimers } from "../../lib/deno/runtime.ts";
 import { readSecretFile } from "../../lib/deno/secret_file.ts";
@@ -88,8 +88,8 @@ export class FaultClient {
   }
 
   /** The daemon's member list. */
-  async members(): Promise<readonly MemberLine[]> {
-    const members: MemberLine[] = [];
+  async members(): Promise<readonly MemberInfo[]> {
+    const members: MemberInfo[] = [];
     for await (const reply of this.#client.request({ type: "members" })) {
       if (reply.type === "error") throw new RefusedError(reply);
       if (reply.type === "members") members.push(...reply.members);

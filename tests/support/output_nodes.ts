@@ -3,7 +3,7 @@
  * @module
  */
 import type { CheckResult } from "../../lib/batch/check.ts";
-import type { MemberLine } from "../../lib/status/read_model.ts";
+import type { MemberInfo } from "../../lib/status/read_model.ts";
 import type { NodeResults } from "../../lib/status/node_results.ts";
 
 /** A check that passed. */
@@ -80,7 +80,9 @@ export function planned(): NodeResults[] {
 export function conditions(): NodeResults[] {
   const disk = { check: "disk", title: "Disk space", description: "Ask the storage team.\nTwice." };
   const planned = (check: string, reason: string): CheckResult => ({
-    ...{ check, outcome: { status: "skipped", reason, planned: true }, durationMs: 0 },
+    check,
+    outcome: { status: "skipped", reason, planned: true },
+    durationMs: 0,
   });
   const results = [
     planned("nginx", "only_if does not hold: role=web"),
@@ -88,11 +90,15 @@ export function conditions(): NodeResults[] {
   ];
   return [
     done("db-1", [...results, {
-      ...{ ...disk, outcome: { status: "warning", reason: "DISK WARNING" }, durationMs: 2 },
+      ...disk,
+      outcome: { status: "warning", reason: "DISK WARNING" },
+      durationMs: 2,
       performance: "/=2643MB;2000;5958;0;5968 'inodes /'=12%",
     }]),
     done("db-2", [...results, {
-      ...{ ...disk, outcome: { status: "pass", reason: "DISK OK" }, durationMs: 2 },
+      ...disk,
+      outcome: { status: "pass", reason: "DISK OK" },
+      durationMs: 2,
     }]),
   ];
 }
@@ -179,7 +185,7 @@ export const REPAIRED: readonly NodeResults[] = [
 ];
 
 /** Five machines, two of which differ, and one that is gone. */
-export function knownMachines(): MemberLine[] {
+export function knownMachines(): MemberInfo[] {
   const common = { os: "debian", os_version: "12", cores: "4", memory: "8G", init: "systemd" };
   const facts = [
     common,
@@ -192,6 +198,9 @@ export function knownMachines(): MemberLine[] {
     name: `web-${index + 1}`,
     address: { host: `10.0.0.${index + 1}`, port: 3505 },
     state: index === 4 ? "failed" : "alive",
-    ...{ tags: {}, facts, runsGossipcheck: true, self: index === 0 },
+    tags: {},
+    facts,
+    runsGossipcheck: true,
+    self: index === 0,
   }));
 }

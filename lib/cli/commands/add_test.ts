@@ -26,7 +26,10 @@ const HOSTS = `file /etc/hosts:
 
 Deno.test("add prints checks that expect the present state", async () => {
   assertEquals(await add("file /etc/hosts"), {
-    ...{ status: 0, stdout: HOSTS, stderr: "", written: "" },
+    status: 0,
+    stdout: HOSTS,
+    stderr: "",
+    written: "",
   });
   const link = await add("file /link -format=json");
   const { "file /link": { filetype, linked_to: target } } = JSON.parse(link.stdout);

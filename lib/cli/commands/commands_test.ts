@@ -12,7 +12,7 @@ import { decodeBody } from "../../batch/body.ts";
 import { parseCheckFile } from "../../checks/parse.ts";
 import type { Order } from "../../batch/order.ts";
 import type { Reply, Request } from "../../api/protocol.ts";
-import type { MemberLine } from "../../status/read_model.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
 import { GossipcheckError, UnreachableError, UsageError } from "../../errors.ts";
 
 const FILE = JSON.stringify({
@@ -311,7 +311,7 @@ Deno.test("members are listed in natural order of their names", async () => {
 });
 
 Deno.test("list-members shows the members that -target and -nodes select", async () => {
-  const members = ["db-09", "db-10", "db-11", "web-1"].map((name): MemberLine => ({
+  const members = ["db-09", "db-10", "db-11", "web-1"].map((name): MemberInfo => ({
     name,
     address: { host: "10.0.0.1", port: 3505 },
     state: name === "db-11" ? "failed" : "alive",

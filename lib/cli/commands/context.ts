@@ -24,7 +24,7 @@ export interface Requester {
 export interface ExtendedFile {
   /** Its content; undefined if there is none. Rejects with `UsageError`. */
   read(path: string): Promise<Uint8Array | undefined>;
-  /** Puts a text after its first bytes, in place of the others. Raises `HostError`. */
+  /** Truncates it to `keptBytes` and appends `text`. Raises `HostError`. */
   extend(path: string, change: { readonly keptBytes: number; readonly text: string }): void;
 }
 

@@ -7,7 +7,7 @@ import type { Reply } from "../../api/protocol.ts";
 import { formatAddress } from "../../address.ts";
 import { formatDuration } from "../../duration.ts";
 import { UnreachableError, UsageError } from "../../errors.ts";
-import type { MemberLine } from "../../status/read_model.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
 import type { CommandContext } from "./context.ts";
 
 /** Why the wait for replies ended. */
@@ -63,8 +63,8 @@ export async function ask<T extends Reply["type"]>(
 }
 
 /** Fetches all members of the cluster, in no order; undefined after Control-C. */
-export async function fetchMembers(context: CommandContext): Promise<MemberLine[] | undefined> {
-  const members: MemberLine[] = [];
+export async function fetchMembers(context: CommandContext): Promise<MemberInfo[] | undefined> {
+  const members: MemberInfo[] = [];
   const end = await follow(context, { type: "members" }, (reply) => {
     if (reply.type === "members") members.push(...reply.members);
   });

@@ -4,7 +4,7 @@ import { settle } from "../../../tests/support/virtual_time.ts";
 import { decodeBody } from "../../batch/body.ts";
 import type { Outcome } from "../../batch/check.ts";
 import type { Reply } from "../../api/protocol.ts";
-import type { BatchState, MemberLine, NodeProgress } from "../../status/read_model.ts";
+import type { BatchState, MemberInfo, NodeProgress } from "../../status/read_model.ts";
 import { UnreachableError, UsageError } from "../../errors.ts";
 
 const ID = "01JA0000000000000000000000";
@@ -24,7 +24,7 @@ function progress(progress: NodeProgress): Reply {
 const MEMBERS = [["ok", "bad", "warned", "unsure"], ["refuses", "away", "late", "busy", "out"]]
   .map((names): Reply => ({ type: "members", members: names.map(member) }));
 
-function member(name: string): MemberLine {
+function member(name: string): MemberInfo {
   const address = { host: "10.0.0.1", port: 1 };
   const tags = { role: name === "bad" ? "db" : "web" };
   return { name, address, state: "alive", self: false, tags, runsGossipcheck: true };

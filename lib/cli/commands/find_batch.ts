@@ -4,7 +4,7 @@
  * @module
  */
 import { type BatchId, ID_CHARACTERS, isBatchId } from "../../batch/id.ts";
-import type { BatchLine } from "../../status/read_model.ts";
+import type { BatchInfo } from "../../status/read_model.ts";
 import { formatAddress } from "../../address.ts";
 import { UsageError } from "../../errors.ts";
 import { CLIENT_FLAGS } from "../client_flags.ts";
@@ -47,7 +47,7 @@ function listedId(
   context: CommandContext,
   typed: string,
   start: string,
-  batches: readonly BatchLine[],
+  batches: readonly BatchInfo[],
 ): BatchId {
   const [found, ...others] = batches.map(({ batchId }) => batchId)
     .filter((id) => id.startsWith(start));

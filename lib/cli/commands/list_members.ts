@@ -4,7 +4,7 @@
  */
 import { isPattern } from "../../batch/node_patterns.ts";
 import { matchesTarget, type Target } from "../../batch/target.ts";
-import type { MemberLine } from "../../status/read_model.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
 import { EXIT_STATUS, UsageError } from "../../errors.ts";
 import { memberRecord } from "../../status/json_records.ts";
 import { compareNames } from "../../status/name_list.ts";
@@ -28,20 +28,20 @@ export function facts(context: CommandContext): Promise<number> {
 }
 
 /** The output of `list-members`. */
-export function membersOutput(members: readonly MemberLine[]): Output {
+export function membersOutput(members: readonly MemberInfo[]): Output {
   const lines = members.map(memberRecord);
   return { text: (options) => membersText(members, options), document: { members: lines }, lines };
 }
 
 /** The output of `facts`, without members that left or have published no facts. */
-export function factsOutput(all: readonly MemberLine[]): Output {
+export function factsOutput(all: readonly MemberInfo[]): Output {
   const members = all.filter(({ state, facts }) => state !== "left" && facts !== undefined);
   return { ...membersOutput(members), text: (options) => factsText(members, options) };
 }
 
 async function showMembers(
   context: CommandContext,
-  outputOf: (members: readonly MemberLine[]) => Output,
+  outputOf: (members: readonly MemberInfo[]) => Output,
 ): Promise<number> {
   const all = await fetchMembers(context);
   if (all === undefined) return EXIT_STATUS.interrupted;
@@ -55,7 +55,7 @@ async function showMembers(
 }
 
 /** Whether a target names a member, as far as the daemon knows its tags and facts. */
-export function isTargeted({ name, tags, facts = {} }: MemberLine, target: Target): boolean {
+export function isTargeted({ name, tags, facts = {} }: MemberInfo, target: Target): boolean {
   return matchesTarget(target, {
     name,
     tags: new Map(Object.entries(tags)),
@@ -64,7 +64,7 @@ export function isTargeted({ name, tags, facts = {} }: MemberLine, target: Targe
 }
 
 /** A mistyped name must not look like an empty cluster. */
-function requireKnownNames({ nodes = [] }: Target, members: readonly MemberLine[]): void {
+function requireKnownNames({ nodes = [] }: Target, members: readonly MemberInfo[]): void {
   const names = new Set(members.map(({ name }) => name));
   const unknown = nodes.find((name) => !isPattern(name) && !names.has(name));
   if (unknown === undefined) return;

@@ -4,7 +4,7 @@
  */
 import { EXIT_STATUS } from "../../errors.ts";
 import { batchRecord } from "../../status/json_records.ts";
-import type { BatchLine } from "../../status/read_model.ts";
+import type { BatchInfo } from "../../status/read_model.ts";
 import { batchesText } from "../../status/text/batches.ts";
 import { type Output, printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";
@@ -28,7 +28,7 @@ export async function results(context: CommandContext): Promise<number> {
 }
 
 /** The output of `results` without an id. `nowMs` is the present Unix time. */
-export function batchesOutput(batches: readonly BatchLine[], nowMs: number): Output {
+export function batchesOutput(batches: readonly BatchInfo[], nowMs: number): Output {
   const lines = batches.map(batchRecord);
   return {
     text: (options) => batchesText(batches, nowMs, options),

@@ -5,7 +5,7 @@
  */
 import { formatAddress } from "../../address.ts";
 import { printable } from "../../printable.ts";
-import type { BatchLine, BatchState, NameConflict } from "../read_model.ts";
+import type { BatchInfo, BatchState, NameConflict } from "../read_model.ts";
 import type { NodeResults } from "../node_results.ts";
 import type { RolloutStanding, SkipReason } from "../../batch/progress.ts";
 import type { Target } from "../../batch/target.ts";
@@ -145,7 +145,7 @@ export function partialLines(
  * 14m` or `finished`. A roll-out or a sample is finished when all reachable members have ended:
  * it does not start a member that returns later.
  */
-export function stateText(batch: BatchLine, { nowMs }: { nowMs: number }): string {
+export function stateText(batch: BatchInfo, { nowMs }: { nowMs: number }): string {
   const { cancelled, rollout, held = false, expiresAtMs, counts } = batch;
   if (cancelled) return "cancelled";
   if (rollout?.stopped === true) return `stopped at stage ${rollout.stage}/${rollout.stages}`;
@@ -166,7 +166,7 @@ export function stateText(batch: BatchLine, { nowMs }: { nowMs: number }): strin
 }
 
 /** Whether members of a batch have neither reported nor skipped it. */
-export function isOpen({ counts }: BatchLine): boolean {
+export function isOpen({ counts }: BatchInfo): boolean {
   return counts !== undefined &&
     counts.answered + counts.skipped + counts.refused < counts.targeted;
 }

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import type { RolloutStanding } from "../../batch/progress.ts";
-import type { BatchLine } from "../read_model.ts";
+import type { BatchInfo } from "../read_model.ts";
 import {
   ageText,
   memberStateName,
@@ -53,7 +53,7 @@ const ANSWERED = { ...COUNTS, targeted: 3, answered: 3 };
 
 Deno.test("the state of a batch is its cancellation, or its stage, or its end, or its expiry", () => {
   const nowMs = 1_000_000;
-  const text = (batch: Partial<BatchLine>) => {
+  const text = (batch: Partial<BatchInfo>) => {
     const line = { batchId: "", issuedAtMs: 0, origin: "a", summary: { type: "keys" } } as const;
     return stateText({ ...line, target: {}, cancelled: false, ...batch }, { nowMs });
   };

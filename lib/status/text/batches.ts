@@ -4,14 +4,14 @@
  */
 import { printable } from "../../printable.ts";
 import { summaryNames } from "../node_results.ts";
-import type { BatchLine } from "../read_model.ts";
+import type { BatchInfo } from "../read_model.ts";
 import { ageText, isOpen, stateText, targetText } from "./batch_status.ts";
 import { printableCell } from "./cell_text.ts";
 import { type Cell, cutHint, table, type TextOptions } from "./table.ts";
 
 /** A row for each batch. `nowMs` is the present Unix time, for their ages. */
 export function batchesText(
-  batches: readonly BatchLine[],
+  batches: readonly BatchInfo[],
   nowMs: number,
   options: TextOptions,
 ): string {
@@ -41,7 +41,7 @@ export function batchesText(
   return table(heads, { rows, ...options }) + cutHint(rows, options);
 }
 
-function checksText({ summary }: BatchLine, options: TextOptions): string {
+function checksText({ summary }: BatchInfo, options: TextOptions): string {
   const isDryRun = summary.type === "checks" && summary.dryRun === true;
   return `${isDryRun ? "dry run: " : ""}${listText(summaryNames(summary), options)}`;
 }

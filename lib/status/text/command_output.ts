@@ -1,6 +1,6 @@
 /**
- * Formats what the commands of checks wrote: each output once with its nodes, and one that differs
- * little from that of most nodes by its differences.
+ * Formats the output of commands: each distinct output once with its nodes, or only its differences
+ * from the most common output if they are few.
  * @module
  */
 import type { CommandOutput } from "../../batch/check.ts";
@@ -16,7 +16,7 @@ interface Group {
   readonly nodes: string[];
 }
 
-/** The outputs by check, that of most nodes first; empty if no check asks for them. */
+/** The outputs by check, the most common one first; empty if no check asks for them. */
 export function commandOutputs(
   nodes: readonly NodeResults[],
   { verbose = false }: { readonly verbose?: boolean },
@@ -50,8 +50,8 @@ function wholeText({ output: { text, droppedBytes }, nodes }: Group): string {
 
 /** The lines that only one of the outputs has; `undefined` if that is not much shorter than the output. */
 function differences({ output, nodes }: Group, most: Group): string | undefined {
-  const [usual, lines] = [most, { output }].map(({ output: { text } }) => new Set(linesOf(text)));
-  if (usual === undefined || lines === undefined) return undefined;
+  const usual = new Set(linesOf(most.output.text));
+  const lines = new Set(linesOf(output.text));
   const changes = [
     ...Array.from(usual.difference(lines), (line) => `- ${line}`),
     ...Array.from(lines.difference(usual), (line) => `+ ${line}`),

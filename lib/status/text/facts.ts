@@ -2,7 +2,7 @@
  * The facts of members as text: each value once, with the members that have it.
  * @module
  */
-import type { MemberLine } from "../read_model.ts";
+import type { MemberInfo } from "../read_model.ts";
 import { FACT_NAMES } from "../../facts.ts";
 import { printableCell } from "./cell_text.ts";
 import { compareNames, describeNames } from "../name_list.ts";
@@ -14,9 +14,9 @@ const NAMES_MAX_COLUMNS = 60;
 
 /**
  * A row for each value of each fact, the most common one first. A fact that no member knows is left
- * out, and so is the list of members if it has all of them.
+ * out, and a value that all members have gets no list of names.
  */
-export function factsText(members: readonly MemberLine[], options: TextOptions): string {
+export function factsText(members: readonly MemberInfo[], options: TextOptions): string {
   if (members.length === 0) return "no facts\n";
   const rows = FACT_NAMES.flatMap((name) => {
     const byValue = Map.groupBy(members, ({ facts }) => facts?.[name] ?? "");
@@ -34,7 +34,7 @@ export function factsText(members: readonly MemberLine[], options: TextOptions):
 }
 
 function nodesText(
-  members: readonly MemberLine[],
+  members: readonly MemberInfo[],
   { terminal, verbose }: TextOptions,
 ): string {
   const names = members.map(({ name }) => name);
@@ -45,7 +45,7 @@ function nodesText(
 }
 
 /** Counts the members, and names those that are not alive, whose facts may be out of date. */
-function aboutText(members: readonly MemberLine[]): string {
+function aboutText(members: readonly MemberInfo[]): string {
   const notAlive = members.filter(({ state }) => state !== "alive").map(({ name }) => name);
   const count = plural(members.length, "member");
   if (notAlive.length === 0) return `${count}\n`;

@@ -4,7 +4,7 @@
  */
 import { formatAddress } from "../../address.ts";
 import { sortNames } from "../name_list.ts";
-import type { MemberLine } from "../read_model.ts";
+import type { MemberInfo } from "../read_model.ts";
 import { printableCell } from "./cell_text.ts";
 import { countIfAny, plural } from "./counts.ts";
 import { type Cell, cutHint, type Style, table, type TextOptions } from "./table.ts";
@@ -14,7 +14,7 @@ const UNKNOWN_VERSION_HINT = "unknown: gossipcheckd 0.1.0 neither publishes nor 
 const HEADS = ["NAME", "ADDRESS", "STATE", "GOSSIPCHECK", "VERSION", "TAGS", ""];
 
 /** A row for each member, and a line that counts them by state. */
-export function membersText(members: readonly MemberLine[], options: TextOptions): string {
+export function membersText(members: readonly MemberInfo[], options: TextOptions): string {
   const whole = { whole: options.terminal !== true || options.verbose === true };
   const rows = members.map((member): Cell[] => [
     { text: printableCell(member.name, whole) },
@@ -46,26 +46,26 @@ export function membersText(members: readonly MemberLine[], options: TextOptions
   ].join("");
 }
 
-function gossipcheckCell({ runsGossipcheck, unsupported }: MemberLine): string {
+function gossipcheckCell({ runsGossipcheck, unsupported }: MemberInfo): string {
   if (unsupported !== undefined) return "unsupported";
   return runsGossipcheck ? "yes" : "no";
 }
 
-function hasUnknownVersion({ runsGossipcheck, version }: MemberLine): boolean {
+function hasUnknownVersion({ runsGossipcheck, version }: MemberInfo): boolean {
   return runsGossipcheck && version === undefined;
 }
 
-function versionCell(member: MemberLine): Cell {
+function versionCell(member: MemberInfo): Cell {
   if (hasUnknownVersion(member)) return { text: "unknown", style: "dim" };
   return { text: printableCell(member.version ?? "") };
 }
 
-function stateCell({ state, degraded, conflict }: MemberLine): Cell {
+function stateCell({ state, degraded, conflict }: MemberInfo): Cell {
   if (conflict !== undefined) {
     const other = formatAddress(conflict);
     return { text: `${state}, name conflict with ${other}`, style: "red" };
   }
-  const styles: Readonly<Record<MemberLine["state"], Style>> = {
+  const styles: Readonly<Record<MemberInfo["state"], Style>> = {
     alive: "green",
     suspect: "yellow",
     failed: "red",

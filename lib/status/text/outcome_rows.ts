@@ -56,7 +56,7 @@ export function outcomeRows(
       const groups = byCheck.get(result.check) ?? new Map<string, Group>();
       byCheck.set(result.check, groups);
       if (isAsPlanned(result) && !options.showPassing) continue;
-      addTo(groups, { node: progress.node, result });
+      addTo(groups, progress.node, result);
     }
   }
   return [...byCheck.values()].flatMap((groups) => rowsOf([...groups.values()], options));
@@ -72,7 +72,8 @@ function isAsPlanned({ outcome, action }: CheckResult): boolean {
 
 function addTo(
   groups: Map<string, Group>,
-  { node, result }: { node: string; result: CheckResult },
+  node: string,
+  result: CheckResult,
 ): void {
   const key = JSON.stringify([result.outcome, result.action?.end]);
   const group = groups.get(key) ?? { result, nodes: [], lastLines: new Set<string>() };

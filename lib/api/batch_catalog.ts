@@ -1,5 +1,5 @@
 /**
- * Converts the state of batches in dissemination to replies of the client protocol.
+ * Builds the read model of batches from the state of dissemination and the journal.
  * @module
  */
 import type { Batch } from "../batch/batch.ts";
@@ -7,7 +7,7 @@ import { type BodySummary, readBody, summaryOf } from "../batch/body.ts";
 import { type BatchId, issueTimeOf } from "../batch/id.ts";
 import { type MemberProgress, owedMembers } from "../batch/progress.ts";
 import { decodeReport } from "../batch/report.ts";
-import type { BatchLine, BatchState } from "../status/read_model.ts";
+import type { BatchInfo, BatchState } from "../status/read_model.ts";
 import { WireError } from "../errors.ts";
 import type { Dissemination } from "../gossip/dissemination.ts";
 import { rolloutStanding, shownProgress } from "../gossip/stages.ts";
@@ -21,50 +21,48 @@ export type BatchLookup = Pick<
   "batches" | "batch" | "isCancelled" | "collections" | "collection"
 >;
 
-/** Options of `BatchLines`. */
-export interface BatchLinesOptions {
+/** Options of `BatchCatalog`. */
+export interface BatchCatalogOptions {
   readonly batches: BatchLookup;
   /** Name of this node. */
   readonly self: () => string;
-  /** What the memory does not hold any more. */
+  /** Batches that were evicted from memory. */
   readonly store: Pick<BatchStore, "origin" | "collection">;
-  /** The members: one that is waited for and not alive counts as unreached. */
+  /** Member states: a member that has not reported and is not alive counts as unreached. */
   readonly peers: Pick<PeerView, "peer">;
   /** Name of the trusted key that signed a batch; undefined without `-trusted-keys`. */
   readonly signerOf: (batch: Batch) => string | undefined;
 }
 
 /** Builds the list of batches and the state of one batch. */
-export class BatchLines {
-  readonly #options: BatchLinesOptions;
+export class BatchCatalog {
+  readonly #options: BatchCatalogOptions;
 
-  /** Reads `batches` at each call. */
-  constructor(options: BatchLinesOptions) {
+  constructor(options: BatchCatalogOptions) {
     this.#options = options;
   }
 
   /**
-   * Lists the newest batches, at most `max`, newest first, and only as many as keep to
-   * `BATCH_LINES_MAX_CHECKS`. At their origin, expired batches are included as long as it has their
-   * results.
+   * Lists at most `max` batches with at most `BATCH_LINES_MAX_CHECKS` checks in all, newest first.
+   * The origin includes expired batches as long as it has their results.
    */
-  newest(max: number): BatchLine[] {
+  newest(max: number): BatchInfo[] {
     const { batches } = this.#options;
     const ids = new Set(batches.batches().map(({ id }) => id));
     for (const { batchId } of batches.collections()) ids.add(batchId);
     // Ids sort by time of issue.
-    const lines: BatchLine[] = [];
+    const listed: BatchInfo[] = [];
     let checks = 0;
     for (const id of [...ids].sort().reverse().slice(0, max)) {
-      const line = this.#line(id);
-      checks += line.summary.type === "checks" ? line.summary.names.length : 0;
+      const info = this.#info(id);
+      checks += info.summary.type === "checks" ? info.summary.names.length : 0;
       if (checks > BATCH_LINES_MAX_CHECKS) break;
-      lines.push(line);
+      listed.push(info);
     }
-    return lines;
+    return listed;
   }
 
-  #line(id: BatchId): BatchLine {
+  #info(id: BatchId): BatchInfo {
     const { batches, self, peers } = this.#options;
     const batch = batches.batch(id);
     const members = batches.collection(id)?.members;
@@ -108,8 +106,8 @@ export class BatchLines {
   }
 
   /**
-   * The node that collects the results, if it is not this one. This one does not know them any more
-   * if they were evicted, or if it lost its state.
+   * The origin of a batch whose results this node does not have. Undefined if this node is the
+   * origin: it has evicted the results, or lost its state.
    */
   #otherOrigin(batchId: BatchId): string | undefined {
     const { batches, store, self } = this.#options;
@@ -120,7 +118,7 @@ export class BatchLines {
   #counts(
     batchId: BatchId,
     members: ReadonlyMap<string, MemberProgress>,
-  ): NonNullable<BatchLine["counts"]> {
+  ): NonNullable<BatchInfo["counts"]> {
     const parts = [...members.values()];
     const inState = (state: MemberProgress["state"]) =>
       parts.filter((part) => part.state === state).length;

@@ -3,9 +3,10 @@ import { UsageError } from "../errors.ts";
 import { CLIENT_FLAGS, flagsOf } from "../cli/client_flags.ts";
 import { checkFlagsOf, type ClientFlagSettings } from "../cli/client_settings.ts";
 import { COMMANDS } from "../cli/command_table.ts";
-import { DAEMON_FLAGS } from "./settings_table.ts";
+import { DAEMON_SETTINGS } from "./settings_table.ts";
 import { integerBetween, LISTEN_ADDRESS } from "./value_kinds.ts";
-import { type CommandLine, type FlagTable, parseFlags, type SettingsOf } from "./flags.ts";
+import { type CommandLine, parseFlags } from "./command_line.ts";
+import type { FlagTable, SettingsOf } from "./flag_table.ts";
 import { commandHelp, flagListMarkdown, programHelp } from "./help.ts";
 
 /** The entry of a flag that no program has. */
@@ -28,7 +29,7 @@ function parsed<T extends FlagTable>(args: readonly string[], flags: T): Command
 }
 
 Deno.test("an entry added to the flags of gossipcheckd appears in settings, help and reference", () => {
-  const flags = { ...DAEMON_FLAGS, "max-retries": MAX_RETRIES } as const satisfies FlagTable;
+  const flags = { ...DAEMON_SETTINGS, "max-retries": MAX_RETRIES } as const satisfies FlagTable;
   const maxRetries: number = parsed([], flags).settings.maxRetries;
   assertEquals(maxRetries, 3);
   const { settings, given } = parsed(["-max-retries", "5", "-no-cli"], flags);

@@ -13,13 +13,13 @@ import {
 import { type BodySummary, encodeBody } from "../batch/body.ts";
 import type { MemberProgress } from "../batch/progress.ts";
 import { encodeReport, type Report } from "../batch/report.ts";
-import type { BatchLine } from "../status/read_model.ts";
+import type { BatchInfo } from "../status/read_model.ts";
 import { BATCH_LINES_MAX_CHECKS, CHECKS_MAX } from "../limits.ts";
 
 const CHECKS: BodySummary = { type: "checks", names: ["a"] };
 const COUNTS = { unreached: 0, owed: 0, skipped: 0, refused: 0 };
 
-async function linesOf({ handler }: HandlerBench): Promise<readonly BatchLine[]> {
+async function linesOf({ handler }: HandlerBench): Promise<readonly BatchInfo[]> {
   const replies = await answerTo(handler, { type: "batches" });
   return replies.flatMap((reply) => reply.type === "batches" ? reply.batches : []);
 }
@@ -100,7 +100,10 @@ Deno.test("batches: the summary of an expired batch comes from the first report 
 Deno.test("batches: fewer are listed if they have very many checks", async () => {
   const bench = new HandlerBench();
   const checks = Array.from({ length: CHECKS_MAX }, (_, index) => ({
-    ...{ name: `c${index}`, type: "file_exists", fields: {}, actionTimeoutMs: 1 },
+    name: `c${index}`,
+    type: "file_exists",
+    fields: {},
+    actionTimeoutMs: 1,
   }));
   const order = { ...ORDER, body: encodeBody({ type: "checks", checks }) };
   const most = BATCH_LINES_MAX_CHECKS / CHECKS_MAX;

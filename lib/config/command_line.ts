@@ -1,0 +1,155 @@
+/**
+ * Parses a command line by a table of flags (`flag_table.ts`).
+ *
+ * The syntax is that of Go's `flag` package: `-bind X`, `-bind=X`, `--bind X` and `--bind=X` mean
+ * the same, a switch takes its value only after `=`, and `--` ends the flags. Unlike in Go, flags
+ * may also follow arguments (see `verbatimAfter` for the exception), and a flag may be given
+ * twice only if it takes a list: the lists add up. `parseArgs` of `@std/cli` does not fit: it
+ * takes `-bind` for four flags of one letter, refuses a value that begins with a dash, and reads
+ * `--no-cli=true` as a value of `cli`.
+ * @module
+ */
+import { UsageError } from "../errors.ts";
+import { nearWord } from "../near_word.ts";
+import {
+  type FlagTable,
+  type FlagTexts,
+  isOn,
+  resolveSettings,
+  type SettingsOf,
+} from "./flag_table.ts";
+
+/** A parsed command line. */
+export interface CommandLine<T extends FlagTable> {
+  /** Always absent: the command line does not ask for help. */
+  readonly request?: undefined;
+  readonly settings: SettingsOf<T>;
+  /** The flags that were given. */
+  readonly given: ReadonlySet<keyof T>;
+  /** The arguments that are not flags, in order. */
+  readonly positional: readonly string[];
+}
+
+/**
+ * A command line that asks for help or the version; the values of its other flags are not parsed.
+ */
+export interface TextRequest {
+  readonly request: "help" | "version";
+  /** The arguments that are not flags, in order. */
+  readonly positional: readonly string[];
+}
+
+/** Options of `parseFlags`. */
+export interface CommandLineOptions {
+  /**
+   * A command whose arguments are another program's command line, such as `run`: flags end at its
+   * first argument.
+   */
+  readonly verbatimAfter?: string;
+}
+
+/** The flags that every program has. */
+const BUILT_IN: readonly string[] = ["h", "help", "version"];
+
+/**
+ * Parses a command line. Raises `UsageError`, one line that names the flag: an unknown one (with
+ * the nearest known one), one without its value, one with a bad value, or one that was given twice
+ * and takes no list.
+ */
+export function parseFlags<T extends FlagTable>(
+  args: readonly string[],
+  flags: T,
+  options: CommandLineOptions = {},
+): CommandLine<T> | TextRequest {
+  const { texts, positional } = splitArguments(args, flags, options);
+  const request = BUILT_IN.find((name) => texts.get(name)?.some((text) => isOn(name, text)));
+  if (request !== undefined) {
+    return { request: request === "version" ? "version" : "help", positional };
+  }
+  const given = Object.keys(flags).filter((name) => texts.has(name));
+  return { settings: resolveSettings(flags, texts), given: new Set(given), positional };
+}
+
+/** The first argument that is not a flag. Raises `UsageError` as `parseFlags` does. */
+export function firstArgument(args: readonly string[], flags: FlagTable): string | undefined {
+  for (const part of partsOf(args, flags)) if ("argument" in part) return part.argument;
+  return undefined;
+}
+
+/** The texts of each flag that was given, by name, and the arguments that are not flags. */
+interface SplitArguments {
+  readonly texts: FlagTexts;
+  readonly positional: readonly string[];
+}
+
+function splitArguments(
+  args: readonly string[],
+  flags: FlagTable,
+  options: CommandLineOptions,
+): SplitArguments {
+  const texts = new Map<string, string[]>();
+  const positional: string[] = [];
+  for (const part of partsOf(args, flags, options)) {
+    if ("argument" in part) positional.push(part.argument);
+    else texts.set(part.flag, [...texts.get(part.flag) ?? [], part.text]);
+  }
+  return { texts, positional };
+}
+
+/** A flag with its text, or another argument. */
+type Part =
+  | { readonly flag: string; readonly text: string }
+  | { readonly argument: string };
+
+function* partsOf(
+  args: readonly string[],
+  flags: FlagTable,
+  { verbatimAfter }: CommandLineOptions = {},
+): Generator<Part> {
+  let hasFlags = true;
+  let first: string | undefined;
+  for (let index = 0; index < args.length; index++) {
+    const argument = args[index] ?? "";
+    if (hasFlags && argument === "--") {
+      hasFlags = false;
+      continue;
+    }
+    if (!hasFlags || argument === "-" || !argument.startsWith("-")) {
+      if (first !== undefined && first === verbatimAfter) hasFlags = false;
+      first ??= argument;
+      yield { argument };
+      continue;
+    }
+    const [, name, value] = /^--?([^=-][^=]*)(?:=(.*))?$/s.exec(argument) ?? [];
+    if (name === undefined) {
+      throw new UsageError(`bad flag ${JSON.stringify(argument)}: expected -name or -name=value`);
+    }
+    if (!isKnown(name, flags)) throw unknownFlag(name, flags);
+    const flag = Object.hasOwn(flags, name) ? flags[name] : undefined;
+    if (value !== undefined) yield { flag: name, text: value };
+    else if (flag === undefined || !("value" in flag)) yield { flag: name, text: "true" };
+    else {
+      const next = args[++index];
+      // A value may begin with a dash ("-file -"), but a known flag was meant as that flag.
+      if (next === undefined || next === "--" || isKnown(nameIn(next), flags)) {
+        throw new UsageError(`flag -${name} needs a value: -${name} ${flag.value.placeholder}`);
+      }
+      yield { flag: name, text: next };
+    }
+  }
+}
+
+/** The name of the flag that an argument spells; another text if it spells none. */
+function nameIn(argument: string): string {
+  return /^--?([^=]+)/s.exec(argument)?.[1] ?? "";
+}
+
+function isKnown(name: string, flags: FlagTable): boolean {
+  return Object.hasOwn(flags, name) || BUILT_IN.includes(name);
+}
+
+function unknownFlag(name: string, flags: FlagTable): UsageError {
+  const nearest = nearWord(name, [...Object.keys(flags), "help", "version"]);
+  const hint = nearest === undefined ? "-help shows all" : `the nearest known one is -${nearest}`;
+  return new UsageError(`unknown flag -${name}: ${hint}`);
+}
