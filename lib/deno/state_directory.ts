@@ -8,7 +8,7 @@ import { unexpandedPart } from "../paths.ts";
 import type { NodeDirectories, NodeDirectory } from "../runtime.ts";
 import { exists } from "./exists.ts";
 import { directoryFault, pathFault } from "./own_files.ts";
-import { SqliteStore } from "./store.ts";
+import { SqliteStore, type SqliteStoreOptions } from "./store.ts";
 import { writeAll } from "./write_all.ts";
 
 /** File name of the database. */
@@ -66,7 +66,7 @@ export function nodeDirectory({ root, name }: { root: string; name: string }): s
  * `StoreError`, also if other users could have changed the state.
  */
 export function openNodeStore(
-  { root, name, schema }: { root: string; name: string; schema: readonly string[] },
+  { root, name, ...options }: { root: string; name: string } & Omit<SqliteStoreOptions, "path">,
 ): SqliteStore {
   const directory = nodeDirectory({ root, name });
   const path = join(directory, DATABASE);
@@ -78,7 +78,7 @@ export function openNodeStore(
   attempt(`state database ${path} cannot be written`, () => {
     Deno.openSync(path, { write: true, create: true, mode: 0o600 }).close();
   });
-  return new SqliteStore({ path, schema });
+  return new SqliteStore({ ...options, path });
 }
 
 /** The directories of the nodes below one state directory. */

@@ -29,12 +29,17 @@ const CACHE_KIB = 256;
 /** Space for essential writes on a full disk: the ends of some hundred actions. */
 const RESERVE_BYTES = 4 * 1024 * 1024;
 
+/** Offset of `user_version` in a database file (SQLite's "Database File Format", section 1.3). */
+const USER_VERSION_OFFSET = 60;
+
 /** Options of a `SqliteStore`. */
 export interface SqliteStoreOptions {
   /** Path of the database, whose directory must exist; `:memory:` for a database in memory. */
   readonly path: string;
-  /** Idempotent statements that create the tables; run each time that the database is opened. */
+  /** Statements that create the tables; run only in a database that has none. */
   readonly schema: readonly string[];
+  /** A database with a higher `user_version` is refused and left unchanged. Default: no maximum. */
+  readonly maxLayout?: number;
   /**
    * Time without a commit after which a large log is emptied: while that is done commits wait, and
    * would be lost if the process were killed.
@@ -96,13 +101,18 @@ export class SqliteStore implements Store {
   constructor(options: SqliteStoreOptions) {
     this.#path = options.path;
     this.#emptyAfterMs = options.emptyAfterMs ?? EMPTY_AFTER_MS;
+    const isFile = options.path !== ":memory:";
     let database: DatabaseSync | undefined;
-    if (options.path !== ":memory:") {
-      this.#reserve = new SpaceReserve({ path: `${options.path}-reserve`, bytes: RESERVE_BYTES });
-    }
     try {
+      // Before SQLite opens it: to close a database copies its log into it.
+      if (isFile) mustBeKnown(layoutInHeader(options.path), options);
       database = new DatabaseSync(options.path);
       database.exec("PRAGMA locking_mode=EXCLUSIVE");
+      // The log may hold a later layout than the header. This read also takes the lock.
+      mustBeKnown(Number(database.prepare("PRAGMA user_version").get()?.user_version), options);
+      if (isFile) {
+        this.#reserve = new SpaceReserve({ path: `${options.path}-reserve`, bytes: RESERVE_BYTES });
+      }
       database.exec("PRAGMA journal_mode=WAL");
       database.exec("PRAGMA synchronous=FULL");
       database.exec(`PRAGMA cache_size=-${CACHE_KIB}`);
@@ -110,9 +120,12 @@ export class SqliteStore implements Store {
       const result = check === undefined ? "no result" : Object.values(check)[0];
       if (result !== "ok") throw new Error(`database disk image is malformed: ${result}`);
       database.exec("BEGIN IMMEDIATE");
-      for (const statement of options.schema) database.exec(statement);
+      const isNew = database.prepare("SELECT 1 FROM sqlite_schema").get() === undefined;
+      for (const statement of isNew ? options.schema : []) database.exec(statement);
       database.exec("COMMIT");
-      if (options.path !== ":memory:") {
+      // Shows the layout in the header.
+      if (isNew) database.exec("PRAGMA wal_checkpoint(TRUNCATE)");
+      if (isFile) {
         this.#files = (options.openFiles ?? ((path) => new WalFiles(path)))(options.path);
       }
     } catch (cause) {
@@ -320,6 +333,27 @@ export class SqliteStore implements Store {
       throw storeError(this.#path, { cause });
     }
   }
+}
+
+/** The `user_version` in the header of a database file; 0 if there is none. */
+function layoutInHeader(path: string): number {
+  const header = new Uint8Array(USER_VERSION_OFFSET + 4);
+  try {
+    using file = Deno.openSync(path);
+    file.readSync(header);
+  } catch {
+    // SQLite creates the file, or says why it cannot open it.
+  }
+  const isDatabase = new TextDecoder().decode(header).startsWith("SQLite format 3\0");
+  return isDatabase ? new DataView(header.buffer).getInt32(USER_VERSION_OFFSET) : 0;
+}
+
+function mustBeKnown(layout: number, { maxLayout = Infinity }: SqliteStoreOptions): void {
+  if (layout <= maxLayout) return;
+  throw new Error(
+    `a later version wrote it (layout ${layout}; this version reads up to ${maxLayout}); install ` +
+      "that version again, or move the directory away: batches that have not expired may then run again",
+  );
 }
 
 /** Adds advice to the known errors of SQLite, which can be distinguished only by their text. */

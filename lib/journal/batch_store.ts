@@ -75,7 +75,6 @@ export class MemoryBatchStore implements BatchStore {
   readonly #reports = new Map<BatchId, { readonly report: Uint8Array; readonly origin: string }>();
   #bytes = 0;
 
-  /** Starts without reports. */
   constructor(options: { readonly timers: Timers }) {
     this.#timers = new TimerSet(options.timers);
   }

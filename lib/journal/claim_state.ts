@@ -43,12 +43,13 @@ export class StateClaim {
   /** Nodes of this machine that do not run: what they ran does not run here again. */
   readonly #dormant: string[] = [];
 
-  /** Changes nothing yet. */
   constructor(options: StateClaimOptions) {
     const { name, place, machine } = options;
     this.#options = options;
     this.#identity = {
-      ...{ name, listen: formatAddress(place.listen), address: formatAddress(place.address) },
+      name,
+      listen: formatAddress(place.listen),
+      address: formatAddress(place.address),
       ...machine,
       formerNames: [],
     };
@@ -139,7 +140,9 @@ export class StateClaim {
 
 /** Runs `use` on the store of a node; `undefined` if it cannot be opened. */
 function withStore<T>(
-  ...[open, name, use]: [(name: string) => Store, string, (store: Store) => T]
+  open: (name: string) => Store,
+  name: string,
+  use: (store: Store) => T,
 ): T | undefined {
   let store: Store | undefined;
   try {

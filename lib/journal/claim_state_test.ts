@@ -6,7 +6,6 @@ import type { Machine, NodeDirectories, NodeDirectory } from "../runtime.ts";
 import { StateClaim } from "./claim_state.ts";
 import { formatIdentity, type NodeIdentity, parseIdentity } from "./node_identity.ts";
 import { JOURNAL_SCHEMA } from "./schema.ts";
-import { KNOWN_MEMBERS_SCHEMA } from "./known_members.ts";
 
 const HERE = { host: "10.0.0.1", port: 3505 };
 const MACHINE: Machine = { machineId: "a", hardwareId: "b", bootId: "c" };
@@ -46,7 +45,7 @@ class Directories implements NodeDirectories, Disposable {
   open(name: string) {
     if (this.locked.has(name)) throw new StoreError("is locked");
     if (!this.found.has(name)) this.found.set(name, { inode: 7, disk: new MemoryDisk() });
-    const schema = [...JOURNAL_SCHEMA, ...KNOWN_MEMBERS_SCHEMA];
+    const schema = JOURNAL_SCHEMA;
     return this.found.get(name)!.disk.open(schema, new VirtualTime());
   }
   identity(name: string): NodeIdentity {

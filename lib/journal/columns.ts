@@ -40,7 +40,9 @@ export function progressOf(row: Record<string, StoreValue>): MemberProgress {
   switch (row.state) {
     case "done":
       return {
-        ...{ state: "done", passed: row.passed === 1, report: bytesOf(row.report) },
+        state: "done",
+        passed: row.passed === 1,
+        report: bytesOf(row.report),
         ...(row.detail === PROVISIONAL && { provisional: true }),
       };
     case "unreached":

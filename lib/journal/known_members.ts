@@ -11,19 +11,12 @@ import { bytesOf, numberOf, textOf } from "./columns.ts";
 import { TimerSet } from "../timer_set.ts";
 import type { RunningTime } from "./running_time.ts";
 
-/** Idempotent statements that create the table; its times are running times of the node. */
-export const KNOWN_MEMBERS_SCHEMA: readonly string[] = [
-  `CREATE TABLE IF NOT EXISTS known_member (
-     name TEXT PRIMARY KEY, host TEXT NOT NULL, port INTEGER NOT NULL, meta BLOB NOT NULL,
-     failed_ms INTEGER, has_left INTEGER NOT NULL, removed_ms INTEGER)`,
-];
-
 /** Changes within this time are written together: when a large cluster starts there are many. */
 const WRITE_DELAY_MS = 200;
 
 /** Options of `KnownMembers`. */
 export interface KnownMembersOptions {
-  /** Opened with `KNOWN_MEMBERS_SCHEMA`. Closed by the caller. */
+  /** Opened with `JOURNAL_SCHEMA`. Closed by the caller. */
   readonly store: Store;
   /** Measures how long ago a member failed or was removed, whatever the wall clock does. */
   readonly runningTime: Pick<RunningTime, "nowMs" | "save">;
@@ -203,8 +196,13 @@ export class KnownMembers {
     const { address: { host, port }, meta, failedMs, left, removedMs } = known;
     store.run(
       "INSERT OR REPLACE INTO known_member VALUES (?, ?, ?, ?, ?, ?, ?)",
-      ...[name, host, port, meta],
-      ...[failedMs ?? null, Number(left), removedMs ?? null],
+      name,
+      host,
+      port,
+      meta,
+      failedMs ?? null,
+      Number(left),
+      removedMs ?? null,
     );
   }
 }

@@ -3,7 +3,8 @@ import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
 import { SqliteStore } from "../deno/store.ts";
 import { KNOWN_MEMBERS_KEEP_MS, KNOWN_MEMBERS_MAX } from "../limits.ts";
 import type { Member } from "../swim/types.ts";
-import { KNOWN_MEMBERS_SCHEMA, KnownMembers } from "./known_members.ts";
+import { KnownMembers } from "./known_members.ts";
+import { JOURNAL_SCHEMA } from "./schema.ts";
 
 function member(name: string, host = "192.0.2.1"): Member {
   return {
@@ -19,7 +20,7 @@ function member(name: string, host = "192.0.2.1"): Member {
 
 /** A store for one node after the other. */
 class Disk {
-  readonly store = new SqliteStore({ path: ":memory:", schema: KNOWN_MEMBERS_SCHEMA });
+  readonly store = new SqliteStore({ path: ":memory:", schema: JOURNAL_SCHEMA });
   readonly #runningTime = { nowMs: () => this.runningMs, save: () => {} };
   readonly time = new VirtualTime();
   runningMs = 1_000_000_000;

@@ -102,7 +102,10 @@ function identityOf(value: unknown): NodeIdentity | undefined {
     return typeof id === "string" ? [[key, id]] : [];
   });
   return {
-    ...{ name, listen, address, formerNames: formerNames.slice(-FORMER_NAMES_MAX).map(former) },
+    name,
+    listen,
+    address,
+    formerNames: formerNames.slice(-FORMER_NAMES_MAX).map(former),
     ...(isCount(inode) ? { inode } : {}),
     ...Object.fromEntries(ids) as Machine,
   };

@@ -11,8 +11,9 @@ import type { FormerName } from "./node_identity.ts";
 import { type BatchStore, MemoryBatchStore } from "./batch_store.ts";
 import type { ResumableRun } from "./interrupted.ts";
 import { type EndActions, Journal } from "./journal.ts";
-import { JOURNAL_SCHEMA } from "./schema.ts";
-import { KNOWN_MEMBERS_SCHEMA, KnownMembers } from "./known_members.ts";
+import { KnownMembers } from "./known_members.ts";
+import { migrate } from "./migrations/migrate.ts";
+import { JOURNAL_SCHEMA, LAYOUT_VERSION } from "./schema.ts";
 
 /** The state of one node. */
 export interface NodeState {
@@ -42,10 +43,13 @@ export interface StateRuntime {
   /** For write errors. */
   readonly log: Log;
   /**
-   * Opens and locks the durable store of the node `name`, and creates its tables by `schema`;
-   * undefined without a state directory. Raises `StoreError`.
+   * Opens and locks the durable store of the node `name`, and creates the tables of a new one by
+   * `schema`; undefined without a state directory. Raises `StoreError`, also if its layout is later
+   * than `maxLayout`.
    */
-  readonly openStore: (options: { name: string; schema: readonly string[] }) => Store | undefined;
+  readonly openStore: (
+    options: { name: string; schema: readonly string[]; maxLayout?: number },
+  ) => Store | undefined;
   /** The directories of all nodes of this machine; undefined without a state directory. */
   readonly nodeDirectories?: NodeDirectories | undefined;
   /** This machine. Default: nothing is known of it. */
@@ -66,22 +70,15 @@ export interface OpenStateOptions {
   readonly runtime: StateRuntime;
 }
 
-/** Version of the tables, in SQLite's `user_version`. */
-const LAYOUT_VERSION = 6;
-
-/** The tables of all that a node keeps. */
-const SCHEMA: readonly string[] = [...JOURNAL_SCHEMA, ...KNOWN_MEMBERS_SCHEMA];
-
 /**
  * Opens the state of a node: in the store, or in memory without a state directory. Raises
  * `StoreError`, `IdentityError` and `UsageError`; nothing is then left open.
  */
 export function openState(options: OpenStateOptions): NodeState {
   const { name, runtime } = options;
-  const schema = SCHEMA;
   const claim = claimOf(options);
   claim?.prepare();
-  const store = runtime.openStore({ name, schema });
+  const store = runtime.openStore({ name, schema: JOURNAL_SCHEMA, maxLayout: LAYOUT_VERSION });
   if (store === undefined) {
     runtime.log.write(
       "warn",
@@ -93,7 +90,11 @@ export function openState(options: OpenStateOptions): NodeState {
     return { batches, formerNames: [], close: () => Promise.resolve(batches.close()) };
   }
   try {
-    checkLayout(store);
+    const from = migrate(store);
+    if (from !== LAYOUT_VERSION) {
+      const text = "migrated the state of an earlier version, which cannot open it any more";
+      runtime.log.write("info", "state_migrated", text, { from, to: LAYOUT_VERSION });
+    }
     const wallMs = runtime.clock.wallMs();
     const formerNames = claim?.complete(store, { wallMs }) ?? [];
     const names = [name, ...formerNames.map((former) => former.name)];
@@ -114,8 +115,9 @@ export function openState(options: OpenStateOptions): NodeState {
 function claimOf({ name, place, runtime }: OpenStateOptions): StateClaim | undefined {
   const { nodeDirectories: directories, machine = {}, log } = runtime;
   if (place === undefined || directories === undefined) return undefined;
+  // The stores of other nodes are not migrated: the claim reads only the ids of their batches.
   const openStore = (node: string): Store => {
-    const store = runtime.openStore({ name: node, schema: SCHEMA });
+    const store = runtime.openStore({ name: node, schema: JOURNAL_SCHEMA });
     if (store === undefined) throw new StoreError("there is no state directory");
     return store;
   };
@@ -140,10 +142,8 @@ function stateIn(
   const { clock, timers, log } = runtime;
   const journal = new Journal({ store, clock, timers, log, endActions });
   const restored = [journal.restored()];
-  const known = new KnownMembers({
-    ...{ store, runningTime: journal.runningTime, timers, log },
-    self: name,
-  });
+  const { runningTime } = journal;
+  const known = new KnownMembers({ store, runningTime, timers, log, self: name });
   if (journal.interrupted > 0) {
     log.write(
       "warn",
@@ -160,13 +160,4 @@ function stateIn(
   };
   const takeRestored = () => restored.pop();
   return { batches: journal, takeRestored, resumable: journal.resumable, known, close };
-}
-
-function checkLayout(store: Store): void {
-  const version = store.query("PRAGMA user_version")[0]?.user_version;
-  if (version === LAYOUT_VERSION) return;
-  if (version !== 0) {
-    throw new WireError("bad_version", `layout version ${version}, expected ${LAYOUT_VERSION}`);
-  }
-  store.transaction(() => store.run(`PRAGMA user_version = ${LAYOUT_VERSION}`));
 }

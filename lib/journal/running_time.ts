@@ -7,11 +7,6 @@
 import type { Clock, Store } from "../runtime.ts";
 import { numberOf } from "./columns.ts";
 
-/** Idempotent statements that create the table, which has one row. */
-export const RUNNING_TIME_SCHEMA: readonly string[] = [
-  `CREATE TABLE IF NOT EXISTS node_time (id INTEGER PRIMARY KEY, ms INTEGER NOT NULL)`,
-];
-
 /** The running time of one node. */
 export class RunningTime {
   readonly #store: Store;

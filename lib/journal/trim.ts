@@ -47,7 +47,6 @@ export class JournalTrimmer {
   #batches = 0;
   #bytes = 0;
 
-  /** Deletes nothing before `accepted` or `trim`. */
   constructor(options: {
     readonly store: Store;
     readonly runningTime: Pick<RunningTime, "nowMs">;
