@@ -1,0 +1,180 @@
+/**
+ * One session of an operator gives the same exit statuses, outcomes and JSON fields with each release
+ * as with this version, and with the client of one and the daemon of the other.
+ */
+import { assert, assertEquals } from "@std/assert";
+import { eventually, runCommand } from "../support/process.ts";
+import { Fleet, PATIENT } from "./fleet.ts";
+import { CURRENT, helpOf, type Programs, testEachRelease, testLastRelease } from "./programs.ts";
+import { anonymous, assertStillStated, parseOutput, statementsOf } from "./statements.ts";
+
+/** What each command of a session stated, by the name of the step. */
+type Transcript = ReadonlyMap<string, readonly string[]>;
+
+/** The versions of a session. It uses only the commands and flags that `release` has. */
+interface Cast {
+  readonly release: Programs;
+  readonly client: Programs;
+  readonly daemon: Programs;
+}
+
+/** The sessions of each release with itself, which several tests compare with. */
+const ORIGINALS = new Map<string, Promise<Transcript>>();
+
+testEachRelease(
+  "commands of %s give the same exit statuses, outcomes and JSON fields",
+  (release, test) => compare({ release, client: CURRENT, daemon: CURRENT }, test),
+);
+
+testLastRelease(
+  "the client of %s works with this daemon",
+  (release, test) => compare({ release, client: release, daemon: CURRENT }, test),
+);
+
+testLastRelease(
+  "this client works with the daemon of %s",
+  (release, test) => compare({ release, client: CURRENT, daemon: release }, test),
+);
+
+async function compare(cast: Cast, test: Deno.TestContext): Promise<void> {
+  const { release, release: { version } } = cast;
+  if (!ORIGINALS.has(version)) {
+    ORIGINALS.set(version, session({ release, client: release, daemon: release }));
+  }
+  const original = await ORIGINALS.get(version)!;
+  const transcript = await session(cast);
+  assert(original.size > 20, "the help of the release was not understood");
+  for (const [subject, before] of original) {
+    const after = transcript.get(subject) ?? [];
+    await test.step(subject, () => assertStillStated({ version, subject, before, after }));
+  }
+}
+
+/** Runs commands as an operator does, and records what they state. */
+class Operator {
+  readonly transcript = new Map<string, readonly string[]>();
+  readonly #fleet: Fleet;
+  readonly #client: Programs;
+  readonly #known: ReadonlySet<string>;
+
+  constructor(fleet: Fleet, client: Programs, known: ReadonlySet<string>) {
+    this.#fleet = fleet;
+    this.#client = client;
+    this.#known = known;
+  }
+
+  /**
+   * Runs a command, which is the first of `args`, unless the release lacks it or one of the flags.
+   * `random`: which node or key has which part differs from run to run.
+   */
+  async run(
+    subject: string,
+    args: readonly string[],
+    { node = "a", format = "json", random = false } = {},
+  ): Promise<string> {
+    const flags = args.filter((word) => word.startsWith("-")).map((word) => word.split("=")[0]!);
+    if (![args[0]!, ...flags].every((word) => this.#known.has(word))) return "";
+    const all = [`-output=${format}`, ...args];
+    const { code, stdout } = node === "none"
+      ? await runCommand(this.#client.command("gcheck", all))
+      : await this.#fleet.gcheck(node, all, this.#client);
+    const document = parseOutput(stdout, format);
+    const stated = statementsOf({ exit: code, output: document });
+    const varies = (text: string) => /\.(node|check) =/.test(text);
+    this.transcript.set(subject, random ? anonymous(stated).filter((it) => !varies(it)) : stated);
+    return Object(document).batch ?? "";
+  }
+}
+
+async function session({ release, client, daemon }: Cast): Promise<Transcript> {
+  const { commands, flags } = await helpOf(release, "gcheck");
+  await using fleet = await Fleet.create(client, { signed: true });
+  await fleet.add("a", daemon, { role: "web", zone: "1" });
+  await fleet.add("b", daemon, { role: "db" });
+  await fleet.converged();
+  const operator = new Operator(fleet, client, new Set([...commands, ...flags.keys()]));
+  await withoutDaemon(fleet, operator);
+  await batches(fleet, operator);
+  await cancellation(fleet, operator);
+  await keysAndMembers(fleet, operator);
+  const audit = Deno.readTextFileSync(fleet.statePath("a", "audit.log"));
+  const varying = /\.(when|batch|command|reason)$/;
+  const records = (parseOutput(audit, "jsonl") as { event: string }[])
+    .flatMap((record) => statementsOf({ [record.event]: record }, varying));
+  return operator.transcript.set("audit log", records.filter((text) => !text.includes("checks[]")));
+}
+
+function mixedFile(fleet: Fleet): string {
+  const variables = 'echo "$GOSSIPCHECK_NODE $GOSSIPCHECK_CHECK ${#GOSSIPCHECK_BATCH}"; ' +
+    'test -n "$GOSSIPCHECK_MESSAGE" && exit 3';
+  const never = { type: "file_exists", path: fleet.path("never") };
+  return fleet.file("mixed", {
+    passes: { type: "file_contains", path: "/etc/passwd", check: "root" },
+    no_process: { type: "process_running", path: "/no/such/program" },
+    variables: { ...never, action: variables },
+    signaled: { ...never, action: "kill -s KILL $$" },
+    timed_out: { ...never, action: "sleep 60", action_timeout: "100ms" },
+  });
+}
+
+async function withoutDaemon(fleet: Fleet, operator: Operator): Promise<void> {
+  const local = { node: "none" };
+  const good = mixedFile(fleet);
+  const bad = fleet.file("bad", { bad: { type: "file_exists", pth: "/" } });
+  await operator.run("validate", ["validate", good], local);
+  await operator.run("validate a bad file", ["validate", bad], local);
+  await operator.run("validate as lines", ["validate", bad], { ...local, format: "jsonl" });
+  await operator.run("local-check", ["local-check", good], local);
+  await operator.run("keygen", ["keygen"], local);
+  const out = `-out=${fleet.path("bob.key")}`;
+  await operator.run("keygen -sign", ["keygen", "-sign", "-name=bob", out], local);
+}
+
+async function batches(fleet: Fleet, operator: Operator): Promise<void> {
+  const check = ["check", ...fleet.signing, PATIENT];
+  const mixed = mixedFile(fleet);
+  const there = fleet.file("there", { there: { type: "file_exists", path: "/" } });
+  const absent = fleet.file("absent", { absent: { type: "file_exists", path: "/no/such/file" } });
+  const id = await operator.run("check", [...check, mixed]);
+  await operator.run("check as lines", [...check, mixed], { format: "jsonl" });
+  await operator.run("results ID", ["results", id]);
+  await operator.run("results ID, not at the origin", ["results", id], { node: "b" });
+  await operator.run("check -target", [...check, there, "-target=role=web,zone!=2", "-nodes=*"]);
+  await operator.run("check -expires never", [...check, there, "-expires=never", "-nodes=b"]);
+  await operator.run("check -limit", [...check, there, "-limit=50%"], { random: true });
+  const stages = ["-batch-size=1", "-max-failures=0"];
+  await operator.run("check -batch-size", [...check, absent, ...stages], { random: true });
+  await operator.run("check, not signed", ["check", there]);
+  await operator.run("check of an unknown node", [...check, there, "-nodes=nobody"]);
+  await operator.run("check -dry-run", [...check, mixed, "-dry-run"]);
+  await operator.run("check -failed-of", [...check, there, `-failed-of=${id}`, "-strict"]);
+  await operator.run("run", ["run", ...fleet.signing, PATIENT, "echo", "hello"]);
+  await operator.run("results", ["results"]);
+}
+
+async function cancellation(fleet: Fleet, operator: Operator): Promise<void> {
+  const held = fleet.repair("held", { held: true });
+  const id = await operator.run("check -no-wait", ["check", ...fleet.signing, held, "-no-wait"]);
+  await fleet.ran("held", ["a", "b"]);
+  await operator.run("results of a running batch", ["results", id]);
+  await operator.run("cancel", ["cancel", id]);
+  await fleet.results("a", id, { a: "fail aborted", b: "fail aborted" });
+  await operator.run("results of a cancelled batch", ["results", id]);
+}
+
+async function keysAndMembers(fleet: Fleet, operator: Operator): Promise<void> {
+  const keys = [...fleet.signing, PATIENT];
+  const key = `-key-file=${fleet.path("cluster.key")}`;
+  await operator.run("keys use", ["keys", "use", key, ...keys]);
+  await operator.run("keys list", ["keys", "list", ...keys], { random: true });
+  const token = `-token-file=${fleet.statePath("a", "token")}`;
+  await operator.run("list-members", ["list-members", token]);
+  await operator.run("facts", ["facts"], { format: "jsonl" });
+  await operator.run("a wrong token", ["list-members", token], { node: "b" });
+  await fleet.node("b").leave();
+  await eventually(async () =>
+    assertEquals((await fleet.node("a").members()).get("b")?.state, "left")
+  );
+  const there = fleet.file("there", { there: { type: "file_exists", path: "/" } });
+  await operator.run("check of a node that left", ["check", there, "-nodes=b", ...keys]);
+}

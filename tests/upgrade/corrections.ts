@@ -1,0 +1,38 @@
+/**
+ * The wrong results of releases that were corrected since. Any other difference fails the tests.
+ * @module
+ */
+
+/** A result of a release that this version does not give, on purpose. */
+export interface Correction {
+  /** The release that gave it. */
+  readonly version: string;
+  /** Matches the command or check file, as a failing test names it. */
+  readonly subject: RegExp;
+  /** Matches the statements (`statements.ts`) that need not hold any more. */
+  readonly statement: RegExp;
+  /** Why the result was wrong. */
+  readonly reason: string;
+}
+
+/** All corrections. */
+export const CORRECTIONS: readonly Correction[] = [
+  {
+    version: "07511d8",
+    subject: /^results ID, not at the origin$/,
+    statement: /\.exit(_status)? = /,
+    reason: "A node that is not the origin gave the verdict on its own part as that of the batch.",
+  },
+  {
+    version: "07511d8",
+    subject: /^check of a node that left$/,
+    statement: /^\.(exit = 2|output = null)$/,
+    reason: "A member that left is unreached, as the help of -nodes said; it is no wrong usage.",
+  },
+  {
+    version: "07511d8",
+    subject: /^audit log$/,
+    statement: /^\.batch_taken/,
+    reason: "No wrong result, but 0.1.0 named the event batch_accepted, and a line has one name.",
+  },
+];

@@ -1,0 +1,187 @@
+/**
+ * A test cluster with a cluster key, whose nodes and clients each run a version of their own.
+ * @module
+ */
+import { assertEquals } from "@std/assert";
+import { PATIENCE_MS, TestCluster } from "../support/cluster.ts";
+import type { GossipcheckNode } from "../support/gossipcheck_node.ts";
+import { type CommandResult, eventually, mustRun, runCommand } from "../support/process.ts";
+import { type Programs, running } from "./programs.ts";
+
+/** The flag that lets `gcheck` wait as long as the tests do. */
+export const PATIENT = `-timeout=${PATIENCE_MS}ms`;
+
+/** Nodes by name, each with its own keyring file and state directory. */
+export class Fleet implements AsyncDisposable {
+  readonly #cluster = new TestCluster({ flags: ["-advertise-interval=1s"] });
+  readonly #programs = new Map<string, Programs>();
+  readonly #flags: string[] = [];
+  /** The flags with which `gcheck` signs; none if the nodes ask for no signature. */
+  readonly signing: string[] = [];
+
+  /** Makes the keys with the client of `programs`; `signed`: nodes run only signed batches. */
+  static async create(programs: Programs, { signed = false } = {}): Promise<Fleet> {
+    await using starting = new AsyncDisposableStack();
+    const fleet = starting.use(new Fleet());
+    const keygen = (...args: string[]) => mustRun(programs.command("gcheck", ["keygen", ...args]));
+    await keygen(`-out=${fleet.path("cluster.key")}`);
+    if (signed) {
+      const line = await keygen("-sign", "-name=alice", `-out=${fleet.path("alice.key")}`);
+      Deno.writeTextFileSync(fleet.path("trusted"), line, { mode: 0o600 });
+      fleet.#flags.push(`-trusted-keys=${fleet.path("trusted")}`);
+      fleet.signing.push(`-sign=${fleet.path("alice.key")}`);
+    }
+    starting.move();
+    return fleet;
+  }
+
+  /** The sorted names of all nodes. */
+  get names(): string[] {
+    return this.#cluster.names;
+  }
+
+  /** The path of a file in the fleet's folder. */
+  path(name: string): string {
+    return this.#cluster.path(name);
+  }
+
+  /** The path of a file in a node's state directory. */
+  statePath(name: string, file = ""): string {
+    return this.path(`state-${name}/${name}/${file}`);
+  }
+
+  /** The daemon of this name. */
+  node(name: string): GossipcheckNode {
+    return this.#cluster.node(this.#indexOf(name));
+  }
+
+  /** Starts a node, which joins through the first one. */
+  async add(name: string, programs: Programs, tags: Record<string, string> = {}): Promise<void> {
+    const keyring = this.path(`${name}.keyring`);
+    Deno.copyFileSync(this.path("cluster.key"), keyring);
+    this.#programs.set(name, programs);
+    await this.#cluster.add(name, {
+      tags,
+      wrap: running(programs),
+      stateDirectory: this.path(`state-${name}`),
+      flags: [`-keyring-file=${keyring}`, ...this.#flags],
+    });
+  }
+
+  /** Starts a node that has ended with these programs, on its state and without `-peers`. */
+  async restart(name: string, programs: Programs): Promise<void> {
+    this.#programs.set(name, programs);
+    await this.#cluster.restart(this.#indexOf(name), { wrap: running(programs) });
+  }
+
+  /** Waits until each node lists all as alive members that run gossipcheck. */
+  async converged(): Promise<void> {
+    for (const name of this.names) {
+      await eventually(async () => {
+        const members = [...(await this.node(name).members()).values()];
+        const alive = members.filter((each) => each.state === "alive" && each.runsGossipcheck);
+        assertEquals(alive.map((each) => each.name).sort(), this.names, `members of ${name}`);
+      });
+    }
+  }
+
+  /** Asks a node with the client of its own version, or with that of `client`. */
+  gcheck(name: string, args: readonly string[], client?: Programs): Promise<CommandResult> {
+    const line = (client ?? this.#programs.get(name)!)
+      .command("gcheck", [`-server=${this.node(name).clientAddress}`, ...args]);
+    return runCommand(line, { timeoutMs: 2 * PATIENCE_MS });
+  }
+
+  /** Asks a node for a document in JSON. */
+  // deno-lint-ignore no-explicit-any -- each version prints a document of its own shape
+  async json(name: string, args: readonly string[]): Promise<any> {
+    const { code, stdout, stderr } = await this.gcheck(name, ["-output=json", ...args]);
+    if (stdout === "") throw new Error(`gcheck ${args.join(" ")} exited with ${code}: ${stderr}`);
+    return JSON.parse(stdout);
+  }
+
+  /** Sends a batch through a node without waiting, and returns its id. */
+  async send(name: string, args: readonly string[]): Promise<string> {
+    return (await this.json(name, [...this.signing, ...args, "-no-wait", "check"])).batch;
+  }
+
+  /** Sends a batch through a node, and returns the document of its results. */
+  check(name: string, args: readonly string[]): ReturnType<Fleet["json"]> {
+    return this.json(name, [...this.signing, ...args, PATIENT, "check"]);
+  }
+
+  /** Waits until a node has results of a batch as `outcomesOf` gives them. */
+  async results(name: string, id: string, expected: Record<string, string>): Promise<void> {
+    await eventually(async () => {
+      assertEquals(outcomesOf(await this.json(name, ["results", id])), expected);
+    });
+  }
+
+  /** Writes a check file and returns the flag that names it. */
+  file(name: string, checks: Readonly<Record<string, unknown>>): string {
+    return `-file=${this.#cluster.writeChecks(`${name}.json`, checks)}`;
+  }
+
+  /**
+   * Writes a check file whose one check always fails, and returns
+   * the flag that names it. The action counts its start for `runs`; if it is `held`, it then waits
+   * for `release`.
+   */
+  repair(name: string, { held = false, fields = {} } = {}): string {
+    const folder = this.path(name);
+    Deno.mkdirSync(folder);
+    const wait = `while [ -d ${folder} ] && [ ! -e ${folder}/released ]; do sleep 0.2; done`;
+    const action = `echo $GOSSIPCHECK_NODE >> ${folder}/runs; ${held ? wait : ":"}; echo ran`;
+    return this.file(name, {
+      [name]: { type: "file_exists", path: `${folder}/never`, action, ...fields },
+    });
+  }
+
+  /** Lets the held actions of a check file of `repair` end. */
+  release(name: string): void {
+    Deno.writeTextFileSync(this.path(`${name}/released`), "");
+  }
+
+  /** The sorted names of the nodes that started the action of a file of `repair`, once per start. */
+  runs(name: string): string[] {
+    try {
+      return Deno.readTextFileSync(this.path(`${name}/runs`)).split("\n").slice(0, -1).sort();
+    } catch (error) {
+      if (error instanceof Deno.errors.NotFound) return [];
+      throw error;
+    }
+  }
+
+  /** Waits until exactly these nodes have started the action of a file of `repair`, once each. */
+  async ran(name: string, nodes: readonly string[]): Promise<void> {
+    await eventually(() => assertEquals(this.runs(name), nodes, `starts of the action ${name}`));
+  }
+
+  /** Kills every daemon and removes the folder, which also ends the actions that are held. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#cluster[Symbol.asyncDispose]();
+  }
+
+  #indexOf(name: string): number {
+    return this.#cluster.nodes.findIndex((node) => node.name === name);
+  }
+}
+
+interface NodeResults {
+  readonly node: string;
+  readonly state: string;
+  readonly results?: readonly { readonly status: string; readonly action?: { end: string } }[];
+}
+
+/** By node: its outcomes, each with the end of its action (`fail exited`), or else its state. */
+export function outcomesOf({ nodes }: { nodes: readonly NodeResults[] }): Record<string, string> {
+  return Object.fromEntries(nodes.map(({ node, state, results }) => [
+    node,
+    results?.map(({ status, action }) => `${status} ${action?.end ?? ""}`.trim()).join() ?? state,
+  ]));
+}
+
+/** The same text for each of these nodes, to compare with `outcomesOf`. */
+export function onEach(names: readonly string[], outcome: string): Record<string, string> {
+  return Object.fromEntries(names.map((name) => [name, outcome]));
+}

@@ -1,0 +1,75 @@
+/** The commands, flags, exports and JSON fields of each release are still there. */
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { join } from "@std/path";
+import { runCommand } from "../support/process.ts";
+import type { Program } from "../support/programs.ts";
+import { CURRENT, type Help, helpOf, type Programs, testEachRelease } from "./programs.ts";
+import { anonymous, assertStillStated, parseOutput, statementsOf } from "./statements.ts";
+
+testEachRelease("the flags of gossipcheckd %s are accepted", async (release) => {
+  const { flags } = await helpOf(release, "gossipcheckd");
+  assert(flags.size > 10, "the help of the release was not understood");
+  await assertKnown("gossipcheckd", [], flags);
+  assertListed(flags, await helpOf(CURRENT, "gossipcheckd"));
+});
+
+testEachRelease("the commands and flags of gcheck %s are accepted", async (release, test) => {
+  const { commands, flags } = await helpOf(release, "gcheck");
+  assert(commands.length > 5 && flags.size > 10, "the help of the release was not understood");
+  await assertKnown("gcheck", ["check"], flags);
+  const present = await helpOf(CURRENT, "gcheck");
+  assertEquals(commands.filter((command) => !present.commands.includes(command)), []);
+  for (const command of commands) {
+    await test.step(command, async () => {
+      const before = await helpOf(release, "gcheck", ["help", command]);
+      assertListed(before.flags, await helpOf(CURRENT, "gcheck", ["help", command]));
+    });
+  }
+});
+
+/** A program names the first flag that it does not know, before it looks at any value. */
+async function assertKnown(program: Program, args: string[], flags: Help["flags"]): Promise<void> {
+  const words = Array.from(flags, ([flag, hasValue]) => hasValue ? `${flag}=1` : flag);
+  const line = CURRENT.command(program, [...args, ...words, "-no-such-flag"]);
+  const { code, stderr } = await runCommand(line);
+  assertStringIncludes(stderr, "unknown flag -no-such-flag");
+  assertEquals(code, 2);
+}
+
+function assertListed(flags: Help["flags"], help: Help): void {
+  const lost = [...flags].filter(([flag, hasValue]) => help.flags.get(flag) !== hasValue);
+  assertEquals(lost.map(([flag]) => flag), []);
+}
+
+testEachRelease("what the modules of %s export is still exported", async (release) => {
+  for (const module of ["main.ts", "cli.ts", "gossipcheck.ts"]) {
+    const source = await Deno.readTextFile(join(release.directory, module)).catch(() => "");
+    const names = Array.from(
+      source.matchAll(/^export (?:async )?\w+ (\w+)/gm),
+      ([, name]) => name!,
+    );
+    if (source !== "") await Deno.stat(join(CURRENT.directory, module));
+    if (names.length === 0) continue;
+    const exported = await import(`../../${module}`);
+    assertEquals(names.filter((name) => !(name in exported)), [], module);
+  }
+});
+
+// The golden files hold what a short session cannot bring about, such as a conflict of names.
+testEachRelease("the golden files have every JSON field of those of %s", (release) => {
+  const [before, after] = [goldenFields(release), goldenFields(CURRENT)];
+  assert(before.length > 100, "the release has no golden files");
+  assertStillStated({ version: release.version, subject: "golden files", before, after });
+  return Promise.resolve();
+});
+
+function goldenFields({ directory }: Programs): string[] {
+  const folder = join(directory, "tests/golden");
+  return Array.from(Deno.readDirSync(folder)).flatMap(({ name }) => {
+    const format = name.split(".").at(-1)!;
+    if (!format.startsWith("json")) return [];
+    const document = parseOutput(Deno.readTextFileSync(join(folder, name)), format);
+    // The names of tags are data.
+    return anonymous(statementsOf(document, /./)).filter((text) => !/\.tags\./.test(text));
+  });
+}

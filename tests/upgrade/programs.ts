@@ -1,0 +1,130 @@
+/**
+ * The programs of a release, taken from the git history, and those of the working tree.
+ * @module
+ */
+import { join } from "@std/path";
+import { print } from "../../scripts/print.ts";
+import { type CommandLine, mustRun, runCommand } from "../support/process.ts";
+import { commandOf, type Program, PROJECT } from "../support/programs.ts";
+import { testCache } from "../support/test_cache.ts";
+import { type Release, RELEASES } from "./releases.ts";
+
+/** Both programs of one version. */
+export interface Programs {
+  readonly version: string;
+  /** The folder with its sources and documents. */
+  readonly directory: string;
+  /** The command line of one of its programs. */
+  command(program: Program, args: readonly string[]): CommandLine;
+}
+
+/** The programs of the working tree. */
+export const CURRENT: Programs = { version: "current", directory: PROJECT, command: commandOf };
+
+const SOURCES = { gossipcheckd: "main.ts", gcheck: "cli.ts" } as const;
+
+/** Registers a test for each release; `%s` in its name is the version. */
+export function testEachRelease(
+  name: string,
+  test: (release: Programs, context: Deno.TestContext) => Promise<void>,
+  releases: readonly Release[] = RELEASES,
+): void {
+  for (const release of releases) {
+    const ignore = !hasCommit(release.commit);
+    if (ignore) print(`skipped: release ${release.version} is not in this clone's git history`);
+    Deno.test(
+      name.replace("%s", release.version),
+      { ignore },
+      async (context) => await test(await programsOf(release), context),
+    );
+  }
+}
+
+/** Registers a test for the last release, with which nodes and clients must work together. */
+export function testLastRelease(name: string, test: Parameters<typeof testEachRelease>[1]): void {
+  testEachRelease(name, test, RELEASES.slice(-1));
+}
+
+/** The option `wrap` of a test node that runs these programs in place of the current ones. */
+export function running(programs: Programs): (line: CommandLine) => CommandLine {
+  return (line) => {
+    const daemon = commandOf("gossipcheckd", []);
+    const isDaemon = line.program === daemon.program &&
+      daemon.args.every((word, index) => line.args[index] === word);
+    const program = isDaemon ? "gossipcheckd" : "gcheck";
+    return programs.command(program, line.args.slice(commandOf(program, []).args.length));
+  };
+}
+
+function hasCommit(commit: string): boolean {
+  const args = ["cat-file", "-e", `${commit}^{commit}`];
+  try {
+    return new Deno.Command("git", { args, cwd: PROJECT }).outputSync().success;
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return false;
+    throw error;
+  }
+}
+
+async function programsOf({ version, commit }: Release): Promise<Programs> {
+  const directory = join(testCache(), `release-${commit.slice(0, 12)}-deno-${Deno.version.deno}`);
+  await unpackOnce(commit, directory);
+  const { tasks } = JSON.parse(Deno.readTextFileSync(join(directory, "deno.json")));
+  return {
+    version,
+    directory,
+    command: (program, args) => {
+      // As its task runs it, from its bundle if it has one.
+      const words: string[] = tasks[program].command.split(" ").slice(1, -1);
+      const module = tasks.bundle === undefined ? SOURCES[program] : `dist/tests/${program}.js`;
+      return {
+        program: Deno.execPath(),
+        args: [...words, module, ...args],
+        directory,
+        environment: { NO_COLOR: "1" },
+      };
+    },
+  };
+}
+
+/** Unpacks and bundles a commit. The folder is kept for later runs; test files take turns. */
+async function unpackOnce(commit: string, directory: string): Promise<void> {
+  using marker = await Deno.open(`${directory}.ready`, { create: true, write: true });
+  await marker.lock(true);
+  const isThere = await Deno.stat(directory).then(() => true, () => false);
+  if (isThere && (await marker.stat()).size > 0) return;
+  await marker.truncate(0);
+  if (isThere) await Deno.remove(directory, { recursive: true });
+  await Deno.mkdir(directory);
+  const archive = join(directory, "release.tar");
+  await mustRun({ program: "git", args: ["archive", "-o", archive, commit], directory: PROJECT });
+  await mustRun({ program: "tar", args: ["-xf", archive, "--no-same-owner"], directory });
+  await Deno.remove(archive);
+  const deno = (...args: string[]) => mustRun({ program: Deno.execPath(), args, directory });
+  await deno("cache", "--quiet", ...Object.values(SOURCES));
+  const { tasks } = JSON.parse(Deno.readTextFileSync(join(directory, "deno.json")));
+  if (tasks.bundle !== undefined) await deno("task", "--quiet", "bundle");
+  await marker.write(new TextEncoder().encode(commit));
+}
+
+/** The commands and the flags that a help text lists. */
+export interface Help {
+  readonly commands: readonly string[];
+  /** Each flag with its dash, and whether it takes a value. */
+  readonly flags: ReadonlyMap<string, boolean>;
+}
+
+/** Reads the help that a program prints for these arguments. */
+export async function helpOf(
+  programs: Programs,
+  program: Program,
+  args: readonly string[] = ["-help"],
+): Promise<Help> {
+  const { stdout } = await runCommand(programs.command(program, args));
+  const section = stdout.match(/^Commands:\n((?: .*\n)+)/m)?.[1] ?? "";
+  const flags = stdout.matchAll(/^ {2}(-[a-z][a-z-]*)( \S)?/gm);
+  return {
+    commands: Array.from(section.matchAll(/^ {2}([a-z][a-z-]*)/gm), ([, name]) => name!),
+    flags: new Map(Array.from(flags, ([, name, value]) => [name!, value !== undefined])),
+  };
+}

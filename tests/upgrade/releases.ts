@@ -1,0 +1,17 @@
+/**
+ * The releases that this version must stay compatible with. A new release is one more line.
+ * @module
+ */
+
+/** A release, and the commit that it was built from. */
+export interface Release {
+  /** Its version; the first release had none of its own. */
+  readonly version: string;
+  readonly commit: string;
+}
+
+/** All releases, oldest first. Clusters and clients are tested with the last one. */
+export const RELEASES: readonly Release[] = [
+  { version: "07511d8", commit: "07511d8576dc233c18c9b70c80237c8d548a9334" },
+  { version: "0.1.0", commit: "fa1ded030f9cd1c0b02155e64c224c3717c5c5f9" },
+];
