@@ -329,3 +329,27 @@ Deno.test("space is reserved from the first commit on, and freed for the next st
     assertThrows(reserved, Deno.errors.NotFound);
     await second.close();
   }));
+
+Deno.test("a later layout is refused also while only the log holds it", () =>
+  inFolder(async (path) => {
+    const copy = `${path}.copy`;
+    const store = new SqliteStore({ path, schema: SCHEMA });
+    store.transaction(() => store.run("PRAGMA user_version = 7"));
+    for (const end of ["", "-wal"]) Deno.copyFileSync(path + end, copy + end);
+    await store.close();
+    const open = () => new SqliteStore({ path: copy, schema: SCHEMA, maxLayout: 6 });
+    assertThrows(
+      open,
+      StoreError,
+      "a later version wrote it (layout 7; this version reads up to 6)",
+    );
+  }));
+
+Deno.test("a store that is refused because of the lock leaves the reserve of the first one", () =>
+  inFolder(async (path) => {
+    const store = new SqliteStore({ path, schema: SCHEMA });
+    await store.commit([() => {}]);
+    assertThrows(() => new SqliteStore({ path, schema: SCHEMA }), StoreError, "locked");
+    assertEquals(Deno.statSync(`${path}-reserve`).isFile, true);
+    await store.close();
+  }));

@@ -11,8 +11,11 @@ export function toLayout4(store: Store): void {
     position INTEGER PRIMARY KEY, id TEXT NOT NULL, node TEXT NOT NULL, state TEXT NOT NULL,
     detail TEXT, passed INTEGER, report BLOB, UNIQUE (id, node))`);
   // The members of a batch were inserted in the order of their positions, which is that of its
-  // stages. To sort by position would copy all reports to a temporary file.
-  store.run(`INSERT INTO collected
-    SELECT rowid, id, node, state, detail, passed, report FROM old_collected`);
+  // stages. Rows are moved a few at a time, so that the new table takes the pages of the old one.
+  while (store.query("SELECT 1 FROM old_collected LIMIT 1").length > 0) {
+    store.run(`INSERT INTO collected SELECT rowid, id, node, state, detail, passed, report
+      FROM old_collected ORDER BY rowid LIMIT 16`);
+    store.run("DELETE FROM old_collected WHERE rowid <= (SELECT max(position) FROM collected)");
+  }
   store.run("DROP TABLE old_collected");
 }
