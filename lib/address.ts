@@ -5,8 +5,15 @@
  * @module
  */
 import { AddressError, WireError } from "./errors.ts";
-import type { Address } from "./runtime.ts";
 import { ipaddr, type IPv4, type IPv6 } from "./std/ipaddr.ts";
+
+/** An IP address and a port, for UDP and TCP. */
+export interface Address {
+  /** In canonical text: IPv4 in dotted form, or IPv6 without brackets and without a zone. */
+  readonly host: string;
+  /** 1 to 65535. */
+  readonly port: number;
+}
 
 /** A host name or IP address with a port, before the name is resolved. */
 export interface HostPort {

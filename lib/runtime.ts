@@ -4,15 +4,10 @@
  * them as parameters. `host.ts` has those of checks and actions.
  * @module
  */
+import type { Address } from "./address.ts";
 import type { StoreError } from "./errors.ts";
 
-/** An IP address and a port, for UDP and TCP. */
-export interface Address {
-  /** In canonical text: IPv4 in dotted form, or IPv6 without brackets and without a zone. */
-  readonly host: string;
-  /** 1 to 65535. */
-  readonly port: number;
-}
+export type { Address };
 
 /** Monotonic and wall-clock time. */
 export interface Clock {

@@ -2,11 +2,12 @@
  * How far a batch is at its origin: each member's progress, and the stages of a roll-out.
  * @module
  */
-import type { NodeState } from "../wire/messages.ts";
 import type { Amount } from "./amount.ts";
 
 /** The states of a member that SWIM knows: `dead` is called failed to users. */
-export const MEMBER_STATES: readonly NodeState[] = ["alive", "suspect", "dead", "left"];
+export const MEMBER_STATES = ["alive", "suspect", "dead", "left"] as const;
+/** One of `MEMBER_STATES`. */
+export type MemberState = typeof MEMBER_STATES[number];
 
 /**
  * Why a member does not run a batch (any more). `rollout_stopped`: too many members of the stages
@@ -38,7 +39,7 @@ export type MemberProgress =
   | { readonly state: "pending" }
   | { readonly state: "running"; readonly awayMs?: number }
   | DoneProgress
-  | { readonly state: "unreached"; readonly memberState: NodeState }
+  | { readonly state: "unreached"; readonly memberState: MemberState }
   | { readonly state: "skipped"; readonly reason: SkipReason }
   | { readonly state: "refused"; readonly reason: string };
 
@@ -96,7 +97,7 @@ export interface BatchStanding {
 
 /** What of a member's progress decides whether it may still start a batch. */
 export type PartProgress = Pick<MemberProgress, "state"> & {
-  readonly memberState?: NodeState;
+  readonly memberState?: MemberState;
   readonly reason?: string;
 };
 
