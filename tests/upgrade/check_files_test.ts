@@ -16,12 +16,16 @@ const MEASURED = new RegExp(`${VARYING.source}|\\]\\.output$`);
 /** Exit status of `gcheck` for a text that is no check file, or that needs variables. */
 const BAD_FILE = ".exit = 2";
 
-/** No document of 07511d8 has an example of the braces of other programs, which it accepted. */
-const BRACES = {
-  type: "file_contains",
-  path: "/etc/passwd",
-  check: "{{.Name}}",
-  action: "docker inspect --format '{{.State.Running}}' web",
+/** Checks that 07511d8 accepted and 0.1.0 refused, of which no document has an example. */
+const UNDOCUMENTED = {
+  "braces.json": {
+    type: "file_contains",
+    path: "/etc/passwd",
+    check: "{{.Name}}",
+    action: "docker inspect --format '{{.State.Running}}' web",
+  },
+  "relative_path.json": { type: "file_exists", path: "etc/passwd" },
+  "wildcard.json": { type: "file_exists", path: "/etc/*.conf" },
 };
 
 const CAN_ISOLATE = await runCommand(isolated({ program: "true", args: [] }))
@@ -66,7 +70,9 @@ function isolated(line: CommandLine): CommandLine {
 function checkFilesOf({ directory }: Programs): Map<string, string> {
   const read = (name: string) => Deno.readTextFileSync(join(directory, name));
   const files = new Map(namesIn(directory, "examples").map((name) => [name, read(name)]));
-  files.set("braces.json", JSON.stringify({ braces: BRACES }));
+  for (const [name, check] of Object.entries(UNDOCUMENTED)) {
+    files.set(name, JSON.stringify({ check }));
+  }
   const pages = ["README.md", ...namesIn(directory, "docs").filter((name) => name.endsWith(".md"))];
   for (const page of pages) {
     const text = read(page);

@@ -31,6 +31,13 @@ export const CORRECTIONS: readonly Correction[] = [
   },
   {
     version: "07511d8",
+    subject: /^(relative_path|wildcard)\.json$/,
+    statement: /./,
+    reason:
+      "Such a path named another file than was meant, so the check failed and its action ran.",
+  },
+  {
+    version: "07511d8",
     subject: /^audit log$/,
     statement: /^\.batch_taken/,
     reason: "No wrong result, but 0.1.0 named the event batch_accepted, and a line has one name.",
