@@ -178,6 +178,8 @@ export const TEMPLATE_EXPRESSIONS_MAX = 20_000;
 export const TEMPLATE_VALUES_MAX_LENGTH: number = 4 * 1024 * 1024;
 /** `title` of a check in UTF-8. */
 export const TITLE_MAX_BYTES = 255;
+/** `meta` of a resource of a Goss file, as JSON in UTF-8. */
+export const GOSS_META_MAX_BYTES = 4 * 1024;
 /** `description` of a check in UTF-8. */
 export const DESCRIPTION_MAX_BYTES = 4 * 1024;
 /** Performance data of one check in UTF-8. */

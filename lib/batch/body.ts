@@ -11,9 +11,11 @@ import {
   decodeMessage,
   encodeMessage,
   list,
+  mapped,
+  optional,
   taggedRow,
 } from "../msgpack_codec.ts";
-import { CHECK, type Check } from "./check.ts";
+import { CHECK, type Check, META, type Meta } from "./check.ts";
 import { dependencyOrder, unknownDependencies } from "./dependencies.ts";
 import { KEY_OPERATION, type KeyOperation } from "./key_operation.ts";
 
@@ -29,11 +31,37 @@ export type BatchBody =
 
 const CHECKS = checked(list(CHECK, CHECKS_MAX), withValidNames);
 
-const BODY: Codec<BatchBody> = taggedRow<BatchBody, "type">("type", {
-  checks: { checks: CHECKS },
-  dry_run: { checks: CHECKS },
-  keys: { operation: KEY_OPERATION },
-});
+/**
+ * The `meta` of the checks follows them in a list of its own. Release 0.1.0 skips that list, but it
+ * would not run a check with a further setting.
+ */
+type SentBody =
+  | Extract<BatchBody, { readonly type: "keys" }>
+  | { readonly type: "checks"; readonly checks: readonly Check[]; readonly metas?: Metas }
+  | { readonly type: "dry_run"; readonly checks: readonly Check[]; readonly metas?: Metas };
+type Metas = readonly (Meta | undefined)[];
+
+const WITH_CHECKS = { checks: CHECKS, metas: optional(list(optional(META), CHECKS_MAX)) };
+
+const BODY: Codec<BatchBody> = mapped<BatchBody, SentBody>(
+  taggedRow<SentBody, "type">("type", {
+    checks: WITH_CHECKS,
+    dry_run: WITH_CHECKS,
+    keys: { operation: KEY_OPERATION },
+  }),
+  {
+    write: (body) =>
+      body.type !== "keys" && body.checks.some(({ meta }) => meta !== undefined)
+        ? { ...body, metas: body.checks.map(({ meta }) => meta) }
+        : body,
+    read: (body) => {
+      if (body.type === "keys" || body.metas === undefined) return body;
+      const { type, checks, metas } = body;
+      const withMeta = (check: Check, meta?: Meta) => meta ? { ...check, meta } : check;
+      return { type, checks: checks.map((check, index) => withMeta(check, metas[index])) };
+    },
+  },
+);
 
 /** A body's bytes. */
 export function encodeBody(body: BatchBody): Uint8Array<ArrayBuffer> {

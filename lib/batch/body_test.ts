@@ -32,7 +32,7 @@ Deno.test("a newer version may append to a body and to each check of it", () => 
     ...Array<null>(12).fill(null),
     "more",
   ];
-  const body = decodeBody(encode(["checks", [check], { more: 1 }]));
+  const body = decodeBody(encode(["checks", [check], null, { more: 1 }]));
   assertEquals(body, {
     type: "checks",
     checks: [{
@@ -148,4 +148,12 @@ Deno.test("a summary names the checks, or the step of a change of keys and not i
     assertEquals(JSON.stringify(summaryOf(body)).includes(FINGERPRINT), false);
   }
   assertEquals(summaryOf({ type: "unreadable", reason: "why" }), { type: "unreadable" });
+});
+
+Deno.test("the meta of a check travels beside the checks, where release 0.1.0 skips it", () => {
+  const plain = { name: "a", type: "load", fields: {}, actionTimeoutMs: 5 };
+  const body = { type: "checks", checks: [plain, { ...plain, name: "b", meta: { id: [1] } }] };
+  assertEquals(decodeBody(encodeBody(body)), body);
+  const without = encodeBody({ type: "checks", checks: [plain, { ...plain, name: "b" }] });
+  assertEquals(encodeBody(body).subarray(0, without.length - 1), without.subarray(0, -1));
 });

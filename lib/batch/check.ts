@@ -12,6 +12,7 @@ import {
   CHECK_TYPE_MAX_BYTES,
   CHECKS_MAX,
   DESCRIPTION_MAX_BYTES,
+  GOSS_META_MAX_BYTES,
   PERFORMANCE_MAX_BYTES,
   REASON_MAX_BYTES,
   RETRY_ATTEMPTS_MAX,
@@ -26,6 +27,7 @@ import {
   type Fields,
   list,
   malformed,
+  mapped,
   oneOf,
   optional,
   row,
@@ -50,7 +52,15 @@ export type Probed = Pick<Check, "type" | "fields">;
 /** What must hold on a node for a check to run there. */
 export type Condition =
   | { readonly type: "target"; readonly target: Target }
-  | { readonly type: "check"; readonly check: Probed };
+  | {
+    readonly type: "check";
+    readonly check: Probed;
+    /** Whether the outcome is `pass` if it does not hold. Release 0.1.0 reports `skipped`. */
+    readonly passesOtherwise?: boolean;
+  };
+
+/** The `meta` of a resource of a Goss file: values for programs that read results. */
+export type Meta = Readonly<Record<string, FieldValue>>;
 
 /** How often a check runs before it has failed. */
 export interface Retry {
@@ -98,6 +108,8 @@ export interface Check {
   readonly title?: string;
   /** More about the check, such as what to do if it fails. */
   readonly description?: string;
+  /** Copied to its results. It travels beside the checks; see `body.ts`. */
+  readonly meta?: Meta;
   /** Names of the checks of the batch that must pass before this one runs. */
   readonly dependsOn?: readonly string[];
   /**
@@ -188,6 +200,8 @@ export interface CheckResult {
   readonly performance?: string;
   /** What its command wrote, if the check asks for that. */
   readonly output?: CommandOutput;
+  /** The `meta` of the check. */
+  readonly meta?: Meta;
 }
 
 /** What the command of a check wrote. */
@@ -200,13 +214,14 @@ export interface CommandOutput {
 
 /** The result of a check, with what the check says about itself. */
 export function resultOf(
-  { name, title, description }: Check,
-  found: Omit<CheckResult, "check" | "title" | "description">,
+  { name, title, description, meta }: Check,
+  found: Omit<CheckResult, "check" | "title" | "description" | "meta">,
 ): CheckResult {
   return {
     check: name,
     ...found,
     ...(title !== undefined && { title }),
+    ...(meta !== undefined && { meta }),
     ...(description !== undefined && !isSuccess(found.outcome) && { description }),
   };
 }
@@ -284,12 +299,25 @@ const FIELD_VALUE: Codec<FieldValue> = {
   },
 };
 
+/** A `meta` travels as JSON, so that it is one value of its message. */
+export const META: Codec<Meta> = mapped(text({ max: GOSS_META_MAX_BYTES }), {
+  write: (meta) => JSON.stringify(meta),
+  read: (json, at) => {
+    try {
+      if (json.startsWith("{")) return JSON.parse(json);
+    } catch {
+      // Reported below.
+    }
+    throw malformed(at, "an object in JSON");
+  },
+});
+
 const PROBED = {
   type: text({ min: 1, max: CHECK_TYPE_MAX_BYTES }),
   fields: dictionary(FIELD_VALUE),
 };
 
-const CHECK_FIELDS: Fields<Omit<Check, "problem">> = {
+const CHECK_FIELDS: Fields<Omit<Check, "problem" | "meta">> = {
   name: checkName,
   ...PROBED,
   action: optional(text({ max: ACTION_MAX_BYTES })),
@@ -305,7 +333,7 @@ const CHECK_FIELDS: Fields<Omit<Check, "problem">> = {
   severity: optional(oneOf<Severity>(["warning", "critical"])),
   onlyIf: optional(taggedRow<Condition, "type">("type", {
     target: { target: TARGET },
-    check: { check: row<Probed>(PROBED) },
+    check: { check: row<Probed>(PROBED), passesOtherwise: optional(boolean) },
   })),
   skip: optional(boolean),
   title,
@@ -372,4 +400,5 @@ export const CHECK_RESULT: Codec<CheckResult> = row<CheckResult>({
     text: text({ max: ACTION_OUTPUT_MAX_BYTES }),
     droppedBytes: count(),
   })),
+  meta: optional(META),
 });

@@ -41,6 +41,8 @@ export interface CheckSource {
   readonly file?: string;
   /** What `{{vars.x}}` stands for; absent if double braces have no meaning in the file. */
   readonly variables?: Written<Variables>;
+  /** Adds to a check of a translated file what check files have no field for. */
+  readonly amend?: (check: Check) => Check;
 }
 
 /** Where a check was defined. */
@@ -138,7 +140,7 @@ class CheckFileReader {
     for (const instance of instances) {
       this.#source = instance.source;
       const check = this.#readCheck(instance, places);
-      if (check !== undefined) checks.push(check);
+      if (check !== undefined) checks.push(instance.source.amend?.(check) ?? check);
     }
     this.#checkDependencies();
     if (this.#problems.length === 0) return checks;

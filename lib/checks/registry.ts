@@ -15,6 +15,7 @@ import { FILE_EXISTS } from "./types/file_exists.ts";
 import { GROUP } from "./types/group.ts";
 import { HTTP } from "./types/http.ts";
 import { INTERFACE } from "./types/interface.ts";
+import { INVALID } from "./types/invalid.ts";
 import { KERNEL_PARAM } from "./types/kernel_param.ts";
 import { LISTENING } from "./types/listening.ts";
 import { LOAD } from "./types/load.ts";
@@ -64,6 +65,7 @@ export const CHECK_TYPES: readonly CheckType[] = [
   CLOCK,
   COMMAND_TYPE,
   MATCHING,
+  INVALID,
 ];
 
 /** The check type with a name; `undefined` if this version has none. */

@@ -67,6 +67,11 @@ const INPUT_FILES: ValueKind<readonly string[]> = {
   parse: (text, earlier) => [INPUT_FILE.parse(text, earlier)],
   join: (lists) => lists.flat(),
 };
+const OBJECTS: ValueKind<readonly string[]> = {
+  placeholder: "OBJECT",
+  parse: (text) => [text],
+  join: (lists) => lists.flat(),
+};
 const BATCH: ValueKind<string> = { placeholder: "ID", parse: (text) => text };
 const AMOUNT: ValueKind<Amount> = { placeholder: "N|N%", parse: parseAmount };
 
@@ -110,6 +115,29 @@ export const CLIENT_FLAGS = {
       "File with variables of the check files, in JSON, YAML or TOML; - is stdin. Those of a " +
       "later file replace those of an earlier one.",
     commands: READ_CHECKS,
+  },
+  "vars-inline": {
+    field: "inlineVariables",
+    value: OBJECTS,
+    unset: "none",
+    meaning: 'Variables with their types, in JSON or YAML: \'{"tls": false, "port": 80}\'. They ' +
+      "replace those of -vars files, and -var replaces them.",
+    commands: READ_CHECKS,
+  },
+  "retry-timeout": {
+    field: "retryTimeoutMs",
+    value: durationBetween({ least: 0, most: 24 * 3_600_000 }),
+    default: "0",
+    meaning: "Run all checks again until they succeed or this time is over; 0 runs them once. " +
+      "Only the results of the last attempt are printed.",
+    commands: ["local-check"],
+  },
+  sleep: {
+    field: "sleepMs",
+    value: durationBetween({ least: 0, most: 24 * 3_600_000 }),
+    default: "1s",
+    meaning: "With -retry-timeout: the pause between two attempts.",
+    commands: ["local-check"],
   },
   plugin: {
     field: "isPlugin",

@@ -106,6 +106,9 @@ function checkCombinations(
   if (given.has("max-failures") && !given.has("batch-size")) {
     throw new UsageError("flag -max-failures needs -batch-size: give both, or leave it out");
   }
+  if (given.has("sleep") && !given.has("retry-timeout")) {
+    throw new UsageError("flag -sleep needs -retry-timeout: give both, or leave it out");
+  }
   if (command === "keygen" && given.has("name") && settings.signKeyFile === undefined) {
     throw new UsageError("flag -name needs -sign: a cluster key has no name");
   }

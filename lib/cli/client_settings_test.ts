@@ -15,6 +15,8 @@ const CLIENT_DEFAULTS: ClientSettings = {
   waitsForMissing: false,
   signerName: "operator",
   strict: false,
+  retryTimeoutMs: 0,
+  sleepMs: 1_000,
   verbose: false,
   dryRun: false,
 };
@@ -136,6 +138,13 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     ...CHECK,
     variables: { a: "1=2\n", "b-c": "" },
     variableFiles: ["v.yaml", "-"],
+  }],
+  [["-file=f", "check", "-vars-inline={a: 1}"], { ...CHECK, inlineVariables: ["{a: 1}"] }],
+  [["-file=f", "local-check", "-retry-timeout=1m", "-sleep=2s"], {
+    command: "local-check",
+    files: ["f"],
+    retryTimeoutMs: 60_000,
+    sleepMs: 2_000,
   }],
   [["-file=f", "check", "-expires=never"], { ...CHECK, expiresInMs: 0 }],
   [["-file=f", "check", "-expires=1m30s"], { ...CHECK, expiresInMs: 90_000 }],

@@ -5,13 +5,15 @@
  */
 import { Client } from "../api/client.ts";
 import { yamlOf } from "../checks/files/extend.ts";
-import { loadChecks, loadWritten, type Translator } from "../checks/files/load.ts";
+import { loadChecks, loadWritten } from "../checks/files/load.ts";
 import { formatProblem } from "../checks/parse.ts";
 import type { CommandContext, LocalRunner } from "./commands/context.ts";
 import { runCommand } from "./commands/dispatch.ts";
 import { takesFlag } from "./client_flags.ts";
 import type { ClientSettings } from "./client_settings.ts";
 import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./find_token.ts";
+import { GossFiles } from "./goss_files.ts";
+import { passedVariables } from "../deno/action_environment.ts";
 import { exists } from "../deno/exists.ts";
 import { extendCheckFile, listCheckFiles, readCheckFile } from "../deno/check_file.ts";
 import { DenoNetwork } from "../deno/network.ts";
@@ -20,29 +22,21 @@ import { createSecretFile, readSecretFile } from "../deno/secret_file.ts";
 import { DenoClock, DenoRandom, DenoTimers } from "../deno/runtime.ts";
 import { describeTerminal, interruptSignal, readEnvironment } from "../deno/terminal.ts";
 import { printMessage, printOut } from "../deno/write_all.ts";
-import { isGossFile } from "../goss/recognize.ts";
 import { UsageError } from "../errors.ts";
 import { CLIENT_HANDSHAKE_TIMEOUT_MS, PARALLEL_PER_CORE } from "../limits.ts";
 
 /** Access to check files. */
 const FILES = { read: readCheckFile, list: listCheckFiles };
 
-/** Translates Goss files, whose templates see `env`; the translator is loaded on first use. */
-function gossTranslator(env: Readonly<Record<string, string>>): Translator {
-  return {
-    recognizes: isGossFile,
-    load: async (file, { access, variables }) => {
-      const { loadGossFile } = await import("../goss/load.ts");
-      return await loadGossFile(file, { access, vars: variables, env });
-    },
-  };
-}
-
 /** Runs checks on this host. Its modules are loaded on first use: most commands only ask a daemon. */
-function localRunner(clock: DenoClock, timers: DenoTimers): LocalRunner {
+function localRunner(
+  clock: DenoClock,
+  timers: DenoTimers,
+  environment: () => Readonly<Record<string, string>>,
+): LocalRunner {
   const on = async () => {
     const { DenoHost } = await import("../deno/host.ts");
-    return { host: new DenoHost({ environment: {} }), clock, timers };
+    return { host: new DenoHost({ environment: environment() }), clock, timers };
   };
   return {
     async run(sent, options) {
@@ -86,7 +80,7 @@ function contextOf(settings: ClientSettings): CommandContext {
   const random = new DenoRandom();
   const paths = { flag: tokenFile, variable: environment[TOKEN_VARIABLE] };
   const token = takesFlag(command, "server") ? configuredToken(paths, readTokenFile) : undefined;
-  const goss = gossTranslator(environment);
+  const goss = new GossFiles(settings, environment);
   let interrupted: AbortSignal | undefined;
   const writesFile = settings.outFile !== undefined || command === "add";
   const runsChecks = command === "local-check" || command === "add";
@@ -116,7 +110,12 @@ function contextOf(settings: ClientSettings): CommandContext {
       ...(token === undefined ? {} : { token }),
       findToken: (file) => tokenNamedByDaemon(file, readTokenFile),
     }),
-    runner: localRunner(clock, timers),
+    // Goss passes its whole environment to commands, and its files rely on that.
+    runner: localRunner(
+      clock,
+      timers,
+      () => passedVariables(environment, goss.isUsed ? Object.keys(environment) : []),
+    ),
     loadChecks: (options) => loadChecks({ ...options, goss }, FILES),
     convertChecks: async (options) => yamlOf(await loadWritten({ ...options, goss }, FILES)),
     checkFile: {

@@ -20,13 +20,21 @@ export interface ActionEnvironment {
   readonly ofLinker: readonly string[];
 }
 
+/** The variables of the environment `own` that commands get; `names` are passed on too. */
+export function passedVariables(
+  own: Readonly<Record<string, string>>,
+  names: readonly string[],
+): Readonly<Record<string, string>> {
+  const passed = Object.entries(own).filter(([name]) => [...PASSED, ...names].includes(name));
+  return { PATH: DEFAULT_PATH, ...Object.fromEntries(passed) };
+}
+
 /** Reads the environment of this program. `names` are passed on too. Raises `UsageError`. */
 export function readActionEnvironment(names: readonly string[]): ActionEnvironment {
   try {
     const own = Deno.env.toObject();
-    const passed = Object.entries(own).filter(([name]) => [...PASSED, ...names].includes(name));
     return {
-      variables: { PATH: DEFAULT_PATH, ...Object.fromEntries(passed) },
+      variables: passedVariables(own, names),
       ofLinker: Object.keys(own).filter((name) => OF_LINKER.test(name)).sort(),
     };
   } catch (cause) {

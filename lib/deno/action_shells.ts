@@ -37,6 +37,8 @@ const ACTION_SCRIPT = "exec 2>&1 3<&0 </dev/null; " +
 export const ACTION_NAME = "gossipcheck-action";
 /** The variables that all actions have, with other values: a shell gets them with its command. */
 const OWN_VARIABLE = /^GOSSIPCHECK_\w+$/;
+/** Deno starts no program with a variable of the dynamic linker, so the shell sets them itself. */
+const OF_LINKER = /^(LD|DYLD)_\w*$/;
 
 /** The spare shell starts this long after an action, so that it does not delay the report. */
 const SPARE_AFTER_MS = 300;
@@ -76,21 +78,26 @@ export interface ActionStart {
  */
 export class ActionShells {
   readonly #options: ActionShellsOptions;
+  readonly #linkerExports: readonly string[];
   #spare: ActionShell & { readonly directory: string } | undefined;
   /** Cancels the timer that starts the spare shell, or ends it. */
   #cancelTimer = () => {};
 
   /** Starts no process before `start`. */
   constructor(options: ActionShellsOptions) {
-    this.#options = options;
+    const variables = Object.entries(options.environment);
+    const others = variables.filter(([name]) => !OF_LINKER.test(name));
+    this.#options = { ...options, environment: Object.fromEntries(others) };
+    this.#linkerExports = variables.filter(([name]) => OF_LINKER.test(name))
+      .map(([name, value]) => exported(name, value));
   }
 
   /** Starts a command. Raises `HostError`. */
   start(command: string, { mark, environment }: ActionStart): ActionShell {
-    const own: string[] = [];
+    const own = [...this.#linkerExports];
     const others: [string, string][] = [];
     for (const [name, value] of Object.entries(environment)) {
-      if (OWN_VARIABLE.test(name)) own.push(`export ${name}=${quoted(value)}; `);
+      if (OWN_VARIABLE.test(name)) own.push(exported(name, value));
       else others.push([name, value]);
     }
     const line = `${own.join("")}set -- ${mark} "$1" ${quoted(command)}\n`;
@@ -160,4 +167,8 @@ function quoted(text: string): string {
  */
 export function isOwnShell(commandLine: string): boolean {
   return isShellOf(commandLine, `${ACTION_SCRIPT} ${ACTION_NAME} `) || isHelper(commandLine);
+}
+
+function exported(name: string, value: string): string {
+  return `export ${name}=${quoted(value)}; `;
 }

@@ -41,6 +41,22 @@ async function readStart(path: string): Promise<Uint8Array> {
   }
 }
 
+/** Reads a file for `readFile` of a Goss template. Raises `UsageError`. */
+export function readTemplateFile(path: string): string {
+  try {
+    using file = Deno.openSync(path);
+    const buffer = new Uint8Array(CHECK_FILE_MAX_BYTES + 1);
+    let length = 0;
+    for (let read; length < buffer.length && (read = file.readSync(buffer.subarray(length)));) {
+      length += read;
+    }
+    if (length < buffer.length) return new TextDecoder().decode(buffer.subarray(0, length));
+    throw new UsageError(`it is over ${CHECK_FILE_MAX_BYTES} bytes long`);
+  } catch (cause) {
+    throw new UsageError(`cannot read ${JSON.stringify(path)}: ${reasonOf(cause)}`, { cause });
+  }
+}
+
 /** The names in a directory; `undefined` if the path is no directory. Raises `UsageError`. */
 export async function listCheckFiles(path: string): Promise<readonly string[] | undefined> {
   try {

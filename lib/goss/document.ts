@@ -3,12 +3,13 @@
  * @module
  */
 import type { FieldValue } from "../batch/check.ts";
-import type { SourceNode, SourceText } from "../checks/files/source.ts";
+import { mistakesIn } from "../checks/files/mistakes.ts";
+import { type SourceNode, type SourceText, valueOf } from "../checks/files/source.ts";
 import { quote } from "../checks/quote.ts";
 import type { Problem } from "../errors.ts";
 import { nearWord } from "../near_word.ts";
 import { SECTIONS } from "./recognize.ts";
-import { type Placed, Resource } from "./resource.ts";
+import { type Attribute, Resource } from "./resource.ts";
 
 /** An error at a place of the file. */
 export interface PlacedProblem extends Pick<Problem, "check" | "field" | "message"> {
@@ -19,22 +20,39 @@ export interface PlacedProblem extends Pick<Problem, "check" | "field" | "messag
 export interface GossDocument {
   /** Its resources, also those of `gossfile`. */
   readonly resources: readonly Resource[];
+  /** What Goss refuses too. */
   readonly problems: readonly PlacedProblem[];
+  /** What Goss ignores, or reads otherwise than its author meant. */
+  readonly warnings: readonly PlacedProblem[];
 }
 
-/** Reads the resources of a parsed file. */
-export function readDocument(root: SourceNode, { text }: Pick<SourceText, "text">): GossDocument {
+/**
+ * Reads the resources of a parsed file.
+ *
+ * @param directory what relative paths start from; absent if the checks run on other machines
+ */
+export function readDocument(
+  root: SourceNode,
+  { text }: Pick<SourceText, "text">,
+  directory?: string,
+): GossDocument {
+  const warnings: PlacedProblem[] = [];
   const resources: Resource[] = [];
   const problems: PlacedProblem[] = [];
   const refuse = (offset: number, message: string) => problems.push({ offset, message });
-  if (root.type !== "object") {
+  if (root.type !== "object" && root.type !== "null") {
     refuse(root.offset, "the file has no sections such as file: or package:");
   }
   for (const { name: type, value: section, offset } of propertiesOf(root, refuse)) {
     if (!SECTIONS.includes(type)) {
       const expected = nearWord(type, SECTIONS) ?? `one of ${SECTIONS.join(", ")}`;
-      refuse(offset, `${quote(type)} is no section of a Goss file; expected ${expected}`);
-    } else if (section.type !== "object" && section.type !== "null") {
+      const message = `${
+        quote(type)
+      } is no section of a Goss file and is ignored; expected ${expected}`;
+      warnings.push({ offset, message });
+      continue;
+    }
+    if (section.type !== "object" && section.type !== "null") {
       refuse(offset, `the section ${type} has no resources; expected names, each with attributes`);
     }
     for (const { name: id, value, offset: at } of propertiesOf(section, refuse)) {
@@ -42,14 +60,20 @@ export function readDocument(root: SourceNode, { text }: Pick<SourceText, "text"
         refuse(at, `the ${type} ${quote(id)} has no attributes; expected at least {}`);
         continue;
       }
-      const attributes = new Map<string, Placed>();
+      const attributes = new Map<string, Attribute>();
       for (const { name, value: attribute } of propertiesOf(value, refuse)) {
-        attributes.set(name, { value: valueOf(attribute, text), offset: attribute.offset });
+        for (const { offset, message } of mistakesIn(attribute)) {
+          warnings.push({ offset, check: `${type} ${id}`, field: name, message });
+        }
+        const { offset, written = attribute.value } = attribute;
+        // A mode is compared digit by digit, so 0644 keeps its digits.
+        const read = name === "mode" ? valueOf(attribute) : gossValueOf(attribute, text);
+        attributes.set(name, { value: read, offset, written: String(written) });
       }
-      resources.push(new Resource({ type, id, offset: at, attributes }));
+      resources.push(new Resource({ type, id, offset: at, attributes, directory }));
     }
   }
-  return { resources, problems };
+  return { resources, problems, warnings };
 }
 
 interface Property {
@@ -75,14 +99,14 @@ function propertiesOf(
 }
 
 /** A value as Goss reads it: a number that begins with 0 is octal. */
-function valueOf(node: SourceNode, text: string): FieldValue {
+function gossValueOf(node: SourceNode, text: string): FieldValue {
   const { type, value, offset, children = [] } = node;
   if (type === "null") return null;
-  if (type === "array") return children.map((each) => valueOf(each, text));
+  if (type === "array") return children.map((each) => gossValueOf(each, text));
   if (type === "object") {
     const entries = children.map(({ children: [key, inner] = [] }) => [
       String(key?.value),
-      inner === undefined ? null : valueOf(inner, text),
+      inner === undefined ? null : gossValueOf(inner, text),
     ]);
     return Object.fromEntries(entries);
   }

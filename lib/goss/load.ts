@@ -1,29 +1,38 @@
 /**
- * Loads a Goss file, with those that it includes, as checks.
+ * Loads a Goss file, with those that it includes, as checks. What Goss refuses is refused; a resource
+ * that cannot be checked becomes a check of the type `invalid`, and the others run.
  * @module
  */
+import type { Check, Meta } from "../batch/check.ts";
 import { formatOfPath, formatOfText, parseSource } from "../checks/files/formats.ts";
 import type { ReadFile } from "../checks/files/load.ts";
 import { type FileAccess, filesMatching } from "../checks/files/paths.ts";
 import { type SourceNode, SourceText } from "../checks/files/source.ts";
-import type { CheckSource } from "../checks/parse.ts";
+import type { CheckSource, Warn } from "../checks/parse.ts";
 import { CheckFileError, type Problem } from "../errors.ts";
-import { CHECK_FILES_MAX } from "../limits.ts";
+import { CHECK_FILES_MAX, CHECK_PROBLEMS_MAX, REASON_MAX_BYTES } from "../limits.ts";
 import { shownPath } from "../paths.ts";
+import { truncateUtf8 } from "../utf8.ts";
 import { type PlacedProblem, readDocument } from "./document.ts";
+import { type Fields, type NativeCheck, propertyOf } from "./native.ts";
 import { AttributeError, type Resource } from "./resource.ts";
-import { renderSource, type TemplateData } from "./template.ts";
-import { checkNameOf, commonFields, translated } from "./translate.ts";
+import type { TemplateData } from "./template.ts";
+import { checkNameOf, commonFields, metaOf, translate, validate } from "./translate.ts";
+import type { GossYaml } from "./yaml.ts";
 
 /** What Goss files refer to. */
 export interface GossOptions extends TemplateData {
   /** Reads the files that they include. */
   readonly access: FileAccess;
+  /** What relative paths in resources start from; absent if the checks run on other machines. */
+  readonly directory?: string;
+  /** Gets what is ignored, and the resources that cannot be checked. */
+  readonly warn?: Warn;
 }
 
 /**
- * The checks that say the same as a Goss file, with their places in it. Rejects with `CheckFileError`
- * with what cannot be translated.
+ * The checks that say the same as a Goss file, with their places in it. Rejects with
+ * `CheckFileError`.
  */
 export async function loadGossFile(file: ReadFile, options: GossOptions): Promise<CheckSource[]> {
   const loader = new GossLoader(options);
@@ -37,11 +46,20 @@ interface Found {
   readonly file: ReadFile;
 }
 
+/** The same, with the name of its check. */
+interface Named extends Found {
+  readonly name: string;
+}
+
 class GossLoader {
   readonly #options: GossOptions;
   /** By type and key. */
   readonly #found = new Map<string, Found>();
   readonly #problems: Problem[] = [];
+  /** By the name of the check. */
+  readonly #metas = new Map<string, Meta>();
+  /** As JSON: a file may be included twice. */
+  readonly #warned = new Set<string>();
   #files = 0;
 
   constructor(options: GossOptions) {
@@ -49,16 +67,21 @@ class GossLoader {
   }
 
   /** Loads a file, and then those that it includes, whose resources replace others of their name. */
-  async load(template: ReadFile, includedBy: readonly string[]): Promise<void> {
-    const { path } = template;
-    const source = renderSource(template.source, this.#options);
-    const file = { path, source };
+  async load({ path, source: template }: ReadFile, includedBy: readonly string[]): Promise<void> {
+    const rendered = template.text.includes("{{")
+      ? (await import("./template.ts")).renderSource(template, this.#options)
+      : template;
     // A template may leave nothing, and an included file may be empty.
-    if (!/^\s*[^\s#-]/m.test(source.text)) return;
-    const language = formatOfPath(path) ?? formatOfText(source.text);
-    const root = await parseSource(source, language === "json" ? "json" : "yaml");
-    const { resources, problems } = readDocument(root, source);
-    for (const problem of problems) this.#refuse(file, problem);
+    if (!/^\s*[^\s#-]/m.test(rendered.text)) return;
+    const { root, source, ignoredAt } = await parse(rendered, path);
+    const file = { path, source };
+    const { resources, problems, warnings } = readDocument(root, source, this.#options.directory);
+    for (const problem of problems) this.#problems.push(located(file, problem));
+    for (const warning of warnings) this.#warn(located(file, warning));
+    if (ignoredAt !== undefined) {
+      const message = "Goss reads only the first YAML document of a file; the others are ignored";
+      this.#warn(located(file, { offset: ignoredAt, message }));
+    }
     const included: Resource[] = [];
     for (const resource of resources) {
       if (resource.type === "gossfile") included.push(resource);
@@ -68,7 +91,8 @@ class GossLoader {
       try {
         await this.#include(resource, [...includedBy, path]);
       } catch (error) {
-        this.#refuseAttribute(error, { name: `gossfile ${resource.id.value}`, resource, file });
+        const name = `gossfile ${resource.id.value}`;
+        this.#problems.push(problemOf(error, { name, resource, file }));
       }
     }
   }
@@ -77,7 +101,8 @@ class GossLoader {
   async #include(resource: Resource, includedBy: readonly string[]): Promise<void> {
     const { value: pattern } = resource.name("file");
     const { skip } = commonFields(resource);
-    resource.refuseOthers();
+    const unknown = resource.unknownAttribute();
+    if (unknown !== undefined) throw unknown;
     if (skip) return;
     const { access } = this.#options;
     const from = includedBy.at(-1) ?? "-";
@@ -85,7 +110,7 @@ class GossLoader {
     if (paths.length === 0) throw new AttributeError("file", "matches no file");
     for (const path of paths) {
       if (includedBy.includes(path)) {
-        throw new AttributeError("file", `makes a circle: ${path} includes this file`);
+        throw new AttributeError("file", `forms a cycle: ${path} includes this file`);
       }
       if (++this.#files > CHECK_FILES_MAX) {
         throw new AttributeError("file", `includes more than ${CHECK_FILES_MAX} files`);
@@ -106,15 +131,9 @@ class GossLoader {
     const checks = new Map<ReadFile, SourceNode[]>();
     for (const { resource, file } of this.#found.values()) {
       const name = checkNameOf(resource, names);
-      try {
-        const check = translated(resource, name);
-        if (check === undefined) continue;
-        const others = checks.get(file);
-        if (others === undefined) checks.set(file, [check]);
-        else others.push(check);
-      } catch (error) {
-        this.#refuseAttribute(error, { name, resource, file });
-      }
+      const check = this.#checkOf({ name, resource, file });
+      if (!checks.has(file)) checks.set(file, []);
+      checks.get(file)!.push(propertyOf(name, { check, offset: resource.id.offset }));
     }
     // A file that is included twice has its errors twice.
     const problems = new Map(this.#problems.map((problem) => [JSON.stringify(problem), problem]));
@@ -125,22 +144,71 @@ class GossLoader {
       root: { type: "object", offset: 0, children },
       positions: source,
       file: shownPath(path),
+      amend: (check) => amended(check, this.#metas.get(check.name)),
     }));
   }
 
-  /** Throws an error that is no `AttributeError`. */
-  #refuseAttribute(
-    error: unknown,
-    { name: check, resource, file }: Found & { readonly name: string },
-  ): void {
-    if (!(error instanceof AttributeError)) throw error;
-    const { attribute: field, message } = error;
-    this.#refuse(file, { check, field, message, offset: resource.offsetOf(field) });
+  #checkOf(named: Named): NativeCheck {
+    const { name, resource } = named;
+    try {
+      const meta = metaOf(resource);
+      if (meta !== undefined) this.#metas.set(name, meta);
+    } catch (error) {
+      const problem = problemOf(error, named);
+      this.#warn({ ...problem, message: `${problem.message}; results do not have it` });
+    }
+    let common: Fields = {};
+    try {
+      common = commonFields(resource);
+      const check = translate(resource);
+      const unknown = resource.unknownAttribute();
+      if (unknown !== undefined) this.#problems.push(problemOf(unknown, named));
+      validate(check);
+      return { type: check.type, fields: { ...common, ...check.fields } };
+    } catch (error) {
+      const problem = problemOf(error, named);
+      const { file, line, field, message } = problem;
+      if (!common.skip) this.#warn({ ...problem, message: `${message}; its outcome is error` });
+      const reason = `${file}, line ${line}: ${field} ${message}`;
+      const fields = { ...common, reason: truncateUtf8(reason, REASON_MAX_BYTES).text };
+      return { type: "invalid", fields };
+    }
   }
 
-  #refuse({ path, source }: ReadFile, { offset, ...problem }: PlacedProblem): void {
-    this.#problems.push({ ...problem, ...source.position(offset), file: shownPath(path) });
+  #warn(warning: Problem): void {
+    const key = JSON.stringify(warning);
+    if (this.#warned.has(key) || this.#warned.size === CHECK_PROBLEMS_MAX) return;
+    this.#warned.add(key);
+    this.#options.warn?.(warning);
   }
+}
+
+async function parse(source: SourceText, path: string): Promise<GossYaml> {
+  const isJson = (formatOfPath(path) ?? formatOfText(source.text)) === "json";
+  if (isJson) return { root: await parseSource(source, "json"), source };
+  return (await import("./yaml.ts")).parseGossYaml(source);
+}
+
+/** A check with what check files have no field for. */
+function amended(check: Check, meta: Meta | undefined): Check {
+  const { onlyIf } = check;
+  return {
+    ...check,
+    ...(meta && { meta }),
+    // The condition is that the thing exists, and Goss passes if it need not.
+    ...(onlyIf?.type === "check" && { onlyIf: { ...onlyIf, passesOtherwise: true } }),
+  };
+}
+
+/** The problem that an `AttributeError` stands for. Throws any other error. */
+function problemOf(error: unknown, { name: check, resource, file }: Named): Problem {
+  if (!(error instanceof AttributeError)) throw error;
+  const { attribute: field, message, offset = resource.offsetOf(field) } = error;
+  return located(file, { check, field, message, offset });
+}
+
+function located({ path, source }: ReadFile, { offset, ...problem }: PlacedProblem): Problem {
+  return { ...problem, ...source.position(offset), file: shownPath(path) };
 }
 
 function byKey({ id: one }: Resource, { id: other }: Resource): number {

@@ -12,11 +12,12 @@ import { isGossFile } from "./recognize.ts";
  * Loads the first file of a disk in memory, and asserts that its checks are the same after they were
  * converted to a check file.
  */
-async function load(disk: Readonly<Record<string, string>>): Promise<Check[]> {
+async function load(disk: Readonly<Record<string, string>>, more = {}): Promise<Check[]> {
   const paths = Object.keys(disk).slice(0, 1);
   const goss: Translator = {
     recognizes: isGossFile,
-    load: (file, { access }) => loadGossFile(file, { access, vars: { user: "eve" }, env: {} }),
+    load: (file, { access }) =>
+      loadGossFile(file, { access, vars: { user: "eve" }, env: {}, ...more }),
   };
   const access: FileAccess = {
     read: (path) => {
@@ -33,7 +34,10 @@ async function load(disk: Readonly<Record<string, string>>): Promise<Check[]> {
   const checks = await loadChecks({ paths, goss }, access);
   const converted = await yamlOf(await loadWritten({ paths, goss }, access));
   const read = () => Promise.resolve(new TextEncoder().encode(converted));
-  assertEquals(await loadChecks({ paths: ["-"] }, { ...access, read }), checks, converted);
+  // Check files have no field for these two.
+  const plain = (all: Check[]) =>
+    JSON.stringify(all, (key, value) => /^(meta|passesOtherwise)$/.test(key) ? undefined : value);
+  assertEquals(plain(await loadChecks({ paths: ["-"] }, { ...access, read })), plain(checks));
   return checks;
 }
 
@@ -56,12 +60,14 @@ file:
     mode: 644
     contents: ["listen 80", "!debug"]
   /tmp/x: {exists: false, contents: []}
+  ~anna/.ssh/: {exists: true, mode: 0700}
   /maybe: {exists: {or: [true, false]}, owner: root}
 package:
   web: {name: nginx, installed: true, versions: "1.2"}
 service:
   ssh: {running: true, enabled: true}
   telnet: {running: false}
+  ftp: {enabled: false, running: {or: [true, false]}}
 port:
   tcp:22: {listening: true, ip: [0.0.0.0]}
   53: {listening: false}
@@ -101,10 +107,12 @@ const CHECKS = {
     content: ["listen 80", "!debug"],
   },
   "file /tmp/x": { ...FILE, path: "/tmp/x", absent: true },
+  "file ~anna/.ssh/": { ...FILE, home: "~anna", path: "/.ssh", mode: "0700" },
   "file /maybe": { ...FILE, path: "/maybe", owner: "root" },
   "package web": { type: "package", name: "nginx", versions: { and: ["1.2"] } },
   "service ssh": { type: "service", name: "ssh", running: true, enabled: true },
   "service telnet": { type: "service", name: "telnet", running: false, optional: true },
+  "service ftp": { type: "service", name: "ftp", enabled: false, optional: true },
   "port tcp:22": { type: "listening", port: 22, protocol: "tcp4", address: ["0.0.0.0"] },
   "port 53": { type: "listening", port: 53, protocol: "tcp4", absent: true },
   "user deploy": { type: "user", name: "deploy", groups: ["docker"] },
@@ -160,43 +168,100 @@ Deno.test("title, meta, skip and timeout are those of the check", async () => {
     type: "command",
     fields: { command: "true\ntrue", status: 0 },
     ...{ title: "both", description: "team: web\nlevel: 3", skip: true, timeoutMs: 10_000 },
+    meta: { team: "web", level: 3 },
     actionTimeoutMs: check?.actionTimeoutMs ?? 0,
   });
   const [mount] = await load({ "goss.yaml": "mount: {/: {exists: true, timeout: 0}}" });
   assertEquals(mount?.timeoutMs, 1_000);
 });
 
-Deno.test("what cannot be translated is refused with its line", async () => {
-  const text = `file:
-  /a: {exists: true, mode: rw-r--r--}
-  /b: {exists: true, ownr: root}
-  /c: {mode: "0644"}
-  /d:
-  /e: {exists: "perhaps"}
-service:
-  ssh: {running: {or: [true, false]}}
-port: {http: {listening: true}}
-port: {}
-`;
+Deno.test("what Goss refuses is refused with its line", async () => {
+  const text = "file:\n  /b: {exists: true, ownr: root}\n  /d:\nport: {}\nport: {}\n";
   assertEquals(await problems({ "goss.yaml": text }), [
-    'line 2, column 28: check "file /a", field "mode": is "rw-r--r--", which no file has; expected ' +
-    'four octal digits in quotes: "0644"',
-    'line 3, column 28: check "file /b", field "ownr": is no attribute of a file; expected owner',
-    'line 4, column 3: check "file /c", field "exists": is missing; Goss fails each file without it',
-    'line 5, column 3: the file "/d" has no attributes; expected at least {}',
-    'line 6, column 16: check "file /e", field "exists": matches neither true nor false, so it ' +
-    "would always fail",
-    'line 8, column 18: check "service ssh", field "running": matches both true and false, so it ' +
-    "would always pass",
-    'line 10, column 1: "port" appears twice; join the two',
+    'line 2, column 28: check "file /b", field "ownr": is no attribute of a file; expected owner',
+    'line 3, column 3: the file "/d" has no attributes; expected at least {}',
+    'line 5, column 1: "port" appears twice; join the two',
   ]);
-  const relative = "file:\n  a: {exists: true}\nservice: {/a: {running: true}}\n";
-  assertEquals(await problems({ "-": relative }), [
-    'line 2, column 3: check "file a", field "path": is a relative path, and nodes have different ' +
-    "working directories; expected an absolute path, which starts with /",
-    'line 3, column 11: check "service /a", field "name": is "/a"; expected a name such as "sshd" ' +
-    'or "fstrim.timer"',
+});
+
+/** The checks of a file, and the warnings about it. */
+async function loadWithWarnings(text: string) {
+  const warnings = new Set<string>();
+  const warn = (warning) => warnings.add(formatProblem(warning));
+  return { checks: await load({ "goss.yaml": text }, { warn }), warnings: [...warnings] };
+}
+
+Deno.test("a broken resource is an error with its line, and the others stay", async () => {
+  const { checks, warnings } = await loadWithWarnings(`file:
+  /a: {exists: true, mode: rw, title: A}
+  /c: {mode: "0644"}
+  /e: {exists: 0, skip: true}
+  /f: {exists: true,
+    contents: [42]}
+  relative: {exists: true}
+  /good: {exists: true}
+command: {x: {exit-status: 0, retry_count: 100}}
+`);
+  const shown = checks.map(({ type, fields }) => `${type} ${fields.reason ?? ""}`.slice(0, 60));
+  assertEquals(shown, [
+    'invalid goss.yaml, line 2: mode is "rw", which no file has; ',
+    "invalid goss.yaml, line 3: exists is missing; Goss fails eac",
+    "invalid goss.yaml, line 4: exists matches neither true nor f",
+    "invalid goss.yaml, line 6: content have-patterns: a pattern ",
+    "invalid goss.yaml, line 7: path is a relative path, and node",
+    "file_exists ",
+    "invalid goss.yaml, line 9: retry_count is 100; expected a wh",
   ]);
+  assertEquals([checks[0]?.title, checks[2]?.skip, warnings.length], ["A", true, 5]);
+});
+
+Deno.test("what Goss ignores is ignored, with a warning", async () => {
+  const { checks, warnings } = await loadWithWarnings(`---
+filez: &root {exists: true}
+user: {root: *root}
+command:
+  a:
+    exit-status: 0
+    exec: ! true
+---
+user: {other: *root}
+`);
+  assertEquals(checks.map(({ name }) => name), ["user root", "command a"]);
+  assertEquals(warnings, [
+    'line 2, column 1: "filez" is no section of a Goss file and is ignored; expected file',
+    'line 7, column 13: check "command a", field "exec": has a "!" that YAML drops as a tag; put ' +
+    '"! true" in quotes',
+    "line 8, column 1: Goss reads only the first YAML document of a file; the others are ignored",
+  ]);
+  assertEquals((await loadWithWarnings("user: {a: {exists: true}}\n---\n# end\n")).warnings, []);
+});
+
+Deno.test("lines of a value in quotes or brackets may start left of their key", async () => {
+  const text = 'command:\n  a:\n    stdout: [\n"x\ny\n"]\n    exit-status: 0\n';
+  const { stdout } = (await translated(text))["command a"];
+  assertEquals(stdout, ["x y "]);
+  assertEquals(await problems({ "goss.yaml": `${text}  b:\n` }), [
+    'line 8, column 3: the command "b" has no attributes; expected at least {}',
+  ]);
+});
+
+Deno.test("retry_count and retry_delay are the retry of the check", async () => {
+  const retries = ["2", "1, retry_delay: 250", "1, retry_delay: 1m30s", '1, retry_delay: "5"', "0"];
+  const lines = retries.map((each, at) => `  c${at}: {exit-status: 0, retry_count: ${each}}\n`);
+  const checks = await load({ "goss.yaml": `command:\n${lines.join("")}` });
+  assertEquals(checks.map(({ retry }) => retry && [retry.attempts, retry.delayMs]), [
+    [3, 1_000],
+    [2, 250],
+    [2, 90_000],
+    [2, 5],
+    undefined,
+  ]);
+});
+
+Deno.test("a long title is cut, and a relative path starts from the local directory", async () => {
+  const text = `file: {../a: {exists: true, title: ${"é".repeat(200)}}}`;
+  const [check] = await load({ "goss.yaml": text }, { directory: "/srv/app" });
+  assertEquals([check?.title, check?.fields.path], [`${"é".repeat(126)}…`, "/srv/a"]);
 });
 
 Deno.test("a file includes others, whose resources replace its own", async () => {
@@ -220,8 +285,8 @@ user: {root: {exists: false}, {{.Vars.user}}: {exists: false}}
   assertEquals(
     await problems({ ...disk, "a/more/2.yaml": "gossfile: {../goss.yaml: {}}" }),
     [
-      'a/more/2.yaml line 1, column 12: check "gossfile ../goss.yaml", field "file": makes a ' +
-      "circle: a/goss.yaml includes this file",
+      'a/more/2.yaml line 1, column 12: check "gossfile ../goss.yaml", field "file": forms a ' +
+      "cycle: a/goss.yaml includes this file",
     ],
   );
   assertEquals(await problems({ ...disk, "a/users.json": "{" }), [
@@ -241,6 +306,14 @@ Deno.test("a Goss file is told from a check file", () => {
     ["file:\n  path: /a\n  type: file_exists\nother:\n  type: load\n", false],
     ['{"file": {"type": "file_exists", "path": "/a"}}', false],
     ["", false],
+    ["defaults: &d\n  owner: root\nversion: 2\nfile:\n  /a: {<<: *d}\n", true],
+    ["gossfile:\n  a.yaml: {}\n{{- /*\ninclude: nothing\n*/ -}}\n", true],
+    ['{"note": "x", "user": {"root": {"exists": true}}}', true],
+    ["matching: {a: {content: {type: x}, matches: {have-key: type}}}\n", true],
+    ["my check: {name: ssh, type: service}\nfile:\n  path: /a\n", false],
+    ["user:\n  name: a\nmy check:\n    type: load\n", false],
+    ['[a]\ntype = "command"\ncommand = """\nuser:\n"""\n', false],
+    ['// JSONC\n{\n  "user": {\n    "type": "user"\n  }\n}\n', false],
   ];
   for (const [text, expected] of cases) assertEquals(isGossFile(text), expected, text);
 });

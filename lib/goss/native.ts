@@ -15,6 +15,9 @@ export interface NativeCheck {
   readonly fields: Fields;
 }
 
+/** The check of a resource that passes whatever the machine is like. */
+export const ALWAYS: NativeCheck = { type: "matching", fields: { content: true, matches: true } };
+
 /** Translates the resources of one type. */
 export interface GossType {
   /** The key in a Goss file. */
@@ -36,8 +39,18 @@ export function existing(
   if (!yes) return { type, fields: { ...identity, absent: true } };
   const fields = { ...identity, ...attributes };
   if (!no) return { type, fields };
-  const values = Object.entries(identity).map(([name, field]) => [name, valueOf(field)]);
-  return { type, fields: { ...fields, only_if: { type, ...Object.fromEntries(values) } } };
+  return { type, fields: { ...fields, only_if: { type, ...valuesOf(identity) } } };
+}
+
+/** The values of the fields that are present. */
+export function valuesOf(fields: Fields): Readonly<Record<string, FieldValue>> {
+  const present = Object.entries(fields).filter(([, field]) => field !== undefined);
+  return Object.fromEntries(present.map(([name, field]) => [name, valueOf(field)]));
+}
+
+/** The place of a field in the Goss file; `undefined` if no attribute stands for it. */
+export function offsetOf(field: Fields[string]): number | undefined {
+  return isPlaced(field) ? field.offset : undefined;
 }
 
 /** A check as a property of a check file, with the places of the Goss file. */
@@ -47,7 +60,7 @@ export function propertyOf(
 ): SourceNode {
   const present = Object.entries({ type, ...fields }).filter(([, field]) => field !== undefined);
   const children = present.map(([key, field]) => {
-    const at = isPlaced(field) ? field.offset : offset;
+    const at = offsetOf(field) ?? offset;
     return property(key, { value: nodeOf(valueOf(field), at), offset: at });
   });
   return property(name, { value: { type: "object", offset, children }, offset });

@@ -25,30 +25,50 @@ export const SECTIONS: readonly string[] = [
 
 /** The first key of a file in JSON whose value holds objects, as the sections of Goss do. */
 const JSON_SECTION = /^\s*\{\s*"([a-z-]+)"\s*:\s*\{\s*(?:\}|"(?:[^"\\]|\\.)*"\s*:\s*\{)/;
-/** A line of YAML with a key: its indentation, the key, and the first character of a value. */
-const YAML_KEY = /^( *)["']?([\w-]+)["']?\s*:(?:\s+([^\s#]))?/;
+/** A line of YAML with a key: its indentation, the key, and what follows on the line. */
+const YAML_KEY = /^( *)["']?([^\s#].*?)["']?:(?:\s+([^\s#].*)?|$)/;
+/** The field `type` of a check on one line of YAML, or in TOML. */
+const TYPE = /[{,]\s*["']?type["']?\s*:\s*[^\s{]|^type\s*=\s*["']/;
 
-/** Whether a text in YAML or JSON has sections of Goss, and not checks that are named like them. */
-export function isGossFile(text: string): boolean {
-  const [, section] = JSON_SECTION.exec(text) ?? [];
-  if (section !== undefined) return SECTIONS.includes(section);
-  let sections = 0;
-  let indentation: string | undefined;
+/**
+ * Whether a text in YAML or JSON has a section of Goss, and no check, which may be named like one.
+ * Goss ignores other keys beside its sections.
+ */
+export function isGossFile(written: string): boolean {
+  const text = withoutComments(written);
+  if (/^\s*\{\s*"/.test(text)) return isGossJson(text);
+  let hasSection = false;
+  let outermost: number | undefined;
+  /** The indentation of the keys right below the last outermost one. */
+  let inner: number | undefined;
   for (const line of text.split("\n")) {
-    const [, indent = "", key = "", start] = YAML_KEY.exec(line) ?? [];
-    if (key === "") continue;
-    if (indent === "") {
-      if (!SECTIONS.includes(key) || (start !== undefined && start !== "{")) return false;
-      sections++;
-      indentation = undefined;
-      if (/\{\s*["']?type["']?\s*:/.test(line)) return false;
-      continue;
-    }
-    indentation ??= indent;
-    // A check has a type; a resource of this name would hold attributes.
-    if (indent === indentation && key === "type" && start !== undefined && start !== "{") {
+    if (line.startsWith("type") && TYPE.test(line)) return false;
+    const [, indent, key = "", value] = YAML_KEY.exec(line) ?? [];
+    if (indent === undefined) continue;
+    const holdsMap = value === undefined || /^[{&*]/.test(value);
+    if (indent.length <= (outermost ??= indent.length)) {
+      if (key === "include" || TYPE.test(value?.replace(/(?<=.)\{.*/, "{") ?? "")) return false;
+      hasSection ||= holdsMap && SECTIONS.includes(key);
+      inner = undefined;
+    } else if (indent.length === (inner ??= indent.length) && key === "type" && !holdsMap) {
       return false;
     }
   }
-  return sections > 0;
+  return hasSection;
+}
+
+function isGossJson(text: string): boolean {
+  try {
+    const file: Record<string, { readonly type?: unknown } | null> = JSON.parse(text);
+    return Object.keys(file).some((key) => SECTIONS.includes(key)) && !("include" in file) &&
+      Object.values(file).every((each) => typeof each?.type !== "string");
+  } catch {
+    // It is a template, or has comments.
+    return SECTIONS.includes(JSON_SECTION.exec(text)?.[1] ?? "");
+  }
+}
+
+/** The text without the comments of templates, whose lines may look like keys. */
+function withoutComments(text: string): string {
+  return text.replaceAll(/\{\{(?:- )?\/\*[^]*?(?:\*\/|$)/g, "");
 }

@@ -1,8 +1,9 @@
 /**
- * One resource of a Goss file, and the reading of its attributes. Each attribute is asked for by
- * name; one that nobody asks for is refused, so that nothing of a file is dropped.
+ * One resource of a Goss file, and the reading of its attributes. It records which attributes
+ * the translation reads, so that it can report the unknown ones.
  * @module
  */
+import { resolve } from "@std/path";
 import type { FieldValue } from "../batch/check.ts";
 import { compileMatcher } from "../checks/matchers/registry.ts";
 import { describe } from "../checks/quote.ts";
@@ -17,14 +18,23 @@ export interface Placed {
   readonly offset: number;
 }
 
+/** The value of an attribute. */
+export interface Attribute extends Placed {
+  /** The text of a number as the file has it: `1.10`. */
+  readonly written?: string;
+}
+
 /** An attribute cannot be translated. */
 export class AttributeError extends UsageError {
   /** Name of the attribute. */
   readonly attribute: string;
+  /** Its place, if the file calls it something else. */
+  readonly offset: number | undefined;
 
   /** `message` follows the name of the attribute. */
-  constructor(attribute: string, message: string) {
+  constructor(attribute: string, message: string, offset?: number) {
     super(message);
+    this.offset = offset;
     this.attribute = attribute;
   }
 }
@@ -42,7 +52,9 @@ export interface ResourceParts {
   /** Its key: a name, a path, a command. */
   readonly id: string;
   readonly offset: number;
-  readonly attributes: ReadonlyMap<string, Placed>;
+  readonly attributes: ReadonlyMap<string, Attribute>;
+  /** What relative paths start from; absent if the checks run on other machines. */
+  readonly directory?: string | undefined;
 }
 
 /** A resource of a Goss file: `service: {nginx: {running: true}}`. */
@@ -51,11 +63,12 @@ export class Resource {
   readonly type: string;
   /** Its key, with its place. */
   readonly id: { readonly value: string; readonly offset: number };
-  readonly #attributes: ReadonlyMap<string, Placed>;
+  readonly #attributes: ReadonlyMap<string, Attribute>;
   readonly #asked = new Set<string>();
+  readonly #directory: string | undefined;
 
-  /** Reads nothing yet. */
-  constructor({ type, id, offset, attributes }: ResourceParts) {
+  constructor({ type, id, offset, attributes, directory }: ResourceParts) {
+    this.#directory = directory;
     this.type = type;
     this.id = { value: id, offset };
     this.#attributes = attributes;
@@ -67,7 +80,7 @@ export class Resource {
   }
 
   /** An attribute as it is; `undefined` if it is absent or null. */
-  value(attribute: string): Placed | undefined {
+  value(attribute: string): Attribute | undefined {
     this.#asked.add(attribute);
     const found = this.#attributes.get(attribute);
     return found?.value === null ? undefined : found;
@@ -90,7 +103,9 @@ export class Resource {
   text(attribute: string): Placed & { readonly value: string } | undefined {
     const found = this.value(attribute);
     if (found === undefined || found.value === "") return undefined;
-    if (typeof found.value !== "object") return { ...found, value: String(found.value) };
+    if (typeof found.value !== "object") {
+      return { ...found, value: found.written ?? String(found.value) };
+    }
     throw new AttributeError(attribute, `must be a text, not ${describe(found.value)}`);
   }
 
@@ -99,12 +114,20 @@ export class Resource {
     return this.text(attribute) ?? this.id;
   }
 
+  /** A path as check types read it: absolute if that is possible, and with nothing to expand. */
+  path({ value, offset }: Placed & { readonly value: string }): Placed {
+    const base = value.startsWith("/") ? "/" : this.#directory;
+    const path = base === undefined ? value : resolve(base, value);
+    return { value: path.replaceAll(/[~$`%*?[\]{}\\]/g, "\\$&"), offset };
+  }
+
   /** true or false; false if it is absent. Raises `AttributeError`. */
   flag(attribute: string): boolean {
     const value = this.value(attribute)?.value ?? false;
-    const known = new Map<FieldValue, boolean>([["yes", true], ["on", true], ["no", false]]);
-    const flag = known.get(value) ?? value;
-    if (typeof flag === "boolean") return flag;
+    if (typeof value === "boolean") return value;
+    if (typeof value === "string" && /^(y|yes|on|n|no|off)$/i.test(value)) {
+      return /^(y|on)/i.test(value);
+    }
     throw new AttributeError(attribute, `must be true or false, not ${describe(value)}`);
   }
 
@@ -145,13 +168,13 @@ export class Resource {
     throw new AttributeError(attribute, `is missing; Goss fails each ${this.type} without it`);
   }
 
-  /** Raises `AttributeError` for an attribute that nobody has asked for. */
-  refuseOthers(): void {
+  /** The error for the first attribute that the translation has not read; Goss refuses it too. */
+  unknownAttribute(): AttributeError | undefined {
     const known = [...this.#asked];
     const other = this.#attributes.keys().find((name) => !this.#asked.has(name));
-    if (other === undefined) return;
+    if (other === undefined) return undefined;
     const expected = nearWord(other, known) ?? `one of ${known.join(", ")}`;
-    throw new AttributeError(other, `is no attribute of a ${this.type}; expected ${expected}`);
+    return new AttributeError(other, `is no attribute of a ${this.type}; expected ${expected}`);
   }
 }
 

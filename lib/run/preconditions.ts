@@ -74,6 +74,7 @@ export async function unmetCondition(
   if (isSuccess(outcome)) return undefined;
   const { status, reason } = outcome;
   if (status === "skipped") return outcome;
+  if (status !== "error" && onlyIf.passesOtherwise) return { status: "pass" };
   return status === "error"
     ? { status, reason: `cannot decide only_if: ${reason}` }
     : { status: "skipped", reason: `only_if does not hold: ${reason}`, planned: true };

@@ -236,6 +236,7 @@ function outcomeRecord(result: CheckResult): Omit<ResultRecord, "batch" | "node"
     check,
     ...optional("title", title),
     ...optional("description", description),
+    ...optional("meta", result.meta),
     ...outcome,
     ...optional(
       "performance",

@@ -55,6 +55,8 @@ export interface ResultRecord {
   readonly title?: string;
   /** The description of the check, unless it passed at the first try. */
   readonly description?: string;
+  /** The `meta` of a resource of a Goss file, whatever the status. */
+  readonly meta?: Readonly<Record<string, unknown>>;
   /**
    * `pass`, `repaired`, `warning`, `fail`, `error` or `skipped`; for a whole node `unreached`,
    * `unanswered`, `skipped` or `refused`.

@@ -31,6 +31,16 @@ const MODE: Kind<Matcher> = {
   read: (value) => MATCHER.read(withLeadingZero(value)),
 };
 
+/** A home directory, read as the name of its user; empty for the user of the daemon. */
+const HOME: Kind<string> = {
+  name: "text",
+  schema: { type: "string", pattern: "^~" },
+  read(value) {
+    if (typeof value === "string" && /^~[^/\0]*$/.test(value)) return value.slice(1);
+    throw new UsageError(`is ${JSON.stringify(value)}; expected "~" or such as "~alice"`);
+  },
+};
+
 /** The definition of `file_exists`. */
 export const FILE_EXISTS: CheckType = defineCheckType({
   name: "file_exists",
@@ -40,6 +50,10 @@ export const FILE_EXISTS: CheckType = defineCheckType({
     "answer for 10 s.",
   fields: {
     path: required(PATH, "Absolute path to test."),
+    home: optional(
+      HOME,
+      "If given, `path` is below a home directory: `~alice`, or `~` for the user of the daemon.",
+    ),
     filetype: optional(
       MATCHER,
       "What is at the path itself: file, directory, symlink, pipe, socket, character-device or " +
@@ -84,7 +98,8 @@ export const FILE_EXISTS: CheckType = defineCheckType({
   },
   example: { path: "/etc/shadow", mode: "0640", owner: "root", group: "shadow" },
   async probe(fields, context) {
-    const { path, absent, follow } = fields;
+    const { home, absent, follow } = fields;
+    const path = home === undefined ? fields.path : await belowHome(fields.path, home, context);
     const { host } = context;
     const own = await host.fileStatus(path, { ...context, follow: false });
     const isLink = own?.type === "symlink";
@@ -116,6 +131,15 @@ export const FILE_EXISTS: CheckType = defineCheckType({
     });
   },
 });
+
+async function belowHome(path: string, name: string, context: ProbeContext): Promise<string> {
+  const { host } = context;
+  const ownId = async () =>
+    Number(/^Uid:\s*(\d+)/m.exec(await host.kernelText("/proc/self/status", context) ?? "")?.[1]);
+  const user = await host.accounts.user(name || await ownId(), context);
+  if (user === undefined) throw new HostError(`there is no user for the home directory ~${name}`);
+  return `${user.home}${path}`.replace(/^\/\/|(.)\/$/, (_all, last = "/") => last);
+}
 
 function statusAttributes(
   fields: Readonly<Record<"mode" | "owner" | "group" | "uid" | "gid", Matcher | undefined>> & {

@@ -4,6 +4,7 @@
  */
 import { CheckFileError } from "../../errors.ts";
 import { shownPath } from "../../paths.ts";
+import type { Language } from "../files/format_names.ts";
 import { formatOfPath, formatOfText, parseSource } from "../files/formats.ts";
 import { mistakesIn } from "../files/mistakes.ts";
 import type { FileAccess } from "../files/paths.ts";
@@ -14,7 +15,9 @@ import { NO_VARIABLES, type Variables } from "./names.ts";
 export interface VariableSources {
   /** Files in JSON, YAML or TOML; `-` is stdin. */
   readonly variableFiles?: readonly string[];
-  /** Those of the command line, which replace those of files. */
+  /** Objects in JSON or YAML, whose variables replace those of files. */
+  readonly inlineVariables?: readonly string[];
+  /** Those of `-var`, which replace all others. */
   readonly variables?: Variables;
 }
 
@@ -23,20 +26,19 @@ export interface VariableSources {
  * names the file, and with `UsageError` for a file that cannot be read.
  */
 export async function loadVariables(
-  { variableFiles = [], variables = {} }: VariableSources,
+  { variableFiles = [], inlineVariables = [], variables = {} }: VariableSources,
   access: Pick<FileAccess, "read">,
 ): Promise<Written<Variables>> {
   const found: Written<Variables>[] = [];
   for (const path of variableFiles) {
     const content = await access.read(path);
-    try {
-      found.push(await parseVariables(content, path));
-    } catch (error) {
-      if (!(error instanceof CheckFileError)) throw error;
-      const file = shownPath(path);
-      const problems = error.problems.map((problem) => ({ file, ...problem }));
-      throw new CheckFileError("the variables have errors", { problems });
-    }
+    found.push(
+      await variablesIn(shownPath(path), () => SourceText.decode(content), formatOfPath(path)),
+    );
+  }
+  for (const text of inlineVariables) {
+    // JSON is YAML too, and scripts for Goss rely on what only YAML allows.
+    found.push(await variablesIn("-vars-inline", () => new SourceText(text), "yaml"));
   }
   found.push({ value: variables, written: variables });
   const merged = (form: "value" | "written") =>
@@ -44,10 +46,27 @@ export async function loadVariables(
   return { value: merged("value"), written: merged("written") };
 }
 
-async function parseVariables(content: Uint8Array, path: string): Promise<Written<Variables>> {
-  const source = SourceText.decode(content);
+/** Parses variables, and names `file` in each error. */
+async function variablesIn(
+  file: string,
+  decode: () => SourceText,
+  format: Language | undefined,
+): Promise<Written<Variables>> {
+  try {
+    return await parseVariables(decode(), format);
+  } catch (error) {
+    if (!(error instanceof CheckFileError)) throw error;
+    const problems = error.problems.map((problem) => ({ file, ...problem }));
+    throw new CheckFileError("the variables have errors", { problems });
+  }
+}
+
+async function parseVariables(
+  source: SourceText,
+  format: Language | undefined,
+): Promise<Written<Variables>> {
   if (source.text.trim() === "") return NO_VARIABLES;
-  const root = await parseSource(source, formatOfPath(path) ?? formatOfText(source.text));
+  const root = await parseSource(source, format ?? formatOfText(source.text));
   if (root.type === "null") return NO_VARIABLES;
   if (root.type !== "object") {
     throw source.refusal(`is no object; expected variables by name, such as "port: 80"`);

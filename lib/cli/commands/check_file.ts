@@ -88,7 +88,7 @@ async function read<T>(
   context: CommandContext,
   load: (options: LoadOptions) => Promise<T>,
 ): Promise<FileRead<T>> {
-  const { files: paths = [], format, variables, variableFiles } = context.settings;
+  const { files: paths = [], format, variables, variableFiles, inlineVariables } = context.settings;
   if (paths.length === 0) throw new UsageError("no check file: give -file FILE");
   const file = paths.map(shownPath).join(", ");
   try {
@@ -99,6 +99,7 @@ async function read<T>(
         printProblems(context, { file, problems: [{ ...place, message: `warning: ${message}` }] }),
       ...(format && { format }),
       ...(variables && { variables }),
+      ...(inlineVariables && { inlineVariables }),
       ...(variableFiles && { variableFiles }),
     });
     return { file, found, problems: [] };

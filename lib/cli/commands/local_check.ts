@@ -2,9 +2,12 @@
  * The command `local-check`: runs checks on this host, without a daemon.
  * @module
  */
-import type { Check, CheckResult } from "../../batch/check.ts";
+import { type Check, type CheckResult, isSuccess } from "../../batch/check.ts";
+import { formatDuration } from "../../duration.ts";
 import { EXIT_STATUS } from "../../errors.ts";
-import { ReportBuilder } from "../../status/batch_report.ts";
+import { pause } from "../../on_abort.ts";
+import { printable } from "../../printable.ts";
+import { type BatchReport, ReportBuilder } from "../../status/batch_report.ts";
 import { printReport, printResults } from "../output.ts";
 import { readChecks } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
@@ -16,19 +19,52 @@ const NODE = "localhost";
 export async function localCheck(context: CommandContext): Promise<number> {
   const checks = await readChecks(context);
   if (checks === undefined) return EXIT_STATUS.usage;
-  const { clock, interrupted, runner } = context;
-  const builder = new ReportBuilder({ checks: checks.map(({ name }) => name) });
-  builder.expect([NODE]);
+  const { clock, interrupted, runner, settings } = context;
+  const show = (results: readonly CheckResult[]) =>
+    printResults(context, [{ node: NODE, results }]);
   const startMs = clock.nowMs();
-  const onResult = inOrder(
-    checks,
-    (result) => printResults(context, [{ node: NODE, results: [result] }]),
-  );
-  const results = await runner.run(checks, { signal: interrupted, onResult });
-  builder.update({ node: NODE, state: "done", about: "checks", results });
-  const report = builder.report({ elapsedMs: clock.nowMs() - startMs });
+  let results: readonly CheckResult[];
+  if (settings.retryTimeoutMs > 0) {
+    results = await runUntilPassing(context, checks);
+    show(results);
+  } else {
+    const onResult = inOrder(checks, (result) => show([result]));
+    results = await runner.run(checks, { signal: interrupted, onResult });
+  }
+  const report = reportOf(results, clock.nowMs() - startMs);
   printReport(context, report, { showPassing: true });
   return interrupted.aborted ? EXIT_STATUS.interrupted : report.exitStatus;
+}
+
+/** Runs all checks until they succeed or `-retry-timeout` is over; returns the last results. */
+async function runUntilPassing(
+  { clock, timers, interrupted, runner, settings, printError }: CommandContext,
+  checks: readonly Check[],
+): Promise<readonly CheckResult[]> {
+  const { retryTimeoutMs, sleepMs } = settings;
+  const deadlineMs = clock.nowMs() + retryTimeoutMs;
+  for (let attempt = 1;; attempt++) {
+    const results = await runner.run(checks, { signal: interrupted, onResult: () => {} });
+    const [first, ...others] = results.filter(({ outcome }) => !isSuccess(outcome));
+    if (first === undefined || interrupted.aborted) return results;
+    const isLast = clock.nowMs() + sleepMs > deadlineMs;
+    const failed = `${printable(first.check)}${
+      others.length > 0 ? ` and ${others.length} more` : ""
+    }`;
+    const next = isLast
+      ? `-retry-timeout ${formatDuration(retryTimeoutMs)} is over`
+      : `retrying in ${formatDuration(sleepMs)}`;
+    printError(`gcheck: attempt ${attempt}: ${failed} did not pass; ${next}\n`);
+    if (!isLast) await pause(sleepMs, timers, interrupted);
+    if (isLast || interrupted.aborted) return results;
+  }
+}
+
+function reportOf(results: readonly CheckResult[], elapsedMs: number): BatchReport {
+  const builder = new ReportBuilder({ checks: results.map(({ check }) => check) });
+  builder.expect([NODE]);
+  builder.update({ node: NODE, state: "done", about: "checks", results });
+  return builder.report({ elapsedMs });
 }
 
 /** Shows the results in the order of the file, each as soon as those before it are known. */

@@ -1,5 +1,5 @@
 /** Goss's `addr`: a port, here or elsewhere, to which the node can connect. @module */
-import type { GossType } from "../native.ts";
+import { ALWAYS, type GossType } from "../native.ts";
 import { AttributeError } from "../resource.ts";
 
 /** How long Goss waits for a connection. */
@@ -10,9 +10,6 @@ export const ADDR: GossType = {
   name: "addr",
   translate(resource) {
     const { yes, no } = resource.neededTruths("reachable");
-    if (yes && no) {
-      throw new AttributeError("reachable", "matches true and false, so it would always pass");
-    }
     if (resource.text("local-address") !== undefined) {
       throw new AttributeError("local-address", "is not supported; remove it");
     }
@@ -24,6 +21,7 @@ export const ADDR: GossType = {
       const message = `is ${JSON.stringify(value)}; expected an address such as "tcp://db-1:5432"`;
       throw new AttributeError("address", message);
     }
+    if (yes && no) return ALWAYS;
     const host = { value: ip || name || "localhost", offset };
     const port = { value: Number(digits), offset };
     if (protocol === "tcp") {

@@ -10,12 +10,14 @@ const COMPARED_AS_MODE = ["equal", "not", "and", "or"];
 export const FILE: GossType = {
   name: "file",
   translate(resource) {
-    const path = resource.name("path");
+    const { value, offset } = resource.name("path");
+    const [home] = /^~[^/]*/.exec(value) ?? [];
+    const path = resource.path({ value: home ? `/${value.slice(home.length)}` : value, offset });
     const contents = resource.lines("contents");
     return existing("file_exists", {
       truths: resource.neededTruths("exists"),
       // Goss looks at a symbolic link itself.
-      identity: { path: { ...path, value: literal(path.value) }, follow: false },
+      identity: { home, path, follow: false },
       attributes: {
         filetype: resource.value("filetype"),
         mode: modeOf(resource),
@@ -33,11 +35,6 @@ export const FILE: GossType = {
     });
   },
 };
-
-/** Goss expands nothing in a path but a home directory, which the type refuses. */
-function literal(path: string): string {
-  return path.replaceAll(/(?!^~)[~$`%*?[\]{}\\]/g, "\\$&");
-}
 
 function modeOf(resource: Resource): Placed | undefined {
   const found = resource.value("mode");

@@ -28,14 +28,19 @@ export const HTTP: GossType = {
         ...(resource.flag("no-follow-redirects") && { redirects: false }),
         ...(resource.flag("allow-insecure") && { verify: false }),
         proxy: resource.text("proxy"),
-        ca_file: resource.text("ca-file"),
-        cert_file: resource.text("cert-file"),
-        key_file: resource.text("key-file"),
+        ca_file: pathOf(resource, "ca-file"),
+        cert_file: pathOf(resource, "cert-file"),
+        key_file: pathOf(resource, "key-file"),
         within: resource.duration("timeout", { defaultMs: TIMEOUT_MS }),
       },
     };
   },
 };
+
+function pathOf(resource: Resource, attribute: string): Placed | undefined {
+  const found = resource.text(attribute);
+  return found && resource.path(found);
+}
 
 /** Lines such as `Accept: text/html`. */
 function requestHeaders(resource: Resource): Placed | undefined {

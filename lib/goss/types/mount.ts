@@ -5,7 +5,7 @@ import { existing, type GossType } from "../native.ts";
 export const MOUNT: GossType = {
   name: "mount",
   translate(resource) {
-    const path = resource.name("mountpoint");
+    const path = resource.path(resource.name("mountpoint"));
     return existing("mount", {
       truths: resource.neededTruths("exists"),
       identity: { path },

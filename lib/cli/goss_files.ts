@@ -1,0 +1,55 @@
+/**
+ * Connects the translator of Goss files to the settings and the machine of `gcheck`.
+ * @module
+ */
+import type { ReadFile, Translator, TranslatorContext } from "../checks/files/load.ts";
+import type { CheckSource } from "../checks/parse.ts";
+import { readTemplateFile } from "../deno/check_file.ts";
+import { isGossFile } from "../goss/recognize.ts";
+import type { ClientSettings } from "./client_settings.ts";
+
+/** Values of `-var` that mean false to their author, and true to a template. */
+const LOOKS_FALSE = /^(false|no|off|0)$/i;
+
+/** Translates Goss files; the translator is loaded on first use. */
+export class GossFiles implements Translator {
+  readonly #settings: ClientSettings;
+  readonly #environment: Readonly<Record<string, string>>;
+  #isUsed = false;
+
+  /** Templates see `environment`. */
+  constructor(settings: ClientSettings, environment: Readonly<Record<string, string>>) {
+    this.#settings = settings;
+    this.#environment = environment;
+  }
+
+  /** Whether one of the files that were loaded is a Goss file. */
+  get isUsed(): boolean {
+    return this.#isUsed;
+  }
+
+  /** Whether a text is a Goss file. */
+  recognizes(text: string): boolean {
+    return isGossFile(text);
+  }
+
+  /** The checks of a Goss file. Rejects with `CheckFileError`. */
+  async load(file: ReadFile, context: TranslatorContext): Promise<readonly CheckSource[]> {
+    const { access, variables: vars, warn } = context;
+    const { command, variables: texts = {} } = this.#settings;
+    for (const [name, text] of this.#isUsed ? [] : Object.entries(texts)) {
+      if (!LOOKS_FALSE.test(String(text))) continue;
+      const typed = `{"${name}": ${text === "0" ? 0 : false}}`;
+      const message = `-var ${name}=${text} is a text, which a template takes for true; ` +
+        `unless a text is meant, give -vars-inline '${typed}'`;
+      warn({ message });
+    }
+    this.#isUsed = true;
+    const { loadGossFile } = await import("../goss/load.ts");
+    const local = command === "local-check" && {
+      directory: (await import("../deno/helper.ts")).workingDirectory(),
+      readFile: readTemplateFile,
+    };
+    return await loadGossFile(file, { access, vars, warn, env: this.#environment, ...local });
+  }
+}
