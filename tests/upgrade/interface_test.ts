@@ -60,7 +60,6 @@ testEachRelease("the golden files have every JSON field of those of %s", (releas
   const [before, after] = [goldenFields(release), goldenFields(CURRENT)];
   assert(before.length > 100, "the release has no golden files");
   assertStillStated({ version: release.version, subject: "golden files", before, after });
-  return Promise.resolve();
 });
 
 function goldenFields({ directory }: Programs): string[] {

@@ -20,9 +20,12 @@ import { RELEASES } from "./releases.ts";
 
 const MIB = 1024 * 1024;
 /** The first release: its state goes through every step. */
-const FIRST = RELEASES.slice(0, 1);
+const FIRST = { releases: RELEASES.slice(0, 1) };
 /** Copies of a report of 64 KiB, which make the migration long. */
 const COPIES = 300;
+
+const CAN_MOUNT = canMount();
+if (!CAN_MOUNT) print("skipped: a full disk needs a mount namespace, and so root");
 
 testEachRelease("a migration from %s that is killed loses nothing", async (release) => {
   await using fleet = await Fleet.create(release);
@@ -50,31 +53,26 @@ testEachRelease("a migration from %s that is killed loses nothing", async (relea
   await assertWhole();
 }, FIRST);
 
-testEachRelease("a migration from %s that fills the disk loses nothing", async (release, test) => {
-  const ignore = !canMount();
-  if (ignore) print("skipped: a full disk needs a mount namespace, and so root");
-  const fn = async () => {
-    await using fleet = await Fleet.create(release);
-    const assertWhole = await largeState(fleet, release);
-    const before = await contentOf(fleet.statePath("a"));
-    const small = fleet.path("small");
-    Deno.mkdirSync(small);
-    await using disk = await SmallDisk.mount(small, 30 * MIB);
-    await copy(fleet.statePath("a"), join(disk.path, "a"));
+testEachRelease("a migration from %s that fills the disk loses nothing", async (release) => {
+  await using fleet = await Fleet.create(release);
+  const assertWhole = await largeState(fleet, release);
+  const before = await contentOf(fleet.statePath("a"));
+  const small = fleet.path("small");
+  Deno.mkdirSync(small);
+  await using disk = await SmallDisk.mount(small, 30 * MIB);
+  await copy(fleet.statePath("a"), join(disk.path, "a"));
 
-    const { code, stderr } = await runCommand(disk.on(daemonOn(small)));
-    assertMatch(
-      stderr,
-      /^gossipcheckd: cannot migrate .* left it as it was: .* free some space.*\n$/,
-    );
-    assertEquals([code, await contentOf(join(disk.path, "a"))], [1, before]);
+  const { code, stderr } = await runCommand(disk.on(daemonOn(small)));
+  assertMatch(
+    stderr,
+    /^gossipcheckd: cannot migrate .* left it as it was: .* free some space.*\n$/,
+  );
+  assertEquals([code, await contentOf(join(disk.path, "a"))], [1, before]);
 
-    Deno.removeSync(fleet.statePath("a"), { recursive: true });
-    await copy(join(disk.path, "a"), fleet.statePath("a"));
-    await assertWhole();
-  };
-  await test.step({ name: "with 10 MiB free for a state of 20 MiB", fn, ignore });
-}, FIRST);
+  Deno.removeSync(fleet.statePath("a"), { recursive: true });
+  await copy(join(disk.path, "a"), fleet.statePath("a"));
+  await assertWhole();
+}, { ...FIRST, ignore: !CAN_MOUNT });
 
 Deno.test("the state of a later version is refused in one line, and not touched", async () => {
   await using fleet = await Fleet.create(CURRENT);

@@ -3,7 +3,6 @@
  * @module
  */
 import { join } from "@std/path";
-import { print } from "../../scripts/print.ts";
 import { type CommandLine, mustRun, runCommand } from "../support/process.ts";
 import { commandOf, type Program, PROJECT } from "../support/programs.ts";
 import { testCache } from "../support/test_cache.ts";
@@ -23,26 +22,30 @@ export const CURRENT: Programs = { version: "current", directory: PROJECT, comma
 
 const SOURCES = { gossipcheckd: "main.ts", gcheck: "cli.ts" } as const;
 
-/** Registers a test for each release; `%s` in its name is the version. */
+type ReleaseTest = (release: Programs, context: Deno.TestContext) => Promise<void> | void;
+
+/** Registers a test for each release, or of `releases`; `%s` in its name is the version. */
 export function testEachRelease(
   name: string,
-  test: (release: Programs, context: Deno.TestContext) => Promise<void>,
-  releases: readonly Release[] = RELEASES,
+  test: ReleaseTest,
+  { releases = RELEASES, ignore = false } = {},
 ): void {
   for (const release of releases) {
-    const ignore = !hasCommit(release.commit);
-    if (ignore) print(`skipped: release ${release.version} is not in this clone's git history`);
+    const isMissing = !hasCommit(release.commit);
+    const because = isMissing
+      ? " (skipped: this clone lacks its commit; git fetch --unshallow)"
+      : "";
     Deno.test(
-      name.replace("%s", release.version),
-      { ignore },
+      name.replace("%s", release.version) + because,
+      { ignore: ignore || isMissing },
       async (context) => await test(await programsOf(release), context),
     );
   }
 }
 
 /** Registers a test for the last release, with which nodes and clients must work together. */
-export function testLastRelease(name: string, test: Parameters<typeof testEachRelease>[1]): void {
-  testEachRelease(name, test, RELEASES.slice(-1));
+export function testLastRelease(name: string, test: ReleaseTest, { ignore = false } = {}): void {
+  testEachRelease(name, test, { releases: RELEASES.slice(-1), ignore });
 }
 
 /** The option `wrap` of a test node that runs these programs in place of the current ones. */
