@@ -7,13 +7,17 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { UsageError } from "./errors.ts";
 import { KEY_SIZES } from "./key_format.ts";
+import { contentLines } from "./text_encoding.ts";
 
 /** Hex digits of a fingerprint, 64 bits: a collision between keys of a cluster is very unlikely. */
 const FINGERPRINT_DIGITS = 16;
 
-/** Parses a base64 key of 16, 24 or 32 bytes. Raises `UsageError`, which does not quote the key. */
+/**
+ * Parses a base64 key of 16, 24 or 32 bytes; blank lines and comments around it are ignored. Raises
+ * `UsageError`, which does not quote the key.
+ */
 export function parseKey(base64: string): Uint8Array<ArrayBuffer> {
-  const text = base64.trim();
+  const text = contentLines(base64).join(" ");
   if (!/^[A-Za-z0-9+/]+={0,2}$/.test(text) || text.length % 4 !== 0) {
     throw new UsageError("a key is not base64; expected 16, 24 or 32 bytes in base64");
   }

@@ -3,6 +3,7 @@
  * CRLF.
  * @module
  */
+import { isUtf8 } from "node:buffer";
 import { decodeUtf8 } from "./utf8.ts";
 
 /** An encoding in which ASCII characters take several bytes, so that a search for bytes misses them. */
@@ -15,7 +16,7 @@ export type TextEncoding = "UTF-8" | "Latin1" | WideEncoding;
 export interface DecodedText {
   /** Without a byte order mark, and with LF for each CRLF. */
   readonly text: string;
-  /** `Latin1` is a guess: any bytes that are in no other encoding count as that. */
+  /** `Latin1` is a guess: each line that is not UTF-8 is read as that. */
   readonly encoding: TextEncoding;
 }
 
@@ -64,12 +65,26 @@ export function wideEncodingOf(start: Uint8Array): WideEncoding | undefined {
 
 /** The first line that is not UTF-8, from 1; `undefined` if all are. */
 export function firstLineNotUtf8(bytes: Uint8Array): number | undefined {
-  for (let start = 0, line = 1; start < bytes.length; line++) {
-    const end = bytes.indexOf(0x0a, start) + 1 || bytes.length;
-    if (decodeUtf8(bytes.subarray(start, end)) === undefined) return line;
-    start = end;
+  let line = 1;
+  for (const each of linesOf(bytes)) {
+    if (!isUtf8(each)) return line;
+    line++;
   }
   return undefined;
+}
+
+/** The lines of a text that are neither blank nor `#` comments, without the blanks around them. */
+export function contentLines(text: string): string[] {
+  return text.split(/[\r\n]/).map((line) => line.trim())
+    .filter((line) => line !== "" && !line.startsWith("#"));
+}
+
+function* linesOf(bytes: Uint8Array): Generator<Uint8Array> {
+  for (let start = 0; start < bytes.length;) {
+    const end = bytes.indexOf(0x0a, start) + 1 || bytes.length;
+    yield bytes.subarray(start, end);
+    start = end;
+  }
 }
 
 function decodeWhole(bytes: Uint8Array): DecodedText {
@@ -80,8 +95,13 @@ function decodeWhole(bytes: Uint8Array): DecodedText {
   if (encoding !== undefined) return { text: new TextDecoder(encoding).decode(bytes), encoding };
   const text = decodeUtf8(bytes);
   if (text !== undefined) return { text, encoding: "UTF-8" };
-  const latin = new TextDecoder("latin1").decode(bytes);
-  return { text: latin.replace(/^\xef\xbb\xbf/, ""), encoding: "Latin1" };
+  // One old comment must not change the other lines of a file in UTF-8.
+  const latin = new TextDecoder("latin1");
+  const lines = Array.from(
+    linesOf(bytes),
+    (line) => isUtf8(line) ? decodeUtf8(line) : latin.decode(line),
+  );
+  return { text: lines.join("").replace(/^\xef\xbb\xbf/, ""), encoding: "Latin1" };
 }
 
 /** `TextDecoder` has no UTF-32. */

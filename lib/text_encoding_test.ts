@@ -28,6 +28,8 @@ Deno.test("bytes that are not UTF-8 count as Latin-1, and their first line is fo
   const bytes = Buffer.from("a\r\nMüller\r\n", "latin1");
   assertEquals(decodeText(bytes), { text: "a\nMüller\n", encoding: "Latin1" });
   assertEquals([bytes, Buffer.from(TEXT)].map(firstLineNotUtf8), [2, undefined]);
+  const mixed = Buffer.concat([bytes, Buffer.from("Müller")]);
+  assertEquals(decodeText(mixed).text, "a\nMüller\nMüller");
 });
 
 Deno.test("binary data with NUL bytes is not taken for UTF-16", () => {

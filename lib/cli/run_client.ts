@@ -24,6 +24,7 @@ import { describeTerminal, interruptSignal, readEnvironment } from "../deno/term
 import { printMessage, printOut } from "../deno/write_all.ts";
 import { UsageError } from "../errors.ts";
 import { CLIENT_HANDSHAKE_TIMEOUT_MS, PARALLEL_PER_CORE } from "../limits.ts";
+import { decodeText } from "../text_encoding.ts";
 
 /** Access to check files. */
 const FILES = { read: readCheckFile, list: listCheckFiles };
@@ -61,7 +62,7 @@ function localRunner(
 /** Reads a key, then revokes the permission for processes, which was needed to inspect its mount. */
 async function readSecret(path: string): Promise<string> {
   try {
-    if (path === "-") return new TextDecoder().decode(await readCheckFile(path));
+    if (path === "-") return decodeText(await readCheckFile(path)).text;
     const text = readSecretFile(path);
     if (text === undefined) throw new UsageError(`${path} does not exist`);
     return text;

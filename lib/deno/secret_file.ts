@@ -6,6 +6,7 @@
  * @module
  */
 import { errorText, UsageError } from "../errors.ts";
+import { decodeText } from "../text_encoding.ts";
 import { exists } from "./exists.ts";
 import { isOnReadOnlyMount } from "./mounts.ts";
 import { writeAll } from "./write_all.ts";
@@ -178,7 +179,7 @@ function readAll(file: Deno.FsFile, size: number): string {
     if (count === null) break;
     filled += count;
   }
-  return new TextDecoder().decode(bytes.subarray(0, filled));
+  return decodeText(bytes.subarray(0, filled)).text;
 }
 
 function unreadable(path: string, cause: unknown): UsageError {

@@ -139,3 +139,11 @@ Deno.test("a file with rules may be readable but not writable by other users", (
     Deno.truncateSync(path, 2 * 1024 * 1024);
     assertThrows(() => readRulesFile(path), UsageError, "is 2097152 bytes long; maximum 1048576");
   }));
+
+Deno.test("a file from Windows reads as the same text", () =>
+  inTemporaryFolder((folder) => {
+    const path = `${folder}/file`;
+    const units = Uint16Array.from("\ufeffü\r\nb\r\n", (each) => each.charCodeAt(0));
+    Deno.writeFileSync(path, new Uint8Array(units.buffer), { mode: 0o600 });
+    assertEquals([readSecretFile(path), readRulesFile(path)], ["ü\nb\n", "ü\nb\n"]);
+  }));

@@ -42,7 +42,7 @@ export function fingerprint(publicKey: Uint8Array): string {
  */
 export function parseAllowedSigners(text: string, options: { source: string }): AllowedSigner[] {
   const signers: AllowedSigner[] = [];
-  for (const [index, line] of text.split(/\r?\n/).entries()) {
+  for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
     const words = line.trim().split(/\s+/);
     if (words[0] === "" || words[0]?.startsWith("#")) continue;
     signers.push(parseLine(words, `${options.source} line ${index + 1}`));

@@ -57,7 +57,7 @@ export class Policy {
  */
 export function parseAllowedCommands(text: string, options: { source: string }): Set<string> {
   const commands = new Set<string>();
-  for (const [index, line] of text.split("\n").entries()) {
+  for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
     if (line === "" || line.startsWith("#")) continue;
     if (line.includes("\0")) {
       throw new UsageError(

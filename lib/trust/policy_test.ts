@@ -9,7 +9,7 @@ Deno.test("a policy allows what no flag restricts", () => {
 });
 
 Deno.test("a policy compares commands whole", () => {
-  const allowedActions = parseAllowedCommands("# mend\n\nservice nginx restart\n touch a\n", {
+  const allowedActions = parseAllowedCommands("# mend\n\nservice nginx restart\r\n touch a\n", {
     source: "f",
   });
   const policy = new Policy({ allowedActions });

@@ -12,6 +12,7 @@ import {
   verify,
 } from "node:crypto";
 import { UsageError } from "../errors.ts";
+import { contentLines } from "../text_encoding.ts";
 
 /** Bytes of a public key on the wire (RFC 8032 section 5.1.5). */
 export const PUBLIC_KEY_BYTES = 32;
@@ -38,7 +39,7 @@ export function generateSigningKey(): string {
 export function parseSigningKey(text: string, options: { source: string }): SigningKey {
   let key: KeyObject | undefined;
   try {
-    key = createPrivateKey(text);
+    key = createPrivateKey(`${contentLines(text).join("\n")}\n`);
   } catch {
     // Reported below without the cause: the parser's message could quote the secret.
   }

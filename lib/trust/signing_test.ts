@@ -85,3 +85,12 @@ Deno.test("a fingerprint is the one that ssh-keygen -l shows", () => {
     "SHA256:DNOz9dpjtgWI0Oe2UdIy1cLybIrjmKvrPo9aSojlNPU",
   );
 });
+
+Deno.test("a key file may have comments, blank lines, indented lines and CRLF", () => {
+  const text = generateSigningKey();
+  const edited = `# of alice\n${text.replaceAll("\n", " \r\n\r\n  ")}# end`;
+  assertEquals(
+    parseSigningKey(edited, { source: "f" }).publicKey,
+    parseSigningKey(text, { source: "f" }).publicKey,
+  );
+});

@@ -8,6 +8,7 @@ import { createCipheriv, createDecipheriv } from "node:crypto";
 import { parseKey } from "../encryption_key.ts";
 import { KEY_SIZES } from "../key_format.ts";
 import { UsageError, WireError } from "../errors.ts";
+import { contentLines } from "../text_encoding.ts";
 import { gcm } from "../std/aes_gcm.ts";
 
 /** Length of a nonce, in bytes. */
@@ -189,10 +190,12 @@ export class Keyring {
 
 /**
  * Parses a keyring file: Serf's format, a JSON array of base64 keys with the primary one first, or a
- * single base64 key as `gcheck keygen` writes it. Raises `UsageError`, which repeats no key.
+ * single base64 key as `gcheck keygen` writes it. Lines that begin with `#` are ignored. Raises
+ * `UsageError`, which repeats no key.
  */
-export function parseKeyringFile(text: string): Uint8Array<ArrayBuffer>[] {
-  const keys = /^[A-Za-z0-9+/=]+$/.test(text.trim()) ? [text] : parseJson(text);
+export function parseKeyringFile(file: string): Uint8Array<ArrayBuffer>[] {
+  const text = contentLines(file).join("\n");
+  const keys = /^[A-Za-z0-9+/=]+$/.test(text) ? [text] : parseJson(text);
   if (!Array.isArray(keys) || keys.length === 0 || !keys.every((key) => typeof key === "string")) {
     throw new UsageError("the keyring file is bad: expected a JSON array of keys in base64");
   }

@@ -232,6 +232,9 @@ Deno.test("keys are parsed from base64 and from Serf's keyring file", () => {
   assertEquals(parseKey(`${BASE64[16]}\n`), key(16));
   assertEquals(parseKeyringFile(`["${BASE64[24]}", "${BASE64[16]}"]`), [key(24), key(16)]);
   assertEquals(parseKeyringFile(`${BASE64[16]}\n`), [key(16)]);
+  for (const text of [BASE64[16], `[\r\n# primary\r\n"${BASE64[16]}"]`]) {
+    assertEquals(parseKeyringFile(`# of the cluster\r\n\r\n  ${text}\r\n`), [key(16)]);
+  }
 });
 
 Deno.test("a written keyring file is parsed back, in order", () => {
