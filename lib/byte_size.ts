@@ -1,5 +1,5 @@
 /**
- * Sizes in bytes as people write them: `512M`, `2GiB`, `1.5T`. The units are powers of 1024.
+ * Sizes in bytes as people write them: `512M`, `2GiB`, `10 GB`, `1.5T`. The units are powers of 1024.
  * @module
  */
 
@@ -13,10 +13,24 @@ const FACTORS: Readonly<Record<string, number>> = {
   P: 2 ** 50,
 };
 
-/** The number of bytes of a unit: `G`, `g`, `GB` and `GiB` are one; `undefined` if there is none. */
+/**
+ * The number of bytes of a unit: `G`, `g`, `GB`, `Gi` and `GiB` are one; `undefined` if there is none.
+ */
 export function unitBytes(unit: string): number | undefined {
-  const short = unit.replace(/^([KMGTP])i?B$/i, "$1").toUpperCase();
+  const short = shortUnit(unit);
   return Object.hasOwn(FACTORS, short) ? FACTORS[short] : undefined;
+}
+
+/** The letter of a unit, in upper case. */
+function shortUnit(unit: string): string {
+  return unit.replace(/^([KMGTP])i?B?$|^(B)ytes?$/i, "$1$2").toUpperCase();
+}
+
+/** Parses a size, in bytes; `undefined` if the text is none. A number alone counts bytes. */
+export function parseSize(text: string): number | undefined {
+  const [, number, unit = ""] = /^(\d+(?:\.\d+)?|\.\d+)\s*([a-z]*)$/i.exec(text.trim()) ?? [];
+  const factor = unitBytes(unit);
+  return number === undefined || factor === undefined ? undefined : Number(number) * factor;
 }
 
 /** Shows a size in the largest unit in which it is at least 1: `1.5G`. */

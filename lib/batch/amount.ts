@@ -12,7 +12,7 @@ export type Amount =
 
 /** Reads `10` or `10%`. Raises `UsageError`. */
 export function parseAmount(text: string): Amount {
-  const match = /^(\d+(?:\.\d+)?)(%?)$/.exec(text.trim());
+  const match = /^(\d+(?:\.\d+)?)\s*(%?)$/.exec(text.trim());
   const value = Number(match?.[1]);
   if (match?.[2] === "%" && value > 0 && value <= 100) return { type: "percent", percent: value };
   if (match?.[2] === "" && Number.isSafeInteger(value) && value > 0) {

@@ -4,7 +4,7 @@
  * @module
  */
 import type { FieldValue, Retry } from "../batch/check.ts";
-import { formatDuration, parseDuration } from "../duration.ts";
+import { DURATION_PATTERN, formatDuration, parseDuration } from "../duration.ts";
 import { UsageError } from "../errors.ts";
 import {
   ACTION_MAX_BYTES,
@@ -20,7 +20,13 @@ import { utf8Length } from "../utf8.ts";
 import type { Matcher } from "./matcher.ts";
 import { compileMatcher } from "./matchers/registry.ts";
 import { pathPartProblem, pathProblem } from "./path_fields.ts";
-import { parseQuantity, type Quantity, type Unit } from "./quantity.ts";
+import {
+  parseQuantity,
+  portableQuantity,
+  type Quantity,
+  quantityWarning,
+  type Unit,
+} from "./quantity.ts";
 import { describe, quote } from "./quote.ts";
 
 /** A JSON Schema. */
@@ -41,6 +47,10 @@ export interface Kind<T> {
    * `must be a string, not a number`.
    */
   read(value: FieldValue): T;
+  /** A valid text, number or boolean in the spelling that nodes of the last release read. */
+  portable?(value: string | number | boolean): FieldValue;
+  /** A warning if such a value is hardly meant so, which follows the name of the field. */
+  warning?(value: string | number | boolean, field: string): string | undefined;
 }
 
 /** A kind whose values are texts that are not empty. `read` raises `UsageError`. */
@@ -163,11 +173,11 @@ export const BOOLEAN: Kind<boolean> = {
   },
 };
 
-/** A duration in the syntax of Go, `90s` or `1h30m`, in milliseconds, at most `ACTION_TIMEOUT_MAX_MS`. */
+/** A duration such as `90s` or `1h30m`, in milliseconds, at most `ACTION_TIMEOUT_MAX_MS`. */
 export function duration({ leastMs }: { readonly leastMs: number }): Kind<number> {
   return textual("duration", {
     hint: ', such as "30s"',
-    schema: { pattern: "^(0|(\\d+(\\.\\d+)?(ms|s|m|h))+)$" },
+    schema: { pattern: DURATION_PATTERN },
     read(text) {
       const durationMs = parseDuration(text);
       if (durationMs === undefined) {
@@ -218,6 +228,8 @@ export function quantity(...units: readonly [Unit, ...Unit[]]): Kind<Quantity> {
   return {
     name: "comparison",
     schema: MATCHER.schema,
+    portable: (value) => typeof value === "string" ? portableQuantity(value, units) : value,
+    warning: (value, field) => quantityWarning(String(value), { units, field }),
     read(value) {
       if (typeof value === "string" || typeof value === "number") {
         return parseQuantity(String(value), units);

@@ -1,9 +1,18 @@
 /**
- * Patterns of lines, as Goss has them: a text, or `/EXPRESSION/`; with `!` in front, no line may have it.
+ * Patterns of lines, as Goss has them: a text, or `/EXPRESSION/` with any of the flags `i`, `m` and `s`
+ * after it; with `!` in front, no line may have it.
  * @module
  */
 import type { FieldValue } from "../batch/check.ts";
 import { expressionOf, listOf, textOf } from "./matcher_values.ts";
+import { quote } from "./quote.ts";
+
+/** A pattern with letters after its last slash. */
+const WITH_LETTERS = /^(!?)\/(.+)\/([A-Za-z]{1,4})$/s;
+/** Each flag at most once. */
+const FLAGS = /^(?!.*(.).*\1)[ims]+$/;
+/** Paths such as `/usr/bin/ms` and `/opt/ms`: on a line, only the flag `i` changes what a word finds. */
+const PATH = /^!?(?:(?:\/[\w.-]+){3,}|\/[\w-]+\/[^i]+)$/;
 
 /** One pattern: which line it finds, and whether a line must or must not be found. */
 export interface LinePattern {
@@ -22,7 +31,23 @@ export function linePatterns(value: FieldValue): readonly LinePattern[] {
     .map((each) => patternOf(textOf(each, "have-patterns: a pattern")));
 }
 
-function patternOf(text: string): LinePattern {
+/** The same pattern as nodes of 0.1.0 read it: `/a/i` becomes `/(?i)a/`. */
+export function withInlineFlags(text: string): string {
+  const [, not, expression, flags = ""] = WITH_LETTERS.exec(text) ?? [];
+  return FLAGS.test(flags) && !PATH.test(text) ? `${not}/(?${flags})${expression}/` : text;
+}
+
+/** A warning about a pattern that is a text but may be meant as an expression with flags. */
+export function patternWarning(text: string): string | undefined {
+  const [, not, expression = "", flags = ""] = WITH_LETTERS.exec(text) ?? [];
+  const isLikeExpression = /^[gimsuxIU]+$/.test(flags) && /[\^$*+|([\\ ]/.test(expression);
+  if (withInlineFlags(text) !== text || !(isLikeExpression || FLAGS.test(flags))) return undefined;
+  return `has ${quote(text)}, which is searched for as a text; write "${not}/(?i)…/" for an ` +
+    `expression with a flag, or "${not}\\/…" for a text`;
+}
+
+function patternOf(written: string): LinePattern {
+  const text = withInlineFlags(written);
   const inverse = text.startsWith("!");
   const isExpression = /^!?\/.*\/$/s.test(text) && text.length > (inverse ? 2 : 1);
   if (isExpression) {

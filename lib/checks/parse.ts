@@ -11,13 +11,14 @@ import {
 } from "../limits.ts";
 import { nearWord } from "../near_word.ts";
 import { utf8Length } from "../utf8.ts";
-import type { Check, FieldValue } from "../batch/check.ts";
+import type { Check, Condition, FieldValue } from "../batch/check.ts";
 import type { CheckType } from "./check_type.ts";
 import { commonOf, dependencyProblems } from "./common.ts";
 import { COMMON_FIELDS, type FieldProblem, fieldProblems, valueProblem } from "./fields.ts";
 import { fieldValueOf } from "./files/field_value.ts";
 import { parseJson } from "./files/json.ts";
 import { mistakesIn } from "./files/mistakes.ts";
+import { reviewFields } from "./files/review.ts";
 import {
   type Positions,
   propertyNamed,
@@ -261,10 +262,31 @@ class CheckFileReader {
     if (type === undefined || this.#problems.length > before) return undefined;
     const common = [...found.fields].filter(([field]) => field !== "type" && isCommon(field));
     const commonFields = Object.fromEntries(common.map(([field, { value }]) => [field, value]));
+    const { onlyIf, ...settings } = commonOf(commonFields);
     return {
-      ...{ name, type: type.name, fields: ownFields, ...commonOf(commonFields) },
+      name,
+      type: type.name,
+      fields: reviewFields(ownFields, {
+        type,
+        isTemplate: (field) => found.templates.includes(field),
+        warn: (warning) => this.#warnOfField(found, warning),
+      }),
+      ...settings,
+      ...(onlyIf !== undefined && { onlyIf: this.#reviewCondition(onlyIf, found) }),
       ...(found.templates.length > 0 && { templates: found.templates }),
     };
+  }
+
+  #reviewCondition(condition: Condition, found: FoundCheck): Condition {
+    if (condition.type !== "check") return condition;
+    const { type } = condition.check;
+    const fields = reviewFields(condition.check.fields, {
+      type: checkType(type)!,
+      isTemplate: (field) => found.templates.includes(`only_if.${field}`),
+      warn: ({ field, message }) =>
+        this.#warnOfField(found, { field: "only_if", message: `${field} ${message}` }),
+    });
+    return { type: "check", check: { type, fields } };
   }
 
   /** Fills in the fields of a check with what is known here. */
@@ -325,7 +347,8 @@ class CheckFileReader {
       ? [{ field: "type", message: unknownType(name) }]
       : fieldProblems(type, fields);
     for (const { field, message } of problems) {
-      if (found.templates.includes(`only_if.${field}`)) continue;
+      const isKnown = type !== undefined && Object.hasOwn(type.fields, field ?? "");
+      if (isKnown && found.templates.includes(`only_if.${field}`)) continue;
       const what = field === undefined ? message : `field ${quote(field)} ${message}`;
       this.#addField(found, { field: "only_if", message: `is not valid: ${what}` });
     }

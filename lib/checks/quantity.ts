@@ -2,9 +2,10 @@
  * Comparisons with numbers that have a unit: `">10%"`, `"<= 2G"`, `">1h,<7d"`, `5`.
  * @module
  */
-import { unitBytes } from "../byte_size.ts";
-import { formatDuration } from "../duration.ts";
+import { parseSize } from "../byte_size.ts";
+import { formatDuration, parseExactDuration } from "../duration.ts";
 import { UsageError } from "../errors.ts";
+import { quote } from "./quote.ts";
 
 /** What a number counts. `bytes` and `ms` are the base units of sizes and durations. */
 export type Unit = "number" | "percent" | "bytes" | "ms";
@@ -20,11 +21,24 @@ export interface Quantity {
   matches(actual: Measured): boolean;
 }
 
-/** Factors of the suffixes, by unit; `unitBytes` has those of sizes. */
-const SUFFIXES: Readonly<Record<Exclude<Unit, "bytes">, Readonly<Record<string, number>>>> = {
-  number: { "": 1 },
-  percent: { "%": 1 },
-  ms: { ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 },
+/** One comparison. */
+interface Comparison {
+  /** Empty if none was written, which means `=`. */
+  readonly operator: string;
+  /** The text after the operator. */
+  readonly amount: string;
+  readonly unit: Unit;
+  readonly bound: number;
+}
+
+const DAY_MS = 86_400_000;
+
+/** How an amount is read in each unit; `undefined` if it is none of it. */
+const AMOUNTS: Readonly<Record<Unit, (text: string) => number | undefined>> = {
+  number: (text) => /^(?:\d+(?:\.\d+)?|\.\d+)$/.test(text) ? Number(text) : undefined,
+  percent: (text) => text.endsWith("%") ? AMOUNTS.number(text.slice(0, -1).trimEnd()) : undefined,
+  bytes: parseSize,
+  ms: parseExactDuration,
 };
 
 const EXAMPLES: Readonly<Record<Unit, string>> = {
@@ -34,10 +48,10 @@ const EXAMPLES: Readonly<Record<Unit, string>> = {
   ms: "<30s",
 };
 
-const COMPARISON = /^(>=|<=|>|<|=|!=)?\s*(\d+(?:\.\d+)?)\s*([a-zA-Z%]*)$/;
-
 const HOLDS: Readonly<Record<string, (one: number, other: number) => boolean>> = {
+  "": (one, other) => one === other,
   "=": (one, other) => one === other,
+  "==": (one, other) => one === other,
   "!=": (one, other) => one !== other,
   ">": (one, other) => one > other,
   ">=": (one, other) => one >= other,
@@ -45,43 +59,113 @@ const HOLDS: Readonly<Record<string, (one: number, other: number) => boolean>> =
   "<=": (one, other) => one <= other,
 };
 
+/** The amounts that nodes of 0.1.0 read. */
+const PORTABLE: Readonly<Record<Unit, RegExp>> = {
+  number: /^\d/,
+  percent: /^\d/,
+  bytes: /^\d[\d.]*\s*(?:[KMGTP](?:i?B)?|B)?$/i,
+  ms: /^\d[\d.]*\s*(?:ms|[smhd])$/,
+};
+
+/** Fields whose amount is a least or a greatest one, if it is written without an operator. */
+const AT_LEAST = /free$|^available$|^days_left$/;
+const AT_MOST = /used$|^load\d+$|^(?:latency|offset|list_age|pending|security)$/;
+
 /**
  * Reads comparisons, separated by commas. A number without a unit must have one meaning: `5` is no
  * size if it could be a percentage. Raises `UsageError`.
  */
 export function parseQuantity(text: string, units: readonly Unit[]): Quantity {
-  const comparisons = text.split(",").map((part) => {
-    const [, operator = "=", number, suffix = ""] = part.trim().match(COMPARISON) ?? [];
-    const isAmbiguous = suffix === "" && units.length > 1 && !units.includes("number");
-    const unit = isAmbiguous
-      ? undefined
-      : units.find((each) => factorOf(suffix, each) !== undefined);
-    const factor = unit && factorOf(suffix, unit);
-    if (number === undefined || unit === undefined || factor === undefined) {
-      const examples = units.map((each) => `"${EXAMPLES[each]}"`).join(" or ");
-      throw new UsageError(`is ${JSON.stringify(text)}; expected a comparison such as ${examples}`);
-    }
-    return { unit, holds: HOLDS[operator]!, bound: Number(number) * factor };
-  });
+  const comparisons = comparisonsOf(text, units);
   return {
     expected: text,
     matches: (actual) =>
-      comparisons.every(({ unit, holds, bound }) => {
+      comparisons.every(({ unit, operator, bound }) => {
         const value = actual[unit];
-        return value !== undefined && holds(value, bound);
+        return value !== undefined && HOLDS[operator]!(value, bound);
       }),
   };
 }
 
-function factorOf(suffix: string, unit: Unit): number | undefined {
-  if (unit === "bytes") return unitBytes(suffix);
-  const factors = SUFFIXES[unit];
-  return Object.hasOwn(factors, suffix) ? factors[suffix] : undefined;
+/** Valid comparisons in the spelling that nodes of 0.1.0 read: `<1h30m` becomes `<90m`. */
+export function portableQuantity(text: string, units: readonly Unit[]): string {
+  const comparisons = comparisonsOf(text, units);
+  const isPortable = ({ operator, amount, unit }: Comparison) =>
+    operator !== "==" && PORTABLE[unit].test(amount);
+  if (comparisons.every(isPortable)) return text;
+  return comparisons.map(({ operator, amount, unit, bound }) =>
+    operator.replace("==", "=") + (PORTABLE[unit].test(amount) ? amount : amountText(bound, unit))
+  ).join(",");
+}
+
+/** A warning about valid comparisons that are hardly meant so; it follows the name of the field. */
+export function quantityWarning(
+  text: string,
+  { units, field }: { readonly units: readonly Unit[]; readonly field: string },
+): string | undefined {
+  const comparisons = comparisonsOf(text, units);
+  if (!units.every((unit) => canHold(comparisons.filter((each) => each.unit === unit)))) {
+    return `is ${quote(text)}, which no value meets: all comparisons between commas must hold`;
+  }
+  const [{ operator, amount, unit, bound }, second] = comparisons as [Comparison, Comparison?];
+  if (operator !== "" || second !== undefined) return undefined;
+  const remedies = [
+    ...AT_MOST.test(field) ? [] : [`">=${amount}" for at least`],
+    ...AT_LEAST.test(field) ? [] : [`"<=${amount}" for at most`],
+  ];
+  const isLimit = remedies.length === 1 || unit === "percent" || unit === "ms";
+  if (!isLimit || (bound === 0 && !AT_LEAST.test(field))) return undefined;
+  return `is ${amount}, which means exactly ${amount}; write ${remedies.join(", ")}, ` +
+    `or "=${amount}" if that is meant`;
+}
+
+function comparisonsOf(text: string, units: readonly Unit[]): Comparison[] {
+  if (/\d,\d/.test(text)) {
+    const meant = text.replace(/(?<=\d),(?=\d{3}(?!\d))/g, "").replace(/(?<=\d),(?=\d)/g, ".");
+    throw new UsageError(
+      `is ${quote(text)}, but a comma separates comparisons; write a number without one, such as ` +
+        quote(meant),
+    );
+  }
+  return text.split(",").map((part) => {
+    const operator = /^(?:[<>=!]=|[<>=])?/.exec(part.trim())![0];
+    const amount = part.trim().slice(operator.length).trimStart();
+    const isAmbiguous = /\d$/.test(amount) && units.length > 1 && !units.includes("number");
+    for (const unit of isAmbiguous ? [] : units) {
+      const bound = AMOUNTS[unit](amount);
+      if (bound !== undefined) return { operator, amount, unit, bound };
+    }
+    const examples = units.map((each) => `"${EXAMPLES[each]}"`).join(" or ");
+    // YAML reads `>1` without quotes as the start of an empty block of text.
+    const hint = text === "" ? ", in quotes" : "";
+    throw new UsageError(`is ${quote(text)}; expected a comparison such as ${examples}${hint}`);
+  });
+}
+
+/** Whether some number meets all comparisons; `!=` is left out. */
+function canHold(comparisons: readonly Comparison[]): boolean {
+  const bounds = (operators: RegExp) =>
+    comparisons.filter(({ operator }) => operators.test(operator)).map(({ bound }) => bound);
+  const least = bounds(/^(?:>|=|$)/).reduce((a, b) => Math.max(a, b), 0);
+  const most = bounds(/^(?:<|=|$)/).reduce((a, b) => Math.min(a, b), Infinity);
+  return least < most || comparisons.every(({ operator, bound }) => HOLDS[operator]!(least, bound));
+}
+
+/** An amount in the largest unit in which it is a whole number. */
+function amountText(bound: number, unit: Unit): string {
+  const suffixes = {
+    number: [""],
+    percent: ["%"],
+    bytes: ["T", "G", "M", "K", "B"],
+    ms: ["d", "h", "m", "s", "ms"],
+  }[unit];
+  const countIn = (suffix: string) => bound / AMOUNTS[unit](`1${suffix}`)!;
+  const suffix = suffixes.find((each) => Number.isInteger(countIn(each))) ?? suffixes.at(-1)!;
+  return `${countIn(suffix)}${suffix}`;
 }
 
 /** Shows a time in whole seconds, from 2 days on in days: `1h5m`, `12.5d`. */
 export function timeText(ms: number): string {
-  const { d } = SUFFIXES.ms;
-  if (ms >= 2 * d!) return `${Math.round(10 * ms / d!) / 10}d`;
+  if (ms >= 2 * DAY_MS) return `${Math.round(10 * ms / DAY_MS) / 10}d`;
   return formatDuration(1_000 * Math.floor(ms / 1_000));
 }

@@ -5,8 +5,8 @@ import { type MatcherType, shown, toText } from "../matcher.ts";
 /** The definition of `have-patterns`. */
 export const HAVE_PATTERNS: MatcherType = {
   name: "have-patterns",
-  summary: 'a text in which each pattern is on some line: a text, or "/EXPRESSION/"; with "!" in ' +
-    "front, on no line",
+  summary: 'a text in which each pattern is on some line: a text, or "/EXPRESSION/" with any of ' +
+    'the flags i, m and s after it; with "!" in front, on no line',
   example: ["listen 80", "/^server_name .*;/", "!debug"],
   compile(value) {
     const patterns = linePatterns(value);

@@ -94,7 +94,7 @@ Deno.test("clock compares with the node that sent the batch, as exactly as that 
 Deno.test("clock refuses bad values", () => {
   const server = "time.test";
   const cases: readonly (readonly [FieldValues, string])[] = [
-    [{ server, offset: "1 second" }, 'offset is "1 second"; expected a comparison such as "<30s"'],
+    [{ server, offset: "1 month" }, 'offset is "1 month"; expected a comparison such as "<30s"'],
     [{ server, port: "ntp" }, "port must be a number, not a string"],
   ];
   for (const [fields, problem] of cases) {

@@ -23,7 +23,7 @@ const BAD_VALUES: readonly BadValue[] = [
   ["memory", "size", "4 apples", 'is "4 apples"; expected a comparison such as ">=2G"'],
   ["swap", "used", [], "must be a comparison, not an array"],
   ["swap", "free", "5%", 'is "5%"; expected a comparison such as ">=2G"'],
-  ["swap", "size", "", 'is ""; expected a comparison such as ">=2G"'],
+  ["swap", "size", "", 'is ""; expected a comparison such as ">=2G", in quotes'],
   ["load", "load1", "2x", 'is "2x"; expected a comparison such as ">=5"'],
   ["load", "load5", "<50%", 'is "<50%"; expected a comparison such as ">=5"'],
   ["load", "load15", null, "must be a comparison, not null"],

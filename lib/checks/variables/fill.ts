@@ -9,7 +9,8 @@ import { valueProblem } from "../fields.ts";
 import type { Kind } from "../kinds.ts";
 import { BOUND_NAMES, numberIn, trailingZeroWarning } from "../numbers.ts";
 import { describe } from "../quote.ts";
-import { ShellText } from "./shell_text.ts";
+import type { Piece, Quote } from "./pieces.ts";
+import { quoteForShell } from "./shell_text.ts";
 import {
   type Expression,
   mistypedVariable,
@@ -20,6 +21,7 @@ import {
   writeTemplate,
   written,
 } from "./template.ts";
+import { quoteForUrl } from "./url_text.ts";
 
 /** What a name stands for; `written` is the value with numbers such as `3.10` as texts. */
 export type Meaning =
@@ -64,7 +66,10 @@ export function fillIn(value: FieldValue, { names, kind, warn }: FillOptions): F
   if (names === undefined || !hasBraces(value)) return { value };
   const isShell = kind?.isShell === true && typeof value === "string";
   const keepsBraces = kind?.isShell === true || kind?.isSearched === true;
-  const filler = new Filler(names, { isShell, keepsBraces });
+  const filler = new Filler(names, {
+    keepsBraces,
+    quote: isShell ? quoteForShell : kind?.name === "URL" ? quoteForUrl : undefined,
+  });
   let filled = filler.fill(value, "value");
   const { later } = filler;
   if (later !== undefined) filled = filler.fill(value, "template");
@@ -90,16 +95,19 @@ type Reduced =
 
 class Filler {
   readonly #names: Names;
-  readonly #isShell: boolean;
+  readonly #quote: Quote | undefined;
   readonly #keepsBraces: boolean;
   /** The first expression that only each node knows. */
   later: string | undefined;
   /** The first warning of the latest `fill`. */
   warning: string | undefined;
 
-  constructor(names: Names, options: { readonly isShell: boolean; readonly keepsBraces: boolean }) {
+  constructor(
+    names: Names,
+    options: { readonly keepsBraces: boolean; readonly quote: Quote | undefined },
+  ) {
     this.#names = names;
-    this.#isShell = options.isShell;
+    this.#quote = options.quote;
     this.#keepsBraces = options.keepsBraces;
   }
 
@@ -121,23 +129,27 @@ class Filler {
     const parts = parseTemplate(text, { keepsBraces: this.#keepsBraces });
     for (const part of parts) if (typeof part === "string") this.warning ??= mistypedVariable(part);
     const [first] = parts;
-    if (parts.length === 1 && typeof first === "object" && !this.#isShell) {
+    if (parts.length === 1 && typeof first === "object" && this.#quote !== quoteForShell) {
       return this.#whole(first, mode, key);
     }
-    const shell = this.#isShell ? new ShellText() : undefined;
-    const filled = joined(parts).map((part) => {
-      if (typeof part === "string") {
-        shell?.read(part);
-        return part;
-      }
-      const reduced = this.#reduce(part);
-      if ("value" in reduced) {
-        return within(part, { value: reduced.written ?? reduced.value, shell });
-      }
-      shell?.skipValue();
-      return reduced.terms;
-    });
-    return mode === "template" ? writeTemplate(filled) : filled.join("");
+    const reduced = joined(parts).map((part) => this.#piece(part));
+    const pieces = reduced.map(({ piece }) => piece);
+    const texts = this.#quote?.(pieces, (message) => this.warning ??= message) ??
+      pieces.map(({ text }) => text);
+    if (mode !== "template") return texts.join("");
+    return writeTemplate(reduced.map(({ terms }, index) => terms ?? texts[index]!));
+  }
+
+  /** A part of a text; `terms` is what a node fills in there. */
+  #piece(part: Part): { readonly piece: Piece; readonly terms?: Expression } {
+    if (typeof part === "string") return { piece: { type: "text", text: part } };
+    const reduced = this.#reduce(part);
+    const label = shown(part);
+    if ("terms" in reduced) {
+      return { piece: { type: "later", text: "", label }, terms: reduced.terms };
+    }
+    const text = String(scalar(part, reduced.written ?? reduced.value));
+    return { piece: { type: "value", text, label } };
   }
 
   /** The value of a text that is one expression keeps its type. */
@@ -218,20 +230,6 @@ function joined(parts: readonly Part[]): readonly Part[] {
 
 function literalOf([first, ...further]: Expression): string | undefined {
   return "value" in first && further.length === 0 ? String(first.value) : undefined;
-}
-
-/** A value as it stands within a text. */
-function within(
-  expression: Expression,
-  { value, shell }: { readonly value: FieldValue; readonly shell: ShellText | undefined },
-): string {
-  const text = String(scalar(expression, value));
-  try {
-    return shell?.value(text) ?? text;
-  } catch (error) {
-    if (!(error instanceof UsageError)) throw error;
-    throw new UsageError(`has ${shown(expression)}, whose value ${error.message}`);
-  }
 }
 
 function scalar(expression: Expression, value: FieldValue): string | number | boolean {

@@ -1,130 +1,150 @@
 /**
  * Quotes values for the place in a shell command where a template has them, so that the shell reads
- * each as the text that it is: POSIX.1-2024, Shell Command Language, sections 2.2 and 2.3.
+ * each as the text that it is: POSIX.1-2024, Shell Command Language, sections 2.2, 2.3 and 2.7. A value
+ * that needs no quotes gets none, because `-allow-actions` compares the final text.
  * @module
  */
 import { UsageError } from "../../errors.ts";
 import { quoteWord } from "../command_line.ts";
 import { quote } from "../quote.ts";
+import type { Piece } from "./pieces.ts";
+import { ShellReader } from "./shell_reader.ts";
 
-/** What the shell is in the middle of. */
-interface Context {
-  /** A command, also one in `$()`; quotes of either kind; or a comment. */
-  readonly type: "command" | "double" | "single" | "comment";
-  /** How many parentheses are open in the command. */
-  parentheses: number;
+/** Words that have a meaning at the start of a command. */
+const RESERVED = /^(?:case|do|done|elif|else|esac|fi|for|function|if|in|select|then|until|while)$/;
+const COMMAND_START = /(?:^|[;&|(\n]|\b(?:then|else|do|if|elif|while|until)[ \t])[ \t]*$/;
+/** Characters before a value that are looked at. */
+const BEFORE_LENGTH = 100;
+/** The operator of a here-document, and its delimiter with any quotes. */
+const HERE_DOCUMENT = /<<-?[ \t]*((?:[^\s;&|<>()'"]|'[^'\n]*'|"[^"\n]*")+)/g;
+
+/** The pieces of a shell command, with its values quoted. A `Quote`. */
+export function quoteForShell(pieces: readonly Piece[]): string[] {
+  const reader = new ShellReader();
+  const texts: string[] = [];
+  let before = "";
+  for (const [index, piece] of pieces.entries()) {
+    let { text } = piece;
+    if (piece.type === "text") reader.read(text);
+    else {
+      if (reader.special !== undefined) {
+        throw new UsageError(
+          `has ${piece.label} after ${reader.special}, which changes its meaning; write a word before`,
+        );
+      }
+      if (piece.type === "value") {
+        text = quoted(piece, { reader, before, after: pieces[index + 1]?.text ?? "" });
+        if (reader.endsWithVariable && /^(?:\w|$)/.test(text)) {
+          texts[index - 1] = texts[index - 1]!.replace(/\$(\w+)$/, "$${$1}");
+        }
+      }
+      reader.skipValue(text);
+    }
+    texts.push(text);
+    before = (before + (piece.type === "later" ? "x" : text)).slice(-BEFORE_LENGTH);
+  }
+  mustNotEndHereDocument(pieces, texts);
+  return texts;
 }
 
-/** What can change the context, or how a value is to be quoted after it. */
-const IN_COMMAND =
-  /\\[^]|[\\$]$|\$\{\w+\}|\$\(\(|\$[({']|\(\(|<<|(?<![^\s;&|()])(?:#|case(?=\s))|['"`()]/g;
-const IN_DOUBLE = /\\[^]|[\\$]$|\$\{\w+\}|\$\(\(|\$[({]|["`]/g;
-/** What ends quotes or a comment in which nothing else has a meaning. */
-const END = { single: "'", comment: "\n" } as const;
+/** The texts around a value. */
+interface Around {
+  readonly before: string;
+  readonly after: string;
+}
 
-/** Reads a command part by part. */
-export class ShellText {
-  readonly #contexts: Context[] = [{ type: "command", parentheses: 0 }];
-  /** The character before the next part. */
-  #last = "";
-  /** What came before the next part and gives its first character another meaning. */
-  #special: string | undefined;
-  /** After what it is no longer certain what the shell is in the middle of. */
-  #uncertain: string | undefined;
-
-  /** Reads a part of the command as it is. */
-  read(part: string): void {
-    const text = this.#last + part;
-    this.#special = undefined;
-    for (let at = this.#last.length; at < text.length && this.#uncertain === undefined;) {
-      at = this.#step(text, at);
-    }
-    this.#last = text.slice(-1);
-    if (this.#uncertain !== undefined && /[\\$]$/.test(part)) this.#special = this.#last;
+function quoted(
+  { text, label }: { readonly text: string; readonly label: string },
+  { reader, ...around }: Around & { readonly reader: ShellReader },
+): string {
+  const { place } = reader;
+  const word = quoteWord(text);
+  const refusal = (why: string) =>
+    new UsageError(`has ${label}, whose value is ${quote(text)}, ${why}`);
+  if (reader.isInDocument && place.type !== "document" && text.includes("\n")) {
+    // Bash looks for continued lines and for the delimiter before it looks at quotes.
+    throw refusal("whose lines cannot be quoted in $() in a here-document");
   }
-
-  /**
-   * Quotes a value that comes next. Raises `UsageError` with a message that follows "the value of NAME"
-   * if that is not possible there.
-   */
-  value(text: string): string {
-    this.skipValue();
-    const word = quoteWord(text);
-    if (word === text) return text;
-    const { type } = this.#context;
-    if (this.#uncertain !== undefined || type === "comment") {
-      throw new UsageError(
-        `is ${quote(text)}, which cannot be quoted after ${this.#uncertain ?? "#"}; ` +
+  switch (place.type) {
+    case "command":
+      return word === text && joinsSyntax(text, around) ? `'${text}'` : word;
+    case "double":
+      return text.replace(/[\\$"`]/g, "\\$&");
+    case "single":
+      return text.replaceAll("'", "'\\''");
+    case "document":
+      if (place.stripsTabs && /^\t/m.test(text)) throw refusal("whose tabs <<- would remove");
+      return place.isLiteral ? text : text.replace(/[\\$`]/g, "\\$&");
+    case "arithmetic":
+      if (/^[+-]?\w+$/.test(text)) return text;
+      throw refusal("which cannot be quoted after $((; expected a number");
+    default: {
+      if (word === text && !isDescriptor(text, around)) return text;
+      const start = { comment: "#", backquote: "`" };
+      throw refusal(
+        `which cannot be quoted after ${
+          place.type === "unknown" ? place.after : start[place.type]
+        }; ` +
           "use it before, or set a variable of the shell to it there",
       );
     }
-    if (type === "command") return word;
-    return type === "double" ? text.replace(/[\\$"`]/g, "\\$&") : text.replaceAll("'", "'\\''");
   }
+}
 
-  /** Reads over a value that is not known yet. Raises `UsageError` if none can stand there. */
-  skipValue(): void {
-    this.#last = "x";
-    if (this.#special === undefined) return;
+/** Whether a word that needs no quotes by itself would become syntax with the texts around it. */
+function joinsSyntax(text: string, around: Around): boolean {
+  const { before, after } = around;
+  if (isDescriptor(text, around)) return true;
+  if (RESERVED.test(text) && COMMAND_START.test(before) && /^(?:[\s;&|<>()]|$)/.test(after)) {
+    return true;
+  }
+  // Bash expands {a,b} and {1..3} also as /bin/sh. After the dots a value is meant as the bound.
+  return /,|\.\./.test(text) && /\{[^\s{}]*$/.test(before);
+}
+
+/** Whether the digits would name the file descriptor of a redirection, as in `echo 2>file`. */
+function isDescriptor(text: string, { before, after }: Around): boolean {
+  return /^\d+$/.test(text) && /(?:^|[\s;&|()<>`])\d*$/.test(before) && /^\d*[<>]/.test(after);
+}
+
+/**
+ * Raises `UsageError` if a value makes a line the end of a here-document, whose further lines would
+ * then run. It looks at every `<<`, also where the reader has lost track.
+ */
+function mustNotEndHereDocument(pieces: readonly Piece[], texts: readonly string[]): void {
+  const own = pieces.map(({ type, text }) => type === "text" ? text : "\0").join("");
+  const delimiters = new Set(
+    own.matchAll(HERE_DOCUMENT).map(([, word]) => word!.replace(/['"\\]/g, "")),
+  );
+  if (delimiters.size === 0) return;
+  let line = "";
+  let label: string | undefined;
+  const endLine = () => {
+    const problem = label && lineProblem(line.replace(/^\t+/, ""), delimiters);
+    if (problem === undefined) return;
     throw new UsageError(
-      `follows ${this.#special}, which changes its meaning; write a word before`,
+      `has ${label}, whose value makes the line ${quote(line)}, ${problem}; ` +
+        "choose another word after <<",
     );
-  }
-
-  get #context(): Context {
-    return this.#contexts.at(-1)!;
-  }
-
-  /** Reads up to the next character that has a meaning. Returns where it ends. */
-  #step(text: string, at: number): number {
-    const { type } = this.#context;
-    if (type === "single" || type === "comment") {
-      const end = text.indexOf(END[type], at);
-      if (end === -1) return text.length;
-      this.#contexts.pop();
-      return end + 1;
-    }
-    const expression = type === "command" ? IN_COMMAND : IN_DOUBLE;
-    expression.lastIndex = at;
-    const found = expression.exec(text);
-    if (found === null) return text.length;
-    this.#take(found[0]);
-    return found.index + found[0].length;
-  }
-
-  #take(token: string): void {
-    const context = this.#context;
-    switch (token) {
-      case "\\":
-      case "$":
-        this.#special = token;
-        break;
-      case '"':
-        if (context.type === "double") this.#contexts.pop();
-        else this.#contexts.push({ type: "double", parentheses: 0 });
-        break;
-      case "'":
-        this.#contexts.push({ type: "single", parentheses: 0 });
-        break;
-      case "#":
-        this.#contexts.push({ type: "comment", parentheses: 0 });
-        break;
-      case "$(":
-        this.#contexts.push({ type: "command", parentheses: 0 });
-        break;
-      case "(":
-        context.parentheses++;
-        break;
-      case ")":
-        if (context.parentheses > 0) context.parentheses--;
-        else if (this.#contexts.length > 1) this.#contexts.pop();
-        break;
-      case "case":
-        // Its patterns end with a parenthesis that none opens.
-        if (this.#contexts.length > 1) this.#uncertain = "case in $()";
-        break;
-      default:
-        if (!/^(?:\\|\$\{\w)/.test(token)) this.#uncertain = token;
+  };
+  for (const [index, piece] of pieces.entries()) {
+    const own = piece.type === "value" ? piece.label : undefined;
+    const [first = "", ...lines] = (piece.type === "later" ? "\0" : texts[index]!).split("\n");
+    line += first;
+    label ??= own;
+    for (const next of lines) {
+      endLine();
+      [line, label] = [next, own];
     }
   }
+  endLine();
+}
+
+function lineProblem(line: string, delimiters: ReadonlySet<string>): string | undefined {
+  if (delimiters.has(line)) return "which would end the here-document";
+  // Dash 0.5.12 drops a byte above 127 that follows the start of the delimiter.
+  const [, start] = /^([ -~]+)\P{ASCII}/u.exec(line) ?? [];
+  const isDamaged = start !== undefined &&
+    delimiters.values().some((each) => each.startsWith(start));
+  return isDamaged ? "which dash misreads in this here-document" : undefined;
 }

@@ -41,10 +41,39 @@ Deno.test("the shell reads a value as the text that it is, wherever it stands", 
   }
 });
 
+Deno.test("a value gets quotes or braces only if it needs them, since policies compare the text", () => {
+  const filled = [
+    ["echo {{vars.x}} >f", "2", "echo 2 >f"],
+    ["echo {{vars.x}}>f", "2", "echo '2'>f"],
+    ["echo a{{vars.x}}>f", "2", "echo a2>f"],
+    ['ls "$d{{vars.x}}"', "/a", 'ls "$d/a"'],
+    ['ls "$d{{vars.x}}"', "_a", 'ls "${d}_a"'],
+    ["ls '$d{{vars.x}}' $${{vars.x}}", "a", "ls '$da' $$a"],
+    ["{{vars.x}} {{vars.x}}", "done", "'done' done"],
+    ["seq {1..{{vars.x}}}", "3", "seq {1..3}"],
+  ] as const;
+  for (const [command, value, expected] of filled) assertEquals(fill(command, value), expected);
+});
+
+Deno.test("a value never ends a here-document", () => {
+  const cases = [
+    ["cat <<EOF\n{{vars.x}}\nls\nEOF", "EOF"],
+    ["cat <<'EOF'\n{{vars.x}}\nEOF", "a\nEOF\nls"],
+    ["cat <<-EOF\n\tE{{vars.x}}\nls\nEOF", "OF"],
+    ['cat << "EOF"\nEOF{{vars.x}}\nls\nEOF', ""],
+    ["echo $'a'; cat <<EOF\n{{vars.x}}\nls\nEOF", "EOF"],
+  ] as const;
+  for (const [command, value] of cases) {
+    assertThrows(() => fill(command, value), UsageError, "would end the here-document");
+  }
+  assertThrows(() => fill("cat <<EOF\n{{vars.x}}\nEOF", "Eü"), UsageError, "dash misreads");
+  assertThrows(() => fill("cat <<EOF\n$(echo {{vars.x}})\nEOF", "a\nb"), UsageError, "whose lines");
+});
+
 Deno.test("where no quotes help, a value that needs them is refused", () => {
   const after = {
-    "echo `date` {{vars.x}}": "`",
-    "cat <<END\n{{vars.x}}\nEND": "<<",
+    "echo `echo {{vars.x}}`": "`",
+    "echo $(cat <<END\n{{vars.x}}\nEND\n)": "<< in $()",
     "echo $((1 + {{vars.x}}))": "$((",
     "((a = {{vars.x}}))": "((",
     "echo ${A:-{{vars.x}}}": "${",

@@ -1,0 +1,60 @@
+/**
+ * The client's last look at the valid fields of a check: it warns of values that are hardly meant so,
+ * and rewrites spellings that nodes of 0.1.0 would refuse or misread.
+ * @module
+ */
+import type { FieldValue } from "../../batch/check.ts";
+import type { CheckType, FieldValues } from "../check_type.ts";
+import type { FieldProblem } from "../fields.ts";
+import { patternWarning, withInlineFlags } from "../line_patterns.ts";
+
+/** The kinds of fields that say how a thing must be, and not which thing is meant. */
+const ATTRIBUTE_KINDS = ["matcher", "list", "lines", "comparison", "mode", "boolean"];
+
+/** How to review the fields of one check. */
+export interface ReviewOptions {
+  readonly type: CheckType;
+  /** Whether a field is a template, which only the nodes can validate. */
+  isTemplate(field: string): boolean;
+  warn(warning: FieldProblem): void;
+}
+
+/** The fields as they are sent: the same object if none is rewritten. */
+export function reviewFields(fields: FieldValues, options: ReviewOptions): FieldValues {
+  const entries = Object.entries(fields).map(([field, value]) => {
+    const { kind, required, default: absent } = options.type.fields[field]!;
+    const warn = (message: string | undefined) => {
+      if (message !== undefined) options.warn({ field, message });
+    };
+    const isAttribute = !required && absent === undefined && ATTRIBUTE_KINDS.includes(kind.name);
+    if (isAttribute && fields.absent === true) {
+      warn(`has no effect with "absent", which asks only that nothing is there; remove one`);
+    }
+    if (typeof value === "object") {
+      return [field, withPatterns(value, { isPatterns: kind.name === "lines", warn })] as const;
+    }
+    if (options.isTemplate(field)) return [field, value] as const;
+    warn(kind.warning?.(value, field));
+    return [field, kind.portable?.(value) ?? value] as const;
+  });
+  const isSame = entries.every(([field, value]) => value === fields[field]);
+  return isSame ? fields : Object.fromEntries(entries);
+}
+
+/** The value with the flags of each pattern of lines inside its expression. */
+function withPatterns(
+  value: FieldValue,
+  { isPatterns, warn }: { isPatterns: boolean; warn: (message: string | undefined) => void },
+): FieldValue {
+  if (value === null || typeof value !== "object") return value;
+  const entries = Object.entries(value).map(([key, each]): [string, FieldValue] => {
+    if (key === "equal") return [key, each];
+    if (!isPatterns || !Array.isArray(value) || typeof each !== "string") {
+      return [key, withPatterns(each, { isPatterns: key === "have-patterns", warn })];
+    }
+    warn(patternWarning(each));
+    return [key, withInlineFlags(each)];
+  });
+  if (Object.values(value).every((each, index) => each === entries[index]![1])) return value;
+  return Array.isArray(value) ? entries.map(([, each]) => each) : Object.fromEntries(entries);
+}

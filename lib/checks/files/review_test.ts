@@ -1,0 +1,92 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { CheckFileError } from "../../errors.ts";
+import { compileMatcher } from "../matchers/registry.ts";
+import { loadChecks } from "./load.ts";
+
+async function load(fields: string) {
+  const warnings: string[] = [];
+  const [check] = await loadChecks({
+    paths: ["a.yaml"],
+    warn: (each) => warnings.push(each.message),
+  }, {
+    read: () => Promise.resolve(new TextEncoder().encode(`a: {${fields}}`)),
+    list: () => Promise.resolve(undefined),
+  });
+  return { ...check!, warnings };
+}
+
+Deno.test("durations and sizes are sent in a spelling that nodes of 0.1.0 read", async () => {
+  const times = {
+    "<1h30m": "<90m",
+    "> 5 min, <2 weeks": ">5m,<14d",
+    "<1.5 seconds": "<1500ms",
+    ">0": ">0d",
+    ">= 1.5 d, <0.5ms": ">= 1.5 d, <0.5ms",
+  };
+  for (const [time, sent] of Object.entries(times)) {
+    assertEquals((await load(`type: uptime, time: "${time}"`)).fields, { time: sent });
+  }
+  const sizes = { ">10 GB": ">10 GB", "<1.5Gi": "<1536M", "==3 bytes": "=3B", ">.5k": ">512B" };
+  for (const [size, sent] of Object.entries(sizes)) {
+    assertEquals((await load(`type: file_exists, path: /, size: "${size}"`)).fields.size, sent);
+  }
+  const check = await load(
+    'type: load, load1: "<1", timeout: 1d, only_if: {type: uptime, time: ">5 min"}',
+  );
+  assertEquals([check.timeoutMs, check.onlyIf], [86_400_000, {
+    type: "check",
+    check: { type: "uptime", fields: { time: ">5m" } },
+  }]);
+});
+
+Deno.test("a limit without an operator gets a warning with its likely meaning", async () => {
+  const warned = {
+    "type: disk, path: /, free: 10%":
+      'is 10%, which means exactly 10%; write ">=10%" for at least, or "=10%" if that is meant',
+    "type: load, load5: 4":
+      'is 4, which means exactly 4; write "<=4" for at most, or "=4" if that is meant',
+    'type: disk, path: /, used: ">90%,<10%"':
+      'is ">90%,<10%", which no value meets: all comparisons between commas must hold',
+    "type: user, name: u, absent: true, uid: 5":
+      'has no effect with "absent", which asks only that nothing is there; remove one',
+  };
+  for (const [fields, warning] of Object.entries(warned)) {
+    assertEquals((await load(fields)).warnings, [warning]);
+  }
+  const meant = [
+    'type: disk, path: /, free: "=10%", used: ">10%,<5G"',
+    "type: swap, size: 0, used: 0%",
+    "type: file_exists, path: /, size: 1024",
+    "type: process_running, comm: sh, count: 2",
+    'type: load, load1: ">=1,<=1"',
+  ];
+  for (const fields of meant) assertEquals((await load(fields)).warnings, [], fields);
+});
+
+Deno.test("a comma in a number is refused with the number that is meant", async () => {
+  for (const [size, meant] of [["<1,5M", "<1.5M"], [">1,000,000", ">1000000"]]) {
+    const fields = `type: file_exists, path: /, size: "${size}"`;
+    const { problems } = await assertRejects(() => load(fields), CheckFileError);
+    assertEquals(problems[0]?.message.split(" such as ")[1], `"${meant}"`);
+  }
+});
+
+Deno.test("the flags of a pattern count, and are sent inside its expression", async () => {
+  const matches = (pattern: string) => compileMatcher({ "have-patterns": [pattern] }).matches;
+  assertEquals(["Level DEBUG", "info"].map(matches("/level debug/i")), [true, false]);
+  assertEquals(["Level DEBUG", "info"].map(matches("!/^level/ism")), [false, true]);
+  const { fields } = await load(`type: command, command: x, stdout: ["!/a/i", "/{{tags.b}}/i"],
+    stderr: {not: {have-patterns: ["/^c/ms"]}}`);
+  assertEquals([fields.stdout, fields.stderr], [
+    ["!/(?i)a/", "/(?i){{tags.b}}/"],
+    { not: { "have-patterns": ["/(?ms)^c/"] } },
+  ]);
+});
+
+Deno.test("a path that ends like flags stays a text, with a warning if it could be either", async () => {
+  const warnings = { "/usr/bin/ss": 0, "/bin/su": 0, "/usr/bin/ms": 1, "/opt/ms": 1, "/^a b/g": 1 };
+  for (const [pattern, count] of Object.entries(warnings)) {
+    const check = await load(`type: file_exists, path: /, content: ["${pattern}"]`);
+    assertEquals([check.fields.content, check.warnings.length], [[pattern], count]);
+  }
+});
