@@ -5,6 +5,7 @@
 import { actionId } from "../batch/check.ts";
 import { StoreError, WireError } from "../errors.ts";
 import type { RestoredState } from "../gossip/types.ts";
+import type { OpenRecords } from "../records.ts";
 import type { Clock, Log, Machine, NodeDirectories, Store, Timers } from "../runtime.ts";
 import { type NodePlace, StateClaim } from "./claim_state.ts";
 import type { FormerName } from "./node_identity.ts";
@@ -13,12 +14,15 @@ import type { ResumableRun } from "./interrupted.ts";
 import { type EndActions, Journal } from "./journal.ts";
 import { KnownMembers } from "./known_members.ts";
 import { migrate } from "./migrations/migrate.ts";
+import { memoryRecords, storedRecords } from "./records.ts";
 import { JOURNAL_SCHEMA, LAYOUT_VERSION } from "./schema.ts";
 
 /** The state of one node. */
 export interface NodeState {
   /** Batches and the reports of this node. */
   readonly batches: BatchStore;
+  /** The durable state of all other modules. */
+  readonly records: OpenRecords;
   /**
    * Returns the initial state of dissemination, once: to keep it would keep its batches and results in
    * memory after they have expired. Absent without a state directory.
@@ -87,7 +91,12 @@ export function openState(options: OpenStateOptions): NodeState {
         "run again, results that were not acknowledged are lost, and -peers is needed to rejoin",
     );
     const batches = new MemoryBatchStore(runtime);
-    return { batches, formerNames: [], close: () => Promise.resolve(batches.close()) };
+    return {
+      batches,
+      records: memoryRecords(),
+      formerNames: [],
+      close: () => Promise.resolve(batches.close()),
+    };
   }
   try {
     const from = migrate(store);
@@ -153,11 +162,20 @@ function stateIn(
       { batches: journal.interrupted },
     );
   }
+  const records = storedRecords(store);
   const close = () => {
+    records.close();
     known.close();
     journal.close();
     return store.close();
   };
   const takeRestored = () => restored.pop();
-  return { batches: journal, takeRestored, resumable: journal.resumable, known, close };
+  return {
+    batches: journal,
+    records: records.open,
+    takeRestored,
+    resumable: journal.resumable,
+    known,
+    close,
+  };
 }

@@ -7,7 +7,7 @@
  * Version of the tables and of the encodings in them, in SQLite's `user_version`. Each version has a
  * step in `migrations/migrate.ts`.
  */
-export const LAYOUT_VERSION = 6;
+export const LAYOUT_VERSION = 7;
 
 /**
  * The statements that create the tables of a new journal. `running_ms`, `failed_ms` and `removed_ms`
@@ -40,4 +40,7 @@ export const JOURNAL_SCHEMA: readonly string[] = [
   `CREATE TABLE collected (
      position INTEGER PRIMARY KEY, id TEXT NOT NULL, node TEXT NOT NULL, state TEXT NOT NULL,
      detail TEXT, passed INTEGER, report BLOB, UNIQUE (id, node))`,
+  `CREATE TABLE record (
+     collection TEXT NOT NULL, key TEXT NOT NULL, value BLOB NOT NULL,
+     PRIMARY KEY (collection, key))`,
 ];

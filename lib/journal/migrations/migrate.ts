@@ -15,6 +15,7 @@ import { toLayout3 } from "./layout_3.ts";
 import { toLayout4 } from "./layout_4.ts";
 import { toLayout5 } from "./layout_5.ts";
 import { toLayout6 } from "./layout_6.ts";
+import { toLayout7 } from "./layout_7.ts";
 
 /** The steps, by the layout that each writes. */
 const STEPS: Readonly<Record<number, (store: Store) => void>> = {
@@ -23,6 +24,7 @@ const STEPS: Readonly<Record<number, (store: Store) => void>> = {
   4: toLayout4,
   5: toLayout5,
   6: toLayout6,
+  7: toLayout7,
 };
 
 /**

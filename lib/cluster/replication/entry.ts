@@ -1,0 +1,99 @@
+/**
+ * An entry of a replicated map, its one encoding, and the order of its versions.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import {
+  bytes,
+  type Codec,
+  count,
+  decodeMessage,
+  encodeMessage,
+  mapped,
+  oneOf,
+  optional,
+  row,
+  text,
+} from "../../msgpack_codec.ts";
+
+/** Maximum size of a value. */
+export const VALUE_MAX_BYTES: number = 512 * 1024;
+/** Length of the hash of an entry. */
+export const HASH_BYTES = 12;
+const KEY_MAX_BYTES = 255;
+const SIGNATURE_MAX_BYTES = 256;
+/** Keeps a signature of an entry from being valid for anything else. */
+const CONTEXT = "gossipcheck entry 1";
+
+/** What a writer states, and signs. */
+export interface EntryContent {
+  readonly collection: string;
+  readonly key: string;
+  /** One more than the counter of the version that it replaces; the first is 1. */
+  readonly counter: number;
+  /** The name of the node through which it was written. */
+  readonly writer: string;
+  /** Absent if the entry removes the key. */
+  readonly value?: Uint8Array;
+}
+
+/** What orders the versions of a key: no clock takes part. */
+export interface Version {
+  readonly key: string;
+  readonly counter: number;
+  /** Of the content and the signature, in hexadecimal; decides between concurrent versions. */
+  readonly hash: string;
+}
+
+/** One version of one key. */
+export interface Entry extends EntryContent, Version {
+  /** The encoded content. */
+  readonly content: Uint8Array;
+  /** Of `content`; empty if it is not signed. */
+  readonly signature: Uint8Array;
+}
+
+/** The name of a collection, or a key. */
+export const NAME: Codec<string> = text({ min: 1, max: KEY_MAX_BYTES });
+
+const CONTENT = row<EntryContent & { readonly context: typeof CONTEXT }>({
+  context: oneOf([CONTEXT]),
+  collection: NAME,
+  key: NAME,
+  counter: count(),
+  writer: NAME,
+  value: optional(bytes({ max: VALUE_MAX_BYTES })),
+});
+
+/** Encodes the content of an entry: these bytes are signed, stored and sent. */
+export function encodeContent(content: EntryContent): Uint8Array {
+  return encodeMessage(CONTENT, { context: CONTEXT, ...content });
+}
+
+/** Decodes an entry from a copy of its bytes. Raises `WireError`. */
+export function entryOf(content: Uint8Array, signature: Uint8Array = new Uint8Array()): Entry {
+  const copy = { content: new Uint8Array(content), signature: new Uint8Array(signature) };
+  const { context: _, ...fields } = decodeMessage(copy.content, {
+    codec: CONTENT,
+    what: "an entry",
+  });
+  const digest = createHash("sha256").update(content).update(signature).digest("hex");
+  return { ...fields, ...copy, hash: digest.slice(0, 2 * HASH_BYTES) };
+}
+
+/** An entry in messages and on disk. */
+export const ENTRY: Codec<Entry> = mapped(
+  row<Pick<Entry, "content" | "signature">>({
+    content: bytes({ max: VALUE_MAX_BYTES + 4 * KEY_MAX_BYTES }),
+    signature: bytes({ max: SIGNATURE_MAX_BYTES }),
+  }),
+  { read: ({ content, signature }) => entryOf(content, signature), write: (entry) => entry },
+);
+
+/** Whether `version` replaces `other`, a version of the same key. */
+export function isNewer(version: Version, other: Version | undefined): boolean {
+  if (other === undefined) return true;
+  return version.counter === other.counter
+    ? version.hash > other.hash
+    : version.counter > other.counter;
+}

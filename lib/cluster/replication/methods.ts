@@ -1,0 +1,59 @@
+/**
+ * The calls of replication.
+ * @module
+ */
+import type { Method } from "../../link/peer_calls.ts";
+import { boolean, count, list, optional, row, text } from "../../msgpack_codec.ts";
+import { ENTRY, type Entry, HASH_BYTES, NAME, type Version } from "./entry.ts";
+import { KEYS_MAX } from "./replicated_map.ts";
+
+const MAPS_MAX = 64;
+
+/** The digest of one map. */
+export interface MapDigest {
+  readonly name: string;
+  readonly digest: string;
+}
+
+/** An entry for the receiver, and for the members after it by name, up to `last`. */
+export interface Push {
+  readonly entry: Entry;
+  /** Absent if the receiver forwards nothing. */
+  readonly last?: string;
+}
+
+/** One key of one map. */
+export interface KeyOfMap {
+  readonly name: string;
+  readonly key: string;
+}
+
+const HASH = text({ max: 2 * HASH_BYTES });
+
+/** Compares digests; the response names the maps that the receiver has too and that differ. */
+export const COMPARE: Method<readonly MapDigest[], readonly string[]> = {
+  name: "replica.compare",
+  request: list(row<MapDigest>({ name: NAME, digest: HASH }), MAPS_MAX),
+  response: list(NAME, MAPS_MAX),
+};
+
+/** Lists the versions that the receiver holds of a map. */
+export const VERSIONS: Method<string, readonly Version[]> = {
+  name: "replica.versions",
+  request: NAME,
+  response: list(row<Version>({ key: NAME, counter: count(), hash: HASH }), KEYS_MAX),
+};
+
+/** Fetches the newest version of a key. */
+export const FETCH: Method<KeyOfMap, Entry | undefined> = {
+  name: "replica.fetch",
+  request: row<KeyOfMap>({ name: NAME, key: NAME }),
+  response: optional(ENTRY),
+};
+
+/** Pushes an entry; the response says whether the receiver holds it, and so forwards it. */
+export const PUSH: Method<Push, boolean> = {
+  name: "replica.push",
+  request: row<Push>({ entry: ENTRY, last: optional(NAME) }),
+  response: boolean,
+};

@@ -1,0 +1,190 @@
+/**
+ * One node's copy of a replicated map: the newest version of each key. A removal is a version too.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { BoundedMap } from "../../bounded_map.ts";
+import { UsageError } from "../../errors.ts";
+import { decodeMessage, encodeMessage } from "../../msgpack_codec.ts";
+import type { Records } from "../../records.ts";
+import type { Log } from "../../runtime.ts";
+import { encodeContent, ENTRY, type Entry, entryOf, isNewer, type Version } from "./entry.ts";
+
+/** Maximum keys of a map: the versions of all fit in one response. */
+export const KEYS_MAX = 3_000;
+
+/** The rules of one map. They should give the same answers on all nodes. */
+export interface MapRules {
+  /** The name of the collection; part of the protocol between nodes, and of the state. */
+  readonly name: string;
+  /** Maximum keys, removed ones included; at most `KEYS_MAX`. */
+  readonly maxKeys: number;
+  /** Why this node neither keeps nor forwards an entry: its value is invalid, or its signature. */
+  refusal(entry: Entry): string | undefined;
+  /** Whether an entry is no longer needed and is deleted everywhere. Default: all are kept. */
+  isObsolete?(entry: Entry): boolean;
+}
+
+/** What a map needs of its node. */
+export interface MapHost {
+  /** The name of this node. */
+  readonly self: string;
+  readonly records: Records;
+  readonly log: Log;
+  /** Sends an entry that was written here to the other members. */
+  spread(entry: Entry): void;
+}
+
+/** Reads and writes a replicated map. Get one from `Replication.map`. */
+export class ReplicatedMap {
+  readonly #rules: MapRules;
+  readonly #host: MapHost;
+  readonly #entries = new Map<string, Entry>();
+  /** The hashes of refused entries, so that they are not fetched in every round. */
+  #refused = new BoundedMap<string, true>({ max: KEYS_MAX });
+  readonly #listeners: ((entry: Entry) => void)[] = [];
+  /** Changes wait for each other, so that the disk gets the versions of a key in their order. */
+  #lastChange: Promise<unknown> = Promise.resolve();
+  #digest: string | undefined;
+
+  /** Reads the stored entries. Raises `StoreError` and `WireError`. */
+  constructor(rules: MapRules, host: MapHost) {
+    this.#rules = rules;
+    this.#host = host;
+    for (const [key, bytes] of host.records.list()) {
+      this.#entries.set(key, decodeMessage(bytes, { codec: ENTRY, what: "a stored entry" }));
+    }
+  }
+
+  /** The newest version of a key, which may be a removal. */
+  get(key: string): Entry | undefined {
+    return this.#entries.get(key);
+  }
+
+  /** The newest version of each key, removals included. */
+  entries(): Entry[] {
+    return [...this.#entries.values()];
+  }
+
+  /** The counter of the next version of a key. `Replication.sync` first, or it may be too low. */
+  nextCounter(key: string): number {
+    return (this.get(key)?.counter ?? 0) + 1;
+  }
+
+  /** Calls back with each new version, from here or from a peer. */
+  onChange(listener: (entry: Entry) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Writes the next version of a key, unsigned; `undefined` removes the key. Rejects as `put`. */
+  write(key: string, value: Uint8Array | undefined): Promise<Entry> {
+    return this.#inTurn(() => {
+      const version = { collection: this.#rules.name, key, counter: this.nextCounter(key) };
+      const content = { ...version, writer: this.#host.self, ...(value && { value }) };
+      return this.#put(entryOf(encodeContent(content)));
+    });
+  }
+
+  /**
+   * Writes an entry that a client of this node has made, and sends it to all members once it is
+   * durable. Rejects with `UsageError` if it is refused or not the next version, and with `StoreError`.
+   */
+  put(entry: Entry): Promise<Entry> {
+    return this.#inTurn(() => this.#put(entry));
+  }
+
+  /** Takes an entry from a peer if it is newer. Resolves with whether this node holds it now. */
+  merge(entry: Entry): Promise<boolean> {
+    return this.#inTurn(async () => {
+      if (!this.lacks(entry)) return this.get(entry.key)?.hash === entry.hash;
+      const obsolete = this.#rules.isObsolete?.(entry) ?? false;
+      const refusal = obsolete ? undefined : this.#refusal(entry);
+      if (obsolete && this.#entries.has(entry.key) && this.#refusal(entry) === undefined) {
+        // The older version must not outlive the one that replaced it.
+        this.#apply(entry);
+        this.prune();
+        return false;
+      }
+      if (obsolete || refusal !== undefined) {
+        this.#refused.set(entry.hash, true);
+        if (refusal !== undefined) this.#logRefusal(entry, refusal);
+        return false;
+      }
+      // A removal must take effect even if the disk is full.
+      const error = await this.#store(entry);
+      if (error !== undefined) this.#host.log.write("error", "store_failed", error.message);
+      this.#apply(entry);
+      return true;
+    });
+  }
+
+  /** Whether a version that a peer holds is worth fetching. */
+  lacks(version: Version): boolean {
+    return isNewer(version, this.get(version.key)) && this.#refused.get(version.hash) === undefined;
+  }
+
+  /** Judges refused entries again when peers offer them: call it after the rules have changed. */
+  reconsider(): void {
+    this.#refused = new BoundedMap({ max: KEYS_MAX });
+  }
+
+  /** Equal on two nodes if they hold the same versions; empty if there are no entries. */
+  get digest(): string {
+    if (this.#entries.size === 0) return "";
+    this.#digest ??= createHash("sha256")
+      .update(this.entries().map(({ hash }) => hash).sort().join("")).digest("hex").slice(0, 24);
+    return this.#digest;
+  }
+
+  /** Deletes the obsolete entries. */
+  prune(): void {
+    for (const entry of this.#entries.values()) {
+      if (!this.#rules.isObsolete?.(entry)) continue;
+      this.#entries.delete(entry.key);
+      this.#digest = undefined;
+      void this.#host.records.put(entry.key, undefined, { lazy: true });
+    }
+  }
+
+  #inTurn<T>(change: () => Promise<T>): Promise<T> {
+    const result = this.#lastChange.then(change);
+    this.#lastChange = result.catch(() => {});
+    return result;
+  }
+
+  async #put(entry: Entry): Promise<Entry> {
+    const refusal = entry.counter === this.nextCounter(entry.key)
+      ? this.#refusal(entry)
+      : `${JSON.stringify(entry.key)} was changed meanwhile; try again`;
+    if (refusal !== undefined) throw new UsageError(refusal);
+    const error = await this.#store(entry);
+    if (error !== undefined) throw error;
+    this.#apply(entry);
+    this.#host.spread(entry);
+    return entry;
+  }
+
+  #refusal(entry: Entry): string | undefined {
+    const { name, maxKeys } = this.#rules;
+    if (entry.collection !== name) return `the entry belongs to ${entry.collection}, not ${name}`;
+    if (!this.#entries.has(entry.key) && this.#entries.size >= maxKeys) {
+      return `there are ${maxKeys} ${name} already, removed ones included; reuse a name`;
+    }
+    return this.#rules.refusal(entry);
+  }
+
+  #logRefusal({ collection, key, writer }: Entry, refusal: string): void {
+    const message = `refused a replicated entry: ${refusal}`;
+    this.#host.log.write("warn", "entry_refused", message, { collection, key, writer });
+  }
+
+  #store(entry: Entry): ReturnType<Records["put"]> {
+    return this.#host.records.put(entry.key, encodeMessage(ENTRY, entry));
+  }
+
+  #apply(entry: Entry): void {
+    this.#entries.set(entry.key, entry);
+    this.#digest = undefined;
+    for (const listener of this.#listeners) listener(entry);
+  }
+}

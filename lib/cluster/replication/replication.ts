@@ -1,0 +1,161 @@
+/**
+ * Replicated maps: small collections that every node holds, such as schedules and silences.
+ *
+ * A new entry travels down a tree of the alive members in the order of their names. Anti-entropy
+ * repairs the rest: a node compares digests with a peer when it starts, and with a random peer in
+ * each round if it holds any entry. A cluster without entries sends nothing after its start.
+ * @module
+ */
+import { withJitter } from "../../backoff.ts";
+import type { PeerCalls } from "../../link/peer_calls.ts";
+import type { OpenRecords } from "../../records.ts";
+import type { Log, Random, Timers } from "../../runtime.ts";
+import { TimerSet } from "../../timer_set.ts";
+import { type Entry, isNewer } from "./entry.ts";
+import { COMPARE, FETCH, PUSH, VERSIONS } from "./methods.ts";
+import { type MapRules, ReplicatedMap } from "./replicated_map.ts";
+
+/** Time between two rounds of anti-entropy. Lower repairs sooner, and costs two packets a round. */
+export const ROUND_MS = 10_000;
+/** The first pause before that, doubled until a peer has answered. */
+const FIRST_ROUND_MS = 500;
+/** Children of a node in the tree. */
+const FAN_OUT = 4;
+/** Members of one subtree that are tried as its root, and peers that `sync` tries. */
+const ATTEMPTS = 3;
+
+/** Options of `Replication`. */
+export interface ReplicationOptions {
+  /** The name of this node. */
+  readonly self: string;
+  /** The names of the alive members other than this node. */
+  readonly alive: () => readonly string[];
+  readonly calls: PeerCalls;
+  readonly records: OpenRecords;
+  readonly timers: Timers;
+  readonly random: Pick<Random, "next">;
+  readonly log: Log;
+}
+
+/** The replicated maps of one node. Open all maps in the turn of the event loop that creates it. */
+export class Replication {
+  readonly #options: ReplicationOptions;
+  readonly #timers: TimerSet;
+  readonly #maps = new Map<string, ReplicatedMap>();
+  #synced = false;
+
+  constructor(options: ReplicationOptions) {
+    this.#options = options;
+    this.#timers = new TimerSet(options.timers);
+    const { calls, self } = options;
+    calls.serve(
+      COMPARE,
+      (digests) =>
+        digests.filter(({ name, digest }) => (this.#maps.get(name)?.digest ?? digest) !== digest)
+          .map(({ name }) => name),
+    );
+    calls.serve(VERSIONS, (name) => this.#maps.get(name)?.entries() ?? []);
+    calls.serve(FETCH, ({ name, key }) => this.#maps.get(name)?.get(key));
+    calls.serve(PUSH, async ({ entry, last }) => {
+      const holds = await this.#maps.get(entry.collection)?.merge(entry) ?? false;
+      if (holds && last !== undefined) {
+        this.#push(entry, this.#peers().filter((name) => name > self && name <= last));
+      }
+      return holds;
+    });
+    this.#scheduleRound(FIRST_ROUND_MS);
+  }
+
+  /** Whether this node has fetched all that one peer holds, at some time since its start. */
+  get synced(): boolean {
+    return this.#synced;
+  }
+
+  /** Opens a map with its stored entries. Raises `StoreError` and `WireError`. */
+  map(rules: MapRules): ReplicatedMap {
+    const { self, records, log } = this.#options;
+    const spread = (entry: Entry) => this.#push(entry, this.#peers());
+    const host = { self, log, spread, records: records(`replica.${rules.name}`) };
+    const map = new ReplicatedMap(rules, host);
+    this.#maps.set(rules.name, map);
+    return map;
+  }
+
+  /** Exchanges entries with a random peer now. Resolves with false if there is none that answers. */
+  async sync(attempts: number = ATTEMPTS): Promise<boolean> {
+    const peers = this.#peers();
+    for (let left = attempts; left > 0 && peers.length > 0; left--) {
+      const [peer] = peers.splice(Math.floor(this.#options.random.next() * peers.length), 1);
+      if (await this.#syncWith(peer!)) return this.#synced = true;
+    }
+    return false;
+  }
+
+  /** Ends anti-entropy. */
+  close(): void {
+    this.#timers.close();
+  }
+
+  #peers(): string[] {
+    const { alive, calls } = this.#options;
+    return this.#timers.closed ? [] : alive().filter((name) => calls.supports(name));
+  }
+
+  #scheduleRound(delayMs: number): void {
+    this.#timers.after(withJitter(delayMs, this.#options.random), async () => {
+      const maps = [...this.#maps.values()];
+      for (const map of maps) map.prune();
+      const wanted = this.#synced ? maps.some(({ digest }) => digest !== "") : maps.length > 0;
+      if (wanted) await this.sync(1);
+      this.#scheduleRound(this.#synced ? ROUND_MS : Math.min(2 * delayMs, ROUND_MS));
+    });
+  }
+
+  async #syncWith(peer: string): Promise<boolean> {
+    const digests = Array.from(this.#maps, ([name, { digest }]) => ({ name, digest }));
+    const compared = await this.#options.calls.call(peer, COMPARE, digests);
+    if (!compared.ok) return false;
+    for (const [name, map] of this.#maps) {
+      if (compared.response.includes(name) && !await this.#syncMap(peer, name, map)) return false;
+    }
+    return true;
+  }
+
+  /** Fetches the newer entries of a peer, then sends it those that it lacks. */
+  async #syncMap(peer: string, name: string, map: ReplicatedMap): Promise<boolean> {
+    const { calls } = this.#options;
+    const listed = await calls.call(peer, VERSIONS, name);
+    if (!listed.ok) return false;
+    for (const version of listed.response) {
+      if (!map.lacks(version)) continue;
+      const fetched = await calls.call(peer, FETCH, { name, key: version.key });
+      if (!fetched.ok) return false;
+      if (fetched.response !== undefined) await map.merge(fetched.response);
+    }
+    const theirs = new Map(listed.response.map((version) => [version.key, version]));
+    for (const entry of map.entries()) {
+      if (!isNewer(entry, theirs.get(entry.key))) continue;
+      const pushed = await calls.call(peer, PUSH, { entry });
+      if (!pushed.ok) break;
+    }
+    return true;
+  }
+
+  /** Divides members into subtrees, and sends an entry to the first member of each. */
+  #push(entry: Entry, members: string[]): void {
+    members.sort();
+    const size = Math.ceil(members.length / FAN_OUT);
+    for (let start = 0; start < members.length; start += size) {
+      void this.#pushToSubtree(entry, members.slice(start, start + size));
+    }
+  }
+
+  /** If the first member does not answer, or refuses the entry, the next one takes its place. */
+  async #pushToSubtree(entry: Entry, members: readonly string[]): Promise<void> {
+    const last = members.at(-1)!;
+    for (const member of members.slice(0, ATTEMPTS)) {
+      const pushed = await this.#options.calls.call(member, PUSH, { entry, last });
+      if (pushed.ok && pushed.response) return;
+    }
+  }
+}
