@@ -54,6 +54,23 @@ export function parseExpression(text: string): TargetExpression {
   return new Parser(text).parse();
 }
 
+/**
+ * The expression with its sizes as nodes read them: `4 GB` becomes `4GB`, and `4Gi` becomes `4GiB`. One
+ * that is valid stays as it is.
+ */
+export function withPlainSizes(text: string): string {
+  try {
+    parseExpression(text);
+    return text;
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+  }
+  return text.replace(
+    /([<>]=?\s*["']?\d+(?:\.\d+)?)\s*([KMGTP])(i?B|i)?\b/gi,
+    (_, number, letter, rest = "") => number + letter + rest.replace(/^i$/i, "iB"),
+  );
+}
+
 class Parser {
   readonly #text: string;
   #at = 0;

@@ -4,6 +4,7 @@
  */
 import type { Condition, FieldValue } from "../batch/check.ts";
 import { mustCompile } from "../batch/target.ts";
+import { withPlainSizes } from "../batch/target_expression.ts";
 import { formatDuration } from "../duration.ts";
 import { UsageError } from "../errors.ts";
 import {
@@ -39,7 +40,7 @@ const CONDITION: Kind<Condition> = {
   schema: { anyOf: [{ type: "string", minLength: 1 }, { $ref: "#/$defs/condition" }] },
   read(value) {
     if (typeof value === "string") {
-      const target = { where: TEXT.read(value) };
+      const target = { where: withPlainSizes(TEXT.read(value)) };
       mustCompile(target);
       return { type: "target", target };
     }

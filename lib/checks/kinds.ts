@@ -17,6 +17,7 @@ import {
 } from "../limits.ts";
 import { literalPath } from "../paths.ts";
 import { utf8Length } from "../utf8.ts";
+import { invisibleIn } from "./files/pasted.ts";
 import type { Matcher } from "./matcher.ts";
 import { compileMatcher } from "./matchers/registry.ts";
 import { pathPartProblem, pathProblem } from "./path_fields.ts";
@@ -100,10 +101,13 @@ export const EXPRESSION: Kind<Matcher> = {
 };
 
 /** An absolute path, in which a backslash makes a special character an ordinary one. */
-export const PATH: Kind<string> = textual("path", {
-  read: (text) => literalPath(unless(pathProblem)(text)),
-  schema: { pattern: "^/" },
-});
+export const PATH: Kind<string> = {
+  ...textual("path", {
+    read: (text) => literalPath(unless(pathProblem)(text)),
+    schema: { pattern: "^/" },
+  }),
+  warning: invisibleWarning,
+};
 
 /** A part of a path, with the same backslashes. */
 export const PATH_PART: Kind<string> = textual("path_part", {
@@ -161,6 +165,7 @@ export const NAME: Kind<string> = textual("name", { read: unless(nameProblem) })
 export const COMMAND: Kind<string> = {
   ...textual("command", { read: unless(commandProblem) }),
   isShell: true,
+  warning: invisibleWarning,
 };
 
 /** true or false. */
@@ -320,6 +325,12 @@ function within<T>(name: string, read: () => T): T {
   } catch (error) {
     throw error instanceof UsageError ? new UsageError(`${name} ${error.message}`) : error;
   }
+}
+
+/** A warning about a character that a shell or a file system does not treat as what it looks like. */
+function invisibleWarning(value: string | number | boolean): string | undefined {
+  const found = invisibleIn(String(value));
+  return found && `has ${found}; replace it unless it is meant`;
 }
 
 function nameProblem(value: string): string | undefined {

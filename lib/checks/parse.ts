@@ -263,6 +263,8 @@ class CheckFileReader {
     const common = [...found.fields].filter(([field]) => field !== "type" && isCommon(field));
     const commonFields = Object.fromEntries(common.map(([field, { value }]) => [field, value]));
     const { onlyIf, ...settings } = commonOf(commonFields);
+    const message = COMMON_FIELDS.action.kind.warning?.(settings.action ?? "", "action");
+    if (message !== undefined) this.#warnOfField(found, { field: "action", message });
     return {
       name,
       type: type.name,

@@ -58,13 +58,15 @@ export class Policy {
 export function parseAllowedCommands(text: string, options: { source: string }): Set<string> {
   const commands = new Set<string>();
   for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
-    if (line === "" || line.startsWith("#")) continue;
+    if (line.trim() === "" || line.startsWith("#")) continue;
     if (line.includes("\0")) {
       throw new UsageError(
         `${options.source} line ${index + 1} holds a NUL byte; expected one shell command a line`,
       );
     }
-    commands.add(line);
+    // Blanks at the end of a line mean nothing to the shell, unless a backslash escapes one.
+    const trimmed = line.trimEnd();
+    commands.add(line).add(trimmed.endsWith("\\") ? line : trimmed);
   }
   return commands;
 }

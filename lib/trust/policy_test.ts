@@ -9,9 +9,12 @@ Deno.test("a policy allows what no flag restricts", () => {
 });
 
 Deno.test("a policy compares commands whole", () => {
-  const allowedActions = parseAllowedCommands("# mend\n\nservice nginx restart\r\n touch a\n", {
-    source: "f",
-  });
+  const allowedActions = parseAllowedCommands(
+    "# mend\n\nservice nginx restart\r\n touch a\nb \t\nc\\ \n  \n",
+    {
+      source: "f",
+    },
+  );
   const policy = new Policy({ allowedActions });
   const cases: [string, boolean][] = [
     ["service nginx restart", true],
@@ -19,6 +22,8 @@ Deno.test("a policy compares commands whole", () => {
     ["touch a", false],
     ["service nginx restart ", false],
     ["service nginx restart; reboot", false],
+    ["b", true],
+    ["c\\", false],
     ["", false],
     ["# mend", false],
   ];

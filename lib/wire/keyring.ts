@@ -219,7 +219,10 @@ function parseJson(text: string): unknown {
     return JSON.parse(text);
   } catch {
     // The message of JSON.parse may repeat a part of a key.
-    throw new UsageError("the keyring file is not JSON: expected an array of keys in base64");
+    throw new UsageError(
+      "the keyring file is not JSON: expected an array of keys in base64, with no comma after " +
+        "the last one; a comment begins with #",
+    );
   }
 }
 

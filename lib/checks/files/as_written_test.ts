@@ -217,3 +217,15 @@ Deno.test("checks that do not fit in a batch are refused only if they are for on
     /^-: the checks have 2\d{5} values; maximum 250000; /,
   );
 });
+
+Deno.test("a syntax error names a cause that is hard to see", async () => {
+  const causes = [
+    ["c.yaml", "a:\n  type:\u00a0load\n  load1: 1", "a no-break space (U+00A0)"],
+    ["c.json", "```json\n{}\n```", "the ``` of Markdown around it"],
+    ["c.json", "{“a”: 1}", "typographic quotes"],
+    ["c.toml", "[a]\rtype = 1\r", "CR alone as a line end"],
+  ] as const;
+  for (const [path, text, cause] of causes) {
+    assertEquals((await refusal({ [path]: text })).split("; it has ")[1], cause);
+  }
+});

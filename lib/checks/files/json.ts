@@ -66,7 +66,7 @@ function parse(source: SourceText, { comments }: { readonly comments: boolean })
   const offset = first?.offset ?? 0;
   const what = SYNTAX_MESSAGES[first === undefined ? "" : printParseErrorCode(first.error)];
   const atEnd = offset >= text.trimEnd().length ? ", but the file ends" : "";
-  throw source.refusal(`is not JSON: ${what ?? "expected a value"}${atEnd}`, offset);
+  throw source.syntaxError(`is not JSON: ${what ?? "expected a value"}${atEnd}`, offset);
 }
 
 function keepNumberTexts(node: Node, text: string): void {

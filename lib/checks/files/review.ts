@@ -6,6 +6,7 @@
 import type { FieldValue } from "../../batch/check.ts";
 import type { CheckType, FieldValues } from "../check_type.ts";
 import type { FieldProblem } from "../fields.ts";
+import { COMMAND } from "../kinds.ts";
 import { patternWarning, withInlineFlags } from "../line_patterns.ts";
 
 /** The kinds of fields that say how a thing must be, and not which thing is meant. */
@@ -34,7 +35,7 @@ export function reviewFields(fields: FieldValues, options: ReviewOptions): Field
       return [field, withPatterns(value, { isPatterns: kind.name === "lines", warn })] as const;
     }
     if (options.isTemplate(field)) return [field, value] as const;
-    warn(kind.warning?.(value, field));
+    warn((kind.isShell ? COMMAND : kind).warning?.(value, field));
     return [field, kind.portable?.(value) ?? value] as const;
   });
   const isSame = entries.every(([field, value]) => value === fields[field]);

@@ -90,3 +90,17 @@ Deno.test("a path that ends like flags stays a text, with a warning if it could 
     assertEquals([check.fields.content, check.warnings.length], [[pattern], count]);
   }
 });
+
+Deno.test("a size in a target is spelled as in a field", async () => {
+  const { onlyIf } = await load('type: load, load1: "<1", only_if: "memory >= 4 GB, memory<1.5Ti"');
+  assertEquals(onlyIf, { type: "target", target: { where: "memory >= 4GB, memory<1.5TiB" } });
+});
+
+Deno.test("a no-break space in a command or a path gets a warning", async () => {
+  const warning = "has a no-break space (U+00A0); replace it unless it is meant";
+  assertEquals((await load("type: command, command: a\u00a0b, title: a\u00a0b")).warnings, [
+    warning,
+  ]);
+  const both = await load("type: file_exists, path: /a\u00a0b, action: a\u00a0b");
+  assertEquals(both.warnings, [warning, warning]);
+});

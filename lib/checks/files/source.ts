@@ -8,6 +8,7 @@ import { CheckFileError } from "../../errors.ts";
 import { CHECK_FILE_MAX_BYTES, CHECK_FILE_MAX_DEPTH } from "../../limits.ts";
 import { decodeText, firstLineNotUtf8 } from "../../text_encoding.ts";
 import { isLongInteger } from "../numbers.ts";
+import { pastedCause } from "./pasted.ts";
 
 /** Characters of the message of a parser, which may quote a part of the file of any length. */
 const MESSAGE_MAX_LENGTH = 200;
@@ -155,6 +156,12 @@ export class SourceText implements Positions {
       ? `${message.slice(0, MESSAGE_MAX_LENGTH)}…`
       : message;
     return unreadable(short, offset === undefined ? {} : this.position(offset));
+  }
+
+  /** Like `refusal`, for an error of syntax; names its cause if that is hard to see. */
+  syntaxError(message: string, offset: number): CheckFileError {
+    const cause = pastedCause(this.text, offset);
+    return this.refusal(cause === undefined ? message : `${message}; it has ${cause}`, offset);
   }
 
   /** The error for a value that is nested too deep. */

@@ -13,7 +13,7 @@ export function parseToml(source: SourceText): SourceNode {
   } catch (error) {
     if (error instanceof ParseError) {
       const what = error.message.charAt(0).toLowerCase() + error.message.slice(1);
-      throw source.refusal(`is not TOML: ${what}`, error.index);
+      throw source.syntaxError(`is not TOML: ${what}`, error.index);
     }
     // The parser recurses.
     if (error instanceof RangeError) throw source.tooDeep(0);

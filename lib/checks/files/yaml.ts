@@ -117,7 +117,7 @@ class Reader {
     const hint = value === undefined
       ? ""
       : `; if ${quote(value.trimEnd())} is a text, put it in quotes`;
-    return this.#source.refusal(message + hint, offset);
+    return this.#source.syntaxError(message + hint, offset);
   }
 
   #parse(): readonly Event[] {

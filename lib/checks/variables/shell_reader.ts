@@ -57,7 +57,7 @@ export class ShellReader {
 
   /** Whether the next piece is in a here-document, also in a `$()` there. */
   get isInDocument(): boolean {
-    return this.#places.some(({ type }) => type === "document");
+    return this.#places[1]?.type === "document";
   }
 
   /** What gives the first character of the next piece another meaning. */

@@ -40,7 +40,7 @@ export function quoteForUrl(pieces: readonly Piece[], warn: (message: string) =>
 }
 
 function partAfter(before: string, next: string): Part {
-  if (/[?#]/.test(before)) return /[?&][^=&]*$/.test(before) ? "name" : "value";
+  if (/[?#]/.test(before)) return /[?&][^=&?]*$/.test(before) ? "name" : "value";
   if (/^(?:[a-z]+:\/\/)?[^/]*\//i.test(before) && !/^[a-z]+:\/\/?[^/]*$/i.test(before)) {
     return "path";
   }
