@@ -4,38 +4,51 @@
  * @module
  */
 import { parseClientArguments } from "./lib/cli/client_settings.ts";
+import { formatFailure } from "./lib/cli/output.ts";
 import { printMessage, printOut } from "./lib/deno/write_all.ts";
 import { errorText, EXIT_STATUS, GossipcheckError } from "./lib/errors.ts";
 import { printable } from "./lib/printable.ts";
 
-/** Prints an error as one line and exits with its status; an unknown error is an internal error. */
-function fail(error: unknown): never {
+/**
+ * Prints an error as one line and exits with its status, or as the format of `-output` demands. An
+ * unknown error is an internal error.
+ */
+function fail(error: unknown, output: string): never {
   const known = error instanceof GossipcheckError;
-  const message = errorText(error);
-  printMessage(`gcheck: ${known ? "" : "internal error: "}${printable(message)}\n`);
-  Deno.exit(known ? error.exitStatus : EXIT_STATUS.failed);
+  const message = `${known ? "" : "internal error: "}${errorText(error)}`;
+  printMessage(`gcheck: ${printable(message)}\n`);
+  const failure = formatFailure(output, message);
+  try {
+    if (failure !== undefined) printOut(failure.text);
+  } finally {
+    // Also if stdout is closed.
+    Deno.exit(failure?.exitStatus ?? (known ? error.exitStatus : EXIT_STATUS.failed));
+  }
 }
 
-async function main(args: readonly string[]): Promise<number> {
-  const settings = parseClientArguments(args);
-  if ("help" in settings) {
-    printOut(settings.help);
-    return EXIT_STATUS.ok;
-  }
-  const { runClient } = await import("./lib/cli/run_client.ts");
-  return await runClient(settings);
+/** The value of `-output` in a command line that may not be valid. */
+function outputIn(args: readonly string[]): string {
+  return /(?:^|\0)--?output[=\0]([^\0]*)/.exec(args.join("\0"))?.[1] ?? "text";
 }
 
 /** Runs `gcheck` with the arguments of its command line, and exits with its status. */
 export async function runGcheck(args: readonly string[]): Promise<never> {
   // For an end without an answer, if nothing is left to wait for.
   Deno.exitCode = EXIT_STATUS.failed;
-  globalThis.addEventListener("unhandledrejection", (event) => fail(event.reason));
-  globalThis.addEventListener("error", (event) => fail(event.error));
+  let output = outputIn(args);
+  globalThis.addEventListener("unhandledrejection", (event) => fail(event.reason, output));
+  globalThis.addEventListener("error", (event) => fail(event.error, output));
   try {
-    Deno.exit(await main(args));
+    const settings = parseClientArguments(args);
+    if ("help" in settings) {
+      printOut(settings.help);
+      Deno.exit(EXIT_STATUS.ok);
+    }
+    output = settings.output;
+    const { runClient } = await import("./lib/cli/run_client.ts");
+    Deno.exit(await runClient(settings));
   } catch (error) {
-    fail(error);
+    fail(error, output);
   }
 }
 

@@ -11,6 +11,9 @@ import { OUTPUT_CASES, type OutputCase } from "./support/output_cases.ts";
 const FOLDER = new URL("golden/", import.meta.url);
 const UPDATE = Deno.args.includes("--update");
 
+/** The cases that are kept also in the formats that exist only for reports. */
+const OF_ALL_FORMATS = ["all_passed", "every_outcome", "hostile", "missing", "outputs"];
+
 /**
  * The file names of a case, by format; those of a terminal, with colours and with long cells cut,
  * are the text format's alone, and so are those of `-v`.
@@ -18,10 +21,11 @@ const UPDATE = Deno.args.includes("--update");
 function outputs(name: string, { print, exitStatus }: OutputCase): Map<string, string> {
   const files = new Map<string, string>();
   for (const format of REPORT_FORMATS) {
+    if (!format.isGeneral && !OF_ALL_FORMATS.includes(name)) continue;
     const show = (options: TextOptions) => print(format, options);
     const shown = {
       "": show({ color: false }),
-      "-color": show({ color: true, terminal: true }),
+      "-color": show({ color: true, terminal: true, columns: 80 }),
       "-v": show({ color: false, verbose: true }),
     };
     for (const [suffix, text] of Object.entries(shown)) {

@@ -148,6 +148,7 @@ const STATE_FIELDS: Fields<BatchState> = {
     maxFailures: count(),
     stopped: boolean,
   })),
+  left: optional(list(nodeName)),
   conflicts: optional(list(CONFLICT)),
   unjoinedPeers: optional(list(freeText)),
 };

@@ -155,7 +155,7 @@ export type Reply =
     readonly nodes: readonly string[];
     /** If `wait` is false: the members that cannot get the batch now; absent if there are none. */
     readonly missing?: readonly NodeProgress[];
-    /** Present beside `missing`, and if the daemon is not in its cluster. */
+    /** Present beside `missing`, if targeted members have left, and if the daemon is not in its cluster. */
     readonly state?: BatchState;
   }
   /** The current progress of some members. */

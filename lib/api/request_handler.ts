@@ -9,7 +9,7 @@ import { decodeBody } from "../batch/body.ts";
 import { type BatchId, issueTimeOf } from "../batch/id.ts";
 import type { DoneProgress, MemberProgress } from "../batch/progress.ts";
 import { decodeReport, reportPassed } from "../batch/report.ts";
-import { namesAll, type Target } from "../batch/target.ts";
+import { matchesTarget, namesAll, type Target } from "../batch/target.ts";
 import type { Order } from "../batch/order.ts";
 import type { Reply, Request } from "./protocol.ts";
 import type { BatchEnd, BatchState, NameConflict, NodeProgress } from "../status/read_model.ts";
@@ -271,7 +271,7 @@ export class RequestHandler implements ClientService {
     ]
       .filter(({ state }) => state === "unreached" || state === "skipped");
     const state = this.#stateOf(batchId);
-    const isWhole = missing.length === 0 && state.unjoinedPeers === undefined;
+    const isWhole = missing.length === 0 && !state.left && !state.unjoinedPeers;
     return isWhole ? {} : { missing, state };
   }
 
@@ -322,9 +322,20 @@ export class RequestHandler implements ClientService {
     return isOver ? { reason: "reported", reported } : undefined;
   }
 
+  /** The members that the target selects, that have left, and that have no part in the batch. */
+  #left(batchId: BatchId, target: Target): string[] {
+    const { batches, peers } = this.#options;
+    const members = batches.progress(batchId);
+    if (members === undefined) return [];
+    return peers.peers()
+      .filter((peer) => peer.state === "left" && peer.runsGossipcheck && !members.has(peer.name))
+      .filter((peer) => matchesTarget(target, peer))
+      .map(({ name }) => name).sort();
+  }
+
   /**
-   * The state of a batch, with the reasons why targeted nodes may be missing: name conflicts, and a
-   * cluster that this node has not joined.
+   * The state of a batch, with the reasons why targeted nodes may be missing: members that left,
+   * name conflicts, and a cluster that this node has not joined.
    */
   #stateOf(batchId: BatchId): BatchState {
     const { members, batches, unjoinedPeers } = this.#options;
@@ -336,8 +347,10 @@ export class RequestHandler implements ClientService {
       if (other !== undefined && member !== undefined) conflicts.push({ name, member, other });
     }
     const unjoined = namesAll(state.target) ? [] : unjoinedPeers?.() ?? [];
+    const left = this.#left(batchId, state.target);
     return {
       ...state,
+      ...(left.length === 0 ? {} : { left }),
       ...(conflicts.length === 0 ? {} : { conflicts }),
       ...(unjoined.length === 0 ? {} : { unjoinedPeers: unjoined.map(formatAddress) }),
     };

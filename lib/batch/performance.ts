@@ -42,6 +42,26 @@ export function parsePerformance(text: string): readonly PerformanceValue[] {
   });
 }
 
+/** Formats values as `parsePerformance` reads them. Numbers have no exponent and at most 6 decimals. */
+export function formatPerformance(values: readonly PerformanceValue[]): string {
+  return values.map(
+    ({ label, value, unit = "", warning = "", critical = "", minimum, maximum }) => {
+      const name = /^[^\s'=]+$/.test(label) ? label : `'${label.replaceAll("'", "''")}'`;
+      const number = numberText(value);
+      const measured = number === "" ? "U" : number + unit;
+      const data = [measured, warning, critical, numberText(minimum), numberText(maximum)].join(
+        ";",
+      );
+      return `${name}=${data.replace(/;+$/, "")}`;
+    },
+  ).join(" ");
+}
+
+function numberText(value: number | undefined): string {
+  if (value === undefined || !Number.isFinite(value)) return "";
+  return Number.isInteger(value) ? String(BigInt(value)) : String(Number(value.toFixed(6)));
+}
+
 /** Cuts performance data between two items. */
 export function truncatePerformance(text: string, maxBytes: number): string {
   const { text: start, droppedBytes } = truncateUtf8(text, maxBytes);

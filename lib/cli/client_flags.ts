@@ -310,6 +310,12 @@ export const CLIENT_FLAGS = {
     commands: [...SEND, "local-check", ...SHOW_MEMBERS, "results", "keys"],
     ignoredElsewhere: true,
   },
+  quiet: {
+    field: "quiet",
+    on: true,
+    meaning: "Print no report if the exit status is 0, as for cron.",
+    commands: [...SEND, "local-check", "results"],
+  },
   output: {
     field: "output",
     value: oneOf(REPORT_FORMATS.map(({ name }) => name), { placeholder: "FORMAT" }),

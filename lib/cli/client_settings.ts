@@ -21,6 +21,7 @@ import {
   parseFlags,
   type TextRequest,
 } from "../config/command_line.ts";
+import { reportFormat } from "../status/formats/registry.ts";
 import type { SettingsOf } from "../config/flag_table.ts";
 import { commandHelp, type HelpRequest, programHelp, versionText } from "../config/help.ts";
 
@@ -39,6 +40,8 @@ export interface ClientSettings extends Omit<ClientFlagSettings, CombinedField> 
   readonly secondArgument?: string;
   /** For `run`: a shell command, or a program and its arguments. For `add`: a type and names. */
   readonly words?: readonly string[];
+  /** True if `--` precedes the words: flags among them are then meant for their command. */
+  readonly wordsAreVerbatim?: true;
   /** Whether -timeout was given: `results ID` then waits for what is missing. */
   readonly waitsForMissing: boolean;
   /** The members that run the batch. */
@@ -66,6 +69,7 @@ export function parseClientArguments(args: readonly string[]): ClientSettings | 
   if (command === "help") return { help: clientHelp(argument) };
   checkFlagsOf(command, { given: parsed.given, flags: CLIENT_FLAGS });
   checkCombinations(command, parsed);
+  checkOutput(command, parsed.settings, rest);
   if (expected?.startsWith("[") === false && (rest[0] ?? "") === "") {
     throw new UsageError(`command ${command} needs ${expected}: ${summary}`);
   }
@@ -74,6 +78,7 @@ export function parseClientArguments(args: readonly string[]): ClientSettings | 
     ...(argument === undefined ? {} : { argument }),
     ...(secondArgument === undefined ? {} : { secondArgument }),
     ...(takesWords && { words: rest }),
+    ...(takesWords && parsed.hasTerminator && { wordsAreVerbatim: true }),
     waitsForMissing: parsed.given.has("timeout"),
     ...combined(parsed.settings),
   };
@@ -132,6 +137,23 @@ function checkCombinations(
   }
   if (takesFlag(command, "file") && command !== "add" && files.length === 0) {
     throw new UsageError(`command ${command} needs checks: give -file FILE, or -file - for stdin`);
+  }
+}
+
+/** Raises `UsageError` if `-quiet` or the format needs a report, and the command prints none. */
+function checkOutput(
+  command: WorkingCommand,
+  { output, quiet, wait }: ClientFlagSettings,
+  args: readonly string[],
+): void {
+  if (!takesFlag(command, "output") || (reportFormat(output).isGeneral && !quiet)) return;
+  const needs = `flag ${quiet ? "-quiet" : `-output ${output}`} needs the results of checks`;
+  if (!takesFlag(command, "quiet")) {
+    throw new UsageError(`${needs}: ${command} has the formats text, json and jsonl`);
+  }
+  if (!wait) throw new UsageError(`${needs}: leave out -no-wait, or give it to results`);
+  if (command === "results" && args.length === 0) {
+    throw new UsageError(`${needs}: give the id of a batch`);
   }
 }
 

@@ -52,7 +52,8 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     target: { nodes: ["a"] },
     words: ["df", "-h", "--", "-nodes=b"],
   }],
-  [["run", "--", "df", "-h"], { command: "run", words: ["df", "-h"] }],
+  [["run", "--", "df", "-h"], { command: "run", words: ["df", "-h"], wordsAreVerbatim: true }],
+  [["-quiet", "run", "true"], { command: "run", quiet: true, words: ["true"] }],
   [["-v", "run", "uptime -p"], {
     command: "run",
     verbose: true,

@@ -5,7 +5,12 @@
 import type { BatchReport } from "../status/batch_report.ts";
 import { reportFormat } from "../status/formats/registry.ts";
 import { jsonDocument, jsonLines } from "../status/json_records.ts";
-import type { ArrivedResults, ReportOptions } from "../status/report_format.ts";
+import {
+  type ArrivedResults,
+  type FormatFailure,
+  formatReport,
+  type ReportOptions,
+} from "../status/report_format.ts";
 import type { TextOptions } from "../status/text/table.ts";
 import type { CommandContext } from "./commands/context.ts";
 
@@ -33,16 +38,37 @@ export function printOutput(context: CommandContext, output: Output): void {
 
 /** Prints results that have just arrived, if the format is a streaming one. */
 export function printResults(context: CommandContext, arrived: readonly ArrivedResults[]): void {
+  // With `-quiet`, only the verdict decides whether anything is printed.
+  if (context.settings.quiet) return;
   const format = reportFormat(context.settings.output);
   const text = arrived.map((each) => format.stream?.(each) ?? "").join("");
   if (text !== "") context.print(text);
 }
 
-/** Prints a report whose results have been passed to `printResults`. */
+/** Prints a report whose results have been passed to `printResults`. Returns the exit status. */
 export function printReport(
-  { settings, print, color, terminal, verbose }: CommandContext,
+  { settings, print, color, terminal, columns, verbose }: CommandContext,
   report: BatchReport,
-  options: Omit<ReportOptions, keyof TextOptions>,
-): void {
-  print(reportFormat(settings.output).write(report, { color, terminal, verbose, ...options }));
+  shown: Omit<ReportOptions, keyof TextOptions>,
+): number {
+  const format = reportFormat(settings.output);
+  const options = { color, terminal, columns, verbose, ...shown };
+  if (!settings.quiet) print(format.write(report, options));
+  else if (report.verdict !== "pass") print(formatReport(format, report, options));
+  return format.exitStatus?.(report) ?? report.exitStatus;
+}
+
+/** What a format prints and how it exits after an error; undefined if it leaves that to the error. */
+export function formatFailure(format: string, message: string): FormatFailure | undefined {
+  return reportFormat(format).failure?.(message);
+}
+
+/**
+ * Ends a command that has no report and has said why on stderr: prints the message if the format has
+ * a form for failures. Returns the format's exit status, or else `exitStatus`.
+ */
+export function printFailure(context: CommandContext, message: string, exitStatus: number): number {
+  const failure = formatFailure(context.settings.output, message);
+  if (failure !== undefined) context.print(failure.text);
+  return failure?.exitStatus ?? exitStatus;
 }

@@ -92,6 +92,8 @@ function contextOf(settings: ClientSettings): CommandContext {
     print: printOut,
     printError: printMessage,
     terminal: terminal.stdout,
+    columns: terminal.columns,
+    interactive: terminal.interactive,
     verbose: settings.verbose,
     color: terminal.color,
     live: terminal.redraws,

@@ -60,10 +60,15 @@ Deno.test("-sign signs every part of the batch", async () => {
     [["keys", "list"], { ...plain, expiresInMs: KEY_OPERATION_EXPIRES_MS, body: LIST }],
   ];
   for (const [args, { expiresInMs, body, ...expected }] of cases) {
-    const bench = new CommandBench({ script: [[ACCEPTED]], file: FILE, secret: SECRET });
+    const members = expected.target.where === undefined ? [] : [[{ type: "settled" } as const]];
+    const bench = new CommandBench({
+      script: [...members, [ACCEPTED]],
+      file: FILE,
+      secret: SECRET,
+    });
     const flags = args[0] === "check" ? ["-no-wait", "-sign=k"] : ["-sign=k"];
     await bench.run(...args, ...flags);
-    const order = signedOrderOf(bench.requests[0]);
+    const order = signedOrderOf(bench.requests.at(-1));
     const batch = decodeBatchContent(order.content);
     const issuedAtMs = bench.time.wallMs();
     assertEquals(batch, {

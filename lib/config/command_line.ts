@@ -28,6 +28,8 @@ export interface CommandLine<T extends FlagTable> {
   readonly given: ReadonlySet<keyof T>;
   /** The arguments that are not flags, in order. */
   readonly positional: readonly string[];
+  /** Whether `--` ended the flags. */
+  readonly hasTerminator: boolean;
 }
 
 /**
@@ -61,13 +63,14 @@ export function parseFlags<T extends FlagTable>(
   flags: T,
   options: CommandLineOptions = {},
 ): CommandLine<T> | TextRequest {
-  const { texts, positional } = splitArguments(args, flags, options);
+  const { texts, positional, hasTerminator } = splitArguments(args, flags, options);
   const request = BUILT_IN.find((name) => texts.get(name)?.some((text) => isOn(name, text)));
   if (request !== undefined) {
     return { request: request === "version" ? "version" : "help", positional };
   }
   const given = Object.keys(flags).filter((name) => texts.has(name));
-  return { settings: resolveSettings(flags, texts), given: new Set(given), positional };
+  const settings = resolveSettings(flags, texts);
+  return { settings, given: new Set(given), positional, hasTerminator };
 }
 
 /** The first argument that is not a flag. Raises `UsageError` as `parseFlags` does. */
@@ -79,6 +82,7 @@ export function firstArgument(args: readonly string[], flags: FlagTable): string
 /** The texts of each flag that was given, by name, and the arguments that are not flags. */
 interface SplitArguments {
   readonly texts: FlagTexts;
+  readonly hasTerminator: boolean;
   readonly positional: readonly string[];
 }
 
@@ -89,15 +93,18 @@ function splitArguments(
 ): SplitArguments {
   const texts = new Map<string, string[]>();
   const positional: string[] = [];
+  let hasTerminator = false;
   for (const part of partsOf(args, flags, options)) {
-    if ("argument" in part) positional.push(part.argument);
+    if ("terminator" in part) hasTerminator = true;
+    else if ("argument" in part) positional.push(part.argument);
     else texts.set(part.flag, [...texts.get(part.flag) ?? [], part.text]);
   }
-  return { texts, positional };
+  return { texts, positional, hasTerminator };
 }
 
-/** A flag with its text, or another argument. */
+/** A flag with its text, the `--` that ends the flags, or another argument. */
 type Part =
+  | { readonly terminator: true }
   | { readonly flag: string; readonly text: string }
   | { readonly argument: string };
 
@@ -112,6 +119,7 @@ function* partsOf(
     const argument = args[index] ?? "";
     if (hasFlags && argument === "--") {
       hasFlags = false;
+      yield { terminator: true };
       continue;
     }
     if (!hasFlags || argument === "-" || !argument.startsWith("-")) {

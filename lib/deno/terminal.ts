@@ -4,22 +4,31 @@
  */
 import { EXIT_STATUS } from "../errors.ts";
 
+/** The width of a terminal that reports none, such as a serial line. */
+const DEFAULT_COLUMNS = 80;
+
 /** What the standard streams are connected to. */
 export interface Terminal {
   /** Whether stdout is a terminal. */
   readonly stdout: boolean;
+  /** The width of the terminal of stdout; undefined if it is none. */
+  readonly columns: number | undefined;
+  /** Whether stdin and stderr are terminals. */
+  readonly interactive: boolean;
   /** Whether stdout is a terminal with colors, and `NO_COLOR` is not set. */
   readonly color: boolean;
   /** Whether stderr is a terminal that can redraw a line. */
   readonly redraws: boolean;
 }
 
-/** Inspects stdout, stderr and `TERM`. */
+/** Inspects the standard streams and `TERM`. */
 export function describeTerminal(): Terminal {
   const isDumb = Deno.env.get("TERM") === "dumb";
   const stdout = Deno.stdout.isTerminal();
   return {
     stdout,
+    columns: stdout ? Deno.consoleSize().columns || DEFAULT_COLUMNS : undefined,
+    interactive: Deno.stdin.isTerminal() && Deno.stderr.isTerminal(),
     color: stdout && !Deno.noColor && !isDumb,
     redraws: Deno.stderr.isTerminal() && !isDumb,
   };

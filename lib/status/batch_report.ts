@@ -21,6 +21,8 @@ export interface BatchReport {
   readonly owed: ReadonlySet<string>;
   readonly counts: BatchCounts;
   readonly verdict: Verdict;
+  /** True if a repair counts as a failure. */
+  readonly strict?: boolean;
   /** The exit status of the verdict: 0, 1 or 3. */
   readonly exitStatus: number;
   /** Time from sending to the end of the wait, in milliseconds; absent for `results`. */
@@ -135,6 +137,7 @@ export class ReportBuilder {
       owed: owedNodes(nodes, state),
       counts,
       verdict,
+      ...(this.#strict && { strict: true }),
       exitStatus: EXIT_STATUS_OF[verdict],
     };
   }

@@ -58,7 +58,7 @@ export type BatchMembers = Pick<BatchReport, "batchId" | "state" | "nodes" | "ow
 
 /**
  * A record for each member without a report, and then one if the daemon has only a part of the
- * results or has not joined its cluster.
+ * results or has not joined its cluster, or members have left.
  */
 export function missingRecords(batch: BatchMembers): (ResultRecord | PartialRecord)[] {
   const missing = batch.nodes.filter(({ state }) => state !== "done").map((progress) => {
@@ -78,6 +78,7 @@ export function sentRecord(batch: BatchMembers & { readonly batchId: string }): 
     batch: batch.batchId,
     ...(unreached.length === 0 ? {} : { unreached }),
     ...(leftOut.length === 0 ? {} : { left_out: leftOut }),
+    ...optional("left", batch.state?.left),
     ...optional("unjoined_peers", batch.state?.unjoinedPeers),
   };
 }
@@ -93,13 +94,19 @@ export function conflictResults({ batchId, state }: BatchReport): ResultRecord[]
 }
 
 /** The line of `jsonl` that says why members are missing from a batch. */
-export type PartialRecord = Pick<ReportRecord, "batch" | "partial" | "origin" | "unjoined_peers">;
+export type PartialRecord = Pick<
+  ReportRecord,
+  "batch" | "partial" | "origin" | "left" | "unjoined_peers"
+>;
 
 function partialRecord({ batchId, state }: BatchMembers): PartialRecord | undefined {
-  if (state?.partial !== true && state?.unjoinedPeers === undefined) return undefined;
+  if (state === undefined || !(state.partial || state.left || state.unjoinedPeers)) {
+    return undefined;
+  }
   return {
     ...optional("batch", batchId),
     ...(state.partial === true ? { partial: true, ...optional("origin", state.origin) } : {}),
+    ...optional("left", state.left),
     ...optional("unjoined_peers", state.unjoinedPeers),
   };
 }
@@ -187,6 +194,7 @@ function stateRecord(state: BatchState): StateRecord {
     cancelled,
     ...optional("signer", signer),
     ...optional("rollout", rollout && rolloutRecord(rollout)),
+    ...optional("left", state.left),
     ...optional("name_conflicts", conflicts?.map(conflictRecord)),
     ...optional("unjoined_peers", state.unjoinedPeers),
   };

@@ -29,7 +29,7 @@ export interface ActionRecord {
   readonly duration_ms: number;
 }
 
-/** One value of a plugin's performance data. */
+/** One value that a check or a plugin measured. */
 export interface PerformanceRecord {
   readonly label: string;
   /** Absent if the plugin could not determine it. */
@@ -69,7 +69,7 @@ export interface ResultRecord {
   readonly reason?: string;
   /** True if a check was `skipped` because the check file says so: that is a success. */
   readonly planned?: boolean;
-  /** The performance data of a plugin. */
+  /** What the check measured, or the performance data of its plugin. */
   readonly performance?: readonly PerformanceRecord[];
   /** What the command of the check wrote: present after `gcheck run`, or if the check asks for it. */
   readonly output?: string;
@@ -163,6 +163,8 @@ export interface StateRecord {
   readonly signer?: string;
   /** Absent for a batch without stages, and if the daemon is not the origin. */
   readonly rollout?: RolloutRecord;
+  /** Members that the target selects and that left the cluster: they were not asked. */
+  readonly left?: readonly string[];
   /** Names among its members that two live nodes have; absent if there are none. */
   readonly name_conflicts?: readonly ConflictRecord[];
   /** The peers of `-peers` that the daemon has not reached: it is not in its cluster. */
@@ -193,6 +195,8 @@ export interface SentRecord {
   readonly unreached?: readonly NodeRecord[];
   /** Members that `-alive-only` or `-limit` left out, because they were failed or suspect. */
   readonly left_out?: readonly NodeRecord[];
+  /** As in `StateRecord`. */
+  readonly left?: readonly string[];
   /** As in `StateRecord`. */
   readonly unjoined_peers?: readonly string[];
 }

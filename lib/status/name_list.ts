@@ -2,7 +2,7 @@
  * Formats lists of names: sorted in natural order, and long lists folded into ranges.
  * @module
  */
-import { displayWidth } from "./text/display_width.ts";
+import { cutText } from "./text/display_width.ts";
 
 /** Up to this many names are listed without folding. */
 const LISTED_MAX = 8;
@@ -91,24 +91,7 @@ export function describeNames(
   const prefix = names.length > FOLD_MIN ? `${names.length} nodes: ` : "";
   const text = prefix + foldNames(names).join(", ");
   const { maxColumns = Infinity } = options;
-  return displayWidth(text) <= maxColumns ? text : cut(text, maxColumns);
-}
-
-/** The start of a text that fits, without part of a character, and `…`. */
-function cut(text: string, maxColumns: number): string {
-  let start = "";
-  for (const character of charactersOf(text)) {
-    if (displayWidth(start + character) > maxColumns - 1) break;
-    start += character;
-  }
-  return `${start.replace(/[\s,]+$/, "")}…`;
-}
-
-/** The characters as users see them; some consist of several code points, but none of ASCII. */
-function charactersOf(text: string): Iterable<string> {
-  // A segmenter is slow to create.
-  if (/^[\x20-\x7e]*$/.test(text)) return text;
-  return Array.from(new Intl.Segmenter("en").segment(text), ({ segment }) => segment);
+  return cutText(text, maxColumns);
 }
 
 /** One run of numbers, each one more than the one before. */

@@ -13,7 +13,7 @@ import { WireError } from "../errors.ts";
 /** Shown in place of a check's name for the outcome of a key operation. */
 export const KEYS_LABEL = "(keys)";
 /** Shown in place of a check's name for the outcome of a batch as a whole. */
-const BATCH_LABEL = "(batch)";
+export const BATCH_LABEL = "(batch)";
 
 /** A member that reported. */
 export interface AnsweredNode {

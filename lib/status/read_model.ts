@@ -62,6 +62,8 @@ export interface BatchState {
   readonly signer?: string;
   /** The state of its roll-out; absent if all start at once, and if the daemon is not its origin. */
   readonly rollout?: RolloutStanding;
+  /** Members that the target selects and that have left, so that they have no part; absent if none. */
+  readonly left?: readonly string[];
   /** Names among its members that two live nodes have now; absent if there are none. */
   readonly conflicts?: readonly NameConflict[];
   /**

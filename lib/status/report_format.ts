@@ -31,10 +31,22 @@ export interface ReportFormat {
   readonly name: string;
   /** What it prints, in a few words, for help. */
   readonly summary: string;
+  /** Whether other outputs than reports exist in this format too. Default false. */
+  readonly isGeneral?: boolean;
   /** Formats results as they arrive. Only a streaming format has this method. */
   stream?(arrived: ArrivedResults): string;
   /** Formats the report at the end; a streaming format leaves out what `stream` has formatted. */
   write(report: BatchReport, options: ReportOptions): string;
+  /** The exit status of `gcheck`, if the format has its own. Default: that of the report. */
+  exitStatus?(report: BatchReport): number;
+  /** What to print and how to exit if there is no report, for a format whose readers need both. */
+  failure?(message: string): FormatFailure;
+}
+
+/** The output and the exit status of a command that has no report. */
+export interface FormatFailure {
+  readonly text: string;
+  readonly exitStatus: number;
 }
 
 /** Formats a whole report whose results were not streamed. */

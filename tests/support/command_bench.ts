@@ -33,6 +33,7 @@ export interface BenchOptions {
   /** The content of every secret file. */
   readonly secret?: string;
   readonly live?: boolean;
+  readonly interactive?: boolean;
   /** The outcomes of local checks, by check name; default `pass`. */
   readonly outcomes?: Readonly<Record<string, CheckResult["outcome"]>>;
 }
@@ -81,6 +82,8 @@ export class CommandBench {
       printError: (text) => void (this.stderr += text),
       color: false,
       terminal: false,
+      columns: undefined,
+      interactive: this.#options.interactive ?? false,
       verbose: settings.verbose,
       live,
       clock: this.time,

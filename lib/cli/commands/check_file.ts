@@ -12,7 +12,7 @@ import { problemRecord } from "../../status/json_records.ts";
 import type { ValidationRecord } from "../../status/json_types.ts";
 import { plural } from "../../status/text/counts.ts";
 import { paint } from "../../status/text/table.ts";
-import { type Output, printOutput } from "../output.ts";
+import { type Output, printFailure, printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";
 
 /**
@@ -25,6 +25,12 @@ export async function readChecks(
   const { file, found, problems } = await read(context, context.loadChecks);
   printProblems(context, { file, problems });
   return found;
+}
+
+/** Ends a command after `readChecks` has printed errors. Returns the exit status. */
+export function invalidChecks(context: CommandContext): number {
+  const message = 'the check files have errors: "gcheck validate" shows them';
+  return printFailure(context, message, EXIT_STATUS.usage);
 }
 
 /** Prints the errors of check files to stderr, a line for each. */

@@ -268,9 +268,10 @@ Deno.test("check sends the target, the stages and the expiry of the batch", asyn
     }],
   ];
   for (const [flags, expected] of cases) {
-    const bench = new CommandBench({ script: [[ACCEPTED]], file: FILE });
+    const members = flags.includes("-target=role=web") ? [[SETTLED]] : [];
+    const bench = new CommandBench({ script: [...members, [ACCEPTED]], file: FILE });
     assertEquals(await bench.run("check", "-file=f", "-no-wait", ...flags), 0);
-    assertObjectMatch(bench.requests[0] ?? {}, expected);
+    assertObjectMatch(bench.requests.at(-1) ?? {}, expected);
   }
 });
 

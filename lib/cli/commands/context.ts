@@ -51,6 +51,10 @@ export interface CommandContext {
   readonly color: boolean;
   /** Whether stdout is a terminal. */
   readonly terminal: boolean;
+  /** The width of the terminal of stdout; undefined if it is none. */
+  readonly columns: number | undefined;
+  /** Whether stdin and stderr are terminals: a person has typed the command. */
+  readonly interactive: boolean;
   /** Whether to cut nothing (`-v`). */
   readonly verbose: boolean;
   /** Whether stderr is a terminal that can redraw a line. */

@@ -48,9 +48,10 @@ const EARLIER: readonly Reply[] = [
 
 async function send(earlier: readonly Reply[], flags: readonly string[] = []) {
   const accepted: Reply = { type: "accepted", batchId: ID, nodes: [] };
-  const bench = new CommandBench({ script: [earlier, MEMBERS, [accepted]] });
+  const forTarget = flags.some((flag) => flag.startsWith("-target")) ? [MEMBERS] : [];
+  const bench = new CommandBench({ script: [...forTarget, earlier, MEMBERS, [accepted]] });
   const status = await bench.run(`-failed-of=${ID}`, "-no-wait", ...flags, "run", "uptime");
-  const [, , sent] = bench.requests;
+  const sent = bench.requests.at(-1);
   const order = sent?.type === "check" && sent.order.type === "unsigned" ? sent.order : undefined;
   return { status, stderr: bench.stderr, order };
 }

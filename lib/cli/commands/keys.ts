@@ -171,8 +171,8 @@ function refuse(
 }
 
 function show(context: CommandContext, report: BatchReport): number {
-  const { settings, color, terminal, verbose } = context;
-  const options = { color, terminal, verbose, showPassing: true };
+  const { settings, color, terminal, columns, verbose } = context;
+  const options = { color, terminal, columns, verbose, showPassing: true };
   context.print(formatReport(reportFormat(settings.output), report, options));
   return report.exitStatus;
 }

@@ -11,6 +11,7 @@ import { compareNames } from "../../status/name_list.ts";
 import { factsText } from "../../status/text/facts.ts";
 import { membersText } from "../../status/text/members.ts";
 import { type Output, printOutput } from "../output.ts";
+import { mistypedCondition, warn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
 import { fetchMembers } from "./daemon_replies.ts";
 
@@ -47,6 +48,8 @@ async function showMembers(
   if (all === undefined) return EXIT_STATUS.interrupted;
   const { target } = context.settings;
   requireKnownNames(target, all);
+  const mistyped = target.where && mistypedCondition(target.where, all);
+  if (mistyped) warn(context, mistyped);
   const members = all
     .filter((member) => isTargeted(member, target))
     .toSorted((a, b) => compareNames(a.name, b.name));

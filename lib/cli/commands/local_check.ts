@@ -9,7 +9,7 @@ import { pause } from "../../on_abort.ts";
 import { printable } from "../../printable.ts";
 import { type BatchReport, ReportBuilder } from "../../status/batch_report.ts";
 import { printReport, printResults } from "../output.ts";
-import { readChecks } from "./check_file.ts";
+import { invalidChecks, readChecks } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 
 /** The node name in results; without a daemon this host has no other. */
@@ -18,7 +18,7 @@ const NODE = "localhost";
 /** Runs every check, without actions, and shows every outcome. Returns the exit status. */
 export async function localCheck(context: CommandContext): Promise<number> {
   const checks = await readChecks(context);
-  if (checks === undefined) return EXIT_STATUS.usage;
+  if (checks === undefined) return invalidChecks(context);
   const { clock, interrupted, runner, settings } = context;
   const show = (results: readonly CheckResult[]) =>
     printResults(context, [{ node: NODE, results }]);
@@ -32,8 +32,8 @@ export async function localCheck(context: CommandContext): Promise<number> {
     results = await runner.run(checks, { signal: interrupted, onResult });
   }
   const report = reportOf(results, clock.nowMs() - startMs);
-  printReport(context, report, { showPassing: true });
-  return interrupted.aborted ? EXIT_STATUS.interrupted : report.exitStatus;
+  const exitStatus = printReport(context, report, { showPassing: true });
+  return interrupted.aborted ? EXIT_STATUS.interrupted : exitStatus;
 }
 
 /** Runs all checks until they succeed or `-retry-timeout` is over; returns the last results. */
@@ -54,7 +54,9 @@ async function runUntilPassing(
     const next = isLast
       ? `-retry-timeout ${formatDuration(retryTimeoutMs)} is over`
       : `retrying in ${formatDuration(sleepMs)}`;
-    printError(`gcheck: attempt ${attempt}: ${failed} did not pass; ${next}\n`);
+    if (!settings.quiet) {
+      printError(`gcheck: attempt ${attempt}: ${failed} did not pass; ${next}\n`);
+    }
     if (!isLast) await pause(sleepMs, timers, interrupted);
     if (isLast || interrupted.aborted) return results;
   }

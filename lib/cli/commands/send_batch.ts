@@ -17,13 +17,19 @@ import { owedNodes } from "../../status/batch_report.ts";
 import { missingRecords, sentRecord } from "../../status/json_records.ts";
 import { type NodeResults, nodeResults } from "../../status/node_results.ts";
 import type { BatchState } from "../../status/read_model.ts";
-import { missingLines, owedLines, unjoinedLines } from "../../status/text/batch_status.ts";
+import {
+  leftLines,
+  missingLines,
+  owedLines,
+  unjoinedLines,
+} from "../../status/text/batch_status.ts";
 import { lacksNodes } from "../../status/verdict.ts";
 import { type Output, printOutput } from "../output.ts";
 import { batchRequest, signerOf } from "../signed_submission.ts";
-import { readChecks } from "./check_file.ts";
+import { misplacedFlags, mistypedCondition, refuseOrWarn } from "../slips.ts";
+import { invalidChecks, readChecks } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
-import { ask } from "./daemon_replies.ts";
+import { ask, fetchMembers } from "./daemon_replies.ts";
 import { failedTarget } from "./failed_of.ts";
 import { interruptedEarly, showBatch } from "./show_batch.ts";
 
@@ -33,13 +39,15 @@ const REPORT_MS = 2_000;
 /** The command `check`: sends the checks of the files. Returns the exit status. */
 export async function check(context: CommandContext): Promise<number> {
   const checks = await readChecks(context);
-  return checks === undefined ? EXIT_STATUS.usage : await sendChecks(context, checks);
+  return checks === undefined ? invalidChecks(context) : await sendChecks(context, checks);
 }
 
 /** The command `run`: sends a check that runs the command and shows its output. */
 export async function run(context: CommandContext): Promise<number> {
   const { words = [], isPlugin, timeoutMs, dryRun } = context.settings;
   if (words.join("").trim() === "") throw new UsageError("the command of run is blank");
+  const misplaced = context.settings.wordsAreVerbatim ? undefined : misplacedFlags(words);
+  if (misplaced !== undefined) refuseOrWarn(context, misplaced);
   const fields = {
     command: words.length === 1 ? words[0]! : words,
     ...(isPlugin && { plugin: true }),
@@ -56,7 +64,13 @@ export async function run(context: CommandContext): Promise<number> {
 /** Sends checks and, without `-no-wait`, waits for their results. Returns the exit status. */
 async function sendChecks(context: CommandContext, checks: readonly Check[]): Promise<number> {
   const { settings } = context;
-  const { failedOf } = settings;
+  const { failedOf, target: { where } } = settings;
+  if (where !== undefined) {
+    const members = await fetchMembers(context);
+    if (members === undefined) return EXIT_STATUS.interrupted;
+    const mistyped = mistypedCondition(where, members);
+    if (mistyped !== undefined) refuseOrWarn(context, mistyped);
+  }
   const chosen = failedOf === undefined ? settings : await failedTarget(context, failedOf);
   if ("exitStatus" in chosen) return chosen.exitStatus;
   const request = await checkRequest(context, checks, chosen.target);
@@ -79,6 +93,7 @@ async function sendWithoutWaiting(
   printOutput(context, sentOutput(batchId, missing, state));
   const lines = [
     ...missingLines(missing),
+    ...leftLines(state),
     ...owedLines(owedNodes(missing, state), state),
     ...unjoinedLines(state?.unjoinedPeers),
   ];

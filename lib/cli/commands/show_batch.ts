@@ -39,8 +39,7 @@ export async function showBatch(
     return EXIT_STATUS.interrupted;
   }
   const report = builder.report(sends ? { elapsedMs: clock.nowMs() - startMs, dryRun } : {});
-  printReport(context, report, mayChange(report) ? { seeLater: see } : {});
-  return report.exitStatus;
+  return printReport(context, report, mayChange(report) ? { seeLater: see } : {});
 }
 
 /** Adds the daemon's replies to `builder`; draws the progress line if the request `waits`. */
@@ -52,7 +51,7 @@ async function streamResults(
 ): Promise<WaitEnd> {
   const { live, clock, timers, printError } = context;
   const line = new ProgressLine({
-    live,
+    live: live && !context.settings.quiet,
     clock,
     timers,
     write: printError,

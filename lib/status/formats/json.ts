@@ -9,5 +9,6 @@ import type { ReportFormat } from "../report_format.ts";
 export const JSON_FORMAT: ReportFormat = {
   name: "json",
   summary: "one document, at the end",
+  isGeneral: true,
   write: (report) => jsonDocument(reportRecord(report)),
 };

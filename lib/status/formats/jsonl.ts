@@ -9,6 +9,7 @@ import type { ReportFormat } from "../report_format.ts";
 export const JSONL_FORMAT: ReportFormat = {
   name: "jsonl",
   summary: "one line per result, as it arrives",
+  isGeneral: true,
   stream: (arrived) => jsonLines(arrived.results.map((result) => resultRecord(result, arrived))),
   write: (report) => jsonLines([...missingRecords(report), ...conflictResults(report)]),
 };

@@ -14,6 +14,9 @@ import { foldNames, sortNames } from "../name_list.ts";
 /** Maximum number of lines with reasons for refusals; one more line counts the rest. */
 const REFUSAL_LINES_MAX = 20;
 
+/** The heading over the members that the target selects and that left. */
+export const LEFT_HEAD = "left the cluster, not asked";
+
 /** The heading over the members that skipped a batch, by reason. */
 const SKIPPED: Readonly<Record<SkipReason, string>> = {
   rollout_stopped: "skipped, the roll-out stopped before their stage",
@@ -27,7 +30,7 @@ const SKIPPED: Readonly<Record<SkipReason, string>> = {
  * The heading over the members without a report in this state; undefined for one with a report, and
  * for one that refuses the batch, which is shown with its reason.
  */
-function missingHead(progress: NodeResults): string | undefined {
+export function missingHead(progress: NodeResults): string | undefined {
   switch (progress.state) {
     case "done":
     case "refused":
@@ -61,6 +64,13 @@ export function missingLines(nodes: readonly NodeResults[]): string[] {
     const names = byHead.get(head) ?? [];
     return `${head} (${names.length}): ${foldNames(names).join(", ")}`;
   });
+}
+
+/** The line that names the members that the target selects and that left; none if there are none. */
+export function leftLines(state: BatchState | undefined): string[] {
+  const names = (state?.left ?? []).map(printable);
+  if (names.length === 0) return [];
+  return [`${LEFT_HEAD} (${names.length}): ${foldNames(names).join(", ")}`];
 }
 
 /**

@@ -7,7 +7,7 @@ import { summaryNames } from "../node_results.ts";
 import type { BatchInfo } from "../read_model.ts";
 import { ageText, isOpen, stateText, targetText } from "./batch_status.ts";
 import { printableCell } from "./cell_text.ts";
-import { type Cell, cutHint, table, type TextOptions } from "./table.ts";
+import { type Cell, table, type TextOptions } from "./table.ts";
 
 /** A row for each batch. `nowMs` is the present Unix time, for their ages. */
 export function batchesText(
@@ -38,7 +38,7 @@ export function batchesText(
     ];
   });
   const heads = ["BATCH", "AGE", "STATE", "ORIGIN", "ANSWERED", "NOT PASSING", "TARGET", "CHECKS"];
-  return table(heads, { rows, ...options }) + cutHint(rows, options);
+  return table(heads, { rows, ...options });
 }
 
 function checksText({ summary }: BatchInfo, options: TextOptions): string {

@@ -7,11 +7,9 @@ import { sortNames } from "../name_list.ts";
 import type { MemberInfo } from "../read_model.ts";
 import { printableCell } from "./cell_text.ts";
 import { countIfAny, plural } from "./counts.ts";
-import { type Cell, cutHint, type Style, table, type TextOptions } from "./table.ts";
+import { type Cell, type Style, table, type TextOptions } from "./table.ts";
 
 const UNKNOWN_VERSION_HINT = "unknown: gossipcheckd 0.1.0 neither publishes nor shows versions\n";
-
-const HEADS = ["NAME", "ADDRESS", "STATE", "GOSSIPCHECK", "VERSION", "TAGS", ""];
 
 /** A row for each member, and a line that counts them by state. */
 export function membersText(members: readonly MemberInfo[], options: TextOptions): string {
@@ -37,10 +35,18 @@ export function membersText(members: readonly MemberInfo[], options: TextOptions
     ...countIfAny(unsupported, "unsupported"),
     ...countIfAny(conflicts, conflicts === 1 ? "name conflict" : "name conflicts"),
   ];
+  const columns = [
+    { head: "NAME", weight: 2 },
+    { head: "ADDRESS", weight: 2 },
+    { head: "STATE", weight: 2 },
+    { head: "GOSSIPCHECK", optional: foreign + unsupported === 0 },
+    { head: "VERSION", optional: new Set(members.map(({ version }) => version)).size === 1 },
+    { head: "TAGS", weight: 2 },
+    { head: "", fixed: true },
+  ];
   const total = plural(members.length, "member");
   return [
-    rows.length === 0 ? "" : table(HEADS, { rows, ...options }),
-    cutHint(rows, options),
+    rows.length === 0 ? "" : table(columns, { rows, ...options }),
     members.some(hasUnknownVersion) ? UNKNOWN_VERSION_HINT : "",
     parts.length === 0 ? `${total}\n` : `${total}: ${parts.join(", ")}\n`,
   ].join("");

@@ -8,6 +8,9 @@ import { printable } from "../../printable.ts";
 import { lastLine, printableCell } from "./cell_text.ts";
 import { describeNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
+import type { BatchReport } from "../batch_report.ts";
+import { reasonText } from "../findings.ts";
+import type { Column } from "./columns.ts";
 import type { Cell, Style } from "./table.ts";
 
 /** Maximum number of rows per check; the last one counts the rest. */
@@ -32,8 +35,13 @@ interface Group {
   readonly lastLines: Set<string>;
 }
 
-/** The column heads of the result table. */
-export const OUTCOME_HEADS: readonly string[] = ["NODE", "CHECK", "OUTCOME", "REASON", "ACTION"];
+const COLUMNS: readonly Column[] = [
+  { head: "NODE", weight: 1.5 },
+  { head: "CHECK" },
+  { head: "OUTCOME", fixed: true },
+  { head: "REASON", weight: 2.5 },
+  { head: "ACTION", weight: 1.5 },
+];
 
 const STYLES: Readonly<Record<CheckResult["outcome"]["status"], Style>> = {
   pass: "green",
@@ -43,6 +51,16 @@ const STYLES: Readonly<Record<CheckResult["outcome"]["status"], Style>> = {
   error: "yellow",
   skipped: "dim",
 };
+
+/** The columns and rows of a report; that of `local-check` needs no column for the node. */
+export function outcomeTable(
+  { batchId, nodes }: BatchReport,
+  options: OutcomeRowsOptions,
+): { readonly columns: readonly Column[]; readonly rows: readonly Cell[][] } {
+  const first = batchId === undefined ? 1 : 0;
+  const rows = outcomeRows(nodes, options).map((row) => row.slice(first));
+  return { columns: COLUMNS.slice(first), rows };
+}
 
 /** The rows by check, in the order of the batch; within a check, the row with most nodes first. */
 export function outcomeRows(
@@ -117,11 +135,6 @@ function rowOf(
     { text: printableCell(reasonText(result), whole) },
     { text: action === undefined ? "" : printableCell(actionText(action.end, lastLines), whole) },
   ];
-}
-
-/** The title of the check and the reason of its outcome. */
-function reasonText({ title, outcome: { reason } }: CheckResult): string {
-  return [title, reason].filter((part) => part !== undefined).join(": ");
 }
 
 function actionText(end: ActionEnd, lastLines: ReadonlySet<string>): string {

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import type { CheckResult } from "../../batch/check.ts";
 import type { NodeResults } from "../node_results.ts";
-import { OUTCOME_HEADS, outcomeRows } from "./outcome_rows.ts";
+import { outcomeRows } from "./outcome_rows.ts";
 
 function result(check: string, reason?: string): CheckResult {
   const outcome = reason === undefined
@@ -31,7 +31,6 @@ Deno.test("nodes with one outcome share a row, the row of most nodes comes first
     ["a, b, c", "y", "pass", "", ""],
   ]);
   assertEquals(texts(nodes, false).map(([names]) => names), ["b, c", "a"]);
-  assertEquals(OUTCOME_HEADS.length, 5);
 });
 
 Deno.test("on a terminal the names of a row have 60 characters at most", () => {

@@ -2,7 +2,8 @@
  * Renders a table for a terminal: aligned columns, and colors if wanted.
  * @module
  */
-import { displayWidth } from "./display_width.ts";
+import { type Column, COLUMN_GAP, fitColumns } from "./columns.ts";
+import { cutText, displayWidth } from "./display_width.ts";
 
 /** How text for people is laid out. */
 export interface TextOptions {
@@ -10,6 +11,8 @@ export interface TextOptions {
   readonly color: boolean;
   /** Whether the text goes to a terminal: long cells are cut there. */
   readonly terminal?: boolean;
+  /** The width of the terminal, which tables must fit; absent if they may have any width. */
+  readonly columns?: number | undefined;
   /** Whether to cut nothing, and to print the whole output of actions (`-v`). */
   readonly verbose?: boolean;
 }
@@ -35,7 +38,7 @@ const SGR: Readonly<Record<Style, string>> = {
   bold: "1",
 };
 
-/** A wider cell does not widen its column; it shifts the rest of its own row. */
+/** Without a terminal's width, a wider cell does not widen its column; it shifts the rest of its own row. */
 const COLUMN_MAX_WIDTH = 60;
 
 /** Wraps `text` in the escape sequences of a style; returns it unchanged without `color`. */
@@ -44,34 +47,64 @@ export function paint(text: string, options: { style: Style; color: boolean }): 
   return options.color && sgr !== "" && text !== "" ? `\x1b[${sgr}m${text}\x1b[0m` : text;
 }
 
-/** Renders rows under their heads, one line each. Leaves out columns that are empty in every row. */
+/**
+ * Renders rows under their heads, one line each, and leaves out columns that are empty in every row.
+ * With `columns` and without `verbose`, no line is wider than that. A last line says if something
+ * was cut or left out.
+ */
 export function table(
-  heads: readonly string[],
-  options: { rows: readonly (readonly Cell[])[]; color: boolean },
+  heads: readonly (string | Column)[],
+  options: TextOptions & { readonly rows: readonly (readonly Cell[])[] },
 ): string {
-  const { rows, color } = options;
-  const used = heads.map((_, column) => rows.some((row) => (row[column]?.text ?? "") !== ""));
-  const pick = (row: readonly Cell[]) => row.filter((_, column) => used[column]);
-  const lines = [heads.map((text): Cell => ({ text, style: "bold" })), ...rows].map(pick);
-  const widths = (lines[0] ?? []).map((_, column) =>
-    Math.max(
-      ...lines.map((line) => Math.min(COLUMN_MAX_WIDTH, displayWidth(line[column]?.text ?? ""))),
-    )
+  const { rows, color, verbose = false } = options;
+  const maxWidth = verbose ? undefined : options.columns;
+  const used = usedColumns(rows).map((index) => {
+    const head = heads[index] ?? "";
+    const column = typeof head === "string" ? { head } : head;
+    const width = rows.reduce(
+      (most, row) => Math.max(most, displayWidth(row[index]?.text ?? "")),
+      displayWidth(column.head),
+    );
+    return { ...column, index, width };
+  });
+  const shown = maxWidth === undefined
+    ? used.map((column) => ({ ...column, width: Math.min(column.width, COLUMN_MAX_WIDTH) }))
+    : fitColumns(used, maxWidth);
+  const lines = [
+    shown.map(({ head }): Cell => ({ text: head, style: "bold" })),
+    ...rows.map((row) => shown.map(({ index }) => row[index] ?? { text: "" })),
+  ].map((line) =>
+    maxWidth === undefined
+      ? line
+      : line.map((cell, at) => ({ ...cell, text: cutText(cell.text, shown[at]!.width) }))
   );
-  return lines.map((line) => {
-    const last = line.findLastIndex((cell) => cell.text !== "");
-    const cells = line.slice(0, last + 1).map(({ text, style = "plain" }, column) => {
-      const padding = column === last
-        ? ""
-        : " ".repeat(Math.max(0, widths[column]! - displayWidth(text)));
-      return paint(text, { style, color }) + padding;
-    });
-    return cells.join("  ") + "\n";
-  }).join("");
+  const isCut = !verbose && lines.some((line) => line.some(({ text }) => text.endsWith("…")));
+  const hidden = used.filter(({ index }) => !shown.some((column) => column.index === index));
+  const widths = shown.map(({ width }) => width);
+  return lines.map((line) => lineText(line, widths, color)).join("") +
+    cutHint(isCut, hidden.map(({ head }) => head));
 }
 
-/** The line that says how to see what was cut from the cells of a table; empty if nothing was. */
-export function cutHint(rows: readonly Cell[][], { verbose = false }: TextOptions): string {
-  const isCut = rows.some((row) => row.some(({ text }) => text.endsWith("…")));
-  return isCut && !verbose ? "… marks text that was cut: -v shows all\n" : "";
+/** The indexes of the columns that have text in some row. */
+export function usedColumns(rows: readonly (readonly Cell[])[]): number[] {
+  const count = rows.reduce((most, row) => Math.max(most, row.length), 0);
+  return Array.from({ length: count }, (_, index) => index)
+    .filter((index) => rows.some((row) => (row[index]?.text ?? "") !== ""));
+}
+
+function lineText(line: readonly Cell[], widths: readonly number[], color: boolean): string {
+  const last = line.findLastIndex((cell) => cell.text !== "");
+  const cells = line.slice(0, last + 1).map(({ text, style = "plain" }, at) => {
+    const padding = at === last ? 0 : Math.max(0, widths[at]! - displayWidth(text));
+    return paint(text, { style, color }) + " ".repeat(padding);
+  });
+  return cells.join(" ".repeat(COLUMN_GAP)) + "\n";
+}
+
+function cutHint(isCut: boolean, hidden: readonly string[]): string {
+  const parts = [
+    ...(isCut ? ["… marks text that was cut"] : []),
+    ...(hidden.length === 0 ? [] : [`${hidden.filter(Boolean).join(", ")} left out`]),
+  ];
+  return parts.length === 0 ? "" : `${parts.join("; ")}: -v shows all\n`;
 }

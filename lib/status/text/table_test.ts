@@ -1,4 +1,5 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { displayWidth } from "./display_width.ts";
 import { table } from "./table.ts";
 
 function rendered(names: readonly string[], color = false): string {
@@ -46,4 +47,21 @@ Deno.test("a cell wider than 60 columns moves only its own row", () => {
       `node${" ".repeat(58)}state\n${long}  up\na${" ".repeat(61)}up\n`,
     );
   }
+});
+
+Deno.test("a table fits every width of a terminal, and says once that it was cut", () => {
+  const columns = [{ head: "ID", fixed: true }, "NAME", { head: "EXTRA", optional: true }, "TEXT"];
+  const rows = ["x", "日本語 ".repeat(20), "👍🏽".repeat(50)].map((text) =>
+    ["0123456789", text, "an optional text", `${text} end`].map((text) => ({ text }))
+  );
+  for (let width = 10; width < 130; width++) {
+    const lines = table(columns, { rows, color: false, columns: width }).trimEnd().split("\n");
+    assertEquals(lines.length, 5);
+    assertStringIncludes(lines.pop()!, "-v shows all");
+    assertEquals(lines.filter((line) => displayWidth(line) > width), []);
+    if (width >= 22) assertStringIncludes(lines[1]!, "0123456789");
+    assertEquals(lines[0]!.includes("EXTRA"), width >= 52);
+  }
+  const whole = table(columns, { rows, color: false, columns: 40, verbose: true });
+  assertEquals(whole.match(/ end\n/g)?.length, 3);
 });

@@ -1,0 +1,109 @@
+/**
+ * Catches command lines that are valid but probably reach more members than the operator meant. On
+ * a terminal they are refused; a script gets a warning, so that it keeps working.
+ * @module
+ */
+import {
+  parseExpression,
+  type TargetCondition,
+  type TargetExpression,
+} from "../batch/target_expression.ts";
+import { UsageError } from "../errors.ts";
+import { nearWord } from "../near_word.ts";
+import { printable } from "../printable.ts";
+import type { MemberInfo } from "../status/read_model.ts";
+import type { CommandContext } from "./commands/context.ts";
+
+/** The flags that restrict where, when or whether a command runs. */
+const RESTRICTING_FLAG =
+  /^--?(target|nodes|failed-of|alive-only|limit|batch-size|max-failures|stage-delay|dry-run)(?==|$)/;
+
+/** Raises `UsageError` with the message if the session is interactive; otherwise prints a warning. */
+export function refuseOrWarn(
+  context: Pick<CommandContext, "interactive" | "printError">,
+  message: string,
+): void {
+  if (context.interactive) throw new UsageError(`${message}; nothing was sent`);
+  warn(context, message);
+}
+
+/** Prints a warning to stderr. */
+export function warn({ printError }: Pick<CommandContext, "printError">, message: string): void {
+  printError(`gcheck: warning: ${printable(message)}\n`);
+}
+
+/**
+ * The message about flags of `gcheck` among the words of a command, where they restrict nothing;
+ * undefined if there are none.
+ */
+export function misplacedFlags(words: readonly string[]): string | undefined {
+  const flags = [...new Set(words.flatMap((word) => RESTRICTING_FLAG.exec(word)?.[0] ?? []))];
+  if (flags.length === 0) return undefined;
+  const [are, them] = flags.length === 1 ? ["is an argument", "it"] : ["are arguments", "them"];
+  return `${flags.join(" and ")} after the command ${are} of the command, not of gcheck: put ` +
+    `${them} before "run", or put -- before the command if that is meant`;
+}
+
+/**
+ * The message about the first condition that is probably mistyped; undefined if there is none. Such
+ * a condition names a tag or fact that no member has, or excludes a value that no member has and
+ * that is close to one of theirs, as `role!=bd` does.
+ */
+export function mistypedCondition(
+  where: string,
+  members: readonly Pick<MemberInfo, "tags" | "facts">[],
+): string | undefined {
+  const known = valuesByName(members);
+  for (const [{ name, operator, value }, isNegated] of conditionsOf(parseExpression(where))) {
+    const values = known.get(name);
+    if (values === undefined) {
+      const nearest = nearWord(name, [...known.keys()]);
+      const hint = nearest === undefined
+        ? '"gcheck list-members" and "gcheck facts" show all'
+        : `the nearest known one is ${JSON.stringify(nearest)}`;
+      return `flag -target: no member has a tag or fact ${JSON.stringify(name)}: ${hint}`;
+    }
+    const excludes = operator === (isNegated ? "=" : "!=");
+    if (!excludes || values.has(value)) continue;
+    // A value that differs in a number, as eu-3 from eu-1, is another value and no typing error.
+    const others = [...values].filter((other) => withoutDigits(other) !== withoutDigits(value));
+    const nearest = nearWord(value, others);
+    if (nearest === undefined) continue;
+    return `flag -target: no member has the value ${JSON.stringify(value)} of ` +
+      `${JSON.stringify(name)}, so none is excluded: the nearest known one is ${
+        JSON.stringify(nearest)
+      }`;
+  }
+  return undefined;
+}
+
+/** The values that members have, by each name that a condition can use. */
+function valuesByName(
+  members: readonly Pick<MemberInfo, "tags" | "facts">[],
+): ReadonlyMap<string, ReadonlySet<string>> {
+  const known = new Map<string, Set<string>>();
+  const add = (name: string, value: string) =>
+    known.set(name, (known.get(name) ?? new Set<string>()).add(value));
+  for (const { tags, facts = {} } of members) {
+    for (const [name, value] of Object.entries(tags)) add(name, value);
+    for (const [name, value] of Object.entries(facts)) {
+      add(name, value);
+      add(`facts.${name}`, value);
+    }
+  }
+  return known;
+}
+
+/** Each condition, and whether an odd number of `not` applies to it. */
+function conditionsOf(
+  expression: TargetExpression,
+  isNegated = false,
+): (readonly [TargetCondition, boolean])[] {
+  if (expression.type === "condition") return [[expression, isNegated]];
+  if (expression.type === "not") return conditionsOf(expression.of, !isNegated);
+  return expression.of.flatMap((part) => conditionsOf(part, isNegated));
+}
+
+function withoutDigits(text: string): string {
+  return text.replace(/\d+/g, "");
+}

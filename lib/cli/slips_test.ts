@@ -1,0 +1,42 @@
+import { assertEquals, assertMatch } from "@std/assert";
+import { misplacedFlags, mistypedCondition } from "./slips.ts";
+
+Deno.test("flags for targets, stages and dry runs are found in each of their spellings", () => {
+  for (const word of ["-nodes", "--nodes", "-target=a=b", "--dry-run", "-batch-size=1", "-limit"]) {
+    assertMatch(misplacedFlags(["touch", "x", word]) ?? "", /^-\S+ after the command is an/, word);
+  }
+  for (const word of ["-v", "-h", "--timeout=1", "--target-dir=x", "nodes", "echo -nodes a"]) {
+    assertEquals(misplacedFlags(["cp", word]), undefined, word);
+  }
+});
+
+const MEMBERS = [
+  { tags: { role: "web", zone: "eu-1" }, facts: { os: "debian" } },
+  { tags: { role: "db", zone: "eu-2", canary: "" } },
+];
+
+Deno.test("a condition that no member can be told by is named with the nearest known word", () => {
+  const cases = {
+    "rol!=db": /no member has a tag or fact "rol": the nearest known one is "role"/,
+    "role=web or not (os=x, zon~a)": /"zon": the nearest known one is "zone"/,
+    "facts.role!=db": /no member has a tag or fact "facts.role"/,
+    "constructor!=x": /"constructor": "gcheck list-members" and "gcheck facts" show all/,
+    "role!=bd": /value "bd" of "role", so none is excluded: the nearest known one is "db"/,
+    "not os=Debian": /value "Debian" of "os".*"debian"/,
+  };
+  for (const [where, message] of Object.entries(cases)) {
+    assertMatch(mistypedCondition(where, MEMBERS) ?? "", message);
+  }
+});
+
+Deno.test("conditions on what some member has, and other values, are no slips", () => {
+  const cases = [
+    "role!=db",
+    "canary!=yes",
+    "facts.os=debian",
+    "role!=cache",
+    "zone!=eu-3",
+    "role=bd",
+  ];
+  for (const where of cases) assertEquals(mistypedCondition(where, MEMBERS), undefined, where);
+});

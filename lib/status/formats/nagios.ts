@@ -1,0 +1,92 @@
+/**
+ * `-output nagios`: the output and exit status of a plugin, as in the Monitoring Plugins Development
+ * Guidelines.
+ * @module
+ */
+import { formatPerformance, parsePerformance } from "../../batch/performance.ts";
+import { printable } from "../../printable.ts";
+import type { BatchReport } from "../batch_report.ts";
+import { type Finding, findingsOf, isProblem } from "../findings.ts";
+import { describeNames } from "../name_list.ts";
+import type { ReportFormat } from "../report_format.ts";
+import { summaryText } from "../text/summary.ts";
+
+/** The states of a plugin, by exit status. */
+const STATES = ["OK", "WARNING", "CRITICAL", "UNKNOWN"] as const;
+/** The grades that decide the state, the worst first, in the order of Icinga's severities. */
+const PRECEDENCE = [["failed", 2], ["unknown", 3], ["warning", 1]] as const;
+/** Maximum number of lines after the first, without `-v`: Nagios keeps only 8 KiB of the output. */
+const DETAILS_MAX = 20;
+/** Maximum width of the node names of one line, without `-v`. */
+const NAMES_MAX_COLUMNS = 100;
+
+/** The format `nagios`: a status line with performance data, and a line for each problem. */
+export const NAGIOS_FORMAT: ReportFormat = {
+  name: "nagios",
+  summary: "a plugin's output and exit status",
+  write(report, { verbose = false }) {
+    const findings = findingsOf(report);
+    const details = detailLines(findings, verbose);
+    const worst = findings.some(isProblem) ? `; ${details[0]}` : "";
+    const status = `GOSSIPCHECK ${STATES[exitStatusOf(findings)]} - ${summaryText(report)}${worst}`;
+    const shown = verbose ? details : details.slice(0, DETAILS_MAX);
+    const rest = details.length - shown.length;
+    return [
+      `${escape(status)} | ${performanceText(report, findings)}`,
+      ...shown.map(escape),
+      ...(rest === 0 ? [] : [`${rest} more lines: -v shows all`]),
+    ].map((line) => `${line}\n`).join("");
+  },
+  exitStatus: (report) => exitStatusOf(findingsOf(report)),
+  failure: (message) => ({ text: `GOSSIPCHECK UNKNOWN - ${escape(message)}\n`, exitStatus: 3 }),
+};
+
+function exitStatusOf(findings: readonly Finding[]): 0 | 1 | 2 | 3 {
+  const grades = new Set(findings.map(({ grade }) => grade));
+  return PRECEDENCE.find(([grade]) => grades.has(grade))?.[1] ?? 0;
+}
+
+/** A line for all nodes with the same problem or repair, or that left; the worst first. */
+function detailLines(findings: readonly Finding[], verbose: boolean): string[] {
+  const notable = [
+    ...PRECEDENCE.flatMap(([grade]) => findings.filter((each) => each.grade === grade)),
+    ...findings.filter((each) => !isProblem(each) && ["repaired", "left"].includes(each.status)),
+  ];
+  const groups = Map.groupBy(
+    notable,
+    ({ check, status, message, result }) =>
+      result === undefined ? message : `${check}: ${status}: ${message}`,
+  );
+  const width = verbose ? {} : { maxColumns: NAMES_MAX_COLUMNS };
+  return Array.from(
+    groups,
+    ([text, same]) => `${describeNames(same.map(({ node }) => node), width)}: ${text}`,
+  );
+}
+
+/** The counts, and then the values of the checks as `node/check/label`. */
+function performanceText({ batchId, counts }: BatchReport, findings: readonly Finding[]): string {
+  const { nodes, answered, passed, repaired, warnings, failed, errors, skipped } = counts;
+  const totals = Object.entries({
+    ...(batchId !== undefined && { nodes, answered }),
+    passed,
+    repaired,
+    warnings,
+    failed,
+    errors,
+    skipped,
+  }).map(([label, value]) => ({ label, value, minimum: 0 }));
+  const measured = findings.flatMap(({ node, check, result }) =>
+    parsePerformance(result?.performance ?? "").map((value) => {
+      const path = [...(batchId === undefined ? [] : [node]), check, value.label].join("/");
+      // The guidelines forbid these characters in a label.
+      return { ...value, label: path.replace(/['=]/g, "_") };
+    })
+  );
+  return escape(formatPerformance([...totals, ...measured]));
+}
+
+/** A vertical bar would start performance data: it becomes a broken bar. */
+function escape(text: string): string {
+  return printable(text).replaceAll("|", "¦");
+}

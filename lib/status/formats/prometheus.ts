@@ -1,0 +1,103 @@
+/**
+ * `-output prometheus`: the text exposition format, for the textfile collector of the node exporter.
+ * That collector refuses timestamps and repeated series, and a batch id would make new series at
+ * each run: the output has none of them.
+ * @module
+ */
+import { isSuccess } from "../../batch/check.ts";
+import { parsePerformance, type PerformanceValue } from "../../batch/performance.ts";
+import { printable } from "../../printable.ts";
+import { findingsOf } from "../findings.ts";
+import type { ReportFormat } from "../report_format.ts";
+
+type Labels = Readonly<Record<string, string>>;
+type Sample = readonly [labels: Labels, value: number];
+
+/** The base unit of each unit of performance data, and the factor that converts to it. */
+const BASE_UNITS: ReadonlyMap<string, readonly [string, number]> = new Map<
+  string,
+  readonly [string, number]
+>([
+  ["d", ["seconds", 86_400]],
+  ["s", ["seconds", 1]],
+  ["ms", ["seconds", 1e-3]],
+  ["us", ["seconds", 1e-6]],
+  ["%", ["ratio", 1e-2]],
+  ["B", ["bytes", 1]],
+  ...["K", "M", "G", "T"].flatMap((prefix, index) => [
+    [`${prefix}B`, ["bytes", 1_000 ** (index + 1)]] as const,
+    [`${prefix}iB`, ["bytes", 1_024 ** (index + 1)]] as const,
+  ]),
+]);
+
+/** The format `prometheus`: gauges for the verdict, each node and each check. */
+export const PROMETHEUS_FORMAT: ReportFormat = {
+  name: "prometheus",
+  summary: "for the textfile collector",
+  write(report) {
+    const results = findingsOf(report).flatMap(({ node, check, result }) =>
+      result === undefined ? [] : [{ labels: { node, check }, ...result }]
+    );
+    return [
+      gauge("success", "Whether every member answered and all checks succeeded.", [
+        [{}, Number(report.verdict === "pass")],
+      ]),
+      gauge(
+        "node_answered",
+        "Whether a targeted member reported its results.",
+        report.nodes.map(({ node, state }) => [{ node }, Number(state === "done")]),
+      ),
+      gauge(
+        "node_left",
+        "1 for a member that the target selects and that left the cluster.",
+        (report.state?.left ?? []).map((node) => [{ node }, 1]),
+      ),
+      gauge(
+        "check_success",
+        "Whether a check passed, was repaired, or was skipped as its file says.",
+        results.map(({ labels, outcome }) => [labels, Number(isSuccess(outcome))]),
+      ),
+      gauge(
+        "check_outcome",
+        "1 for the outcome of a check.",
+        results.map(({ labels, outcome }) => [{ ...labels, outcome: outcome.status }, 1]),
+      ),
+      gauge(
+        "check_duration_seconds",
+        "How long a check took, without its action.",
+        results.map(({ labels, durationMs }) => [labels, durationMs / 1_000]),
+      ),
+      gauge(
+        "check_value",
+        "A value that a check measured, in the base unit that the label unit names.",
+        results.flatMap(({ labels, performance = "" }) =>
+          parsePerformance(performance).flatMap((value) => measurement(labels, value))
+        ),
+      ),
+    ].join("");
+  },
+};
+
+function measurement(labels: Labels, { label, value, unit = "" }: PerformanceValue): Sample[] {
+  if (value === undefined || !Number.isFinite(value)) return [];
+  const [base, factor] = BASE_UNITS.get(unit) ?? [unit, 1];
+  // 15 digits drop the rounding error of the multiplication.
+  return [[{ ...labels, name: label, unit: base }, Number((value * factor).toPrecision(15))]];
+}
+
+/** A metric family; empty without samples. Of samples with equal labels, the last one is kept. */
+function gauge(suffix: string, help: string, samples: readonly Sample[]): string {
+  if (samples.length === 0) return "";
+  const name = `gcheck_${suffix}`;
+  const series = new Map(samples.map(([labels, value]) => [labelText(labels), value]));
+  const lines = Array.from(series, ([labels, value]) => `${name}${labels} ${value}\n`);
+  return `# HELP ${name} ${help}\n# TYPE ${name} gauge\n${lines.join("")}`;
+}
+
+function labelText(labels: Labels): string {
+  const pairs = Object.entries(labels).map(([name, value]) => {
+    const escaped = value.replace(/[^\n]+/g, printable).replace(/[\\"]/g, "\\$&");
+    return `${name}="${escaped.replaceAll("\n", "\\n")}"`;
+  });
+  return pairs.length === 0 ? "" : `{${pairs.join(",")}}`;
+}

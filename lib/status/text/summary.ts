@@ -1,0 +1,76 @@
+/**
+ * The lines around the table of a report: the batch, notes on its members, and the counts.
+ * @module
+ */
+import { printable } from "../../printable.ts";
+import type { BatchReport } from "../batch_report.ts";
+import { foldNames } from "../name_list.ts";
+import { skippedCount } from "../verdict.ts";
+import {
+  leftLines,
+  missingLines,
+  owedLines,
+  partialLines,
+  provisionalLines,
+  refusalLines,
+  standingLines,
+} from "./batch_status.ts";
+import { countIfAny, plural } from "./counts.ts";
+
+/** The line that names the batch; none for a report without a batch. */
+export function batchLine({ batchId, state }: BatchReport): string[] {
+  if (batchId === undefined) return [];
+  const signed = state?.signer === undefined ? "" : `, signed by ${state.signer}`;
+  return [printable(`batch ${batchId}${signed}`)];
+}
+
+/** The lines about members without results, and about the batch as a whole. */
+export function noteLines(
+  report: BatchReport,
+  options: { readonly verbose?: boolean },
+): string[] {
+  const { nodes, state, counts, batchId = "" } = report;
+  return [
+    ...missingLines(nodes),
+    ...leftLines(state),
+    ...provisionalLines(nodes),
+    ...refusalLines(nodes, options),
+    ...owedLines(report.owed, state),
+    ...(state === undefined ? [] : standingLines(state, counts.unanswered > 0)),
+    ...(state === undefined ? [] : partialLines(state, batchId)),
+    ...(report.dryRun ? [dryRunLine(report)] : []),
+  ];
+}
+
+/** Names the targeted members, since most of them may have no row. */
+function dryRunLine({ nodes }: BatchReport): string {
+  const targeted = nodes.filter(({ state }) => state !== "skipped");
+  const names = foldNames(targeted.map(({ node }) => printable(node))).join(", ");
+  return `dry run, nothing was changed; target (${targeted.length}): ${names}`;
+}
+
+/** The counts of a report, such as `3 nodes answered: 5 passed, 1 failed in 0.04s`. */
+export function summaryText({ batchId, counts, elapsedMs }: BatchReport): string {
+  const answered = counts.nodes === 0
+    ? "no node's outcomes are known here"
+    : counts.answered === counts.nodes
+    ? `${plural(counts.nodes, "node")} answered`
+    : `${counts.answered} of ${plural(counts.nodes, "node")} answered`;
+  const nodes = [
+    answered,
+    ...countIfAny(counts.unreached, "unreached"),
+    ...countIfAny(counts.refused, "refused"),
+    ...countIfAny(counts.unanswered, "not answered"),
+    ...countIfAny(skippedCount(counts), "skipped"),
+  ].join(", ");
+  const outcomes = [
+    `${counts.passed} passed`,
+    ...countIfAny(counts.repaired, "repaired"),
+    ...countIfAny(counts.warnings, counts.warnings === 1 ? "warning" : "warnings"),
+    ...countIfAny(counts.failed, "failed"),
+    ...countIfAny(counts.errors, "could not be decided"),
+    ...countIfAny(counts.skipped, "skipped"),
+  ].join(", ");
+  const time = elapsedMs === undefined ? "" : ` in ${(elapsedMs / 1_000).toFixed(2)}s`;
+  return `${batchId === undefined ? "" : `${nodes}: `}${outcomes}${time}`;
+}
