@@ -121,7 +121,9 @@ Deno.test("what YAML would drop is refused or named, with the remedy", async () 
     await refusal(file("command: ! grep -q x /y")),
     '3: has a "!" that YAML drops as a tag; put "! grep -q x /y" in quotes',
   );
-  assertMatch(await refusal(file('command: x\n  stdout: [! "debug"]')), /^4: has a "!" that/);
+  const quoted = await load({ ...file('command: x\n  stdout: [! "a"]'), "v.yaml": "a: ! 'b'" });
+  const tag = 'has a "!" that YAML drops as a tag; remove it, or move it into the quotes';
+  assertEquals(quoted.warnings, [`the file ${tag}`, tag]);
   assertMatch(
     await refusal({ ...file("command: x"), "v.yaml": "\ntest: ! true" }),
     /^2: the file has a "!" that/,

@@ -54,8 +54,6 @@ export interface LoadOptions extends VariableSources {
   readonly goss?: Translator;
   /** Whether the checks are refused if they do not fit in a batch. */
   readonly forBatch?: boolean;
-  /** Gets each warning as it is found, also if the files are then refused. */
-  readonly warn?: Warn;
 }
 
 /**

@@ -23,6 +23,10 @@ export function* mistakesIn(node: SourceNode): Generator<Mistake> {
     const whole = typeof value === "string" ? quote(`! ${value}`) : "the whole text";
     const message = `has a "!" that YAML drops as a tag; put ${whole} in quotes`;
     yield { offset, message };
+  } else if (lost === '! "') {
+    // Some writers of YAML put this tag before any text in quotes.
+    const message = 'has a "!" that YAML drops as a tag; remove it, or move it into the quotes';
+    yield { offset, message, isWarning: true };
   } else if (lost !== undefined) {
     const message = `ends before ${quote(lost)}, which YAML drops as a comment; ` +
       "put the whole text in quotes if it goes on";

@@ -20,7 +20,7 @@ export interface SourceNode {
   readonly value?: unknown;
   /** The text of a number, if `String(value)` differs from it: `3.10`, `0x1f`. */
   readonly written?: string;
-  /** What YAML drops although it looks like a part of the value: `!`, or a comment. */
+  /** What YAML drops although it may be a part of the value: `!`, `! "` before quotes, or a comment. */
   readonly lost?: string;
   /** Index of its first UTF-16 unit. */
   readonly offset: number;

@@ -236,7 +236,11 @@ class Reader {
     for (const type of types ?? []) {
       const value = type.resolve(text, tag !== undefined, type.tagName);
       if (value === NOT_RESOLVED) continue;
-      const lost = tag === "!" ? negation(text) : isPlain ? this.#cutComment(event) : undefined;
+      const lost = tag === "!"
+        ? negation(text, isPlain)
+        : isPlain
+        ? this.#cutComment(event)
+        : undefined;
       return { ...typed(value, text), ...(lost !== undefined && { lost }) };
     }
     if (this.#isData) return { type: "string", value: text };
@@ -280,8 +284,9 @@ function typed(value: unknown, text: string): Omit<SourceNode, "offset"> {
 }
 
 /** Before a number, the tag `!` makes it a text; before anything else it looks like a negation. */
-function negation(text: string): "!" | undefined {
-  return /^[\d.]+$/.test(text) ? undefined : "!";
+function negation(text: string, isPlain: boolean): string | undefined {
+  if (/^[\d.]+$/.test(text)) return undefined;
+  return isPlain ? "!" : '! "';
 }
 
 function nameOf(property: SourceNode): unknown {

@@ -2,7 +2,8 @@
  * Loads the variables of check files: those of files, and those of the command line.
  * @module
  */
-import { CheckFileError } from "../../errors.ts";
+import { CheckFileError, type Problem } from "../../errors.ts";
+import { CHECK_PROBLEMS_MAX } from "../../limits.ts";
 import { shownPath } from "../../paths.ts";
 import type { Language } from "../files/format_names.ts";
 import { formatOfPath, formatOfText, parseSource } from "../files/formats.ts";
@@ -19,6 +20,8 @@ export interface VariableSources {
   readonly inlineVariables?: readonly string[];
   /** Those of `-var`, which replace all others. */
   readonly variables?: Variables;
+  /** Gets each warning as it is found, also if the files are then refused. */
+  readonly warn?: (warning: Problem) => void;
 }
 
 /**
@@ -26,19 +29,20 @@ export interface VariableSources {
  * names the file, and with `UsageError` for a file that cannot be read.
  */
 export async function loadVariables(
-  { variableFiles = [], inlineVariables = [], variables = {} }: VariableSources,
+  { variableFiles = [], inlineVariables = [], variables = {}, warn }: VariableSources,
   access: Pick<FileAccess, "read">,
 ): Promise<Written<Variables>> {
   const found: Written<Variables>[] = [];
   for (const path of variableFiles) {
     const content = await access.read(path);
-    found.push(
-      await variablesIn(shownPath(path), () => SourceText.decode(content), formatOfPath(path)),
-    );
+    const from = { file: shownPath(path), format: formatOfPath(path), warn };
+    found.push(await variablesIn(() => SourceText.decode(content), from));
   }
   for (const text of inlineVariables) {
     // JSON is YAML too, and scripts for Goss rely on what only YAML allows.
-    found.push(await variablesIn("-vars-inline", () => new SourceText(text), "yaml"));
+    found.push(
+      await variablesIn(() => new SourceText(text), { file: "-vars-inline", format: "yaml", warn }),
+    );
   }
   found.push({ value: variables, written: variables });
   const merged = (form: "value" | "written") =>
@@ -46,14 +50,19 @@ export async function loadVariables(
   return { value: merged("value"), written: merged("written") };
 }
 
-/** Parses variables, and names `file` in each error. */
-async function variablesIn(
-  file: string,
-  decode: () => SourceText,
-  format: Language | undefined,
-): Promise<Written<Variables>> {
+/** One text with variables. */
+interface Origin {
+  /** Its name in messages. */
+  readonly file: string;
+  readonly format: Language | undefined;
+  readonly warn: VariableSources["warn"];
+}
+
+/** Parses variables, and names their file in each error. */
+async function variablesIn(decode: () => SourceText, origin: Origin): Promise<Written<Variables>> {
+  const { file } = origin;
   try {
-    return await parseVariables(decode(), format);
+    return await parseVariables(decode(), origin);
   } catch (error) {
     if (!(error instanceof CheckFileError)) throw error;
     const problems = error.problems.map((problem) => ({ file, ...problem }));
@@ -63,7 +72,7 @@ async function variablesIn(
 
 async function parseVariables(
   source: SourceText,
-  format: Language | undefined,
+  { file, format, warn }: Origin,
 ): Promise<Written<Variables>> {
   if (source.text.trim() === "") return NO_VARIABLES;
   const root = await parseSource(source, format ?? formatOfText(source.text));
@@ -76,7 +85,11 @@ async function parseVariables(
     if (names.has(key?.value)) throw source.refusal(`has ${key?.value} twice; remove one`, offset);
     names.add(key?.value);
   }
-  const mistake = mistakesIn(root).find(({ isWarning }) => !isWarning);
-  if (mistake !== undefined) throw source.refusal(mistake.message, mistake.offset);
+  let warnings = 0;
+  for (const { offset, message, isWarning } of mistakesIn(root)) {
+    if (!isWarning) throw source.refusal(message, offset);
+    if (++warnings > CHECK_PROBLEMS_MAX) continue;
+    warn?.({ file, ...source.position(offset), message: `the file ${message}` });
+  }
   return asWritten(root) as Written<Variables>;
 }

@@ -76,7 +76,7 @@ function quoted(
       if (place.stripsTabs && /^\t/m.test(text)) throw refusal("whose tabs <<- would remove");
       return place.isLiteral ? text : text.replace(/[\\$`]/g, "\\$&");
     case "arithmetic":
-      if (/^[+-]?\w+$/.test(text)) return text;
+      if (word === text) return /\w[%+/-]/.test(text) ? `(${text})` : text;
       throw refusal("which cannot be quoted after $((; expected a number");
     default: {
       if (word === text && !isDescriptor(text, around)) return text;
@@ -104,6 +104,8 @@ function joinsSyntax(text: string, around: Around): boolean {
 
 /** Whether the digits would name the file descriptor of a redirection, as in `echo 2>file`. */
 function isDescriptor(text: string, { before, after }: Around): boolean {
+  // After exec, a descriptor is what is meant.
+  if (/(?:^|[\s;&|(])exec[ \t]+$/.test(before)) return false;
   return /^\d+$/.test(text) && /(?:^|[\s;&|()<>`])\d*$/.test(before) && /^\d*[<>]/.test(after);
 }
 

@@ -45,6 +45,8 @@ Deno.test("a value gets quotes or braces only if it needs them, since policies c
   const filled = [
     ["echo {{vars.x}} >f", "2", "echo 2 >f"],
     ["echo {{vars.x}}>f", "2", "echo '2'>f"],
+    ["exec {{vars.x}}>f", "3", "exec 3>f"],
+    ["echo $((2 * {{vars.x}}))", "1+2", "echo $((2 * (1+2)))"],
     ["echo a{{vars.x}}>f", "2", "echo a2>f"],
     ['ls "$d{{vars.x}}"', "/a", 'ls "$d/a"'],
     ['ls "$d{{vars.x}}"', "_a", 'ls "${d}_a"'],
