@@ -19,9 +19,9 @@ export interface ProtocolVersions {
 }
 
 /**
- * The versions of the protocol between nodes, which each node publishes in its metadata. A version is
- * new if an older node would misread what is sent; values that are appended to a message make none. The
- * release that brings a version reads it, and writes it one release later, so that a cluster can be
- * upgraded node by node.
+ * The versions of the protocol between nodes, which each node publishes in its metadata. A new kind of
+ * message raises `max`, and is sent only to members that read it; values that are appended to a message
+ * need no version. Every member must read `current`: raise it one release after `max` at the earliest,
+ * so that a cluster can be upgraded node by node. 3: releases up to 0.1.0. 4: `call` and `answer`.
  */
-export const NODE_PROTOCOL: ProtocolVersions = { min: 3, max: 3, current: 3 };
+export const NODE_PROTOCOL: ProtocolVersions = { min: 3, max: 4, current: 3 };

@@ -99,7 +99,7 @@ export function settingsReference(): string {
     ]);
     return `### ${title}\n\n${table(["setting", "value", "meaning"], rows)}`;
   });
-  const link = ["link", "fragment_sender", "congestion", "reassembly"]
+  const link = ["transport", "link", "fragment_sender", "round_trip", "congestion", "reassembly"]
     .flatMap((file) => constantsOf(sourceOf(`lib/link/${file}.ts`)))
     .map(({ name, value, comment }) => [`\`${name}\``, value.replace(/(?<=\d)_/g, ""), comment]);
   return [...sections, `### Link\n\n${table(["constant", "value", "meaning"], link)}`].join("\n\n");

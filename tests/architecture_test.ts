@@ -133,7 +133,9 @@ Deno.test("the machines name no clock, no random source, no promise and no platf
   const forbidden =
     /\basync\b|\bawait\b|\bPromise\b|setTimeout|setInterval|\bDate\b|\bperformance\b|Math\.random|crypto\.|console\.|Deno\./;
   for (const room of Object.keys(EFFECTS)) {
-    const files = SOURCES.filter((path) => path.startsWith(`${room}/`));
+    const files = SOURCES.filter((path) => path.startsWith(`${room}/`))
+      // Calls are an asynchronous interface on top of the link machine.
+      .filter((path) => !/\/(peer_)?calls\.ts$/.test(path));
     assertGreater(files.length, 4, `${room} is too small to be a machine`);
     const wrong = files.flatMap((path) =>
       text(path).split("\n").flatMap((line, index) =>

@@ -25,7 +25,8 @@ import { StoreError } from "../errors.ts";
 import { decodeGossip } from "../gossip/codec.ts";
 import { Dissemination } from "../gossip/dissemination.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "../gossip/settings.ts";
-import type { DurableRecord, GossipEvent, SendRequest } from "../gossip/types.ts";
+import type { DurableRecord, GossipEvent } from "../gossip/types.ts";
+import type { OutgoingMessage } from "../link/send_queue.ts";
 import { MemoryBatchStore } from "../journal/batch_store.ts";
 import { MembershipPeers } from "../node/membership_peers.ts";
 import { decode } from "../std/msgpack_decode.ts";
@@ -44,12 +45,12 @@ const MEMBERS = ["me", "b", "c"].map((name, index) =>
 /** The node `me` with other members; `answer` makes its journal answer. */
 class Node {
   readonly time = new VirtualTime();
-  readonly sent: SendRequest[] = [];
+  readonly sent: OutgoingMessage[] = [];
   readonly records: DurableRecord[] = [];
   readonly events: GossipEvent["type"][] = [];
   readonly dissemination: Dissemination;
   readonly handler: RequestHandler;
-  readonly #tokens: number[] = [];
+  readonly #unanswered: ((failure: string | undefined) => void)[] = [];
 
   constructor() {
     const members = membersOf(MEMBERS);
@@ -61,13 +62,19 @@ class Node {
     this.dissemination = new Dissemination({
       settings: DEFAULT_GOSSIP_SETTINGS,
       peers,
-      effects: {
-        send: (request) => void this.sent.push(request),
-        setTimer: () => () => {},
+      transport: {
+        send: (outgoing) => this.sent.push(outgoing) > 0,
         sendDatagram: () => false,
-        persist: (record, token) => {
+        timeoutMs: () => 100,
+        roundTripMs: 0,
+        pending: 0,
+        busy: false,
+      },
+      effects: {
+        setTimer: () => () => {},
+        persist: (record, done) => {
           this.records.push(record);
-          if (token !== undefined) this.#tokens.push(token);
+          if (done !== undefined) this.#unanswered.push(done);
         },
         emit: (event) => {
           this.events.push(event.type);
@@ -83,7 +90,7 @@ class Node {
 
   /** Makes the journal answer all waiting records. */
   async answer(failure?: string): Promise<void> {
-    for (const token of this.#tokens.splice(0)) this.dissemination.persisted(token, failure);
+    for (const done of this.#unanswered.splice(0)) done(failure);
     await settle();
   }
 

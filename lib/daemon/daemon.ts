@@ -51,7 +51,6 @@ export class Daemon {
   readonly #node: Node;
   readonly #runner: Runner;
   readonly #runs: BatchRuns;
-  readonly #origins: OriginClocks;
   readonly #requests: RequestHandler;
   readonly #clients: ClientServer | undefined;
   #stopping = false;
@@ -131,18 +130,16 @@ export class Daemon {
       policy: trust.policy,
       self: () => ({ ...peers.self, facts: facts.facts }),
     });
-    this.#origins = this.#makeOriginClocks();
     // Subscribers are called in this order: a batch is audited and logged before it runs.
     events.on("batch_accepted", ({ batch, targeted, body }) => {
       trust.accepted(batch, { runsHere: targeted, summary: summaryOf(body) });
     });
     events.on("batch_refused", (event) => trust.refused(event));
     logEvents(events, log);
-    events.on("origin_clock", (event) => this.#origins.notice(event));
     events.on("batch_expired", ({ batchId }) => this.#node.keys.expired(batchId));
     this.#runs = new BatchRuns({
       events,
-      origins: this.#origins,
+      origins: new OriginClocks({ node: this.name, clock, origins: dissemination }),
       runner: this.#runner,
       values: () => this.#values(),
       detached,
@@ -247,13 +244,6 @@ export class Daemon {
 
   async #run(): Promise<void> {
     await Promise.all([this.#node.run(), this.#clients?.run()]);
-  }
-
-  #makeOriginClocks(): OriginClocks {
-    return new OriginClocks({
-      ...{ node: this.name, timers: this.#options.runtime.timers },
-      ask: (id) => this.#node.dissemination.report(id, { state: "running", asksClock: true }),
-    });
   }
 
   #logStart(): void {

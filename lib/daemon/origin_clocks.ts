@@ -1,66 +1,63 @@
 /**
- * Asks the origins of running batches for their clocks, for the checks that compare this node's with
- * them.
+ * Asks the origins of running batches for their clocks, for the `clock` check.
  * @module
  */
 import type { Batch } from "../batch/batch.ts";
 import type { BatchId } from "../batch/id.ts";
 import type { OriginView } from "../checks/check_type.ts";
-import type { ClockOffset } from "../clock_offset.ts";
+import { type ClockOffset, clockOffset } from "../clock_offset.ts";
 import { formatDuration } from "../duration.ts";
 import { HostError } from "../errors.ts";
-import type { OriginClock } from "../gossip/types.ts";
+import type { Dissemination } from "../gossip/dissemination.ts";
 import { SERVICE_TIMEOUT_MS } from "../limits.ts";
-import type { Timers } from "../runtime.ts";
+import type { Answered } from "../link/requests.ts";
+import type { Clock } from "../runtime.ts";
 
 /** Options of `OriginClocks`. */
 export interface OriginClocksOptions {
   /** The name of this node. */
   readonly node: string;
-  readonly timers: Timers;
-  /** Asks the origin of a batch; `notice` gets the answer. */
-  ask(batchId: BatchId): void;
+  readonly clock: Clock;
+  readonly origins: Pick<Dissemination, "askClock">;
 }
 
-/** The questions of one node; checks of a batch that ask at once share the answer. */
+/** The requests of one node; checks of a batch that ask at the same time share one. */
 export class OriginClocks {
   readonly #options: OriginClocksOptions;
-  readonly #asked = new Map<BatchId, PromiseWithResolvers<ClockOffset>>();
+  readonly #asked = new Map<BatchId, Promise<ClockOffset>>();
 
-  /** Asks nothing yet. */
   constructor(options: OriginClocksOptions) {
     this.#options = options;
   }
 
   /** The origin of a batch, as its checks see it. */
-  of({ id, origin: { name } }: Batch): OriginView {
-    return { name, clockOffset: () => this.#ask(id, name) };
+  of(batch: Batch): OriginView {
+    return {
+      name: batch.origin.name,
+      clockOffset: () => {
+        const asked = this.#asked.get(batch.id) ??
+          this.#ask(batch).finally(() => this.#asked.delete(batch.id));
+        this.#asked.set(batch.id, asked);
+        return asked;
+      },
+    };
   }
 
-  /** Takes an answer. */
-  notice({ batchId, offsetMs, marginMs }: OriginClock): void {
-    this.#asked.get(batchId)?.resolve({ offsetMs, marginMs });
-  }
-
-  async #ask(id: BatchId, origin: string): Promise<ClockOffset> {
-    const { node, timers, ask } = this.#options;
-    if (origin === node) return { offsetMs: 0, marginMs: 0 };
-    const asked = this.#asked.get(id);
-    if (asked !== undefined) return await asked.promise;
-    const answer = Promise.withResolvers<ClockOffset>();
-    this.#asked.set(id, answer);
-    const cancel = timers.after(SERVICE_TIMEOUT_MS, () => {
+  async #ask(batch: Batch): Promise<ClockOffset> {
+    const { node, clock, origins } = this.#options;
+    if (batch.origin.name === node) return { offsetMs: 0, marginMs: 0 };
+    const answered = await new Promise<Answered<number> | undefined>((resolve) =>
+      origins.askClock(batch, SERVICE_TIMEOUT_MS, resolve)
+    );
+    if (answered === undefined) {
       const time = formatDuration(SERVICE_TIMEOUT_MS);
-      answer.reject(
-        new HostError(`${origin}, which sent the batch, did not answer within ${time}`),
+      throw new HostError(
+        `${batch.origin.name}, which sent the batch, did not answer within ${time}`,
       );
-    });
-    try {
-      ask(id);
-      return await answer.promise;
-    } finally {
-      cancel();
-      this.#asked.delete(id);
     }
+    const { response: originMs, roundTripMs } = answered;
+    const answeredMs = clock.wallMs();
+    const sentMs = answeredMs - roundTripMs;
+    return clockOffset({ sentMs, receivedMs: originMs, transmittedMs: originMs, answeredMs });
   }
 }

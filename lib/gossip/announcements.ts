@@ -1,153 +1,174 @@
 /**
- * Announcements: a moment after a node got a batch it tells a member its id. A member that the push
- * along the tree has missed asks for the batch then (lazy push: Leitão, Pereira and Rodrigues,
- * "Epidemic broadcast trees", 2007). It is the next member by name, or the one after it if that does
- * not answer: so every member has one that tells it. A node that the push has missed tells a random
- * member too, since a whole part of the tree may lack the batch.
- * From then on the id is in the packets of SWIM for a while (`notices.ts`).
+ * Announcements: the ids of new batches, for members that the push has missed; such a member then asks
+ * for the batch (lazy push: Leitão, Pereira and Rodrigues, "Epidemic broadcast trees", 2007). Nobody
+ * acknowledges them, and they take no packet of their own unless there is a sign of a miss:
+ *
+ * - For ten seconds an id is in a notice, which fills the pings and acks of SWIM. Each node pings a
+ *   member in every probe interval, so it learns of a batch within that time.
+ * - If reports stop coming, the origin announces the batch to members that have not answered.
+ * - A node that the push has missed announces the batch to random members: a whole part of the tree,
+ *   or of the network, may lack it.
  * @module
  */
+import { equals } from "@std/bytes";
 import type { BatchId } from "../batch/id.ts";
-import { choosePeers } from "./random_peers.ts";
-import { encodeGossip } from "./codec.ts";
-import { type GossipContext, selfReference } from "./context.ts";
-import { digestOf } from "./digests.ts";
-import type { History } from "./history.ts";
-import { Notices } from "./notices.ts";
-import type { GossipTimer, Peer } from "./types.ts";
+import { BoundedMap } from "../bounded_map.ts";
+import { decodeNotice, encodeGossip, encodeNotice } from "./codec.ts";
+import { decodeOrDrop, type GossipContext, selfReference } from "./context.ts";
+import { idsOf } from "./digests.ts";
+import type { History, RememberedBatch } from "./history.ts";
+import type { DigestMessage } from "./messages.ts";
+import { choosePeers } from "./sample.ts";
+import type { CollectedBatch, Results } from "./results.ts";
 
-/** Shortest and longest period. An id waits for one to two, so that the push comes before it. */
-const PERIOD_MIN_MS = 50;
-const PERIOD_MAX_MS = 1_000;
-/** The push takes a few hops, each as long as a message and its ack of late. */
-const PERIOD_HOPS = 4;
-/** A hop of a large batch takes at least as long as its bytes at 32 Mbit/s. */
+/** Bounds of the time that a push is given, so that no member fetches a batch that is on its way. */
+const PUSH_MIN_MS = 100;
+const PUSH_MAX_MS = 2_000;
+/** A push takes at most this many round trips, or transfers of the batch at 32 Mbit/s. */
+const PUSH_HOPS = 8;
 const BYTES_PER_MS = 4_000;
 
-/** Members that are told one after the other, until one acknowledges it. */
-const MAX_ATTEMPTS = 5;
+/**
+ * How long an id is in the notices: about as long as a member may be silent before it is declared
+ * failed. A member that comes back later gets all ids (`AntiEntropy.greet`).
+ */
+const NOTICE_MS = 10_000;
+/** Ids in one notice, the newest. */
+const NOTICE_MAX_IDS = 64;
+/** Ids in one announcement, the newest; with the longest names they fit in a datagram. */
+const ANNOUNCED_MAX_IDS = 32;
+/** Random members to which a node announces a batch that the push has missed. */
+const MISSED_FAN_OUT = 2;
+/** Members without an answer to which the origin announces a batch. */
+const STRAGGLERS_MAX = 64;
 
-/** Ids on their way to one member. */
-interface Announcement {
-  readonly message: Uint8Array;
-  /** The name of the member that was told last. */
-  told: string;
-  attempts: number;
-}
-
-/** Options of `Announcements`. */
-export interface AnnouncementsOptions {
-  readonly context: GossipContext;
-  /** The batches that are remembered. */
-  readonly history: History;
-}
-
-/** The ids that one node is to announce. */
+/** The announcements of one node. */
 export class Announcements {
   readonly #context: GossipContext;
   readonly #history: History;
-  /** Ids that wait for less than a period. */
-  #fresh = new Set<BatchId>();
-  /** Ids that are announced when the timer fires. */
-  #due = new Set<BatchId>();
-  /** What no member has acknowledged yet. */
-  readonly #unanswered = new Set<Announcement>();
-  /** Of the timer; 0 if none is set. */
-  #token = 0;
-  #lastToken = 0;
-  #cancelTimer: (() => void) | undefined;
+  /** By id, the oldest first: when the notices name it. */
+  readonly #noticed = new BoundedMap<BatchId, { fromMs: number; untilMs: number }>({
+    max: NOTICE_MAX_IDS,
+  });
+  /** The ids that the notices name, the newest first. */
+  #current: readonly BatchId[] = [];
+  /** The notice with these ids. Nearly all notices of a cluster have the same bytes. */
+  #encoded: Uint8Array | undefined;
+  /** When both have to be computed again. */
+  #staleAtMs = Infinity;
+  /** Ids that did not come by a push, until their timer fires. */
+  readonly #missed = new Set<BatchId>();
+  /** The results whose stragglers are, or were, looked for. */
+  readonly #watched = new WeakSet<CollectedBatch>();
 
-  /** The ids that were announced of late. */
-  readonly notices: Notices;
-
-  /** Announces nothing yet. */
-  constructor(options: AnnouncementsOptions) {
-    this.#context = options.context;
-    this.#history = options.history;
-    this.notices = new Notices(options);
+  constructor(context: GossipContext, history: History, results: Results) {
+    this.#context = context;
+    this.#history = history;
+    results.onChange((collected, node) => this.#answered(collected, node));
   }
 
-  /** Announces a batch that was just received or cancelled, together with others. */
-  add(id: BatchId): void {
-    this.#fresh.add(id);
-    this.notices.changed(id);
-    if (this.#token === 0) this.#setTimer();
+  /** Adds a batch that was just accepted or cancelled to the notices. */
+  add(entry: RememberedBatch): void {
+    // A member that fetches a cancelled batch must learn at once that it is not to run it.
+    const fromMs = this.#context.clock.nowMs() + (entry.cancelled ? 0 : this.#pushMs(entry));
+    const untilMs = Math.min(fromMs + NOTICE_MS, entry.expiresAtLocalMs);
+    this.#noticed.set(entry.batch.id, { fromMs, untilMs });
+    this.#staleAtMs = Math.min(this.#staleAtMs, fromMs);
   }
 
-  /** Handles a timer. */
-  fire({ token }: GossipTimer & { type: "announce" }): void {
-    if (token !== this.#token) return;
-    for (const announcement of [...this.#unanswered]) {
-      this.#tell(announcement, this.#nextMember(announcement.told));
+  /** Announces a batch, or its cancellation, that was fetched, unless the push brings it soon. */
+  missed(entry: RememberedBatch): void {
+    if (this.#missed.size === 0) {
+      this.#context.effects.setTimer("announce", this.#pushMs(entry), () => this.#announceMissed());
     }
-    this.#announce(this.#due);
-    this.#due = this.#fresh;
-    this.#fresh = new Set();
-    if (this.#due.size + this.#unanswered.size > 0) this.#setTimer();
-    else this.#token = 0;
+    this.#missed.add(entry.batch.id);
   }
 
-  #setTimer(): void {
-    let bytes = 0;
-    for (const id of this.#fresh) {
-      bytes = Math.max(bytes, this.#history.whole(id)?.batch.content.length ?? 0);
+  /** A notice with the newest ids that fit in `maxBytes` bytes; `undefined` if there are none. */
+  notice(maxBytes: number): Uint8Array | undefined {
+    if (this.#noticed.size === 0) return undefined;
+    const nowMs = this.#context.clock.nowMs();
+    if (nowMs >= this.#staleAtMs) this.#renewNotice(nowMs);
+    let notice = this.#encoded;
+    for (let count = this.#current.length; notice !== undefined && notice.length > maxBytes;) {
+      notice = this.#encodeNotice(this.#current.slice(0, count >>= 1));
     }
-    const { sends, effects } = this.#context;
-    const hopMs = Math.max(sends.latencyMs, bytes / BYTES_PER_MS);
-    this.#token = ++this.#lastToken;
-    const timer = { type: "announce", token: this.#token } as const;
-    const periodMs = Math.min(PERIOD_MAX_MS, Math.max(PERIOD_MIN_MS, PERIOD_HOPS * hopMs));
-    this.#cancelTimer = effects.setTimer(periodMs, timer);
+    return notice;
   }
 
-  #announce(due: ReadonlySet<BatchId>): void {
-    const batches = this.#history.wholeOf([...due]);
+  /** A member's notice as a digest; `undefined` if it equals this node's own, or is dropped. */
+  readNotice(notice: Uint8Array, name: string): DigestMessage | undefined {
+    const own = this.notice(Infinity);
+    if (own !== undefined && equals(notice, own)) return undefined;
+    const from = this.#context.peers.peer(name);
+    const ids = decodeOrDrop(this.#context, name, () => decodeNotice(notice));
+    return from && ids && { type: "digest", from, compare: 0, ...ids };
+  }
+
+  /** How long the push of a batch may take. */
+  #pushMs({ batch }: RememberedBatch): number {
+    const hopMs = Math.max(
+      this.#context.transport.roundTripMs,
+      batch.content.length / BYTES_PER_MS,
+    );
+    return Math.min(PUSH_MAX_MS, Math.max(PUSH_MIN_MS, PUSH_HOPS * hopMs));
+  }
+
+  #renewNotice(nowMs: number): void {
+    const current: BatchId[] = [];
+    this.#staleAtMs = Infinity;
+    for (const [id, { fromMs, untilMs }] of this.#noticed) {
+      if (nowMs >= untilMs) {
+        this.#noticed.delete(id);
+        continue;
+      }
+      if (nowMs >= fromMs) current.unshift(id);
+      this.#staleAtMs = Math.min(this.#staleAtMs, nowMs >= fromMs ? untilMs : fromMs);
+    }
+    this.#current = current;
+    this.#encoded = this.#encodeNotice(current);
+  }
+
+  #encodeNotice(ids: readonly BatchId[]): Uint8Array | undefined {
+    const batches = this.#history.wholeOf(ids);
+    return batches.length === 0 ? undefined : encodeNotice(idsOf(batches));
+  }
+
+  #announceMissed(): void {
+    const batches = this.#history.wholeOf([...this.#missed].reverse())
+      .filter(({ cancelled, pushes }) => pushes[cancelled ? "cancel" : "batch"] === undefined);
+    this.#missed.clear();
     if (batches.length === 0) return;
-    const message = encodeGossip(digestOf(batches, { from: selfReference(this.#context.peers) }));
-    for (const batch of batches) this.notices.add(batch);
-    const exclude = new Set([this.#context.peers.self.name]);
-    const next = this.#nextMember(this.#context.peers.self.name);
-    if (next !== undefined) exclude.add(next.name);
-    // How a cancellation came is not remembered.
-    const wasMissed = batches.some(({ pushed, cancelled }) => !pushed || cancelled);
-    const others = wasMissed ? choosePeers(this.#context, { count: 1, exclude }) : [];
-    for (const peer of [next, ...others]) {
-      this.#tell({ message, told: "", attempts: 0 }, peer);
-    }
+    const names = choosePeers(this.#context, MISSED_FAN_OUT).map(({ name }) => name);
+    this.#announce(batches.slice(0, ANNOUNCED_MAX_IDS), names);
   }
 
-  #tell(announcement: Announcement, peer: Peer | undefined): void {
-    this.#unanswered.delete(announcement);
-    if (peer === undefined || announcement.attempts === MAX_ATTEMPTS) return;
-    const { name, address } = peer;
-    announcement.told = name;
-    announcement.attempts++;
-    this.#unanswered.add(announcement);
-    this.#context.sends.send({
-      ...{ to: { name, address }, message: announcement.message },
-      done: (ok) => ok && this.#acknowledged(announcement),
+  /** At the origin: looks for stragglers from the first answer of another member on. */
+  #answered(collected: CollectedBatch, node: string | undefined): void {
+    if (this.#watched.has(collected) || collected.held || collected.unsettled === 0) return;
+    if (node === undefined || node === this.#context.peers.self.name) return;
+    if (collected.members.get(node)?.state === "pending") return;
+    this.#watched.add(collected);
+    this.#watch(collected);
+  }
+
+  #watch(collected: CollectedBatch): void {
+    const entry = this.#history.whole(collected.batchId);
+    if (entry === undefined || collected.unsettled === 0) return;
+    const { changes, members } = collected;
+    this.#context.effects.setTimer("stragglers", 2 * this.#pushMs(entry), () => {
+      if (collected.changes !== changes) return this.#watch(collected);
+      const self = this.#context.peers.self.name;
+      const pending = members.keys()
+        .filter((name) => name !== self && members.get(name)?.state === "pending");
+      this.#announce([entry], pending.take(STRAGGLERS_MAX));
     });
   }
 
-  #acknowledged(announcement: Announcement): void {
-    this.#unanswered.delete(announcement);
-    if (this.#fresh.size + this.#due.size + this.#unanswered.size > 0) return;
-    this.#cancelTimer?.();
-    this.#token = 0;
-  }
-
-  /** The alive member that runs gossipcheck whose name follows in order; after the last one, the first. */
-  #nextMember(name: string): Peer | undefined {
-    let first: Peer | undefined;
-    let next: Peer | undefined;
-    for (const peer of this.#context.peers.peers()) {
-      const isFirst = first === undefined || peer.name < first.name;
-      const isNext = peer.name > name && (next === undefined || peer.name < next.name);
-      if (!isFirst && !isNext) continue;
-      if (peer.state !== "alive" || !peer.runsGossipcheck || peer.unverified) continue;
-      if (isFirst) first = peer;
-      if (isNext) next = peer;
-    }
-    return next ?? first;
+  #announce(batches: readonly RememberedBatch[], names: Iterable<string>): void {
+    const { peers, transport } = this.#context;
+    const from = selfReference(peers);
+    const message = encodeGossip({ type: "digest", from, compare: 0, ...idsOf(batches) });
+    for (const name of names) transport.sendDatagram(name, message);
   }
 }

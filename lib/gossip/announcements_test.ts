@@ -2,93 +2,30 @@ import { assert, assertEquals } from "@std/assert";
 import {
   batchOf,
   GossipRecorder,
+  NONCE,
   pushOf,
   referenceOf,
 } from "../../tests/support/gossip_recorder.ts";
-import { decodeNotice, encodeNotice } from "./codec.ts";
 import { lifetimeMs } from "../batch/batch.ts";
+import { decodeNotice, encodeNotice } from "./codec.ts";
 
 const TEN = ["a", "b", "c", "d", "e", "f", "t", "u", "v", "w"];
 
-/** A node that the push has missed, and that has fetched a batch. */
-function received(options: { readonly bytes?: number } = {}) {
+/** A node that has got the first batch of `a`, by the push or by a fetch. */
+function received({ bytes = 10, asked = false, roundTripMs = 0 } = {}) {
   const node = new GossipRecorder({ peers: TEN });
-  const body = new Uint8Array(options.bytes ?? 10);
-  node.receive({ ...pushOf(batchOf("a", { body }), "b"), asked: true });
+  node.datagrams = [];
+  node.roundTripMs = roundTripMs;
+  node.receive({ ...pushOf(batchOf("a", { body: new Uint8Array(bytes) }), "b"), asked });
   node.takeSends();
   return node;
 }
 
-Deno.test("new batches are announced together after one to two periods, to the next member and, if missed, another", () => {
-  const node = received();
-  assertEquals(node.lastTimer("announce").delayMs, 50);
-  node.fireLast("announce");
-  assertEquals(node.takeSends(), []);
-  node.receive(pushOf(batchOf("a", { number: 2 }), "b"));
-  node.takeSends();
-  node.fireLast("announce");
-  const first = node.takeSends({ type: "digest" });
-  assertEquals(new Set(first.map(({ to }) => to)).size, 2);
-  assertEquals(first[0]?.to, "t", "the next one by name");
-  assert(
-    first.every(({ message }) =>
-      message.type === "digest" && message.ids.length === 1 && message.compare === 0
-    ),
-  );
-  node.fireLast("announce");
-  assertEquals(node.takeSends({ type: "digest" }).map(({ to }) => to), ["t"], "it was pushed");
-  node.fireLast("announce");
-  const timers = node.timers().filter(({ type }) => type === "announce");
-  timers.forEach((timer) => node.machine.fire(timer));
-  assertEquals(node.takeSends(), []);
-  assertEquals(node.timers().filter(({ type }) => type === "announce").length, timers.length);
-});
-
-Deno.test("if a member does not acknowledge an announcement, the next ones are told, five in all", () => {
-  const node = received();
-  node.fireLast("announce");
-  const told: string[][] = [];
-  for (let round = 0; round < 7; round++) {
-    node.fireLast("announce");
-    told.push(node.holdSends().map(({ to }) => to));
-  }
-  assertEquals(told.map(([first]) => first), ["t", "u", "v", "w", "a", undefined, undefined]);
-  assertEquals(told.flat().length, 10);
-});
-
-Deno.test("a large batch is announced later", () => {
-  const delays = [20_000, 100_000, 400_000, 2_000_000].map((bytes) =>
-    Math.floor(received({ bytes }).lastTimer("announce").delayMs)
-  );
-  assertEquals(delays, [50, 100, 400, 1_000]);
-});
-
-Deno.test("where messages take long, new batches are announced later, after a second at most", () => {
-  for (const [latencyMs, expected] of [[100, 400], [2_000, 1_000]] as const) {
-    const node = new GossipRecorder({ peers: TEN });
-    // Enough for the average to settle.
-    for (let number = 1; number < 30; number++) {
-      node.receive(pushOf(batchOf("a", { number }), "b"));
-      node.nowMs += latencyMs;
-      node.takeSends();
-    }
-    node.fireLast("announce");
-    assertEquals(Math.round(node.lastTimer("announce").delayMs), expected);
-  }
-});
-
-Deno.test("a member that lacks an announced batch asks for it, and another one if it gets no answer", () => {
-  const node = new GossipRecorder({ peers: TEN });
-  const { id } = batchOf("a");
-  const digest = { type: "digest", compare: 0, ids: [id], cancelled: [] } as const;
-  node.receive({ ...digest, from: referenceOf("b") });
-  assertEquals(node.takeSends({ ok: false }).map(({ to, message }) => [to, message.type]), [[
-    "b",
-    "want",
-  ]]);
-  node.receive({ ...digest, from: referenceOf("c") });
-  assertEquals(node.takeSends().map(({ to }) => to), ["c"]);
-});
+/** The receivers of the announcements since the last call. */
+function announcedTo(node: GossipRecorder): string[] {
+  return node.datagrams!.splice(0).filter(({ message }) => message.type === "digest")
+    .map(({ to }) => to);
+}
 
 /** The ids that a node adds to the packets of SWIM. */
 function noticed(node: GossipRecorder, maxBytes = 1_300): readonly string[] {
@@ -99,25 +36,77 @@ function noticed(node: GossipRecorder, maxBytes = 1_300): readonly string[] {
   return [...ids, ...cancelled];
 }
 
-Deno.test("an id is in the packets of SWIM for ten seconds from its announcement on", () => {
+Deno.test("a batch that came by the push is announced in no packet of its own, and needs no timer", () => {
   const node = received();
-  const { id } = batchOf("a");
+  assertEquals([...node.running].map(({ type }) => type), ["advertise", "expire"]);
+  assertEquals(node.datagrams, []);
+});
+
+Deno.test("fetched batches are announced together to two members, unless their push comes first", () => {
+  const node = received({ asked: true });
+  const [second, third] = [2, 3].map((number) => batchOf("a", { number }));
+  for (const batch of [second!, third!]) node.receive({ ...pushOf(batch, "b"), asked: true });
+  node.receive(pushOf(second!, "c"));
+  node.takeSends();
   node.fireLast("announce");
-  assertEquals(noticed(node), []);
-  node.fireLast("announce");
-  assertEquals([noticed(node), noticed(node)], [[id], [id]]);
-  node.nowMs += 9_999;
-  assertEquals(noticed(node), [id]);
-  node.nowMs += 1;
-  assertEquals(noticed(node), []);
+  const ids = [third!.id, batchOf("a").id];
+  const digest = { type: "digest", from: referenceOf("self"), compare: 0, ids, cancelled: [] };
+  assertEquals<unknown>(node.datagrams!.map(({ message }) => message), [digest, digest]);
+  assertEquals([new Set(announcedTo(node)).size, node.takeSends()], [2, []]);
+});
+
+Deno.test("a push gets more time if the batch is large or the round trip long, two seconds at most", () => {
+  const delayMs = (options: Parameters<typeof received>[0]) =>
+    Math.floor(received({ ...options, asked: true }).lastTimer("announce").delayMs);
+  const sizes = [20_000, 100_000, 400_000, 2_000_000];
+  assertEquals(sizes.map((bytes) => delayMs({ bytes })), [100, 200, 800, 2_000]);
+  assertEquals([100, 2_000].map((roundTripMs) => delayMs({ roundTripMs })), [800, 2_000]);
+});
+
+Deno.test("if reports stop coming, the origin announces the batch once to the members without one", () => {
+  const node = new GossipRecorder({ peers: ["a", "b", "c", "d"] });
+  node.datagrams = [];
+  const { id: batchId } = node.submit();
+  const report = (name: string) =>
+    node.receive({
+      type: "report",
+      from: referenceOf(name),
+      nonce: NONCE,
+      report: { batchId, node: name, state: "done", passed: true, report: Uint8Array.of(7) },
+    });
+  assert(node.timers().every(({ type }) => type !== "stragglers"), "checks may be slow");
+  report("a");
+  report("b");
+  node.fireLast("stragglers");
+  assertEquals(announcedTo(node), [], "a report has come meanwhile");
+  node.fireLast("stragglers");
+  assertEquals([node.nowMs, announcedTo(node)], [400, ["c", "d"]]);
+  report("c");
+  node.fireLast("stragglers");
+  assertEquals(announcedTo(node), []);
+});
+
+Deno.test("a member that lacks an announced batch asks for it, and another one if it gets no answer", () => {
+  const node = new GossipRecorder({ peers: TEN });
+  const digest = { type: "digest", compare: 0, ids: [batchOf("a").id], cancelled: [] } as const;
+  node.receive({ ...digest, from: referenceOf("b") });
+  const sends = node.takeSends({ ok: false }).map(({ to, message }) => [to, message.type]);
+  assertEquals(sends, [["b", "want"]]);
+  node.receive({ ...digest, from: referenceOf("c") });
+  assertEquals(node.takeSends().map(({ to }) => to), ["c"]);
+});
+
+Deno.test("an id is in the packets of SWIM for ten seconds, once the push has had its time", () => {
+  const node = received();
+  const noticedAt = (nowMs: number) => (node.nowMs = nowMs, noticed(node).length);
+  assertEquals([0, 99, 100, 10_099, 10_100].map(noticedAt), [0, 0, 1, 1, 0]);
 });
 
 Deno.test("packets of SWIM have the 64 newest ids, or as many as there is room for", () => {
   const node = new GossipRecorder({ peers: TEN });
   const ids = Array.from({ length: 70 }, (_, number) => batchOf("a", { number }).id);
   ids.forEach((_, number) => node.receive(pushOf(batchOf("a", { number }), "b")));
-  node.fireLast("announce");
-  node.fireLast("announce");
+  node.nowMs += 100;
   assertEquals(noticed(node), ids.slice(6).reverse());
   const some = noticed(node, 400);
   assertEquals(some, ids.slice(-some.length).reverse());
@@ -125,54 +114,22 @@ Deno.test("packets of SWIM have the 64 newest ids, or as many as there is room f
   assertEquals(noticed(node, 20), []);
 });
 
-Deno.test("the last ack cancels the timer, and the next batch sets one again", () => {
+Deno.test("a notice names a cancelled batch as such at once, and for ten seconds from then on", () => {
   const node = received();
-  const isCancelled = () => node.cancelled.has(node.lastTimer("announce").timer);
-  node.fireLast("announce");
-  node.fireLast("announce");
-  for (const { id } of node.holdSends()) {
-    assert(!isCancelled());
-    node.machine.sent(id, true);
-  }
-  assert(isCancelled());
-  node.receive(pushOf(batchOf("a", { number: 2 }), "b"));
-  assert(!isCancelled());
-});
-
-Deno.test("a batch that was pushed or issued here is announced after 100 ms", () => {
-  for (const isOrigin of [true, false]) {
-    const node = new GossipRecorder({ peers: TEN });
-    if (isOrigin) node.submit();
-    else node.receive(pushOf(batchOf("a"), "b"));
-    node.takeSends();
-    node.fireLast("announce");
-    node.fireLast("announce");
-    assertEquals([node.nowMs, node.takeSends({ type: "digest" }).length], [100, 1]);
-  }
-});
-
-Deno.test("a notice follows new batches and their ends, and names a cancelled one as such at once", () => {
-  const node = new GossipRecorder({ peers: TEN });
-  const [first, second] = [1, 2].map((number) => {
-    const batch = batchOf("a", { number });
-    node.receive(pushOf(batch, "b"));
-    node.fireLast("announce");
-    node.fireLast("announce");
-    assertEquals(noticed(node).length, number);
-    return batch.id;
-  });
-  node.machine.cancel(first!);
+  const [first, second] = [1, 2].map((number) => batchOf("a", { number }));
+  node.receive(pushOf(second!, "b"));
+  node.nowMs += 5_000;
+  assertEquals(noticed(node), [second!.id, first!.id]);
+  node.machine.cancel(first!.id);
   const notice = () => decodeNotice(node.machine.notice(1_300)!);
-  assertEquals(notice(), { ids: [second!], cancelled: [first!] });
+  assertEquals(notice(), { ids: [second!.id], cancelled: [first!.id] });
   node.nowMs += 9_999;
-  assertEquals(notice(), { ids: [second!], cancelled: [] });
+  assertEquals(notice(), { ids: [], cancelled: [first!.id] });
 });
 
 Deno.test("a node asks for what a notice names and it lacks, cancels what is cancelled, and drops a bad one", () => {
   const node = received();
-  node.fireLast("announce");
-  node.fireLast("announce");
-  node.takeSends();
+  node.nowMs += 100;
   const [own, other] = [batchOf("a").id, batchOf("a", { number: 2 }).id];
   node.machine.receiveNotice(node.machine.notice(1_300)!, "c");
   node.machine.receiveNotice(encodeNotice({ ids: [other], cancelled: [own] }), "d");
@@ -184,15 +141,24 @@ Deno.test("a node asks for what a notice names and it lacks, cancels what is can
   node.expectEvents("dropped");
 });
 
+Deno.test("a cancellation that a notice brought first is still pushed on when its push comes", () => {
+  const node = received();
+  const { id: batchId } = batchOf("a");
+  node.machine.receiveNotice(encodeNotice({ ids: [], cancelled: [batchId] }), "d");
+  const cancel = { type: "cancel", from: referenceOf("b"), heads: [], batchId } as const;
+  node.receive(cancel);
+  assertEquals(node.takeSends({ type: "cancel" }).length, 5);
+  node.receive(cancel);
+  node.fireLast("announce");
+  assertEquals([node.takeSends(), announcedTo(node)], [[], []]);
+});
+
 Deno.test("a notice does not name a batch that has expired", () => {
   const node = new GossipRecorder({ peers: TEN });
   const batch = batchOf("a");
-  const expiresAtMs = node.nowMs + 2_000;
   node.receive({ ...pushOf(batch, "b"), copies: [{ batch, ageMs: lifetimeMs(batch) - 2_000 }] });
-  node.fireLast("announce");
-  node.fireLast("announce");
-  node.nowMs = expiresAtMs - 1;
+  node.nowMs = 1_999;
   assertEquals(noticed(node), [batch.id]);
-  node.nowMs = expiresAtMs;
+  node.nowMs = 2_000;
   assertEquals(noticed(node), []);
 });

@@ -11,11 +11,10 @@ import type { DigestMessage, SumsMessage, WantMessage } from "./messages.ts";
 import { BoundedMap } from "../bounded_map.ts";
 import { DIGEST_MAX_IDS } from "../limits.ts";
 import { encodeGossip } from "./codec.ts";
-import { dropUnexpected, type GossipContext, selfReference } from "./context.ts";
-import { Announcements } from "./announcements.ts";
-import { differingBuckets, digestOf, idSums, isInBuckets } from "./digests.ts";
-import { sendToRandomPeer } from "./random_peers.ts";
+import { agesValidUntilMs, dropUnexpected, type GossipContext, selfReference } from "./context.ts";
+import { differingBuckets, idsOf, idSums, isInBuckets } from "./digests.ts";
 import type { History } from "./history.ts";
+import { choosePeers } from "./sample.ts";
 
 /** A `want` is answered in messages of about this size, so that none delays the others. */
 const ANSWER_BYTES = 1024 * 1024;
@@ -27,14 +26,6 @@ const REFUSED_RETRY_MS = 5 * 60_000;
 /** Refusals that are remembered, the oldest evicted first; an evicted one costs one more transfer. */
 const MAX_REFUSED = 20_000;
 
-/** What an `AntiEntropy` is made of. */
-export interface AntiEntropyOptions {
-  /** What the parts of the machine share. */
-  readonly context: GossipContext;
-  /** The batches that are remembered. */
-  readonly history: History;
-}
-
 /** Anti-entropy of one node. */
 export class AntiEntropy {
   readonly #context: GossipContext;
@@ -44,20 +35,27 @@ export class AntiEntropy {
   /** By `refusalKey`: until when a member is not asked again for a batch. */
   readonly #refusedUntilMs = new BoundedMap<string, number>({ max: MAX_REFUSED });
 
-  /** The ids of new batches on their way to members that may lack them. */
-  readonly announcements: Announcements;
-
-  /** Has asked for nothing yet. */
-  constructor(options: AntiEntropyOptions) {
-    this.announcements = new Announcements(options);
-    this.#context = options.context;
-    this.#history = options.history;
+  constructor(context: GossipContext, history: History) {
+    this.#context = context;
+    this.#history = history;
   }
 
-  /** Compares the batches of this node with those of a random member. */
+  /**
+   * Compares the batches of this node with those of a random member. If that member does not answer,
+   * another takes its place, `gossipGroup` times at most.
+   */
   advertise(): void {
     this.#forgetUnanswered();
-    sendToRandomPeer(this.#context, this.#sums());
+    const { transport, settings } = this.#context;
+    const message = this.#sums();
+    const tried = new Set<string>();
+    const send = (): void => {
+      const [to] = tried.size > settings.gossipGroup ? [] : choosePeers(this.#context, 1, tried);
+      if (to === undefined) return;
+      tried.add(to.name);
+      transport.send({ to, message, done: (ok) => ok || send() });
+    };
+    send();
   }
 
   /**
@@ -65,11 +63,11 @@ export class AntiEntropy {
    * learns at once what it missed and not a round later. A node without batches can only learn: it asks
    * its first members, and no others.
    */
-  greet(member: NodeReference, options: { readonly aliveMembers: number }): void {
+  greet(member: NodeReference, aliveMembers: number): void {
     const { settings, random } = this.#context;
-    if (this.#history.batchCount === 0 && options.aliveMembers > settings.gossipGroup) return;
-    if (random.next() * options.aliveMembers >= settings.gossipGroup) return;
-    this.#context.sends.send({ to: member, message: this.#sums() });
+    if (this.#history.batchCount === 0 && aliveMembers > settings.gossipGroup) return;
+    if (random.next() * aliveMembers >= settings.gossipGroup) return;
+    this.#context.transport.send({ to: member, message: this.#sums() });
   }
 
   /** Sends the ids in the buckets that differ, if there are any, and asks for the member's own. */
@@ -77,7 +75,7 @@ export class AntiEntropy {
     const known = this.#member(from);
     if (known === undefined) return;
     const compare = differingBuckets(sums, idSums(this.#history.newestFirst()));
-    if (compare !== 0) this.#sendDigest(known, this.#digest({ buckets: compare, compare }));
+    if (compare !== 0) this.#sendDigest(known, this.#digest(compare, compare));
   }
 
   /** Asks for the batches that are missing here, and answers with ids if that was asked for. */
@@ -91,7 +89,7 @@ export class AntiEntropy {
     );
     this.ask(known, lacking);
     if (message.compare === 0) return;
-    const mine = this.#digest({ buckets: message.compare });
+    const mine = this.#digest(message.compare);
     const cancelled = new Set(message.cancelled);
     const theirs = new Set([...message.ids, ...message.cancelled]);
     if (
@@ -107,7 +105,7 @@ export class AntiEntropy {
     const asked = ids.slice(0, DIGEST_MAX_IDS - this.#askedUntilMs.size);
     if (asked.length === 0) return;
     asked.forEach((id) => this.#askedUntilMs.set(id, untilMs));
-    this.#context.sends.send({
+    this.#context.transport.send({
       to: member,
       message: encodeGossip({ type: "want", from: selfReference(this.#context.peers), ids: asked }),
       done: (ok) => ok || asked.forEach((id) => this.came(id)),
@@ -118,12 +116,12 @@ export class AntiEntropy {
   takeWant(message: WantMessage): void {
     const known = this.#member(message.from);
     if (known === undefined) return;
-    const { sends } = this.#context;
-    const untilMs = sends.agesHoldUntilMs;
+    const { transport } = this.#context;
+    const untilMs = agesValidUntilMs(this.#context);
     let copies: BatchCopy[] = [];
     let bytes = 0;
     const flush = (): void => {
-      if (copies.length > 0) sends.send({ to: known, message: this.#answer(copies), untilMs });
+      if (copies.length > 0) transport.send({ to: known, message: this.#answer(copies), untilMs });
       copies = [];
       bytes = 0;
     };
@@ -159,11 +157,11 @@ export class AntiEntropy {
     return encodeGossip({ type: "sums", from, sums: idSums(this.#history.newestFirst()) });
   }
 
-  #digest({ buckets, compare }: { buckets: number; compare?: number }): DigestMessage {
+  #digest(buckets: number, compare = 0): DigestMessage {
     const batches = this.#history.newestFirst()
       .filter(({ hash }) => isInBuckets(hash, buckets)).slice(0, DIGEST_MAX_IDS);
     const from = selfReference(this.#context.peers);
-    return digestOf(batches, { from, ...(compare === undefined ? {} : { compare }) });
+    return { type: "digest", from, compare, ...idsOf(batches) };
   }
 
   /** The sender as the membership knows it; only members that run gossipcheck are sent batches. */
@@ -173,14 +171,14 @@ export class AntiEntropy {
       return { name: peer.name, address: peer.address };
     }
     const detail = "a digest or request came from a node that is no gossipcheck member";
-    dropUnexpected(this.#context, { from: from.name, detail });
+    dropUnexpected(this.#context, from.name, detail);
     return undefined;
   }
 
-  /** Not while one waits to be sent to the member: to ask for it costs less than to send it. */
+  /** Skipped while one is queued for the member: a request for a digest costs less than the digest. */
   #sendDigest(to: NodeReference, digest: DigestMessage): void {
     const key = `digest ${digest.compare === 0 ? "answer" : "question"} ${to.name}`;
-    this.#context.sends.send({ to, message: encodeGossip(digest), key });
+    this.#context.transport.send({ to, message: encodeGossip(digest), key });
   }
 
   #forgetUnanswered(): void {

@@ -8,29 +8,29 @@ import {
   pushOf,
   referenceOf,
 } from "../../tests/support/gossip_recorder.ts";
+import type { OutgoingMessage } from "../link/send_queue.ts";
 import { AntiEntropy } from "./anti_entropy.ts";
 import { decodeGossip } from "./codec.ts";
 import { idSums } from "./digests.ts";
-import { DurableRecords } from "./durable_records.ts";
 import { History } from "./history.ts";
-import { Sends } from "./sends.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "./settings.ts";
-import type { SendRequest } from "./types.ts";
 
 const MINUTE = 60_000;
 
 /** Anti-entropy alone, of a node with the members a and b. */
 function make(options: { random?: number; maxBatches?: number } = {}) {
   const clock = { now: 0, nowMs: () => clock.now, wallMs: () => clock.now };
-  const sent: SendRequest[] = [];
-  const effects = {
-    send: (request: SendRequest) => void sent.push(request),
-    setTimer: () => () => {},
+  const sent: OutgoingMessage[] = [];
+  const transport = {
+    send: (outgoing: OutgoingMessage) => sent.push(outgoing) > 0,
     sendDatagram: () => false,
-    persist: () => {},
-    emit: () => {},
+    timeoutMs: () => 100,
+    roundTripMs: 0,
+    pending: 0,
+    busy: false,
   };
-  const settings = { ...DEFAULT_GOSSIP_SETTINGS, maxSendsPerPeer: 100_000, maxSends: 100_000 };
+  const effects = { setTimer: () => () => {}, persist() {}, emit() {} };
+  const settings = DEFAULT_GOSSIP_SETTINGS;
   const peers = [peerOf("a"), peerOf("b")];
   const context = {
     settings,
@@ -42,14 +42,15 @@ function make(options: { random?: number; maxBatches?: number } = {}) {
     effects,
     clock,
     random: { next: () => options.random ?? 0, bytes: (length: number) => new Uint8Array(length) },
-    sends: new Sends({ settings, effects, clock }),
-    records: new DurableRecords({ effects }),
+    transport,
+    ages: { nowMs: clock.nowMs, waitedMs: () => 0 },
+    admit: () => undefined,
     madeAtMs: 0,
   };
   const { maxIds, maxBatchBytes: maxBytes } = settings;
   const { maxBatches = settings.maxBatches } = options;
   const history = new History({ maxIds, maxBatches, maxBytes, clock, seed: 1 });
-  const antiEntropy = new AntiEntropy({ context, history });
+  const antiEntropy = new AntiEntropy(context, history);
   const messages = () => sent.splice(0).map(({ message }) => decodeGossip(message));
   const wanted = () => messages().flatMap((message) => message.type === "want" ? message.ids : []);
   const digest = (from: string, ids: readonly string[]) =>
@@ -117,7 +118,7 @@ Deno.test("a member is greeted with a probability of the fan-out by the number o
   for (const [random, greets] of [[0.49, true], [0.5, false]] as const) {
     const { antiEntropy, history, messages } = make({ random });
     history.keep({ batch: batchOf("a"), ageMs: 0 }, { cancelled: false, released: false });
-    antiEntropy.greet(referenceOf("a"), { aliveMembers: 10 });
+    antiEntropy.greet(referenceOf("a"), 10);
     const [greeting] = messages();
     assertEquals(greeting?.type === "sums", greets);
   }
@@ -126,7 +127,7 @@ Deno.test("a member is greeted with a probability of the fan-out by the number o
 Deno.test("a node without batches greets only as many members as its fan-out", () => {
   const { antiEntropy, messages } = make();
   for (let aliveMembers = 1; aliveMembers <= 100; aliveMembers++) {
-    antiEntropy.greet(referenceOf("a"), { aliveMembers });
+    antiEntropy.greet(referenceOf("a"), aliveMembers);
   }
   assertEquals(messages().length, 5);
 });

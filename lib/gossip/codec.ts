@@ -87,7 +87,10 @@ export const PAYLOAD_FIELDS: Variants<Payload, "type"> = {
     datagram: optional(boolean),
   },
   confirm: {
-    ...{ batchId: BATCH_ID, node: nodeName, state: reportState, nonce: reportNonce },
+    batchId: BATCH_ID,
+    node: nodeName,
+    state: reportState,
+    nonce: reportNonce,
     originMs: optional(count(TIME_MAX_MS)),
   },
   start: { batchId: BATCH_ID },
@@ -95,7 +98,14 @@ export const PAYLOAD_FIELDS: Variants<Payload, "type"> = {
     pooled: boolean,
     carried: oneOrMore(
       "message",
-      list(row<CarriedMessage>({ to: NODE_REFERENCE, message: carriedMessage }), CARRIED_MAX),
+      list(
+        row<CarriedMessage>({
+          to: NODE_REFERENCE,
+          message: carriedMessage,
+          datagram: optional(boolean),
+        }),
+        CARRIED_MAX,
+      ),
     ),
   },
   relayed: { pooled: boolean, messages },
@@ -106,6 +116,26 @@ export const PAYLOAD_FIELDS: Variants<Payload, "type"> = {
     signature: bytes({ max: SIGNATURE_MAX_BYTES }),
     reason: text({ max: REFUSAL_REASON_MAX_BYTES }),
   },
+};
+
+/**
+ * The version of the protocol between nodes that brought each message. The transport sends a message
+ * only to members that publish that they read its version, so a new message needs a new version
+ * (`NODE_PROTOCOL.max`), and its sender a way to do without it. A field that is appended needs none.
+ */
+export const MESSAGE_VERSIONS: Readonly<Record<GossipMessage["type"], number>> = {
+  batch: 3,
+  sums: 3,
+  digest: 3,
+  want: 3,
+  report: 3,
+  confirm: 3,
+  start: 3,
+  relay: 3,
+  relayed: 3,
+  bundle: 3,
+  cancel: 3,
+  refusal: 3,
 };
 
 const PAYLOAD: Codec<Payload> = taggedRow<Payload, "type">("type", PAYLOAD_FIELDS);
@@ -124,7 +154,10 @@ const MESSAGE: Codec<GossipMessage> = mapped(
     payload: PAYLOAD,
   }),
   {
-    write: (payload) => ({ version: NODE_PROTOCOL.current, from: payload.from, payload }),
+    write: (payload) => {
+      const version = Math.max(NODE_PROTOCOL.current, MESSAGE_VERSIONS[payload.type]);
+      return { version, from: payload.from, payload };
+    },
     read: ({ from, payload }) => Object.assign(payload, { from }),
   },
 );
@@ -142,6 +175,11 @@ function oneOrMore<T>(what: string, codec: Codec<readonly T[]>): Codec<readonly 
 /** One message, as the payload of a link message. Raises `WireError` on bad ids and addresses. */
 export function encodeGossip(message: GossipMessage): Uint8Array<ArrayBuffer> {
   return encodeMessage(MESSAGE, message);
+}
+
+/** The protocol version of an encoded message: the first item of its array, a one-byte integer. */
+export function messageVersion(message: Uint8Array): number {
+  return message[1] ?? 0;
 }
 
 /**

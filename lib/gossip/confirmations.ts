@@ -4,56 +4,50 @@
  */
 import { encodeGossip } from "./codec.ts";
 import { currentReference, dropUnexpected, type GossipContext, selfReference } from "./context.ts";
-import type { Intake } from "./intake.ts";
+import type { LocalRuns } from "./local_runs.ts";
 import type { RelayedMessage, ReportMessage } from "./messages.ts";
 import type { Relays } from "./relays.ts";
 import type { Results } from "./results.ts";
 
-/** Options of `Confirmations`. */
-export interface ConfirmationsOptions {
-  readonly context: GossipContext;
-  /** Knows the origin of each batch. */
-  readonly intake: Pick<Intake, "originOf">;
-  /** Applies reports. */
+/** The parts of the machine that `Confirmations` uses. */
+export interface ConfirmationsParts {
+  readonly runs: LocalRuns;
   readonly results: Results;
-  /** Answers reports that a relay has passed on. */
   readonly relays: Relays;
 }
 
 /** The reports that one node receives. */
 export class Confirmations {
-  readonly #options: ConfirmationsOptions;
+  readonly #context: GossipContext;
+  readonly #parts: ConfirmationsParts;
 
-  /** Keeps no state of its own. */
-  constructor(options: ConfirmationsOptions) {
-    this.#options = options;
+  constructor(context: GossipContext, parts: ConfirmationsParts) {
+    this.#context = context;
+    this.#parts = parts;
   }
 
   /** Applies a report, and confirms it the way that it came. */
   take(message: ReportMessage, relayed?: RelayedMessage): void {
-    const { context, intake, results } = this.#options;
-    const { peers } = context;
+    const { runs, results } = this.#parts;
     const { report, from } = message;
-    const origin = intake.originOf(report.batchId)?.name ?? peers.self.name;
+    const self = this.#context.peers.self.name;
     // A node that was renamed still collects for the batches that it issued under its former name.
-    const collects = origin === peers.self.name || results.get(report.batchId) !== undefined;
+    const collects = results.get(report.batchId) !== undefined ||
+      (runs.originOf(report.batchId)?.name ?? self) === self;
     if (report.node !== from.name || !collects) {
-      const detail = `a report on batch ${report.batchId} not meant for us`;
-      return dropUnexpected(context, { from: from.name, detail });
+      const detail = `a report on batch ${report.batchId} is not for this node`;
+      return dropUnexpected(this.#context, from.name, detail);
     }
-    const isMember = results.report(report, () => this.#confirm(message, relayed));
-    if (isMember) return;
-    const detail = `a report of "${report.node}", which is no member`;
-    dropUnexpected(context, { from: from.name, detail });
+    if (results.report(report, () => this.#confirm(message, relayed))) return;
+    dropUnexpected(this.#context, from.name, `a report of "${report.node}", which is no member`);
   }
 
   #confirm({ report, from, nonce, datagram }: ReportMessage, relayed?: RelayedMessage): void {
-    const { context: { clock, peers, effects }, relays } = this.#options;
+    const { clock, peers } = this.#context;
     const { batchId, node, state } = report;
     const confirmed = { batchId, node, nonce, state, originMs: Math.floor(clock.wallMs()) };
     const message = encodeGossip({ type: "confirm", from: selfReference(peers), ...confirmed });
-    if (datagram && relayed === undefined && effects.sendDatagram(node, message)) return;
-    const key = `confirm ${batchId} ${state} ${node}`;
-    relays.answer({ to: currentReference(peers, from), message, key }, relayed);
+    const carried = { to: currentReference(peers, from), message, ...(datagram && { datagram }) };
+    this.#parts.relays.answer(carried, `confirm ${batchId} ${state} ${node}`, relayed);
   }
 }

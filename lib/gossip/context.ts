@@ -1,91 +1,63 @@
 /**
- * What the parts of the dissemination machine share.
+ * What the parts of the dissemination machine share, and their helpers.
  * @module
  */
-import type { GossipMessage } from "./messages.ts";
 import { type NodeReference, sameAddress } from "../address.ts";
 import type { Batch } from "../batch/batch.ts";
-import { backoffMs } from "../backoff.ts";
-import type { Clock, Random } from "../runtime.ts";
-import type { GossipEffects, Peer, PeerView, Refusal, RestoredState } from "./types.ts";
-import type { GossipSettings } from "./settings.ts";
 import { WireError } from "../errors.ts";
-import { decodeGossip, encodeGossip } from "./codec.ts";
-import type { DurableRecords } from "./durable_records.ts";
-import type { Sends } from "./sends.ts";
+import type { DeliveryPlan, DeliveryRuntime } from "../link/delivery.ts";
+import type { MessageSender } from "../link/transport.ts";
+import type { Clock, Random } from "../runtime.ts";
+import { decodeGossip } from "./codec.ts";
+import type { GossipMessage } from "./messages.ts";
+import type { GossipSettings } from "./settings.ts";
+import type {
+  AgeClock,
+  GossipEffects,
+  Peer,
+  PeerView,
+  Refusal,
+  RestoredState,
+  TimerPurpose,
+} from "./types.ts";
 
-/** The time by which batches age; a machine that is suspended does not stop it. */
-export interface AgeClock {
-  /** Milliseconds since an arbitrary start. */
-  nowMs(): number;
-  /** How long a message that is handled now may have waited to be read. */
-  waitedMs(): number;
-}
+/**
+ * A message with batches states their ages, and is dropped if it has waited longer than this to be
+ * sent: anti-entropy then brings the batches with their current ages.
+ */
+const AGES_VALID_MS = 30_000;
+/** Delay of a retry after the link has given up; it doubles with each attempt. */
+const FAILED_SEND_DELAY_MS = 200;
 
-/** What a `Dissemination` is made of. */
+/** Options of `Dissemination`. */
 export interface DisseminationOptions {
-  /** Timings and bounds. */
   readonly settings: GossipSettings;
   /** The membership. */
   readonly peers: PeerView;
-  /** Does what the machine asks for. */
+  readonly transport: MessageSender;
   readonly effects: GossipEffects;
-  /** The clock. */
   readonly clock: Clock;
-  /** The time by which batches age. Default: that of the clock. */
+  /** The time by which batches age, and that of the transport's deadlines. Default: `clock`. */
   readonly ages?: AgeClock;
-  /** Randomness. */
   readonly random: Random;
   /** What the journal kept over a restart; absent for a new node. */
-  readonly restored?: RestoredState;
+  readonly restored?: RestoredState | undefined;
   /** Why a batch is refused: neither run nor forwarded; `undefined` accepts it. Default: all are accepted. */
   readonly admit?: (batch: Batch) => Refusal | undefined;
 }
 
-/** How much the machine holds, for metrics and for tests of its bounds. */
-export interface DisseminationStatus {
-  /** Ids that are remembered. */
-  readonly ids: number;
-  /** Batches that are remembered whole. */
-  readonly batches: number;
-  /** The bytes that they take. */
-  readonly batchBytes: number;
-  /** Batches whose results are held as origin. */
-  readonly collections: number;
-  /** Batches whose results were evicted since the start. */
-  readonly forgottenCollections: number;
-  /** Reports that the origin has not confirmed. */
-  readonly reports: number;
-  /** Sends under way or waiting. */
-  readonly sends: number;
-}
-
-/** What the parts of one machine share. */
-export interface GossipContext {
-  /** Timings and bounds. */
-  readonly settings: GossipSettings;
-  /** The membership. */
-  readonly peers: PeerView;
-  /** Does what the machine asks for. */
-  readonly effects: GossipEffects;
-  /** The clock. */
-  readonly clock: Clock;
-  /** Randomness. */
-  readonly random: Random;
-  /** Messages to be sent. */
-  readonly sends: Sends;
-  /** Records on their way to the journal. */
-  readonly records: DurableRecords;
-  /** When the machine was made, by the monotonic clock. */
+/** What the parts of one machine share: its options with their defaults. */
+export interface GossipContext extends Required<Omit<DisseminationOptions, "restored">> {
+  /** When the machine was created, by `clock`. */
   readonly madeAtMs: number;
 }
 
-/** Whether SWIM holds the member failed, or it left; so for a member that is not known. */
+/** Whether a member has failed, has left, or is unknown. */
 export function isGone(peer: Pick<Peer, "state"> | undefined): boolean {
   return peer === undefined || peer.state === "dead" || peer.state === "left";
 }
 
-/** Whether a member that counts as failed may only not have been heard of yet since a restart. */
+/** Whether a member counts as failed only because this node has just restarted. */
 export function mayJoinSoon(
   { clock, madeAtMs, settings }: GossipContext,
   peer: Peer | undefined,
@@ -99,7 +71,7 @@ export function selfReference(peers: PeerView): NodeReference {
   return { name, address };
 }
 
-/** A node with its address by the membership or, if that does not know it, its own. */
+/** A node with the address that the membership has of it; unchanged if it is no member. */
 export function currentReference(peers: PeerView, node: NodeReference): NodeReference {
   const peer = peers.peer(node.name);
   return peer === undefined ? node : { name: peer.name, address: peer.address };
@@ -118,70 +90,61 @@ export function collectorOf(peers: PeerView, origin: NodeReference): NodeReferen
   return currentReference(peers, origin);
 }
 
-/** How long to wait for an answer after the attempt of that number, from 0. */
-export function retryDelayMs(context: GossipContext, attempt: number): number {
-  const { settings: { confirmTimeoutMs: firstMs, retryMaxMs: maxMs }, random } = context;
-  return backoffMs({ attempt, firstMs, maxMs, random });
+/** Send deadline of a message that carries batch ages and is encoded now. */
+export function agesValidUntilMs({ ages }: GossipContext): number {
+  return ages.nowMs() + AGES_VALID_MS;
 }
 
-/**
- * Sends a message to a node directly or, if `relay` is given, through that member, which may pool it.
- * Returns false if there is no room, or if a message with the same `key` still waits to go the same way.
- */
-export function sendVia(
-  context: GossipContext,
-  options: {
-    readonly to: NodeReference;
-    readonly message: Uint8Array;
-    readonly relay: NodeReference | undefined;
-    readonly pooled?: boolean;
-    readonly done?: (ok: boolean) => void;
-    readonly key?: string;
-  },
-): boolean {
-  const { relay, to, message, done, key, pooled = false } = options;
-  const from = selfReference(context.peers);
-  const wrapped: GossipMessage = { type: "relay", from, pooled, carried: [{ to, message }] };
-  return context.sends.send({
-    to: relay ?? to,
-    ...(relay === undefined ? { message, bundleFrom: from } : { message: encodeGossip(wrapped) }),
-    ...(done === undefined ? {} : { done }),
-    ...(key === undefined ? {} : { key: `${key} ${relay === undefined ? "straight" : "relayed"}` }),
-  });
+/** The runtime of a `Delivery` whose timers have this purpose. */
+export function deliveryRuntime(
+  { effects, random }: GossipContext,
+  purpose: TimerPurpose,
+): DeliveryRuntime {
+  return { random, timers: { after: (ms, callback) => effects.setTimer(purpose, ms, callback) } };
 }
 
-/** Drops a message that was not expected. */
-export function dropUnexpected(
-  context: Pick<GossipContext, "effects">,
-  options: { readonly from: string; readonly detail: string },
-): void {
-  context.effects.emit({ type: "dropped", reason: "unexpected", ...options });
+/** The plan of a message that is sent until the receiver answers it. */
+export function untilAnswered(
+  { settings }: GossipContext,
+  ways: Pick<DeliveryPlan, "send" | "sendDatagram" | "minDelayMs">,
+): DeliveryPlan {
+  return {
+    answerTimeoutMs: settings.confirmTimeoutMs,
+    failedDelayMs: FAILED_SEND_DELAY_MS,
+    maxDelayMs: settings.retryMaxMs,
+    ...ways,
+  };
+}
+
+/** Drops a message of the member `from` that was not expected. */
+export function dropUnexpected({ effects }: GossipContext, from: string, detail: string): void {
+  effects.emit({ type: "dropped", reason: "unexpected", from, detail });
 }
 
 /** Decodes a message, sent by the member `from` if that is known; drops a bad one. */
 export function receiveGossip(
-  context: Pick<GossipContext, "effects">,
-  { payload, from }: { readonly payload: Uint8Array; readonly from?: string | undefined },
+  context: GossipContext,
+  payload: Uint8Array,
+  from: string | undefined,
 ): GossipMessage | undefined {
-  const decode = () => {
+  return decodeOrDrop(context, from ?? "", () => {
     const message = decodeGossip(payload);
     if (from === undefined || message.from.name === from) return message;
-    throw new WireError("unexpected", `a message names "${message.from.name}" for its sender`);
-  };
-  return decodeOrDrop(context, { from: from ?? "", decode });
+    throw new WireError("unexpected", `a message names "${message.from.name}" as its sender`);
+  });
 }
 
 /** What `decode` returns; if it raises `WireError`, drops the input of the member `from`. */
 export function decodeOrDrop<T>(
-  context: Pick<GossipContext, "effects">,
-  { from, decode }: { readonly from: string; readonly decode: () => T },
+  { effects }: GossipContext,
+  from: string,
+  decode: () => T,
 ): T | undefined {
   try {
     return decode();
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
-    const { reason, message: detail } = error;
-    context.effects.emit({ type: "dropped", reason, from, detail });
+    effects.emit({ type: "dropped", reason: error.reason, from, detail: error.message });
     return undefined;
   }
 }

@@ -1,13 +1,11 @@
 /**
- * What a node tells another one of the batches that it holds: their ids or, in far fewer bytes, sums by
- * which the two see whether they hold the same. The ids fall into buckets by their hashes, and each
+ * Digests of the batches that a node holds: their ids or, in far fewer bytes, sums by
+ * which two nodes see whether they hold the same. The ids fall into buckets by their hashes, and each
  * bucket has a sum of 32 bits. Only the ids of buckets that differ are then sent.
  * @module
  */
-import type { NodeReference } from "../address.ts";
 import type { BatchId } from "../batch/id.ts";
-import type { RememberedBatch } from "./history.ts";
-import type { DigestMessage, Notice } from "./messages.ts";
+import type { Notice } from "./messages.ts";
 import { textHash } from "./hashes.ts";
 
 /** Number of buckets. More: fewer ids to send for each difference, and more bytes in every round. */
@@ -19,16 +17,15 @@ export const ID_SUMS_BYTES: number = BUCKETS * SUM_BYTES;
 /** All buckets, as bits. */
 export const ALL_BUCKETS: number = 2 ** BUCKETS - 1;
 
-/** The message that names these batches. `compare`: see `DigestMessage`. */
-export function digestOf(
-  batches: readonly RememberedBatch[],
-  { from, compare = 0 }: { readonly from: NodeReference; readonly compare?: number },
-): DigestMessage {
-  return { type: "digest", from, compare, ...idsOf(batches) };
+/** What this module reads of a remembered batch. */
+interface Listed {
+  readonly batch: { readonly id: BatchId };
+  readonly hash: number;
+  readonly cancelled: boolean;
 }
 
 /** The ids of these batches, those that were cancelled apart. */
-export function idsOf(batches: readonly RememberedBatch[]): Notice {
+export function idsOf(batches: readonly Listed[]): Notice {
   const ids = (cancelled: boolean) =>
     batches.filter((each) => each.cancelled === cancelled).map(({ batch }) => batch.id);
   return { ids: ids(false), cancelled: ids(true) };
@@ -45,7 +42,7 @@ export function isInBuckets(hash: number, buckets: number): boolean {
 }
 
 /** The sums of these batches; a cancelled one counts as another one. */
-export function idSums(batches: Iterable<Pick<RememberedBatch, "hash" | "cancelled">>): Uint8Array {
+export function idSums(batches: Iterable<Pick<Listed, "hash" | "cancelled">>): Uint8Array {
   const sums = new DataView(new ArrayBuffer(ID_SUMS_BYTES));
   for (const { hash, cancelled } of batches) {
     const at = bucketOf(hash) * SUM_BYTES;

@@ -1,149 +1,135 @@
 /**
- * The dissemination machine: received messages, timers and local commands in; messages, timers and
- * events out through `GossipEffects`.
+ * The dissemination machine: received messages and local commands in; messages out through the
+ * transport, timers, records and events through `GossipEffects`. It does no I/O.
  *
- * A node that receives a new batch pushes it on (`push_tree.ts`); nodes that the push missed fetch it
- * (`announcements.ts`, `anti_entropy.ts`). `history.ts` remembers ids so that no batch runs twice.
- * `outbox.ts` brings reports to the origin's `results.ts`; `rollouts.ts` starts held batches.
+ * A node that receives a new batch (`intake.ts`) pushes it on (`push_tree.ts`); nodes that the push
+ * missed fetch it (`announcements.ts`, `anti_entropy.ts`). `history.ts` remembers ids so that no batch
+ * runs twice. `outbox.ts` delivers reports to the origin's `results.ts`; `rollouts.ts` starts held
+ * batches. Each part calls only parts that were created before it.
  * @module
  */
-import type { BundleMessage, RelayedMessage } from "./messages.ts";
 import type { Batch } from "../batch/batch.ts";
 import type { BatchId } from "../batch/id.ts";
 import type { MemberProgress } from "../batch/progress.ts";
 import { BusyError, RefusedError } from "../errors.ts";
 import { REPORT_BODY_MAX_BYTES } from "../limits.ts";
-import type {
-  GossipTimer,
-  LocalReport,
-  Refusal,
-  RestoredCollection,
-  RestoredState,
-  Submission,
-} from "./types.ts";
+import type { OnAnswer } from "../link/requests.ts";
+import { Announcements } from "./announcements.ts";
 import { AntiEntropy } from "./anti_entropy.ts";
 import { Confirmations } from "./confirmations.ts";
 import {
   type DisseminationOptions,
-  type DisseminationStatus,
   dropUnexpected,
   type GossipContext,
   receiveGossip,
+  selfReference,
 } from "./context.ts";
-import { DurableRecords } from "./durable_records.ts";
 import { History } from "./history.ts";
 import { hashSeed, Intake } from "./intake.ts";
-import { issueBatch, openCollection } from "./issue.ts";
+import { issueBatch } from "./issue.ts";
+import { LocalRuns } from "./local_runs.ts";
+import type { BundleMessage, RelayedMessage } from "./messages.ts";
 import { Outbox } from "./outbox.ts";
 import { Refusals } from "./refusals.ts";
 import { Relays } from "./relays.ts";
 import { Results } from "./results.ts";
 import { Rollouts } from "./rollouts.ts";
-import { Sends } from "./sends.ts";
+import type { LocalReport, RestoredCollection, RestoredState, Submission } from "./types.ts";
+
+/** How much the machine holds, for metrics and for tests of its bounds. */
+export interface DisseminationStatus {
+  /** Ids that are remembered. */
+  readonly ids: number;
+  /** Batches that are remembered whole. */
+  readonly batches: number;
+  /** The bytes that they take. */
+  readonly batchBytes: number;
+  /** Batches whose results are held as origin. */
+  readonly collections: number;
+  /** Batches whose results were evicted since the start. */
+  readonly forgottenCollections: number;
+  /** Reports that the origin has not confirmed. */
+  readonly reports: number;
+  /** Messages that are in flight or wait to be sent. */
+  readonly sends: number;
+}
 
 /** The dissemination machine of one node. */
 export class Dissemination {
   readonly #context: GossipContext;
-  readonly #admit: (batch: Batch) => Refusal | undefined;
   readonly #history: History;
-  readonly #antiEntropy: AntiEntropy;
-  readonly #intake: Intake;
-  readonly #outbox: Outbox;
-  readonly #results: Results;
-  readonly #rollouts: Rollouts;
-  readonly #refusals: Refusals;
-  readonly #confirmations: Confirmations;
+  readonly #runs: LocalRuns;
   readonly #relays: Relays;
+  readonly #results: Results;
+  readonly #antiEntropy: AntiEntropy;
+  readonly #announcements: Announcements;
+  readonly #rollouts: Rollouts;
+  readonly #confirmations: Confirmations;
+  readonly #refusals: Refusals;
+  readonly #outbox: Outbox;
+  readonly #intake: Intake;
   /** The session of each alive member that runs gossipcheck, to notice one that has restarted. */
   readonly #alive = new Map<string, string | undefined>();
-  #generation = 0;
   #giveUps: { readonly atMs: number; readonly batches: "new" | "all" }[] = [];
 
   /** Restores its state; nothing else happens before `start`. */
   constructor(options: DisseminationOptions) {
-    const { settings, peers, effects, clock, random } = options;
-    const ages = options.ages ?? { nowMs: () => clock.nowMs(), waitedMs: () => 0 };
-    const sends = new Sends({ settings, effects, clock: ages });
-    const records = new DurableRecords({ effects });
+    const { settings, peers, transport, effects, clock, random } = options;
+    const { ages = { nowMs: () => clock.nowMs(), waitedMs: () => 0 } } = options;
+    const { admit = () => undefined } = options;
     const madeAtMs = clock.nowMs();
-    const context = { settings, peers, effects, clock, random, sends, records, madeAtMs };
+    const context = { settings, peers, transport, effects, clock, random, ages, admit, madeAtMs };
     this.#context = context;
-    this.#relays = new Relays(context);
-    this.#admit = options.admit ?? (() => undefined);
-    const history = new History({
+    const history = this.#history = new History({
       maxIds: settings.maxIds,
       maxBatches: settings.maxBatches,
       maxBytes: settings.maxBatchBytes,
       clock: ages,
       seed: hashSeed(random),
     });
-    this.#history = history;
-    this.#antiEntropy = new AntiEntropy({ context, history });
-    this.#outbox = new Outbox({
-      ...{ context, history },
-      takeOwn: (report, saved) => this.#results.report(report, saved),
-    });
-    this.#results = new Results({
-      context,
-      changed: (collected, node) => collected.held && this.#rollouts.advance(collected, node),
-    });
-    this.#rollouts = new Rollouts({
-      context,
-      results: this.#results,
-      startHere: (batchId) => this.#intake.startHere(batchId),
-    });
-    this.#refusals = new Refusals({ context, history, results: this.#results });
-    this.#intake = new Intake({
-      context,
+    const runs = this.#runs = new LocalRuns(context, history);
+    const relays = this.#relays = new Relays(context);
+    const results = this.#results = new Results(context);
+    this.#antiEntropy = new AntiEntropy(context, history);
+    this.#announcements = new Announcements(context, history, results);
+    this.#rollouts = new Rollouts(context, { results, relays, runs });
+    this.#confirmations = new Confirmations(context, { results, relays, runs });
+    this.#refusals = new Refusals(context, history, results);
+    this.#outbox = new Outbox(context, { history, relays, results });
+    this.#intake = new Intake(context, {
       history,
+      runs,
+      results,
       antiEntropy: this.#antiEntropy,
-      admit: this.#admit,
-      waitedMs: () => ages.waitedMs(),
-      tellRefused: (batch, details) => this.#refusals.send(batch, details),
-      issued: (issued) => this.#results.open(openCollection(context, issued)),
-      rollOut: (batchId) => {
-        const collected = this.#results.get(batchId);
-        if (collected !== undefined) this.#rollouts.advance(collected);
-      },
-      cancelled: (batchId) => this.#rollouts.cancel(batchId),
-      resend: (batchId) => this.#outbox.resend(batchId),
-    });
-    this.#confirmations = new Confirmations({
-      context,
-      intake: this.#intake,
-      results: this.#results,
-      relays: this.#relays,
+      announcements: this.#announcements,
+      rollouts: this.#rollouts,
+      refusals: this.#refusals,
+      outbox: this.#outbox,
     });
     if (options.restored !== undefined) this.#restore(options.restored);
   }
 
-  /** Starts the timers and sends the reports that were restored. */
+  /** Starts the timers and sends the reports that were restored. To be called once. */
   start(): void {
-    const { settings, random, effects, clock } = this.#context;
-    const generation = ++this.#generation;
+    const { settings, random, clock } = this.#context;
     this.#giveUps = [
       { atMs: clock.nowMs() + settings.unheardMemberMs, batches: "new" },
       { atMs: clock.nowMs() + settings.unknownMemberMs, batches: "all" },
     ];
     // A random delay, so that nodes that start together do not advertise together.
-    effects.setTimer(random.next() * settings.advertiseIntervalMs, {
-      type: "advertise",
-      generation,
-    });
-    effects.setTimer(settings.expireIntervalMs, { type: "expire", generation });
+    this.#advertiseAfter(random.next() * settings.advertiseIntervalMs);
+    this.#expireLater();
     this.#outbox.start();
-    for (const collected of this.#results.unsettled()) {
-      if (collected.held) this.#rollouts.advance(collected);
-    }
+    for (const collected of this.#results.unsettled()) this.#rollouts.advance(collected);
   }
 
   /**
-   * Issues a batch with this node as origin, once it is durable: `batch_accepted` tells that it was
-   * issued, `batch_not_stored` that it was not. Raises `UsageError`, `RefusedError` if it is refused
+   * Issues a batch with this node as origin, once it is durable: `batch_accepted` follows if it was
+   * issued, `batch_not_stored` if not. Raises `UsageError`, `RefusedError` if it is refused
    * or was sent before, and `BusyError` if too much is under way; then nothing was sent.
    */
   submit(submission: Submission): Batch {
-    if (this.#context.sends.busy || this.#results.busy || this.#intake.busy) {
+    if (this.#context.transport.busy || this.#results.busy || this.#intake.busy) {
       throw new BusyError("too many batches are under way; send this one again in a moment");
     }
     const issued = issueBatch(this.#context, submission);
@@ -156,7 +142,7 @@ export class Dissemination {
    * Handles one message, sent by the member `from` if that is known. A bad one is dropped.
    */
   receive(payload: Uint8Array, from?: string): void {
-    const message = receiveGossip(this.#context, { payload, from });
+    const message = receiveGossip(this.#context, payload, from);
     if (message === undefined) return;
     switch (message.type) {
       case "batch":
@@ -192,50 +178,13 @@ export class Dissemination {
    * long; `undefined` if there is nothing to say.
    */
   notice(maxBytes: number): Uint8Array | undefined {
-    return this.#antiEntropy.announcements.notices.encode(maxBytes);
+    return this.#announcements.notice(maxBytes);
   }
 
   /** Handles a notice of the member `from`. A bad one is dropped. */
   receiveNotice(notice: Uint8Array, from: string): void {
-    const digest = this.#antiEntropy.announcements.notices.decode(notice, from);
+    const digest = this.#announcements.readNotice(notice, from);
     if (digest !== undefined) this.#intake.takeDigest(digest);
-  }
-
-  /** Takes the result of a send. */
-  sent(sendId: number, ok: boolean): void {
-    this.#context.sends.sent(sendId, ok);
-  }
-
-  /** Takes the journal's answer to a record: why it is not durable, or `undefined` if it is. */
-  persisted(token: number, failure: string | undefined): void {
-    this.#context.records.persisted(token, failure);
-  }
-
-  /** Handles a timer. */
-  fire(timer: GossipTimer): void {
-    const { settings, random, effects } = this.#context;
-    switch (timer.type) {
-      case "advertise":
-        if (timer.generation !== this.#generation) return;
-        effects.setTimer(settings.advertiseIntervalMs * (0.9 + random.next() / 5), timer);
-        return this.#antiEntropy.advertise();
-      case "expire":
-        if (timer.generation !== this.#generation) return;
-        effects.setTimer(settings.expireIntervalMs, timer);
-        return this.#expire();
-      case "announce":
-        return this.#antiEntropy.announcements.fire(timer);
-      case "pool":
-        return this.#relays.fire(timer);
-      case "report_retry":
-        return this.#outbox.fire(timer);
-      case "start_retry":
-        return this.#rollouts.fire(timer);
-      case "refusal_retry":
-        return this.#refusals.fire(timer);
-      default:
-        return timer satisfies never;
-    }
   }
 
   /** To be called after any change of the member of that name, this node included. */
@@ -252,7 +201,7 @@ export class Dissemination {
     this.#alive.set(name, peer.session);
     this.#outbox.memberAlive(name);
     const member = { name, address: peer.address };
-    this.#antiEntropy.greet(member, { aliveMembers: this.#alive.size });
+    this.#antiEntropy.greet(member, this.#alive.size);
   }
 
   /**
@@ -263,20 +212,29 @@ export class Dissemination {
     if ("report" in report && report.report.length > REPORT_BODY_MAX_BYTES) {
       throw new RangeError(`the report on batch ${batchId} is over ${REPORT_BODY_MAX_BYTES} bytes`);
     }
-    const origin = this.#intake.originOf(batchId);
+    const origin = this.#runs.originOf(batchId);
     if (origin === undefined) {
       const from = this.#context.peers.self.name;
       const detail = `a report on batch ${batchId}, which is not known here`;
-      return dropUnexpected(this.#context, { from, detail });
+      return dropUnexpected(this.#context, from, detail);
     }
-    this.#outbox.add({ batchId, origin, report });
-    if (report.state === "done") this.#intake.reported(batchId);
+    this.#outbox.add(batchId, origin, report);
+    if (report.state === "done") this.#runs.reported(batchId);
+  }
+
+  /**
+   * Asks the origin of a batch that runs here for its wall clock, in milliseconds since 1970. Calls
+   * `done` with `undefined` if it does not answer within `timeoutMs`.
+   */
+  askClock(batch: Batch, timeoutMs: number, done: OnAnswer<number>): void {
+    this.#outbox.askClock(batch, timeoutMs, done);
   }
 
   /** Cancels a batch on all nodes; false if it is not known here or was cancelled already. */
   cancel(batchId: BatchId): boolean {
-    return this.#history.hasSeen(batchId) &&
-      this.#intake.cancel(batchId, { from: this.#context.peers.self.name, heads: [] });
+    if (!this.#history.hasSeen(batchId) || this.#intake.isCancelled(batchId)) return false;
+    this.#intake.takeCancel({ batchId, from: selfReference(this.#context.peers), heads: [] });
+    return true;
   }
 
   /** The batches that are remembered whole, newest first. */
@@ -323,7 +281,7 @@ export class Dissemination {
       collections: this.#results.size,
       forgottenCollections: this.#results.forgotten,
       reports: this.#outbox.size,
-      sends: this.#context.sends.pending,
+      sends: this.#context.transport.pending,
     };
   }
 
@@ -331,7 +289,7 @@ export class Dissemination {
   #mustBeAdmitted(batch: Batch): void {
     const reason = this.#intake.knows(batch.id)
       ? `${batch.id} was sent before; sign the checks again`
-      : this.#admit(batch)?.reason;
+      : this.#context.admit(batch)?.reason;
     if (reason === undefined) return;
     const { effects, peers } = this.#context;
     const origin = batch.origin.name;
@@ -349,10 +307,26 @@ export class Dissemination {
     this.#outbox.restore(restored.reports);
   }
 
+  #advertiseAfter(delayMs: number): void {
+    const { effects, settings, random } = this.#context;
+    effects.setTimer("advertise", delayMs, () => {
+      this.#advertiseAfter(settings.advertiseIntervalMs * (0.9 + random.next() / 5));
+      this.#antiEntropy.advertise();
+    });
+  }
+
+  #expireLater(): void {
+    const { effects, settings } = this.#context;
+    effects.setTimer("expire", settings.expireIntervalMs, () => {
+      this.#expireLater();
+      this.#expire();
+    });
+  }
+
   #expire(): void {
-    const { clock, effects, records } = this.#context;
+    const { clock, effects } = this.#context;
     for (const batchId of this.#history.expire()) {
-      records.keep({ type: "expired", batchId });
+      effects.persist({ type: "expired", batchId });
       effects.emit({ type: "batch_expired", batchId });
       this.#results.expire(batchId);
     }
@@ -366,7 +340,7 @@ export class Dissemination {
   #takeCarried(outer: RelayedMessage | BundleMessage, payload: Uint8Array): void {
     const relayed = outer.type === "relayed" ? outer : undefined;
     const from = relayed === undefined ? outer.from.name : undefined;
-    const carried = receiveGossip(this.#context, { payload, from });
+    const carried = receiveGossip(this.#context, payload, from);
     switch (carried?.type) {
       case undefined:
         return;
@@ -377,10 +351,11 @@ export class Dissemination {
       case "start":
         return this.#intake.takeStart(carried);
       default:
-        dropUnexpected(this.#context, {
-          from: outer.from.name,
-          detail: `a carried message of the type "${carried?.type}"`,
-        });
+        dropUnexpected(
+          this.#context,
+          outer.from.name,
+          `a carried message of the type "${carried?.type}"`,
+        );
     }
   }
 }

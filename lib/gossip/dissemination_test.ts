@@ -175,15 +175,14 @@ Deno.test("digests: one that wants a reply gets it only where there is more here
   assert(news?.message.type === "digest" && news.message.cancelled.length === 1);
 });
 
-Deno.test("what was asked for is answered in order of issue, each once, and told of, not pushed", () => {
+Deno.test("what was asked for is answered in order of issue, each once, and announced, not pushed", () => {
   const node = new GossipRecorder({ peers: TEN, settings: { gossipGroup: 3 } });
   const batches = [3, 1, 2].map((number) => batchOf("a", { number }));
   const copies = batches.map((batch) => ({ batch, ageMs: 0 }));
   node.receive({ type: "batch", from: referenceOf("b"), asked: true, heads: [], copies });
   assertEquals(node.takeSends(), []);
+  const told: NonNullable<GossipRecorder["datagrams"]> = node.datagrams = [];
   node.fireLast("announce");
-  node.fireLast("announce");
-  const told = node.takeSends();
   assertEquals(told.map(({ message }) => message.type), ["digest", "digest"]);
   assert(told[0]?.message.type === "digest" && told[0].message.ids.length === 3);
   const [three, one, two] = batches.map(({ id }) => id) as [string, string, string];
@@ -248,7 +247,7 @@ Deno.test("relays carry once, to members, what is meant to be carried", () => {
     messages: [report],
   });
   // Where the membership says that it is, not where the sender does.
-  assertEquals(carried?.request.to, referenceOf("b"));
+  assertEquals(carried?.request.to.address, referenceOf("b").address);
   node.receive({ ...relay, carried: [{ to: referenceOf("stranger"), message: report }] });
   node.receive({ ...relay, carried: [{ to: referenceOf("self"), message: report }] });
   const again = encodeGossip({ ...relay, carried: [{ to, message: report }] });
@@ -290,23 +289,6 @@ Deno.test("a start that comes again brings the report again", () => {
   node.takeSends();
   node.receive(start);
   assertEquals(node.takeSends({ type: "report" }).length, 1);
-});
-
-Deno.test("timers: each kind fired late, twice or for another machine does nothing", () => {
-  const node = new GossipRecorder({ peers: TEN });
-  node.receive(pushOf(batchOf("a"), "a"));
-  node.takeSends();
-  node.takeEvents();
-  for (const type of ["advertise", "expire"] as const) {
-    node.machine.fire({ type, generation: 0 });
-    node.machine.fire({ type, generation: 2 });
-  }
-  for (const type of ["report_retry", "start_retry"] as const) {
-    node.machine.fire({ type, batchId: batchOf("a").id, token: 1 });
-    node.machine.fire({ type, batchId: batchOf("b", { number: 7 }).id, token: 0 });
-  }
-  assertEquals(node.takeSends(), []);
-  node.expectEvents();
 });
 
 Deno.test("bytes that are no message are dropped with their reason", () => {

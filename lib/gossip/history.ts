@@ -5,9 +5,17 @@
  */
 import { type Batch, type BatchCopy, lifetimeMs } from "../batch/batch.ts";
 import type { BatchId } from "../batch/id.ts";
-import type { AgeClock } from "./context.ts";
 import { idHash } from "./digests.ts";
 import { SeenIds } from "./seen_ids.ts";
+import type { AgeClock } from "./types.ts";
+
+/** The part of the ring to which a node has pushed a message (`push_tree.ts`). */
+export interface Coverage {
+  /** Number of ring positions after this node. */
+  readonly reach: number;
+  /** Ring position of the member that sent the message. */
+  readonly sender: number;
+}
 
 /** A batch that is remembered whole. */
 export interface RememberedBatch {
@@ -23,11 +31,11 @@ export interface RememberedBatch {
   cancelled: boolean;
   /** Whether it was started here; false for a held batch that waits for `start`. */
   released: boolean;
-  /** Whether this node has pushed it on. */
-  pushed: boolean;
+  /** To whom this node has pushed the batch, and its cancellation; absent if no push has come. */
+  readonly pushes: { batch?: Coverage; cancel?: Coverage };
 }
 
-/** What a `History` is made of. */
+/** Options of `History`. */
 export interface HistoryOptions {
   /** Bound on ids. */
   readonly maxIds: number;
@@ -51,7 +59,6 @@ export class History {
   readonly #whole = new Map<BatchId, RememberedBatch>();
   #bytes = 0;
 
-  /** Holds nothing yet. */
   constructor(options: HistoryOptions) {
     this.#options = options;
     this.#seen = new SeenIds({ maxIds: options.maxIds, seed: options.seed });
@@ -102,7 +109,7 @@ export class History {
       issuedAtLocalMs,
       expiresAtLocalMs: issuedAtLocalMs + lifetimeMs(copy.batch),
       ...flags,
-      pushed: false,
+      pushes: {},
     };
     this.#seen.add(copy.batch.id);
     this.drop(copy.batch.id);

@@ -69,7 +69,7 @@ export interface ReportMessage {
   readonly type: "report";
   /** The node that reports. */
   readonly from: NodeReference;
-  /** Random, `REPORT_NONCE_BYTES` long: `confirm` repeats it, so only who got the report can confirm it. */
+  /** Random, `REPORT_NONCE_BYTES` long: `confirm` repeats it, so only a receiver of the report can confirm it. */
   readonly nonce: Uint8Array;
   readonly report: NodeReport;
   /** Whether it is sent as a `datagram` of the link; `confirm` then is one too. */
@@ -99,10 +99,12 @@ export interface StartMessage {
 }
 /** A message for a third member. */
 export interface CarriedMessage {
-  /** Whom it is for. */
+  /** The receiver. */
   readonly to: NodeReference;
   /** An encoded `report`, `confirm` or `start`. */
   readonly message: Uint8Array;
+  /** Whether the relay may pass it on as a `datagram` of the link, if it does not pool it. */
+  readonly datagram?: boolean;
 }
 /** Asks a member, the relay, to pass messages on to others. Each is relayed once. */
 export interface RelayMessage {
@@ -167,5 +169,5 @@ export type GossipMessage =
   | CancelMessage
   | RefusalMessage;
 
-/** The batches that the sender has announced of late; the link says who that is (`notices.ts`). */
+/** The batches that the sender has accepted or cancelled lately; the link header names the sender (`announcements.ts`). */
 export type Notice = Pick<DigestMessage, "ids" | "cancelled">;

@@ -1,84 +1,83 @@
 /**
- * Sends a node's reports to their origins: each with back-off, alternately directly and through a
- * random relay, until the origin confirms it. A small report is first sent as a datagram: the
- * confirmation is its only ack, which halves the packets of the origin.
+ * Delivers a node's reports to their origins, until the origin confirms them. A small report is first
+ * sent as a datagram, whose only ack is the confirmation; further attempts use the link, alternately
+ * directly and through a random relay.
  * @module
  */
 import { equals } from "@std/bytes";
-import type { ConfirmMessage, NodeReport } from "./messages.ts";
 import type { NodeReference } from "../address.ts";
+import { withJitter } from "../backoff.ts";
+import type { Batch } from "../batch/batch.ts";
 import type { BatchId } from "../batch/id.ts";
-import type { LocalReport, RestoredReport } from "./types.ts";
-import { clockOffset } from "../clock_offset.ts";
-import { backoffMs, withJitter } from "../backoff.ts";
 import { PACKET_MAX_BYTES, REPORT_NONCE_BYTES } from "../limits.ts";
+import { Delivery, type DeliveryPlan } from "../link/delivery.ts";
+import { type OnAnswer, Requests } from "../link/requests.ts";
 import { encodeGossip } from "./codec.ts";
 import {
   collectorOf,
+  deliveryRuntime,
   type GossipContext,
   isGone,
-  retryDelayMs,
   selfReference,
-  sendVia,
+  untilAnswered,
 } from "./context.ts";
 import type { History } from "./history.ts";
-import { choosePeers } from "./random_peers.ts";
+import type { ConfirmMessage, NodeReport } from "./messages.ts";
+import type { Relays } from "./relays.ts";
 import { reportWay } from "./report_spread.ts";
+import type { Results } from "./results.ts";
+import type { LocalReport, RestoredReport } from "./types.ts";
 
-/** Wait for the confirmation of a datagram: a round trip between continents, and a commit. */
-const DATAGRAM_TIMEOUT_MS = 300;
-/** Delay after a send that failed; it doubles with each attempt. */
-const FAILED_SEND_DELAY_MS = 200;
+/** The confirmation of a datagram is awaited for a retransmission timeout and this: a commit, and pools. */
+const CONFIRM_DELAY_MS = 200;
 /** Delay while the origin is failed, left or unknown; when it is alive again, the report is sent at once. */
 const GONE_RETRY_MS = 600_000;
-/** Reports are spread over this when their origin comes back and at start. */
+/** Reports are spread over this when their origin comes back, and at start. */
 const WAKE_SPREAD_MS = 1_000;
+
+/** A report, and where it goes. */
+interface Addressed {
+  readonly origin: NodeReference;
+  readonly report: NodeReport;
+  /** Sent with the report; a confirmation without it is forged. */
+  readonly nonce: Uint8Array;
+  /** The member that is to pool the next attempt with other reports. */
+  pooledBy?: NodeReference | undefined;
+}
 
 /** One report on its way. */
 interface Entry {
-  readonly origin: NodeReference;
+  readonly addressed: Addressed;
   readonly sinceMs: number;
-  report: NodeReport;
-  /** Whether `origin_clock` is to follow its confirmation. */
-  asksClock: boolean;
-  /** When it was sent first. */
-  sentMs: number | undefined;
-  /** Sent with the report; a confirmation without it is forged. */
-  readonly nonce: Uint8Array;
+  readonly delivery: Delivery;
   /** Whether the origin has confirmed it; a `done` report is not kept after that. */
   confirmed: boolean;
-  /** The member that is to pool it with other reports; `undefined` once it was sent that way. */
-  pooledBy: NodeReference | undefined;
-  /** Attempts so far with this state, without the pooled one or the datagram. */
-  attempt: number;
-  /** Token of the timer that is not stale. */
-  token: number;
-  cancelTimer?: () => void;
+}
+
+/** The parts of the machine that an `Outbox` uses. */
+export interface OutboxParts {
+  readonly history: History;
+  readonly relays: Relays;
+  /** Takes the reports whose origin is this node. */
+  readonly results: Results;
 }
 
 /** The reports of one node. */
 export class Outbox {
   readonly #context: GossipContext;
-  readonly #history: History;
-  readonly #takeOwn: (report: NodeReport, saved: () => void) => void;
+  readonly #parts: OutboxParts;
   readonly #entries = new Map<BatchId, Entry>();
+  readonly #clockRequests: Requests<number>;
   #bytes = 0;
-  #lastToken = 0;
 
-  /** Holds nothing yet. `takeOwn` applies a report whose origin this node is, and calls back once it is durable. */
-  constructor(
-    options: {
-      readonly context: GossipContext;
-      readonly history: History;
-      readonly takeOwn: (report: NodeReport, saved: () => void) => void;
-    },
-  ) {
-    this.#context = options.context;
-    this.#history = options.history;
-    this.#takeOwn = options.takeOwn;
+  constructor(context: GossipContext, parts: OutboxParts) {
+    this.#context = context;
+    this.#parts = parts;
+    const { clock } = context;
+    this.#clockRequests = new Requests({ ...deliveryRuntime(context, "request"), clock });
   }
 
-  /** How many reports it holds. */
+  /** Number of reports that it holds. */
   get size(): number {
     return this.#entries.size;
   }
@@ -96,36 +95,31 @@ export class Outbox {
   }
 
   /** Adds a report; `running` waits a moment, because `done` may follow soon. */
-  add(options: {
-    readonly batchId: BatchId;
-    readonly origin: NodeReference;
-    readonly report: LocalReport;
-  }): void {
-    const { batchId, origin, report } = options;
-    const held = this.#entries.get(batchId);
-    if (report.state === "running") {
-      const { asksClock = false } = report;
-      if (held !== undefined && !asksClock) return;
-      const running: NodeReport = {
-        ...{ batchId, node: this.#self, state: "running" },
-        ...{ passed: false, report: new Uint8Array(0) },
-      };
-      const entry = this.#put(origin, held?.report ?? running);
-      entry.asksClock = asksClock;
-      const waitMs = asksClock ? 0 : this.#context.settings.runningAfterMs;
-      return this.#schedule(entry, waitMs + this.#chooseWay(entry));
-    }
-    if (held?.report.state === "done") return;
-    if (report.state === "detached") {
-      const { awayMs, state } = report;
-      const empty = { passed: false, report: new Uint8Array(0) };
-      return this.#try(this.#put(origin, { batchId, node: this.#self, state, ...empty, awayMs }));
-    }
-    const { state, passed, report: bytes } = report;
-    const entry = this.#put(origin, { batchId, node: this.#self, state, passed, report: bytes });
-    const delayMs = this.#chooseWay(entry);
-    if (delayMs === 0) this.#try(entry);
-    else this.#schedule(entry, delayMs);
+  add(batchId: BatchId, origin: NodeReference, local: LocalReport): void {
+    const held = this.#entries.get(batchId)?.addressed.report.state;
+    if (held === "done" || (held !== undefined && local.state === "running")) return;
+    const { addressed, delivery } = this.#put(origin, this.#reportOf(batchId, local));
+    if (local.state === "detached") return delivery.send();
+    const { delayMs, relay } = this.#wayOf(addressed);
+    addressed.pooledBy = relay;
+    const waitMs = delayMs +
+      (local.state === "running" ? this.#context.settings.runningAfterMs : 0);
+    if (waitMs === 0) delivery.send();
+    else delivery.sendAfter(waitMs);
+  }
+
+  /**
+   * Asks the origin of a batch that runs here for its wall clock. The request is a `running` report:
+   * every release states its clock in the confirmation.
+   */
+  askClock(batch: Batch, timeoutMs: number, done: OnAnswer<number>): void {
+    const report = this.#reportOf(batch.id, { state: "running" });
+    const planOf = (nonce: Uint8Array) => this.#planOf({ origin: batch.origin, report, nonce });
+    const ask = () => this.#clockRequests.ask(planOf, timeoutMs, done);
+    // Never pooled: it would wait there, and the clock would be known less exactly.
+    const { delayMs } = reportWay(this.#context, { batch, bytes: Infinity });
+    if (delayMs === 0) ask();
+    else this.#context.effects.setTimer("request", delayMs, ask);
   }
 
   /** Sends the report on a batch again; false if there is none. */
@@ -133,30 +127,17 @@ export class Outbox {
     const entry = this.#entries.get(batchId);
     if (entry === undefined) return false;
     entry.confirmed = false;
-    this.#try(entry);
+    entry.delivery.send();
     return true;
   }
 
   /** Handles `confirm`. */
-  confirm(message: ConfirmMessage): void {
-    const entry = this.#entries.get(message.batchId);
-    if (
-      entry === undefined || message.node !== this.#self ||
-      !this.#mayConfirm(message.from.name, entry) || message.state !== entry.report.state ||
-      !equals(message.nonce, entry.nonce)
-    ) return;
-    entry.confirmed = true;
-    if (entry.asksClock && message.originMs !== undefined) {
-      entry.asksClock = false;
-      this.#compareClocks(entry, message.originMs);
-    }
-    if (message.state !== "running") this.#settle(entry);
-  }
-
-  /** Handles a timer. */
-  fire(timer: { readonly batchId: BatchId; readonly token: number }): void {
-    const entry = this.#entries.get(timer.batchId);
-    if (entry !== undefined && entry.token === timer.token && !entry.confirmed) this.#try(entry);
+  confirm({ from, batchId, node, state, nonce, originMs }: ConfirmMessage): void {
+    if (originMs !== undefined && this.#clockRequests.answer(nonce, originMs)) return;
+    const entry = this.#entries.get(batchId);
+    if (entry === undefined || node !== this.#self || !this.#mayConfirm(from.name, entry)) return;
+    const { addressed } = entry;
+    if (state === addressed.report.state && equals(nonce, addressed.nonce)) this.#confirmed(entry);
   }
 
   /** To be called when a member is alive (again): its reports are sent soon. */
@@ -170,62 +151,46 @@ export class Outbox {
   expire(): void {
     const limit = this.#context.clock.nowMs() - this.#context.settings.reportKeepMs;
     for (const entry of this.#entries.values()) {
-      if (entry.sinceMs <= limit && entry.report.state === "done") this.#abandon(entry);
+      if (entry.sinceMs <= limit && entry.addressed.report.state === "done") this.#abandon(entry);
     }
-  }
-
-  /** Whether a node is a report's origin, or the same machine under another name. */
-  #mayConfirm(name: string, { origin }: Entry): boolean {
-    return name === origin.name || name === collectorOf(this.#context.peers, origin).name;
-  }
-
-  /** The origin has read its clock between the first sending of the report and now. */
-  #compareClocks(
-    { sinceMs, sentMs = sinceMs, report: { batchId } }: Entry,
-    originMs: number,
-  ): void {
-    const { clock, effects } = this.#context;
-    const answeredMs = clock.wallMs();
-    const offset = clockOffset({
-      sentMs: answeredMs - (clock.nowMs() - sentMs),
-      ...{ receivedMs: originMs, transmittedMs: originMs, answeredMs },
-    });
-    effects.emit({ type: "origin_clock", batchId, ...offset });
   }
 
   get #self(): string {
     return this.#context.peers.self.name;
   }
 
-  /** Chooses how the report is sent first; returns the delay until then. */
-  #chooseWay(entry: Entry): number {
-    const { origin, report: { batchId, report } } = entry;
-    const batch = this.#history.whole(batchId)?.batch;
-    if (batch === undefined || origin.name === this.#self) return 0;
-    // In a pool it would wait, and the origin's clock would be known less exactly.
-    const bytes = entry.asksClock ? Infinity : report.length;
-    const { delayMs, relay } = reportWay(this.#context, { batch, bytes });
-    entry.pooledBy = relay;
-    return delayMs;
+  /** Whether a node is a report's origin, or the same machine under another name. */
+  #mayConfirm(name: string, { addressed: { origin } }: Entry): boolean {
+    return name === origin.name || name === collectorOf(this.#context.peers, origin).name;
+  }
+
+  #reportOf(batchId: BatchId, local: LocalReport): NodeReport {
+    return { batchId, node: this.#self, passed: false, report: new Uint8Array(0), ...local };
+  }
+
+  #wayOf({ origin, report: { batchId, report } }: Addressed): ReturnType<typeof reportWay> {
+    const batch = this.#parts.history.whole(batchId)?.batch;
+    if (batch === undefined || origin.name === this.#self) return { delayMs: 0 };
+    return reportWay(this.#context, { batch, bytes: report.length });
   }
 
   #put(origin: NodeReference, report: NodeReport): Entry {
+    const context = this.#context;
     const held = this.#entries.get(report.batchId);
     if (held !== undefined) this.#delete(held);
+    const addressed = { origin, report, nonce: context.random.bytes(REPORT_NONCE_BYTES) };
+    const plan = origin.name === this.#self
+      ? untilAnswered(context, { send: () => this.#applyOwn(entry) })
+      : this.#planOf(addressed);
     const entry: Entry = {
-      origin,
-      sinceMs: this.#context.clock.nowMs(),
-      report,
-      ...{ asksClock: false, sentMs: undefined },
-      nonce: this.#context.random.bytes(REPORT_NONCE_BYTES),
+      addressed,
+      sinceMs: context.clock.nowMs(),
+      delivery: new Delivery(plan, deliveryRuntime(context, "report_retry")),
       confirmed: false,
-      pooledBy: undefined,
-      attempt: 0,
-      token: ++this.#lastToken,
     };
     this.#entries.set(report.batchId, entry);
     this.#bytes += report.report.length;
-    const { maxReports, maxReportBytes } = this.#context.settings;
+    const { maxReports, maxReportBytes } = context.settings;
     for (const oldest of this.#entries.values()) {
       if (this.#entries.size <= maxReports && this.#bytes <= maxReportBytes) break;
       if (oldest !== entry) this.#abandon(oldest);
@@ -233,119 +198,100 @@ export class Outbox {
     return entry;
   }
 
-  #delete(entry: Entry): void {
-    entry.cancelTimer?.();
-    if (!this.#entries.delete(entry.report.batchId)) return;
-    this.#bytes -= entry.report.report.length;
+  #planOf(addressed: Addressed): DeliveryPlan {
+    const { peers, random } = this.#context;
+    let pooledAttempts = 0;
+    return untilAnswered(this.#context, {
+      sendDatagram: () => this.#sendDatagram(addressed),
+      send: (attempt, failed) => {
+        const { origin, nonce, report, pooledBy } = addressed;
+        const { relays } = this.#parts;
+        const to = collectorOf(peers, origin);
+        const pooled = pooledBy !== undefined;
+        addressed.pooledBy = undefined;
+        if (pooled) pooledAttempts++;
+        relays.send({
+          to,
+          message: encodeGossip({ type: "report", from: selfReference(peers), nonce, report }),
+          relay: pooledBy ?? relays.relayFor(to, attempt + pooledAttempts),
+          pooled,
+          // In a long queue, retries would be added faster than they are sent.
+          key: `report ${report.batchId} ${report.state}`,
+          done: (ok) => ok || failed(),
+        });
+      },
+      minDelayMs: () =>
+        isGone(peers.peer(collectorOf(peers, addressed.origin).name))
+          ? withJitter(GONE_RETRY_MS, random)
+          : 0,
+    });
+  }
+
+  /** Returns how long to wait for the confirmation; `undefined` if no datagram was sent. */
+  #sendDatagram(addressed: Addressed): number | undefined {
+    const { peers, transport } = this.#context;
+    const { origin, nonce, report, pooledBy } = addressed;
+    const next = (pooledBy ?? origin).name;
+    // Datagrams have no congestion control: several reports at once are left to the link.
+    if (this.#entries.size > 1 || report.report.length > PACKET_MAX_BYTES) return undefined;
+    if (peers.peer(next)?.unverified) return undefined;
+    const from = selfReference(peers);
+    let message = encodeGossip({ type: "report", from, nonce, report, datagram: true });
+    if (pooledBy !== undefined) {
+      const carried = [{ to: collectorOf(peers, origin), message }];
+      message = encodeGossip({ type: "relay", from, pooled: true, carried });
+    }
+    if (!transport.sendDatagram(next, message)) return undefined;
+    // If no confirmation comes, the relay may be down: the next attempt draws one again.
+    if (pooledBy !== undefined) addressed.pooledBy = this.#wayOf(addressed).relay;
+    return transport.timeoutMs(next) + CONFIRM_DELAY_MS;
+  }
+
+  /** Applies a report whose origin is this node: nothing is sent, but it must become durable too. */
+  #applyOwn(entry: Entry): void {
+    const { report } = entry.addressed;
+    this.#parts.results.report(report, () => {
+      if (this.#entries.get(report.batchId) !== entry) return;
+      if (report.state === "running") this.#delete(entry);
+      this.#confirmed(entry);
+    });
+  }
+
+  /** Any report but `done` is kept, to be sent again if the origin asks. */
+  #confirmed(entry: Entry): void {
+    const { effects } = this.#context;
+    const { batchId, state } = entry.addressed.report;
+    entry.confirmed = true;
+    entry.delivery.stop();
+    if (state === "running") return;
+    if (state === "detached") return effects.emit({ type: "detached_confirmed", batchId });
+    if (state === "done") {
+      this.#delete(entry);
+      effects.persist({ type: "report_settled", batchId });
+    }
+    effects.emit({ type: "report_confirmed", batchId });
+  }
+
+  #wake({ delivery }: Entry): void {
+    delivery.restartAfter(this.#context.random.next() * WAKE_SPREAD_MS);
+  }
+
+  #delete({ delivery, addressed: { report } }: Entry): void {
+    delivery.stop();
+    if (this.#entries.delete(report.batchId)) this.#bytes -= report.report.length;
   }
 
   #abandon(entry: Entry): void {
     this.#delete(entry);
-    const { batchId } = entry.report;
-    this.#context.effects.emit({
+    const { effects } = this.#context;
+    const { origin, report: { batchId } } = entry.addressed;
+    effects.emit({
       type: "dropped",
       reason: "too_many",
-      from: entry.origin.name,
+      from: origin.name,
       detail: `the report on batch ${batchId} is given up: too old, or too many newer ones wait`,
     });
-    this.#context.records.keep({ type: "report_settled", batchId });
-    this.#context.effects.emit({ type: "report_abandoned", batchId });
-  }
-
-  /** Applies a report whose origin is this node: nothing is sent, but it must become durable too. */
-  #settleOwn(entry: Entry): void {
-    this.#takeOwn(entry.report, () => {
-      if (this.#entries.get(entry.report.batchId) !== entry) return;
-      entry.token = ++this.#lastToken;
-      entry.confirmed = true;
-      this.#settle(entry);
-    });
-  }
-
-  #settle(entry: Entry): void {
-    const { batchId, state } = entry.report;
-    // These are kept like a `running` report, to be sent again if the origin asks.
-    if (state === "detached") {
-      return this.#context.effects.emit({ type: "detached_confirmed", batchId });
-    }
-    if (state === "provisional") {
-      return this.#context.effects.emit({ type: "report_confirmed", batchId });
-    }
-    this.#delete(entry);
-    if (state === "running") return;
-    this.#context.records.keep({ type: "report_settled", batchId });
-    this.#context.effects.emit({ type: "report_confirmed", batchId });
-  }
-
-  #wake(entry: Entry): void {
-    entry.attempt = 0;
-    this.#schedule(entry, this.#context.random.next() * WAKE_SPREAD_MS);
-  }
-
-  #schedule(entry: Entry, delayMs: number): void {
-    entry.token = ++this.#lastToken;
-    const { batchId } = entry.report;
-    const timer = { type: "report_retry", batchId, token: entry.token } as const;
-    entry.cancelTimer?.();
-    entry.cancelTimer = this.#context.effects.setTimer(delayMs, timer);
-  }
-
-  /** Returns whether the report was sent as a datagram. */
-  #tryDatagram(entry: Entry): boolean {
-    const { peers, effects, clock } = this.#context;
-    const { origin: { name }, nonce, report } = entry;
-    if (entry.sentMs !== undefined || report.report.length > PACKET_MAX_BYTES) return false;
-    // Datagrams have no congestion control: several reports at once are left to the link.
-    if (this.#entries.size > 1 || name === this.#self || peers.peer(name)?.unverified) return false;
-    const from = selfReference(peers);
-    const message = encodeGossip({ type: "report", from, nonce, report, datagram: true });
-    if (!effects.sendDatagram(name, message)) return false;
-    entry.sentMs = clock.nowMs();
-    this.#schedule(entry, DATAGRAM_TIMEOUT_MS);
-    return true;
-  }
-
-  #try(entry: Entry): void {
-    const context = this.#context;
-    const { pooledBy } = entry;
-    if (pooledBy === undefined && this.#tryDatagram(entry)) return;
-    entry.pooledBy = undefined;
-    const attempt = pooledBy === undefined ? entry.attempt++ : 0;
-    entry.sentMs ??= context.clock.nowMs();
-    if (entry.origin.name === this.#self) {
-      this.#schedule(entry, retryDelayMs(context, attempt));
-      return this.#settleOwn(entry);
-    }
-    const to = collectorOf(context.peers, entry.origin);
-    const exclude = new Set([to.name]);
-    const [relay = pooledBy] = attempt % 2 === 1 ? choosePeers(context, { count: 1, exclude }) : [];
-    const leastMs = isGone(context.peers.peer(to.name))
-      ? withJitter(GONE_RETRY_MS, context.random)
-      : 0;
-    this.#schedule(entry, Math.max(leastMs, retryDelayMs(context, attempt)));
-    const { token } = entry;
-    sendVia(context, {
-      to,
-      message: encodeGossip({
-        type: "report",
-        from: selfReference(context.peers),
-        nonce: entry.nonce,
-        report: entry.report,
-      }),
-      relay,
-      pooled: pooledBy !== undefined,
-      // In a long queue, retries would be added faster than they are sent.
-      key: `report ${entry.report.batchId} ${entry.report.state}`,
-      done: (ok) => {
-        if (ok || entry.token !== token) return;
-        const pauseMs = backoffMs({
-          attempt,
-          firstMs: FAILED_SEND_DELAY_MS,
-          maxMs: context.settings.retryMaxMs,
-          random: context.random,
-        });
-        this.#schedule(entry, Math.max(leastMs, pauseMs));
-      },
-    });
+    effects.persist({ type: "report_settled", batchId });
+    effects.emit({ type: "report_abandoned", batchId });
   }
 }

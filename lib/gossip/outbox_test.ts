@@ -95,9 +95,9 @@ Deno.test("a send that fails once its report was replaced is not followed by ano
   const [running] = node.holdSends();
   node.machine.report(id, DONE);
   node.takeSends();
-  node.machine.sent(running!.id, false);
-  node.fireLast("report_retry");
-  assertEquals(node.takeSends(), []);
+  const timers = node.timers().length;
+  node.sent(running!.id, false);
+  assertEquals(node.timers().length, timers);
 });
 
 Deno.test("a running report that was confirmed is not sent again, and makes room for the result", () => {
@@ -116,41 +116,51 @@ Deno.test("a running report that was confirmed is not sent again, and makes room
   assertEquals(node.machine.status().reports, 0);
 });
 
-Deno.test("a running report that asks for the origin's clock is sent soon, and timed", () => {
-  const { node, id } = make();
-  node.machine.report(id, { state: "running" });
-  assertEquals(node.takeSends(), []);
-  node.nowMs += 7;
-  node.machine.report(id, { state: "running", asksClock: true });
-  node.fireLast("report_retry");
-  assertEquals(node.takeSends({ type: "report" }).length, 1);
-  node.takeEvents();
+Deno.test("the origin's clock is asked for at once, and only the answer with the nonce counts", () => {
+  const { node } = make();
+  node.datagrams = [];
+  const answers: unknown[] = [];
+  node.machine.askClock(batchOf("a"), 10_000, (answered) => answers.push(answered));
+  assertObjectMatch(node.datagrams[0]!, { to: "a", message: { report: { state: "running" } } });
   node.nowMs += 40;
-  const originMs = 1_000_000 + node.nowMs + 1_000;
-  node.confirm({ ...CONFIRM, state: "running", originMs });
-  node.confirm({ ...CONFIRM, state: "running", originMs });
-  assertEquals(node.takeEvents(), [
-    { type: "origin_clock", batchId: id, offsetMs: 1_020, marginMs: 20 },
-  ]);
+  node.receive({ ...CONFIRM, state: "running", nonce: NONCE, originMs: 1 });
+  node.confirm({ ...CONFIRM, state: "running", originMs: 5_000 });
+  assertEquals(answers, [{ response: 5_000, roundTripMs: 40 }]);
+  assertEquals([...node.running].filter(({ type }) => type === "request"), []);
+});
+
+Deno.test("the request for the clock is sent again, also through a relay, until its deadline", () => {
+  const { node } = make();
+  node.datagrams = [];
+  const answers: unknown[] = [];
+  node.machine.askClock(batchOf("a"), 10_000, (answered) => answers.push(answered));
+  const deadline = node.timers().find(({ type }) => type === "request")!;
+  node.fireLast("request");
+  node.fireLast("request");
+  const sends = node.takeSends().map(({ to, message }) => [to, message.type]);
+  assertEquals(sends, [["a", "report"], ["b", "relay"]]);
+  node.fire(deadline);
+  assertEquals(answers, [undefined]);
+  assertEquals([...node.running].filter(({ type }) => type === "request"), []);
 });
 
 Deno.test("a report is given up after a day, not a millisecond before", () => {
   const { node, id } = make();
   node.machine.report(id, DONE);
   node.takeEvents();
-  const expire = node.lastTimer("expire").timer;
+  const expire = () => node.fire(node.lastTimer("expire").timer);
   node.nowMs += 24 * 3_600_000 - 1;
-  node.machine.fire(expire);
+  expire();
   assertEquals(node.machine.status().reports, 1);
   node.nowMs += 1;
-  node.machine.fire(expire);
+  expire();
   assertEquals(node.machine.status().reports, 0);
 });
 
 Deno.test("a report has one timer, and none once it is confirmed", () => {
   const { node, id } = make();
   const running = () =>
-    node.timers().filter((timer) => timer.type === "report_retry" && !node.cancelled.has(timer));
+    node.timers().filter((timer) => timer.type === "report_retry" && node.running.has(timer));
   node.machine.report(id, { state: "running" });
   node.machine.report(id, DONE);
   node.takeSends({ ok: false });

@@ -5,24 +5,34 @@
  * this into as many parts as its fan-out, and sends the message to the first member of each, which is
  * then responsible for the rest of that part (El-Ansary, Alima, Brand and Haridi, "Efficient broadcast
  * in structured P2P networks", 2003). Nodes that see other members cut other parts, but no member is
- * in two of them. A part whose first member fails is left to the announcements (`announcements.ts`).
+ * in two of them. If the first member of a part does not acknowledge the message, the next one takes
+ * over; members that are missed all the same are left to `announcements.ts`.
  * @module
  */
 import type { BatchId } from "../batch/id.ts";
+import type { OutgoingMessage } from "../link/send_queue.ts";
 import type { GossipContext } from "./context.ts";
 import { idHash } from "./digests.ts";
 import { textHash } from "./hashes.ts";
-import type { OutgoingMessage } from "./sends.ts";
+import type { Coverage } from "./history.ts";
 import type { Peer } from "./types.ts";
 
+/** How a message has come along the tree. */
+export interface PushSource {
+  /** Name of the sender; that of this node if the push begins here. */
+  readonly from: string;
+  /** The `heads` of the message; empty if the push begins here. */
+  readonly heads: readonly number[];
+}
+
 /** A message to push. */
-export interface Push extends Pick<OutgoingMessage, "untilMs"> {
+export interface Push extends PushSource, Pick<OutgoingMessage, "untilMs"> {
   /** Of the batch that it is about. */
   readonly batchId: BatchId;
-  /** As the message had it that this node got; empty at the node that begins. */
-  readonly heads: readonly number[];
-  /** Names of members that have the message. */
-  readonly exclude: Iterable<string>;
+  /** Name of a member besides the sender that has the message. */
+  readonly origin?: string;
+  /** What `push` returned for an earlier copy of the message. */
+  readonly covered: Coverage | undefined;
   /** Encodes the message, with its `heads`; called at most once. */
   readonly encode: (heads: readonly number[]) => Uint8Array;
 }
@@ -33,51 +43,47 @@ interface Placed {
   readonly distance: number;
 }
 
-/** Pushes messages to the members that one node is responsible for. */
-export class PushTree {
-  readonly #context: Pick<GossipContext, "peers" | "sends" | "settings">;
-
-  /** Sends nothing until `push`. */
-  constructor(context: Pick<GossipContext, "peers" | "sends" | "settings">) {
-    this.#context = context;
+/**
+ * Sends a message to the first member of each part of this node's range, in parallel. If an ack is
+ * overdue, the next member of the part gets the message too, `gossipGroup` times at most. A further
+ * copy is pushed only to members that this node was not responsible for before.
+ */
+export function push(
+  context: Pick<GossipContext, "peers" | "transport" | "settings">,
+  { batchId, from, heads, origin, covered, encode, ...deadline }: Push,
+): Coverage {
+  const { peers, transport, settings: { gossipGroup } } = context;
+  const seed = idHash(batchId);
+  const self = textHash(peers.self.name, seed);
+  const reach = Math.min(RING - 1, ...heads.map((head) => distance(self, head)));
+  // If this node is to take over from the member that sent the first copy, only an ack was lost.
+  if (covered && (reach <= covered.reach || heads.includes(covered.sender))) return covered;
+  const coverage = { reach, sender: textHash(from, seed) };
+  const within: Placed[] = [];
+  for (const peer of peers.peers()) {
+    if (peer.state !== "alive" || !peer.runsGossipcheck) continue;
+    const away = distance(self, textHash(peer.name, seed));
+    if (away >= reach || away < (covered?.reach ?? 0)) continue;
+    if (peer.name !== from && peer.name !== origin) within.push({ peer, distance: away });
   }
-
-  /**
-   * Sends a message to the first member of each part, in parallel. If a send fails, the next member of
-   * the part takes its place, `gossipGroup` times at most.
-   */
-  push({ batchId, heads, exclude, encode, ...outgoing }: Push): void {
-    const { peers, sends, settings: { gossipGroup } } = this.#context;
-    const seed = idHash(batchId);
-    const self = textHash(peers.self.name, seed);
-    const reach = Math.min(RING - 1, ...heads.map((head) => distance(self, head)));
-    const members = this.#membersWithin(reach, { seed, self, exclude: new Set(exclude) });
-    if (members.length === 0) return;
-    const starts = partStarts(members, gossipGroup);
-    const ends = [...starts.map((start) => members[start]!.distance), reach];
-    const message = encode(ends.map((each) => (self + 1 + each) % RING));
-    let spares = gossipGroup;
-    const send = (index: number, end: number): void => {
-      const { peer: { name, address } } = members[index]!;
-      const next = () => index + 1 < end && spares-- > 0 && send(index + 1, end);
-      sends.send({ ...outgoing, to: { name, address }, message, done: (ok) => ok || next() });
+  if (within.length === 0) return coverage;
+  const members = nearestFirst(within);
+  const starts = partStarts(members, gossipGroup);
+  const ends = [...starts.map((start) => members[start]!.distance), reach];
+  const message = encode(ends.map((each) => (self + 1 + each) % RING));
+  let spares = gossipGroup;
+  const send = (index: number, end: number): void => {
+    const outgoing = { ...deadline, to: members[index]!.peer, message };
+    if (index + 1 === end) return void transport.send(outgoing);
+    let isReplaced = false;
+    const replace = (): void => {
+      if (!isReplaced && spares-- > 0) send(index + 1, end);
+      isReplaced = true;
     };
-    starts.forEach((start, part) => send(start, starts[part + 1] ?? members.length));
-  }
-
-  /** The alive members that run gossipcheck and are less than `reach` away, the nearest first. */
-  #membersWithin(
-    reach: number,
-    { seed, self, exclude }: { seed: number; self: number; exclude: ReadonlySet<string> },
-  ): Placed[] {
-    const members: Placed[] = [];
-    for (const peer of this.#context.peers.peers()) {
-      if (peer.state !== "alive" || !peer.runsGossipcheck) continue;
-      const away = distance(self, textHash(peer.name, seed));
-      if (away < reach && !exclude.has(peer.name)) members.push({ peer, distance: away });
-    }
-    return nearestFirst(members);
-  }
+    transport.send({ ...outgoing, overdue: replace, done: (ok) => ok || replace() });
+  };
+  starts.forEach((start, part) => send(start, starts[part + 1] ?? members.length));
+  return coverage;
 }
 
 /** Numbers are sorted ten times as fast as objects by a function, which delays a push to thousands. */

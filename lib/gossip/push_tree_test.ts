@@ -1,11 +1,13 @@
 import { assert, assertEquals, assertLess } from "@std/assert";
 import { testId } from "../../tests/support/batches.ts";
 import { peerOf } from "../../tests/support/gossip_recorder.ts";
+import { SeededRandom } from "../../tests/support/world_time.ts";
 import { textHash } from "./hashes.ts";
-import { PushTree } from "./push_tree.ts";
-import { Sends } from "./sends.ts";
+import type { OutgoingMessage } from "../link/send_queue.ts";
+import type { Coverage } from "./history.ts";
+import { push } from "./push_tree.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "./settings.ts";
-import type { Peer, SendRequest } from "./types.ts";
+import type { Peer } from "./types.ts";
 
 /** A message under way: its `heads` are its bytes. */
 interface Hop {
@@ -22,27 +24,35 @@ function pushFrom(
     readonly gossipGroup: number;
     readonly heads?: readonly number[];
     readonly number?: number;
+    readonly from?: string;
+    readonly covered?: Coverage | undefined;
   },
 ) {
-  const { peers, gossipGroup, heads = [], number = 1 } = options;
-  const requests: SendRequest[] = [];
+  const { peers, gossipGroup, heads = [], number = 1, from = self, covered } = options;
+  const requests: OutgoingMessage[] = [];
   const settings = { ...DEFAULT_GOSSIP_SETTINGS, gossipGroup };
-  const effects = {
-    send: (request: SendRequest) => void requests.push(request),
-    ...{ setTimer: () => () => {}, sendDatagram: () => false, persist() {}, emit() {} },
+  const transport = {
+    send: (outgoing: OutgoingMessage) => requests.push(outgoing) > 0,
+    sendDatagram: () => false,
+    timeoutMs: () => 100,
+    roundTripMs: 0,
+    pending: 0,
+    busy: false,
   };
-  const sends = new Sends({ settings, effects, clock: { nowMs: () => 0 } });
   const others = peers.filter(({ name }) => name !== self);
   const view = { self: peerOf(self), peers: () => others, peer: () => undefined };
   let sent: readonly number[] = [];
-  new PushTree({ settings, sends, peers: view }).push({
-    ...{ batchId: testId(number), heads, exclude: [] },
+  const coverage = push({ settings, transport, peers: view }, {
+    batchId: testId(number),
+    from,
+    heads,
+    covered,
     encode: (heads) => {
       sent = heads;
       return new Uint8Array(1);
     },
   });
-  return { requests, sends, heads: sent };
+  return { requests, coverage, heads: sent };
 }
 
 /** How often each member gets a message of `n0`, and the most hops that it takes. */
@@ -122,16 +132,51 @@ Deno.test("a member that only some nodes know costs the others nothing", () => {
   }
 });
 
-Deno.test("if the first member of a part fails, the next one is responsible for the rest", () => {
+Deno.test("if the first member of a part is overdue or fails, the next one is responsible for the rest", () => {
   const peers = membersOf(30);
-  const { requests, sends, heads } = pushFrom("n0", { peers, gossipGroup: 3 });
+  const { requests, heads } = pushFrom("n0", { peers, gossipGroup: 3 });
   const [failed] = requests;
-  sends.sent(failed!.id, false);
+  failed!.overdue!();
+  failed!.done!(false);
   const next = requests[3]!;
   const part = spreadFrom(next.to.name, { peers, heads });
   // A third of the members, without the failed one.
   assertEquals([requests.length, part.size], [4, 8]);
   assert(!part.has(failed!.to.name));
+});
+
+Deno.test("a member that takes over a part pushes nothing if its first member has pushed to it", () => {
+  const tree = { peers: membersOf(100), gossipGroup: 3 };
+  const { requests, heads } = pushFrom("n0", tree);
+  requests[0]!.overdue!();
+  const [first, spare] = [requests[0]!.to.name, requests[3]!.to.name];
+  const ofFirst = pushFrom(first, { ...tree, from: "n0", heads });
+  assertEquals(ofFirst.requests[0]!.to.name, spare);
+  const covered = pushFrom(spare, { ...tree, from: first, heads: ofFirst.heads }).coverage;
+  assertEquals(pushFrom(spare, { ...tree, from: "n0", heads, covered }).requests, []);
+});
+
+Deno.test("every member gets a message although acks are overdue, members are dead, and copies race", () => {
+  const peers = membersOf(100);
+  for (let seed = 1; seed <= 30; seed++) {
+    const random = new SeededRandom(seed);
+    const dead = `n${seed}`;
+    const covered = new Map<string, Coverage>();
+    const waiting = [{ to: "n0", from: "n0", heads: [] as readonly number[] }];
+    let copies = 0;
+    while (waiting.length > 0) {
+      const { to, ...source } = waiting.splice(random.next() * waiting.length, 1)[0]!;
+      const pushed = pushFrom(to, { peers, gossipGroup: 4, ...source, covered: covered.get(to) });
+      covered.set(to, pushed.coverage);
+      // `overdue` adds to the requests.
+      for (const { to: { name }, overdue } of pushed.requests) {
+        if (name === dead || (copies++ % 5 === 0 && pushed.requests.length < 6)) overdue?.();
+        if (name !== dead) waiting.push({ to: name, from: to, heads: pushed.heads });
+      }
+    }
+    assertEquals(covered.size, 99, `seed ${seed}`);
+    assertLess(copies, 300, `seed ${seed}`);
+  }
 });
 
 /** The members that get a message through `name`, itself included. */

@@ -11,16 +11,16 @@
  */
 import { equals } from "@std/bytes";
 import type { Batch } from "../batch/batch.ts";
-import type { BatchId } from "../batch/id.ts";
 import { BoundedMap } from "../bounded_map.ts";
 import { REFUSAL_REASON_MAX_BYTES } from "../limits.ts";
 import { truncateUtf8 } from "../utf8.ts";
+import { Delivery } from "../link/delivery.ts";
 import { encodeGossip } from "./codec.ts";
 import {
+  deliveryRuntime,
   dropUnexpected,
   type GossipContext,
   isGone,
-  retryDelayMs,
   selfReference,
 } from "./context.ts";
 import type { History } from "./history.ts";
@@ -43,64 +43,46 @@ const MAX_ATTEMPTS = 6;
 /** MessagePack's header of a text of up to 64 KiB takes at most two bytes more than that of "". */
 const TEXT_HEADER_BYTES = 2;
 
-/** Options of `Refusals`. */
-export interface RefusalsOptions {
-  readonly context: GossipContext;
-  /** The batches that this node issued are among them. */
-  readonly history: History;
-  /** The results that this node collects as an origin. */
-  readonly results: Results;
-}
-
 /** A refusal that is not delivered yet. */
-interface Entry {
-  readonly batchId: BatchId;
+interface Undelivered {
   /** The name of the origin. */
   readonly origin: string;
-  readonly message: Uint8Array;
-  /** Attempts so far. */
-  attempt: number;
-  /** Of the retry timer; 0 before the first. */
-  token: number;
+  /** Whether an attempt has failed. */
+  retrying: boolean;
 }
 
 /** The refusals that a node sends, and those that it receives as an origin. */
 export class Refusals {
-  readonly #options: RefusalsOptions;
+  readonly #context: GossipContext;
+  readonly #history: History;
+  readonly #results: Results;
   /** By batch and origin: until when the refusal is not sent again. */
   readonly #sentUntilMs = new BoundedMap<string, number>({ max: MAX_REMEMBERED });
-  /** By `keyOf`. */
-  readonly #undelivered = new Map<string, Entry>();
-  #lastToken = 0;
+  /** By batch and origin. */
+  readonly #undelivered = new Map<string, Undelivered>();
 
-  /** Has sent nothing. */
-  constructor(options: RefusalsOptions) {
-    this.#options = options;
+  constructor(context: GossipContext, history: History, results: Results) {
+    this.#context = context;
+    this.#history = history;
+    this.#results = results;
   }
 
   /**
-   * Tells the origin that this node refuses its batch, if the batch is for this node. `copyBytes`:
-   * the size of the copy that is refused.
+   * Sends the origin why this node refuses its batch, if the batch is for this node. `copyBytes`: the
+   * size of the copy that is refused.
    */
-  send(batch: Batch, options: { readonly reason: string; readonly copyBytes: number }): void {
-    const { peers, clock } = this.#options.context;
+  send(batch: Batch, reason: string, copyBytes: number): void {
+    const { peers, clock } = this.#context;
     const origin = batch.origin.name;
     if (!peers.peer(origin)?.runsGossipcheck || origin === peers.self.name) return;
     if (!this.#hasRoom(origin) || !matchesTarget(batch.target, peers.self)) return;
-    const entry = { batchId: batch.id, origin, attempt: 0, token: 0 };
+    const key = `${batch.id} ${origin}`;
     const nowMs = clock.nowMs();
-    if (nowMs < (this.#sentUntilMs.get(keyOf(entry)) ?? -Infinity)) return;
-    const message = this.#encode(batch, options);
+    if (this.#undelivered.has(key) || nowMs < (this.#sentUntilMs.get(key) ?? -Infinity)) return;
+    const message = this.#encode(batch, reason, copyBytes);
     if (message === undefined) return;
-    this.#sentUntilMs.set(keyOf(entry), nowMs + AGAIN_AFTER_MS);
-    this.#try({ ...entry, message });
-  }
-
-  /** Handles a timer. */
-  fire(timer: { readonly token: number }): void {
-    for (const entry of this.#undelivered.values()) {
-      if (entry.token === timer.token) return this.#try(entry);
-    }
+    this.#sentUntilMs.set(key, nowMs + AGAIN_AFTER_MS);
+    this.#deliver(key, origin, message);
   }
 
   /**
@@ -108,14 +90,14 @@ export class Refusals {
    * has reported on it is not changed; its report replaces a refusal.
    */
   take({ from, batchId, signature, reason }: RefusalMessage): void {
-    const { context, history, results } = this.#options;
-    const batch = history.whole(batchId)?.batch;
+    const results = this.#results;
+    const batch = this.#history.whole(batchId)?.batch;
     const collected = results.get(batchId);
     const before = collected?.members.get(from.name);
     const isOwn = batch !== undefined && equals(batch.signature, signature);
     if (collected === undefined || before === undefined || !isOwn) {
       const detail = `a refusal of batch ${batchId}, which this node did not send to the member`;
-      return dropUnexpected(context, { from: from.name, detail });
+      return dropUnexpected(this.#context, from.name, detail);
     }
     if (before.state !== "pending" && before.state !== "unreached") return;
     results.set(collected, { node: from.name, progress: { state: "refused", reason } });
@@ -124,9 +106,10 @@ export class Refusals {
   /** The message; undefined if even without a reason it is longer than the copy. */
   #encode(
     { id, signature }: Batch,
-    { reason, copyBytes }: { readonly reason: string; readonly copyBytes: number },
+    reason: string,
+    copyBytes: number,
   ): Uint8Array | undefined {
-    const from = selfReference(this.#options.context.peers);
+    const from = selfReference(this.#context.peers);
     const refusal = { type: "refusal", from, batchId: id, signature } as const;
     const leftBytes = copyBytes - encodeGossip({ ...refusal, reason: "" }).length;
     const maxBytes = Math.min(leftBytes - TEXT_HEADER_BYTES, REFUSAL_REASON_MAX_BYTES);
@@ -134,35 +117,31 @@ export class Refusals {
     return encodeGossip({ ...refusal, reason: truncateUtf8(reason, maxBytes).text });
   }
 
-  #try(entry: Entry): void {
-    const { peers, sends } = this.#options.context;
-    const origin = peers.peer(entry.origin);
-    entry.attempt++;
-    this.#undelivered.set(keyOf(entry), entry);
-    const done = (ok: boolean): void => {
-      // Another copy may have replaced an entry whose id is no longer remembered.
-      if (this.#undelivered.get(keyOf(entry)) !== entry) return;
-      if (ok) this.#undelivered.delete(keyOf(entry));
-      else this.#retry(entry);
+  #deliver(key: string, origin: string, message: Uint8Array): void {
+    const { peers, transport, settings } = this.#context;
+    const entry = { origin, retrying: false };
+    this.#undelivered.set(key, entry);
+    const send = (attempt: number, failed: () => void): void => {
+      const done = (ok: boolean): void => {
+        if (!ok && attempt + 1 < MAX_ATTEMPTS && this.#mayRetry(entry)) return failed();
+        this.#undelivered.delete(key);
+        // Another copy is then answered again.
+        if (!ok) this.#sentUntilMs.delete(key);
+      };
+      const to = peers.peer(origin);
+      if (to === undefined || isGone(to) || !transport.send({ to, message, done })) done(false);
     };
-    if (origin === undefined || isGone(origin)) return done(false);
-    const to = { name: origin.name, address: origin.address };
-    if (!sends.send({ to, message: entry.message, done })) done(false);
+    const plan = {
+      send,
+      failedDelayMs: settings.confirmTimeoutMs,
+      maxDelayMs: settings.retryMaxMs,
+    };
+    new Delivery(plan, deliveryRuntime(this.#context, "refusal_retry")).send();
   }
 
-  #retry(entry: Entry): void {
-    const { context } = this.#options;
-    const retrying = [...this.#undelivered.values()].filter(({ token }) => token !== 0).length;
-    if (entry.attempt >= MAX_ATTEMPTS || (entry.token === 0 && retrying >= MAX_RETRYING)) {
-      // If another copy comes, it is answered again.
-      this.#sentUntilMs.delete(keyOf(entry));
-      this.#undelivered.delete(keyOf(entry));
-      return;
-    }
-    entry.token = ++this.#lastToken;
-    const { batchId, token } = entry;
-    const delayMs = retryDelayMs(context, entry.attempt - 1);
-    context.effects.setTimer(delayMs, { type: "refusal_retry", batchId, token });
+  #mayRetry(entry: Undelivered): boolean {
+    const retrying = [...this.#undelivered.values()].filter((each) => each.retrying);
+    return entry.retrying ||= retrying.length < MAX_RETRYING;
   }
 
   #hasRoom(origin: string): boolean {
@@ -170,8 +149,4 @@ export class Refusals {
     const toOrigin = [...this.#undelivered.values()].filter((entry) => entry.origin === origin);
     return toOrigin.length < MAX_UNDELIVERED_PER_ORIGIN;
   }
-}
-
-function keyOf({ batchId, origin }: Pick<Entry, "batchId" | "origin">): string {
-  return `${batchId} ${origin}`;
 }

@@ -113,7 +113,7 @@ Deno.test("a refusal that was not delivered is sent again a few times, with back
   node.receive(pushOf(batchOf("a"), "c"));
   assertEquals(told(node), ["a why"]);
   node.receive(pushOf(batchOf("a"), "c"));
-  for (const timer of node.timers()) if (timer.type === "refusal_retry") node.machine.fire(timer);
+  for (const timer of node.timers()) if (timer.type === "refusal_retry") node.fire(timer);
   assertEquals(told(node), [], "delivered, and every timer is stale");
 });
 

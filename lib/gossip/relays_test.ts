@@ -29,8 +29,9 @@ function pooledOf(messages: readonly Uint8Array[], to = "origin"): GossipMessage
 }
 
 /** A node of a large cluster that has just sent its report on a batch of `n0` for the first time. */
-function reporter() {
+function reporter({ datagrams }: Partial<Pick<GossipRecorder, "datagrams">> = {}) {
   const node = new GossipRecorder({ peers: MANY });
+  node.datagrams = datagrams;
   const batch = batchOf("n0");
   node.receive(pushOf(batch, "n1"));
   node.takeSends();
@@ -55,7 +56,7 @@ Deno.test("a relay sends what comes for a member within a moment in one message"
   assertEquals(sent?.message, { type: "relayed", from, pooled: true, messages });
   node.receive(pooledOf([Uint8Array.of(4)]));
   node.receive(pooledOf([Uint8Array.of(5)], "other"));
-  for (const timer of node.timers()) if (timer.type === "pool") node.machine.fire(timer);
+  for (const timer of node.timers()) if (timer.type === "pool") node.fire(timer);
   assertEquals(node.takeSends().map(({ to }) => to), ["origin", "other"]);
 });
 
@@ -98,6 +99,27 @@ Deno.test("in a large cluster a report goes through a relay first, and directly 
   const confirm = { type: "confirm", from: referenceOf("n0"), batchId: batch.id } as const;
   node.confirm({ ...confirm, node: "self", state: "done" });
   node.expectEvents("report_confirmed");
+});
+
+Deno.test("a pooled report and its confirmation are one datagram each for the member", () => {
+  const { node, batch } = reporter({ datagrams: [] });
+  const [{ to, message }] = node.datagrams! as [{ to: string; message: GossipMessage }];
+  assert(to !== "n0" && message.type === "relay" && message.pooled);
+  const relay = new GossipRecorder({ peers: ["n0", "member"] });
+  relay.datagrams = [];
+  const carried = [true, false].map((datagram) => (
+    { to: referenceOf("member"), message: Uint8Array.of(1), datagram }
+  ));
+  relay.receive({ type: "relay", from: referenceOf("n0"), pooled: false, carried });
+  assertEquals([relay.datagrams.length, relay.takeSends().length], [1, 1]);
+  // Without a confirmation it is pooled once more, over the link.
+  assertEquals([node.takeSends(), node.lastTimer("report_retry").delayMs], [[], 300]);
+  node.fireLast("report_retry");
+  const [again] = node.takeSends();
+  assert(again?.message.type === "relay" && again.message.pooled);
+  const confirm = { type: "confirm", from: referenceOf("n0"), batchId: batch.id } as const;
+  node.confirm({ ...confirm, node: "self", state: "done" });
+  assertEquals(node.machine.status().reports, 0);
 });
 
 Deno.test("a report whose relay does not answer goes to the origin at once", () => {

@@ -26,7 +26,7 @@ Deno.test("reports: running waits a little, done goes at once and ends it", () =
   const [report] = node.takeSends({ type: "report" });
   assert(report?.to === "a" && report.message.type === "report");
   assertEquals(report.message.report, { batchId: id, node: "self", ...DONE });
-  node.machine.fire(early);
+  node.fire(early);
   node.machine.report(id, DONE);
   node.machine.report(id, { state: "running" });
   assertEquals(node.takeSends(), []);
@@ -67,7 +67,7 @@ Deno.test("reports: straight and through others by turns, ever more slowly, unti
   node.expectEvents("report_confirmed");
   node.takeSends();
   node.timers().filter(({ type }) => type === "report_retry").forEach((timer) => {
-    node.machine.fire(timer);
+    node.fire(timer);
   });
   assertEquals(node.takeSends(), []);
 });

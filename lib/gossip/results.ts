@@ -33,32 +33,26 @@ export interface CollectedBatch extends RestoredCollection {
   readonly unsaved: Map<string, { readonly progress: DoneProgress; saving: boolean }>;
 }
 
-/** What a `Results` is made of. */
-export interface ResultsOptions {
-  /** What the parts of the machine share. */
-
-  readonly context: GossipContext;
-  /**
-   * Called after each change of a batch's progress, so that the next stage can start; `node` is the
-   * member if only one has changed.
-   */
-  readonly changed: (collected: CollectedBatch, node?: string) => void;
-}
+/** Called after each change of a batch's progress; `node` is the member if only one has changed. */
+export type ResultsListener = (collected: CollectedBatch, node?: string) => void;
 
 /** The results of all batches that this node issued. */
 export class Results {
   readonly #context: GossipContext;
-  readonly #changed: ResultsOptions["changed"];
+  readonly #listeners: ResultsListener[] = [];
   readonly #all = new Map<BatchId, CollectedBatch>();
   /** The batches with members that are pending or running. */
   readonly #open = new Set<CollectedBatch>();
   #bytes = 0;
   #forgotten = 0;
 
-  /** Holds nothing yet. */
-  constructor(options: ResultsOptions) {
-    this.#context = options.context;
-    this.#changed = options.changed;
+  constructor(context: GossipContext) {
+    this.#context = context;
+  }
+
+  /** Subscribes to the changes of progress. */
+  onChange(listener: ResultsListener): void {
+    this.#listeners.push(listener);
   }
 
   /** How many batches' results were evicted since the start. */
@@ -71,7 +65,7 @@ export class Results {
     return this.#all.size;
   }
 
-  /** Whether so many batches of the last minute are unsettled that no new one should be issued. */
+  /** Whether too many batches of the last minute are unsettled to issue another. */
   get busy(): boolean {
     const { maxUnsettled } = this.#context.settings;
     if (this.#open.size < maxUnsettled) return false;
@@ -173,7 +167,7 @@ export class Results {
   #saveLate({ batchId, node, state, passed, report }: NodeReport, saved: () => void): void {
     if (state !== "done") return saved();
     const progress = { state, passed, report };
-    this.#context.records.keep({ type: "progress", batchId, node, progress }, (failure) => {
+    this.#context.effects.persist({ type: "progress", batchId, node, progress }, (failure) => {
       if (failure === undefined) saved();
     });
   }
@@ -183,7 +177,7 @@ export class Results {
     collected: CollectedBatch,
     change: { readonly node: string; readonly progress: MemberProgress },
   ): void {
-    this.#context.records.keep({ type: "progress", batchId: collected.batchId, ...change });
+    this.#context.effects.persist({ type: "progress", batchId: collected.batchId, ...change });
     this.#change(collected, change);
   }
 
@@ -198,7 +192,7 @@ export class Results {
     unsaved.saving = true;
     const { batchId } = collected;
     const { progress } = unsaved;
-    this.#context.records.keep({ type: "progress", batchId, node, progress }, (failure) => {
+    this.#context.effects.persist({ type: "progress", batchId, node, progress }, (failure) => {
       unsaved.saving = false;
       if (failure !== undefined) {
         // A crash of this node would lose it until the member sends it again.
@@ -226,7 +220,7 @@ export class Results {
   #goOn(collected: CollectedBatch, node?: string): void {
     const changes = ++collected.changes;
     this.#makeRoom(collected);
-    this.#changed(collected, node);
+    for (const listener of this.#listeners) listener(collected, node);
     // The next stage may have changed more progress; then that change emits the event.
     if (collected.unsettled === 0 && collected.changes === changes) {
       this.#context.effects.emit({ type: "batch_settled", batchId: collected.batchId });
@@ -246,7 +240,7 @@ export class Results {
     if (nodes.length === 0) return;
     for (const node of nodes) {
       const change = { type: "progress", batchId, node, progress } as const;
-      this.#context.records.keep(change);
+      this.#context.effects.persist(change);
       this.#apply(collected, change);
       this.#context.effects.emit(change);
     }
@@ -324,8 +318,8 @@ export class Results {
   }
 
   /**
-   * Whether a member that is not waited for is, now that it is alive: one that was unreached, and if
-   * the batch is not held also a new one. The members of a held batch are fixed at issue.
+   * Whether to start waiting for a member that became alive: for one that was unreached and, if the
+   * batch is not held, for a new one. The members of a held batch are fixed at issue.
    */
   #mayCome({ held }: CollectedBatch, before: MemberProgress | undefined): boolean {
     if (before?.state === "unreached") return true;

@@ -87,7 +87,7 @@ Deno.test("an earlier timer of the roll-out does nothing once a later one is set
   const stale = node.lastTimer("start_retry").timer;
   node.fireLast("start_retry");
   node.takeSends();
-  node.machine.fire(stale);
+  node.fire(stale);
   assertEquals(started(node), []);
 });
 

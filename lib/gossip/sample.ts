@@ -3,8 +3,31 @@
  * @module
  */
 import type { Random } from "../runtime.ts";
+import type { Peer, PeerView } from "./types.ts";
 
-/** `count` of the items in random order; all of them where there are fewer. */
+/**
+ * Random alive members that run gossipcheck, without the excluded ones. At least half of them are
+ * verified if there are enough, so that a message gets through however many members are invented.
+ */
+export function choosePeers(
+  { peers, random }: { readonly peers: PeerView; readonly random: Random },
+  count: number,
+  exclude?: ReadonlySet<string>,
+): Peer[] {
+  const fit: Peer[] = [];
+  const unverified: Peer[] = [];
+  for (const peer of peers.peers()) {
+    if (peer.state === "alive" && peer.runsGossipcheck && !exclude?.has(peer.name)) {
+      (peer.unverified ? unverified : fit).push(peer);
+    }
+  }
+  if (unverified.length === 0) return draw(fit, { count, random });
+  const verified = draw([...fit], { count: Math.ceil(count / 2), random });
+  const others = [...fit.filter((peer) => !verified.includes(peer)), ...unverified];
+  return [...verified, ...draw(others, { count: count - verified.length, random })];
+}
+
+/** `count` of the items in random order; all of them if there are fewer. */
 export function sample<T>(
   items: Iterable<T>,
   options: { readonly count: number; readonly random: Random },
@@ -12,7 +35,7 @@ export function sample<T>(
   return draw([...items], options);
 }
 
-/** As `sample` (Fisher and Yates), and the pool itself becomes the sample: each push draws one. */
+/** As `sample` (Fisher and Yates), in place: the pool becomes the sample. */
 export function draw<T>(
   pool: T[],
   options: { readonly count: number; readonly random: Random },

@@ -10,7 +10,6 @@ import type { BatchId } from "../batch/id.ts";
 import type { Order } from "../batch/order.ts";
 import type { MemberProgress, Rollout, RolloutOptions } from "../batch/progress.ts";
 import type { Target } from "../batch/target.ts";
-import type { ClockOffset } from "../clock_offset.ts";
 import type { DropReason } from "../errors.ts";
 import type { Facts } from "../facts.ts";
 import type { NodeState } from "../wire/messages.ts";
@@ -27,6 +26,8 @@ export interface Peer extends NodeReference {
   readonly facts?: Facts;
   /** Its release; absent if it publishes none, as 0.1.0 does. */
   readonly version?: string;
+  /** The highest version of the protocol between nodes that it reads; it is sent nothing newer. */
+  readonly protocol?: number;
   /** Its current session, which link messages are addressed to; absent if it publishes none. */
   readonly session?: string;
   /** Present if only this transport reaches it. */
@@ -47,15 +48,12 @@ export interface PeerView {
   peer(name: string): Peer | undefined;
 }
 
-/** One message to send. */
-export interface SendRequest {
-  /** Handed back by `sent`; unique for this machine. */
-  readonly id: number;
-  readonly to: NodeReference;
-  /** The encoded message. Shared by all sends of a fan-out, so not to be changed. */
-  readonly message: Uint8Array;
-  /** The send counts as failed after this. */
-  readonly timeoutMs: number;
+/** The time by which batches age; a suspend of the machine does not stop it. */
+export interface AgeClock {
+  /** Milliseconds since an arbitrary start. */
+  nowMs(): number;
+  /** How long a message that is handled now may have waited to be read. */
+  waitedMs(): number;
 }
 
 /** Why a node refuses a batch. */
@@ -63,8 +61,8 @@ export interface Refusal {
   /** One line, for the operator of this node. */
   readonly reason: string;
   /**
-   * The same for the origin, without names of files. Absent if the origin is not told: the batch is
-   * not what it issued, or the node soon says more in another way.
+   * The same for the origin, without names of files. Absent if no refusal is sent: the batch is
+   * not what the origin issued, or the origin soon sees this node leave.
    */
   readonly toOrigin?: string;
 }
@@ -88,11 +86,7 @@ export interface Submission {
  * report is encoded, at most `REPORT_BODY_MAX_BYTES` long.
  */
 export type LocalReport =
-  | {
-    readonly state: "running";
-    /** Whether it is sent without a wait for `done`, and `origin_clock` follows. Default false. */
-    readonly asksClock?: boolean;
-  }
+  | { readonly state: "running" }
   | {
     readonly state: "detached";
     /** How long this node may be away from now on. */
@@ -107,27 +101,15 @@ export type LocalReport =
 /** The effects that the machine asks for. None of them throws. */
 export interface GossipEffects {
   /**
-   * Sends one message. Owes, later and never from inside this call, exactly one
-   * `sent(request.id, ok)`: whether the peer has acknowledged it. The machine bounds how many sends
-   * are under way.
+   * Calls back once after `delayMs`, never from inside this call, unless the returned function is
+   * called before.
    */
-  send(request: SendRequest): void;
+  setTimer(purpose: TimerPurpose, delayMs: number, callback: () => void): () => void;
   /**
-   * Sends a message to a member in one packet, which may be lost: nobody acknowledges it. Returns false,
-   * and sends nothing, if it does not fit, the member is not alive, or only TCP reaches it.
+   * Writes a record to the journal. Calls `done` once, never from inside this call and in the order of
+   * the calls: with why the record is not durable, or `undefined` if it is.
    */
-  sendDatagram(to: string, message: Uint8Array): boolean;
-  /**
-   * Calls `fire(timer)` once, `delayMs` from now and never from inside this call. The returned function
-   * cancels the timer.
-   */
-  setTimer(delayMs: number, timer: GossipTimer): () => void;
-  /**
-   * Writes a record to the journal. If `token` is given, owes, later and never from inside this
-   * call, exactly one `persisted(token, failure)`: why the record is not durable, or `undefined` if it
-   * is. Answers come in the order of the calls.
-   */
-  persist(record: DurableRecord, token: number | undefined): void;
+  persist(record: DurableRecord, done?: (failure: string | undefined) => void): void;
   /** Passes an event to the application, which may call back: the machine's state is settled. */
   emit(event: GossipEvent): void;
 }
@@ -161,21 +143,20 @@ export type DurableRecord =
   };
 
 /**
- * A timer as plain data. `advertise`: a round of anti-entropy. `expire`: looks for what has expired.
- * `report_retry`: a report was not confirmed. `start_retry`: members did not answer `start`.
- * `refusal_retry`: a refusal was not delivered. `announce`: ids are to be announced. `pool`: pooled
- * messages are to be sent. A `generation` or `token` that is not the latest makes it stale: it then
- * changes nothing.
+ * What a timer is for, by which a test finds it. `advertise`: a round of anti-entropy. `expire`: looks
+ * for what has expired. `announce`, `stragglers`: see `announcements.ts`. `pool`: sends pooled messages.
+ * The others deliver a message again.
  */
-export type GossipTimer =
-  | { readonly type: "advertise" | "expire"; readonly generation: number }
-  | { readonly type: "announce"; readonly token: number }
-  | { readonly type: "pool"; readonly key: string; readonly token: number }
-  | {
-    readonly type: "report_retry" | "start_retry" | "refusal_retry";
-    readonly batchId: BatchId;
-    readonly token: number;
-  };
+export type TimerPurpose =
+  | "advertise"
+  | "expire"
+  | "announce"
+  | "stragglers"
+  | "pool"
+  | "request"
+  | "report_retry"
+  | "start_retry"
+  | "refusal_retry";
 
 /** At the origin: the members whose reports a batch waits for. */
 export interface Collection {
@@ -231,11 +212,6 @@ export interface BatchEnded {
     | "detached_confirmed";
   readonly batchId: BatchId;
 }
-/** The origin has answered a report that asked for its clock. */
-export interface OriginClock extends ClockOffset {
-  readonly type: "origin_clock";
-  readonly batchId: BatchId;
-}
 /**
  * A batch was refused: `admit` gave a reason, or its origin sends too many. It is neither run nor
  * forwarded nor remembered; if it comes again it is judged again.
@@ -283,7 +259,6 @@ export type GossipEvent =
   | BatchNotStored
   | BatchReleased
   | BatchEnded
-  | OriginClock
   | BatchRefused
   | ProgressChanged
   | RolloutStopped

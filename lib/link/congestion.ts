@@ -1,8 +1,9 @@
 /**
- * Congestion control of the packets to one member: round-trip time estimate and retransmission
- * timeout (TCP's, RFC 6298), and the window of packets in flight.
+ * Congestion control of the packets to one member: the window of packets in flight, and the back-off
+ * of the retransmission timeout.
  * @module
  */
+import { RoundTrip, TIMEOUT_MAX_MS } from "./round_trip.ts";
 
 /** Window at first. */
 const WINDOW_FIRST = 16;
@@ -10,12 +11,6 @@ const WINDOW_FIRST = 16;
 const WINDOW_MIN = 4;
 /** Largest window: a packet takes about 2.3 kB of Linux's default receive buffer of 208 KiB, so half of it. */
 const WINDOW_MAX = 48;
-/** Retransmission timeout before the first round-trip time was measured. */
-const TIMEOUT_FIRST_MS = 250;
-/** Smallest retransmission timeout. */
-const TIMEOUT_MIN_MS = 60;
-/** Largest retransmission timeout, back-off included. */
-const TIMEOUT_MAX_MS = 2_000;
 /** The back-off multiplies the timeout by this at each loss without an ack, up to `BACKOFF_MAX`. */
 const BACKOFF_STEP = 1.3;
 const BACKOFF_MAX = 4;
@@ -23,13 +18,17 @@ const BACKOFF_MAX = 4;
 /** Round-trip time, retransmission timeout and window of one member. */
 export class CongestionControl {
   #window = WINDOW_FIRST;
-  /** `SRTT` of RFC 6298. */
-  #smoothedMs: number | undefined;
-  /** `RTTVAR` of RFC 6298. */
-  #variationMs = 0;
   #backoff = 1;
   /** Packets acknowledged since the last loss. */
   #acknowledged = 0;
+
+  /** The estimate for this member. */
+  readonly roundTrip: RoundTrip;
+
+  /** `all`: the estimate for all members together. */
+  constructor(all?: RoundTrip) {
+    this.roundTrip = new RoundTrip(all);
+  }
 
   /** Maximum number of packets in flight. */
   get window(): number {
@@ -38,28 +37,16 @@ export class CongestionControl {
 
   /** A packet that is not acknowledged after this time counts as lost. */
   get timeoutMs(): number {
-    const estimateMs = this.#smoothedMs === undefined
-      ? TIMEOUT_FIRST_MS
-      : this.#smoothedMs + 4 * this.#variationMs;
-    return Math.min(TIMEOUT_MAX_MS, Math.max(TIMEOUT_MIN_MS, estimateMs) * this.#backoff);
+    return Math.min(TIMEOUT_MAX_MS, this.roundTrip.timeoutMs * this.#backoff);
   }
 
-  /** Records a round-trip time, of a packet that was not retransmitted (Karn's algorithm). */
-  sampleRtt(measuredMs: number): void {
-    // The machine may have been suspended meanwhile.
-    const ms = Math.min(measuredMs, TIMEOUT_MAX_MS);
-    if (this.#smoothedMs === undefined) {
-      this.#smoothedMs = ms;
-      this.#variationMs = ms / 2;
-      return;
-    }
-    this.#variationMs += (Math.abs(this.#smoothedMs - ms) - this.#variationMs) / 4;
-    this.#smoothedMs += (ms - this.#smoothedMs) / 8;
-  }
-
-  /** Packets were acknowledged: ends the back-off, and widens the window by half their number. */
+  /**
+   * Packets were acknowledged: widens the window by half their number, and ends the back-off if the
+   * member has been measured. If its round trip is longer than the first timeout, it could never be
+   * measured without the back-off (Karn's algorithm).
+   */
   acknowledged(packets: number): void {
-    this.#backoff = 1;
+    if (this.roundTrip.smoothedMs !== undefined) this.#backoff = 1;
     this.#acknowledged += packets;
     this.#window = Math.min(WINDOW_MAX, this.#window + packets / 2);
   }
@@ -70,7 +57,7 @@ export class CongestionControl {
    */
   lost(packets: number): void {
     if (packets === 0) return;
-    if (this.#acknowledged === 0) {
+    if (this.#acknowledged === 0 || this.roundTrip.smoothedMs === undefined) {
       this.#backoff = Math.min(BACKOFF_MAX, this.#backoff * BACKOFF_STEP);
     }
     if (packets > this.#acknowledged) this.#window = Math.max(WINDOW_MIN, this.#window / 2);

@@ -4,7 +4,6 @@
  * @module
  */
 import { BoundedMap } from "../bounded_map.ts";
-import { ASSEMBLIES_MAX_BYTES_PER_SENDER } from "../limits.ts";
 import type { Clock } from "../runtime.ts";
 import { CongestionControl } from "./congestion.ts";
 import {
@@ -15,15 +14,12 @@ import {
   fragmentCount,
 } from "./fragments.ts";
 import { type LinkHeader, linkHeaderBytes } from "./header.ts";
+import { RoundTrip } from "./round_trip.ts";
 
 /** A message fails if nothing more of it is acknowledged within this time. */
 const NEXT_ACK_TIMEOUT_MS = 15_000;
 /** A message fails if it is not complete after this time. */
 const MESSAGE_TIMEOUT_MS = 300_000;
-/** Bytes of messages in progress to one member; half of what a receiver reserves for one sender. */
-const ACTIVE_MAX_BYTES: number = ASSEMBLIES_MAX_BYTES_PER_SENDER / 2;
-/** A message up to this size does not wait for larger ones to end. */
-const SMALL_BYTES = 64 * 1024;
 /** Members without a message in progress whose round-trip time is remembered. */
 const MAX_REMEMBERED = 1_000;
 
@@ -89,12 +85,8 @@ interface Receiver {
   readonly congestion: CongestionControl;
   /** Messages in progress, by sequence number; the least recently served is first. */
   readonly transfers: Map<number, Transfer>;
-  /** Messages not started, oldest first. */
-  readonly waiting: FragmentedMessage[];
   /** Packets in flight. */
   inFlight: number;
-  /** Bytes of the messages in progress. */
-  activeBytes: number;
   /** Of the latest timer; 0 for none. */
   token: number;
   cancelTimer?: () => void;
@@ -109,26 +101,40 @@ export class FragmentSender {
   readonly #remembered = new BoundedMap<string, CongestionControl>({ max: MAX_REMEMBERED });
   #lastToken = 0;
 
-  /** Nothing is in progress. */
+  /** The round trip of all members together. */
+  readonly roundTrip: RoundTrip = new RoundTrip();
+
   constructor(options: { readonly clock: Clock; readonly effects: FragmentSenderEffects }) {
     this.#clock = options.clock;
     this.#effects = options.effects;
   }
 
-  /** Sends a message as soon as there is room for it. */
+  /** The retransmission timeout of a member. */
+  timeoutMs(to: string): number {
+    return this.#congestionOf(to).timeoutMs;
+  }
+
+  /** Starts to send a message. The send queue bounds how many are in progress, and their bytes. */
   send(request: FragmentedMessage): void {
-    const { to } = request;
-    const receiver: Receiver = this.#receivers.get(to) ?? {
-      name: to,
-      congestion: this.#remembered.get(to) ?? new CongestionControl(),
-      transfers: new Map(),
-      waiting: [],
-      ...{ inFlight: 0, activeBytes: 0, token: 0 },
-    };
+    const { to, header, message, roomBytes } = request;
+    const receiver: Receiver = this.#receivers.get(to) ??
+      { name: to, congestion: this.#congestionOf(to), transfers: new Map(), inFlight: 0, token: 0 };
     this.#receivers.set(to, receiver);
-    receiver.waiting.push(request);
+    const fragmentBytes = fragmentBytesFor(roomBytes - linkHeaderBytes(header.from));
+    const count = fragmentCount(message.length, fragmentBytes);
+    receiver.transfers.set(header.sequence, {
+      request,
+      fragmentBytes,
+      count,
+      acknowledged: new Uint8Array(count),
+      inFlight: new Map(),
+      lost: [],
+      startedMs: this.#clock.nowMs(),
+      next: 0,
+      lastAckMs: undefined,
+    });
     this.#sendMore(receiver);
-    if (receiver.token === 0) this.#setTimer(receiver);
+    if (receiver.token === 0) this.#setTimer(receiver, receiver.congestion.timeoutMs);
   }
 
   /** Processes an ack. One of a message that is not in progress changes nothing. */
@@ -153,7 +159,7 @@ export class FragmentSender {
       transfer.acknowledged[index] = 1;
       count++;
     }
-    if (lastSentMs !== undefined) receiver.congestion.sampleRtt(nowMs - lastSentMs);
+    if (lastSentMs !== undefined) receiver.congestion.roundTrip.sample(nowMs - lastSentMs);
     if (count > 0) {
       receiver.congestion.acknowledged(count);
       transfer.lastAckMs = nowMs;
@@ -174,7 +180,8 @@ export class FragmentSender {
     for (const transfer of receiver.transfers.values()) {
       if (this.#hasFailed(transfer, nowMs)) failed.push(transfer);
       for (const [index, { sentMs }] of transfer.inFlight) {
-        if (nowMs - sentMs < timeoutMs) continue;
+        // Timers have a resolution of a millisecond.
+        if (nowMs - sentMs <= timeoutMs - 1) continue;
         transfer.inFlight.delete(index);
         transfer.lost.push(index);
         lost++;
@@ -183,14 +190,14 @@ export class FragmentSender {
     receiver.inFlight -= lost;
     receiver.congestion.lost(lost);
     for (const transfer of failed) this.#end(receiver, transfer);
-    const ids = failed.map(({ request }) => request.id);
-    // If the receiver does not answer, the messages that wait would fail as well.
-    if (failed.some(({ lastAckMs }) => lastAckMs === undefined)) {
-      ids.push(...receiver.waiting.splice(0).map(({ id }) => id));
-    }
     this.#sendMore(receiver);
-    this.#setTimer(receiver);
-    for (const id of ids) this.#effects.done(id, false);
+    this.#setTimer(receiver, receiver.congestion.timeoutMs / 2);
+    for (const { request } of failed) this.#effects.done(request.id, false);
+  }
+
+  #congestionOf(name: string): CongestionControl {
+    return this.#receivers.get(name)?.congestion ?? this.#remembered.get(name) ??
+      new CongestionControl(this.roundTrip);
   }
 
   #hasFailed(transfer: Transfer, nowMs: number): boolean {
@@ -204,35 +211,7 @@ export class FragmentSender {
 
   #end(receiver: Receiver, transfer: Transfer): void {
     receiver.inFlight -= transfer.inFlight.size;
-    receiver.activeBytes -= transfer.request.message.length;
     receiver.transfers.delete(transfer.request.header.sequence);
-  }
-
-  /** Starts the messages that there is room for. A small one overtakes a large one that waits. */
-  #start(receiver: Receiver): void {
-    const nowMs = this.#clock.nowMs();
-    for (const request of receiver.waiting.splice(0)) {
-      const { header, message, roomBytes } = request;
-      const hasRoom = receiver.activeBytes + message.length <= ACTIVE_MAX_BYTES;
-      if (receiver.transfers.size > 0 && message.length > SMALL_BYTES && !hasRoom) {
-        receiver.waiting.push(request);
-        continue;
-      }
-      const fragmentBytes = fragmentBytesFor(roomBytes - linkHeaderBytes(header.from));
-      const count = fragmentCount(message.length, fragmentBytes);
-      receiver.activeBytes += message.length;
-      receiver.transfers.set(header.sequence, {
-        request,
-        fragmentBytes,
-        count,
-        acknowledged: new Uint8Array(count),
-        inFlight: new Map(),
-        lost: [],
-        startedMs: nowMs,
-        next: 0,
-        lastAckMs: undefined,
-      });
-    }
     if (receiver.transfers.size > 0) return;
     receiver.cancelTimer?.();
     this.#receivers.delete(receiver.name);
@@ -241,12 +220,11 @@ export class FragmentSender {
 
   /** Fills the window, with one fragment of each message in turn (round robin). */
   #sendMore(receiver: Receiver): void {
-    this.#start(receiver);
     for (const [sequence, transfer] of receiver.transfers) {
       if (receiver.inFlight >= receiver.congestion.window) return;
       const next = nextFragment(transfer);
       if (next === undefined) continue;
-      this.#sendFragment(receiver, { transfer, ...next });
+      this.#sendFragment(receiver, transfer, next);
       // Moves the transfer to the end of the map, where this loop visits it again.
       receiver.transfers.delete(sequence);
       receiver.transfers.set(sequence, transfer);
@@ -255,13 +233,9 @@ export class FragmentSender {
 
   #sendFragment(
     receiver: Receiver,
-    fragment: {
-      readonly transfer: Transfer;
-      readonly index: number;
-      readonly retransmitted: boolean;
-    },
+    transfer: Transfer,
+    { index, retransmitted }: { readonly index: number; readonly retransmitted: boolean },
   ): void {
-    const { transfer, index, retransmitted } = fragment;
     const { request: { to, header, message }, fragmentBytes, count } = transfer;
     receiver.inFlight++;
     transfer.inFlight.set(index, { sentMs: this.#clock.nowMs(), retransmitted });
@@ -279,12 +253,12 @@ export class FragmentSender {
     });
   }
 
-  #setTimer(receiver: Receiver): void {
+  #setTimer(receiver: Receiver, delayMs: number): void {
     if (receiver.transfers.size === 0) return;
     receiver.token = ++this.#lastToken;
-    const { congestion, name, token } = receiver;
+    const { name, token } = receiver;
     const timer = { type: "retransmit", to: name, token } as const;
-    receiver.cancelTimer = this.#effects.setTimer(congestion.timeoutMs / 2, timer);
+    receiver.cancelTimer = this.#effects.setTimer(delayMs, timer);
   }
 }
 

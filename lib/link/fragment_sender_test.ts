@@ -8,7 +8,6 @@ const ROOM_BYTES = 1_050;
 const ROOM = { roomBytes: ROOM_BYTES, firstAckTimeoutMs: 5_000 };
 /** Content of a packet that has a name of one byte. */
 const FRAGMENT_BYTES = fragmentBytesFor(ROOM_BYTES - linkHeaderBytes("a"));
-const MIB = 1024 * 1024;
 
 /** A packet as it was sent. */
 interface Packet {
@@ -113,9 +112,9 @@ Deno.test("a packet that is not acknowledged is retransmitted with back-off, for
   bench.send(100);
   bench.pass(60_000);
   const times = bench.packets.map(({ atMs }) => atMs);
-  assertEquals(times.slice(0, 3), [0, 250, 575]);
+  assertEquals(times.slice(0, 3), [0, 100, 230]);
   // Each timer is half a timeout.
-  [250, 325, 422, 549, 714, 928].forEach((timeoutMs, index) => {
+  [100, 130, 168, 219, 285, 371].forEach((timeoutMs, index) => {
     const elapsedMs = times[index + 1]! - times[index]!;
     assertEquals(elapsedMs >= timeoutMs && elapsedMs < 1.6 * timeoutMs, true, `${times}`);
   });
@@ -125,14 +124,14 @@ Deno.test("a packet that is not acknowledged is retransmitted with back-off, for
   assertEquals(bench.schedule.pending, 0, "no timer is left");
 });
 
-Deno.test("the timer of a message runs at half the timeout", () => {
+Deno.test("the first timer of a message fires after the timeout", () => {
   const bench = new Bench();
   bench.current = false;
   bench.send(100);
-  bench.pass(124);
+  bench.pass(99);
   assertEquals(bench.done, []);
   bench.pass(1);
-  assertEquals(bench.done, [[1, false, 125]], "its receiver has another session by now");
+  assertEquals(bench.done, [[1, false, 100]], "its receiver has another session by now");
 });
 
 Deno.test("once a fragment was acknowledged, a message has 15 seconds for the next", () => {
@@ -186,25 +185,7 @@ Deno.test("the timeouts are exact: 5 s to the first ack, 15 s to the next, 300 s
   const loss = new Bench({ timersRun: false });
   loss.send(100);
   const sentBy = (atMs: number) => (loss.fireAt(atMs), loss.packets.length);
-  assertEquals([249, 250].map(sentBy), [1, 2], "the retransmission timeout");
-});
-
-Deno.test("if a receiver has never answered, the messages that wait fail with the first", () => {
-  const bench = new Bench();
-  const ids = [bench.send(8 * MIB), bench.send(MIB), bench.send(2 * MIB)];
-  bench.pass(6_500);
-  assertEquals(bench.done.map(([id, ok]) => [id, ok]), ids.map((id) => [id, false]));
-});
-
-Deno.test("if a receiver has answered before, the messages that wait are tried on their own", () => {
-  const bench = new Bench();
-  const ids = [bench.send(8 * MIB), bench.send(MIB)];
-  bench.ack(1, [0]);
-  bench.pass(16_500);
-  assertEquals(bench.done.map(([id]) => id), [ids[0]]);
-  bench.sequences();
-  bench.pass(3_000);
-  assertEquals(bench.sequences(), new Set([ids[1]!]));
+  assertEquals([99, 100].map(sentBy), [1, 2], "the retransmission timeout");
 });
 
 Deno.test("a window of packets is in flight; each ack makes room", () => {
@@ -269,29 +250,6 @@ Deno.test("messages take turns, a fragment each", () => {
   assertEquals(bench.sent().slice(0, 6), ["1:40", "2:0", "3:0", "1:41", "2:1", "3:1"]);
 });
 
-Deno.test("large messages wait beyond 8 MiB in progress, small ones do not", () => {
-  const bench = new Bench();
-  bench.send(8 * MIB - 65_537);
-  const fits = bench.send(65_537);
-  const waits = bench.send(65_537);
-  const small = bench.send(65_536);
-  bench.ack(1, range(0, 16));
-  assertEquals(bench.sequences(), new Set([1, fits, small]));
-  bench.ack(small);
-  assertEquals(bench.sequences().has(waits), false);
-  bench.ack(fits);
-  assertEquals(bench.sequences().has(waits), true);
-});
-
-Deno.test("a message larger than the limit starts if nothing else is in progress", () => {
-  const bench = new Bench();
-  const [large, next] = [bench.send(9 * MIB), bench.send(MIB)];
-  bench.ack(large, range(0, 16));
-  assertEquals(bench.sequences(), new Set([large]));
-  bench.ack(large);
-  assertEquals(bench.sequences(), new Set([next]));
-});
-
 Deno.test("an ack is requested by the last fragment, the last of the window and each retransmission", () => {
   const bench = new Bench();
   bench.send(20 * FRAGMENT_BYTES);
@@ -319,7 +277,7 @@ Deno.test("a late ack of a fragment that counted as lost prevents its retransmis
   const bench = new Bench();
   bench.send(40 * FRAGMENT_BYTES);
   bench.sent();
-  bench.pass(250);
+  bench.pass(100);
   // All 16 were lost: the window is halved, and the others wait for their retransmission.
   assertEquals(bench.sent(), range(0, 8).map((index) => `1:${index}`));
   bench.ack(1, range(0, 15));
@@ -332,12 +290,12 @@ Deno.test("a late ack of a fragment that counted as lost prevents its retransmis
 Deno.test("a retransmitted packet gives no round-trip time (Karn's algorithm)", () => {
   const bench = new Bench();
   bench.send(2 * FRAGMENT_BYTES);
-  bench.pass(250);
+  bench.pass(100);
   bench.pass(10);
   bench.sent();
   bench.ack(1, [0]);
-  // Not 60 ms, as a sample of 10 ms would give: the timeout is the first one's without back-off.
-  bench.pass(200);
+  // Not 60 ms, as a sample of 10 ms would give: the timeout is the first one, with back-off.
+  bench.pass(110);
   assertEquals(bench.sent(), []);
 });
 
@@ -380,10 +338,9 @@ Deno.test("each receiver has its own window and its own timeouts", () => {
 Deno.test("a stale timer changes nothing", () => {
   const bench = new Bench();
   bench.send(100);
-  bench.pass(249);
+  bench.pass(99);
   bench.sender.fire({ type: "retransmit", to: "b", token: 99 });
   bench.sender.fire({ type: "retransmit", to: "c", token: 1 });
-  bench.sender.fire({ type: "retransmit", to: "b", token: 1 });
   assertEquals(bench.schedule.pending, 1);
   assertEquals(bench.sent().length, 1);
   bench.pass(1);

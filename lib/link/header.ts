@@ -38,17 +38,20 @@ export type LinkKind =
   | "notice"
   | "datagram";
 
-/** The numbers are wire format: add, never change. */
-const KINDS: Readonly<Record<LinkKind, number>> = {
-  message: 1,
-  message_ack: 2,
-  fragment: 3,
-  fragment_ack: 4,
-  notice: 5,
-  datagram: 6,
+/**
+ * The number of each kind on the wire, and the version of the protocol between nodes that brought it.
+ * Add, never change; a new kind needs a new version.
+ */
+export const LINK_KINDS: Readonly<Record<LinkKind, { number: number; since: number }>> = {
+  message: { number: 1, since: 3 },
+  message_ack: { number: 2, since: 3 },
+  fragment: { number: 3, since: 3 },
+  fragment_ack: { number: 4, since: 3 },
+  notice: { number: 5, since: 3 },
+  datagram: { number: 6, since: 3 },
 };
 const KIND_BY_NUMBER = new Map(
-  Object.entries(KINDS).map(([kind, number]) => [number, kind as LinkKind]),
+  Object.entries(LINK_KINDS).map(([kind, { number }]) => [number, kind as LinkKind]),
 );
 
 /** One run of a daemon process: 16 hexadecimal digits, drawn at random when it starts. */
@@ -94,7 +97,8 @@ export function withLinkHeader(header: LinkHeader, body: Uint8Array): Uint8Array
   const bytes = new Uint8Array(FIXED_BYTES + name.length + body.length);
   // Not `fromHex` or a `DataView`: each would allocate a buffer outside of the heap.
   bytes.setFromHex(
-    hexOf(LINK_VERSION, 1) + hexOf(KINDS[header.kind], 1) + header.toSession + header.fromSession +
+    hexOf(LINK_VERSION, 1) + hexOf(LINK_KINDS[header.kind].number, 1) + header.toSession +
+      header.fromSession +
       hexOf(header.sequence, SEQUENCE_BYTES) + hexOf(name.length, 1),
   );
   bytes.set(name, FIXED_BYTES);

@@ -21,7 +21,7 @@ import {
   withLinkHeader,
 } from "./header.ts";
 import { Reassembly } from "./reassembly.ts";
-import { type Refusal, Sessions } from "./sessions.ts";
+import { type Rejection, Sessions } from "./sessions.ts";
 import type { LinkEffects, LinkPeers, LinkTimer, SendRequest, StreamEnd } from "./types.ts";
 
 /** Connect timeout if packets can be tried instead; TCP sends three SYNs in this time. */
@@ -30,7 +30,7 @@ const CONNECT_TIMEOUT_MS = 3_500;
  * A message up to this size is sent in packets if the receiver is alive: a packet and its ack take a
  * tenth of the processor time of a connection. All its fragments fit in the first window.
  */
-const PACKETS_FIRST_MAX_BYTES = 8 * 1024;
+export const PACKETS_FIRST_MAX_BYTES: number = 8 * 1024;
 /** A small message of which nothing is acknowledged in this time is sent on a stream. */
 const PACKETS_FIRST_TIMEOUT_MS = 1_000;
 /** A message that can only be sent in packets fails if nothing of it is acknowledged in this time. */
@@ -74,7 +74,6 @@ export class Link {
   /** Messages in packets that are sent on a stream if that fails, by id. */
   readonly #packetsFirst = new Map<number, Outgoing>();
 
-  /** Nothing is in progress. */
   constructor(options: LinkOptions) {
     const { effects, clock } = options;
     this.#options = options;
@@ -112,6 +111,16 @@ export class Link {
     return this.#reassembly.held;
   }
 
+  /** The smoothed round-trip time of all members; 0 before the first ack. */
+  get roundTripMs(): number {
+    return this.#fragmentSender.roundTrip.smoothedMs ?? 0;
+  }
+
+  /** The retransmission timeout of a member. */
+  timeoutMs(to: string): number {
+    return this.#fragmentSender.timeoutMs(to);
+  }
+
   /** Sends a message: a small one in packets, a large one on a stream, and by the other way if that fails. */
   send(request: SendRequest): void {
     const { to, id, message } = request;
@@ -120,7 +129,8 @@ export class Link {
     const peer = this.#options.peers.peer(to.name);
     const outgoing = { request, header, isSecondTry: false };
     if (peer?.degraded === "udp") return this.#sendFragments(outgoing, PACKETS_ONLY_TIMEOUT_MS);
-    const isReachable = peer?.state === "alive" && peer.degraded === undefined && !peer.unverified;
+    const isReachable = peer?.state === "alive" && peer.degraded === undefined &&
+      !request.streamFirst;
     if (!isReachable || message.length > PACKETS_FIRST_MAX_BYTES) return this.#openStream(outgoing);
     this.#packetsFirst.set(id, outgoing);
     this.#sendFragments(outgoing, PACKETS_FIRST_TIMEOUT_MS);
@@ -135,9 +145,9 @@ export class Link {
     const peer = peers.peer(to);
     if (peer?.state !== "alive" || peer.degraded === "tcp") return false;
     if (linkHeaderBytes(peers.self.name) + message.length > packetRoomBytes()) return false;
-    const header = this.#sessions.next(to);
+    const header = this.#sessions.next(to, "datagram");
     if (header === undefined) return false;
-    this.#effects.sendPacket(to, withLinkHeader({ ...header, kind: "datagram" }, message));
+    this.#effects.sendPacket(to, withLinkHeader(header, message));
     return true;
   }
 
@@ -188,11 +198,11 @@ export class Link {
     if (header.kind !== "message") {
       return this.#drop(header, "unexpected on a stream, expected message");
     }
-    const refusal = this.#sessions.check(header);
+    const rejection = this.#sessions.check(header);
     const ack = encodeLinkHeader(this.#sessions.ackHeader(header, "message_ack"));
     // A small message comes again on a stream if the ack of its packets was lost or late.
-    if (refusal?.duplicate && body.length <= PACKETS_FIRST_MAX_BYTES) return ack;
-    if (refusal !== undefined) return this.#drop(header, refusal);
+    if (rejection?.duplicate && body.length <= PACKETS_FIRST_MAX_BYTES) return ack;
+    if (rejection !== undefined) return this.#drop(header, rejection);
     this.#sessions.accept(header);
     this.#effects.deliver(body, header);
     return ack;
@@ -257,7 +267,11 @@ export class Link {
   ): void {
     const roomBytes = this.#options.packetRoomBytes();
     this.#fragmentSender.send({
-      ...{ id, to: to.name, message, roomBytes, firstAckTimeoutMs },
+      id,
+      to: to.name,
+      message,
+      roomBytes,
+      firstAckTimeoutMs,
       header: { ...header, kind: "fragment" },
     });
   }
@@ -276,34 +290,34 @@ export class Link {
   #receiveFragment(header: LinkHeader, body: Uint8Array): void {
     const fragment = this.#decode(header.from, () => decodeFragment(body));
     if (fragment === undefined) return;
-    const refusal = this.#sessions.check(header);
-    if (refusal === undefined) return this.#reassembly.receive(header, fragment);
+    const rejection = this.#sessions.check(header);
+    if (rejection === undefined) return this.#reassembly.receive(header, fragment);
     // The ack of the whole message was lost or is on its way.
-    if (refusal.duplicate) this.#sendFragmentAck(header, encodeFragmentAck("complete"));
-    else this.#drop(header, refusal);
+    if (rejection.duplicate) this.#sendFragmentAck(header, encodeFragmentAck("complete"));
+    else this.#drop(header, rejection);
   }
 
   #receiveDatagram(header: LinkHeader, body: Uint8Array): void {
-    const refusal = this.#sessions.check(header);
+    const rejection = this.#sessions.check(header);
     // A network may duplicate a packet.
-    if (refusal?.duplicate) return;
-    if (refusal !== undefined) return this.#drop(header, refusal);
+    if (rejection?.duplicate) return;
+    if (rejection !== undefined) return this.#drop(header, rejection);
     this.#sessions.accept(header);
     // A copy: the body is a view of the whole packet.
     this.#effects.deliver(body.slice(), header);
   }
 
   #receiveNotice(header: LinkHeader, body: Uint8Array): void {
-    const refusal = this.#sessions.checkSessions(header);
-    if (refusal !== undefined) this.#drop(header, refusal);
+    const rejection = this.#sessions.checkSessions(header);
+    if (rejection !== undefined) this.#drop(header, rejection);
     else this.#effects.deliver(body, header);
   }
 
   #receiveFragmentAck(header: LinkHeader, body: Uint8Array): void {
     const ack = this.#decode(header.from, () => decodeFragmentAck(body));
     if (ack === undefined) return;
-    const refusal = this.#sessions.checkReceiver(header);
-    if (refusal !== undefined) this.#drop(header, refusal);
+    const rejection = this.#sessions.checkReceiver(header);
+    if (rejection !== undefined) this.#drop(header, rejection);
     // The sender's session and the number must be those of a message in progress.
     else this.#fragmentSender.acknowledged(header, ack);
   }
@@ -335,10 +349,10 @@ export class Link {
     return this.#decode(from, () => decodeLinkHeader(payload));
   }
 
-  #drop(header: LinkHeader, refusal: Refusal | string): undefined {
-    const { reason, detail } = typeof refusal === "string"
-      ? { reason: "unexpected" as const, detail: refusal }
-      : refusal;
+  #drop(header: LinkHeader, rejection: Rejection | string): undefined {
+    const { reason, detail } = typeof rejection === "string"
+      ? { reason: "unexpected" as const, detail: rejection }
+      : rejection;
     this.#effects.drop(reason, { from: header.from, detail: `${header.kind}: ${detail}` });
   }
 

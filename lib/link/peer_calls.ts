@@ -18,7 +18,7 @@ export interface Method<Request, Response> {
 
 /**
  * Why a call has no response. `unsupported`: the member's release lacks the method. `unanswered`:
- * the member is unknown, or no valid response came in time; it may have handled the request.
+ * the member is unknown, its handler failed, or no valid response came in time; it may have handled the request.
  */
 export type CallFailure = "unsupported" | "unanswered";
 

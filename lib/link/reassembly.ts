@@ -76,7 +76,6 @@ export class Reassembly {
   #lastId = 0;
   #sweeping = false;
 
-  /** Nothing is in progress. */
   constructor(options: { readonly clock: Clock; readonly effects: ReassemblyEffects }) {
     this.#clock = options.clock;
     this.#effects = options.effects;

@@ -12,12 +12,20 @@ import { BoundedMap } from "../bounded_map.ts";
 import type { DropReason } from "../errors.ts";
 import { LINK_SESSIONS_MAX } from "../limits.ts";
 import type { Random } from "../runtime.ts";
-import { type LinkHeader, newSession, senderOf, SEQUENCE_MAX, type Session } from "./header.ts";
+import {
+  LINK_KINDS,
+  type LinkHeader,
+  type LinkKind,
+  newSession,
+  senderOf,
+  SEQUENCE_MAX,
+  type Session,
+} from "./header.ts";
 import { REPLAY_WINDOW, ReplayWindow } from "./replay_window.ts";
-import type { LinkPeers } from "./types.ts";
+import { type LinkPeers, reads } from "./types.ts";
 
 /** Why a message is refused. */
-export interface Refusal {
+export interface Rejection {
   /** The counter. */
   readonly reason: DropReason;
   /** For the log. */
@@ -51,7 +59,6 @@ export class Sessions {
   #floor = 0;
   #session: Session;
 
-  /** No message was sent or received. */
   constructor(options: SessionsOptions) {
     this.#options = options;
     this.#session = options.session;
@@ -63,14 +70,17 @@ export class Sessions {
     return this.#session;
   }
 
-  /** The header of the next message to a member; `undefined` if its session is not known. */
-  next(to: string): LinkHeader | undefined {
-    const toSession = this.#options.peers.peer(to)?.session;
+  /**
+   * The header of the next message to a member; `undefined` if its session is not known, or if it
+   * cannot read that kind.
+   */
+  next(to: string, kind: LinkKind = "message"): LinkHeader | undefined {
+    const toSession = this.#sessionOf(to, kind);
     if (toSession === undefined) return undefined;
     const sequence = Math.min((this.#sequences.get(to) ?? this.#floor) + 1, SEQUENCE_MAX);
     const evicted = this.#sequences.setAndEvict(to, sequence);
     if (evicted !== undefined) this.#floor = Math.max(this.#floor, evicted[1]);
-    return this.#header({ kind: "message", toSession, sequence });
+    return this.#header({ kind, toSession, sequence });
   }
 
   /** The header of an ack of a received message. */
@@ -79,9 +89,9 @@ export class Sessions {
     return this.#header({ kind, toSession, sequence });
   }
 
-  /** The header of a notice to a member; `undefined` if its session is not known. */
+  /** The header of a notice to a member; `undefined` as for `next`. */
   noticeHeader(to: string): LinkHeader | undefined {
-    const toSession = this.#options.peers.peer(to)?.session;
+    const toSession = this.#sessionOf(to, "notice");
     if (toSession === undefined) return undefined;
     return this.#header({ kind: "notice", toSession, sequence: 0 });
   }
@@ -93,14 +103,14 @@ export class Sessions {
   }
 
   /** Why something is refused by the receiver's session; `undefined` if that is this node's. */
-  checkReceiver({ toSession }: LinkHeader): Refusal | undefined {
+  checkReceiver({ toSession }: LinkHeader): Rejection | undefined {
     if (toSession === this.#session) return undefined;
     const detail = `receiver session ${toSession} is not this node's session ${this.#session}`;
     return { reason: "wrong_session", detail, duplicate: false };
   }
 
   /** Why something is refused by the sessions of both nodes; `undefined` if they are current. */
-  checkSessions(header: LinkHeader): Refusal | undefined {
+  checkSessions(header: LinkHeader): Rejection | undefined {
     const refusal = this.checkReceiver(header);
     if (refusal !== undefined) return refusal;
     const { from, fromSession } = header;
@@ -111,7 +121,7 @@ export class Sessions {
   }
 
   /** Why a message is refused; `undefined` if it is acceptable. Changes nothing. */
-  check(header: LinkHeader): Refusal | undefined {
+  check(header: LinkHeader): Rejection | undefined {
     const refusal = this.checkSessions(header);
     if (refusal !== undefined) return refusal;
     const { sequence } = header;
@@ -143,6 +153,11 @@ export class Sessions {
 
   get #maxSessions(): number {
     return this.#options.maxSessions ?? LINK_SESSIONS_MAX;
+  }
+
+  #sessionOf(name: string, kind: LinkKind): Session | undefined {
+    const peer = this.#options.peers.peer(name);
+    return reads(peer, LINK_KINDS[kind].since) ? peer?.session : undefined;
   }
 
   #header(

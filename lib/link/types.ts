@@ -4,6 +4,7 @@
  */
 import type { NodeReference } from "../address.ts";
 import type { DropReason } from "../errors.ts";
+import { NODE_PROTOCOL } from "../version.ts";
 import type { RetransmitTimer } from "./fragment_sender.ts";
 import type { LinkHeader, Session } from "./header.ts";
 import type { ReassemblyTimer } from "./reassembly.ts";
@@ -18,6 +19,13 @@ export interface LinkPeer {
   readonly degraded?: "udp" | "tcp";
   /** Whether nothing proves yet that it is at its address. */
   readonly unverified?: boolean;
+  /** The highest protocol version that it reads. Default: the lowest that this node reads. */
+  readonly protocol?: number;
+}
+
+/** Whether a member may be sent a kind of message that this protocol version brought. */
+export function reads(peer: Pick<LinkPeer, "protocol"> | undefined, version: number): boolean {
+  return version <= (peer?.protocol ?? NODE_PROTOCOL.min);
 }
 
 /** The membership, read at each use. */
@@ -38,6 +46,8 @@ export interface SendRequest {
   readonly message: Uint8Array;
   /** Deadline of the stream. */
   readonly timeoutMs: number;
+  /** Whether a small message is sent on a stream too, since UDP has just failed. Default false. */
+  readonly streamFirst?: boolean;
 }
 
 /** A stream to open, and what to write to it. */

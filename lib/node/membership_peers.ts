@@ -25,7 +25,7 @@ export interface Members {
 /** What a member publishes. */
 export type MemberMeta = Pick<
   Peer,
-  "runsGossipcheck" | "tags" | "facts" | "version" | "session" | "unsupported"
+  "runsGossipcheck" | "tags" | "facts" | "version" | "protocol" | "session" | "unsupported"
 >;
 
 /** Reads the membership on demand; each member's metadata is decoded once. */
@@ -37,7 +37,6 @@ export class MembershipPeers implements PeerView {
   /** Dissemination reads all members three times for each batch. */
   #others: { readonly of?: readonly Member[]; readonly peers: readonly Peer[] } = { peers: [] };
 
-  /** Reads the given membership. */
   constructor(members: Members) {
     this.#members = members;
   }
@@ -81,7 +80,8 @@ export class MembershipPeers implements PeerView {
   #addPeer(member: Member): Peer {
     const { name, address, state, degraded, incarnation } = member;
     const peer = Object.assign(new Verification(name, this.#members), {
-      ...{ address, state },
+      address,
+      state,
       ...this.meta(member),
       ...(degraded === undefined ? {} : { degraded }),
       ...(incarnation === 0 ? { unheard: true as const } : {}),
@@ -115,7 +115,14 @@ function memberMeta(bytes: Uint8Array): MemberMeta {
   if (unsupported !== undefined) return { runsGossipcheck: false, tags, unsupported, ...release };
   if (presence === undefined) return { runsGossipcheck, tags };
   const { session, facts } = presence;
-  return { runsGossipcheck, tags, session, ...release, ...(facts && { facts }) };
+  return {
+    runsGossipcheck,
+    tags,
+    session,
+    protocol: presence.protocol.max,
+    ...release,
+    ...(facts && { facts }),
+  };
 }
 
 /** Each of two nodes must read what the other one writes. */

@@ -9,6 +9,7 @@ import { IdentityError } from "../errors.ts";
 import type { Facts } from "../facts.ts";
 import type { Dissemination } from "../gossip/dissemination.ts";
 import { newSession, type Session } from "../link/header.ts";
+import type { PeerCalls } from "../link/peer_calls.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "../gossip/settings.ts";
 import type { GossipEvent, Refusal, RestoredState } from "../gossip/types.ts";
 import type { Address } from "../runtime.ts";
@@ -27,7 +28,7 @@ import { AddressWatch } from "./address_watch.ts";
 import { advertisesInterface } from "./advertised_address.ts";
 import type { NodeSockets } from "./bind.ts";
 import { Drops } from "./drops.ts";
-import { Gossip } from "./gossip.ts";
+import { DisseminationHost } from "./dissemination_host.ts";
 import { KeyChanges } from "./key_changes.ts";
 import { logMemberEvent } from "./member_log.ts";
 import { PeerFinder } from "./peer_finder.ts";
@@ -76,7 +77,7 @@ export interface NodeOptions {
 export class Node {
   readonly #options: NodeOptions;
   readonly #swimHost: SwimHost;
-  readonly #gossip: Gossip;
+  readonly #disseminationHost: DisseminationHost;
   readonly #streams: StreamServer;
   readonly #finder: PeerFinder;
   readonly #addressWatch: AddressWatch | undefined;
@@ -91,6 +92,8 @@ export class Node {
   readonly peers: MembershipPeers;
   /** Issues, follows and cancels batches. */
   readonly dissemination: Dissemination;
+  /** Request and response between this node and other members. */
+  readonly calls: PeerCalls;
   /** Counts input that was dropped. */
   readonly drops: Drops;
   /** Changes the keys of this node. */
@@ -115,16 +118,19 @@ export class Node {
       effects: this.#swimHost,
       clock,
       random,
-      notice: (to, maxBytes) => this.#gossip.notice(to, maxBytes),
+      notice: (to, maxBytes) => this.#disseminationHost.notice(to, maxBytes),
     });
     this.#formerNames = new FormerNames({
-      ...{ names: options.state.formerNames ?? [], membership: this.membership },
-      ...{ clock, timers },
+      names: options.state.formerNames ?? [],
+      membership: this.membership,
+      clock,
+      timers,
     });
     this.membership.restore(options.state.known?.former() ?? []);
     this.peers = new MembershipPeers(this.membership);
-    this.#gossip = this.#makeGossip(session);
-    this.dissemination = this.#gossip.dissemination;
+    this.#disseminationHost = this.#makeDisseminationHost(session);
+    this.dissemination = this.#disseminationHost.dissemination;
+    this.calls = this.#disseminationHost.calls;
     this.keys = new KeyChanges({
       keyring: envelope.options.keyring,
       file: settings.keyringFile,
@@ -142,7 +148,10 @@ export class Node {
       onMessage: (from, message) => this.#onStreamMessage(from, message),
     });
     this.#finder = new PeerFinder({
-      ...{ network, timers, random, log },
+      network,
+      timers,
+      random,
+      log,
       join: (addresses) => this.membership.join(addresses),
       forget: (addresses) => this.membership.forgetAddresses(addresses),
       seeks: (addresses) => this.membership.seeks(addresses),
@@ -156,7 +165,7 @@ export class Node {
    * `IdentityError` if this node's name is that of a live member elsewhere.
    */
   async run(): Promise<void> {
-    this.#gossip.awake();
+    this.#disseminationHost.awake();
     this.membership.start();
     this.dissemination.start();
     this.#rejoin();
@@ -174,7 +183,7 @@ export class Node {
     return other === undefined ? this.#finder.unreached() : [];
   }
 
-  /** Tells the other nodes new facts of this host. */
+  /** Publishes new facts of this host. */
   updateFacts(facts: Facts): void {
     this.#publish({ facts });
   }
@@ -192,7 +201,7 @@ export class Node {
     this.#addressWatch?.close();
     this.#swimHost.close();
     this.#formerNames.close();
-    this.#gossip.close();
+    this.#disseminationHost.close();
     this.#streams.close();
     this.#options.sockets.datagrams.close();
     this.drops.close();
@@ -228,7 +237,9 @@ export class Node {
       log.write("warn", "no_network", what);
     }
     return new AddressWatch({
-      ...{ network, timers, bound },
+      network,
+      timers,
+      bound,
       advertised: () => this.membership.self().address,
       changed: (address) => {
         log.write("warn", "address_changed", "this host has another address: publishing it", {
@@ -249,7 +260,7 @@ export class Node {
       envelope,
       machine: {
         fire: (timer) => {
-          this.#gossip.awake();
+          this.#disseminationHost.awake();
           this.membership.fire(timer);
         },
         receiveReply: (exchange, message) => this.membership.receiveReply(exchange, message),
@@ -259,11 +270,16 @@ export class Node {
     });
   }
 
-  #makeGossip(session: Session): Gossip {
+  #makeDisseminationHost(session: Session): DisseminationHost {
     const { runtime: { network, timers, clock, random }, envelope, settings, state } = this
       .#options;
-    return new Gossip({
-      ...{ network, timers, clock, random, envelope, session },
+    return new DisseminationHost({
+      network,
+      timers,
+      clock,
+      random,
+      envelope,
+      session,
       peers: this.peers,
       members: this.membership,
       drops: this.drops,
@@ -290,13 +306,12 @@ export class Node {
 
   #onStreamMessage(from: StreamSender, message: StreamMessage): Uint8Array | undefined {
     return message.type === "user"
-      ? this.#gossip.receiveUserMessage({ from, payload: message.payload, carrier: "stream" })
+      ? this.#disseminationHost.receiveStream(from, message.payload)
       : this.membership.receiveStream(from, message);
   }
 
   #onUserPacket({ from, payload }: SwimEvent & { type: "user_message" }): void {
-    if (isSerfMessage(payload)) return;
-    this.#gossip.receiveUserMessage({ from, payload, carrier: "packet" });
+    if (!isSerfMessage(payload)) this.#disseminationHost.transport.receivePacket(from, payload);
   }
 
   #onMemberEvent(event: SwimEvent): void {

@@ -4,6 +4,7 @@ import { assert, assertEquals, assertInstanceOf, assertStringIncludes } from "@s
 import { MemoryNetwork } from "../../tests/support/memory_network.ts";
 import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
 import { newSession } from "../link/header.ts";
+import { DEFAULT_GOSSIP_SETTINGS } from "../gossip/settings.ts";
 import type { Peer, PeerView } from "../gossip/types.ts";
 import {
   DECOMPRESSION_WINDOW_MS,
@@ -17,7 +18,7 @@ import { Envelope } from "../wire/envelope.ts";
 import { Keyring } from "../wire/keyring.ts";
 import type { StreamMessage } from "../wire/messages.ts";
 import { Drops } from "./drops.ts";
-import { GossipHost } from "./gossip_host.ts";
+import { DisseminationHost } from "./dissemination_host.ts";
 import { StreamServer } from "./stream_server.ts";
 import { SwimHost } from "./swim_host.ts";
 
@@ -43,7 +44,7 @@ function bench(options: { bufferBytes?: number; key?: Uint8Array; label?: string
     onMessage: (from, message) => {
       received.push(message);
       if (message.type === "user") {
-        return peer.host.receiveUserMessage({ from, payload: message.payload, carrier: "stream" });
+        return peer.host.receiveStream(from, message.payload);
       }
       return message.type === "ping" ? envelope.sealStream(ACK) : undefined;
     },
@@ -97,8 +98,13 @@ function gossipEnd(name: string, { envelope, network, time, drops }: GossipSetti
   const reachable: [string, boolean][] = [];
   const taken: [string, Uint8Array][] = [];
   const packets: [string, Uint8Array][] = [];
-  const host = new GossipHost({
-    ...{ network, timers: time, envelope, drops, random },
+  const host = new DisseminationHost({
+    network,
+    timers: time,
+    envelope,
+    drops,
+    random,
+    settings: { ...DEFAULT_GOSSIP_SETTINGS, sendTimeoutMs: 1_000 },
     clock: time,
     peers: peersOf(name),
     session: SESSIONS.get(name)!,
@@ -108,17 +114,14 @@ function gossipEnd(name: string, { envelope, network, time, drops }: GossipSetti
       streamWorked: (to) => void reachable.push([to, true]),
       streamFailed: (to) => void reachable.push([to, false]),
     },
-    machine: {
-      fire() {},
-      sent: (id, ok) => void sent.push([id, ok]),
-      ...{ persisted() {}, receiveNotice() {}, notice: () => undefined },
-      receive: (message, from) => void taken.push([from, message]),
-    },
     store: { keep() {} },
     onEvent: () => {},
     onSession: () => {},
   });
-  return { host, sent, reachable, taken, packets };
+  host.dissemination.receive = (message, from) => void taken.push([from!, message]);
+  const send = (id: number, to: NodeReference, message: Uint8Array) =>
+    host.transport.send({ to, message, done: (ok) => sent.push([id, ok]) });
+  return { host, send, sent, reachable, taken, packets };
 }
 
 function swimHost({ network, time, envelope }: Bench) {
@@ -180,9 +183,9 @@ Deno.test("an exchange that is refused, unanswered or late fails once, with a re
 
 Deno.test("a send is done when the peer has taken it and closed", async () => {
   const setting = bench();
-  const { host, sent, reachable } = gossipEnd("me", setting);
+  const { send, sent, reachable } = gossipEnd("me", setting);
   const message = new Uint8Array(10_000).fill(3);
-  host.send({ id: 1, to: PEER, message, timeoutMs: 1000 });
+  send(1, PEER, message);
   assertEquals(sent, []);
   await setting.time.pass(0);
   assertEquals([sent, reachable], [[[1, true]], [["peer", true]]]);
@@ -192,8 +195,8 @@ Deno.test("a send is done when the peer has taken it and closed", async () => {
 
 Deno.test("with a label the message has it and the reply has not", async () => {
   const setting = bench({ label: "blue" });
-  const { host, sent } = gossipEnd("me", setting);
-  host.send({ id: 1, to: PEER, message: new Uint8Array(10_000), timeoutMs: 1000 });
+  const { send, sent } = gossipEnd("me", setting);
+  send(1, PEER, new Uint8Array(10_000));
   await setting.time.pass(0);
   assertEquals([sent, setting.peer.taken.length, setting.reasons()], [[[1, true]], 1, {}]);
   await setting.close();
@@ -201,14 +204,14 @@ Deno.test("with a label the message has it and the reply has not", async () => {
 
 Deno.test("a peer that takes no bytes, or takes them and says nothing, fails its own send alone", async () => {
   const setting = bench();
-  const { host, sent, packets } = gossipEnd("me", setting);
+  const { send, sent, packets } = gossipEnd("me", setting);
   const deaf = {
     name: "deaf",
     address: setting.network.listenStreams({ ...AT, port: 7001 }).local,
   };
-  host.send({ id: 1, to: deaf, message: new Uint8Array(50_000), timeoutMs: 1000 });
-  host.send({ id: 2, to: deaf, message: new Uint8Array(10), timeoutMs: 1000 });
-  host.send({ id: 3, to: PEER, message: new Uint8Array(50_000), timeoutMs: 1000 });
+  send(1, deaf, new Uint8Array(50_000));
+  send(2, deaf, new Uint8Array(10));
+  send(3, PEER, new Uint8Array(50_000));
   await setting.time.pass(0);
   assertEquals(sent, [[3, true]]);
   await setting.time.pass(1000);
@@ -222,8 +225,8 @@ Deno.test("a peer that takes no bytes, or takes them and says nothing, fails its
 
 Deno.test("a message that was captured and comes again is not taken, not answered, and counted", async () => {
   const setting = bench();
-  const { host } = gossipEnd("me", setting);
-  host.send({ id: 1, to: PEER, message: new Uint8Array(10_000), timeoutMs: 1000 });
+  const { send } = gossipEnd("me", setting);
+  send(1, PEER, new Uint8Array(10_000));
   await setting.time.pass(0);
   const [captured] = setting.received;
   const again = await connect(setting.network);
@@ -238,7 +241,7 @@ Deno.test("after close nothing is called back", async () => {
   const swim = swimHost(setting);
   const gossip = gossipEnd("me", setting);
   swim.host.openExchange(EXCHANGE, setting.envelope.sealStream(PING), 500);
-  gossip.host.send({ id: 1, to: PEER, message: new Uint8Array(1), timeoutMs: 500 });
+  gossip.send(1, PEER, new Uint8Array(1));
   swim.host.close();
   gossip.host.close();
   swim.host.setTimer(1, { type: "probe", generation: 1 });

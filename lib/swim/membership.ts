@@ -29,6 +29,7 @@ import { Reaper } from "./reaper.ts";
 import { Streams } from "./streams.ts";
 import type { Exchange, FormerMember, Member, StreamSender, SwimTimer } from "./types.ts";
 import { SuspicionTimers } from "./suspicion_timers.ts";
+import { type Verified, Verifier } from "./verifier.ts";
 
 export type { MembershipOptions } from "./local_node.ts";
 
@@ -46,6 +47,7 @@ export class Membership {
   readonly #state: StateExchange;
   readonly #joiner: Joiner;
   readonly #streams: Streams;
+  readonly #verifier: Verifier;
   readonly #reaper: Reaper;
   readonly #leaver: Leaver;
   readonly #gossip: Gossip;
@@ -99,6 +101,7 @@ export class Membership {
       joiner: this.#joiner,
       names: this.#names,
     });
+    this.#verifier = new Verifier(node, this.#streams);
     this.#packets = new Packets({
       ...{ node, stateMessages: this.#stateMessages, suspicions: this.#suspicions },
       ...{ prober: this.#prober, indirectPings: this.#indirectPings, names: this.#names },
@@ -254,10 +257,10 @@ export class Membership {
     return record !== undefined && this.#node.introductions.has(record);
   }
 
-  /** Pings an unverified member, and calls back if its ack comes from its address. */
-  verify(name: string, verified: () => void): void {
+  /** Finds out whether a member is at its address (`verifier.ts`). Does nothing if it is unknown. */
+  verify(name: string, done: Verified): void {
     const record = this.#node.table.get(name);
-    if (record !== undefined) this.#node.verify(record, verified);
+    if (record !== undefined) this.#verifier.verify(record, done);
   }
 
   /** Handles a timer. Late and repeated timers are ignored if they are stale. */
@@ -272,6 +275,8 @@ export class Membership {
         return this.#indirectPings.deadline(timer.sequence);
       case "suspicion":
         return this.#suspicions.fire(timer);
+      case "verify":
+        return this.#verifier.timeout(timer.name);
       case "rejoin":
         return this.#joiner.retry(timer.generation);
       case "name_check":

@@ -22,6 +22,8 @@ export interface StreamPingContext {
   readonly timeoutMs: number;
   /** Sequence number of the probe that it belongs to; absent if it only tests TCP. */
   readonly sequence?: number;
+  /** Called with whether the ack has come, and has the random sequence number of the ping. */
+  readonly verified?: (ok: boolean) => void;
 }
 
 /** Options of `Streams`. */
@@ -43,7 +45,7 @@ export interface StreamsOptions {
 export class Streams {
   readonly #node: LocalNode;
   readonly #options: StreamsOptions;
-  readonly #pings = new Map<number, StreamPingContext>();
+  readonly #pings = new Map<number, StreamPingContext & { readonly sent: number }>();
   readonly #pushPulls = new Map<number, MemberRecord | undefined>();
 
   /** Begins without exchanges. */
@@ -62,8 +64,9 @@ export class Streams {
     const { options } = this.#node;
     const { name, address } = context.record.member;
     const exchange = this.#node.exchange("ping", address);
-    this.#pings.set(exchange.id, context);
-    const ping = this.#node.ping(context.sequence ?? 0, name);
+    const sent = context.sequence ?? (context.verified ? this.#node.nextSequence() : 0);
+    this.#pings.set(exchange.id, { ...context, sent });
+    const ping = this.#node.ping(sent, name);
     const request = options.envelope.sealStream(ping, { compress: false });
     options.effects.openExchange(exchange, request, context.timeoutMs);
   }
@@ -151,6 +154,7 @@ export class Streams {
     this.#pings.delete(exchange.id);
     // A ping that belongs to a probe does not count against TCP: the member may have failed.
     if (ping !== undefined && ping.sequence === undefined) this.streamFailed(ping.record);
+    ping?.verified?.(false);
     const record = this.#pushPulls.get(exchange.id);
     if (!this.#pushPulls.delete(exchange.id)) return;
     if (record !== undefined) this.streamFailed(record);
@@ -165,7 +169,9 @@ export class Streams {
   #pingReplied({ id, to }: Exchange, message: StreamMessage): void {
     const ping = this.#pings.get(id);
     this.#pings.delete(id);
-    if (ping === undefined || message.type !== "ack") {
+    const isAck = message.type === "ack" && (!ping?.verified || message.sequence === ping.sent);
+    if (ping === undefined || !isAck) {
+      ping?.verified?.(false);
       const detail = `the peer replied with ${message.type}; expected an ack to a ping`;
       return this.#node.drop("unexpected", { from: to, detail });
     }
@@ -173,6 +179,7 @@ export class Streams {
     this.#verify(to);
     if (ping.sequence === undefined) this.#options.reachability.streamWorked(ping.record);
     else this.#options.prober.streamAck(ping.sequence);
+    ping.verified?.(sameAddress(to, ping.record.member.address));
   }
 
   #verify(address: Address): void {

@@ -85,6 +85,7 @@ export type SwimTimer =
   | { readonly type: "reap"; readonly generation: number }
   | { readonly type: "leave"; readonly generation: number }
   | { readonly type: "name_check"; readonly generation: number }
+  | { readonly type: "verify"; readonly name: string }
   | {
     readonly type: "suspicion";
     readonly name: string;

@@ -5,6 +5,7 @@ import { decodeGossip } from "../../lib/gossip/codec.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/gossip/settings.ts";
 import { LAN_SETTINGS } from "../../lib/swim/config.ts";
 import { submissionOf } from "../support/batches.ts";
+import { GossipWorld } from "../support/gossip_world.ts";
 import { seeds } from "../support/seeds.ts";
 import { World, type WorldNode } from "../support/world.ts";
 import { idleRepairBytes } from "./idle_repair.ts";
@@ -44,12 +45,12 @@ function killChildren(nodes: readonly WorldNode[], options: { readonly count: nu
   }
 }
 
-Deno.test("a member dies before it passes a batch on: those below it in the tree have it within a probe interval", async () => {
+Deno.test("a member dies between its ack and its push, and nobody reports: the notices take two probe intervals at most", async () => {
   for (const seed of seeds(3)) {
     const { world, nodes } = await cluster(seed);
     killChildren(nodes, { count: 1 });
     const { id } = nodes[0]!.dissemination.submit(submissionOf());
-    assertLess(await untilAllHave(id, world), HEALED_MS, `seed ${seed}`);
+    assertLess(await untilAllHave(id, world), 2 * HEALED_MS, `seed ${seed}`);
     assertEquals(world.running.length, nodes.length - 1);
   }
 });
@@ -73,6 +74,20 @@ Deno.test("a node that was cut off in the burst has the batch a probe interval a
     assertEquals(world.running.filter((node) => !node.dissemination.hasSeen(id)), [away]);
     world.network.mend();
     assertLess(await untilAllHave(id, world), HEALED_MS, `seed ${seed}`);
+  }
+});
+
+Deno.test("members below dead ones, and below members that refuse a batch, have it within half a second", async () => {
+  for (const seed of seeds(5)) {
+    const refuses = (name: string) => Number(name.slice(1)) % 5 === 1;
+    const admit = (_: unknown, name: string) => refuses(name) ? { reason: "no" } : undefined;
+    using world = new GossipWorld({ seed, nodes: 50, admit, runMs: () => 10 });
+    for (const index of [2, 12, 22]) world.node(index).kill();
+    const { id } = await world.node(0).submit();
+    const others = [...world.nodes.values()].filter(({ name, machine }) =>
+      machine && !refuses(name)
+    );
+    await world.passUntil(() => others.every(({ machine }) => machine!.hasSeen(id)), 500);
   }
 });
 

@@ -1,6 +1,7 @@
 /** One batch among hundreds of nodes that know each other, and the charts of such runs. */
 import { assert, assertEquals, assertLess } from "@std/assert";
 import { XMLParser, XMLValidator } from "../../lib/std/xml.ts";
+import { GossipWorld } from "../support/gossip_world.ts";
 import { type BurstOptions, measureBurst } from "./burst.ts";
 import { drawChart } from "./chart.ts";
 import { treeDepth } from "./scale.ts";
@@ -20,10 +21,23 @@ Deno.test(`${NODES} nodes get one copy each, and no result is lost at the origin
   assertLess(resultsMs.at(-1)!, 200);
 });
 
+Deno.test("a small batch costs a member four packets: push, ack, report, confirmation", async () => {
+  // Five seconds, so that a late packet would be counted; anti-entropy would add its own.
+  using world = new GossipWorld({ seed: 1, nodes: 50, settings: { advertiseIntervalMs: 1e12 } });
+  await world.pass(1_000);
+  const before = { ...world.network.traffic };
+  const { id } = await world.node(0).submit();
+  await world.pass(5_000);
+  const { packets, streams } = world.network.traffic;
+  assert(world.node(0).allDone(id));
+  assertEquals([(packets - before.packets) / 49, streams - before.streams], [4, 0]);
+});
+
 Deno.test("the origin gets the results of 600 nodes in fewer packets, also if relays are killed", async () => {
   const figures = await burst({ nodes: 600 });
   assertEquals([figures.resultsMs.length, figures.originOverflows], [600, 0]);
   assertLess(figures.originPeakPackets, 400);
+  assertLess(figures.packetsPerNode, 5);
   assertLess(figures.resultsMs.at(-1)!, 150);
   const killed = await burst({ nodes: 600, dying: 0.1 });
   assertEquals(killed.resultsMs.length, 540);

@@ -11,7 +11,7 @@ import type { GossipMessage } from "../../lib/gossip/messages.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/gossip/settings.ts";
 import type { GossipEvent, Peer } from "../../lib/gossip/types.ts";
 import { newSession } from "../../lib/link/header.ts";
-import { Gossip } from "../../lib/node/gossip.ts";
+import { DisseminationHost } from "../../lib/node/dissemination_host.ts";
 import { StreamServer } from "../../lib/node/stream_server.ts";
 import { Envelope } from "../../lib/wire/envelope.ts";
 import { CHECK_A, submissionOf } from "./batches.ts";
@@ -99,7 +99,7 @@ export class ConvergedNode {
   readonly #cluster: ConvergedCluster;
   readonly #index: number;
   readonly #random: SeededRandom;
-  #gossip: Gossip | undefined;
+  #gossip: DisseminationHost | undefined;
 
   /** Made by `ConvergedCluster`. */
   constructor(cluster: ConvergedCluster, index: number) {
@@ -110,8 +110,12 @@ export class ConvergedNode {
     const host = `10.${index >> 16}.${(index >> 8) & 255}.${index & 255}`;
     this.host = cluster.network.addHost({ host, port: 3505 });
     this.peer = {
-      ...{ name, address: this.host.address, state: "alive", runsGossipcheck: true },
-      ...{ tags: new Map(), session: newSession(this.#random) },
+      name,
+      address: this.host.address,
+      state: "alive",
+      runsGossipcheck: true,
+      tags: new Map(),
+      session: newSession(this.#random),
     };
   }
 
@@ -124,8 +128,12 @@ export class ConvergedNode {
     const keep = (_: unknown, done?: (error: undefined) => void) =>
       void (done && process.after(COMMIT_MS, () => done(undefined)));
     const common = { envelope, drops: { add() {} }, timers: process };
-    const gossip = new Gossip({
-      ...{ ...common, clock, network: process, random: this.#random, session: this.peer.session! },
+    const gossip = new DisseminationHost({
+      ...common,
+      clock,
+      network: process,
+      random: this.#random,
+      session: this.peer.session!,
       store: { keep },
       peers: this.#view(),
       members: {
@@ -157,14 +165,12 @@ export class ConvergedNode {
       process.after(CHOICE_MS * options.nodes, () => receive(message, from));
     };
     // Nothing but user messages goes in packets here, so they need no envelope.
-    socket.onDatagram = ({ from, bytes: payload }) =>
-      void gossip.receiveUserMessage({ from, payload, carrier: "packet" });
+    socket.onDatagram = ({ from, bytes: payload }) => gossip.transport.receivePacket(from, payload);
     const server = new StreamServer({
-      ...{ ...common, listener: process.listenStreams(address) },
+      ...common,
+      listener: process.listenStreams(address),
       onMessage: (from, message) =>
-        message.type === "user"
-          ? gossip.receiveUserMessage({ from, payload: message.payload, carrier: "stream" })
-          : undefined,
+        message.type === "user" ? gossip.receiveStream(from, message.payload) : undefined,
     });
     server.run().catch((error) => this.#cluster.fail(error));
     machine.start();

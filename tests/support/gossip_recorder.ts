@@ -16,13 +16,8 @@ import { decodeGossip, encodeGossip } from "../../lib/gossip/codec.ts";
 import type { DisseminationOptions } from "../../lib/gossip/context.ts";
 import { Dissemination } from "../../lib/gossip/dissemination.ts";
 import { DEFAULT_GOSSIP_SETTINGS, type GossipSettings } from "../../lib/gossip/settings.ts";
-import type {
-  DurableRecord,
-  GossipEvent,
-  GossipTimer,
-  Peer,
-  SendRequest,
-} from "../../lib/gossip/types.ts";
+import type { DurableRecord, GossipEvent, Peer, TimerPurpose } from "../../lib/gossip/types.ts";
+import { type OutgoingMessage, SendQueue } from "../../lib/link/send_queue.ts";
 import { type BatchChanges, makeBatch, submissionOf } from "./batches.ts";
 import { SeededRandom } from "./world_time.ts";
 
@@ -31,7 +26,14 @@ export interface RecordedSend {
   readonly id: number;
   readonly to: string;
   readonly message: GossipMessage;
-  readonly request: SendRequest;
+  readonly request: OutgoingMessage;
+}
+
+/** A timer that the machine has set. */
+export interface RecordedTimer {
+  readonly type: TimerPurpose;
+  readonly atMs: number;
+  readonly callback: () => void;
 }
 
 /** Where the node of that name listens. */
@@ -93,12 +95,15 @@ export class GossipRecorder {
   /** What was sent as datagrams; while it is `undefined`, none can be sent. */
   datagrams: Pick<RecordedSend, "to" | "message">[] | undefined;
   #sends: RecordedSend[] = [];
-  #timers: { atMs: number; timer: GossipTimer }[] = [];
-  /** The timers that the machine has cancelled; a test may fire them all the same. */
-  readonly cancelled = new Set<GossipTimer>();
+  /** The smoothed round-trip time that the transport states. */
+  roundTripMs = 0;
+  readonly #queue: SendQueue;
+  readonly #timers: RecordedTimer[] = [];
+  /** The timers that have neither fired nor been cancelled. */
+  readonly running = new Set<RecordedTimer>();
   #events: GossipEvent[] = [];
   #records: DurableRecord[] = [];
-  #unanswered: number[] = [];
+  #unanswered: ((failure: string | undefined) => void)[] = [];
   #nonce: Uint8Array = NONCE;
 
   constructor(
@@ -111,37 +116,61 @@ export class GossipRecorder {
   ) {
     for (const name of options.peers) this.peers.set(name, peerOf(name));
     const self = peerOf("self");
+    const settings = { ...DEFAULT_GOSSIP_SETTINGS, ...options.settings };
+    const clock = { nowMs: () => this.nowMs, wallMs: () => 1_000_000 + this.nowMs };
+    const noteNonce = (message: GossipMessage) => {
+      const inner = message.type === "relay" ? decodeGossip(message.carried[0]!.message) : message;
+      if (inner.type === "report") this.#nonce = inner.nonce;
+    };
+    const queue = this.#queue = new SendQueue({
+      limits: settings,
+      clock: options.machine?.ages ?? clock,
+      transmit: (id, request) => {
+        const message = decodeGossip(request.message);
+        noteNonce(message);
+        this.#sends.push({ id, to: request.to.name, message, request });
+      },
+      drop: (reason, input) => this.#events.push({ type: "dropped", reason, ...input }),
+    });
+    const roundTripMs = () => this.roundTripMs;
     this.machine = new Dissemination({
-      settings: { ...DEFAULT_GOSSIP_SETTINGS, ...options.settings },
+      settings,
       peers: {
         self,
         peers: () => this.peers.values(),
         peer: (name) => name === "self" ? self : this.peers.get(name),
       },
-      clock: { nowMs: () => this.nowMs, wallMs: () => 1_000_000 + this.nowMs },
+      clock,
       random: new SeededRandom(options.seed ?? 1),
-      effects: {
-        send: (request) => {
-          const message = decodeGossip(request.message);
-          const inner = message.type === "relay"
-            ? decodeGossip(message.carried[0]!.message)
-            : message;
-          if (inner.type === "report") this.#nonce = inner.nonce;
-          this.#sends.push({ id: request.id, to: request.to.name, message, request });
-        },
+      transport: {
+        send: (outgoing) => queue.send(outgoing),
         sendDatagram: (to, bytes) => {
           const message = decodeGossip(bytes);
-          if (message.type === "report") this.#nonce = message.nonce;
+          noteNonce(message);
           return this.datagrams?.push({ to, message }) !== undefined;
         },
-        setTimer: (delayMs, timer) => {
-          this.#timers.push({ atMs: this.nowMs + delayMs, timer });
-          return () => this.cancelled.add(timer);
+        timeoutMs: () => 100,
+        get roundTripMs() {
+          return roundTripMs();
         },
-        persist: (record, token) => {
+        get pending() {
+          return queue.pending;
+        },
+        get busy() {
+          return queue.busy;
+        },
+      },
+      effects: {
+        setTimer: (type, delayMs, callback) => {
+          const timer = { type, atMs: this.nowMs + delayMs, callback };
+          this.#timers.push(timer);
+          this.running.add(timer);
+          return () => this.running.delete(timer);
+        },
+        persist: (record, done) => {
           this.recordTypes.push(record.type);
           if (this.failure === undefined) this.#records.push(record);
-          if (token !== undefined) this.#unanswered.push(token);
+          if (done !== undefined) this.#unanswered.push(done);
         },
         emit: (event) => this.#events.push(event),
       },
@@ -171,9 +200,9 @@ export class GossipRecorder {
   /** Lets the journal answer all that it was handed, unless it hangs. */
   answerJournal(): void {
     while (!this.journalHangs) {
-      const token = this.#unanswered.shift();
-      if (token === undefined) return;
-      this.machine.persisted(token, this.failure);
+      const done = this.#unanswered.shift();
+      if (done === undefined) return;
+      done(this.failure);
     }
   }
 
@@ -187,10 +216,20 @@ export class GossipRecorder {
     this.answerJournal();
     const taken = this.#sends;
     this.#sends = [];
-    for (const { id } of taken) this.machine.sent(id, options.ok ?? true);
+    for (const { id } of taken) this.sent(id, options.ok ?? true);
     return taken.filter(({ message }) =>
       options.type === undefined || message.type === options.type
     );
+  }
+
+  /** Ends a send that `holdSends` has returned. */
+  sent(id: number, ok: boolean): void {
+    this.#queue.sent(id, ok);
+  }
+
+  /** Fires a timer now, unless it has fired or was cancelled. */
+  fire(timer: RecordedTimer): void {
+    if (this.running.delete(timer)) timer.callback();
   }
 
   /** The sends since the last call; how they went is not said yet. */
@@ -200,22 +239,22 @@ export class GossipRecorder {
   }
 
   /** The one timer of that type that was set last, with its delay from now. */
-  lastTimer(type: GossipTimer["type"]): { delayMs: number; timer: GossipTimer } {
-    const found = this.#timers.findLast(({ timer }) => timer.type === type);
+  lastTimer(type: TimerPurpose): { delayMs: number; timer: RecordedTimer } {
+    const found = this.#timers.findLast((timer) => timer.type === type);
     if (found === undefined) throw new Error(`no timer ${type} was set`);
-    return { delayMs: found.atMs - this.nowMs, timer: found.timer };
+    return { delayMs: found.atMs - this.nowMs, timer: found };
   }
 
   /** All timers ever set. */
-  timers(): GossipTimer[] {
-    return this.#timers.map(({ timer }) => timer);
+  timers(): RecordedTimer[] {
+    return [...this.#timers];
   }
 
   /** Lets the time until the last timer of that type pass, and fires it. */
-  fireLast(type: GossipTimer["type"]): void {
+  fireLast(type: TimerPurpose): void {
     const { delayMs, timer } = this.lastTimer(type);
     this.nowMs += Math.max(0, delayMs);
-    this.machine.fire(timer);
+    this.fire(timer);
     this.answerJournal();
   }
 

@@ -13,9 +13,11 @@ import type { GossipEvent, Peer, PeerView, Refusal } from "../../lib/gossip/type
 import type { BatchStore } from "../../lib/journal/batch_store.ts";
 import { openState } from "../../lib/journal/node_state.ts";
 import { newSession, type Session } from "../../lib/link/header.ts";
+import type { PeerCalls } from "../../lib/link/peer_calls.ts";
 import type { Drop } from "../../lib/node/drops.ts";
-import { Gossip } from "../../lib/node/gossip.ts";
+import { DisseminationHost } from "../../lib/node/dissemination_host.ts";
 import { StreamServer } from "../../lib/node/stream_server.ts";
+import { NODE_PROTOCOL } from "../../lib/version.ts";
 import type { NodeState } from "../../lib/wire/messages.ts";
 import { Envelope } from "../../lib/wire/envelope.ts";
 import { submissionOf } from "./batches.ts";
@@ -42,7 +44,7 @@ export interface GossipWorldOptions {
   readonly duplicate?: number;
   /** Why a node refuses a batch. */
   readonly admit?: (batch: Batch, node: string) => Refusal | undefined;
-  /** As `GossipHostOptions` has it. */
+  /** As `DisseminationHostOptions` has it. */
   readonly maxSessions?: number;
   /** Called with each event; the nodes then keep none. */
   readonly onEvent?: (node: GossipNode, event: GossipEvent) => void;
@@ -191,7 +193,7 @@ export class GossipNode {
   readonly #world: GossipWorld;
   readonly #foreign: boolean;
   #peer: Peer | undefined;
-  #gossip: Gossip | undefined;
+  #gossip: DisseminationHost | undefined;
   #store: BatchStore | undefined;
   #lives = 0;
 
@@ -212,6 +214,11 @@ export class GossipNode {
     return this.#gossip?.dissemination;
   }
 
+  /** The calls of the process that runs. */
+  get calls(): PeerCalls {
+    return this.#gossip!.calls;
+  }
+
   /** How the members see it: the same object until that changes. */
   get peer(): Peer {
     const { state, session, degraded } = this;
@@ -225,7 +232,7 @@ export class GossipNode {
       state,
       runsGossipcheck: !this.#foreign,
       tags: this.tags,
-      ...(this.#foreign ? {} : { session }),
+      ...(this.#foreign ? {} : { session, protocol: NODE_PROTOCOL.max }),
       ...(degraded === undefined ? {} : { degraded }),
     };
     return this.#peer;
@@ -287,7 +294,7 @@ export class GossipNode {
     this.#world.peersChanged();
   }
 
-  #makeGossip(process: VirtualProcess, random: SeededRandom): Gossip {
+  #makeGossip(process: VirtualProcess, random: SeededRandom): DisseminationHost {
     const { options } = this.#world;
     const { host: { address, clock }, session } = this;
     const envelope = new Envelope({ label: "", keyring: undefined, random, compress: false });
@@ -304,8 +311,13 @@ export class GossipNode {
     });
     this.#store = state.batches;
     const socket = process.listenDatagrams(address);
-    const gossip = new Gossip({
-      ...{ ...common, network: process, clock, random, session, store: state.batches },
+    const gossip = new DisseminationHost({
+      ...common,
+      network: process,
+      clock,
+      random,
+      session,
+      store: state.batches,
       restored: state.takeRestored?.(),
       ...(options.maxSessions === undefined ? {} : { maxSessions: options.maxSessions }),
       peers: this.#view(),
@@ -322,14 +334,12 @@ export class GossipNode {
     });
     this.#deliverTwice(gossip.dissemination);
     // Nothing but user messages goes in packets here, so they need no envelope.
-    socket.onDatagram = ({ from, bytes: payload }) =>
-      void gossip.receiveUserMessage({ from, payload, carrier: "packet" });
+    socket.onDatagram = ({ from, bytes: payload }) => gossip.transport.receivePacket(from, payload);
     const server = new StreamServer({
-      ...{ ...common, listener: process.listenStreams(address) },
+      ...common,
+      listener: process.listenStreams(address),
       onMessage: (from, message) =>
-        message.type === "user"
-          ? gossip.receiveUserMessage({ from, payload: message.payload, carrier: "stream" })
-          : undefined,
+        message.type === "user" ? gossip.receiveStream(from, message.payload) : undefined,
     });
     server.run().catch((error) => this.#world.fail(error));
     return gossip;

@@ -219,6 +219,11 @@ export class WorldNode {
     return this.#node.dissemination;
   }
 
+  /** The calls of its present process, or of its last one. */
+  get calls(): Node["calls"] {
+    return this.#node.calls;
+  }
+
   /** The process that runs it. */
   get process(): VirtualProcess {
     return this.host.process!;

@@ -16,6 +16,7 @@ import {
   encodeFragment,
   encodeFragmentAck,
 } from "../../../lib/link/fragments.ts";
+import { decodeCall, encodeCall } from "../../../lib/link/call_codec.ts";
 import { decodeLinkHeader, type LinkHeader, withLinkHeader } from "../../../lib/link/header.ts";
 import { decodeMessage, encodeMessage } from "../../../lib/msgpack_codec.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";
@@ -23,6 +24,7 @@ import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";
 const decodeStored = (bytes: Uint8Array) =>
   decodeMessage(bytes, { codec: BATCH_CODEC, what: "a batch" });
 
+const NONCE = new Uint8Array(16).fill(7);
 const SESSION = "0123456789abcdef";
 
 /** Every decoder of `lib/gossip`, `lib/link` and `lib/batch`. */
@@ -35,6 +37,18 @@ export const GOSSIP_DECODERS: readonly Subject[] = [
     again: (message) => decodeGossip(encodeGossip(message)),
     errors: [WireError],
     costly: MSGPACK_COSTLY,
+  }),
+  subject({
+    name: "calls and their answers",
+    form: "msgpack",
+    start: 2,
+    samples: [
+      encodeCall({ type: "call", nonce: NONCE, method: "a.b", body: NONCE, datagram: true }),
+      encodeCall({ type: "answer", nonce: NONCE, status: "ok", body: NONCE }),
+    ],
+    decode: decodeCall,
+    again: (message) => decodeCall(encodeCall(message)),
+    errors: [WireError],
   }),
   subject({
     name: "notices",

@@ -6,11 +6,11 @@ import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { PATIENCE_MS, TestCluster } from "../../support/cluster.ts";
 import { type Patch, TestBuild } from "../../support/test_build.ts";
 
-const VERSIONS = "{ min: 3, max: 3, current: 3 }";
+const VERSIONS = "{ min: 3, max: 4, current: 3 }";
 
 /** The next version: neighbours in a batch's content, a check, a kind of body, an outcome, an end. */
 const NEXT: readonly Patch[] = [
-  { file: "lib/version.ts", find: VERSIONS, replace: "{ min: 3, max: 4, current: 3 }" },
+  { file: "lib/version.ts", find: VERSIONS, replace: "{ min: 3, max: 5, current: 3 }" },
   {
     file: "lib/batch/batch.ts",
     find: "    body: bytes({ max: BATCH_BODY_MAX_BYTES }),\n",

@@ -1,23 +1,24 @@
 import { assert, assertEquals } from "@std/assert";
-import type { GossipEvent, SendRequest } from "./types.ts";
-import { DEFAULT_GOSSIP_SETTINGS, type GossipSettings } from "./settings.ts";
-import { decodeGossip } from "./codec.ts";
-import { Sends } from "./sends.ts";
+import { type OutgoingMessage, type SendLimits, SendQueue } from "./send_queue.ts";
 
-function make(settings: Partial<GossipSettings>) {
-  const begun: SendRequest[] = [];
-  const events: GossipEvent[] = [];
+const LIMITS: SendLimits = {
+  maxSends: 512,
+  maxSendsPerPeer: 16,
+  maxSendBytes: Infinity,
+  maxSendBytesPerPeer: Infinity,
+  maxQueuedSends: Infinity,
+  maxQueuedBytes: Infinity,
+};
+
+function make(limits: Partial<SendLimits>) {
+  const begun: (OutgoingMessage & { id: number })[] = [];
+  const drops: string[] = [];
   const clock = { ms: 0, nowMs: () => clock.ms };
-  const sends = new Sends({
+  const sends = new SendQueue({
     clock,
-    settings: { ...DEFAULT_GOSSIP_SETTINGS, ...settings },
-    effects: {
-      send: (request) => begun.push(request),
-      setTimer: () => () => {},
-      sendDatagram: () => false,
-      persist: () => {},
-      emit: (event) => events.push(event),
-    },
+    limits: { ...LIMITS, ...limits },
+    transmit: (id, outgoing) => begun.push({ ...outgoing, id }),
+    drop: (reason) => drops.push(reason),
   });
   const send = (label: string, done?: (ok: boolean) => void) =>
     sends.send({
@@ -26,7 +27,7 @@ function make(settings: Partial<GossipSettings>) {
       ...(done === undefined ? {} : { done }),
     });
   const order = () => begun.map(({ to, message }) => `${to.name}${message[0]}`);
-  return { sends, begun, events, send, order, clock };
+  return { sends, begun, drops, send, order, clock };
 }
 
 Deno.test("a peer that takes nothing holds up its own sends alone, and they go in order", () => {
@@ -85,14 +86,14 @@ Deno.test("what waits already is not put beside itself, and may wait again once 
 
 Deno.test("what there is no room for is dropped and told; before that, busy says so", () => {
   for (const bound of [{ maxQueuedSends: 4 }, { maxQueuedBytes: 4 }]) {
-    const { sends, events, send } = make({ maxSendsPerPeer: 1, ...bound });
+    const { sends, drops, send } = make({ maxSendsPerPeer: 1, ...bound });
     for (let number = 0; number < 3; number++) assert(send(`a${number}`));
     assert(!sends.busy);
     assert(send("a3"));
     assert(sends.busy);
     assert(send("a4"));
     assert(!send("a5"));
-    assertEquals(events.map((event) => event.type === "dropped" && event.reason), ["too_many"]);
+    assertEquals(drops, ["too_many"]);
     assert(send("b0"));
     assertEquals(sends.pending, 6);
   }
@@ -156,9 +157,9 @@ Deno.test("large messages have their bounds in bytes, and a first one always goe
   assertEquals(sends.pending, 1);
 });
 
-Deno.test("a message that says how old batches are is not sent after half a minute, and others are", () => {
-  const { sends, begun, events, clock, send, order } = make({ maxSendsPerPeer: 1 });
-  const untilMs = sends.agesHoldUntilMs;
+Deno.test("a message is not sent after its deadline, and others are", () => {
+  const { sends, begun, drops, clock, send, order } = make({ maxSendsPerPeer: 1 });
+  const untilMs = 30_000;
   const to = { name: "a", address: { host: "10.0.0.1", port: 1 } };
   const done = () => assert(false, "it was never sent");
   send("a1");
@@ -172,7 +173,7 @@ Deno.test("a message that says how old batches are is not sent after half a minu
   sends.sent(begun[1]?.id ?? 0, false);
   assertEquals(order(), ["a1", "a2", "a4"]);
   assertEquals(sends.send({ to, message: Uint8Array.of(5), untilMs, done }), false);
-  assertEquals(events.map((event) => event.type === "dropped" && event.reason), [
+  assertEquals(drops, [
     "timed_out",
     "timed_out",
   ]);
@@ -182,17 +183,20 @@ Deno.test("small messages that have waited share bundles, in their order and wit
   const { sends, begun } = make({ maxSendsPerPeer: 1 });
   const to = { name: "a", address: { host: "10.0.0.1", port: 1 } };
   const ends: boolean[] = [];
+  const bundled = new Map<Uint8Array, number[]>();
+  const bundle = (messages: readonly Uint8Array[]) => {
+    const message = new Uint8Array(1);
+    bundled.set(message, messages.map(({ length }) => length));
+    return message;
+  };
   const lengths = [1, ...Array(101).fill(2), 0, 3_584, 3_584, 4, 7_169];
   for (const length of lengths) {
-    const bundled = length === 0 ? {} : { bundleFrom: { ...to, name: "self" } };
-    sends.send({ to, message: new Uint8Array(length), ...bundled, done: (ok) => ends.push(ok) });
+    const options = length === 0 ? {} : { bundle };
+    sends.send({ to, message: new Uint8Array(length), ...options, done: (ok) => ends.push(ok) });
   }
   // The first bundle fails.
   for (const { id } of begun) sends.sent(id, id !== 2);
-  const sent = begun.map(({ message }) => {
-    const bundle = message.some((byte) => byte !== 0) ? decodeGossip(message) : undefined;
-    return bundle?.type === "bundle" ? bundle.messages.map(({ length }) => length) : message.length;
-  });
+  const sent = begun.map(({ message }) => bundled.get(message) ?? message.length);
   assertEquals(sent, [1, Array(100).fill(2), 2, 0, [3_584, 3_584], 4, 7_169]);
   assertEquals(ends, lengths.map((_, index) => index === 0 || index > 100));
   assertEquals([sends.pending, sends.busy], [0, false]);
