@@ -5,7 +5,7 @@
  */
 import { formatDuration } from "../duration.ts";
 import { limitedPatterns, parseNodePatterns } from "../batch/node_patterns.ts";
-import { parseExpression } from "../batch/target_expression.ts";
+import { parseExpression, withPlainSizes } from "../batch/target_expression.ts";
 import { type Amount, parseAmount } from "../batch/amount.ts";
 import {
   ACTIONS_EXPIRE_DEFAULT_MS,
@@ -77,8 +77,9 @@ const AMOUNT: ValueKind<Amount> = { placeholder: "N|N%", parse: parseAmount };
 
 /** The conditions as they were typed. Regular expressions are compiled when the command runs. */
 function validTarget(text: string): string {
-  parseExpression(text);
-  return text.trim();
+  const where = withPlainSizes(text);
+  parseExpression(where);
+  return where.trim();
 }
 
 /** The flags of `gcheck`. */
