@@ -24,7 +24,8 @@ const SPELLINGS: readonly (readonly [RegExp, number])[] = [
 ];
 
 /** The form of a duration, for a JSON Schema. */
-export const DURATION_PATTERN = String.raw`^\s*(0\s*|((\d+(\.\d+)?|\.\d+)\s*[A-Za-z]+\s*)+)$`;
+export const DURATION_PATTERN: string = String
+  .raw`^\s*(0\s*|((\d+(\.\d+)?|\.\d+)\s*[A-Za-z]+\s*)+)$`;
 
 /**
  * Parses a duration, in milliseconds with their fraction; `undefined` if the text is not a duration.

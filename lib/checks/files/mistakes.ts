@@ -17,27 +17,33 @@ export interface Mistake {
 }
 
 /** The mistakes in a value and in all that it holds. */
-export function* mistakesIn(node: SourceNode): Generator<Mistake> {
+export function mistakesIn(node: SourceNode): readonly Mistake[] {
+  const found: Mistake[] = [];
+  collect(node, found);
+  return found;
+}
+
+function collect(node: SourceNode, found: Mistake[]): void {
   const { offset, value, lost, children = [] } = node;
   if (lost === "!") {
     const whole = typeof value === "string" ? quote(`! ${value}`) : "the whole text";
     const message = `has a "!" that YAML drops as a tag; put ${whole} in quotes`;
-    yield { offset, message };
+    found.push({ offset, message });
   } else if (lost === '! "') {
     // Some writers of YAML put this tag before any text in quotes.
     const message = 'has a "!" that YAML drops as a tag; remove it, or move it into the quotes';
-    yield { offset, message, isWarning: true };
+    found.push({ offset, message, isWarning: true });
   } else if (lost !== undefined) {
     const message = `ends before ${quote(lost)}, which YAML drops as a comment; ` +
       "put the whole text in quotes if it goes on";
-    yield { offset, message, isWarning: true };
+    found.push({ offset, message, isWarning: true });
   }
-  if (node.type === "object") yield* repeatedKeys(children);
-  for (const child of children) yield* mistakesIn(child);
+  if (node.type === "object") collectRepeatedKeys(children, found);
+  for (const child of children) collect(child, found);
 }
 
 /** A key that is repeated with the same value loses nothing. */
-function* repeatedKeys(properties: readonly SourceNode[]): Generator<Mistake> {
+function collectRepeatedKeys(properties: readonly SourceNode[], found: Mistake[]): void {
   const seen = new Map<unknown, SourceNode>();
   for (const { offset, children: [key, value] = [] } of properties) {
     if (value === undefined) continue;
@@ -46,7 +52,7 @@ function* repeatedKeys(properties: readonly SourceNode[]): Generator<Mistake> {
     if (earlier === undefined || asJson(earlier) === asJson(value)) continue;
     const message = `has the key ${quote(String(key?.value))} twice; remove one` +
       (isMatcher(key?.value) ? `, or list both matchers under "and"` : "");
-    yield { offset, message };
+    found.push({ offset, message });
   }
 }
 

@@ -17,6 +17,7 @@ export interface ReviewOptions {
   readonly type: CheckType;
   /** Whether a field is a template, which only the nodes can validate. */
   isTemplate(field: string): boolean;
+  /** Gets each warning. */
   warn(warning: FieldProblem): void;
 }
 

@@ -5,7 +5,7 @@
  */
 
 /** The body of a here-document. */
-interface HereDocument {
+export interface HereDocument {
   readonly type: "document";
   readonly delimiter: string;
   /** Whether its delimiter was quoted, so that nothing in it is expanded. */
