@@ -18,7 +18,7 @@ export const ID_SUMS_BYTES: number = BUCKETS * SUM_BYTES;
 export const ALL_BUCKETS: number = 2 ** BUCKETS - 1;
 
 /** What this module reads of a remembered batch. */
-interface Listed {
+export interface Listed {
   readonly batch: { readonly id: BatchId };
   readonly hash: number;
   readonly cancelled: boolean;

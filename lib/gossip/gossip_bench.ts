@@ -91,7 +91,10 @@ Deno.bench("add an id to a full million", { group: "history" }, () => {
 });
 
 const history = new History({
-  ...{ maxIds: 1_000_000, maxBatches: 2_000, maxBytes: 2 ** 30, seed: 1 },
+  maxIds: 1_000_000,
+  maxBatches: 2_000,
+  maxBytes: 2 ** 30,
+  seed: 1,
   clock: { nowMs: () => 0 },
 });
 const flags = { cancelled: false, released: false };

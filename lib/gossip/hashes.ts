@@ -10,7 +10,9 @@
  */
 export function murmur3(
   words: Uint32Array,
-  { at, count, seed }: { at: number; count: number; seed: number },
+  at: number,
+  count: number,
+  seed: number,
 ): number {
   let hash = seed;
   for (let index = at; index < at + count; index++) {

@@ -23,12 +23,15 @@ Deno.test("the hash is that of other implementations", () => {
     [Uint8Array.from({ length: 16 }, (_, index) => 240 + index), 0xffffffff, 0xe5a83844],
   ];
   for (const [bytes, seed, expected] of cases) {
-    const options = { at: 0, count: bytes.length / 4, seed };
-    assertEquals(murmur3(wordsOf(bytes), options), expected, `${bytes} with seed ${seed}`);
+    assertEquals(
+      murmur3(wordsOf(bytes), 0, bytes.length / 4, seed),
+      expected,
+      `${bytes} with seed ${seed}`,
+    );
   }
 });
 
 Deno.test("only the words that are meant are hashed", () => {
   const words = wordsOf(text("....test...."));
-  assertEquals(murmur3(words, { at: 1, count: 1, seed: 0 }), 0xba6bd213);
+  assertEquals(murmur3(words, 1, 1, 0), 0xba6bd213);
 });

@@ -67,7 +67,7 @@ function chooseMembers(
   }
   const count = limit === undefined ? total : resolveAmount(limit, total);
   const isHeld = limit !== undefined || rollout !== undefined;
-  const first = isHeld ? sample(alive, { count, random }) : alive;
+  const first = isHeld ? sample(alive, count, random) : alive;
   const added = count - first.length;
   return { members: [...first, ...others.slice(0, added)], leftOut: others.slice(added) };
 }

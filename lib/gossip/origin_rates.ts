@@ -18,7 +18,7 @@ interface Bucket {
   atMs: number;
 }
 
-/** What an `OriginRates` is made of. */
+/** Options of `OriginRates`. */
 export interface OriginRatesOptions {
   /** The rate and the burst. */
   readonly settings: GossipSettings;
@@ -35,7 +35,6 @@ export class OriginRates {
   readonly #others = new Map<string, Bucket>();
   #sweptAtMs: number;
 
-  /** All buckets are full. */
   constructor(options: OriginRatesOptions) {
     this.#options = options;
     const atMs = options.clock.nowMs();

@@ -55,7 +55,7 @@ export function reportWay(
   const reports = members.length * targetedShare(members, { target, random });
   const delayMs = random.next() * REPORT_MS * Math.max(0, reports - AT_ONCE);
   if (reports < POOLED_FROM || bytes > POOLED_MAX_BYTES) return { delayMs };
-  const others = draw(members, { count: Math.ceil(members.length * LARGEST_SHARE), random })
+  const others = draw(members, Math.ceil(members.length * LARGEST_SHARE), random)
     .filter(({ name, unverified }) => name !== origin.name && !unverified);
   const relay = leastHash(others, id);
   if (relay === undefined) return { delayMs };
@@ -68,7 +68,7 @@ function targetedShare(
   { target, random }: { readonly target: Target; readonly random: Random },
 ): number {
   if (target.where === undefined && target.nodes === undefined) return 1;
-  const some = sample(members, { count: SAMPLE, random });
+  const some = sample(members, SAMPLE, random);
   return some.filter((peer) => matchesTarget(target, peer)).length / some.length;
 }
 

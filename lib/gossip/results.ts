@@ -161,8 +161,8 @@ export class Results {
   }
 
   /**
-   * A report on results that have left the memory is for the journal alone. It is confirmed also if
-   * the journal deleted them, or it would be sent for ever.
+   * Saves a report on results that were evicted from memory. It is confirmed even if the journal has
+   * deleted them too; the member would otherwise send it for ever.
    */
   #saveLate({ batchId, node, state, passed, report }: NodeReport, saved: () => void): void {
     if (state !== "done") return saved();
@@ -172,7 +172,7 @@ export class Results {
     });
   }
 
-  /** Sets one member's progress; after a crash that undoes it, it is found out again. */
+  /** Sets one member's progress without waiting for the journal: a crash may undo it. */
   set(
     collected: CollectedBatch,
     change: { readonly node: string; readonly progress: MemberProgress },

@@ -21,28 +21,30 @@ export function choosePeers(
       (peer.unverified ? unverified : fit).push(peer);
     }
   }
-  if (unverified.length === 0) return draw(fit, { count, random });
-  const verified = draw([...fit], { count: Math.ceil(count / 2), random });
+  if (unverified.length === 0) return draw(fit, count, random);
+  const verified = draw([...fit], Math.ceil(count / 2), random);
   const others = [...fit.filter((peer) => !verified.includes(peer)), ...unverified];
-  return [...verified, ...draw(others, { count: count - verified.length, random })];
+  return [...verified, ...draw(others, count - verified.length, random)];
 }
 
 /** `count` of the items in random order; all of them if there are fewer. */
 export function sample<T>(
   items: Iterable<T>,
-  options: { readonly count: number; readonly random: Random },
+  count: number,
+  random: Random,
 ): T[] {
-  return draw([...items], options);
+  return draw([...items], count, random);
 }
 
 /** As `sample` (Fisher and Yates), in place: the pool becomes the sample. */
 export function draw<T>(
   pool: T[],
-  options: { readonly count: number; readonly random: Random },
+  wanted: number,
+  random: Random,
 ): T[] {
-  const count = Math.min(options.count, pool.length);
+  const count = Math.min(wanted, pool.length);
   for (let index = 0; index < count; index++) {
-    const other = index + Math.floor(options.random.next() * (pool.length - index));
+    const other = index + Math.floor(random.next() * (pool.length - index));
     const drawn = pool[other] as T;
     pool[other] = pool[index] as T;
     pool[index] = drawn;

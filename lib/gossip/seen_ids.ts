@@ -13,7 +13,7 @@ const FIRST_CAPACITY = 64;
 /** Words of 4 bytes in an id. */
 const ID_WORDS = ID_BYTES / 4;
 
-/** What a `SeenIds` is made of. */
+/** Options of `SeenIds`. */
 export interface SeenIdsOptions {
   /** Ids that it holds before it evicts the oldest. */
   readonly maxIds: number;
@@ -96,7 +96,7 @@ export class SeenIds {
   }
 
   #hash(words: Uint32Array, at: number): number {
-    return murmur3(words, { at, count: ID_WORDS, seed: this.#seed });
+    return murmur3(words, at, ID_WORDS, this.#seed);
   }
 
   #forgetOldest(): void {

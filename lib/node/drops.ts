@@ -32,7 +32,6 @@ export class Drops {
   #untold: LogLevel | undefined;
   #cancelTotals = () => {};
 
-  /** All counters start at 0. */
   constructor(options: { log: Log; timers: Timers }) {
     this.#log = options.log;
     this.#timers = options.timers;

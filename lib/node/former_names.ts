@@ -27,7 +27,6 @@ export class FormerNames {
   readonly #options: FormerNamesOptions;
   readonly #timers: TimerSet;
 
-  /** Sends nothing before an event. */
   constructor(options: FormerNamesOptions) {
     this.#options = options;
     this.#timers = new TimerSet(options.timers);

@@ -27,7 +27,7 @@ import { formatKeyringFile, Keyring } from "../wire/keyring.ts";
 /** Keys whose newest operation is remembered; far more than are changed until operations expire. */
 const REMEMBERED_MAX = 1_000;
 
-/** What a `KeyChanges` is made of. */
+/** Options of `KeyChanges`. */
 export interface KeyChangesOptions {
   /** The keys of this node; absent if the cluster does not encrypt. */
   readonly keyring: Keyring | undefined;
@@ -50,7 +50,6 @@ export class KeyChanges {
   /** Ends with the last operation: they are carried out one after another. */
   #last: Promise<unknown> = Promise.resolve();
 
-  /** Knows no operation yet. */
   constructor(options: KeyChangesOptions) {
     this.#options = options;
   }

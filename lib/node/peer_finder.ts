@@ -13,7 +13,7 @@ const FIRST_PAUSE_MS = 1_000;
 /** The longest pause. */
 const LONGEST_PAUSE_MS = 60_000;
 
-/** What a `PeerFinder` is made of. */
+/** Options of `PeerFinder`. */
 export interface PeerFinderOptions {
   /** Resolves names. */
   readonly network: Pick<Network, "resolve">;
@@ -50,7 +50,6 @@ export class PeerFinder {
   readonly #timers: TimerSet;
   readonly #sought: Sought[] = [];
 
-  /** Resolves nothing yet. */
   constructor(options: PeerFinderOptions) {
     this.#options = options;
     this.#timers = new TimerSet(options.timers);

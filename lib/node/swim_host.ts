@@ -41,7 +41,6 @@ export class SwimHost implements SwimEffects {
   readonly #options: SwimHostOptions;
   readonly #timers: TimerSet;
 
-  /** Sends nothing until the machine asks for it. */
   constructor(options: SwimHostOptions) {
     this.#options = options;
     this.#timers = new TimerSet(options.timers);
@@ -54,9 +53,11 @@ export class SwimHost implements SwimEffects {
 
   /** Opens a stream, writes the request and reads one message; calls the machine with it or the failure. */
   openExchange(
-    ...[exchange, request, timeoutMs]: Parameters<SwimEffects["openExchange"]>
+    exchange: Exchange,
+    request: Uint8Array,
+    timeoutMs: number,
   ): void {
-    void this.#exchange({ exchange, request, timeoutMs });
+    void this.#exchange(exchange, request, timeoutMs);
   }
 
   /** Calls the machine with `timer` after `delayMs`, unless the returned function is called before. */
@@ -75,13 +76,11 @@ export class SwimHost implements SwimEffects {
   }
 
   async #exchange(
-    { exchange, request, timeoutMs }: {
-      exchange: Exchange;
-      request: Uint8Array;
-      timeoutMs: number;
-    },
+    exchange: Exchange,
+    request: Uint8Array,
+    timeoutMs: number,
   ): Promise<void> {
-    const outcome = await this.#ask({ to: exchange.to, request, timeoutMs });
+    const outcome = await this.#ask(exchange.to, request, timeoutMs);
     if (this.#timers.closed) return;
     const machine = this.#options.machine;
     if (typeof outcome === "string") machine.exchangeFailed(exchange, outcome);
@@ -90,7 +89,9 @@ export class SwimHost implements SwimEffects {
 
   /** The reply, or the reason why there is none. */
   async #ask(
-    { to, request, timeoutMs }: { to: Address; request: Uint8Array; timeoutMs: number },
+    to: Address,
+    request: Uint8Array,
+    timeoutMs: number,
   ): Promise<StreamMessage | string> {
     const { network, timers, envelope } = this.#options;
     try {

@@ -9,7 +9,6 @@ export class Awareness {
   readonly #maxMultiplier: number;
   #score = 0;
 
-  /** Begins with score 0. `maxMultiplier` is `SwimSettings.awarenessMaxMultiplier`. */
   constructor(options: { readonly maxMultiplier: number }) {
     this.#maxMultiplier = options.maxMultiplier;
   }

@@ -171,7 +171,6 @@ export class Broadcasts {
   readonly #application: TransmitQueue;
   #creditBytes = 0;
 
-  /** Begins with empty queues. */
   constructor(options: BroadcastsOptions) {
     this.#options = options;
     this.membership = new TransmitQueue(options);

@@ -5,10 +5,12 @@ import { UsageError } from "../errors.ts";
 import {
   LAN_SETTINGS,
   LOCAL_SETTINGS,
+  PERIODIC_TASKS,
   pushPullScale,
   retransmitLimit,
   suspicionDurationMs,
   suspicionTimeoutMs,
+  taskIntervalMs,
   validateSettings,
   WAN_SETTINGS,
   wantedConfirmations,
@@ -198,4 +200,19 @@ Deno.test("validateSettings names settings that are out of range or contradict e
   for (const [changes, message] of table) {
     assertThrows(() => validateSettings({ ...LAN_SETTINGS, ...changes }), UsageError, message);
   }
+});
+
+Deno.test("each task has its interval; that of push/pulls grows with the cluster", () => {
+  const intervals = (members: number) =>
+    PERIODIC_TASKS.map((task) => [task, taskIntervalMs(task, { settings: LAN_SETTINGS, members })]);
+  const table = [
+    ["probe", 1_000],
+    ["gossip", 200],
+    ["push_pull", 30_000],
+    ["reconnect", 15_000],
+    ["reap", 5_000],
+  ];
+  assertEquals(intervals(32), table);
+  table[2] = ["push_pull", 60_000];
+  assertEquals(intervals(33), table);
 });

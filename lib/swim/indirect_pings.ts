@@ -31,7 +31,6 @@ export class IndirectPings {
   /** How many are pending, by the address of the target. */
   readonly #toTarget = new Map<string, number>();
 
-  /** Begins with none pending. */
   constructor(options: { readonly node: LocalNode }) {
     this.#node = options.node;
   }

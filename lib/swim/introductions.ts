@@ -80,3 +80,44 @@ export class Introductions {
     if (ofSource?.size === 0) this.#bySource.delete(source);
   }
 }
+
+/** Without a key, all answers to a packet are together at most this many times as long as it. */
+const FACTOR = 3;
+
+/**
+ * Counts the bytes of the answers to the packet that is being handled. Without a cluster key anybody can
+ * send a packet with a false source address, so that the answers flood a third host (reflection and
+ * amplification).
+ */
+export class AnswerLimit {
+  readonly #verified: (address: Address) => boolean;
+  #leftBytes = Infinity;
+
+  /**
+   * Begins without a packet, and so without a limit. `verified` tells whether a node at this address
+   * is known to receive what is sent there: it has acknowledged a ping.
+   */
+  constructor(options: { readonly verified: (address: Address) => boolean }) {
+    this.#verified = options.verified;
+  }
+
+  /** Handles a packet of `bytes` bytes in `handle`: the limit holds until it returns. */
+  during(bytes: number, handle: () => void): void {
+    this.#leftBytes = FACTOR * bytes;
+    try {
+      handle();
+    } finally {
+      this.#leftBytes = Infinity;
+    }
+  }
+
+  /** How many bytes may be sent to an address now. */
+  leftBytes(to: Address): number {
+    return this.#leftBytes === Infinity || this.#verified(to) ? Infinity : this.#leftBytes;
+  }
+
+  /** Counts a packet to an address. */
+  sent(to: Address, bytes: number): void {
+    if (this.leftBytes(to) !== Infinity) this.#leftBytes -= bytes;
+  }
+}

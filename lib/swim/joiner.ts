@@ -46,7 +46,6 @@ export class Joiner {
   #attempt = 0;
   #waiting = false;
 
-  /** Begins with no addresses. */
   constructor(options: JoinerOptions) {
     this.#node = options.node;
     this.#options = options;

@@ -32,7 +32,6 @@ export class Leaver {
   #untilMs = Infinity;
   #generation = 0;
 
-  /** Begins with this node as a member. */
   constructor(options: LeaverOptions) {
     this.#node = options.node;
     this.#options = options;

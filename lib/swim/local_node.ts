@@ -10,11 +10,10 @@ import { COMPOUND_MAX_PARTS, PACKET_MAX_BYTES } from "../limits.ts";
 import { encodeMessage } from "../wire/codec.ts";
 import type { Envelope } from "../wire/envelope.ts";
 import type { Alive, PacketMessage, Ping, Suspect } from "../wire/messages.ts";
-import { AnswerLimit } from "./answer_limit.ts";
 import { Awareness } from "./awareness.ts";
 import { Broadcasts } from "./broadcasts.ts";
 import { retransmitLimit, type SwimSettings } from "./config.ts";
-import { Introductions } from "./introductions.ts";
+import { AnswerLimit, Introductions } from "./introductions.ts";
 import { aliveMessage, below, type MemberRecord, MemberTable } from "./members.ts";
 import { decodeMeta } from "./meta.ts";
 import type { Exchange, ExchangePurpose, Member, SwimEffects, SwimEvent } from "./types.ts";
@@ -85,7 +84,6 @@ export class LocalNode {
   #pings = 0;
   #exchanges = 0;
 
-  /** Begins with this node as the only member. */
   constructor(options: MembershipOptions, { gossipSoon }: Pick<LocalNode, "gossipSoon">) {
     const { settings, envelope } = options;
     this.options = options;

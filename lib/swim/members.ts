@@ -100,7 +100,6 @@ export class MemberTable {
   /** What `members` has returned, until a member changes. */
   #members: readonly Member[] | undefined;
 
-  /** Begins empty. */
   constructor(options: { readonly random: Random }) {
     this.#random = options.random;
   }

@@ -9,23 +9,20 @@ import { WireError } from "../errors.ts";
 import { encodeMessage } from "../wire/codec.ts";
 import type { PacketMessage, StreamMessage, User } from "../wire/messages.ts";
 import { withJitter } from "../backoff.ts";
-import { validateSettings } from "./config.ts";
+import { PERIODIC_TASKS, type PeriodicTask, taskIntervalMs, validateSettings } from "./config.ts";
 import { LocalNode, type MembershipOptions } from "./local_node.ts";
-import { addFormerMembers } from "./former_members.ts";
-import { Answers } from "./answers.ts";
-import { Gossip } from "./gossip.ts";
+import { addFormerMembers, Reaper } from "./failed_members.ts";
+import { Answers, GossipRounds } from "./gossip_rounds.ts";
 import { Joiner } from "./joiner.ts";
 import { Leaver } from "./leaver.ts";
 import type { MemberRecord } from "./members.ts";
 import { NameCheck } from "./name_check.ts";
 import { Packets } from "./packets.ts";
-import { Prober } from "./probe.ts";
+import { FailureDetector } from "./probe.ts";
 import { StateExchange } from "./push_pull.ts";
 import { Reachability } from "./reachability.ts";
 import { IndirectPings } from "./indirect_pings.ts";
-import { PERIODIC_TASKS, type PeriodicTask, taskIntervalMs } from "./periodic_tasks.ts";
 import { StateMessages } from "./state_messages.ts";
-import { Reaper } from "./reaper.ts";
 import { Streams } from "./streams.ts";
 import type { Exchange, FormerMember, Member, StreamSender, SwimTimer } from "./types.ts";
 import { SuspicionTimers } from "./suspicion_timers.ts";
@@ -42,7 +39,7 @@ export class Membership {
   readonly #suspicions: SuspicionTimers;
   readonly #stateMessages: StateMessages;
   readonly #reachability: Reachability;
-  readonly #prober: Prober;
+  readonly #detector: FailureDetector;
   readonly #indirectPings: IndirectPings;
   readonly #state: StateExchange;
   readonly #joiner: Joiner;
@@ -50,7 +47,7 @@ export class Membership {
   readonly #verifier: Verifier;
   readonly #reaper: Reaper;
   readonly #leaver: Leaver;
-  readonly #gossip: Gossip;
+  readonly #gossip: GossipRounds;
   readonly #names: NameCheck;
   readonly #packets: Packets;
   readonly #generations = new Map<PeriodicTask, number>();
@@ -69,15 +66,18 @@ export class Membership {
     this.#names = new NameCheck({ node });
     const answers = new Answers(node);
     this.#stateMessages = new StateMessages({
-      ...{ node, answers, names: this.#names, suspicions: this.#suspicions },
+      node,
+      answers,
+      names: this.#names,
+      suspicions: this.#suspicions,
       failedOrLeft: (record) => this.#failedOrLeft(record),
     });
     this.#reachability = new Reachability({
       node,
       checkStream: (record) => this.#streams.ping({ record, timeoutMs: this.#streamCheckMs() }),
-      probeSoon: (record) => this.#prober.probeSoon(record),
+      probeSoon: (record) => this.#detector.probeSoon(record),
     });
-    this.#prober = new Prober({
+    this.#detector = new FailureDetector({
       node,
       reachability: this.#reachability,
       failed: (record) => this.#suspect(record),
@@ -87,7 +87,7 @@ export class Membership {
     this.#state = new StateExchange({
       node,
       stateMessages: this.#stateMessages,
-      probeSoon: (record) => this.#prober.probeSoon(record),
+      probeSoon: (record) => this.#detector.probeSoon(record),
     });
     this.#joiner = new Joiner({
       node,
@@ -97,18 +97,24 @@ export class Membership {
       node,
       state: this.#state,
       reachability: this.#reachability,
-      prober: this.#prober,
+      detector: this.#detector,
       joiner: this.#joiner,
       names: this.#names,
     });
     this.#verifier = new Verifier(node, this.#streams);
     this.#packets = new Packets({
-      ...{ node, stateMessages: this.#stateMessages, suspicions: this.#suspicions },
-      ...{ prober: this.#prober, indirectPings: this.#indirectPings, names: this.#names },
+      node,
+      stateMessages: this.#stateMessages,
+      suspicions: this.#suspicions,
+      detector: this.#detector,
+      indirectPings: this.#indirectPings,
+      names: this.#names,
     });
     this.#reaper = new Reaper({ node });
-    this.#gossip = new Gossip({
-      ...{ node, answers, leaver: () => this.#leaver },
+    this.#gossip = new GossipRounds({
+      node,
+      answers,
+      leaver: () => this.#leaver,
       arm: (delayMs) => this.#arm("gossip", delayMs),
     });
     this.#leaver = new Leaver({
@@ -268,9 +274,9 @@ export class Membership {
     if (this.#leaver.left) return;
     switch (timer.type) {
       case "probe_timeout":
-        return this.#prober.timeout(timer);
+        return this.#detector.timeout(timer);
       case "probe_deadline":
-        return this.#prober.deadline(timer);
+        return this.#detector.deadline(timer);
       case "indirect_ping_deadline":
         return this.#indirectPings.deadline(timer.sequence);
       case "suspicion":
@@ -359,7 +365,7 @@ export class Membership {
     if (this.#node.leaving) return;
     switch (task) {
       case "probe":
-        return this.#prober.tick();
+        return this.#detector.tick();
       case "push_pull":
         return this.#pushPull();
       case "reconnect":

@@ -47,7 +47,6 @@ export class NameCheck {
   #generation = 0;
   #armed = false;
 
-  /** Begins without a conflict. */
   constructor(options: { readonly node: LocalNode }) {
     this.#node = options.node;
   }

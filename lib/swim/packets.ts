@@ -7,7 +7,7 @@ import type { PacketMessage, Ping } from "../wire/messages.ts";
 import type { IndirectPings } from "./indirect_pings.ts";
 import type { LocalNode } from "./local_node.ts";
 import type { NameCheck } from "./name_check.ts";
-import type { Prober } from "./probe.ts";
+import type { FailureDetector } from "./probe.ts";
 import type { StateMessages } from "./state_messages.ts";
 import { isForThisNode } from "./streams.ts";
 import type { SuspicionTimers } from "./suspicion_timers.ts";
@@ -16,7 +16,7 @@ import type { SuspicionTimers } from "./suspicion_timers.ts";
 export interface PacketsOptions {
   readonly node: LocalNode;
   readonly stateMessages: StateMessages;
-  readonly prober: Prober;
+  readonly detector: FailureDetector;
   readonly suspicions: SuspicionTimers;
   readonly indirectPings: IndirectPings;
   readonly names: NameCheck;
@@ -30,7 +30,6 @@ export class Packets {
   readonly #node: LocalNode;
   readonly #options: PacketsOptions;
 
-  /** Handles messages for `node`. */
   constructor(options: PacketsOptions) {
     this.#node = options.node;
     this.#options = options;
@@ -38,7 +37,7 @@ export class Packets {
 
   /** Handles one message. */
   receive(message: PacketMessage, from: Address): void {
-    const { stateMessages, prober, indirectPings, names } = this.#options;
+    const { stateMessages, detector, indirectPings, names } = this.#options;
     const source = {
       from,
       answerTo: from,
@@ -53,7 +52,7 @@ export class Packets {
       case "ack":
         return this.#receiveAck(message.sequence, from);
       case "nack":
-        if (!prober.nack(message.sequence)) {
+        if (!detector.nack(message.sequence)) {
           this.#node.drop("unexpected", { from, detail: "nack without a probe" });
         }
         return;
@@ -89,8 +88,8 @@ export class Packets {
   }
 
   #receiveAck(sequence: number, from: Address): void {
-    const { prober, suspicions, indirectPings, names } = this.#options;
-    if (prober.ack(sequence, from) || suspicions.ack(sequence, from)) return;
+    const { detector, suspicions, indirectPings, names } = this.#options;
+    if (detector.ack(sequence, from) || suspicions.ack(sequence, from)) return;
     if (indirectPings.ack(sequence) || names.ack(sequence)) return;
     if (this.#node.introductions.ack(sequence, from)) return;
     this.#node.drop("unexpected", { from, detail: "ack without a ping" });

@@ -12,8 +12,8 @@ import { isActive, type MemberRecord } from "./members.ts";
 import type { Reachability } from "./reachability.ts";
 import type { SwimTimer } from "./types.ts";
 
-/** Options of `Prober`. */
-export interface ProberOptions {
+/** Options of `FailureDetector`. */
+export interface FailureDetectorOptions {
   readonly node: LocalNode;
   readonly reachability: Reachability;
   /** Called if a probe failed: the member answered neither directly nor indirectly nor over TCP. */
@@ -63,9 +63,9 @@ const LATE_MS = 25;
 const GRACE_INTERVALS = 2;
 
 /** Probes one member after another. */
-export class Prober {
+export class FailureDetector {
   readonly #node: LocalNode;
-  readonly #options: ProberOptions;
+  readonly #options: FailureDetectorOptions;
   #probe: Probe | undefined;
   /** Whether a tick came during a probe: the next probe starts when this one ends. */
   #tickPending = false;
@@ -78,8 +78,7 @@ export class Prober {
     max: 2 * RECENT_MAX,
   });
 
-  /** Begins without a probe. */
-  constructor(options: ProberOptions) {
+  constructor(options: FailureDetectorOptions) {
     this.#node = options.node;
     this.#options = options;
   }

@@ -4,7 +4,7 @@
  * @module
  */
 import type { PushPull, PushPullNode } from "../wire/messages.ts";
-import { addFormerMembers } from "./former_members.ts";
+import { addFormerMembers } from "./failed_members.ts";
 import type { LocalNode } from "./local_node.ts";
 import { isActive, type MemberRecord } from "./members.ts";
 import type { StateMessages } from "./state_messages.ts";
@@ -46,7 +46,6 @@ export class StateExchange {
   /** Whether the last push/pull that this node opened brought many members. */
   #broughtMany = false;
 
-  /** Begins without any push/pull. */
   constructor(options: StateExchangeOptions) {
     this.#node = options.node;
     this.#options = options;

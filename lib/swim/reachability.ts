@@ -33,7 +33,6 @@ export class Reachability {
   /** How many probes of a member are left until one that also goes over TCP. */
   readonly #untilCheck = new Map<MemberRecord, number>();
 
-  /** Begins without failures. */
   constructor(options: ReachabilityOptions) {
     this.#node = options.node;
     this.#options = options;

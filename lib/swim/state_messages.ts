@@ -8,7 +8,7 @@ import type { Address } from "../runtime.ts";
 import { sameAddress } from "../address.ts";
 import { encodeMessage } from "../wire/codec.ts";
 import type { Alive, Dead, NodeState, PacketMessage, Suspect } from "../wire/messages.ts";
-import type { Answers } from "./answers.ts";
+import type { Answers } from "./gossip_rounds.ts";
 import type { LocalNode } from "./local_node.ts";
 import { aliveMessage, equalBytes, isActive, type MemberRecord, owned } from "./members.ts";
 import { decodeMeta } from "./meta.ts";
@@ -42,7 +42,6 @@ export class StateMessages {
   readonly #failedOrLeft: (record: MemberRecord) => void;
   readonly #answers: Answers;
 
-  /** Changes the table of `node`. */
   constructor(options: StateMessagesOptions) {
     this.#node = options.node;
     this.#suspicions = options.suspicions;

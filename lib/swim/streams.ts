@@ -10,7 +10,7 @@ import type { LocalNode } from "./local_node.ts";
 import type { Joiner } from "./joiner.ts";
 import type { MemberRecord } from "./members.ts";
 import type { NameCheck } from "./name_check.ts";
-import type { Prober } from "./probe.ts";
+import type { FailureDetector } from "./probe.ts";
 import type { StateExchange } from "./push_pull.ts";
 import type { Reachability } from "./reachability.ts";
 import type { Exchange, ExchangePurpose, StreamSender } from "./types.ts";
@@ -34,7 +34,7 @@ export interface StreamsOptions {
   /** Learns which members answer over TCP. */
   readonly reachability: Reachability;
   /** Gets the acks to pings that belong to a probe. */
-  readonly prober: Prober;
+  readonly detector: FailureDetector;
   /** Learns which addresses were reached. */
   readonly joiner: Joiner;
   /** Keeps this node from joining under the name of another. */
@@ -48,7 +48,6 @@ export class Streams {
   readonly #pings = new Map<number, StreamPingContext & { readonly sent: number }>();
   readonly #pushPulls = new Map<number, MemberRecord | undefined>();
 
-  /** Begins without exchanges. */
   constructor(options: StreamsOptions) {
     this.#node = options.node;
     this.#options = options;
@@ -178,7 +177,7 @@ export class Streams {
     ping.record.ackedMs = this.#node.nowMs();
     this.#verify(to);
     if (ping.sequence === undefined) this.#options.reachability.streamWorked(ping.record);
-    else this.#options.prober.streamAck(ping.sequence);
+    else this.#options.detector.streamAck(ping.sequence);
     ping.verified?.(sameAddress(to, ping.record.member.address));
   }
 

@@ -26,7 +26,6 @@ export class Suspicion {
   readonly #accusers: Set<string>;
   #startMs: number;
 
-  /** Begins without confirmations. */
   constructor(options: SuspicionOptions) {
     this.#options = options;
     this.#accusers = new Set([options.from]);

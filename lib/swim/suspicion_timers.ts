@@ -39,7 +39,6 @@ export class SuspicionTimers {
   readonly #pinged = new Map<number, MemberRecord>();
   #tokens = 0;
 
-  /** Begins without suspicions. */
   constructor(options: SuspicionTimersOptions) {
     this.#node = options.node;
     this.#options = options;

@@ -12,35 +12,41 @@ import { type Figure, median, type Section } from "./figure.ts";
 import { type EmptyProgram, makeEmptyProgram, startMinimalCluster } from "./floors.ts";
 import { meanProcessorMs } from "./programs.ts";
 
-const ROUNDS = 20;
-/** Clusters by their size and fan-out. */
-const CLUSTERS = [
+/** Batches that each cluster gets. */
+export const ROUNDS = 20;
+/** A cluster by its size and fan-out. */
+export interface BurstCluster {
+  readonly size: number;
+  readonly group: number;
+}
+/** The clusters that are measured. */
+export const CLUSTERS: readonly BurstCluster[] = [
   { size: 20, group: 4 },
   { size: 50, group: 6 },
   { size: 50, group: 2 },
   { size: 100, group: 5 },
 ];
 /** After the last node was seen by the first one: the others learn of each other. */
-const SETTLE_MS = 8_000;
+export const SETTLE_MS = 8_000;
 /** Between rounds, so that each finds a cluster at rest. */
-const REST_MS = 500;
+export const REST_MS = 500;
 
 /** The section `bursts`. */
-export const BURSTS: Section = {
-  name: "bursts",
-  measure: async (tell) => {
+export function bursts(clusters: readonly BurstCluster[]): Section {
+  const measure: Section["measure"] = async (tell) => {
     await using empty = await makeEmptyProgram();
-    for (const { size, group } of CLUSTERS) {
+    for (const { size, group } of clusters) {
       const flags = [`-gossip-group=${group}`];
       await using cluster = await startCluster({ size, flags });
       await pause(SETTLE_MS);
       const of = `${size} nodes, group ${group}`;
       await measureRounds(cluster, { of, fanOut: group, empty, tell });
     }
-  },
-};
+  };
+  return { name: "bursts", measure };
+}
 
-/** Sends batches through a cluster, one after another, and tells what they took. */
+/** Sends batches through a cluster, one after another, and reports what they took. */
 export async function measureRounds(
   cluster: TestCluster,
   { of, fanOut, empty, tell }: {
@@ -109,7 +115,8 @@ interface Round {
   readonly clientMs: number;
 }
 
-async function runRound(cluster: TestCluster, round: number): Promise<Round> {
+/** Sends one batch whose action stamps a file on each node. */
+export async function runRound(cluster: TestCluster, round: number): Promise<Round> {
   const stamps = cluster.path(`stamps${round}`);
   Deno.mkdirSync(stamps);
   const file = cluster.writeChecks(`round${round}.json`, {

@@ -2,24 +2,36 @@
  * `deno task bench`: what gossipcheck takes on this machine, beside the least that it can be there.
  * Nothing else should run meanwhile.
  *
- *     deno task bench [SECTION…]
+ *     deno task bench [--release=FOLDER] [--nodes=N] [SECTION…]
  *
  * With executables in `GOSSIPCHECKD` and `GCHECK` it measures those, otherwise the bundles.
  * `DENO_COMPILE` names the Deno that made the executables, if it is not the one that runs this.
+ * With `--release`, the section `bursts` compares the executables with those in that folder; `--nodes`
+ * limits it to the clusters of that size.
  * @module
  */
+import { parseArgs } from "@std/cli/parse-args";
 import { print, printError } from "../../scripts/print.ts";
-import { BURSTS } from "./bursts.ts";
+import { bursts, CLUSTERS } from "./bursts.ts";
 import { CHECKS } from "./checks.ts";
 import { lineOf } from "./figure.ts";
 import { FILES } from "./files.ts";
 import { NETWORKS } from "./networks.ts";
 import { PROGRAMS } from "./programs.ts";
+import { burstsBeside } from "./release.ts";
 import { REPAIR } from "./repair.ts";
 
+const { release, nodes, _: names } = parseArgs(Deno.args, { string: ["release", "nodes"] });
+const clusters = CLUSTERS.filter(({ size }) => nodes === undefined || `${size}` === nodes);
+if (clusters.length === 0) {
+  const sizes = [...new Set(CLUSTERS.map(({ size }) => size))].join(", ");
+  printError(`bench: no cluster has ${nodes} nodes; the sizes are ${sizes}`);
+  Deno.exit(2);
+}
+const BURSTS = typeof release === "string" ? burstsBeside(release, clusters) : bursts(clusters);
 const SECTIONS = [PROGRAMS, BURSTS, NETWORKS, REPAIR, FILES, CHECKS];
 
-const wanted = Deno.args.length === 0 ? SECTIONS.map(({ name }) => name) : Deno.args;
+const wanted = names.length === 0 ? SECTIONS.map(({ name }) => name) : names.map(String);
 for (const name of wanted) {
   if (SECTIONS.some((section) => section.name === name)) continue;
   printError(

@@ -66,7 +66,7 @@ async function restPercent(daemons: Daemons): Promise<number> {
 }
 
 /** The median of resident memory (`Rss`), or of the part of it that no other process shares. */
-function memoryMb({ nodes }: Daemons, field: "Rss" | "Pss_Anon"): number {
+export function memoryMb({ nodes }: Daemons, field: "Rss" | "Pss_Anon"): number {
   return median(nodes.map(({ pid }) => {
     const rollup = Deno.readTextFileSync(`/proc/${pid}/smaps_rollup`);
     return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(rollup)?.[1]) / 1024;

@@ -1,0 +1,60 @@
+/**
+ * Failed and left members: how they enter the table without ever being alive, and when they leave it.
+ * @module
+ */
+import type { LocalNode } from "./local_node.ts";
+import type { FormerMember } from "./types.ts";
+
+/**
+ * Adds members from before a restart, or failed ones that another node lists, as failed and with
+ * incarnation 0: every message about one is newer. Serf does not list such members, but a verdict
+ * without them would be false. Leaves out members that failed longer ago than `failedKeptMs`.
+ */
+export function addFormerMembers(node: LocalNode, former: readonly FormerMember[]): void {
+  const { table, settings, self: { member: { versions } } } = node;
+  const nowMs = node.nowMs();
+  // The oldest first, as the reaper needs them.
+  for (const { goneMs, ...member } of former.toSorted((a, b) => b.goneMs - a.goneMs)) {
+    if (table.size >= settings.membersMax) return;
+    if (table.get(member.name) !== undefined || goneMs > settings.failedKeptMs) continue;
+    // Each may have restarted at another address meanwhile.
+    const stateSinceMs = nowMs - Math.max(goneMs, settings.deadNodeReclaimMs + 1);
+    table.add({ ...member, state: "dead", incarnation: 0, versions, stateSinceMs });
+  }
+}
+
+/**
+ * Removes members that failed or left long ago (Serf's `handleReap`), and evicts the oldest if there are
+ * too many, so that short-lived names do not grow the table (hashicorp/consul issue 11970).
+ */
+export class Reaper {
+  readonly #node: LocalNode;
+
+  constructor(options: { readonly node: LocalNode }) {
+    this.#node = options.node;
+  }
+
+  /** Removes members that failed or left longer ago than `failedKeptMs` and `leftKeptMs`. */
+  reapByTime(): void {
+    const { table, settings } = this.#node;
+    const now = this.#node.nowMs();
+    for (const state of ["dead", "left"] as const) {
+      const keptMs = state === "dead" ? settings.failedKeptMs : settings.leftKeptMs;
+      let record = table.oldest(state);
+      while (record !== undefined && now - record.member.stateSinceMs > keptMs) {
+        this.#node.remove(record);
+        record = table.oldest(state);
+      }
+    }
+  }
+
+  /** Evicts the oldest above `deadOrLeftMax`: first members that left, since failed ones may return. */
+  reapByCount(): void {
+    const { table, settings } = this.#node;
+    while (table.deadOrLeftCount > settings.deadOrLeftMax) {
+      const record = table.oldest("left") ?? table.oldest("dead");
+      if (record === undefined) return;
+      this.#node.remove(record);
+    }
+  }
+}
