@@ -2,18 +2,27 @@
  * Builds the read model of batches from the state of dissemination and the journal.
  * @module
  */
+import { indexOfNeedle } from "@std/bytes";
 import type { Batch } from "../batch/batch.ts";
 import { type BodySummary, readBody, summaryOf } from "../batch/body.ts";
+import { type BatchDescription, describeBatch } from "../batch/description.ts";
 import { type BatchId, issueTimeOf } from "../batch/id.ts";
 import { type MemberProgress, owedMembers } from "../batch/progress.ts";
 import { decodeReport } from "../batch/report.ts";
+import { matchesNames, matchesTarget } from "../batch/target.ts";
+import { nodeResults } from "../status/node_results.ts";
 import type { BatchInfo, BatchState } from "../status/read_model.ts";
 import { WireError } from "../errors.ts";
 import type { Dissemination } from "../gossip/dissemination.ts";
 import { rolloutStanding, shownProgress } from "../gossip/stages.ts";
 import type { PeerView } from "../gossip/types.ts";
 import type { BatchStore } from "../journal/batch_store.ts";
-import { BATCH_LINES_MAX_CHECKS } from "../limits.ts";
+import { BATCH_LINES_MAX, BATCH_LINES_MAX_CHECKS, RESULTS_IN_MEMORY_MAX } from "../limits.ts";
+import type { OriginCounts } from "./origin_results.ts";
+import type { Request } from "./protocol.ts";
+
+/** Selects batches of the list. */
+export type BatchFilter = Pick<Request & { type: "batches" }, "sinceMs" | "nodes">;
 
 /** The methods of dissemination that look up batches. */
 export type BatchLookup = Pick<
@@ -27,11 +36,11 @@ export interface BatchCatalogOptions {
   /** Name of this node. */
   readonly self: () => string;
   /** Batches that were evicted from memory. */
-  readonly store: Pick<BatchStore, "origin" | "collection">;
+  readonly store: Pick<BatchStore, "origin" | "collection" | "description">;
   /** Member states: a member that has not reported and is not alive counts as unreached. */
-  readonly peers: Pick<PeerView, "peer">;
+  readonly peers: Pick<PeerView, "self" | "peer" | "peers">;
   /** Name of the trusted key that signed a batch; undefined without `-trusted-keys`. */
-  readonly signerOf: (batch: Batch) => string | undefined;
+  readonly signerOf: (batch: Pick<Batch, "signature">) => string | undefined;
 }
 
 /** Builds the list of batches and the state of one batch. */
@@ -43,35 +52,61 @@ export class BatchCatalog {
   }
 
   /**
-   * Lists at most `max` batches with at most `BATCH_LINES_MAX_CHECKS` checks in all, newest first.
-   * The origin includes expired batches as long as it has their results.
+   * Lists the newest batches that a filter selects, with at most `BATCH_LINES_MAX_CHECKS` checks in
+   * all. The origin includes expired batches as long as it has their results in memory.
    */
-  newest(max: number): BatchInfo[] {
+  newest({ sinceMs, nodes }: BatchFilter): { batches: BatchInfo[]; more?: true } {
     const { batches } = this.#options;
+    const max = sinceMs === undefined ? BATCH_LINES_MAX : RESULTS_IN_MEMORY_MAX;
     const ids = new Set(batches.batches().map(({ id }) => id));
     for (const { batchId } of batches.collections()) ids.add(batchId);
-    // Ids sort by time of issue.
     const listed: BatchInfo[] = [];
     let checks = 0;
-    for (const id of [...ids].sort().reverse().slice(0, max)) {
-      const info = this.#info(id);
+    // Ids sort by time of issue.
+    for (const id of [...ids].sort().reverse()) {
+      if (issueTimeOf(id) < (sinceMs ?? 0)) break;
+      if (nodes !== undefined && !this.#isFor(id, nodes)) continue;
+      const info = this.#info(id, nodes);
       checks += info.summary.type === "checks" ? info.summary.names.length : 0;
-      if (checks > BATCH_LINES_MAX_CHECKS) break;
+      if (listed.length === max || checks > BATCH_LINES_MAX_CHECKS) {
+        return { batches: listed, more: true };
+      }
       listed.push(info);
     }
-    return listed;
+    return { batches: listed };
   }
 
-  #info(id: BatchId): BatchInfo {
-    const { batches, self, peers } = this.#options;
-    const batch = batches.batch(id);
+  /** The counts and the roll-out of a batch whose results this node has in memory. */
+  counts(batchId: BatchId, nodes?: readonly string[]): OriginCounts | undefined {
+    const { batches, peers } = this.#options;
+    const members = batches.collection(batchId)?.members;
+    if (members === undefined) return undefined;
+    const { rollout } = this.state(batchId);
+    const counts = this.#counts(batchId, shown(members, peers), nodes);
+    return { batchId, counts, ...(rollout && { rollout }) };
+  }
+
+  /** Whether one of the named members has a part in a batch, or is in the target of another origin's. */
+  #isFor(id: BatchId, nodes: readonly string[]): boolean {
+    const { batches, peers } = this.#options;
     const members = batches.collection(id)?.members;
+    if (members !== undefined) return members.keys().some((name) => matchesNames(nodes, name));
+    const target = batches.batch(id)?.target ?? {};
+    return [peers.self, ...peers.peers()]
+      .some((peer) => matchesNames(nodes, peer.name) && matchesTarget(target, peer));
+  }
+
+  #info(id: BatchId, nodes: readonly string[] | undefined): BatchInfo {
+    const { batches, store, self } = this.#options;
+    const batch = batches.batch(id);
     return {
       batchId: id,
       issuedAtMs: batch?.issuedAtMs ?? issueTimeOf(id),
-      summary: batch === undefined ? reportedSummary(members) : summaryOf(readBody(batch.body)),
+      summary: batch === undefined
+        ? reportedSummary(batches.collection(id)?.members, store.description(id))
+        : summaryOf(readBody(batch.body)),
       ...this.state(id),
-      ...(members === undefined ? {} : { counts: this.#counts(id, shown(members, peers)) }),
+      ...this.counts(id, nodes),
       origin: batch?.origin.name ?? self(),
     };
   }
@@ -81,7 +116,9 @@ export class BatchCatalog {
     const { batches, store, signerOf } = this.#options;
     const batch = batches.batch(batchId);
     const collection = batches.collection(batchId) ?? store.collection(batchId);
-    const signer = batch && signerOf(batch);
+    const description = batch === undefined ? store.description(batchId) : describeBatch(batch);
+    const signer = description && signerOf(description);
+    const { command, sender } = description ?? {};
     const rollout = collection?.rollout;
     const origin = collection === undefined ? this.#otherOrigin(batchId) : this.#options.self();
     return {
@@ -92,6 +129,8 @@ export class BatchCatalog {
       cancelled: batches.isCancelled(batchId),
       ...(batch === undefined ? {} : { expiresAtMs: batch.expiresAtMs }),
       ...(signer === undefined ? {} : { signer }),
+      ...(command === undefined ? {} : { command }),
+      ...(sender === undefined ? {} : { sender }),
       ...(collection === undefined || rollout === undefined
         ? {}
         : { rollout: rolloutStanding(collection.members, rollout) }),
@@ -118,18 +157,21 @@ export class BatchCatalog {
   #counts(
     batchId: BatchId,
     members: ReadonlyMap<string, MemberProgress>,
+    nodes: readonly string[] | undefined,
   ): NonNullable<BatchInfo["counts"]> {
-    const parts = [...members.values()];
+    const isCounted = (name: string) => nodes === undefined || matchesNames(nodes, name);
+    const parts = [...members].filter(([name]) => isCounted(name)).map(([, part]) => part);
     const inState = (state: MemberProgress["state"]) =>
       parts.filter((part) => part.state === state).length;
     return {
       targeted: parts.length,
       answered: inState("done"),
       unreached: inState("unreached"),
-      owed: this.owed(batchId, members).length,
+      owed: this.owed(batchId, members).filter(isCounted).length,
       skipped: inState("skipped"),
       refused: inState("refused"),
       notPassing: parts.filter((part) => part.state === "done" && !part.passed).length,
+      repaired: parts.reduce((sum, part) => sum + repairCount(part), 0),
     };
   }
 }
@@ -137,9 +179,13 @@ export class BatchCatalog {
 /**
  * Summarizes an expired batch, whose body is deleted, from the first report that can be decoded.
  */
-function reportedSummary(members: ReadonlyMap<string, MemberProgress> | undefined): BodySummary {
+function reportedSummary(
+  members: ReadonlyMap<string, MemberProgress> | undefined,
+  description: BatchDescription | undefined,
+): BodySummary {
   for (const progress of members?.values() ?? []) {
     const summary = progress.state === "done" ? summaryOfReport(progress.report) : undefined;
+    if (summary?.type === "checks" && description?.dryRun) return { ...summary, dryRun: true };
     if (summary !== undefined) return summary;
   }
   return { type: "unreadable" };
@@ -155,6 +201,17 @@ function summaryOfReport(bytes: Uint8Array): BodySummary | undefined {
     if (!(error instanceof WireError)) throw error;
     return undefined;
   }
+}
+
+/** The bytes of the outcome `repaired` in an encoded report. */
+const REPAIRED = new TextEncoder().encode("repaired");
+
+function repairCount(progress: MemberProgress): number {
+  // To decode all reports of a large cluster would stall the daemon, and few have a repair.
+  if (progress.state !== "done" || indexOfNeedle(progress.report, REPAIRED) === -1) return 0;
+  const answered = nodeResults({ node: "", ...progress });
+  const results = answered.state === "done" ? answered.results : [];
+  return results.filter(({ outcome }) => outcome.status === "repaired").length;
 }
 
 function shown(

@@ -17,7 +17,7 @@ import type { BatchInfo } from "../status/read_model.ts";
 import { BATCH_LINES_MAX_CHECKS, CHECKS_MAX } from "../limits.ts";
 
 const CHECKS: BodySummary = { type: "checks", names: ["a"] };
-const COUNTS = { unreached: 0, owed: 0, skipped: 0, refused: 0 };
+const COUNTS = { unreached: 0, owed: 0, skipped: 0, refused: 0, repaired: 0 };
 
 async function linesOf({ handler }: HandlerBench): Promise<readonly BatchInfo[]> {
   const replies = await answerTo(handler, { type: "batches" });

@@ -2,6 +2,7 @@
  * Turns a daemon's replies about a batch into its report.
  * @module
  */
+import { matchesNames } from "../batch/target.ts";
 import type { ReportBuilder } from "../status/batch_report.ts";
 import { nodeResults } from "../status/node_results.ts";
 import type { ArrivedResults } from "../status/report_format.ts";
@@ -21,4 +22,17 @@ export function addReply(builder: ReportBuilder, reply: Reply): ArrivedResults[]
     const { node, provisional } = progress;
     return [{ batchId: builder.batchId, node, results, provisional }];
   });
+}
+
+/** A reply to a `results` request, with only the members that the names or patterns select. */
+export function replyAbout(nodes: readonly string[], reply: Reply): Reply {
+  const isSelected = (name: string) => matchesNames(nodes, name);
+  if (reply.type === "accepted") return { ...reply, nodes: reply.nodes.filter(isSelected) };
+  if (reply.type === "progress") {
+    return { ...reply, members: reply.members.filter(({ node }) => isSelected(node)) };
+  }
+  if (reply.type !== "state") return reply;
+  const { left: all = [], ...state } = reply.state;
+  const left = all.filter(isSelected);
+  return { ...reply, state: { ...state, ...(left.length > 0 && { left }) } };
 }

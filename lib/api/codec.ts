@@ -14,7 +14,8 @@ import {
   type RolloutStanding,
   SKIP_REASONS,
 } from "../batch/progress.ts";
-import { TARGET } from "../batch/target.ts";
+import { SENDER } from "../batch/sender.ts";
+import { NODE_PATTERNS, TARGET } from "../batch/target.ts";
 import {
   AWAY_MAX_MS,
   CHECK_NAME_MAX_BYTES,
@@ -94,12 +95,13 @@ const REQUEST: Codec<Request> = tagged<Request, "type">("type", {
     wait: boolean,
   },
   members: {},
-  batches: {},
+  batches: { sinceMs: optional(count()), nodes: optional(NODE_PATTERNS) },
   results: { batchId: BATCH_ID_TEXT, wait: optional(boolean) },
   cancel: { batchId: BATCH_ID_TEXT },
 });
 
-const PROGRESS: Codec<NodeProgress> = tagged<NodeProgress, "state">("state", {
+/** The progress of one member. */
+export const PROGRESS: Codec<NodeProgress> = tagged<NodeProgress, "state">("state", {
   pending: { node: nodeName },
   running: { node: nodeName, awayMs: optional(count(AWAY_MAX_MS)) },
   done: {
@@ -133,9 +135,13 @@ const CONFLICT: Codec<NameConflict> = record<NameConflict>({
   other: ADDRESS,
 });
 
-const STATE_FIELDS: Fields<BatchState> = {
+/** The fields of the state of a batch. */
+export const STATE_FIELDS: Fields<BatchState> = {
   origin: optional(nodeName),
   partial: optional(boolean),
+  originUnreached: optional(boolean),
+  command: optional(freeText),
+  sender: optional(SENDER),
   held: optional(boolean),
   target: TARGET,
   expiresAtMs: optional(count()),
@@ -162,21 +168,27 @@ const SUMMARY: Codec<BodySummary> = tagged<BodySummary, "type">("type", {
   unreadable: {},
 });
 
+/** The counts of a batch in the list. */
+export const BATCH_COUNTS: Codec<NonNullable<BatchInfo["counts"]>> = record<
+  NonNullable<BatchInfo["counts"]>
+>({
+  targeted: count(),
+  answered: count(),
+  unreached: count(),
+  owed: count(),
+  skipped: count(),
+  refused: count(),
+  notPassing: count(),
+  repaired: optional(count()),
+});
+
 const BATCH_INFO: Codec<BatchInfo> = record<BatchInfo>({
   ...STATE_FIELDS,
   batchId: BATCH_ID_TEXT,
   issuedAtMs: count(),
   origin: nodeName,
   summary: SUMMARY,
-  counts: optional(record<NonNullable<BatchInfo["counts"]>>({
-    targeted: count(),
-    answered: count(),
-    unreached: count(),
-    owed: count(),
-    skipped: count(),
-    refused: count(),
-    notPassing: count(),
-  })),
+  counts: optional(BATCH_COUNTS),
 });
 
 /** A code of a later release is read as `refused`, so that its message reaches the user. */
@@ -196,7 +208,7 @@ const REPLY: Codec<Reply> = tagged<Reply, "type">("type", {
   state: { state: record<BatchState>(STATE_FIELDS) },
   settled: {},
   members: { members: list(MEMBER) },
-  batches: { batches: list(BATCH_INFO) },
+  batches: { batches: list(BATCH_INFO), more: optional(boolean) },
   done: {
     ended: optional(record<BatchEnd>({
       reason: oneOf(["reported", "expired"]),

@@ -28,7 +28,7 @@ const SINCE: { readonly [R in Request as R["type"]]: Readonly<Record<keyof R, st
     wait: "0.1.0",
   },
   members: { type: "0.1.0" },
-  batches: { type: "0.1.0" },
+  batches: { type: "0.1.0", sinceMs: "0.2.0", nodes: "0.2.0" },
   results: { type: "0.1.0", batchId: "0.1.0", wait: "0.1.0" },
   cancel: { type: "0.1.0", batchId: "0.1.0" },
 };

@@ -106,6 +106,10 @@ export type Request =
   /** Replies: `batches`. */
   | {
     readonly type: "batches";
+    /** Only batches issued from this Unix time on, in milliseconds; more of them are then listed. */
+    readonly sinceMs?: number;
+    /** Only batches for members with these names or patterns, and counts over these members. */
+    readonly nodes?: readonly string[];
   }
   /**
    * Reads the results of one batch. Replies: `accepted`, `state`, `progress` of all targeted members,
@@ -185,6 +189,8 @@ export type Reply =
     readonly type: "batches";
     /** Newest first. */
     readonly batches: readonly BatchInfo[];
+    /** True if older ones are left out because the list is full. */
+    readonly more?: boolean;
   }
   /** The request was carried out. */
   | {

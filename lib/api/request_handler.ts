@@ -19,11 +19,17 @@ import type { Dissemination } from "../gossip/dissemination.ts";
 import { isSettled, shownProgress } from "../gossip/stages.ts";
 import type { GossipEvent } from "../gossip/types.ts";
 import type { BatchStore } from "../journal/batch_store.ts";
-import { BATCH_LINES_MAX, KEY_OPERATION_EXPIRES_MS } from "../limits.ts";
+import { KEY_OPERATION_EXPIRES_MS } from "../limits.ts";
 import type { Members, MembershipPeers } from "../node/membership_peers.ts";
 import type { KeyChanges } from "../node/key_changes.ts";
 import { BatchCatalog, type BatchLookup } from "./batch_catalog.ts";
 import { memberReplies } from "./member_replies.ts";
+import {
+  type CollectedResults,
+  type OriginFailure,
+  OriginResults,
+  type OriginResultsOptions,
+} from "./origin_results.ts";
 import { ProgressFeed, progressReplies } from "./progress_feed.ts";
 
 /** The methods of dissemination that requests use. */
@@ -38,13 +44,15 @@ export interface RequestHandlerOptions {
   readonly peers: MembershipPeers;
   readonly batches: BatchOperations;
   /** Reports of this node. */
-  readonly store: Pick<BatchStore, "report" | "origin" | "collection">;
+  readonly store: Pick<BatchStore, "report" | "origin" | "collection" | "description">;
   /** A report of this node that could not be stored yet. Default: there is none. */
   readonly unstored?: (batchId: BatchId) => DoneProgress | undefined;
+  /** For the results of other origins. Default: this node shows only its own part of their batches. */
+  readonly remote?: Pick<OriginResultsOptions, "calls" | "timers">;
   /** Validates key operations; absent if the node has no cluster keys. */
   readonly keys?: Pick<KeyChanges, "refusal" | "latest">;
   /** Name of the trusted key that signed a batch. Default: always undefined. */
-  readonly signerOf?: (batch: Batch) => string | undefined;
+  readonly signerOf?: (batch: Pick<Batch, "signature">) => string | undefined;
   /** The peers of a cluster that this node has not joined. Default: always none. */
   readonly unjoinedPeers?: () => readonly HostPort[];
 }
@@ -56,6 +64,7 @@ export interface RequestHandlerOptions {
 export class RequestHandler implements ClientService {
   readonly #options: RequestHandlerOptions;
   readonly #catalog: BatchCatalog;
+  readonly #origins: OriginResults | undefined;
   readonly #feeds = new Map<BatchId, Set<ProgressFeed>>();
   /**
    * Callbacks for batches that are not durable yet; called on issue, or with the reason of a failure.
@@ -72,6 +81,12 @@ export class RequestHandler implements ClientService {
       store: options.store,
       peers: options.peers,
       signerOf: options.signerOf ?? (() => undefined),
+    });
+    this.#origins = options.remote && new OriginResults({
+      ...options.remote,
+      peers: options.peers,
+      collected: (batchId) => this.#collected(batchId),
+      counts: (batchId, nodes) => this.#catalog.counts(batchId, nodes),
     });
   }
 
@@ -119,7 +134,7 @@ export class RequestHandler implements ClientService {
       case "members":
         return yield* memberReplies(this.#options);
       case "batches":
-        return yield { type: "batches", batches: this.#catalog.newest(BATCH_LINES_MAX) };
+        return yield await this.#batches(request);
       case "results":
         return yield* this.#results(request, signal);
       case "cancel":
@@ -237,12 +252,20 @@ export class RequestHandler implements ClientService {
     return { feed, [Symbol.dispose]: leave };
   }
 
+  async #batches(filter: Request & { type: "batches" }): Promise<Reply> {
+    const list = this.#catalog.newest(filter);
+    const counted = await this.#origins?.withCounts(list.batches, filter.nodes) ?? list.batches;
+    // A sample may have left out the members that the target selects.
+    const batches = counted.filter(({ counts }) => !filter.nodes || counts?.targeted !== 0);
+    return { type: "batches", ...list, batches };
+  }
+
   async *#results(
     { batchId, wait = false }: Request & { type: "results" },
     signal: AbortSignal,
   ): AsyncGenerator<Reply, void, undefined> {
     const members = this.#options.batches.progress(batchId);
-    if (members === undefined) return yield* this.#storedResults(batchId);
+    if (members === undefined) return yield* this.#otherResults({ batchId, wait }, signal);
     using subscription = this.#subscribe(batchId);
     for (const node of members.keys()) subscription.feed.changed(node);
     if (!wait || Array.from(members.values()).every(isSettled)) subscription.feed.settled();
@@ -250,16 +273,51 @@ export class RequestHandler implements ClientService {
     yield* this.#streamProgress(batchId, subscription.feed, signal);
   }
 
+  /** Yields results that are not in memory: from their origin, or else from the journal. */
+  async *#otherResults(
+    request: { readonly batchId: BatchId; readonly wait: boolean },
+    signal: AbortSignal,
+  ): AsyncGenerator<Reply, void, undefined> {
+    const { batchId } = request;
+    const { partial, origin: known } = this.#catalog.state(batchId);
+    const origin = partial ? known ?? await this.#origins?.findOrigin(batchId, signal) : undefined;
+    if (origin === undefined || this.#origins === undefined) {
+      return yield* this.#storedResults(batchId);
+    }
+    const failure = yield* this.#origins.replies(origin, request, signal);
+    if (failure !== undefined) yield* this.#storedResults(batchId, failure);
+  }
+
+  /** The results of a batch of which this node is the origin, for other members. */
+  #collected(batchId: BatchId): CollectedResults | undefined {
+    const { batches, store } = this.#options;
+    const members = batches.progress(batchId);
+    if (members !== undefined) {
+      const settled = members.values().every(isSettled);
+      const shown = this.#shownProgress(batchId, members.keys());
+      return { state: this.#stateOf(batchId), settled, members: shown };
+    }
+    const stored = store.collection(batchId)?.members;
+    return stored && {
+      state: this.#catalog.state(batchId),
+      settled: true,
+      members: Array.from(stored, ([node, each]) => ({ node, ...each })),
+    };
+  }
+
   /**
    * Yields results from the journal: those that this node collected and has evicted from memory, or
    * its own results for a batch of another origin.
    */
-  *#storedResults(batchId: BatchId): Generator<Reply, void, undefined> {
+  *#storedResults(batchId: BatchId, failure?: OriginFailure): Generator<Reply, void, undefined> {
     const { store, batches } = this.#options;
     const progress = store.collection(batchId)?.members ?? this.#ownProgress(batchId);
     if (progress === undefined) return yield unknownBatch(batchId, batches.hasSeen(batchId));
     yield { type: "accepted", batchId, nodes: [...progress.keys()] };
-    yield { type: "state", state: this.#catalog.state(batchId) };
+    const { origin, ...state } = this.#catalog.state(batchId);
+    const holder = origin === undefined || failure === "gone" ? {} : { origin };
+    const unreached = failure === "unanswered" ? { originUnreached: true } : {};
+    yield { type: "state", state: { ...state, ...holder, ...unreached } };
     yield* progressReplies(Array.from(progress, ([node, each]) => ({ node, ...each })));
     yield { type: "settled" };
   }

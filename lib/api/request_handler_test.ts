@@ -306,7 +306,7 @@ Deno.test("check: the state is sent when the stage changes", async () => {
 });
 
 Deno.test("results: the signer of a batch is named as in the trusted keys", async () => {
-  const { handler } = new HandlerBench({ signerOf: ({ id }) => id === ID ? "ada" : undefined });
+  const { handler } = new HandlerBench({ signerOf: () => "ada" });
   await answerTo(handler, { ...CHECK, wait: false });
   const [, state] = await answerTo(handler, RESULTS);
   assertEquals(state, { type: "state", state: { ...STATE, signer: "ada" } });

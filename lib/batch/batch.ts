@@ -25,11 +25,13 @@ import {
   encodeMessage,
   mapped,
   oneOf,
+  optional,
   row,
   text,
 } from "../msgpack_codec.ts";
 import type { Address } from "../runtime.ts";
 import { BATCH_ID, type BatchId } from "./id.ts";
+import { SENDER, type Sender } from "./sender.ts";
 import { TARGET, type Target } from "./target.ts";
 
 /** What the issuer fixes, and what a signature is over. */
@@ -51,6 +53,8 @@ export interface BatchContent {
   readonly held: boolean;
   /** What the nodes are to do, encoded (`body.ts`). */
   readonly body: Uint8Array;
+  /** Absent from release 0.1.0, which passes it on unread. */
+  readonly sender?: Sender;
 }
 
 /** A batch. Immutable from the moment of issue, but for the origin's address. */
@@ -109,6 +113,7 @@ const CONTENT: Codec<BatchContent & { readonly context: typeof CONTEXT }> = chec
     target: TARGET,
     held: boolean,
     body: bytes({ max: BATCH_BODY_MAX_BYTES }),
+    sender: optional(SENDER),
   }),
   (content, at) => {
     const { id, issuedAtMs, expiresAtMs } = content;

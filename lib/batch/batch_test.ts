@@ -57,7 +57,7 @@ function itemsOf(content: BatchContent, changes: Readonly<Record<number, ValueTy
   const target: ValueType = { where: "zone!=", nodes: ["web-*", "b"] };
   const items: ValueType[] = [
     ...["gossipcheck batch 3", idToBytes(id), originName, issuedAtMs, expiresAtMs],
-    ...[content.target === PLAIN.target ? {} : target, held, body],
+    ...[content.target === PLAIN.target ? {} : target, held, body, null],
   ];
   for (const [index, value] of Object.entries(changes)) items[Number(index)] = value;
   return items;
@@ -117,7 +117,7 @@ Deno.test("content is kept and handed on byte for byte, also what a later versio
       5: { where: "zone!=", nodes: ["web-*", "b"], zones: ["a"] },
     })),
     // The same values in a longer form: an encoder of another version may choose it.
-    new Uint8Array([0xdc, 0, 8, ...encode(itemsOf(FULL)).subarray(1)]),
+    new Uint8Array([0xdc, 0, itemsOf(FULL).length, ...encode(itemsOf(FULL)).subarray(1)]),
   ];
   for (const content of contents) {
     assertNotEquals(content, encodeBatchContent(FULL));

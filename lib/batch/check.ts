@@ -196,7 +196,7 @@ export interface CheckResult {
   readonly title?: string;
   /** The description of the check, if that did not succeed at once: it may be long. */
   readonly description?: string;
-  /** The performance data of a plugin, as it printed them. */
+  /** What it measured last, in the format of the performance data of a plugin. */
   readonly performance?: string;
   /** What its command wrote, if the check asks for that. */
   readonly output?: CommandOutput;

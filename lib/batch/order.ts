@@ -8,7 +8,8 @@ import {
   BATCH_EXPIRES_MAX_MS,
   SIGNATURE_MAX_BYTES,
 } from "../limits.ts";
-import { bytes, type Codec, count, tagged } from "../msgpack_codec.ts";
+import { bytes, type Codec, count, optional, tagged } from "../msgpack_codec.ts";
+import { SENDER, type Sender } from "./sender.ts";
 import { TARGET, type Target } from "./target.ts";
 
 /**
@@ -24,6 +25,8 @@ export type Order =
     readonly target: Target;
     /** How long the batch lives; 0 for ever. */
     readonly expiresInMs: number;
+    /** A daemon of release 0.1.0 ignores it. */
+    readonly sender?: Sender;
   }
   | {
     readonly type: "signed";
@@ -39,6 +42,7 @@ export const ORDER: Codec<Order> = tagged<Order, "type">("type", {
     body: bytes({ max: BATCH_BODY_MAX_BYTES }),
     target: TARGET,
     expiresInMs: count(BATCH_EXPIRES_MAX_MS),
+    sender: optional(SENDER),
   },
   signed: {
     content: bytes({ max: BATCH_CONTENT_MAX_BYTES }),

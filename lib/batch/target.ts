@@ -34,6 +34,12 @@ export interface TargetedMember {
   readonly facts?: Facts;
 }
 
+/** The node names of a target, as they travel. */
+export const NODE_PATTERNS: Codec<readonly string[]> = list(
+  text({ min: 1, max: NAME_MAX_BYTES }),
+  TARGET_MAX_NODES,
+);
+
 /** A target as it travels in a batch and in a request. */
 export const TARGET: Codec<Target> = record<Target>({
   where: optional(checked(text({ min: 1, max: TARGET_MAX_BYTES }), (where, at) => {
@@ -44,7 +50,7 @@ export const TARGET: Codec<Target> = record<Target>({
       throw error instanceof UsageError ? malformed(at, `conditions: ${error.message}`) : error;
     }
   })),
-  nodes: optional(list(text({ min: 1, max: NAME_MAX_BYTES }), TARGET_MAX_NODES)),
+  nodes: optional(NODE_PATTERNS),
 });
 
 /** Whether the target names this member. Conditions that cannot be compiled name none. */
@@ -141,7 +147,8 @@ function valueOf({ tags, facts }: TargetedMember, name: string): string | undefi
   return tags.get(name) ?? facts?.get(name.replace(/^facts\./, ""));
 }
 
-function matchesNames(nodes: readonly string[], name: string): boolean {
+/** Whether one of the names or patterns matches a name. */
+export function matchesNames(nodes: readonly string[], name: string): boolean {
   const { exact, patterns } = splitTarget(nodes);
   return exact.has(name) || patterns.some((pattern) => matchesPattern(pattern, name));
 }

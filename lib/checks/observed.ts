@@ -2,7 +2,8 @@
  * Compares what a check observed of one thing (a file, a user, a mount) with what the check expects.
  * @module
  */
-import type { FieldValue, Outcome } from "../batch/check.ts";
+import type { CheckResult, FieldValue, Outcome } from "../batch/check.ts";
+import { formatPerformance, type PerformanceValue } from "../batch/performance.ts";
 import { bytesText } from "../byte_size.ts";
 import { HostError } from "../errors.ts";
 import { type Matcher, shown } from "./matcher.ts";
@@ -19,6 +20,8 @@ export interface Attribute {
   text?(actual: FieldValue): string;
   /** Whether messages show neither what was read nor what is expected. Default false. */
   readonly secret?: boolean;
+  /** Whether it is a `Measured`, which goes into the performance data: if it is `expected`, or `always`. */
+  readonly reported?: "expected" | "always";
 }
 
 /** What was measured of one attribute. */
@@ -28,12 +31,18 @@ export interface Measurement {
   read(): Measured | Promise<Measured>;
   /** Shows it: `1.2G (12%)`. */
   text(actual: Measured): string;
+  /** Whether it is in the performance data even if the check does not mention it. Default false. */
+  readonly isAlwaysReported?: boolean;
 }
 
 /** An attribute that is a number with a unit. */
-export function measured(name: string, { expected, read, text }: Measurement): Attribute {
+export function measured(
+  name: string,
+  { expected, read, text, isAlwaysReported }: Measurement,
+): Attribute {
   return {
     name,
+    reported: isAlwaysReported ? "always" : "expected",
     expected: expected &&
       { expected: expected.expected, matches: (actual) => expected.matches(actual as Measured) },
     read: async () => ({ ...await read() }),
@@ -89,19 +98,24 @@ export interface Observation {
 /**
  * The outcome of a check: `fail` with all attributes that are not as expected, as in
  * `/etc/shadow: mode is "0644", expected "0640"; group is "root", expected "shadow"`. Rejects with
- * `HostError` if an attribute cannot be read or compared, unless another one has decided.
+ * `HostError` if an attribute cannot be read or compared, unless another one has decided. What
+ * was measured is its performance data.
  */
-export async function judge(observation: Observation): Promise<Outcome> {
+export async function judge(
+  observation: Observation,
+): Promise<Outcome & Pick<CheckResult, "performance">> {
   const { subject, exists, absent = false, attributes = [] } = observation;
   if (absent) return exists ? { status: "fail", reason: `${subject} exists` } : { status: "pass" };
   if (!exists) return { status: "fail", reason: `${subject} does not exist` };
   const wrong: string[] = [];
   const undecided: HostError[] = [];
-  for (const { name, expected, read, text = shown, secret = false } of attributes) {
-    if (expected === undefined) continue;
+  const values: PerformanceValue[] = [];
+  for (const { name, expected, read, text = shown, secret = false, reported } of attributes) {
+    if (expected === undefined && reported !== "always") continue;
     try {
       const actual = await read();
-      if (expected.matches(actual)) continue;
+      if (reported !== undefined) values.push(...performanceOf(name, actual as Measured));
+      if (expected === undefined || expected.matches(actual)) continue;
       const difference = secret
         ? "not as expected"
         : `${text(actual)}, expected ${expected.expected}`;
@@ -111,7 +125,27 @@ export async function judge(observation: Observation): Promise<Outcome> {
       undecided.push(secret ? new HostError(`${subject}: ${name} cannot be compared`) : error);
     }
   }
-  if (wrong.length > 0) return { status: "fail", reason: `${subject}: ${wrong.join("; ")}` };
+  const data = values.length === 0 ? {} : { performance: formatPerformance(values) };
+  if (wrong.length > 0) {
+    return { status: "fail", reason: `${subject}: ${wrong.join("; ")}`, ...data };
+  }
   if (undecided[0] !== undefined) throw undecided[0];
-  return { status: "pass" };
+  return { status: "pass", ...data };
+}
+
+/** A value for each unit: `free=1024B free_percent=12.5%`. Times are in seconds. */
+function performanceOf(name: string, { number, bytes, ms, percent }: Measured): PerformanceValue[] {
+  const values: PerformanceValue[] = [
+    { label: name, value: number ?? NaN },
+    { label: name, value: bytes ?? NaN, unit: "B" },
+    { label: name, value: (ms ?? NaN) / 1_000, unit: "s" },
+    {
+      label: `${name}_percent`,
+      value: tenths(percent ?? NaN),
+      unit: "%",
+      minimum: 0,
+      maximum: 100,
+    },
+  ];
+  return values.filter(({ value }) => Number.isFinite(value));
 }

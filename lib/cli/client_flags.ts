@@ -11,6 +11,7 @@ import {
   ACTIONS_EXPIRE_DEFAULT_MS,
   BATCH_EXPIRES_DEFAULT_MS,
   BATCH_EXPIRES_MAX_MS,
+  BATCH_LINES_MAX,
   DEFAULT_CLIENT_PORT,
   RESULTS_TIMEOUT_DEFAULT_MS,
   ROLLOUT_MAX_FAILURES_MAX,
@@ -30,6 +31,7 @@ import {
   VARIABLES,
 } from "../config/value_kinds.ts";
 import type { Flag, FlagTable, ValueKind } from "../config/flag_table.ts";
+import { SINCE } from "./since.ts";
 import { REPORT_FORMATS } from "../status/formats/registry.ts";
 
 /** One entry of the table: a flag and the commands that use it. */
@@ -206,14 +208,23 @@ export const CLIENT_FLAGS = {
     meaning: "Only members with these names; * stands for any characters, ? for any one, and " +
       "web-[08-10,12] for web-08, web-09, web-10 and web-12, as in the lists that gcheck prints. A " +
       "name without wildcards must be that of a member; one that left counts as unreached, as each " +
-      "failed or suspect member does. With -target, both must match.",
-    commands: [...SEND, ...SHOW_MEMBERS],
+      "failed or suspect member does. With -target, both must match. For results: only the " +
+      "batches and the results of these members.",
+    commands: [...SEND, ...SHOW_MEMBERS, "results"],
+  },
+  since: {
+    field: "since",
+    value: SINCE,
+    unset: `the newest ${BATCH_LINES_MAX} batches`,
+    meaning: "List the batches that were sent since then: an age such as 90m or 7d, or a time " +
+      "such as 2025-01-31 or 2025-01-31T14:00, which is local unless it ends in Z or an offset.",
+    commands: ["results"],
   },
   "failed-of": {
     field: "failedOf",
     value: BATCH,
     unset: "all members",
-    meaning: "Only members that failed in an earlier batch, of which the daemon is the origin: a " +
+    meaning: "Only members that failed in an earlier batch, whose origin is alive: a " +
       "check failed, was a warning or could not be decided, or they refused the batch or were " +
       "unreached. Those that have not reported yet are left out and listed. With -target and " +
       "-nodes, all must match.",

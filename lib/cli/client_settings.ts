@@ -123,6 +123,9 @@ function checkCombinations(
   if (command === "results" && given.has("strict") && positional[1] === undefined) {
     throw new UsageError("flag -strict needs the results of one batch: give its id");
   }
+  if (command === "results" && given.has("since") && positional[1] !== undefined) {
+    throw new UsageError("flag -since selects from the list of batches: leave it or the id out");
+  }
   const { files = [], variableFiles = [], keyFile, signKeyFile } = settings;
   const inputs = { file: files, vars: variableFiles, "key-file": [keyFile], sign: [signKeyFile] };
   const readers = Object.entries(inputs).filter(([, paths]) => paths.includes("-"))

@@ -54,6 +54,11 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
   }],
   [["run", "--", "df", "-h"], { command: "run", words: ["df", "-h"], wordsAreVerbatim: true }],
   [["-quiet", "run", "true"], { command: "run", quiet: true, words: ["true"] }],
+  [["results", "-since=1d12h"], { command: "results", since: { ageMs: 129_600_000 } }],
+  [["results", "-since=1970-01-02T01:00+01:00"], {
+    command: "results",
+    since: { timeMs: 86_400_000 },
+  }],
   [["-v", "run", "uptime -p"], {
     command: "run",
     verbose: true,

@@ -64,12 +64,13 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
   },
   results: {
     summary: "list recent batches, or show the results of one",
-    details: "Without an ID, lists the batches that the daemon knows. With an ID, or the first " +
+    details: "Without an ID, lists the batches that the daemon knows: the command or the checks, " +
+      "the sender, and the numbers of answers, failures and repairs. With an ID, or the first " +
       "characters of one that no other batch begins with, shows that batch as it stands, and the " +
       "members that are still to run it. With -timeout it waits that long for missing results. " +
-      "Only the daemon that the batch was sent to has all results: another one shows its own part " +
-      "and names that node. Exit status as for check; 3 while members have not reported yet, and " +
-      "for a part.",
+      "Any daemon gets the results from the one that the batch was sent to; if that does not " +
+      "answer, it shows its own part. Exit status as for check; 3 while members have not " +
+      "reported yet, and for a part.",
     argument: "[ID]",
   },
   cancel: {

@@ -16,6 +16,7 @@ import { GossFiles } from "./goss_files.ts";
 import { passedVariables } from "../deno/action_environment.ts";
 import { exists } from "../deno/exists.ts";
 import { extendCheckFile, listCheckFiles, readCheckFile } from "../deno/check_file.ts";
+import { localUser } from "../deno/local_user.ts";
 import { DenoNetwork } from "../deno/network.ts";
 import { revokePermissions } from "../deno/permissions.ts";
 import { createSecretFile, readSecretFile } from "../deno/secret_file.ts";
@@ -127,6 +128,7 @@ function contextOf(settings: ClientSettings): CommandContext {
     },
     readSecret,
     createSecret: createSecretFile,
+    user: () => localUser(environment),
     random,
     formatProblem,
   };

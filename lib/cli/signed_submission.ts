@@ -31,7 +31,7 @@ export function signOrder(
   order: UnsignedOrder,
   options: Signer & { readonly node: string; readonly held: boolean },
 ): Order {
-  const { body, target, expiresInMs } = order;
+  const { body, target, expiresInMs, sender } = order;
   const { key, clock, random, node, held } = options;
   const issuedAtMs = Math.floor(clock.wallMs());
   const content = encodeBatchContent({
@@ -42,6 +42,7 @@ export function signOrder(
     target,
     held,
     body,
+    ...(sender && { sender }),
   });
   return { type: "signed", content, signature: signBatch(content, key) };
 }

@@ -75,6 +75,7 @@ Deno.test("-sign signs every part of the batch", async () => {
       ...expected,
       id: batch.id,
       originName: "desk",
+      sender: { user: "ada" },
       issuedAtMs,
       expiresAtMs: expiresInMs === 0 ? 0 : issuedAtMs + expiresInMs,
       body: encodeBody(body),

@@ -157,6 +157,7 @@ export class Daemon {
       batches: dissemination,
       store: state.batches,
       unstored: (id) => this.#runs.unstored(id),
+      remote: { calls: this.#node.calls, timers },
       keys: this.#node.keys,
       signerOf: (batch) => trust.signerOf(batch),
       unjoinedPeers: () => this.#node.unjoinedPeers(),

@@ -81,7 +81,7 @@ function newBatch(
     after?: BatchId;
   },
 ): Batch {
-  const { body, expiresInMs, target } = order;
+  const { body, expiresInMs, target, sender } = order;
   if (body.length > BATCH_BODY_MAX_BYTES) {
     throw new UsageError(
       `the checks are ${body.length} bytes long; maximum ${BATCH_BODY_MAX_BYTES}: split the file`,
@@ -100,6 +100,7 @@ function newBatch(
     target,
     held,
     body,
+    ...(sender && { sender }),
   });
   return batchOf({ content, address, signature: new Uint8Array(0) });
 }

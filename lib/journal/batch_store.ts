@@ -5,7 +5,9 @@
  */
 import type { Batch } from "../batch/batch.ts";
 import type { CheckResult } from "../batch/check.ts";
+import { type BatchDescription, describeBatch } from "../batch/description.ts";
 import type { BatchId } from "../batch/id.ts";
+import { BoundedMap } from "../bounded_map.ts";
 import type { StoreError } from "../errors.ts";
 import type { DurableRecord, RestoredCollection } from "../gossip/types.ts";
 import { OWN_REPORTS_MAX_BYTES, RESULTS_IN_MEMORY_MAX } from "../limits.ts";
@@ -62,6 +64,8 @@ export interface BatchStore {
    * they were evicted.
    */
   collection(batchId: BatchId): RestoredCollection | undefined;
+  /** The description of a batch that this node issued, for as long as it has the results. */
+  description(batchId: BatchId): BatchDescription | undefined;
   /** Writes the waiting records. Calls no `done` from now on. */
   close(): void;
 }
@@ -73,6 +77,9 @@ export interface BatchStore {
 export class MemoryBatchStore implements BatchStore {
   readonly #timers: TimerSet;
   readonly #reports = new Map<BatchId, { readonly report: Uint8Array; readonly origin: string }>();
+  readonly #descriptions = new BoundedMap<BatchId, BatchDescription>({
+    max: RESULTS_IN_MEMORY_MAX,
+  });
   #bytes = 0;
 
   constructor(options: { readonly timers: Timers }) {
@@ -82,6 +89,9 @@ export class MemoryBatchStore implements BatchStore {
   /** Stores a record; `done` never gets an error. */
   keep(record: JournalRecord, done?: Recorded): void {
     if (record.type === "finished") this.#keepReport(record);
+    if (record.type === "accepted" && record.collection !== undefined) {
+      this.#descriptions.set(record.batch.id, describeBatch(record.batch));
+    }
     if (done !== undefined) this.#timers.after(0, () => done(undefined));
   }
 
@@ -98,6 +108,11 @@ export class MemoryBatchStore implements BatchStore {
   /** `undefined`: what dissemination does not hold any more is gone. */
   collection(): undefined {
     return undefined;
+  }
+
+  /** The description of a batch that this node issued. */
+  description(batchId: BatchId): BatchDescription | undefined {
+    return this.#descriptions.get(batchId);
   }
 
   /** Calls no `done` from now on. */

@@ -5,6 +5,7 @@
  * @module
  */
 import { BATCH, type Batch } from "../batch/batch.ts";
+import { type BatchDescription, describeBatch } from "../batch/description.ts";
 import type { BatchId } from "../batch/id.ts";
 import { decodeResult, encodeReport, encodeResult, reportPassed } from "../batch/report.ts";
 import { lifetimeMs } from "../batch/batch.ts";
@@ -148,6 +149,12 @@ export class Journal implements BatchStore {
   /** The results that this node collected as the origin of a batch. Raises `StoreError`. */
   collection(batchId: BatchId): RestoredCollection | undefined {
     return storedCollection(this.#store, batchId);
+  }
+
+  /** The description of a batch that this node issued. Raises `StoreError`. */
+  description(batchId: BatchId): BatchDescription | undefined {
+    const row = this.#store.query("SELECT header FROM collection WHERE id = ?", batchId)[0];
+    return row === undefined ? undefined : headerOf(row.header).description;
   }
 
   /** Hands the waiting records to the store. Calls no `done` from now on. */
@@ -351,7 +358,7 @@ export class Journal implements BatchStore {
     this.#store.run(
       "INSERT OR REPLACE INTO collection VALUES (?, ?, ?, ?, ?)",
       batch.id,
-      encodeHeader(batch),
+      encodeHeader(batch, describeBatch(batch)),
       finiteOrNull(collection?.rollout?.stageSize),
       finiteOrNull(collection?.rollout?.maxFailures),
       this.runningTime.nowMs(),

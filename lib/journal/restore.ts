@@ -6,9 +6,17 @@ import type { BatchId } from "../batch/id.ts";
 import type { MemberProgress } from "../batch/progress.ts";
 import type { NodeReference } from "../address.ts";
 import { BATCH, type Batch, lifetimeMs, NODE_REFERENCE } from "../batch/batch.ts";
+import { type BatchDescription, DESCRIPTION } from "../batch/description.ts";
 import { TARGET, type Target } from "../batch/target.ts";
 import { CLOCK_STEP_MIN_MS, RESULTS_IN_MEMORY_MAX } from "../limits.ts";
-import { boolean, type Codec, decodeMessage, encodeMessage, row } from "../msgpack_codec.ts";
+import {
+  boolean,
+  type Codec,
+  decodeMessage,
+  encodeMessage,
+  optional,
+  row,
+} from "../msgpack_codec.ts";
 import type {
   RestoredBatch,
   RestoredCollection,
@@ -23,17 +31,23 @@ export interface Header {
   readonly origin: NodeReference;
   readonly target: Target;
   readonly held: boolean;
+  /** Only with a collection, and not from release 0.1.0. */
+  readonly description?: BatchDescription;
 }
 
 const HEADER: Codec<Header> = row<Header>({
   origin: NODE_REFERENCE,
   target: TARGET,
   held: boolean,
+  description: optional(DESCRIPTION),
 });
 
 /** Encodes the header of a batch. */
-export function encodeHeader({ origin, target, held }: Batch): Uint8Array {
-  return encodeMessage(HEADER, { origin, target, held });
+export function encodeHeader(
+  { origin, target, held }: Batch,
+  description?: BatchDescription,
+): Uint8Array {
+  return encodeMessage(HEADER, { origin, target, held, ...(description && { description }) });
 }
 
 /** A header with another name of its origin; `undefined` if `from` is not its origin. */

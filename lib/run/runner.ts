@@ -291,8 +291,14 @@ export class Runner {
     }
     // A node that stops waits for running actions, so only a cancellation ends these checks.
     const cancelled = run.signal ?? NEVER;
+    let measured: Pick<CheckResult, "performance"> = {};
     const lookOnce = async (slot: Probe["slot"]) => {
-      const outcome = await this.#prober.outcome({ ...probe, slot, stopping: cancelled });
+      const { outcome, performance } = await this.#prober.find({
+        ...probe,
+        slot,
+        stopping: cancelled,
+      });
+      if (performance !== undefined) measured = { performance };
       return outcome.status === "skipped" ? undefined : outcome;
     };
     const { clock, timers } = this.#options;
@@ -316,7 +322,7 @@ export class Runner {
     });
     const closed = this.#closing.signal.aborted && !cancelled.aborted;
     if (check.detach && closed && outcome.status !== "repaired") return undefined;
-    return { ...acted, outcome: withShortReason(outcome) };
+    return { ...acted, ...measured, outcome: withShortReason(outcome) };
   }
 
   /** Step 6. Returns the result. */

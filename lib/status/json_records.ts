@@ -177,6 +177,7 @@ export function batchRecord(batch: BatchInfo): BatchRecord {
         skipped: counts.skipped,
         refused: counts.refused,
         not_passing: counts.notPassing,
+        ...optional("repaired", counts.repaired),
       },
     ),
   };
@@ -187,6 +188,8 @@ function stateRecord(state: BatchState): StateRecord {
   return {
     ...optional("origin", origin),
     ...(partial === true ? { partial } : {}),
+    ...optional("command", state.command),
+    ...optional("sender", state.sender),
     target: targetRecord(target),
     ...(expiresAtMs === undefined
       ? {}

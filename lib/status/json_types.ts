@@ -148,12 +148,22 @@ export interface TargetRecord {
   readonly nodes: readonly string[];
 }
 
+/** Who sent a batch. Only `signer`, the name of a signing key, is verified. */
+export interface SenderRecord {
+  /** The local user who ran `gcheck`, or who called `sudo` for it. */
+  readonly user?: string;
+}
+
 /** The state of a batch as a whole. */
 export interface StateRecord {
   /** The node that collects its results; absent if it is not known any more. */
   readonly origin?: string;
-  /** True if the daemon has only its own results: `origin` has those of all nodes. */
+  /** True if results are missing because `origin`, which has those of all nodes, did not give them. */
   readonly partial?: true;
+  /** The command of `gcheck run`, cut at 1 KiB; absent for a check file. */
+  readonly command?: string;
+  /** Absent if its client or its origin is of version 0.1.0. */
+  readonly sender?: SenderRecord;
   /** The members that it is for. */
   readonly target: TargetRecord;
   /** When it expires, in ISO 8601, UTC; null for never. Absent after it has expired. */
@@ -161,7 +171,7 @@ export interface StateRecord {
   readonly cancelled: boolean;
   /** The name of the signing key in the daemon's file of trusted keys. */
   readonly signer?: string;
-  /** Absent for a batch without stages, and if the daemon is not the origin. */
+  /** Absent for a batch without stages, and with `partial`. */
   readonly rollout?: RolloutRecord;
   /** Members that the target selects and that left the cluster: they were not asked. */
   readonly left?: readonly string[];
@@ -276,7 +286,7 @@ export interface BatchRecord extends StateRecord {
   readonly dry_run?: true;
   /**
    * Numbers of members: `targeted`, `answered`, `unreached`, `owed`, `skipped`, `refused`,
-   * `not_passing`. Absent if the daemon is not the origin.
+   * `not_passing`; and `repaired`, the number of repairs. Absent if the origin did not answer.
    */
   readonly counts?: Readonly<Record<string, number>>;
 }

@@ -5,6 +5,7 @@
 import type { BodySummary } from "../batch/body.ts";
 import type { BatchId } from "../batch/id.ts";
 import type { MemberProgress, RolloutStanding } from "../batch/progress.ts";
+import type { Sender } from "../batch/sender.ts";
 import type { Target } from "../batch/target.ts";
 import type { Address } from "../runtime.ts";
 
@@ -50,6 +51,12 @@ export interface BatchState {
   readonly origin?: string;
   /** Whether the daemon that answers has only its own results, because it is not the origin. Default false. */
   readonly partial?: boolean;
+  /** With `partial`: whether the origin was asked for the results, and did not answer. Default false. */
+  readonly originUnreached?: boolean;
+  /** The command of `gcheck run`; absent for a check file. */
+  readonly command?: string;
+  /** Who sent it; absent if its client or its origin is of release 0.1.0. */
+  readonly sender?: Sender;
   /** Whether members wait for the origin before they start: a sample, or stages. Default false. */
   readonly held?: boolean;
   /** The members that are to run it. */
@@ -83,7 +90,7 @@ export interface BatchInfo extends BatchState {
   readonly origin: string;
   /** A summary of its body. */
   readonly summary: BodySummary;
-  /** Numbers of members by progress; absent if the daemon is not its origin. */
+  /** Numbers of members by progress; absent if its origin is another node that did not answer. */
   readonly counts?: {
     /** Targeted members. */
     readonly targeted: number;
@@ -99,6 +106,8 @@ export interface BatchInfo extends BatchState {
     readonly refused: number;
     /** Members with an outcome other than `pass` and `repaired`. */
     readonly notPassing: number;
+    /** Outcomes `repaired` on all members; absent from release 0.1.0. */
+    readonly repaired?: number;
   };
 }
 

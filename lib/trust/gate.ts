@@ -87,7 +87,7 @@ export class TrustGate {
   }
 
   /** The name of the key that an accepted batch is signed by. */
-  signerOf(batch: Batch): string | undefined {
+  signerOf(batch: Pick<Batch, "signature">): string | undefined {
     const read = readBatchSignature(batch.signature);
     return read &&
       this.#signers?.find(({ publicKey }) => equals(publicKey, read.publicKey))?.name;

@@ -166,7 +166,7 @@ export class Trust {
   }
 
   /** The name of the trusted key that an accepted batch is signed by; undefined if all are accepted. */
-  signerOf(batch: Batch): string | undefined {
+  signerOf(batch: Pick<Batch, "signature">): string | undefined {
     return this.#gate.signerOf(batch);
   }
 

@@ -117,6 +117,7 @@ export class CommandBench {
         if (path in this.created) throw new UsageError(`${path} cannot be made`);
         this.created[path] = text;
       },
+      user: () => "ada",
       random: this.#random,
       readSecret: () => Promise.resolve(this.#options.secret ?? ""),
       formatProblem,

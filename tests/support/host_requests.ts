@@ -35,7 +35,9 @@ export type HostRequest =
 async function answer(host: DenoHost, request: HostRequest): Promise<unknown> {
   if (request.do === "probe") {
     const signal = new AbortController().signal;
-    return await checkType(request.type)?.probe(request.fields, { host, signal });
+    const found = await checkType(request.type)?.probe(request.fields, { host, signal });
+    // What a check measures differs from run to run.
+    return request.type === "command" ? found : found && { ...found, performance: undefined };
   }
   if (request.do === "facts") return Object.fromEntries(await gatherFacts(host));
   const { command, timeoutMs = 20_000, abortAfterMs } = request;

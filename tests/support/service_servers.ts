@@ -61,7 +61,8 @@ export async function probeHere(
   const ended = new AbortController();
   try {
     const host = new DenoHost({ environment: {} });
-    return await type.probe(fields, { host, signal: ended.signal });
+    const { performance: _, ...outcome } = await type.probe(fields, { host, signal: ended.signal });
+    return outcome;
   } finally {
     ended.abort();
   }

@@ -73,10 +73,14 @@ Deno.test("clock compares with the node that sent the batch, as exactly as that 
     origin: { name: "web-1", clockOffset: () => Promise.resolve({ offsetMs, marginMs }) },
   });
   const clock = checkType("clock")!;
-  assertEquals(await clock.probe({}, origin(-900, 90)), { status: "pass" });
+  assertEquals(await clock.probe({}, origin(-900, 90)), {
+    status: "pass",
+    performance: "offset=0.9s",
+  });
   assertEquals(await clock.probe({}, origin(-1_500, 400)), {
     status: "fail",
     reason: "clock: offset is 1.5s (ahead of web-1), expected <1s",
+    performance: "offset=1.5s",
   });
   for (
     const [offsetMs, fields] of [[900, {}], [1_100, {}], [50, { offset: ">1ms,<80ms" }]] as const

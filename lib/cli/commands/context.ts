@@ -85,6 +85,8 @@ export interface CommandContext {
    * exists.
    */
   readonly createSecret: (path: string, text: string) => void;
+  /** The name of the local user, for the sender of a batch. */
+  readonly user: () => string;
   /** For keys and batch ids. */
   readonly random: Random;
   /** Formats a problem as one line. */

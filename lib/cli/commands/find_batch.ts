@@ -3,7 +3,7 @@
  * batch.
  * @module
  */
-import { type BatchId, ID_CHARACTERS, isBatchId } from "../../batch/id.ts";
+import { type BatchId, ID_CHARACTERS, isBatchId, issueTimeOf } from "../../batch/id.ts";
 import type { BatchInfo } from "../../status/read_model.ts";
 import { formatAddress } from "../../address.ts";
 import { UsageError } from "../../errors.ts";
@@ -35,7 +35,11 @@ export async function batchIdOf(
         `"${seeLater(context, undefined)}"`,
     );
   }
-  const known = await ask(context, { type: "batches" }, "batches");
+  let known = await ask(context, { type: "batches" }, "batches");
+  if (known?.more && !known.batches.some(({ batchId }) => batchId.startsWith(start))) {
+    const sinceMs = issueTimeOf(start.padEnd(ID_CHARACTERS, "0"));
+    known = await ask(context, { type: "batches", sinceMs }, "batches");
+  }
   return known && listedId(context, typed, start, known.batches);
 }
 

@@ -94,7 +94,7 @@ async function sendOperation(
   const expiresInMs = KEY_OPERATION_EXPIRES_MS;
   const { aliveOnly } = context.settings;
   const request = batchRequest({
-    order: { type: "unsigned", body, target: {}, expiresInMs },
+    order: { type: "unsigned", body, target: {}, expiresInMs, sender: { user: context.user() } },
     ...(aliveOnly ? { aliveOnly } : {}),
     wait: true,
   }, await signerOf(context));

@@ -34,7 +34,7 @@ function sent(operation: KeyOperation): Request {
   const expiresInMs = KEY_OPERATION_EXPIRES_MS;
   return {
     type: "check",
-    order: { type: "unsigned", body, target: {}, expiresInMs },
+    order: { type: "unsigned", body, target: {}, expiresInMs, sender: { user: "ada" } },
     wait: true,
   };
 }

@@ -66,8 +66,8 @@ export function isTargeted({ name, tags, facts = {} }: MemberInfo, target: Targe
   });
 }
 
-/** A mistyped name must not look like an empty cluster. */
-function requireKnownNames({ nodes = [] }: Target, members: readonly MemberInfo[]): void {
+/** Raises `UsageError` for a name that no member has: it must not look like an empty list. */
+export function requireKnownNames({ nodes = [] }: Target, members: readonly MemberInfo[]): void {
   const names = new Set(members.map(({ name }) => name));
   const unknown = nodes.find((name) => !isPattern(name) && !names.has(name));
   if (unknown === undefined) return;

@@ -7,23 +7,37 @@ import { batchRecord } from "../../status/json_records.ts";
 import type { BatchInfo } from "../../status/read_model.ts";
 import { batchesText } from "../../status/text/batches.ts";
 import { type Output, printOutput } from "../output.ts";
+import { sinceTimeMs } from "../since.ts";
 import type { CommandContext } from "./context.ts";
-import { ask } from "./daemon_replies.ts";
+import { ask, fetchMembers } from "./daemon_replies.ts";
 import { batchIdOf } from "./find_batch.ts";
+import { requireKnownNames } from "./list_members.ts";
 import { showBatch } from "./show_batch.ts";
 
 /** Lists batches, or shows the one whose id begins with the argument. Returns the exit status. */
 export async function results(context: CommandContext): Promise<number> {
-  const { argument, waitsForMissing } = context.settings;
+  const { argument, waitsForMissing, since, target: { nodes } } = context.settings;
   if (argument !== undefined) {
     const batchId = await batchIdOf(context, argument);
     if (batchId === undefined) return EXIT_STATUS.interrupted;
     const wait = waitsForMissing ? { wait: true } : {};
     return await showBatch(context, { type: "results", batchId, ...wait });
   }
-  const reply = await ask(context, { type: "batches" }, "batches");
+  const nowMs = context.clock.wallMs();
+  const filter = { ...(since && { sinceMs: sinceTimeMs(since, nowMs) }), ...(nodes && { nodes }) };
+  const reply = await ask(context, { type: "batches", ...filter }, "batches");
   if (reply === undefined) return EXIT_STATUS.interrupted;
-  printOutput(context, batchesOutput(reply.batches, context.clock.wallMs()));
+  if (nodes !== undefined && reply.batches.length === 0) {
+    const members = await fetchMembers(context);
+    if (members === undefined) return EXIT_STATUS.interrupted;
+    requireKnownNames({ nodes }, members);
+  }
+  printOutput(context, batchesOutput(reply.batches, nowMs));
+  if (reply.more && (since !== undefined || context.terminal)) {
+    const hint = since === undefined ? "-since" : "-nodes";
+    const listed = `only the newest ${reply.batches.length} batches are listed`;
+    context.printError(`gcheck: ${listed}: ${hint} can select older ones\n`);
+  }
   return EXIT_STATUS.ok;
 }
 

@@ -134,7 +134,13 @@ async function checkRequest(
   const acts = command === "run" || checks.some(({ action }) => action !== undefined);
   const defaultMs = acts ? ACTIONS_EXPIRE_DEFAULT_MS : BATCH_EXPIRES_DEFAULT_MS;
   return batchRequest({
-    order: { type: "unsigned", body, target, expiresInMs: expiresInMs ?? defaultMs },
+    order: {
+      type: "unsigned",
+      body,
+      target,
+      expiresInMs: expiresInMs ?? defaultMs,
+      sender: { user: context.user() },
+    },
     ...(limit === undefined ? {} : { limit }),
     ...(rollout === undefined ? {} : { rollout }),
     ...(aliveOnly ? { aliveOnly } : {}),

@@ -2,11 +2,13 @@
  * Follows a batch at the daemon: streams its results, draws the progress line, prints its report.
  * @module
  */
-import { addReply } from "../../api/batch_replies.ts";
+import { addReply, replyAbout } from "../../api/batch_replies.ts";
 import type { RequestSource } from "../../api/client.ts";
-import { EXIT_STATUS, UnreachableError } from "../../errors.ts";
+import { isPattern } from "../../batch/node_patterns.ts";
+import type { Target } from "../../batch/target.ts";
+import { EXIT_STATUS, UnreachableError, UsageError } from "../../errors.ts";
 import { printable } from "../../printable.ts";
-import { mayChange, ReportBuilder } from "../../status/batch_report.ts";
+import { type BatchReport, mayChange, ReportBuilder } from "../../status/batch_report.ts";
 import { printReport, printResults } from "../output.ts";
 import { ProgressLine } from "../progress_line.ts";
 import type { CommandContext } from "./context.ts";
@@ -39,7 +41,21 @@ export async function showBatch(
     return EXIT_STATUS.interrupted;
   }
   const report = builder.report(sends ? { elapsedMs: clock.nowMs() - startMs, dryRun } : {});
+  if (context.settings.command === "results") requireParts(context.settings.target, report);
   return printReport(context, report, mayChange(report) ? { seeLater: see } : {});
+}
+
+/** Raises `UsageError` if `-nodes` names a member that has no part in a stored batch. */
+function requireParts({ nodes = [] }: Target, { batchId, state, nodes: parts }: BatchReport): void {
+  if (state === undefined || state.partial) return;
+  const known = new Set([...parts.map(({ node }) => node), ...state.left ?? []]);
+  const unknown = nodes.find((name) => !isPattern(name) && !known.has(name));
+  if (unknown === undefined) return;
+  throw new UsageError(
+    `flag -nodes: batch ${batchId} was not for ${
+      JSON.stringify(unknown)
+    }: leave the flag out to see its members`,
+  );
 }
 
 /** Adds the daemon's replies to `builder`; draws the progress line if the request `waits`. */
@@ -50,6 +66,8 @@ async function streamResults(
   { waits }: { readonly waits: boolean },
 ): Promise<WaitEnd> {
   const { live, clock, timers, printError } = context;
+  const { command, target } = context.settings;
+  const nodes = command === "results" ? target.nodes : undefined;
   const line = new ProgressLine({
     live: live && !context.settings.quiet,
     clock,
@@ -60,7 +78,7 @@ async function streamResults(
   });
   try {
     return await follow(context, request, (reply) => {
-      printResults(context, addReply(builder, reply));
+      printResults(context, addReply(builder, nodes ? replyAbout(nodes, reply) : reply));
       if (reply.type === "accepted" && waits) line.start();
     });
   } catch (error) {

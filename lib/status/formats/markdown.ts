@@ -8,7 +8,7 @@ import type { ReportFormat } from "../report_format.ts";
 import { actionOutputs, descriptions } from "../text/action_output.ts";
 import { commandOutputs } from "../text/command_output.ts";
 import { outcomeTable } from "../text/outcome_rows.ts";
-import { batchLine, noteLines, summaryText } from "../text/summary.ts";
+import { batchLine, noteLines, senderLine, summaryText } from "../text/summary.ts";
 import { type Cell, usedColumns } from "../text/table.ts";
 
 /** The format `markdown`: the verdict, a table of results, notes, and the output of commands. */
@@ -18,7 +18,7 @@ export const MARKDOWN_FORMAT: ReportFormat = {
   write(report, { showPassing = false, verbose = false }) {
     const { nodes, verdict } = report;
     const { columns, rows } = outcomeTable(report, { showPassing, verbose });
-    const notes = [...batchLine(report), ...noteLines(report, { verbose })];
+    const notes = [...batchLine(report), ...senderLine(report), ...noteLines(report, { verbose })];
     const outputs = commandOutputs(nodes, { verbose }) +
       (verbose ? descriptions(nodes) + actionOutputs(nodes) : "");
     return [

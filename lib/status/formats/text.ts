@@ -8,7 +8,7 @@ import type { ReportFormat, ReportOptions } from "../report_format.ts";
 import { actionOutputs, descriptions } from "../text/action_output.ts";
 import { commandOutputs } from "../text/command_output.ts";
 import { outcomeTable } from "../text/outcome_rows.ts";
-import { batchLine, noteLines, summaryText } from "../text/summary.ts";
+import { batchLine, noteLines, senderLine, summaryText } from "../text/summary.ts";
 import { paint, type Style, table } from "../text/table.ts";
 import type { Verdict } from "../verdict.ts";
 
@@ -34,6 +34,7 @@ function reportText(report: BatchReport, options: ReportOptions): string {
   const word = paint(verdict.toUpperCase(), { style: VERDICT_STYLES[verdict], color });
   return [
     linesText(batchLine(report)),
+    options.terminal || options.verbose ? linesText(senderLine(report)) : "",
     rows.length === 0 ? "" : table(columns, { ...options, rows }),
     commandOutputs(nodes, options),
     options.verbose === true ? descriptions(nodes) + actionOutputs(nodes) : "",

@@ -113,6 +113,11 @@ export function memberStateName(state: string): string {
   return state === "dead" ? "failed" : state;
 }
 
+/** Who sent a batch: its signing key, which is verified, or else the local user. */
+export function senderText({ signer, sender }: BatchState): string | undefined {
+  return signer === undefined ? sender?.user : `key ${signer}`;
+}
+
 /** Formats a target: `role=web,zone!=b`, `nodes a,web-*`, both joined by `and`, or `all`. */
 export function targetText({ where, nodes = [] }: Target): string {
   const isList = nodes.length > 0 && /[\s,]/.test(where ?? "");
@@ -138,7 +143,7 @@ export function owedLines(owed: ReadonlySet<string>, state: BatchState | undefin
 
 /** The line that names the origin if the daemon has only its own results; none otherwise. */
 export function partialLines(
-  { origin, partial }: BatchState,
+  { origin, partial, originUnreached }: BatchState,
   batchId: string,
 ): string[] {
   if (partial !== true) return [];
@@ -146,6 +151,9 @@ export function partialLines(
     return ["a part only: the results of other nodes are not known here any more"];
   }
   const name = printable(origin);
+  if (originUnreached) {
+    return [`a part only: ${name} has the results of all nodes, and does not answer`];
+  }
   const command = `gcheck results ${printable(batchId)}`;
   return [`a part only: only ${name} has the results of all nodes: run "${command}" there`];
 }

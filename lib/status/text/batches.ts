@@ -5,9 +5,28 @@
 import { printable } from "../../printable.ts";
 import { summaryNames } from "../node_results.ts";
 import type { BatchInfo } from "../read_model.ts";
-import { ageText, isOpen, stateText, targetText } from "./batch_status.ts";
+import { ageText, isOpen, senderText, stateText, targetText } from "./batch_status.ts";
 import { printableCell } from "./cell_text.ts";
+import type { Column } from "./columns.ts";
 import { type Cell, table, type TextOptions } from "./table.ts";
+
+/** On a narrower terminal, only the start of each id is shown. */
+const WHOLE_IDS_MIN_COLUMNS = 132;
+/** The characters of an id that encode its time. */
+const ID_START_LENGTH = 10;
+
+const COLUMNS: readonly Column[] = [
+  { head: "BATCH", fixed: true },
+  { head: "AGE", fixed: true },
+  { head: "STATE" },
+  { head: "SENDER" },
+  { head: "ORIGIN", optional: true },
+  { head: "ANSWERED", fixed: true },
+  { head: "FAILING", fixed: true },
+  { head: "REPAIRS", fixed: true },
+  { head: "TARGET", optional: true },
+  { head: "COMMAND OR CHECKS", weight: 2 },
+];
 
 /** A row for each batch. `nowMs` is the present Unix time, for their ages. */
 export function batchesText(
@@ -16,38 +35,49 @@ export function batchesText(
   options: TextOptions,
 ): string {
   if (batches.length === 0) return "no batches\n";
-  const whole = { whole: options.terminal !== true || options.verbose === true };
+  const { terminal = false, verbose = false, columns = Infinity } = options;
+  const whole = { whole: !terminal || verbose };
+  const isNarrow = columns < WHOLE_IDS_MIN_COLUMNS && !verbose;
+  const idLength = isNarrow ? distinctLength(batches.map(({ batchId }) => batchId)) : Infinity;
   const rows = batches.map((batch): Cell[] => {
     const { counts } = batch;
-    const notPassing = (counts?.notPassing ?? 0) + (counts?.refused ?? 0);
+    const failing = (counts?.notPassing ?? 0) + (counts?.refused ?? 0);
     return [
-      { text: printableCell(batch.batchId) },
+      { text: printableCell(batch.batchId.slice(0, idLength)) },
       { text: ageText(nowMs - batch.issuedAtMs) },
       { text: stateText(batch, { nowMs }) },
+      { text: printableCell(senderText(batch) ?? "") },
       { text: printableCell(batch.origin) },
       {
         text: counts === undefined ? "-" : `${counts.answered}/${counts.targeted}`,
         style: isOpen(batch) ? "yellow" : "plain",
       },
-      {
-        text: counts === undefined ? "-" : String(notPassing),
-        style: notPassing > 0 ? "red" : "plain",
-      },
+      { text: counts === undefined ? "-" : String(failing), style: failing > 0 ? "red" : "plain" },
+      { text: String(counts?.repaired ?? "-") },
       { text: printableCell(targetText(batch.target), whole) },
-      { text: checksText(batch, options) },
+      { text: contentText(batch, verbose) },
     ];
   });
-  const heads = ["BATCH", "AGE", "STATE", "ORIGIN", "ANSWERED", "NOT PASSING", "TARGET", "CHECKS"];
-  return table(heads, { rows, ...options });
+  return table(COLUMNS, { rows, ...options });
 }
 
-function checksText({ summary }: BatchInfo, options: TextOptions): string {
+/** The length at which the starts of all ids differ. */
+function distinctLength(ids: readonly string[]): number {
+  let length = ID_START_LENGTH;
+  while (new Set(ids.map((id) => id.slice(0, length))).size < new Set(ids).size) length++;
+  return length;
+}
+
+function contentText({ summary, command }: BatchInfo, verbose: boolean): string {
   const isDryRun = summary.type === "checks" && summary.dryRun === true;
-  return `${isDryRun ? "dry run: " : ""}${listText(summaryNames(summary), options)}`;
+  const text = command === undefined
+    ? listText(summaryNames(summary), verbose)
+    : printableCell(`$ ${command}`, { whole: verbose });
+  return `${isDryRun ? "dry run: " : ""}${text}`;
 }
 
 /** Three names and the number of the others, or all. */
-function listText(names: readonly string[], { verbose = false }: TextOptions): string {
+function listText(names: readonly string[], verbose: boolean): string {
   if (verbose) return names.map(printable).join(", ");
   const shown = names.slice(0, 3).map(printable).join(", ");
   return printableCell(names.length > 3 ? `${shown}, and ${names.length - 3} more` : shown);

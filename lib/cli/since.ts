@@ -1,0 +1,45 @@
+/**
+ * The value of `-since`: an age or a time.
+ * @module
+ */
+import type { ValueKind } from "../config/flag_table.ts";
+import { parseDuration } from "../duration.ts";
+import { UsageError } from "../errors.ts";
+
+const DAY_MS = 86_400_000;
+const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?)?$/;
+
+/** A time in the past: an age, or Unix milliseconds. */
+export type Since = { readonly ageMs: number } | { readonly timeMs: number };
+
+/** An age such as `90m` or `7d`, or a date with an optional time, which is local without an offset. */
+export const SINCE: ValueKind<Since> = {
+  placeholder: "AGE|TIME",
+  parse(text) {
+    const since = ageOf(text) ?? timeOf(text);
+    if (since !== undefined) return since;
+    throw new UsageError(
+      `bad value ${JSON.stringify(text)}: expected an age such as 90m or 7d, or a time such as ` +
+        "2025-01-31 or 2025-01-31T14:00",
+    );
+  },
+};
+
+/** The Unix time of a `Since`, in whole milliseconds and not before 1970. */
+export function sinceTimeMs(since: Since, nowMs: number): number {
+  return Math.max(0, Math.floor("ageMs" in since ? nowMs - since.ageMs : since.timeMs));
+}
+
+function ageOf(text: string): Since | undefined {
+  const [, days, rest = text] = /^(\d+(?:\.\d+)?)d(.*)$/.exec(text) ?? [];
+  const restMs = days !== undefined && rest === "" ? 0 : parseDuration(rest);
+  return restMs === undefined ? undefined : { ageMs: Number(days ?? 0) * DAY_MS + restMs };
+}
+
+function timeOf(text: string): Since | undefined {
+  const [, date, time = "00:00", offset = ""] = TIME.exec(text) ?? [];
+  const timeMs = Date.parse(`${date}T${time}${offset}`);
+  // `Date` takes February 30 for a day of March.
+  if (date === undefined || !new Date(date).toJSON()?.startsWith(date)) return undefined;
+  return Number.isNaN(timeMs) ? undefined : { timeMs };
+}
