@@ -29,6 +29,8 @@ const CONTEXT = "gossipcheck entry 1";
 export interface EntryContent {
   readonly collection: string;
   readonly key: string;
+  /** How often the key was removed, this entry included. */
+  readonly removals: number;
   /** One more than the counter of the version that it replaces; the first is 1. */
   readonly counter: number;
   /** The name of the node through which it was written. */
@@ -40,6 +42,7 @@ export interface EntryContent {
 /** What orders the versions of a key: no clock takes part. */
 export interface Version {
   readonly key: string;
+  readonly removals: number;
   readonly counter: number;
   /** Of the content and the signature, in hexadecimal; decides between concurrent versions. */
   readonly hash: string;
@@ -60,6 +63,7 @@ const CONTENT = row<EntryContent & { readonly context: typeof CONTEXT }>({
   context: oneOf([CONTEXT]),
   collection: NAME,
   key: NAME,
+  removals: count(),
   counter: count(),
   writer: NAME,
   value: optional(bytes({ max: VALUE_MAX_BYTES })),
@@ -68,6 +72,15 @@ const CONTENT = row<EntryContent & { readonly context: typeof CONTEXT }>({
 /** Encodes the content of an entry: these bytes are signed, stored and sent. */
 export function encodeContent(content: EntryContent): Uint8Array {
   return encodeMessage(CONTENT, { context: CONTEXT, ...content });
+}
+
+/** The content of the version that follows `current`. */
+export function nextContent(
+  current: Pick<Version, "removals" | "counter"> | undefined,
+  change: Omit<EntryContent, "removals" | "counter">,
+): EntryContent {
+  const { removals = 0, counter = 0 } = current ?? {};
+  return { ...change, removals: change.value ? removals : removals + 1, counter: counter + 1 };
 }
 
 /** Decodes an entry from a copy of its bytes. Raises `WireError`. */
@@ -90,9 +103,13 @@ export const ENTRY: Codec<Entry> = mapped(
   { read: ({ content, signature }) => entryOf(content, signature), write: (entry) => entry },
 );
 
-/** Whether `version` replaces `other`, a version of the same key. */
+/**
+ * Whether `version` replaces `other`, a version of the same key. A removal replaces all versions that
+ * were written without knowledge of it, however many.
+ */
 export function isNewer(version: Version, other: Version | undefined): boolean {
   if (other === undefined) return true;
+  if (version.removals !== other.removals) return version.removals > other.removals;
   return version.counter === other.counter
     ? version.hash > other.hash
     : version.counter > other.counter;

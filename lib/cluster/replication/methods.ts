@@ -2,10 +2,11 @@
  * The calls of replication.
  * @module
  */
+import { REASON_MAX_BYTES } from "../../limits.ts";
 import type { Method } from "../../link/peer_calls.ts";
-import { boolean, count, list, optional, row, text } from "../../msgpack_codec.ts";
+import { boolean, count, list, oneOf, optional, row, text } from "../../msgpack_codec.ts";
 import { ENTRY, type Entry, HASH_BYTES, NAME, type Version } from "./entry.ts";
-import { KEYS_MAX } from "./replicated_map.ts";
+import { KEYS_MAX, type Receipt } from "./replicated_map.ts";
 
 const MAPS_MAX = 64;
 
@@ -41,7 +42,10 @@ export const COMPARE: Method<readonly MapDigest[], readonly string[]> = {
 export const VERSIONS: Method<string, readonly Version[]> = {
   name: "replica.versions",
   request: NAME,
-  response: list(row<Version>({ key: NAME, counter: count(), hash: HASH }), KEYS_MAX),
+  response: list(
+    row<Version>({ key: NAME, removals: count(), counter: count(), hash: HASH }),
+    KEYS_MAX,
+  ),
 };
 
 /** Fetches the newest version of a key. */
@@ -49,6 +53,22 @@ export const FETCH: Method<KeyOfMap, Entry | undefined> = {
   name: "replica.fetch",
   request: row<KeyOfMap>({ name: NAME, key: NAME }),
   response: optional(ENTRY),
+};
+
+/** Asks what the receiver has made of an entry. */
+export const RECEIPT: Method<KeyOfMap & Version, Receipt> = {
+  name: "replica.receipt",
+  request: row<KeyOfMap & Version>({
+    name: NAME,
+    key: NAME,
+    removals: count(),
+    counter: count(),
+    hash: HASH,
+  }),
+  response: row<Receipt>({
+    state: oneOf(["held", "replaced", "refused", "missing"]),
+    reason: optional(text({ max: REASON_MAX_BYTES })),
+  }),
 };
 
 /** Pushes an entry; the response says whether the receiver holds it, and so forwards it. */

@@ -5,10 +5,20 @@
 import { createHash } from "node:crypto";
 import { BoundedMap } from "../../bounded_map.ts";
 import { UsageError } from "../../errors.ts";
+import { REASON_MAX_BYTES } from "../../limits.ts";
 import { decodeMessage, encodeMessage } from "../../msgpack_codec.ts";
 import type { Records } from "../../records.ts";
 import type { Log } from "../../runtime.ts";
-import { encodeContent, ENTRY, type Entry, entryOf, isNewer, type Version } from "./entry.ts";
+import { truncateUtf8 } from "../../utf8.ts";
+import {
+  encodeContent,
+  ENTRY,
+  type Entry,
+  entryOf,
+  isNewer,
+  nextContent,
+  type Version,
+} from "./entry.ts";
 
 /** Maximum keys of a map: the versions of all fit in one response. */
 export const KEYS_MAX = 3_000;
@@ -19,11 +29,28 @@ export interface MapRules {
   readonly name: string;
   /** Maximum keys, removed ones included; at most `KEYS_MAX`. */
   readonly maxKeys: number;
-  /** Why this node neither keeps nor forwards an entry: its value is invalid, or its signature. */
+  /**
+   * Whether operators write the entries: clients may read and write them, and a node with trusted
+   * keys accepts only signed ones. Default: only the daemons write them.
+   */
+  readonly byOperators?: boolean;
+  /** Why this node neither keeps nor forwards an entry, such as an invalid value. */
   refusal(entry: Entry): string | undefined;
+  /** Why an entry may not be written here, such as a limit; entries from peers are not asked. */
+  writeRefusal?(entry: Entry): string | undefined;
   /** Whether an entry is no longer needed and is deleted everywhere. Default: all are kept. */
   isObsolete?(entry: Entry): boolean;
 }
+
+/** What a node has made of an entry. `replaced`: it holds a newer version. */
+export interface Receipt {
+  readonly state: "held" | "replaced" | "refused" | "missing";
+  /** Why it is refused. */
+  readonly reason?: string;
+}
+
+/** Called with a new version, and with whether it was written on this node. */
+export type ChangeListener = (entry: Entry, isLocal: boolean) => void;
 
 /** What a map needs of its node. */
 export interface MapHost {
@@ -31,6 +58,8 @@ export interface MapHost {
   readonly self: string;
   readonly records: Records;
   readonly log: Log;
+  /** Why this node does not trust an operator's entry. */
+  distrust(entry: Entry): string | undefined;
   /** Sends an entry that was written here to the other members. */
   spread(entry: Entry): void;
 }
@@ -40,9 +69,9 @@ export class ReplicatedMap {
   readonly #rules: MapRules;
   readonly #host: MapHost;
   readonly #entries = new Map<string, Entry>();
-  /** The hashes of refused entries, so that they are not fetched in every round. */
-  #refused = new BoundedMap<string, true>({ max: KEYS_MAX });
-  readonly #listeners: ((entry: Entry) => void)[] = [];
+  /** Why entries were refused, by hash, so that they are not fetched in every round. */
+  #refused = new BoundedMap<string, string>({ max: KEYS_MAX });
+  readonly #listeners: ChangeListener[] = [];
   /** Changes wait for each other, so that the disk gets the versions of a key in their order. */
   #lastChange: Promise<unknown> = Promise.resolve();
   #digest: string | undefined;
@@ -66,21 +95,31 @@ export class ReplicatedMap {
     return [...this.#entries.values()];
   }
 
-  /** The counter of the next version of a key. `Replication.sync` first, or it may be too low. */
-  nextCounter(key: string): number {
-    return (this.get(key)?.counter ?? 0) + 1;
+  /** Whether clients may read and write this map. */
+  get byOperators(): boolean {
+    return this.#rules.byOperators ?? false;
+  }
+
+  /** What this node has made of a version. */
+  receipt(version: Version): Receipt {
+    const held = this.get(version.key);
+    if (held?.hash === version.hash) return { state: "held" };
+    if (!isNewer(version, held)) return { state: "replaced" };
+    const reason = this.#refused.get(version.hash);
+    if (reason === undefined) return { state: "missing" };
+    return { state: "refused", reason: truncateUtf8(reason, REASON_MAX_BYTES).text };
   }
 
   /** Calls back with each new version, from here or from a peer. */
-  onChange(listener: (entry: Entry) => void): void {
+  onChange(listener: ChangeListener): void {
     this.#listeners.push(listener);
   }
 
   /** Writes the next version of a key, unsigned; `undefined` removes the key. Rejects as `put`. */
   write(key: string, value: Uint8Array | undefined): Promise<Entry> {
     return this.#inTurn(() => {
-      const version = { collection: this.#rules.name, key, counter: this.nextCounter(key) };
-      const content = { ...version, writer: this.#host.self, ...(value && { value }) };
+      const change = { collection: this.#rules.name, key, writer: this.#host.self };
+      const content = nextContent(this.get(key), { ...change, ...(value && { value }) });
       return this.#put(entryOf(encodeContent(content)));
     });
   }
@@ -101,19 +140,19 @@ export class ReplicatedMap {
       const refusal = obsolete ? undefined : this.#refusal(entry);
       if (obsolete && this.#entries.has(entry.key) && this.#refusal(entry) === undefined) {
         // The older version must not outlive the one that replaced it.
-        this.#apply(entry);
+        this.#apply(entry, false);
         this.prune();
         return false;
       }
       if (obsolete || refusal !== undefined) {
-        this.#refused.set(entry.hash, true);
+        this.#refused.set(entry.hash, refusal ?? "it has expired");
         if (refusal !== undefined) this.#logRefusal(entry, refusal);
         return false;
       }
       // A removal must take effect even if the disk is full.
       const error = await this.#store(entry);
       if (error !== undefined) this.#host.log.write("error", "store_failed", error.message);
-      this.#apply(entry);
+      this.#apply(entry, false);
       return true;
     });
   }
@@ -153,13 +192,14 @@ export class ReplicatedMap {
   }
 
   async #put(entry: Entry): Promise<Entry> {
-    const refusal = entry.counter === this.nextCounter(entry.key)
-      ? this.#refusal(entry)
+    const { counter, removals } = nextContent(this.get(entry.key), entry);
+    const refusal = entry.counter === counter && entry.removals === removals
+      ? this.#refusal(entry) ?? this.#rules.writeRefusal?.(entry)
       : `${JSON.stringify(entry.key)} was changed meanwhile; try again`;
     if (refusal !== undefined) throw new UsageError(refusal);
     const error = await this.#store(entry);
     if (error !== undefined) throw error;
-    this.#apply(entry);
+    this.#apply(entry, true);
     this.#host.spread(entry);
     return entry;
   }
@@ -170,7 +210,8 @@ export class ReplicatedMap {
     if (!this.#entries.has(entry.key) && this.#entries.size >= maxKeys) {
       return `there are ${maxKeys} ${name} already, removed ones included; reuse a name`;
     }
-    return this.#rules.refusal(entry);
+    return (this.byOperators ? this.#host.distrust(entry) : undefined) ??
+      this.#rules.refusal(entry);
   }
 
   #logRefusal({ collection, key, writer }: Entry, refusal: string): void {
@@ -182,9 +223,9 @@ export class ReplicatedMap {
     return this.#host.records.put(entry.key, encodeMessage(ENTRY, entry));
   }
 
-  #apply(entry: Entry): void {
+  #apply(entry: Entry, isLocal: boolean): void {
     this.#entries.set(entry.key, entry);
     this.#digest = undefined;
-    for (const listener of this.#listeners) listener(entry);
+    for (const listener of this.#listeners) listener(entry, isLocal);
   }
 }

@@ -12,8 +12,8 @@ import type { OpenRecords } from "../../records.ts";
 import type { Log, Random, Timers } from "../../runtime.ts";
 import { TimerSet } from "../../timer_set.ts";
 import { type Entry, isNewer } from "./entry.ts";
-import { COMPARE, FETCH, PUSH, VERSIONS } from "./methods.ts";
-import { type MapRules, ReplicatedMap } from "./replicated_map.ts";
+import { COMPARE, FETCH, PUSH, RECEIPT, VERSIONS } from "./methods.ts";
+import { type MapRules, type Receipt, ReplicatedMap } from "./replicated_map.ts";
 
 /** Time between two rounds of anti-entropy. Lower repairs sooner, and costs two packets a round. */
 export const ROUND_MS = 10_000;
@@ -30,6 +30,8 @@ export interface ReplicationOptions {
   readonly self: string;
   /** The names of the alive members other than this node. */
   readonly alive: () => readonly string[];
+  /** Why this node does not trust an operator's entry. Default: it trusts all. */
+  readonly distrust?: (entry: Entry) => string | undefined;
   readonly calls: PeerCalls;
   readonly records: OpenRecords;
   readonly timers: Timers;
@@ -63,6 +65,9 @@ export class Replication {
       }
       return holds;
     });
+    calls.serve(RECEIPT, (version) =>
+      this.#maps.get(version.name)?.receipt(version) ??
+        { state: "refused", reason: `its version has no ${version.name}` } as const);
     this.#scheduleRound(FIRST_ROUND_MS);
   }
 
@@ -73,12 +78,35 @@ export class Replication {
 
   /** Opens a map with its stored entries. Raises `StoreError` and `WireError`. */
   map(rules: MapRules): ReplicatedMap {
-    const { self, records, log } = this.#options;
+    const { self, records, log, distrust = () => undefined } = this.#options;
     const spread = (entry: Entry) => this.#push(entry, this.#peers());
-    const host = { self, log, spread, records: records(`replica.${rules.name}`) };
+    const host = { self, log, spread, distrust, records: records(`replica.${rules.name}`) };
     const map = new ReplicatedMap(rules, host);
     this.#maps.set(rules.name, map);
     return map;
+  }
+
+  /** The open map of a collection. */
+  find(name: string): ReplicatedMap | undefined {
+    return this.#maps.get(name);
+  }
+
+  /** Judges refused entries again when peers offer them: call it after the trusted keys changed. */
+  reconsider(): void {
+    for (const map of this.#maps.values()) map.reconsider();
+  }
+
+  /** Asks a member for its receipt of an entry, which it is sent if it lacks it; `undefined` if it does not answer. */
+  async confirm(member: string, entry: Entry): Promise<Receipt | undefined> {
+    const { calls } = this.#options;
+    const ask = async () => {
+      const asked = await calls.call(member, RECEIPT, { ...entry, name: entry.collection });
+      return asked.ok ? asked.response : undefined;
+    };
+    const receipt = await ask();
+    if (receipt?.state !== "missing") return receipt;
+    await calls.call(member, PUSH, { entry });
+    return await ask();
   }
 
   /** Exchanges entries with a random peer now. Resolves with false if there is none that answers. */

@@ -75,11 +75,29 @@ Deno.test("a removed key does not come back with a node that was down", async ()
   assertEquals([values("a"), nodes[2]!.replication.synced], [Array(3).fill(undefined), true]);
 });
 
+Deno.test("a removal wins against any number of writes on the other side of a partition", async () => {
+  const { time, nodes, down, values } = cluster(3);
+  await nodes[0]!.map.write("a", Uint8Array.of(7));
+  await time.pass(100);
+  down.add("n2");
+  await nodes[0]!.map.write("a", undefined);
+  for (const value of [8, 9, 10]) await nodes[2]!.map.write("a", Uint8Array.of(value));
+  await time.pass(ROUND_MS);
+  down.clear();
+  await time.pass(3 * ROUND_MS);
+  assertEquals(values("a"), Array(3).fill(undefined));
+  await nodes[2]!.map.write("a", Uint8Array.of(11));
+  await time.pass(100);
+  assertEquals(values("a"), Array(3).fill(11));
+});
+
 Deno.test("a write is refused if it is not the next version, or one key too many", async () => {
   const { map } = cluster(1).nodes[0]!;
   for (const key of ["a", "b", "c"]) await map.write(key, Uint8Array.of(1));
   await assertRejects(() => map.write("d", undefined), UsageError, "3 things already");
-  const stale = entryOf(encodeContent({ collection: "things", key: "a", counter: 1, writer: "x" }));
+  const stale = entryOf(
+    encodeContent({ collection: "things", key: "a", removals: 0, counter: 1, writer: "x" }),
+  );
   await assertRejects(() => map.put(stale), UsageError, "changed meanwhile");
 });
 

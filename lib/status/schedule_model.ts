@@ -1,0 +1,127 @@
+/**
+ * Schedules as clients, the status of the fleet and notifications see them.
+ * @module
+ */
+import type { Amount } from "../batch/amount.ts";
+import type { CheckResult, Severity } from "../batch/check.ts";
+import type { Target, TargetedMember } from "../batch/target.ts";
+
+/** When a schedule runs. `zone` is a name of the IANA database. */
+export type Timing =
+  | { readonly type: "every"; readonly everyMs: number }
+  | { readonly type: "cron"; readonly cron: string; readonly zone: string };
+
+/** The limits on the repairs of a schedule. */
+export interface Brakes {
+  /** Members that may repair at once. Default: all. */
+  readonly maxRepairing?: Amount;
+  /** Repairs of one check on one member within `repairWindowMs`. */
+  readonly maxRepairs: number;
+  readonly repairWindowMs: number;
+  /** All repairs halt when repairs have failed on this many members. Default: they never halt. */
+  readonly maxFailures?: number;
+  /** The members that enforce `maxRepairing` and `maxFailures`; empty without both. */
+  readonly arbiters: readonly string[];
+}
+
+/** What an operator sets of a schedule, besides its checks. */
+export interface ScheduleSettings {
+  readonly timing: Timing;
+  readonly target: Target;
+  readonly brakes: Brakes;
+  /** Consecutive failing runs before a check alerts. */
+  readonly alertAfter: number;
+  /** Members on which a check must fail before it alerts. Default: one. */
+  readonly alertWhen?: Amount;
+}
+
+/** One check of a schedule, in short. */
+export interface ScheduledCheck {
+  readonly name: string;
+  readonly type: string;
+  readonly title?: string;
+  readonly severity: Severity;
+  readonly hasAction: boolean;
+}
+
+/** Pausing and resuming keep the version; `add` makes a new one. */
+export interface ScheduleVersion {
+  readonly counter: number;
+  /** Tells apart versions that were written at the same time. */
+  readonly hash: string;
+}
+
+/** A schedule as one node holds it. */
+export interface ScheduleInfo extends ScheduleSettings {
+  readonly name: string;
+  readonly version: ScheduleVersion;
+  /** The node through which this version was added. */
+  readonly writer: string;
+  /** The name of the trusted key that signed it. */
+  readonly signer?: string;
+  readonly checks: readonly ScheduledCheck[];
+  readonly paused: boolean;
+  /** The members whose failed repairs have halted all repairs; absent if they are not halted. */
+  readonly haltedBy?: readonly string[];
+  /** In Unix milliseconds by this node's clock; absent if it is paused or does not apply here. */
+  readonly nextRunAtMs?: number;
+}
+
+/** Why the action of a failing check was not started. */
+export const HOLD_REASONS = [
+  "silence",
+  "no_lease",
+  "back_off",
+  "max_repairs",
+  "halted",
+  "not_synced",
+] as const;
+
+/** One of `HOLD_REASONS`. */
+export type HoldReason = typeof HOLD_REASONS[number];
+
+/** A repair that a run did not start. The check's result has a `refused` action that explains it. */
+export interface HeldRepair {
+  readonly check: string;
+  readonly why: HoldReason;
+}
+
+/** A run of a schedule on this node has ended. */
+export interface ScheduleRan {
+  readonly type: "schedule_ran";
+  readonly schedule: string;
+  readonly version: ScheduleVersion;
+  /** Its start, in Unix milliseconds. */
+  readonly atMs: number;
+  readonly durationMs: number;
+  /** One for each check. */
+  readonly results: readonly CheckResult[];
+  readonly held: readonly HeldRepair[];
+}
+
+/**
+ * An action starts (`result` is what the check found), or has ended and was rechecked. After a crash,
+ * the next session publishes the end.
+ */
+export interface RepairEvent {
+  readonly type: "repair_started" | "repair_ended";
+  readonly schedule: string;
+  readonly check: string;
+  readonly result: CheckResult;
+}
+
+/** What schedules publish. `schedules_changed`: `list` or `applies` may answer differently. */
+export type ScheduleEvent = ScheduleRan | RepairEvent | { readonly type: "schedules_changed" };
+
+/** The schedules that a node holds, for reading. */
+export interface ScheduleView {
+  /** In the order of their names. */
+  list(): ScheduleInfo[];
+  /** Whether a schedule exists and its target names a member; it may be paused. */
+  applies(name: string, member: TargetedMember): boolean;
+  /**
+   * The age of its last run from which a member is overdue now; `Infinity` if the schedule is paused
+   * or unknown. For a cron schedule it changes with the time.
+   */
+  overdueAfterMs(name: string): number;
+}
