@@ -327,6 +327,8 @@ function isLast(request: Request, reply: Reply): boolean {
     case "state":
     case "members":
       return false;
+    case "entry":
+    case "entry_put":
     case "settled":
     case "batches":
     case "done":

@@ -44,6 +44,7 @@ import {
   text,
 } from "../msgpack_codec.ts";
 import type { Address } from "../runtime.ts";
+import { ENTRY_REPLIES, ENTRY_REQUESTS } from "./entries.ts";
 import {
   type Handshake,
   type Reply,
@@ -98,6 +99,7 @@ const REQUEST: Codec<Request> = tagged<Request, "type">("type", {
   batches: { sinceMs: optional(count()), nodes: optional(NODE_PATTERNS) },
   results: { batchId: BATCH_ID_TEXT, wait: optional(boolean) },
   cancel: { batchId: BATCH_ID_TEXT },
+  ...ENTRY_REQUESTS,
 });
 
 /** The progress of one member. */
@@ -217,6 +219,7 @@ const REPLY: Codec<Reply> = tagged<Reply, "type">("type", {
     origin: optional(nodeName),
   },
   error: { code: ERROR_CODE, message: freeText },
+  ...ENTRY_REPLIES,
 });
 
 /** A handshake message's bytes, without their length in front. */

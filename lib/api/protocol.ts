@@ -28,6 +28,7 @@ import type {
   MemberInfo,
   NodeProgress,
 } from "../status/read_model.ts";
+import type { EntryReply, EntryRequest } from "./entries.ts";
 
 /**
  * The version of the handshake and the framing. Both ends must have the same, so new requests and
@@ -82,6 +83,7 @@ export type Handshake =
 
 /** A request to a daemon. */
 export type Request =
+  | EntryRequest
   /**
    * Sends a batch. Replies: `accepted`, then (unless `wait` is false) `state`, `progress`… with
    * `state` again each time that it changed, and `settled`.
@@ -150,6 +152,7 @@ export type ReplyErrorCode = typeof REPLY_ERROR_CODES[number];
 
 /** A reply of the daemon. */
 export type Reply =
+  | EntryReply
   /** The batch is known to the daemon; in reply to `check`, it was issued. */
   | {
     readonly type: "accepted";

@@ -23,6 +23,7 @@ import { KEY_OPERATION_EXPIRES_MS } from "../limits.ts";
 import type { Members, MembershipPeers } from "../node/membership_peers.ts";
 import type { KeyChanges } from "../node/key_changes.ts";
 import { BatchCatalog, type BatchLookup } from "./batch_catalog.ts";
+import { answerEntryRequest, type EntryService } from "./entry_requests.ts";
 import { memberReplies } from "./member_replies.ts";
 import {
   type CollectedResults,
@@ -43,6 +44,8 @@ export interface RequestHandlerOptions {
   /** Tags of the members. */
   readonly peers: MembershipPeers;
   readonly batches: BatchOperations;
+  /** The replicated maps. Default: there are none. */
+  readonly entries?: EntryService;
   /** Reports of this node. */
   readonly store: Pick<BatchStore, "report" | "origin" | "collection" | "description">;
   /** A report of this node that could not be stored yet. Default: there is none. */
@@ -131,6 +134,9 @@ export class RequestHandler implements ClientService {
     switch (request.type) {
       case "check":
         return yield* this.#issue(request, signal);
+      case "entry":
+      case "put_entry":
+        return yield await answerEntryRequest(request, this.#options.entries, signal);
       case "members":
         return yield* memberReplies(this.#options);
       case "batches":

@@ -4,6 +4,7 @@
  */
 import { formatAddress } from "../address.ts";
 import { CHECK_TYPES } from "../checks/registry.ts";
+import { Replication } from "../cluster/replication/replication.ts";
 import { Runner } from "../run/runner.ts";
 import { EventBus } from "../event_bus.ts";
 import type { NodeValues } from "../checks/variables/node.ts";
@@ -57,6 +58,8 @@ export class Daemon {
 
   /** What happens on this node; any module may subscribe. */
   readonly events: DaemonEvents = new EventBus();
+  /** The replicated maps; open them in the constructor. */
+  readonly replication: Replication;
   /** Unique in the cluster. */
   readonly name: string;
   /** Resolves when the node has stopped; rejects on an internal error. */
@@ -118,6 +121,17 @@ export class Daemon {
         ),
     });
     const { membership: members, peers, dissemination } = this.#node;
+    const { calls } = this.#node;
+    this.replication = new Replication({
+      self: this.name,
+      alive: () => peers.peers().filter(({ state }) => state === "alive").map(({ name }) => name),
+      distrust: (entry) => trust.judgeEntry(entry).refusal?.reason,
+      calls,
+      records: state.records,
+      timers,
+      random,
+      log,
+    });
     const { checks } = shareFiles(runtime.openFilesMax);
     const maxParallel = settings.maxParallel ?? Math.min(PARALLEL_PER_CORE * runtime.cores, checks);
     const detached = runtime.detachedActions({ name: this.name });
@@ -155,6 +169,7 @@ export class Daemon {
       members,
       peers,
       batches: dissemination,
+      entries: { replication: this.replication, peers, calls },
       store: state.batches,
       unstored: (id) => this.#runs.unstored(id),
       remote: { calls: this.#node.calls, timers },
@@ -199,6 +214,7 @@ export class Daemon {
     const { runtime: { log }, trust, facts } = this.#options;
     this.#stopping = true;
     facts.close();
+    this.replication.close();
     this.#requests.stop();
     this.#runner.close("this node is stopping");
     log.write("info", "daemon_stopping", "waiting for running actions, then leaving the cluster", {
@@ -219,6 +235,7 @@ export class Daemon {
   /** Reloads the files that an operator may change, and reopens the audit log. Never rejects. */
   async reload(): Promise<void> {
     await this.#options.trust.reload();
+    this.replication.reconsider();
   }
 
   /** What check files may have of this node. */

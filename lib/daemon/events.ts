@@ -9,6 +9,7 @@ import type { Report } from "../batch/report.ts";
 import type { EventBus } from "../event_bus.ts";
 import type { BatchAccepted, GossipEvent } from "../gossip/types.ts";
 import type { Log } from "../runtime.ts";
+import type { ScheduleEvent } from "../status/schedule_model.ts";
 
 /** What happened to the run of a batch on this node. */
 export type RunEvent =
@@ -29,7 +30,8 @@ export type RunEvent =
 export type DaemonEvent =
   | Exclude<GossipEvent, BatchAccepted>
   | BatchAccepted & { readonly body: ReadBody }
-  | RunEvent;
+  | RunEvent
+  | ScheduleEvent;
 
 /** Where the modules of a daemon publish and subscribe. */
 export type DaemonEvents = EventBus<DaemonEvent>;

@@ -14,6 +14,17 @@ export interface AuditedBatch {
   readonly origin: string;
   /** The name of the trusted key that signed it; absent if it is unsigned or the node has no trusted keys. */
   readonly signer?: string;
+  /** If it is a run of a schedule: its name. `batch` is then the id of the run, `origin` the writer. */
+  readonly schedule?: string;
+  /** The version of that schedule. */
+  readonly version?: number;
+}
+
+/** A change of a schedule that this node has accepted. */
+export interface AuditedSchedule extends Omit<AuditedBatch, "batch"> {
+  readonly change: "added" | "removed" | "paused" | "resumed" | "run";
+  /** The names of the checks of a version that was added. */
+  readonly checks?: readonly string[];
 }
 
 /** One record; `when`, the time in ISO 8601 UTC, is put before it. */
@@ -44,6 +55,7 @@ export type AuditRecord =
     /** Why the last one was refused. */
     readonly reason: string;
   }
+  | AuditedSchedule & { readonly event: "schedule_changed" }
   | AuditedBatch & RunAuditEntry;
 
 /** Writes records, and rotates the file past its maximum size. */

@@ -11,7 +11,7 @@ import type { BatchRefused } from "../gossip/types.ts";
 import { AUDIT_REFUSALS_PER_MINUTE } from "../limits.ts";
 import type { RunAudit, RunAuditEntry } from "../run/types.ts";
 import type { Clock, Log, Timers } from "../runtime.ts";
-import type { AuditedBatch, AuditLog, AuditRecord } from "./audit.ts";
+import type { AuditedBatch, AuditedSchedule, AuditLog, AuditRecord } from "./audit.ts";
 
 /** Window over which refusals are counted. */
 const WINDOW_MS = 60_000;
@@ -93,8 +93,22 @@ export class AuditTrail {
 
   /** The audit log of a batch's run: each record names the batch, its origin and its signer. */
   ofRun(batch: Batch): RunAudit {
+    return this.#runAudit(() => this.#of(batch));
+  }
+
+  /** The audit log of one run of a schedule. */
+  ofScheduledRun(run: AuditedBatch): RunAudit {
+    return this.#runAudit(() => run);
+  }
+
+  /** Records a change of a schedule. If that fails it is logged. */
+  scheduleChanged(change: AuditedSchedule): void {
+    this.#try({ event: "schedule_changed", ...change });
+  }
+
+  #runAudit(subject: () => AuditedBatch): RunAudit {
     const recordOf = ({ event, ...entry }: RunAuditEntry) =>
-      ({ event, ...this.#of(batch), ...entry }) as AuditRecord;
+      ({ event, ...subject(), ...entry }) as AuditRecord;
     return {
       before: (entry) => this.#options.file?.record(recordOf(entry)),
       after: (entry) => this.#try(recordOf(entry)),

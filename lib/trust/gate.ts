@@ -24,6 +24,9 @@ export interface TrustGateOptions {
   readonly clock: Clock;
 }
 
+/** Content with its signature, which is empty if it is not signed. */
+export type Signed = Pick<Batch, "content" | "signature">;
+
 /** The judgement on a batch. */
 export interface Verdict {
   /** Why it is refused; absent if it is accepted. */
@@ -60,6 +63,13 @@ export class TrustGate {
 
   /** Whether a batch is accepted, and which key signed it. */
   judge(batch: Batch): Verdict {
+    const verdict = this.judgeSignature(batch);
+    const untimely = verdict.signer === undefined ? undefined : this.#untimely(batch);
+    return untimely === undefined ? verdict : { ...verdict, ...told(untimely) };
+  }
+
+  /** Whether a trusted key has signed a batch or a replicated entry, at whatever time. */
+  judgeSignature(batch: Signed): Verdict {
     const signers = this.#signers;
     if (signers === undefined) return {};
     const { file = "" } = this.#options;
@@ -82,8 +92,7 @@ export class TrustGate {
       // The origin did not send this.
       return { refusal: { reason } };
     }
-    const untimely = this.#untimely(batch);
-    return { signer: signer.name, ...(untimely === undefined ? {} : told(untimely)) };
+    return { signer: signer.name };
   }
 
   /** The name of the key that an accepted batch is signed by. */

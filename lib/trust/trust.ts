@@ -10,7 +10,7 @@ import type { BatchRefused, Refusal } from "../gossip/types.ts";
 import { AUDIT_FILE_MAX_BYTES } from "../limits.ts";
 import type { RunContext } from "../run/types.ts";
 import type { Address, AppendFile, Clock, Log, Random, Timers } from "../runtime.ts";
-import { AuditLog } from "./audit.ts";
+import { type AuditedBatch, type AuditedSchedule, AuditLog } from "./audit.ts";
 import type { Policy } from "./policy.ts";
 import { type AcceptedBatch, AuditTrail } from "./audit_trail.ts";
 import { type ClientToken, clientToken } from "./client_token.ts";
@@ -20,7 +20,7 @@ import {
   nodePolicy,
   type PolicyFlags,
 } from "./node_policy.ts";
-import { TrustGate } from "./gate.ts";
+import { type Signed, TrustGate, type Verdict } from "./gate.ts";
 
 /** How to give a daemon a token. */
 const TOKEN_REMEDY = "keep state (-state-dir) or give -token-file";
@@ -173,6 +173,22 @@ export class Trust {
   /** Why a batch is refused: neither run nor forwarded; undefined if it is accepted. */
   admit(batch: Batch): Refusal | undefined {
     return this.#gate.judge(batch).refusal;
+  }
+
+  /** Whether a replicated entry of an operator is accepted, and which key signed it. */
+  judgeEntry(entry: Signed): Verdict {
+    return this.#gate.judgeSignature(entry);
+  }
+
+  /** As `contextOf`, for one run of a schedule. */
+  contextOfSchedule(run: AuditedBatch, isOwn: boolean): Pick<RunContext, "refusal" | "audit"> {
+    const refusal = isOwn ? undefined : this.#networkActionsRefusal;
+    return { refusal, audit: this.#trail.ofScheduledRun(run) };
+  }
+
+  /** Records that a schedule was changed. */
+  scheduleChanged(change: AuditedSchedule): void {
+    this.#trail.scheduleChanged(change);
   }
 
   /** Records that a batch was accepted. */

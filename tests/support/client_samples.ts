@@ -2,6 +2,7 @@
  * Samples of every message of the client protocol. A variant without a sample does not compile.
  * @module
  */
+import { encodeContent, entryOf } from "../../lib/cluster/replication/entry.ts";
 import type { Amount } from "../../lib/batch/amount.ts";
 import { encodeBatchContent } from "../../lib/batch/batch.ts";
 import { type BodySummary, encodeBody } from "../../lib/batch/body.ts";
@@ -68,10 +69,21 @@ const AMOUNTS: { readonly [T in Amount["type"]]: Amount & { type: T } } = {
   percent: { type: "percent", percent: 12.5 },
 };
 
+const ENTRY = entryOf(encodeContent({
+  collection: "schedules",
+  key: "base",
+  removals: 0,
+  counter: 1,
+  writer: "a",
+  value: Uint8Array.of(1),
+}));
+
 /** Requests by type. */
 export const REQUESTS: {
   readonly [T in Request["type"]]: readonly (Request & { type: T })[];
 } = {
+  entry: [{ type: "entry", collection: "schedules", key: "base" }],
+  put_entry: [{ type: "put_entry", entry: ENTRY, confirm: true }],
   check: [
     ...Object.values(ORDERS).flat().map((order) => ({
       type: "check" as const,
@@ -141,6 +153,11 @@ const SUMMARIES: { readonly [T in BodySummary["type"]]: readonly (BodySummary & 
 
 /** Replies by type. */
 export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type: T })[] } = {
+  entry: [{ type: "entry", node: "a" }, { type: "entry", node: "a", entry: ENTRY }],
+  entry_put: [{
+    type: "entry_put",
+    receipts: [{ node: "a", state: "held" }, { node: "b", state: "refused", reason: "why" }],
+  }],
   accepted: [{ type: "accepted", batchId: ID, nodes: ["a", "b"] }],
   progress: Object.values(PROGRESS).flat().map((progress) => ({
     type: "progress",

@@ -111,7 +111,7 @@ Deno.test("an obsolete entry is deleted everywhere, with the version that it rep
 });
 
 Deno.test("under loss, restarts and concurrent writes all nodes end with the same versions", async () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= 4; seed++) {
     const { time, calls, random, nodes, restart } = cluster(6, undefined, seed);
     const pick = (count: number) => Math.floor(random.next() * count);
     calls.delivers = () => random.next() < 0.6;

@@ -1,0 +1,84 @@
+/**
+ * The daemon's answers to requests that read and write replicated entries.
+ * @module
+ */
+import type { Entry } from "../cluster/replication/entry.ts";
+import type { Replication } from "../cluster/replication/replication.ts";
+import { StoreError, UsageError } from "../errors.ts";
+import type { Peer, PeerView } from "../gossip/types.ts";
+import type { PeerCalls } from "../link/peer_calls.ts";
+import type { EntryRequest, MemberReceipt } from "./entries.ts";
+import type { Reply } from "./protocol.ts";
+
+/** Members that are asked for their receipts at once. */
+const PARALLEL_RECEIPTS = 128;
+
+/** What the answers need of a node. */
+export interface EntryService {
+  readonly replication: Pick<Replication, "find" | "sync" | "confirm">;
+  readonly peers: PeerView;
+  readonly calls: Pick<PeerCalls, "supports">;
+}
+
+/** Answers a request; `signal` ends the collection of receipts. */
+export async function answerEntryRequest(
+  request: EntryRequest,
+  service: EntryService | undefined,
+  signal: AbortSignal,
+): Promise<Reply> {
+  const { collection } = request.type === "entry" ? request : request.entry;
+  const map = service?.replication.find(collection);
+  if (service === undefined || !map?.byOperators) {
+    return badRequest(`this daemon has no collection ${JSON.stringify(collection)} for clients`);
+  }
+  const node = service.peers.self.name;
+  if (request.type === "entry") {
+    await service.replication.sync();
+    const entry = map.get(request.key);
+    return { type: "entry", node, ...(entry && { entry }) };
+  }
+  const { entry, confirm } = request;
+  try {
+    if (map.get(entry.key)?.hash !== entry.hash) {
+      if (entry.writer !== node) return badRequest(`the entry was made for node ${entry.writer}`);
+      await map.put(entry);
+    }
+  } catch (error) {
+    if (error instanceof UsageError) return badRequest(error.message);
+    if (!(error instanceof StoreError)) throw error;
+    return { type: "error", code: "busy", message: `nothing was changed: ${error.message}` };
+  }
+  return { type: "entry_put", receipts: confirm ? await receiptsOf(entry, service, signal) : [] };
+}
+
+function badRequest(message: string): Reply {
+  return { type: "error", code: "bad_request", message };
+}
+
+async function receiptsOf(
+  entry: Entry,
+  service: EntryService,
+  signal: AbortSignal,
+): Promise<MemberReceipt[]> {
+  const { peers } = service;
+  const receipts: MemberReceipt[] = [{ node: peers.self.name, state: "held" }];
+  const queue = [...peers.peers()].filter((peer) => peer.runsGossipcheck && peer.state !== "left");
+  await Promise.all(Array.from({ length: PARALLEL_RECEIPTS }, async () => {
+    for (let peer; !signal.aborted && (peer = queue.pop());) {
+      receipts.push({ node: peer.name, ...await receiptOf(peer, entry, service) });
+    }
+  }));
+  return receipts;
+}
+
+async function receiptOf(
+  { name, state }: Peer,
+  entry: Entry,
+  { replication, calls }: EntryService,
+): Promise<Omit<MemberReceipt, "node">> {
+  if (state === "dead") return { state: "unreached" };
+  if (!calls.supports(name)) return { state: "too_old" };
+  const receipt = await replication.confirm(name, entry);
+  if (receipt === undefined || receipt.state === "missing") return { state: "unreached" };
+  return { ...receipt, state: receipt.state };
+}

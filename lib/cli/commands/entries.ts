@@ -1,0 +1,49 @@
+/**
+ * Reads and writes replicated entries through the daemon, signed with the key of `-sign`.
+ * @module
+ */
+import { type EntryChange, type MemberReceipt, nextEntry } from "../../api/entries.ts";
+import type { Reply } from "../../api/protocol.ts";
+import type { Entry } from "../../cluster/replication/entry.ts";
+import { signBatch } from "../../trust/batch_signature.ts";
+import type { Signer } from "../signed_submission.ts";
+import type { CommandContext } from "./context.ts";
+import { ask } from "./daemon_replies.ts";
+
+/** The newest version of a key, as the daemon has it. */
+export type CurrentEntry = Reply & { readonly type: "entry" };
+
+/** An entry that the daemon has stored, and what each member has made of it. */
+export interface WrittenEntry {
+  readonly entry: Entry;
+  readonly receipts: readonly MemberReceipt[];
+}
+
+/** Reads the newest version of a key; undefined after Control-C. */
+export function readEntry(
+  context: CommandContext,
+  collection: string,
+  key: string,
+): Promise<CurrentEntry | undefined> {
+  return ask(context, { type: "entry", collection, key }, "entry");
+}
+
+/** Writes the version after `current` and waits for the members; undefined after Control-C. */
+export function writeEntry(
+  context: CommandContext,
+  current: CurrentEntry,
+  change: Omit<EntryChange, "sign"> & { readonly signer: Signer | undefined },
+): Promise<WrittenEntry | undefined> {
+  const { signer } = change;
+  const sign = signer && ((content: Uint8Array) => signBatch(content, signer.key));
+  return putEntry(context, nextEntry(current, { ...change, sign }));
+}
+
+/** Sends an entry, which the daemon may hold already; undefined after Control-C. */
+export async function putEntry(
+  context: CommandContext,
+  entry: Entry,
+): Promise<WrittenEntry | undefined> {
+  const reply = await ask(context, { type: "put_entry", entry, confirm: true }, "entry_put");
+  return reply && { entry, receipts: reply.receipts };
+}
