@@ -11,6 +11,8 @@ import type { Clock } from "./runtime.ts";
 export interface ServiceCall {
   /** After this time the call fails, and its connection is closed. */
   readonly timeoutMs: number;
+  /** The time that a message names, if earlier calls have used a part of it. */
+  readonly totalMs?: number;
   /** If it aborts, the call rejects with `HostError`, and its connection is closed. */
   readonly signal: AbortSignal;
 }
@@ -21,7 +23,7 @@ export interface ServiceTls {
   readonly serverName: string;
   /** If false, every certificate is accepted. */
   readonly verify: boolean;
-  /** CA certificates in PEM that are trusted beside those of the host. */
+  /** CA certificates in PEM that are trusted beside those that the runtime has built in. */
   readonly trusted?: string | undefined;
   /** Certificate and private key of the client, in PEM. */
   readonly client?: { readonly certificate: string; readonly key: string } | undefined;
@@ -32,7 +34,13 @@ export interface ServiceOptions extends ServiceCall {
   /** Default: no encryption. */
   readonly tls?: ServiceTls | undefined;
   /** An HTTP proxy that connects to the service (`CONNECT`). */
-  readonly proxy?: HostPort | undefined;
+  readonly proxy?: Proxy | undefined;
+}
+
+/** An HTTP proxy. */
+export interface Proxy extends HostPort {
+  /** The value of the header Proxy-Authorization. */
+  readonly authorization?: string | undefined;
 }
 
 /** A question that one datagram asks and another one answers. */
@@ -41,14 +49,6 @@ export interface ServiceQuestion extends ServiceCall {
   request(): Uint8Array;
   /** Whether a datagram from the service is the answer. */
   isAnswer(bytes: Uint8Array): boolean;
-}
-
-/** What a TLS service says of itself. */
-export interface TlsPeer {
-  /** Its own certificate, in DER. */
-  readonly certificate: Uint8Array;
-  /** The version that it has chosen: `TLSv1.3`. */
-  readonly protocol: string;
 }
 
 /** A connection to a service. It is closed when the time of its call is over. */
@@ -65,10 +65,13 @@ export interface ServiceStream {
 export interface Services {
   /** Measures how long a service takes. */
   readonly clock: Clock;
-  /** Opens a TCP connection to the first address that accepts. */
+  /**
+   * Opens a TCP connection to the first address that accepts. The failure of a TLS handshake may show
+   * only at the first write.
+   */
   connect(to: HostPort, options: ServiceOptions): Promise<ServiceStream>;
-  /** The certificate of a TLS service, whoever issued it. `serverName` is that of `ServiceTls`. */
-  tlsPeer(to: HostPort, options: ServiceCall & { readonly serverName: string }): Promise<TlsPeer>;
+  /** The CA certificates that the host trusts, in PEM; those of Mozilla if it has no such file. */
+  trustedCertificates(): Promise<string>;
   /**
    * The IP addresses of a name, as programs of the host find them; none if it does not exist. Rejects
    * with `HostError` if no name server answers.

@@ -29,16 +29,21 @@ export interface DnsQuestion {
 export interface DnsAnswer {
   /** The response code: `NOERROR`, `NXDOMAIN`, `SERVFAIL`. */
   readonly code: string;
-  /** Whether records are missing, because they did not fit in a datagram. */
-  readonly isTruncated: boolean;
-  /** As `dig +short` shows them, but without the dots at the end of names. */
+  /**
+   * Whether the server knows that there are no other records. It does not if it only refers to other
+   * servers, or to an alias that it does not follow (RFC 2308, section 2.2).
+   */
+  readonly isConclusive: boolean;
+  /** As `dig +short` shows them, but with names in lower case and without the dot at their end. */
   readonly records: readonly string[];
 }
 
 const HEADER_BYTES = 12;
 const RECURSION_DESIRED = 0x0100;
 const RESPONSE = 0x8000;
+const AUTHORITATIVE = 0x0400;
 const TRUNCATED = 0x0200;
+const RECURSION_AVAILABLE = 0x0080;
 const INTERNET = 1;
 const CODES = ["NOERROR", "FORMERR", "SERVFAIL", "NXDOMAIN", "NOTIMP", "REFUSED"];
 /** Size of an answer by UDP that no network fragments (RFC 9715); longer ones come by TCP. */
@@ -47,15 +52,15 @@ const UDP_PAYLOAD_BYTES = 1_232;
 const OPT = [0, 0, 41, UDP_PAYLOAD_BYTES >> 8, UDP_PAYLOAD_BYTES & 0xff, 0, 0, 0, 0, 0, 0];
 const NAME_MAX_BYTES = 255;
 
-/** Encodes a question; the name must be valid. */
-export function encodeQuestion({ name, type }: DnsQuestion, id: number): Uint8Array {
+/** Encodes a question, whose name must be valid; without `edns` for servers that refuse it. */
+export function encodeQuestion({ name, type }: DnsQuestion, id: number, edns: boolean): Uint8Array {
   const labels = name.split(".").flatMap((label) => {
     const bytes = new TextEncoder().encode(label);
     return [bytes.length, ...bytes];
   });
-  const header = [id, RECURSION_DESIRED, 1, 0, 0, 1].flatMap(toBytes);
+  const header = [id, RECURSION_DESIRED, 1, 0, 0, edns ? 1 : 0].flatMap(toBytes);
   const asked = [RECORD_TYPES[type], INTERNET].flatMap(toBytes);
-  return Uint8Array.of(...header, ...labels, 0, ...asked, ...OPT);
+  return Uint8Array.of(...header, ...labels, 0, ...asked, ...edns ? OPT : []);
 }
 
 /** Whether a message is the answer to the question with this id. */
@@ -64,42 +69,41 @@ export function isAnswerTo(id: number, bytes: Uint8Array): boolean {
   return high * 256 + low === id && (flags & (RESPONSE >> 8)) !== 0;
 }
 
-/** Decodes an answer, of which only records of one type count. Raises `WireError`. */
-export function decodeAnswer(bytes: Uint8Array, type: DnsQuestion["type"]): DnsAnswer {
+/** Whether an answer did not fit in a datagram. It may then end anywhere, also within a record. */
+export function isTruncated([, , flags = 0]: Uint8Array): boolean {
+  return (flags & (TRUNCATED >> 8)) !== 0;
+}
+
+/** Decodes an answer, of which only records of the asked type count. Raises `WireError`. */
+export function decodeAnswer(bytes: Uint8Array, { name, type }: DnsQuestion): DnsAnswer {
   const reader = new Reader(bytes, 2);
   const flags = reader.number(2);
-  const questions = reader.number(2);
-  const answers = reader.number(2);
-  reader.skip(4);
+  const [questions = 0, answerCount = 0, authorityCount = 0] = reader.numbers(4, 2);
   for (let index = 0; index < questions; index++) {
-    reader.name();
-    reader.skip(4);
+    const isAsked = reader.name() === name.toLowerCase() && reader.number(2) === RECORD_TYPES[type];
+    if (!isAsked) throw malformed("it is for another question");
+    reader.skip(2);
   }
-  const records: string[] = [];
-  for (let index = 0; index < answers; index++) {
-    reader.name();
-    const found = reader.number(2);
-    reader.skip(6);
-    const length = reader.number(2);
-    const end = reader.at + length;
-    if (found === RECORD_TYPES[type]) records.push(textOf(type, { reader, length }));
-    reader.skip(end - reader.at);
-  }
-  const code = flags & 0xf;
-  return {
-    code: CODES[code] ?? `code ${code}`,
-    isTruncated: (flags & TRUNCATED) !== 0,
-    records,
-  };
+  const answers = reader.records(answerCount);
+  const authorities = reader.records(authorityCount);
+  const has = (section: readonly Place[], type: DnsQuestion["type"]) =>
+    section.some((record) => record.type === RECORD_TYPES[type]);
+  const records = answers.filter((record) => record.type === RECORD_TYPES[type])
+    .map(({ at, length }) => textOf(type, new Reader(bytes, at), length));
+  const code = CODES[flags & 0xf] ?? `code ${flags & 0xf}`;
+  const isAuthoritative = (flags & AUTHORITATIVE) !== 0 && !has(answers, "CNAME");
+  const hasRecursed = (flags & RECURSION_AVAILABLE) !== 0 && !has(authorities, "NS");
+  const isDenial = code === "NXDOMAIN" || has(authorities, "SOA") || isAuthoritative || hasRecursed;
+  return { code, isConclusive: records.length > 0 || isDenial, records };
 }
 
 function textOf(
   type: DnsQuestion["type"],
-  { reader, length }: { readonly reader: Reader; readonly length: number },
+  reader: Reader,
+  length: number,
 ): string {
   const end = reader.at + length;
-  const numbers = (count: number, bytes: number) =>
-    Array.from({ length: count }, () => reader.number(bytes)).join(" ");
+  const numbers = (count: number, bytes: number) => reader.numbers(count, bytes).join(" ");
   switch (type) {
     case "A":
     case "AAAA":
@@ -130,6 +134,13 @@ function textOf(
   }
 }
 
+/** The type of a record, and the place of its data in the message. */
+interface Place {
+  readonly type: number;
+  readonly at: number;
+  readonly length: number;
+}
+
 /** Reads a message from a place on. */
 class Reader {
   readonly #bytes: Uint8Array;
@@ -148,6 +159,21 @@ class Reader {
 
   number(bytes: number): number {
     return this.bytes(bytes).reduce((value, byte) => value * 256 + byte, 0);
+  }
+
+  numbers(count: number, bytes: number): number[] {
+    return Array.from({ length: count }, () => this.number(bytes));
+  }
+
+  records(count: number): Place[] {
+    return Array.from({ length: count }, () => {
+      this.name();
+      const type = this.number(2);
+      this.skip(6); // class and time to live
+      const length = this.number(2);
+      this.skip(length);
+      return { type, at: this.at - length, length };
+    });
   }
 
   text(bytes: number): string {
@@ -180,7 +206,7 @@ class Reader {
       labels.push(this.text(size));
     }
     this.at = after ?? this.at;
-    return labels.join(".");
+    return labels.join(".").toLowerCase() || ".";
   }
 }
 

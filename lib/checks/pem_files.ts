@@ -2,78 +2,109 @@
  * Reads the files with certificates and keys that checks name, and compares certificates.
  * @module
  */
-import type { FieldValue } from "../batch/check.ts";
 import { HostError, WireError } from "../errors.ts";
 import { PEM_FILE_MAX_BYTES } from "../limits.ts";
 import type { ServiceTls } from "../services.ts";
-import { type Certificate, decodePemCertificates } from "./certificate.ts";
+import {
+  type Certificate,
+  decodeCertificate,
+  decodePemCertificates,
+  encodePem,
+} from "./certificate.ts";
 import type { ProbeContext } from "./check_type.ts";
+import { contentOf } from "./file_content.ts";
 import type { Matcher } from "./matcher.ts";
+import { canonicalName } from "./name_matchers.ts";
 import { type Attribute, measured } from "./observed.ts";
+import type { Chain } from "./probes/certificate_path.ts";
 import type { Quantity } from "./quantity.ts";
+import { quote } from "./quote.ts";
 import { readText } from "./read_text.ts";
 
 const DAY_MS = 86_400_000;
 
-/** A file with certificates. */
-export interface CertificateFile {
-  readonly text: string;
-  /** At least one. */
-  readonly certificates: readonly [Certificate, ...Certificate[]];
-}
-
 /**
- * The certificates of a file in PEM; `undefined` if it does not exist. Rejects with `HostError`, also
- * if it has none.
+ * The certificates of a file in PEM, or the one of a file in DER; `undefined` if it does not exist.
+ * Rejects with `HostError`, also if it has none.
  */
 export async function readCertificates(
   path: string,
   context: ProbeContext,
-): Promise<CertificateFile | undefined> {
+): Promise<Chain | undefined> {
   const text = await readText(path, { maxBytes: PEM_FILE_MAX_BYTES, context });
   if (text === undefined) return undefined;
   try {
     const [first, ...others] = decodePemCertificates(text);
-    if (first !== undefined) return { text, certificates: [first, ...others] };
+    if (first !== undefined) return [first, ...others];
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     throw new HostError(`${path} cannot be read: ${error.message}`, { cause: error });
   }
-  throw new HostError(`${path} has no certificate; expected PEM (-----BEGIN CERTIFICATE-----)`);
+  const certificate = await readDer(path, context);
+  if (certificate !== undefined) return [certificate];
+  throw new HostError(
+    `${path} has no certificate; expected PEM (-----BEGIN CERTIFICATE-----) or DER`,
+  );
 }
 
-/** The text of a file that must have certificates. Rejects with `HostError`. */
-export async function certificatesText(path: string, context: ProbeContext): Promise<string> {
-  const file = await readCertificates(path, context);
-  if (file !== undefined) return file.text;
+/** The certificates of a file that must exist. Rejects with `HostError`. */
+export async function requiredCertificates(path: string, context: ProbeContext): Promise<Chain> {
+  const certificates = await readCertificates(path, context);
+  if (certificates !== undefined) return certificates;
   throw new HostError(`${path} does not exist; expected certificates in PEM`);
 }
 
 /** The certificate and the key of a client. Rejects with `HostError`. */
 export async function clientFiles(
-  paths: { readonly certificate: string; readonly key: string },
+  certificatePath: string,
+  keyPath: string,
   context: ProbeContext,
 ): Promise<NonNullable<ServiceTls["client"]>> {
-  const certificate = await certificatesText(paths.certificate, context);
-  const key = await readText(paths.key, { maxBytes: PEM_FILE_MAX_BYTES, context });
-  if (key?.includes("PRIVATE KEY-----")) return { certificate, key };
-  const what = key === undefined ? "does not exist" : "has no key";
-  throw new HostError(`${paths.key} ${what}; expected a private key in PEM`);
+  const chain = await requiredCertificates(certificatePath, context);
+  if (chain[0].version < 3) {
+    throw new HostError(
+      `${certificatePath} has a certificate of X.509 version ${
+        chain[0].version
+      }; expected version 3`,
+    );
+  }
+  const key = await readText(keyPath, { maxBytes: PEM_FILE_MAX_BYTES, context });
+  const refused = (what: string) =>
+    new HostError(`${keyPath} ${what}; expected a private key in PEM without a passphrase`);
+  if (key === undefined) throw refused("does not exist");
+  if (!key.includes("PRIVATE KEY-----")) throw refused("has no key");
+  if (/BEGIN ENCRYPTED|,ENCRYPTED/.test(key)) throw refused("has an encrypted key");
+  return { certificate: encodePem(chain), key };
 }
 
-/** How many whole days are left until a certificate expires, to compare with `days_left`. */
-export function daysLeft(
-  expected: Quantity | undefined,
-  { expiresMs, nowMs }: { readonly expiresMs: number; readonly nowMs: number },
-): Attribute {
+async function readDer(path: string, context: ProbeContext): Promise<Certificate | undefined> {
+  const file = await context.host.openFile(path, context);
+  if (file === undefined) return undefined;
+  // The first piece is larger than any certificate.
+  for await (const piece of contentOf(file, context)) {
+    try {
+      return decodeCertificate(piece.slice());
+    } catch (error) {
+      if (!(error instanceof WireError)) throw error;
+      break;
+    }
+  }
+  return undefined;
+}
+
+/** The whole days until the first of some certificates expires, to compare with `days_left`. */
+export function daysLeft(expected: Quantity | undefined, chain: Chain, nowMs: number): Attribute {
+  const first = chain.reduce((a, b) => b.expiresMs < a.expiresMs ? b : a);
+  const which = first === chain[0] ? "" : `${quote(first.subject.commonName ?? "a CA")} `;
   return measured("days_left", {
     expected,
-    read: () => ({ number: Math.floor((expiresMs - nowMs) / DAY_MS) }),
-    text: ({ number }) => `${number} (expires at ${new Date(expiresMs).toISOString()})`,
+    read: () => ({ number: Math.floor((first.expiresMs - nowMs) / DAY_MS) }),
+    text: ({ number }) =>
+      `${number} (${which}expires at ${new Date(first.expiresMs).toISOString()})`,
   });
 }
 
 /** The names of a certificate, to compare with `names`. */
 export function names(expected: Matcher | undefined, certificate: Certificate): Attribute {
-  return { name: "names", expected, read: (): FieldValue => certificate.names };
+  return { name: "names", expected, read: () => certificate.names.map(canonicalName) };
 }

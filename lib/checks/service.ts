@@ -14,21 +14,26 @@ import { type Attribute, measured } from "./observed.ts";
 import type { Quantity } from "./quantity.ts";
 import { quote } from "./quote.ts";
 
-/** A DNS name, or an IP address without brackets. */
+/** A DNS name, or an IP address without brackets; a link-local one with its zone: `fe80::1%eth0`. */
 export const HOST: Kind<string> = {
   name: "host",
   schema: { type: "string", minLength: 1, maxLength: 253 },
   read(value: FieldValue) {
     const text = TEXT.read(value);
-    if (isIp(text)) return text;
+    if (isIpWithZone(text)) return text;
     try {
-      if (!text.includes(":")) return splitHostPort(text, { defaultPort: 1 }).hostname;
+      if (!/[:\p{Cc}]/u.test(text)) return splitHostPort(text, { defaultPort: 1 }).hostname;
     } catch (error) {
       if (!(error instanceof AddressError)) throw error;
     }
     throw new UsageError(`is ${quote(text)}; expected a name or an IP address, without a port`);
   },
 };
+
+/** Whether a text is an IP address; one of IPv6 may have a zone. */
+export function isIpWithZone(text: string): boolean {
+  return isIp(text.includes(":") ? text.replace(/%[\w.-]{1,15}$/, "") : text);
+}
 
 /** The number of a TCP or UDP port. */
 export const PORT_NUMBER: Kind<number> = integer({ least: 1, most: 65_535 });
@@ -50,6 +55,13 @@ export function serviceCall({ signal }: ProbeContext, timeoutMs = SERVICE_TIMEOU
   return { timeoutMs, signal };
 }
 
+/** Starts a time that several calls share: each gets what is left of it. */
+export function sharedCalls({ host, signal }: ProbeContext, timeoutMs: number): () => ServiceCall {
+  const { clock } = host.services;
+  const endMs = clock.nowMs() + timeoutMs;
+  return () => ({ timeoutMs: Math.max(0, endMs - clock.nowMs()), totalMs: timeoutMs, signal });
+}
+
 /** The outcome of `judge`, or `fail` if the service does not work. */
 export async function judgeService(judge: () => Promise<Outcome>): Promise<Outcome> {
   try {
@@ -63,5 +75,5 @@ export async function judgeService(judge: () => Promise<Outcome>): Promise<Outco
 /** How long a service took, to be compared with the field `latency`. */
 export function latency(expected: Quantity | undefined, ms: number): Attribute {
   const text = () => formatDuration(Math.round(ms));
-  return measured("latency", { expected, read: () => ({ ms }), text });
+  return measured("latency", { expected, read: () => ({ ms }), text, isAlwaysReported: true });
 }

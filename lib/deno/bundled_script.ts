@@ -22,7 +22,16 @@ export const WRAPPER: { readonly head: string; readonly tail: string } = {
 };
 
 /** The files of `lib/std/` that are scripts of their own, without `.ts` and `.js`. */
-export const LAZY_LIBRARIES: readonly string[] = ["aes_gcm", "re2", "string_width", "toml", "yaml"];
+export const LAZY_LIBRARIES: readonly string[] = [
+  "aes_gcm",
+  "chacha",
+  "curves",
+  "re2",
+  "rsa",
+  "string_width",
+  "toml",
+  "yaml",
+];
 
 type Bytes = Uint8Array<ArrayBuffer>;
 

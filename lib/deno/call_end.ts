@@ -14,9 +14,9 @@ export class CallEnd {
   readonly subject: string;
 
   /** Starts the time. */
-  constructor(subject: string, { timeoutMs, signal }: ServiceCall) {
+  constructor(subject: string, { timeoutMs, totalMs = timeoutMs, signal }: ServiceCall) {
     this.subject = subject;
-    const seconds = Math.round(timeoutMs / 10) / 100;
+    const seconds = Math.round(totalMs / 10) / 100;
     const late = new ServiceError(`${subject}: no answer within ${seconds} s`, {
       failure: "unreached",
     });

@@ -3,7 +3,6 @@
  * is sent again, and only an answer from the address that was asked counts.
  * @module
  */
-import { isIP } from "node:net";
 import { sameAddress } from "../address.ts";
 import { startTimer } from "./runtime.ts";
 
@@ -36,7 +35,7 @@ export async function firstAnswer(
   try {
     for (let attempt = 0, refused = 0;; attempt++) {
       const host = addresses[attempt % addresses.length]!;
-      const hostname = isIP(host) === 6 ? "::" : "0.0.0.0";
+      const hostname = host.includes(":") ? "::" : "0.0.0.0";
       const socket = Deno.listenDatagram({ transport: "udp", hostname, port: 0 });
       sockets.push(socket);
       receive(socket, { host, asking }).then(answer.resolve, () => {});
@@ -64,10 +63,12 @@ async function receive(
   socket: Deno.DatagramConn,
   { host, asking: { port, isAnswer } }: { readonly host: string; readonly asking: Asking },
 ): Promise<Uint8Array> {
+  // The address of a sender has no zone: fe80::1%eth0 answers as fe80::1.
+  const asked = { host: host.replace(/%.*/, ""), port };
   while (true) {
     const [bytes, from] = await socket.receive();
     const { hostname, port: fromPort } = from as Deno.NetAddr;
-    const isAsked = sameAddress({ host: hostname, port: fromPort }, { host, port });
+    const isAsked = sameAddress({ host: hostname, port: fromPort }, asked);
     if (isAsked && isAnswer(bytes)) return bytes;
   }
 }

@@ -32,7 +32,7 @@ export class NameLookups {
    * answers.
    */
   async addresses(hostname: string, signal: AbortSignal): Promise<readonly string[]> {
-    if (isIP(hostname) !== 0) return [hostname];
+    if (isIP(hostname.replace(/%.*/, "")) !== 0) return [hostname];
     const lookup = this.#lookups.get(hostname) ?? this.#start(hostname);
     lookup.callers++;
     const leave = () => {
@@ -91,7 +91,8 @@ async function isUnknown(hostname: string, { cause }: AddressError): Promise<boo
     (await Deno.connect({ hostname, port: 0 })).close();
     return false;
   } catch (error) {
-    if (error instanceof RangeError) return true;
+    // A URIError says that no name can have this form.
+    if (error instanceof RangeError || error instanceof URIError) return true;
     const message = error instanceof Error ? error.message : String(error);
     return message.includes("failed to lookup address") && !UNDECIDED.test(message);
   }

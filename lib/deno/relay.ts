@@ -9,19 +9,19 @@ import { sendAll } from "./service_socket.ts";
 
 const BUFFER_BYTES = 64 * 1024;
 
-/** Passes on the bytes of one connection to a service. */
+/** Passes on the bytes of one connection to a service, until it is closed. */
 export class Relay {
   readonly #listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   readonly #service: Deno.TcpConn;
   #client: Deno.TcpConn | undefined;
   #closed = false;
-  readonly #onReceived: (bytes: Uint8Array) => void;
+  /** Why reading from the service failed. The client sees only that its stream ends. */
+  failure: unknown;
 
-  /** Owns the connection to the service; `onReceived` gets a view of what the service sends. */
-  constructor(service: Deno.TcpConn, onReceived: (bytes: Uint8Array) => void = () => {}) {
+  /** Owns the connection to the service. */
+  constructor(service: Deno.TcpConn) {
     this.#service = service;
-    this.#onReceived = onReceived;
-    void this.#run();
+    this.#run().catch(() => this.close());
   }
 
   /** The port on 127.0.0.1 that accepts one connection. */
@@ -39,35 +39,20 @@ export class Relay {
   }
 
   async #run(): Promise<void> {
-    try {
-      const client = await this.#listener.accept();
-      if (this.#closed) return client.close();
-      this.#client = client;
-      this.#listener.close();
-      await Promise.all([
-        pass(client, { to: this.#service }),
-        pass(this.#service, { to: client, onPassed: this.#onReceived }),
-      ]);
-    } catch {
-      // The client sees that its connection ends.
-    }
-    this.close();
+    const client = await this.#listener.accept();
+    if (this.#closed) return client.close();
+    this.#client = client;
+    this.#listener.close();
+    // A service that no longer reads may still have sent its answer.
+    pass(client, this.#service).catch(() => {});
+    await pass(this.#service, client).catch((error) => this.failure = error);
+    await client.closeWrite();
   }
 }
 
-/** Passes on all bytes in one direction, and then its end. */
-async function pass(
-  from: Deno.TcpConn,
-  { to, onPassed }: {
-    readonly to: Deno.TcpConn;
-    readonly onPassed?: (bytes: Uint8Array) => void;
-  },
-): Promise<void> {
+async function pass(from: Deno.TcpConn, to: Deno.TcpConn): Promise<void> {
   const buffer = new Uint8Array(BUFFER_BYTES);
   for (let count; (count = await from.read(buffer)) !== null;) {
-    const bytes = buffer.subarray(0, count);
-    onPassed?.(bytes);
-    await sendAll(to, bytes);
+    await sendAll(to, buffer.subarray(0, count));
   }
-  await to.closeWrite();
 }

@@ -10,7 +10,6 @@ import type {
   ServiceQuestion,
   Services,
   ServiceStream,
-  TlsPeer,
 } from "../services.ts";
 import { CallEnd } from "./call_end.ts";
 import { firstAnswer } from "./datagrams.ts";
@@ -19,25 +18,14 @@ import { openTunnel } from "./http_tunnel.ts";
 import { NameLookups } from "./names.ts";
 import { DenoClock } from "./runtime.ts";
 import { DenoSocket, openTcp, type ServiceSocket } from "./service_socket.ts";
-import { encrypt, peerOf } from "./tls_socket.ts";
+import { tlsError } from "./tls_errors.ts";
+import { encrypt, systemCertificates } from "./tls_socket.ts";
 
 /** Errors of a connection that are the fault of this host: it lacks descriptors, ports or memory. */
 const OWN_CODES = new Set(["EMFILE", "ENFILE", "ENOBUFS", "ENOMEM", "EADDRNOTAVAIL"]);
 
 /** Time until a datagram without an answer is sent again. */
 const RESEND_MS = 2_000;
-
-/** What errors say, in plain words. */
-const PLAIN: readonly (readonly [RegExp, string])[] = [
-  [
-    /UnknownIssuer|unable to get (local )?issuer|self.signed certificate/i,
-    "no trusted CA issued its certificate",
-  ],
-  [/InvalidContentType|wrong version number/i, "it does not speak TLS"],
-  [/CertificateRequired/, "it requires the certificate of a client"],
-  [/^write UNKNOWN$/, "it did not accept the TLS handshake, or its certificate is not trusted"],
-  [/tls handshake eof|unexpected eof/i, "it closed the connection during the TLS handshake"],
-];
 
 /** The network as this program sees it. */
 export class DenoServices implements Services {
@@ -52,23 +40,16 @@ export class DenoServices implements Services {
   async connect(to: HostPort, { tls, proxy, ...call }: ServiceOptions): Promise<ServiceStream> {
     const end = new CallEnd(formatAddress(to), call);
     const use = async (connection: Deno.TcpConn) => {
-      if (proxy !== undefined) await openTunnel(connection, { to, end });
+      if (proxy !== undefined) await openTunnel(connection, to, proxy, end);
       if (tls === undefined) return new DenoSocket(connection);
-      return await encrypt(connection, { tls, end });
+      return await encrypt(connection, tls, end);
     };
     return new DenoServiceStream(await this.#reach(proxy ?? to, { end, use }), end);
   }
 
-  /** The certificate of a TLS service, whoever issued it. Rejects as `connect` does. */
-  async tlsPeer(
-    to: HostPort,
-    { serverName, ...call }: ServiceCall & { readonly serverName: string },
-  ): Promise<TlsPeer> {
-    const end = new CallEnd(formatAddress(to), call);
-    const use = (connection: Deno.TcpConn) => peerOf(connection, { serverName, end });
-    const peer = await this.#reach(to, { end, use });
-    end.clear();
-    return peer;
+  /** The CA certificates that the host trusts, in PEM. */
+  trustedCertificates(): Promise<string> {
+    return systemCertificates();
   }
 
   /** The addresses of a name; none if it does not exist. Rejects as `connect` does. */
@@ -91,8 +72,11 @@ export class DenoServices implements Services {
     try {
       const addresses = await this.#someAddresses(to.hostname, end);
       return await firstAnswer(addresses, {
-        ...{ port: to.port, pauseMs: RESEND_MS },
-        ...{ request, isAnswer, signal },
+        port: to.port,
+        pauseMs: RESEND_MS,
+        request,
+        isAnswer,
+        signal,
       });
     } catch (error) {
       throw signal.aborted ? signal.reason : connectError(error, end);
@@ -169,6 +153,12 @@ function connectError(error: unknown, end: CallEnd): unknown {
   if (error instanceof Deno.errors.NotCapable) {
     return new HostError(`${end.subject}: cannot connect: grant --allow-net`, { cause: error });
   }
+  // Only the zone of an address is left to be looked up.
+  if (plainMessage(error).startsWith("failed to lookup address")) {
+    return new HostError(`${end.subject}: this host has no interface of that name`, {
+      cause: error,
+    });
+  }
   const code = error instanceof Error && "code" in error ? String(error.code) : "";
   const message = `${end.subject}: ${plainMessage(error)}`;
   return OWN_CODES.has(code)
@@ -177,14 +167,14 @@ function connectError(error: unknown, end: CallEnd): unknown {
 }
 
 /** What went wrong on an open connection. */
-function brokenBy(cause: unknown, { subject }: CallEnd): ServiceError {
-  return new ServiceError(`${subject}: ${plainMessage(cause)}`, { failure: "broken", cause });
+function brokenBy(cause: unknown, { subject }: CallEnd): GossipcheckError {
+  if (cause instanceof GossipcheckError) return cause;
+  return tlsError(cause, subject) ??
+    new ServiceError(`${subject}: ${plainMessage(cause)}`, { failure: "broken", cause });
 }
 
 function plainMessage(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error);
-  const plain = PLAIN.find(([pattern]) => pattern.test(message))?.[1];
-  if (plain !== undefined) return plain;
   const short = message.replace(/ \(os error \d+\)/, "").split("\n")[0] ?? "";
   return short.charAt(0).toLowerCase() + short.slice(1);
 }

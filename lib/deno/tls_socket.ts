@@ -1,43 +1,65 @@
 /**
- * Encrypts connections to services. Deno's own TLS says why a certificate is refused, but shows no
- * certificate, presents none on an open connection and accepts no untrusted server; for these there
- * is that of Node's library.
+ * Encrypts connections to services. `Deno.startTls` presents no certificate of a client and accepts no
+ * untrusted server; for these there is `node:tls`.
  * @module
  */
-import { isIP, type Socket } from "node:net";
-import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
-import type { ServiceTls, TlsPeer } from "../services.ts";
+import { once } from "node:events";
+import { connect as connectTcp, isIP } from "node:net";
+import type { TLSSocket } from "node:tls";
+import { HostError } from "../errors.ts";
+import { quote } from "../quote.ts";
+import type { ServiceTls } from "../services.ts";
 import type { CallEnd } from "./call_end.ts";
 import { Relay } from "./relay.ts";
 import { DenoSocket, type ServiceSocket } from "./service_socket.ts";
-import { ServerHello } from "./server_hello.ts";
+import { isAbruptEnd } from "./tls_errors.ts";
 
-/** Where the CA certificates of the operating system are: Debian and Alpine, Fedora, SUSE, BSD. */
+/** The CA certificates of the operating system: Debian and Alpine, Fedora and EL, SUSE, BSD. */
 const CA_FILES = [
   "/etc/ssl/certs/ca-certificates.crt",
+  "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
   "/etc/pki/tls/certs/ca-bundle.crt",
   "/etc/ssl/ca-bundle.pem",
   "/etc/ssl/cert.pem",
 ];
 
-/** The encryption of a connection, and the end of the call that needs it. */
-export interface Encryption {
-  readonly tls: ServiceTls;
-  readonly end: CallEnd;
+/** The DNS names that the TLS library takes: no label is empty, and the last one is no number. */
+const SERVER_NAME = /^(?:(?!-)[\w-]{1,63}(?<!-)\.)*(?!-|\d+\.?$)[\w-]{1,63}(?<!-)\.?$/;
+
+/** The CA certificates of the operating system in PEM; without any, those of Mozilla. */
+export async function systemCertificates(): Promise<string> {
+  for (const path of CA_FILES) {
+    try {
+      return await Deno.readTextFile(path);
+    } catch (cause) {
+      if (cause instanceof Deno.errors.NotFound) continue;
+      throw new HostError(`the CA certificates in ${path} cannot be read`, { cause });
+    }
+  }
+  return (await import("node:tls")).rootCertificates.join("\n");
 }
 
 /** Encrypts a connection, which it owns, and verifies the certificate of the service if it should. */
 export async function encrypt(
   connection: Deno.TcpConn,
-  { tls, end }: Encryption,
+  tls: ServiceTls,
+  end: CallEnd,
 ): Promise<ServiceSocket> {
   const relay = new Relay(connection);
   try {
+    mustBeUsable(tls);
     const socket = tls.verify && tls.client === undefined
-      ? new DenoSocket(await denoTls(relay, { tls, end }))
-      : new NodeSocket(await end.race(nodeTls(relay, tls)));
+      ? await denoTls(relay, tls, end)
+      : await nodeTls(relay, tls, end);
     return {
-      read: () => socket.read(),
+      read: () =>
+        socket.read().catch((error) => {
+          if (!isAbruptEnd(error)) throw error;
+          return undefined;
+        }).then((bytes) => {
+          if (bytes === undefined && relay.failure !== undefined) throw relay.failure;
+          return bytes;
+        }),
       write: (bytes) => socket.write(bytes),
       close() {
         socket.close();
@@ -50,87 +72,113 @@ export async function encrypt(
   }
 }
 
-/** The certificate of a service and the version of TLS, without trust in either. Owns the connection. */
-export async function peerOf(
-  connection: Deno.TcpConn,
-  { serverName, end }: { readonly serverName: string; readonly end: CallEnd },
-): Promise<TlsPeer> {
-  const hello = new ServerHello();
-  const relay = new Relay(connection, (bytes) => hello.push(bytes));
+/**
+ * Raises `HostError` for what the TLS library would refuse. A client of Deno 2.6 aborts the process on
+ * a key that it cannot use, and waits for ever after other errors.
+ */
+function mustBeUsable({ serverName, trusted, client }: ServiceTls): void {
+  if (isIP(serverName) === 0 && (serverName.length > 253 || !SERVER_NAME.test(serverName))) {
+    throw new HostError(`the TLS library of this program refuses the name ${quote(serverName)}`);
+  }
   try {
-    const socket = await end.race(nodeTls(relay, { serverName, verify: false }));
-    // `null` if the handshake failed, in Deno 2.6.
-    const peer: Partial<DetailedPeerCertificate> | null = socket.getPeerCertificate(true);
-    socket.destroy();
-    const protocol = hello.protocol();
-    if (peer?.raw !== undefined) return { certificate: peer.raw, protocol };
-    throw new Error(protocol === "unknown" ? "wrong version number" : "it shows no certificate");
-  } finally {
-    relay.close();
+    if (trusted !== undefined) Deno.createHttpClient({ caCerts: [trusted] }).close();
+  } catch (cause) {
+    throw new HostError("the TLS library of this program refuses a CA certificate", { cause });
+  }
+  if (client === undefined) return;
+  try {
+    // A listener loads certificate and key in the same way, and throws.
+    const { certificate: cert, key } = client;
+    Deno.listenTls({ hostname: "127.0.0.1", port: 0, cert, key }).close();
+  } catch (cause) {
+    throw new HostError(
+      cause instanceof Error && cause.message.includes("KeyMismatch")
+        ? "the key of the client does not belong to the first certificate in cert_file"
+        : "the certificate or the key of the client is malformed or unsupported; expected RSA " +
+          "with at least 2048 bits, ECDSA on P-256, P-384 or P-521, or Ed25519",
+      { cause },
+    );
   }
 }
 
-async function denoTls(
-  { port }: Relay,
-  { tls: { serverName, trusted }, end }: Encryption,
-): Promise<Deno.TlsConn> {
-  const caCerts = await trustedCertificates(trusted);
-  const connection = await Deno.connect({ hostname: "127.0.0.1", port });
-  const encrypted = await Deno.startTls(connection, { hostname: serverName, caCerts });
+async function denoTls(relay: Relay, tls: ServiceTls, end: CallEnd): Promise<ServiceSocket> {
+  const connection = await Deno.connect({ hostname: "127.0.0.1", port: relay.port });
+  const caCerts = tls.trusted === undefined ? [] : [tls.trusted];
+  const encrypted = await Deno.startTls(connection, { hostname: tls.serverName, caCerts });
   try {
     await end.race(encrypted.handshake());
-    return encrypted;
+    return new DenoSocket(encrypted);
   } catch (error) {
     encrypted.close();
     throw error;
   }
 }
 
-/** Waits for the end of the handshake. */
-async function nodeTls(
-  { port }: Relay,
-  { serverName, verify, trusted, client }: ServiceTls,
-): Promise<TLSSocket> {
+async function nodeTls(relay: Relay, tls: ServiceTls, end: CallEnd): Promise<ServiceSocket> {
+  const { serverName, verify, trusted, client } = tls;
   // Loaded when it is needed, since few checks need it.
-  const { checkServerIdentity, connect } = await import("node:tls");
-  const ca = verify ? await trustedCertificates(trusted) : [];
-  const socket = connect({
-    ...{ host: "127.0.0.1", port, rejectUnauthorized: verify },
-    // The name of a service that has none is its address.
-    ...(isIP(serverName) === 0 && { servername: serverName }),
-    checkServerIdentity: (_, certificate) => checkServerIdentity(serverName, certificate),
-    ...(ca.length > 0 && { ca }),
-    ...(client && { cert: client.certificate, key: client.key }),
-  });
-  const open = Promise.withResolvers<void>();
-  socket.on("error", open.reject);
-  socket.on("close", () => open.reject(new Error("tls handshake eof")));
-  socket.on("secureConnect", open.resolve);
+  const { connect } = await import("node:tls");
+  // Deno 2.6 starts no TLS on a socket that is being read.
+  const plain = connectTcp({ host: "127.0.0.1", port: relay.port }).pause();
+  let socket: TLSSocket | undefined;
   try {
-    await open.promise;
-    return socket;
+    await end.race(once(plain, "connect"));
+    socket = connect({
+      socket: plain,
+      host: serverName,
+      ...(isIP(serverName) === 0 && { servername: serverName }),
+      rejectUnauthorized: verify,
+      ...(verify && trusted !== undefined && { ca: trusted }),
+      ...(client && { cert: client.certificate, key: client.key }),
+    });
+    const encrypted = new NodeSocket(socket);
+    await end.race(encrypted.opened);
+    return encrypted;
   } catch (error) {
-    socket.destroy();
+    (socket ?? plain).destroy();
     throw error;
   }
 }
 
-/** An encrypted socket of Node's library. */
+/** An encrypted socket of `node:tls`. */
 class NodeSocket implements ServiceSocket {
-  readonly #socket: Socket;
-  readonly #chunks: AsyncIterator<Uint8Array>;
+  readonly #socket: TLSSocket;
+  /** What has arrived. The stream's own buffer is lost if an error follows. */
+  readonly #chunks: Uint8Array[] = [];
+  #changed = Promise.withResolvers<void>();
+  #hasEnded = false;
   /** Why the connection broke; later errors say only that it has. */
   #cause: Error | undefined;
+  /** Settles at the end of the handshake. Deno 2.6 resolves it also if that has failed. */
+  readonly opened: Promise<void>;
 
-  constructor(socket: Socket) {
+  constructor(socket: TLSSocket) {
     this.#socket = socket;
-    this.#chunks = socket[Symbol.asyncIterator]();
-    socket.on("error", (error) => this.#cause ??= error);
+    const opened = Promise.withResolvers<void>();
+    this.opened = opened.promise;
+    const onEnd = (error?: Error) => {
+      this.#cause ??= error;
+      this.#hasEnded = true;
+      opened.reject(error ?? new Error("tls handshake eof"));
+      this.#changed.resolve();
+    };
+    socket.on("error", onEnd).on("end", () => onEnd()).on("close", () => onEnd());
+    socket.on("secureConnect", () => {
+      opened.resolve();
+      socket.on("data", (chunk: Uint8Array) => {
+        this.#chunks.push(Uint8Array.from(chunk));
+        this.#changed.resolve();
+      });
+    });
   }
 
   async read(): Promise<Uint8Array | undefined> {
-    const { value, done } = await this.#chunks.next();
-    return done ? undefined : value;
+    while (this.#chunks.length === 0 && !this.#hasEnded) {
+      this.#changed = Promise.withResolvers();
+      await this.#changed.promise;
+    }
+    if (this.#chunks.length === 0 && this.#cause !== undefined) throw this.#cause;
+    return this.#chunks.shift();
   }
 
   write(bytes: Uint8Array): Promise<void> {
@@ -142,17 +190,4 @@ class NodeSocket implements ServiceSocket {
   close(): void {
     this.#socket.destroy();
   }
-}
-
-/** The certificates of the operating system and further ones, in PEM. */
-async function trustedCertificates(further: string | undefined): Promise<string[]> {
-  const own = further === undefined ? [] : [further];
-  for (const path of CA_FILES) {
-    try {
-      return [await Deno.readTextFile(path), ...own];
-    } catch {
-      // The next one; without any, those of Mozilla are left, which Deno has.
-    }
-  }
-  return own;
 }

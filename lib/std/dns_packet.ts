@@ -4,4 +4,11 @@
  * @module
  */
 // @ts-types="npm:@types/dns-packet@5.6.5"
-export { type Answer, decode, encode, type Packet, TRUNCATED_RESPONSE } from "npm:dns-packet@5.6.1";
+export {
+  type Answer,
+  AUTHORITATIVE_ANSWER,
+  decode,
+  encode,
+  type Packet,
+  TRUNCATED_RESPONSE,
+} from "npm:dns-packet@5.6.1";

@@ -43,18 +43,18 @@ export class FakeServices implements Services {
   }
 
   /** Rejects: there is no network. */
-  tlsPeer(): Promise<never> {
+  trustedCertificates(): Promise<never> {
     return Promise.reject(new HostError("there is no network"));
   }
 
   /** Rejects: there is no network. */
   addresses(): Promise<never> {
-    return this.tlsPeer();
+    return this.trustedCertificates();
   }
 
   /** Rejects: there is no network. */
   ask(): Promise<never> {
-    return this.tlsPeer();
+    return this.trustedCertificates();
   }
 }
 

@@ -3,7 +3,13 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { type Answer, decode, encode, TRUNCATED_RESPONSE } from "../../lib/std/dns_packet.ts";
+import {
+  type Answer,
+  AUTHORITATIVE_ANSWER,
+  decode,
+  encode,
+  TRUNCATED_RESPONSE,
+} from "../../lib/std/dns_packet.ts";
 import { type LoopbackServer, serveConnections } from "./service_servers.ts";
 
 /** A record; the form of `data` depends on its type, as in `dns-packet`. */
@@ -26,7 +32,7 @@ export function serveNames(zone: Zone): LoopbackServer {
     if (found === undefined) return undefined;
     const records = typeof found === "number" ? [] : found;
     const answers = records.map((record) => ({ ttl: 60, ...record, name }) as Answer);
-    const flags = typeof found === "number" ? found : 0;
+    const flags = AUTHORITATIVE_ANSWER | (typeof found === "number" ? found : 0);
     const packet = { id: id ?? 0, type: "response", flags, questions, answers } as const;
     const bytes = encode(packet);
     if (bytes.length <= maxBytes) return bytes;

@@ -12,7 +12,7 @@ import { type CheckType, defineCheckType, optional, withDefault } from "../check
 import { quantity } from "../kinds.ts";
 import { judge, measured } from "../observed.ts";
 import type { Quantity } from "../quantity.ts";
-import { HOST, PORT_NUMBER, serviceCall } from "../service.ts";
+import { HOST, PORT_NUMBER, serviceCall, WITHIN } from "../service.ts";
 
 const MESSAGE_BYTES = 48;
 /** Version 4, mode 3: a client. */
@@ -20,6 +20,15 @@ const REQUEST = 0x23;
 const SERVER_MODE = 4;
 /** The leap indicator of a server whose clock is not set. */
 const NOT_SYNCHRONIZED = 3;
+const STRATUM_MAX = 15;
+/** The error that a server may state for its own clock (MAXDISP). */
+const ROOT_DISTANCE_MAX_SECONDS = 16;
+/** Kiss codes: too many requests, and no access. */
+const REFUSALS = ["RATE", "DENY", "RSTR"];
+/** Offsets of fields in a message. */
+const ROOT_DELAY = 4;
+const ROOT_DISPERSION = 8;
+const REFERENCE_ID = 12;
 /** Where the message has its timestamps; the client's comes back as the origin. */
 const ORIGIN = 24;
 const RECEIVED = 32;
@@ -35,7 +44,7 @@ export const CLOCK: CheckType = defineCheckType({
   summary:
     "Passes if the clock of the node differs from that of a time server (NTP), or of the node that " +
     "sent the batch, by no more than expected. The outcome is error if the other one does not " +
-    "answer within 10 s or has no time, and if its answer took so long that the offset is uncertain.",
+    "answer in time or has no time, and if its answer took so long that the offset is uncertain.",
   fields: {
     server: optional(
       HOST,
@@ -46,9 +55,11 @@ export const CLOCK: CheckType = defineCheckType({
       default: "<1s",
       summary: "The difference, whichever clock is ahead.",
     }),
+    within: { ...WITHIN, summary: "How long the time server has to answer." },
   },
+  comparedWith: { tools: ["chrony 4.3"], notTried: ["ntpd", "the time service of Windows"] },
   example: { server: "pool.ntp.org", offset: "<500ms" },
-  async probe({ server, port, offset }, context) {
+  async probe({ server, port, offset, within }, context) {
     const { origin, host: { services } } = context;
     const other = server ?? origin?.name;
     if (other === undefined) {
@@ -56,10 +67,14 @@ export const CLOCK: CheckType = defineCheckType({
     }
     const { offsetMs, marginMs } = server === undefined && origin !== undefined
       ? await origin.clockOffset()
-      : await serverOffset({ hostname: other, port }, { services, call: serviceCall(context) });
+      : await serverOffset({ hostname: other, port }, {
+        services,
+        call: serviceCall(context, within),
+      });
     const side = offsetMs < 0 ? "ahead of" : "behind";
     return await judge({
-      ...{ subject: "clock", exists: true },
+      subject: "clock",
+      exists: true,
       attributes: [
         measured("offset", {
           expected: certainly(offset, marginMs),
@@ -117,16 +132,29 @@ async function serverOffset(
   }
   const atMs = clock.nowMs();
   const { wallMs, atMs: sentAtMs } = sent.get(originOf(answer))!;
-  const [first = 0, stratum = 0] = answer;
-  if ((first & 7) !== SERVER_MODE || first >> 6 === NOT_SYNCHRONIZED || stratum === 0) {
-    throw new HostError(`${formatAddress(to)}: the clock of the time server is not set`);
-  }
+  const problem = problemOf(answer);
+  if (problem !== undefined) throw new HostError(`${formatAddress(to)}: ${problem}`);
   return clockOffset({
     sentMs: wallMs,
     receivedMs: timeOf(answer, { at: RECEIVED, nearMs: wallMs }),
     transmittedMs: timeOf(answer, { at: TRANSMITTED, nearMs: wallMs }),
     answeredMs: wallMs + atMs - sentAtMs,
   });
+}
+
+/** Why the time in an answer must not be used (RFC 5905, sections 7.4 and 11.2). */
+function problemOf(answer: Uint8Array): string | undefined {
+  const [first = 0, stratum = 0] = answer;
+  const kissCode = String.fromCharCode(...answer.subarray(REFERENCE_ID, REFERENCE_ID + 4));
+  if (stratum === 0 && REFUSALS.includes(kissCode)) {
+    return `the time server refuses the request (${kissCode})`;
+  }
+  const view = new DataView(answer.buffer, answer.byteOffset);
+  const rootDistance = (view.getInt32(ROOT_DELAY) / 2 + view.getUint32(ROOT_DISPERSION)) / 2 ** 16;
+  const isSet = (first & 7) === SERVER_MODE && first >> 6 !== NOT_SYNCHRONIZED &&
+    stratum >= 1 && stratum <= STRATUM_MAX && rootDistance < ROOT_DISTANCE_MAX_SECONDS &&
+    view.getBigUint64(RECEIVED) !== 0n && view.getBigUint64(TRANSMITTED) !== 0n;
+  return isSet ? undefined : "the clock of the time server is not set";
 }
 
 /** A timestamp, in the era in which it is next to `nearMs`. */

@@ -12,9 +12,11 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { lookUp, nameServers } from "../dns_lookup.ts";
+import { lookUp, nameServers, ReferralError } from "../dns_lookup.ts";
 import { type DnsQuestion, RECORD_TYPES } from "../dns_messages.ts";
 import { BOOLEAN, choice, type Kind, MATCHER, TEXT } from "../kinds.ts";
+import type { Matcher } from "../matcher.ts";
+import { NAMES_MATCHER } from "../name_matchers.ts";
 import { judge } from "../observed.ts";
 import { quote } from "../quote.ts";
 import {
@@ -24,6 +26,7 @@ import {
   latency,
   PORT_NUMBER,
   serviceCall,
+  sharedCalls,
   WITHIN,
 } from "../service.ts";
 
@@ -47,13 +50,22 @@ const DNS_NAME: Kind<string> = {
   },
 };
 
+/** Types whose records are texts, in which letter case counts. */
+const WITH_TEXT: readonly string[] = ["CAA", "TXT"];
+
+/** A matcher of records, with its form for those that are names or addresses. */
+const ANSWERS: Kind<Matcher & { readonly ofNames?: Matcher }> = {
+  ...MATCHER,
+  read: (value) => ({ ...MATCHER.read(value), ofNames: NAMES_MATCHER.read(value) }),
+};
+
 /** The definition of `dns`. */
 export const DNS: CheckType = defineCheckType({
   name: "dns",
   summary:
     "Passes if DNS has a record of a name. If the check names a server, it fails if that one does " +
     "not answer in time; otherwise it asks those of /etc/resolv.conf, and the outcome is error " +
-    "if none of them answers.",
+    "if none of them answers. It is also error if a server only refers to another one.",
   fields: {
     name: required(DNS_NAME, "The name, as a whole: no search domain is added."),
     record: withDefault(choice(...RECORDS, "address"), {
@@ -62,12 +74,14 @@ export const DNS: CheckType = defineCheckType({
         "means A and AAAA, and without `server` what programs of the node find, also in /etc/hosts.",
     }),
     answers: optional(
-      MATCHER,
-      "The records as dig +short shows them, without dots at the end; a list names some of them.",
+      ANSWERS,
+      "The records as dig +short shows them, TXT as one text without quotes; a list names some of " +
+        "them. Letter case and the last dot of a name, and the notation of an address, do not count.",
     ),
     absent: withDefault(BOOLEAN, {
       default: false,
-      summary: "If true, the check passes if there is no such record.",
+      summary: "If true, the check passes if the server says that there is no such record. The " +
+        "outcome is error if it does not answer or reports an error.",
     }),
     server: optional(HOST, "Name server to ask."),
     port: withDefault(PORT_NUMBER, { default: 53, summary: "Its port." }),
@@ -79,20 +93,31 @@ export const DNS: CheckType = defineCheckType({
     observed: ["answers"],
     missing: { absent: true },
   },
+  comparedWith: { tools: ["dig 9.18", "nsd 4.6", "unbound 1.17"], notTried: ["systemd-resolved"] },
   example: { name: "www.example.com", answers: ["192.0.2.10"], server: "ns1.example.com" },
   async probe({ name, record: type, answers, absent, ...expected }, context) {
     const { clock } = context.host.services;
-    return await judgeService(async () => {
+    const probe = async () => {
       const startMs = clock.nowMs();
       const records = await recordsOf({ name, type }, { ...expected, context });
-      const tookMs = clock.nowMs() - startMs;
+      const took = latency(expected.latency, clock.nowMs() - startMs);
+      const subject = `${type} record of ${name}`;
+      // The answer that there is no record has a latency too.
+      if (absent && records.length === 0) {
+        return await judge({ subject, exists: true, attributes: [took] });
+      }
+      const matcher = WITH_TEXT.includes(type) ? answers : answers?.ofNames ?? answers;
       return await judge({
-        ...{ subject: `${type} record of ${name}`, exists: records.length > 0, absent },
-        attributes: [
-          { name: "answer", expected: answers, read: () => records },
-          latency(expected.latency, tookMs),
-        ],
+        subject,
+        exists: records.length > 0,
+        absent,
+        attributes: [{ name: "answer", expected: matcher, read: () => records }, took],
       });
+    };
+    if (!absent) return await judgeService(probe);
+    // A server that does not answer has not said that the record exists.
+    return await probe().catch((cause) => {
+      throw cause instanceof ServiceError ? new HostError(cause.message, { cause }) : cause;
     });
   },
 });
@@ -111,9 +136,8 @@ async function recordsOf(
 ): Promise<readonly string[]> {
   const { server, within, context } = asking;
   if (type !== "address") {
-    return await answersTo({
-      ...{ name: type === "PTR" && isIp(name) ? reverseName(name) : name, type },
-    }, asking);
+    const asked = type === "PTR" && isIp(name) ? reverseName(name) : name;
+    return await answersTo({ name: asked, type }, asking);
   }
   if (server === undefined) {
     return await context.host.services.addresses(name, serviceCall(context, within));
@@ -127,17 +151,20 @@ async function answersTo(
   { server, port, within, context }: Asking,
 ): Promise<readonly string[]> {
   const { services } = context.host;
-  const call = serviceCall(context, within);
-  if (server !== undefined) {
-    return await lookUp(question, { services, server: { hostname: server, port }, call });
-  }
+  const ask = (hostname: string, timeoutMs: number) =>
+    lookUp(question, {
+      services,
+      server: { hostname, port },
+      call: sharedCalls(context, timeoutMs),
+    });
+  if (server !== undefined) return await ask(server, within);
   const failures: string[] = [];
-  for (const hostname of await nameServers(context)) {
-    const options = { ...call, timeoutMs: Math.min(within, SERVER_TIMEOUT_MS) };
+  const servers = await nameServers(context);
+  for (const hostname of servers) {
     try {
-      return await lookUp(question, { services, server: { hostname, port }, call: options });
+      return await ask(hostname, servers.length > 1 ? Math.min(within, SERVER_TIMEOUT_MS) : within);
     } catch (error) {
-      if (!(error instanceof ServiceError)) throw error;
+      if (!(error instanceof ServiceError || error instanceof ReferralError)) throw error;
       failures.push(error.message);
     }
   }

@@ -70,9 +70,10 @@ Deno.test("dns fails if there is no such record, and if the server reports an er
       'expected a list with "10.0.0.9"',
   );
   assertEquals(
-    await check({ name: "broken.test", absent: true }),
+    await check({ name: "broken.test" }),
     "fail: the name server 127.0.0.1 answers SERVFAIL",
   );
+  await assertRejects(() => check({ name: "broken.test", absent: true }), HostError, "SERVFAIL");
 });
 
 Deno.test("dns asks the name servers of the node one after another", async () => {
@@ -85,7 +86,7 @@ Deno.test("dns asks the name servers of the node one after another", async () =>
   await assertRejects(() => probe("web.test"), HostError, "names no name server");
   const file = "# local\nsearch test\nnameserver 127.0.0.1\n nameserver 127.0.0.1\n";
   host.files.set("/etc/resolv.conf", new TextEncoder().encode(file));
-  assertEquals(await probe("web.test"), { status: "pass" });
+  assertEquals((await probe("web.test")).status, "pass");
   // A server that fails leaves the question open, unlike one that has no such name.
   assertEquals((await probe("no.test")).status, "fail");
   const servfail = "the name server 127.0.0.1 answers SERVFAIL";

@@ -13,6 +13,7 @@ import {
 import { inTemporaryFolder } from "../../../tests/support/temporary_folder.ts";
 import type { Outcome } from "../../batch/check.ts";
 import type { HostPort } from "../../address.ts";
+import { sendAll } from "../../deno/service_socket.ts";
 import { HostError } from "../../errors.ts";
 import type { ServiceOptions } from "../../services.ts";
 import type { FieldValues } from "../check_type.ts";
@@ -31,10 +32,7 @@ function serveTexts(
     const count = await connection.read(buffer) ?? 0;
     const answer = texts[requests.length % texts.length] ?? "";
     requests.push(new TextDecoder().decode(buffer.subarray(0, count)));
-    for (const bytes = new TextEncoder().encode(answer);;) {
-      await connection.write(bytes);
-      break;
-    }
+    await sendAll(connection, new TextEncoder().encode(answer));
   }, options);
   return { ...server, requests, port: server.port };
 }
@@ -120,14 +118,12 @@ Deno.test("http fails if the answer breaks the protocol", async () => {
       "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n",
       'sent the malformed chunk size "zz"',
     ],
-    [
-      "HTTP/1.1 200 OK\r\nTransfer-Encoding: gzip, chunked\r\n\r\n",
-      'sent the unknown transfer encoding "gzip, chunked"',
-    ],
     [`HTTP/1.1 200 OK\r\n${"X: y\r\n".repeat(20_000)}\r\n`, "sent over 65536 bytes of headers"],
     [`HTTP/1.1 200 OK\r\nX: ${"y".repeat(100_000)}`, "sent over 65536 bytes of headers"],
   ];
-  for (const [answer, message] of cases) assertEquals(await reason(answer), `fail: URL ${message}`);
+  for (const [answer, message] of cases) {
+    assertEquals(await reason(answer, { body: ["x"] }), `fail: URL ${message}`);
+  }
 });
 
 Deno.test("http compares no body that it cannot read whole", async () => {
@@ -138,16 +134,21 @@ Deno.test("http compares no body that it cannot read whole", async () => {
   await assertRejects(
     () => check("HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\n\r\n…", { body: ["x"] }),
     HostError,
-    "is compressed (gzip)",
+    "is damaged",
   );
 });
 
 Deno.test("http sends method, headers, body and user", async () => {
   await using server = serveTexts(["HTTP/1.1 201 Created\r\n\r\n"]);
   const outcome = await probeHere({
-    ...{ type: "http", url: `http://127.0.0.1:${server.port}/a%20b?c=d#e`, status: 201 },
-    ...{ method: "POST", request_body: "grün", request_headers: { "X-Key": "k", Host: "web" } },
-    ...{ username: "user", password: "pass" },
+    type: "http",
+    url: `http://127.0.0.1:${server.port}/a%20b?c=d#e`,
+    status: 201,
+    method: "POST",
+    request_body: "grün",
+    request_headers: { "X-Key": "k", Host: "web" },
+    username: "user",
+    password: "pass",
   });
   assertEquals(outcome, PASS);
   const [request = ""] = server.requests;
@@ -268,7 +269,7 @@ Deno.test("http verifies the certificate of the server", () =>
     const untrusted = "no trusted CA issued its certificate";
     assertEquals(await outcomes(["web.test"]), ["", untrusted, ""]);
     const [other] = await outcomes(["other.test"]);
-    assertStringIncludes(other ?? "", 'certificate not valid for name "web.test"');
+    assertStringIncludes(other ?? "", 'is not valid for name "web.test"');
     const [expired] = await outcomes(["web.test"], -2);
     assertStringIncludes(expired ?? "", "certificate expired");
   }));
@@ -321,8 +322,8 @@ Deno.test("http refuses bad URLs and headers", () => {
       'url is "ftp://example.com"; expected a URL such as https://example.com/status',
     ],
     [
-      { url: "https://a:b@example.com" },
-      "url has a user in its URL; expected the fields username and password",
+      { url: "ftp://a:secret@example.com" },
+      'url is "ftp://…@example.com"; expected a URL such as https://example.com/status',
     ],
     [
       { url, request_headers: { "a b": "c" } },

@@ -12,6 +12,7 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { BOOLEAN, BOOLEAN_MATCHER, type Kind, LIST_MATCHER, MATCHER, NAME } from "../kinds.ts";
+import { ofNames } from "../name_matchers.ts";
 import { judge } from "../observed.ts";
 import { quote } from "../quote.ts";
 
@@ -45,7 +46,7 @@ export const INTERFACE: CheckType = defineCheckType({
     up: optional(BOOLEAN_MATCHER, "Whether it is switched on and has a link."),
     mtu: optional(MATCHER, 'Largest packet in bytes: 1500, or {"ge": 9000}.'),
     addresses: optional(
-      LIST_MATCHER,
+      ofNames(LIST_MATCHER),
       "Addresses with the length of their prefix: 10.0.0.5/24 asks for it among others. The node " +
         "needs `ip` of iproute2 or BusyBox.",
     ),

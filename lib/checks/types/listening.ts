@@ -13,6 +13,7 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { BOOLEAN, choice, LIST_MATCHER } from "../kinds.ts";
+import { ofNames } from "../name_matchers.ts";
 import { judge } from "../observed.ts";
 import { PORT_NUMBER } from "../service.ts";
 
@@ -56,7 +57,7 @@ export const LISTENING: CheckType = defineCheckType({
       default: "tcp",
     }),
     address: optional(
-      LIST_MATCHER,
+      ofNames(LIST_MATCHER),
       "Local addresses: 127.0.0.1 asks for it among others. 0.0.0.0 stands for all of IPv4; :: for " +
         "all of IPv6 and, for most programs, of IPv4.",
     ),

@@ -2,6 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { FakeHost } from "../../../tests/support/fake_host.ts";
 import { problemOf } from "../../../tests/support/service_servers.ts";
 import { HostError } from "../../errors.ts";
+import type { ShellOptions, ShellResult } from "../../host.ts";
 import type { FieldValues } from "../check_type.ts";
 import { PING } from "./ping.ts";
 
@@ -19,16 +20,22 @@ const OUTPUTS = {
 
 async function check(
   output: keyof typeof OUTPUTS,
-  { code, fields = {} }: { readonly code: number; readonly fields?: FieldValues },
+  { code, fields = {}, seconds = [] }: { code: number; fields?: FieldValues; seconds?: number[] },
 ): Promise<string> {
   const host = new FakeHost();
   const signal = new AbortController().signal;
-  const probing = PING.probe({ host: "web", ...fields }, { host, signal });
-  // The name is no part of the command.
-  assertEquals(host.shells[0]?.options.environment, { GOSSIPCHECK_HOST: "web" });
-  assertEquals(host.shells[0]?.options.timeoutMs, 12_000, "2 s after the deadline of ping");
-  host.shells[0]?.end({ output: OUTPUTS[output], end: { type: "exited", code } });
-  const outcome = await probing;
+  const runShell = (_command: string, { environment }: ShellOptions): Promise<ShellResult> => {
+    // The name is no part of the command.
+    assertEquals(environment.GOSSIPCHECK_HOST, "web");
+    seconds.push(Number(environment.GOSSIPCHECK_SECONDS));
+    return Promise.resolve({
+      output: OUTPUTS[output],
+      end: { type: "exited", code },
+      droppedBytes: 0,
+    });
+  };
+  const context = { host: Object.assign(host, { runShell }), signal };
+  const outcome = await PING.probe({ host: "web", ...fields }, context);
   return "reason" in outcome ? `${outcome.status}: ${outcome.reason}` : outcome.status;
 }
 
@@ -42,6 +49,12 @@ Deno.test("ping: which answer of the program is which outcome", async () => {
   assertEquals(await check("unreachable", { code: 2 }), "fail: web: unreachable");
   assertEquals(await check("noRoute", { code: 1 }), "fail: web: unreachable");
   assertEquals(await check("noName", { code: 2 }), "fail: web: the name does not exist");
+});
+
+Deno.test("ping tries again after an ICMP error, in the time that is left", async () => {
+  const seconds: number[] = [];
+  await check("noRoute", { code: 1, fields: { within: "3s" }, seconds });
+  assertEquals(seconds, [3, 2, 1]);
 });
 
 Deno.test("ping is an error if the node cannot tell", async () => {

@@ -64,7 +64,8 @@ export const PORT: CheckType = defineCheckType({
       const tookMs = services.clock.nowMs() - startMs;
       try {
         return await judge({
-          ...{ subject, exists: true },
+          subject,
+          exists: true,
           attributes: [
             latency(expected.latency, tookMs),
             { name: "banner", expected: banner, read: () => readBanner(stream) },

@@ -1,72 +1,117 @@
 /**
- * Check type `tls`: looks at the certificate of a service and at its version of TLS.
+ * Check type `tls`: looks at the certificates of a service and at its version of TLS.
  * @module
  */
 import { formatAddress } from "../../address.ts";
-import { ServiceError, WireError } from "../../errors.ts";
-import { type Certificate, decodeCertificate } from "../certificate.ts";
+import { HostError } from "../../errors.ts";
 import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
-import { BOOLEAN, MATCHER, PATH, quantity } from "../kinds.ts";
+import { BOOLEAN, choice, MATCHER, PATH, quantity } from "../kinds.ts";
+import { NAMES_MATCHER } from "../name_matchers.ts";
 import { judge } from "../observed.ts";
-import { certificatesText, daysLeft, names } from "../pem_files.ts";
-import { HOST, judgeService, PORT_NUMBER, serviceCall } from "../service.ts";
+import { daysLeft, names, requiredCertificates } from "../pem_files.ts";
+import { type Chain, sentPath } from "../probes/certificate_path.ts";
+import { negotiateTls, STARTTLS_PORTS, type StarttlsProtocol } from "../probes/starttls.ts";
+import { inspectTls, type TlsPeer, type TlsServer } from "../probes/tls_handshake.ts";
+import { obsoleteError, type Trust, trustedPath, verifyPeer } from "../probes/tls_trust.ts";
+import { HOST, judgeService, PORT_NUMBER, sharedCalls, WITHIN } from "../service.ts";
+
+const HTTPS_PORT = 443;
 
 /** The definition of `tls`. */
 export const TLS: CheckType = defineCheckType({
   name: "tls",
   summary:
     "Passes if a service has a certificate for its name that is valid now and that a trusted CA " +
-    "issued. It fails if the service cannot be reached within 10 s; the outcome is error if no name " +
-    "server answers.",
+    "issued. It fails if the service cannot be reached in time; the outcome is error if no name " +
+    "server answers. Revocation is not checked.",
   fields: {
     host: required(HOST, "Name or IP address of the service."),
-    port: withDefault(PORT_NUMBER, { default: 443, summary: "Its TCP port." }),
-    days_left: optional(quantity("number"), "Whole days until its certificate expires: >=14."),
+    port: optional(
+      PORT_NUMBER,
+      "Its TCP port; default: 443, and with starttls 25, 143, 389 or 5432.",
+    ),
+    starttls: optional(
+      choice(...Object.keys(STARTTLS_PORTS) as StarttlsProtocol[]),
+      "The protocol of a service that begins in plain text and starts TLS on request.",
+    ),
+    days_left: optional(
+      quantity("number"),
+      "Whole days until its certificate or that of one of its CAs expires: >=14.",
+    ),
     names: optional(
-      MATCHER,
+      NAMES_MATCHER,
       "DNS names and IP addresses of its certificate; a list names some of them.",
     ),
-    protocol: optional(MATCHER, "The version that it chooses: TLSv1.3 or TLSv1.2."),
+    protocol: optional(
+      MATCHER,
+      "The version that it chooses: TLSv1.3, TLSv1.2, TLSv1.1 or TLSv1. Without this field the " +
+        "last two fail.",
+    ),
     server_name: optional(HOST, "Name that its certificate must have; default: host."),
     verify: withDefault(BOOLEAN, {
       default: true,
       summary: "If false, a certificate of any CA, for any name and time, is accepted.",
     }),
-    ca_file: optional(PATH, "CA certificates in PEM that are trusted beside those of the node."),
+    ca_file: optional(
+      PATH,
+      "Certificates in PEM that are trusted beside the CAs of the node: of CAs, or of the service.",
+    ),
+    within: WITHIN,
+  },
+  comparedWith: {
+    tools: ["OpenSSL 3.0"],
+    notTried: [
+      "servers with other TLS libraries than OpenSSL and rustls",
+      "Ed448",
+      "the CA files of Fedora and SUSE",
+    ],
   },
   example: { host: "www.example.com", days_left: ">=14" },
-  async probe({ host, port, verify, ca_file, ...expected }, context) {
+  async probe({ host, starttls, verify, ca_file, within, ...fields }, context) {
     const { services } = context.host;
-    const { server_name: serverName = host } = expected;
+    const port = fields.port ?? (starttls === undefined ? HTTPS_PORT : STARTTLS_PORTS[starttls]);
     const to = { hostname: host, port };
-    const call = serviceCall(context);
-    const trusted = ca_file && await certificatesText(ca_file, context);
+    const further = ca_file === undefined ? [] : await requiredCertificates(ca_file, context);
+    const trust = { services, further };
+    const call = sharedCalls(context, within);
+    const server: TlsServer = {
+      subject: formatAddress(to),
+      serverName: (fields.server_name ?? host).replace(/%.*/, ""),
+      async connect() {
+        const stream = await services.connect(to, call());
+        try {
+          if (starttls !== undefined) await negotiateTls(stream, starttls, server.subject);
+          return stream;
+        } catch (error) {
+          stream.close();
+          throw error;
+        }
+      },
+    };
     return await judgeService(async () => {
-      if (verify) {
-        const tls = { serverName, verify, trusted };
-        (await services.connect(to, { ...call, tls })).close();
-      }
-      const { certificate: der, protocol } = await services.tlsPeer(to, { ...call, serverName });
-      const subject = formatAddress(to);
-      const certificate = decode(der, subject);
-      const { expiresMs } = certificate;
+      const peer = await inspectTls(server);
+      if (peer.isObsolete && fields.protocol === undefined) throw obsoleteError(server, peer);
+      const path = verify ? await verifyPeer(server, peer, trust) : await likelyPath(peer, trust);
       return await judge({
-        ...{ subject, exists: true },
+        subject: server.subject,
+        exists: true,
         attributes: [
-          daysLeft(expected.days_left, { expiresMs, nowMs: services.clock.wallMs() }),
-          names(expected.names, certificate),
-          { name: "protocol", expected: expected.protocol, read: () => protocol },
+          daysLeft(fields.days_left, path, services.clock.wallMs()),
+          names(fields.names, path[0]),
+          { name: "protocol", expected: fields.protocol, read: () => peer.protocol },
         ],
       });
     });
   },
 });
 
-function decode(der: Uint8Array, subject: string): Certificate {
+/** The certificates that clients of a service depend on, whether or not this node trusts them. */
+async function likelyPath(peer: TlsPeer, trust: Trust): Promise<Chain> {
   try {
-    return decodeCertificate(der);
-  } catch (cause) {
-    if (!(cause instanceof WireError)) throw cause;
-    throw new ServiceError(`${subject}: ${cause.message}`, { failure: "broken", cause });
+    const found = await trustedPath(peer, trust);
+    if ("path" in found) return found.path;
+  } catch (error) {
+    if (!(error instanceof HostError)) throw error;
   }
+  return sentPath(peer.chain);
 }

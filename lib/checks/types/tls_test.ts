@@ -146,9 +146,10 @@ Deno.test("the CAs of the system are trusted, also with the certificate of a cli
   using cleanup = new DisposableStack();
   const read = cleanup.adopt(Deno.readTextFile, (real) => Deno.readTextFile = real);
   Deno.readTextFile = (path, options) =>
-    path === "/etc/ssl/certs/ca-certificates.crt"
-      ? Promise.resolve(ca.certificate)
-      : read(path, options);
+    // Newer versions of Fedora have only this file.
+    path === "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem"
+      ? Promise.resolve(`-----BEGIN CERTIFICATE-----\nmalformed\n${ca.certificate}`)
+      : read(String(path).startsWith("/etc/") ? `${path}.none` : path, options);
   const { status } = await probeHere({ type: "tls", host: "127.0.0.1", port: server.port });
   assertEquals(status, "pass");
   await inTemporaryFolder(async (folder) => {

@@ -1,12 +1,20 @@
 /** Decoders of what the services answer that checks look at. @module */
+import { concat } from "@std/bytes";
 import { decodeCertificate, decodePemCertificates } from "../../../lib/checks/certificate.ts";
 import { decodeAnswer, type DnsQuestion, RECORD_TYPES } from "../../../lib/checks/dns_messages.ts";
+import {
+  decodeCertificateList,
+  decodeServerHello,
+  TLS_1_3,
+  vector,
+} from "../../../lib/checks/probes/tls_messages.ts";
 import { WireError } from "../../../lib/errors.ts";
 import { type Answer, encode } from "../../../lib/std/dns_packet.ts";
 import { TestCa } from "../../support/certificates.ts";
 import { type Subject, subject } from "../subject.ts";
 
 const ISSUED = new TestCa().issue({ names: ["web.test", "10.0.0.1", "::1"] });
+const DER = Uint8Array.fromBase64(ISSUED.certificate.replaceAll(/-----.*?-----/g, ""));
 const encoder = new TextEncoder();
 
 const TYPES = Object.keys(RECORD_TYPES) as DnsQuestion["type"][];
@@ -26,7 +34,7 @@ export const SERVICE_DECODERS: readonly Subject[] = [
   subject({
     name: "certificates",
     form: "bytes",
-    samples: [Uint8Array.fromBase64(ISSUED.certificate.replaceAll(/-----.*?-----/g, ""))],
+    samples: [DER],
     decode: decodeCertificate,
     errors: [WireError],
   }),
@@ -41,13 +49,24 @@ export const SERVICE_DECODERS: readonly Subject[] = [
     },
   }),
   subject({
+    name: "handshake messages of TLS servers",
+    form: "bytes",
+    samples: [
+      Uint8Array.fromHex(`0303${"07".repeat(32)}00130100000f002b0002030400330005001d000109`),
+      concat([vector(1), vector(3, vector(3, DER), vector(2))]),
+    ],
+    decode: (bytes) =>
+      bytes[0] === 3 ? decodeServerHello(bytes) : decodeCertificateList(bytes, TLS_1_3),
+    errors: [WireError],
+  }),
+  subject({
     name: "answers of name servers",
     form: "bytes",
     samples: [ANSWERS, ...ANSWERS.map((answer) => [answer])].map((answers) =>
       // Mutations change a copy, and slice() copies no Buffer.
       new Uint8Array(encode({ id: 1, type: "response", answers }))
     ),
-    decode: (bytes) => TYPES.map((type) => decodeAnswer(bytes, type).records),
+    decode: (bytes) => TYPES.map((type) => decodeAnswer(bytes, { name: "web.test", type }).records),
     errors: [WireError],
   }),
 ];
