@@ -231,6 +231,10 @@ export const CHECK_FILE_MAX_VALUES = 100_000;
 export const CHECKS_MAX_LENGTH: number = 32 * 1024 * 1024;
 /** Output of a template, and each text in it, in UTF-16 units: a check file. */
 export const TEMPLATE_OUTPUT_MAX_LENGTH: number = CHECK_FILE_MAX_BYTES;
+/** Elements, attributes and texts of a document that the matcher `xml` searches. */
+export const XML_MAX_NODES = 20_000;
+/** Time for one expression of the matcher `xml`, with the parsing of its document. */
+export const XPATH_MAX_MS = 1_000;
 /** Steps of a template, and items of a list that it counts up. */
 export const TEMPLATE_MAX_STEPS = 500_000;
 /** Bytes of the texts, lists and maps that the functions of a template read or build, in all. */

@@ -30,6 +30,7 @@ export const LAZY_LIBRARIES: readonly string[] = [
   "rsa",
   "string_width",
   "toml",
+  "xpath",
   "yaml",
 ];
 

@@ -11,6 +11,9 @@ import { nearWord } from "../near_word.ts";
 import { SECTIONS } from "./recognize.ts";
 import { type Attribute, Resource } from "./resource.ts";
 
+/** Attributes in which a number with a leading zero stays a text: `0644`, or an id such as `000366`. */
+const KEEP_ZEROS = ["mode", "meta"];
+
 /** An error at a place of the file. */
 export interface PlacedProblem extends Pick<Problem, "check" | "field" | "message"> {
   readonly offset: number;
@@ -66,8 +69,7 @@ export function readDocument(
           warnings.push({ offset, check: `${type} ${id}`, field: name, message });
         }
         const { offset, written = attribute.value } = attribute;
-        // A mode is compared digit by digit, so 0644 keeps its digits.
-        const read = name === "mode" ? valueOf(attribute) : gossValueOf(attribute, text);
+        const read = KEEP_ZEROS.includes(name) ? valueOf(attribute) : gossValueOf(attribute, text);
         attributes.set(name, { value: read, offset, written: String(written) });
       }
       resources.push(new Resource({ type, id, offset: at, attributes, directory }));

@@ -28,21 +28,9 @@ const NETWORK = ["addr", "dns", "http"];
 /** In a resource of which the real Goss crashes now and then: the JSON in it lacks a colon. */
 const CRASHING = JSON.stringify('"moo" {').slice(1, -1);
 
-/** Why something is refused that Goss accepts. */
+/** Why a resource that passes in Goss cannot be checked. */
 const REASONS = [
-  "is a relative path, and nodes have different working directories",
-  "contains ~ (a home directory), which is not expanded",
-  "only TCP has connections",
-  "is not supported; remove it",
-  'expected an address such as "tcp://db-1:5432"',
   'expected a name of at most 15 bytes such as "eth0"',
-  "there is no matcher ",
-  "is no attribute of a",
-  "is no section of a Goss file",
-  "has no attributes; expected at least {}",
-  "and needs a list, not an object",
-  "so it would always fail",
-  "which no file has",
 ];
 
 /** Verdicts of Goss that gossipcheck does not share. */
@@ -104,7 +92,7 @@ async function corpusVariables(root: string): Promise<Readonly<Record<string, un
   return { ...await yamlValue(text) as object, ...documented };
 }
 
-/** Asserts that each file loads, or is refused with a line and a known reason, or by Goss as well. */
+/** Asserts that each file loads that Goss loads. */
 async function assertLoads(files: readonly LoadedWith[]): Promise<void> {
   const access = { read: readCheckFile, list: listCheckFiles };
   const requests = files.map(({ path: spec, data: { vars, env } }) => ({
@@ -116,10 +104,7 @@ async function assertLoads(files: readonly LoadedWith[]): Promise<void> {
   for (const [index, { name, path, data }] of files.entries()) {
     const loaded = await loadGoss(path, { access, data });
     if (!("problems" in loaded) || answers[index]?.error !== undefined) continue;
-    const unexplained = loaded.problems.filter(({ line, message }) =>
-      line === undefined || !isOneOf(message, REASONS)
-    );
-    assertEquals(unexplained, [], name);
+    assertEquals(loaded.problems, [], name);
   }
 }
 

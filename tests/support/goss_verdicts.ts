@@ -18,7 +18,7 @@ import { inTemporaryFolder } from "./temporary_folder.ts";
 
 /** What one side found. */
 export interface Verdict {
-  /** `refused`: the file was not loaded. */
+  /** `refused`: the file was not loaded, or the resource cannot be checked. */
   readonly status: "pass" | "fail" | "error" | "refused";
   readonly reason: string;
 }
@@ -30,7 +30,7 @@ export async function loadGoss(
 ): Promise<readonly Check[] | { readonly problems: readonly Problem[] }> {
   const goss: LoadOptions["goss"] = {
     recognizes: () => true,
-    load: (file) => loadGossFile(file, { access, ...data }),
+    load: (file) => loadGossFile(file, { access, directory: Deno.cwd(), ...data }),
   };
   try {
     return await loadChecks({ paths: [path], format: "goss", goss }, access);
@@ -54,6 +54,8 @@ export async function judgeHere(resources: readonly GossResource[]): Promise<rea
     if ("problems" in loaded) {
       const reason = loaded.problems.map(({ message }) => message).join("; ");
       verdicts[index] = { status: "refused", reason };
+    } else if (loaded[0]?.type === "invalid") {
+      verdicts[index] = { status: "refused", reason: String(loaded[0].fields.reason) };
     } else checks.push(...loaded.map((check) => ({ ...check, name: String(index) })));
   }
   const runner = new Runner({
@@ -65,7 +67,7 @@ export async function judgeHere(resources: readonly GossResource[]): Promise<rea
   const results = await runner.run({ checks, mode: "look" });
   for (const { check, outcome } of results) {
     const reason = "reason" in outcome ? outcome.reason : "";
-    // A check that its only_if skips is a success.
+    // A resource with `skip` is a success.
     const status = outcome.status === "skipped" ? "pass" : outcome.status as Verdict["status"];
     verdicts[Number(check)] = { status, reason };
   }

@@ -14,6 +14,9 @@ export type GossRequest =
     readonly env?: Readonly<Record<string, string>>;
   }
   & ({ readonly template: string } | { readonly functions: true } | {
+    readonly xpath: string;
+    readonly xml: string;
+  } | {
     /** Path of a Goss file, which is loaded. */
     readonly spec: string;
     /** Whether its resources are looked at. */
@@ -34,7 +37,7 @@ export interface GossResult {
 
 /** What Goss made of a request. */
 export interface GossAnswer {
-  /** The rendered template, or the names of Sprig's functions in lines. */
+  /** The rendered template, the value of an XPath expression, or the names of Sprig's functions. */
   readonly text?: string;
   readonly report?: { readonly results: readonly GossResult[] };
   readonly error?: string;

@@ -60,6 +60,7 @@ const CASES: readonly (readonly [FieldValue, FieldValue, FieldValue])[] = [
     '{"dotted.key": 1, "sta*": 0}',
     '{"dotted.key": 2, "x": 0}',
   ],
+  [{ xml: { xpath: "string(/a/@b)", result: "1" } }, '<a b="1"/>', '<a b="2"/>'],
   [{ not: { "contain-substring": "error" } }, "fine", "an error"],
   [{ and: [{ ge: 1 }, { le: 3 }] }, 2, 4],
   [{ or: ["0644", "0600"] }, "0600", "0666"],

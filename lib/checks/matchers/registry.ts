@@ -23,6 +23,7 @@ import { MATCH_REGEXP } from "./match_regexp.ts";
 import { NOT } from "./not.ts";
 import { OR } from "./or.ts";
 import { SEMVER_CONSTRAINT } from "./semver_constraint.ts";
+import { XML } from "./xml.ts";
 
 /** All matchers, in the order of the reference. */
 export const MATCHERS: readonly MatcherType[] = [
@@ -40,6 +41,7 @@ export const MATCHERS: readonly MatcherType[] = [
   CONSIST_OF,
   SEMVER_CONSTRAINT,
   GJSON,
+  XML,
   NOT,
   AND,
   OR,

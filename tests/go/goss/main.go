@@ -5,12 +5,15 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"os"
 	"slices"
 	"strings"
 
 	"github.com/Masterminds/sprig/v3"
+	"github.com/antchfx/xmlquery"
+	"github.com/antchfx/xpath"
 	"github.com/goss-org/goss"
 	"github.com/goss-org/goss/util"
 )
@@ -18,6 +21,8 @@ import (
 type request struct {
 	// Functions asks for the names of Sprig's functions, one on each line.
 	Functions bool
+	// XPath is evaluated in the document XML, by the libraries of Goss's matcher xml.
+	XPath, XML string
 	// Template is rendered, if it is there; otherwise Spec is loaded.
 	Template *string
 	// Spec is the path of a Goss file.
@@ -51,6 +56,8 @@ func main() {
 		}
 		if asked.Functions {
 			answers[i].Text = strings.Join(slices.Sorted(maps.Keys(sprig.TxtFuncMap())), "\n")
+		} else if asked.XPath != "" {
+			answers[i].Text, err = query(asked)
 		} else if asked.Template != nil {
 			answers[i].Text, err = render(asked)
 		} else {
@@ -62,6 +69,28 @@ func main() {
 	}
 	if err := json.NewEncoder(os.Stdout).Encode(answers); err != nil {
 		panic(err)
+	}
+}
+
+func query(asked request) (text string, err error) {
+	document, err := xmlquery.Parse(strings.NewReader(asked.XML))
+	if err != nil {
+		return "", err
+	}
+	expression, err := xpath.Compile(asked.XPath)
+	if err != nil {
+		return "", err
+	}
+	switch value := expression.Evaluate(xmlquery.CreateXPathNavigator(document)).(type) {
+	case *xpath.NodeIterator:
+		for _, node := range xmlquery.QuerySelectorAll(document, expression) {
+			text += node.OutputXMLWithOptions(xmlquery.WithOutputSelf(), xmlquery.WithEmptyTagSupport())
+		}
+		return text, nil
+	case float64:
+		return fmt.Sprintf("%G", value), nil
+	default:
+		return fmt.Sprint(value), nil
 	}
 }
 
