@@ -7,10 +7,16 @@ import type { Check, Meta } from "../batch/check.ts";
 import { formatOfPath, formatOfText, parseSource } from "../checks/files/formats.ts";
 import type { ReadFile } from "../checks/files/load.ts";
 import { type FileAccess, filesMatching } from "../checks/files/paths.ts";
-import { type SourceNode, SourceText } from "../checks/files/source.ts";
+import { type SourceNode, SourceText, valueOf } from "../checks/files/source.ts";
 import type { CheckSource, Warn } from "../checks/parse.ts";
 import { CheckFileError, type Problem } from "../errors.ts";
-import { CHECK_FILES_MAX, CHECK_PROBLEMS_MAX, REASON_MAX_BYTES } from "../limits.ts";
+import {
+  CHECK_FILES_MAX,
+  CHECK_PROBLEMS_MAX,
+  CHECKS_MAX,
+  CHECKS_MAX_LENGTH,
+  REASON_MAX_BYTES,
+} from "../limits.ts";
 import { shownPath } from "../paths.ts";
 import { truncateUtf8 } from "../utf8.ts";
 import { type PlacedProblem, readDocument } from "./document.ts";
@@ -61,6 +67,8 @@ class GossLoader {
   /** As JSON: a file may be included twice. */
   readonly #warned = new Set<string>();
   #files = 0;
+  /** Characters of the files so far, with their templates and aliases expanded. */
+  #length = 0;
 
   constructor(options: GossOptions) {
     this.#options = options;
@@ -72,9 +80,13 @@ class GossLoader {
       ? (await import("./template.ts")).renderSource(template, this.#options)
       : template;
     // A template may leave nothing, and an included file may be empty.
-    if (!/^\s*[^\s#-]/m.test(rendered.text)) return;
+    if (!/^(?!---\s*$)[ \t]*[^\s#]/m.test(rendered.text)) return;
     const { root, source, ignoredAt } = await parse(rendered, path);
     const file = { path, source };
+    // The parser limits each single file.
+    if (includedBy.length > 0) {
+      this.#length += Math.max(source.text.length, JSON.stringify(valueOf(root)).length);
+    }
     const { resources, problems, warnings } = readDocument(root, source, this.#options.directory);
     for (const problem of problems) this.#problems.push(located(file, problem));
     for (const warning of warnings) this.#warn(located(file, warning));
@@ -115,6 +127,10 @@ class GossLoader {
       if (++this.#files > CHECK_FILES_MAX) {
         throw new AttributeError("file", `includes more than ${CHECK_FILES_MAX} files`);
       }
+      if (this.#length > CHECKS_MAX_LENGTH) {
+        const message = `includes files that expand to over ${CHECKS_MAX_LENGTH} characters`;
+        throw new AttributeError("file", message);
+      }
       const content = await access.read(path);
       try {
         await this.load({ path, source: SourceText.decode(content) }, includedBy);
@@ -127,6 +143,10 @@ class GossLoader {
 
   /** The checks of all files. Raises `CheckFileError`. */
   sources(): CheckSource[] {
+    if (this.#found.size > CHECKS_MAX) {
+      const message = `the file has ${this.#found.size} resources; maximum ${CHECKS_MAX}`;
+      throw new CheckFileError("the Goss file has errors", { problems: [{ message }] });
+    }
     const names = new Set<string>();
     const checks = new Map<ReadFile, SourceNode[]>();
     for (const { resource, file } of this.#found.values()) {

@@ -1,4 +1,4 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import type { Check } from "../batch/check.ts";
 import { yamlOf } from "../checks/files/extend.ts";
 import { loadChecks, loadWritten, type Translator } from "../checks/files/load.ts";
@@ -293,6 +293,20 @@ user: {root: {exists: false}, {{.Vars.user}}: {exists: false}}
     "a/users.json line 1, column 2: the file is not JSON: expected a comma or a closing brace, " +
     "but the file ends",
   ]);
+});
+
+Deno.test("the limits on all files together are checked before their resources are read", async () => {
+  const many = "user:\n{{range until 5001}}  u{{.}}: {}\n{{end}}";
+  assertEquals(await problems({ "-": many }), ["the file has 5001 resources; maximum 5000"]);
+  const large = "a: &a {{repeat 100000 `x`}}\nb: [{{repeat 200 `*a, `}}]";
+  const disk = {
+    "a/goss.yaml": "gossfile: {b/*: {}}",
+    "a/b/1": large,
+    "a/b/2": large,
+    "a/b/3": "",
+  };
+  const [problem] = await problems(disk);
+  assertStringIncludes(problem, "includes files that expand to over 33554432 characters");
 });
 
 Deno.test("a Goss file is told from a check file", () => {

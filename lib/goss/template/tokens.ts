@@ -44,7 +44,7 @@ export function tokensOf(source: SourceText): Token[] {
     const open = found === -1 ? text.length : found;
     const isTrimmed = /^-[ \t\r\n]/.test(text.slice(open + 2, open + 4));
     const before = text.slice(at, open);
-    const kept = isTrimmed ? before.replace(/[ \t\r\n]+$/, "") : before;
+    const kept = isTrimmed ? before.replace(/(?<![ \t\r\n])[ \t\r\n]+$/, "") : before;
     if (kept !== "") tokens.push({ type: "text", text: kept, offset: at, isApart: true });
     if (open === text.length) break;
     at = readAction(source, { open, start: open + (isTrimmed ? 4 : 2), tokens });
