@@ -81,7 +81,7 @@ class GossLoader {
       : template;
     // A template may leave nothing, and an included file may be empty.
     if (!/^(?!---\s*$)[ \t]*[^\s#]/m.test(rendered.text)) return;
-    const { root, source, ignoredAt } = await parse(rendered, path);
+    const { root, source, warnings: dropped } = await parse(rendered, path);
     const file = { path, source };
     // The parser limits each single file.
     if (includedBy.length > 0) {
@@ -89,11 +89,7 @@ class GossLoader {
     }
     const { resources, problems, warnings } = readDocument(root, source, this.#options.directory);
     for (const problem of problems) this.#problems.push(located(file, problem));
-    for (const warning of warnings) this.#warn(located(file, warning));
-    if (ignoredAt !== undefined) {
-      const message = "Goss reads only the first YAML document of a file; the others are ignored";
-      this.#warn(located(file, { offset: ignoredAt, message }));
-    }
+    for (const warning of [...warnings, ...dropped]) this.#warn(file, warning);
     const included: Resource[] = [];
     for (const resource of resources) {
       if (resource.type === "gossfile") included.push(resource);
@@ -104,7 +100,7 @@ class GossLoader {
         await this.#include(resource, [...includedBy, path]);
       } catch (error) {
         const name = `gossfile ${resource.id.value}`;
-        this.#problems.push(problemOf(error, { name, resource, file }));
+        this.#problems.push(located(file, problemOf(error, { name, resource, file })));
       }
     }
   }
@@ -169,35 +165,41 @@ class GossLoader {
   }
 
   #checkOf(named: Named): NativeCheck {
-    const { name, resource } = named;
+    const { name, resource, file } = named;
     try {
       const meta = metaOf(resource);
       if (meta !== undefined) this.#metas.set(name, meta);
     } catch (error) {
       const problem = problemOf(error, named);
-      this.#warn({ ...problem, message: `${problem.message}; results do not have it` });
+      this.#warn(file, { ...problem, message: `${problem.message}; results do not have it` });
     }
     let common: Fields = {};
     try {
       common = commonFields(resource);
       const check = translate(resource);
       const unknown = resource.unknownAttribute();
-      if (unknown !== undefined) this.#problems.push(problemOf(unknown, named));
+      if (unknown !== undefined) this.#problems.push(located(file, problemOf(unknown, named)));
       validate(check);
       return { type: check.type, fields: { ...common, ...check.fields } };
     } catch (error) {
       const problem = problemOf(error, named);
-      const { file, line, field, message } = problem;
-      if (!common.skip) this.#warn({ ...problem, message: `${message}; its outcome is error` });
-      const reason = `${file}, line ${line}: ${field} ${message}`;
+      const { offset, field, message } = problem;
+      if (!common.skip) {
+        this.#warn(file, { ...problem, message: `${message}; its outcome is error` });
+      }
+      const reason = `${shownPath(file.path)}, line ${
+        file.source.line(offset)
+      }: ${field} ${message}`;
       const fields = { ...common, reason: truncateUtf8(reason, REASON_MAX_BYTES).text };
       return { type: "invalid", fields };
     }
   }
 
-  #warn(warning: Problem): void {
+  #warn(file: ReadFile, placed: PlacedProblem): void {
+    if (this.#warned.size === CHECK_PROBLEMS_MAX) return;
+    const warning = located(file, placed);
     const key = JSON.stringify(warning);
-    if (this.#warned.has(key) || this.#warned.size === CHECK_PROBLEMS_MAX) return;
+    if (this.#warned.has(key)) return;
     this.#warned.add(key);
     this.#options.warn?.(warning);
   }
@@ -205,7 +207,7 @@ class GossLoader {
 
 async function parse(source: SourceText, path: string): Promise<GossYaml> {
   const isJson = (formatOfPath(path) ?? formatOfText(source.text)) === "json";
-  if (isJson) return { root: await parseSource(source, "json"), source };
+  if (isJson) return { root: await parseSource(source, "json"), source, warnings: [] };
   return (await import("./yaml.ts")).parseGossYaml(source);
 }
 
@@ -221,10 +223,10 @@ function amended(check: Check, meta: Meta | undefined): Check {
 }
 
 /** The problem that an `AttributeError` stands for. Throws any other error. */
-function problemOf(error: unknown, { name: check, resource, file }: Named): Problem {
+function problemOf(error: unknown, { name: check, resource }: Named): PlacedProblem {
   if (!(error instanceof AttributeError)) throw error;
   const { attribute: field, message, offset = resource.offsetOf(field) } = error;
-  return located(file, { check, field, message, offset });
+  return { check, field, message, offset };
 }
 
 function located({ path, source }: ReadFile, { offset, ...problem }: PlacedProblem): Problem {

@@ -233,6 +233,13 @@ user: {other: *root}
     '"! true" in quotes',
     "line 8, column 1: Goss reads only the first YAML document of a file; the others are ignored",
   ]);
+  const tagged = await loadWithWarnings(
+    "file:\n  /a:\n    exists: true\n    contents:\n    - !bad\n",
+  );
+  assertEquals([tagged.checks[0]?.fields.content, ...tagged.warnings], [
+    [""],
+    'line 5, column 7: YAML drops "!bad" as a tag; if it is a part of a text, put that in quotes',
+  ]);
   assertEquals((await loadWithWarnings("user: {a: {exists: true}}\n---\n# end\n")).warnings, []);
 });
 

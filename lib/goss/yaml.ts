@@ -3,40 +3,64 @@
  * @module
  */
 import { type Positions, type SourceNode, SourceText } from "../checks/files/source.ts";
-import { parseYaml } from "../checks/files/yaml.ts";
+import { parseYaml, parseYamlData } from "../checks/files/yaml.ts";
+import { quote } from "../checks/quote.ts";
 import { CheckFileError } from "../errors.ts";
 import { CHECK_FILE_MAX_DEPTH } from "../limits.ts";
-import { parseEvents, YAMLException } from "../std/yaml.ts";
+import { type Event, parseEvents, YAMLException } from "../std/yaml.ts";
+import type { PlacedProblem } from "./document.ts";
 
 /** Lines that `withIndentedValues` indents; each takes another pass of the parser. */
 const REPAIRS_MAX = 200;
+/** A line that is no comment and no marker of a document. */
+const CONTENT = /^(?!---\s*$|\.\.\.\s*$|%)[ \t]*[^\s#]/m;
 
 /** A parsed file. */
 export interface GossYaml {
   readonly root: SourceNode;
-  /** The text that the offsets of the values refer to. */
+  /** The text that all offsets refer to. */
   readonly source: SourceText;
-  /** The offset of a second document with content, which Goss does not read. */
-  readonly ignoredAt?: number;
+  /** What Goss drops. */
+  readonly warnings: readonly PlacedProblem[];
 }
 
 /** Parses the first document of a file. Raises `CheckFileError`. */
 export function parseGossYaml(written: SourceText): GossYaml {
   const { text } = written;
-  const start = text.search(/^(?!---\s*$|%)[ \t]*[^\s#]/m);
-  const markers = text.matchAll(/^(?:---|\.\.\.)(?!\S)/gm);
-  const end = markers.find(({ index }) => index > start)?.index ?? text.length;
-  const hasMore = /^(?!---\s*$|\.\.\.\s*$)[ \t]*[^\s#]/m.test(text.slice(end));
-  let source = end === text.length ? written : new SourceText(text.slice(0, end), { written });
-  let root: SourceNode;
+  const start = text.search(CONTENT);
+  const end = text.matchAll(/^(?:---|\.\.\.)(?!\S)/gm).find(({ index }) => index > start)?.index;
+  if (end === undefined) return parseDocument(written);
+  const first = parseDocument(new SourceText(text.slice(0, end), { written }));
+  if (!CONTENT.test(text.slice(end))) return first;
+  const message = "Goss reads only the first YAML document of a file; the others are ignored";
+  return { ...first, warnings: [...first.warnings, { offset: first.source.text.length, message }] };
+}
+
+function parseDocument(written: SourceText): GossYaml {
   try {
-    root = parseYaml(source);
+    return { root: parseYaml(written), source: written, warnings: [] };
   } catch (error) {
     if (!(error instanceof CheckFileError)) throw error;
-    source = withIndentedValues(source);
-    root = parseYaml(source);
   }
-  return { root, source, ...(hasMore && { ignoredAt: source.text.length }) };
+  const source = withIndentedValues(written);
+  const warnings = unknownTags(source.text);
+  const root = warnings.length > 0 ? parseYamlData(source)[0]! : parseYaml(source);
+  return { root, source, warnings };
+}
+
+/** A pattern such as `!error` without quotes is a tag to YAML, and Goss drops it. */
+function unknownTags(text: string): PlacedProblem[] {
+  const events = eventsOf(text);
+  return (events instanceof YAMLException ? [] : events).flatMap((event) => {
+    if (!("tagStart" in event) || event.tagStart < 0) return [];
+    const tag = text.slice(event.tagStart, event.tagEnd);
+    const message = `YAML drops ${
+      quote(tag)
+    } as a tag; if it is a part of a text, put that in quotes`;
+    return /^!(!(str|null|bool|int|float|map|seq))?$/.test(tag)
+      ? []
+      : [{ offset: event.tagStart, message }];
+  });
 }
 
 /**
@@ -51,7 +75,10 @@ function withIndentedValues(written: SourceText): SourceText {
   );
   const pad = " ".repeat(Math.min(widest + 1, 256));
   const padded: number[] = [];
-  for (let at; padded.length < REPAIRS_MAX && (at = deficientLine(text)) !== undefined;) {
+  while (padded.length < REPAIRS_MAX) {
+    const error = eventsOf(text);
+    if (!(error instanceof YAMLException) || error.reason !== "deficient indentation") break;
+    const at = text.lastIndexOf("\n", (error.mark?.position ?? 0) - 1) + 1;
     text = text.slice(0, at) + pad + text.slice(at);
     padded.push(at);
   }
@@ -67,14 +94,12 @@ function withIndentedValues(written: SourceText): SourceText {
   return new SourceText(text, { written: positions });
 }
 
-/** The start of the first line that is not indented enough, if that is the first error. */
-function deficientLine(text: string): number | undefined {
+/** The events of the parser, or its first error. */
+function eventsOf(text: string): readonly Event[] | YAMLException {
   try {
-    parseEvents(text, { maxDepth: CHECK_FILE_MAX_DEPTH + 2 });
-    return undefined;
+    return parseEvents(text, { maxDepth: CHECK_FILE_MAX_DEPTH + 2 });
   } catch (error) {
-    if (!(error instanceof YAMLException)) throw error;
-    if (!error.reason.includes("deficient indentation")) return undefined;
-    return text.lastIndexOf("\n", (error.mark?.position ?? 0) - 1) + 1;
+    if (error instanceof YAMLException) return error;
+    throw error;
   }
 }
