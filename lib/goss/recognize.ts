@@ -45,16 +45,26 @@ export function isGossFile(written: string): boolean {
     if (line.startsWith("type") && TYPE.test(line)) return false;
     const [, indent, key = "", value] = YAML_KEY.exec(line) ?? [];
     if (indent === undefined) continue;
-    const holdsMap = value === undefined || /^[{&*]/.test(value);
     if (indent.length <= (outermost ??= indent.length)) {
-      if (key === "include" || TYPE.test(value?.replace(/(?<=.)\{.*/, "{") ?? "")) return false;
-      hasSection ||= holdsMap && SECTIONS.includes(key);
+      if (key === "include" || TYPE.test(withoutInnerMaps(value ?? ""))) return false;
+      hasSection ||= SECTIONS.includes(key) && /^[{&*]/.test(value ?? "{");
       inner = undefined;
-    } else if (indent.length === (inner ??= indent.length) && key === "type" && !holdsMap) {
-      return false;
+    } else if (indent.length === (inner ??= indent.length) && key === "type") {
+      // A resource of this name would hold attributes.
+      if (value !== undefined && !value.startsWith("{")) return false;
     }
   }
   return hasSection;
+}
+
+/** A map on one line, with only the opening brace of each map in it. */
+function withoutInnerMaps(line: string): string {
+  let depth = 0;
+  return line.replaceAll(/[{}]|[^{}]+/g, (part) => {
+    if (part === "{") depth++;
+    if (part === "}") depth--;
+    return depth <= 1 || part === "{" ? part : "";
+  });
 }
 
 function isGossJson(text: string): boolean {
