@@ -38,7 +38,7 @@ export interface Accounts {
 
 /** Parses lines of passwd(5); others are left out. */
 export function parseUsers(text: string): User[] {
-  return text.split("\n").flatMap((line) => {
+  return entriesOf(text).flatMap((line) => {
     const [name = "", , id, groupId, comment = "", home = "", shell = ""] = line.split(":");
     if (!isId(id) || !isId(groupId)) return [];
     return [{ name, id: Number(id), groupId: Number(groupId), comment, home, shell }];
@@ -47,11 +47,25 @@ export function parseUsers(text: string): User[] {
 
 /** Parses lines of group(5); others are left out. */
 export function parseGroups(text: string): Group[] {
-  return text.split("\n").flatMap((line) => {
+  return entriesOf(text).flatMap((line) => {
     const [name = "", , id, members = ""] = line.split(":");
     if (!isId(id)) return [];
-    return [{ name, id: Number(id), members: members.split(",").filter((each) => each !== "") }];
+    return [{ name, id: Number(id), members: members.match(/[^\s,][^,]*/g) ?? [] }];
   });
+}
+
+/** The lines that the C library reads as accounts: no comments, and no `+` or `-` lines of NIS. */
+function entriesOf(text: string): string[] {
+  return text.split("\n").map((line) => line.trimStart()).filter((line) => !/^[#+-]/.test(line));
+}
+
+/**
+ * The sources of a database in nsswitch.conf(5), with the actions between them:
+ * `["files", "[SUCCESS=merge]", "sss"]`.
+ */
+export function sourcesOf(database: string, nsswitch: string): string[] {
+  const line = new RegExp(`^[ \\t]*${database}[ \\t]*:([^#\\n]*)`, "m").exec(nsswitch)?.[1];
+  return line?.match(/\[[^\]]*\]|[^\s[]+/g) ?? ["files"];
 }
 
 function isId(text: string | undefined): boolean {

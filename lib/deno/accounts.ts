@@ -1,32 +1,39 @@
 /**
- * Finds the users and groups of this host: in /etc/passwd and /etc/group, then, for those that are
- * not there, through `getent`, which asks the directory services of nsswitch.conf(5). Without a shell
- * or `getent`, the files alone count.
+ * Finds the users and groups of this host as the C library does. If nsswitch.conf(5) lets /etc/passwd
+ * or /etc/group decide, they are read directly; otherwise `getent` asks the directory services.
  * @module
  */
-import { type Accounts, type Group, parseGroups, parseUsers, type User } from "../accounts.ts";
-import { HostError } from "../errors.ts";
+import {
+  type Accounts,
+  type Group,
+  parseGroups,
+  parseUsers,
+  sourcesOf,
+  type User,
+} from "../accounts.ts";
+import { errorText, HostError } from "../errors.ts";
 import type { HostCall } from "../host.ts";
 import { Gathered } from "./gathered.ts";
 import { runHelper } from "./helper.ts";
 
-/** Accounts of a directory service that one call may print. */
+/** Maximum output of one call of `getent`. */
 const OUTPUT_MAX_BYTES = 16 * 1024 * 1024;
 /** Names in one call of `getent`. */
 const KEYS_MAX = 500;
-
-/**
- * Age from which a file was not changed again within the precision of its time: what was read of it
- * before is still true if its time is the same.
- */
+/** A file is cached from this age on: until then, a change may leave its mtime as it is. */
 const SETTLED_MS = 1_000;
+/** Exit status of the shell if a program is missing. */
+const NOT_INSTALLED = 127;
+/** Sources of nsswitch.conf without which the files are a good answer. */
+const LOCAL_SOURCE = /^(?:files|compat|systemd|\[.*)$/;
 
-/** A database of accounts, its file, and how its lines are read. */
+type Key = string | number;
+type Account = Pick<User, "name" | "id">;
+
+/** A database of accounts, and how its lines are parsed. */
 interface Database<T> {
   readonly name: "passwd" | "group";
   readonly parse: (text: string) => T[];
-  /** Whether there is a shell that may run `getent`. */
-  readonly mayAsk: () => boolean;
 }
 
 /** The accounts of this host. Needs `--allow-read`, for a directory service `--allow-run=/bin/sh`. */
@@ -37,17 +44,17 @@ export class DenoAccounts implements Accounts {
 
   /** `mayAsk`: whether there is a shell that may be run. */
   constructor({ mayAsk }: { readonly mayAsk: () => boolean }) {
-    this.#users = new AccountFinder({ name: "passwd", parse: parseUsers, mayAsk });
-    this.#groups = new AccountFinder({ name: "group", parse: parseGroups, mayAsk });
+    this.#users = new AccountFinder({ name: "passwd", parse: parseUsers }, mayAsk);
+    this.#groups = new AccountFinder({ name: "group", parse: parseGroups }, mayAsk);
   }
 
   /** Finds a user by name or id. Rejects with `HostError`. */
-  user(key: string | number, call?: HostCall): Promise<User | undefined> {
+  user(key: Key, call?: HostCall): Promise<User | undefined> {
     return this.#users.find(key, call);
   }
 
   /** Finds a group by name or id. Rejects with `HostError`. */
-  group(key: string | number, call?: HostCall): Promise<Group | undefined> {
+  group(key: Key, call?: HostCall): Promise<Group | undefined> {
     return this.#groups.find(key, call);
   }
 
@@ -57,54 +64,67 @@ export class DenoAccounts implements Accounts {
   }
 }
 
-type Account = Pick<User, "name" | "id">;
-type ByKey<T> = ReadonlyMap<string | number, T>;
-
 class AccountFinder<T extends Account> {
-  readonly #database: Database<T>;
-  readonly #others: Gathered<string | number, T | undefined>;
-  /** The accounts of the file, and the state of the file that they were read from. */
-  #local: { readonly accounts: ByKey<T>; readonly state: string } | undefined;
+  readonly #name: string;
+  readonly #mayAsk: () => boolean;
+  readonly #local: () => ReadonlyMap<Key, T>;
+  readonly #sources: () => readonly string[];
+  readonly #getent: Gathered<Key, Answer<T>>;
 
-  constructor(database: Database<T>) {
-    this.#database = database;
-    const answer = async (keys: readonly (string | number)[]) => {
-      const found = byKey(database.parse(await ask(database.name, keys)));
-      return keys.map((key) => found.get(key));
-    };
-    this.#others = new Gathered({ answer, most: KEYS_MAX });
+  constructor(database: Database<T>, mayAsk: () => boolean) {
+    const { name, parse } = database;
+    this.#name = name;
+    this.#mayAsk = mayAsk;
+    this.#local = cachedFile(`/etc/${name}`, (text) => byKey(parse(text)));
+    this.#sources = cachedFile("/etc/nsswitch.conf", (text) => sourcesOf(name, text));
+    this.#getent = new Gathered({ answer: (keys) => getent(database, keys), most: KEYS_MAX });
   }
 
-  async find(key: string | number, call: HostCall | undefined): Promise<T | undefined> {
-    const found = this.#accounts().get(key);
-    // A name that begins with - would be an option of getent.
-    if (found !== undefined || `${key}`.startsWith("-") || !this.#database.mayAsk()) return found;
-    return await this.#others.ask(key, call);
-  }
-
-  /** Blocks: the file is on the same file system as the programs of this host, which answers. */
-  #accounts(): ByKey<T> {
-    const { name, parse } = this.#database;
-    const path = `/etc/${name}`;
-    try {
-      const { ino, size, mtime } = Deno.statSync(path);
-      const state = `${ino} ${size} ${mtime?.getTime()}`;
-      if (this.#local?.state === state) return this.#local.accounts;
-      const isSettled = mtime !== null && Date.now() - mtime.getTime() > SETTLED_MS;
-      const accounts = byKey(parse(Deno.readTextFileSync(path)));
-      this.#local = isSettled ? { accounts, state } : undefined;
-      return accounts;
-    } catch (cause) {
-      if (cause instanceof Deno.errors.NotFound) return new Map();
-      const reason = cause instanceof Error ? cause.message.split("\n")[0] : String(cause);
-      throw new HostError(`${path} cannot be read: ${reason}`, { cause });
-    }
+  async find(key: Key, call: HostCall | undefined): Promise<T | undefined> {
+    const local = this.#local().get(key);
+    const sources = this.#sources();
+    const [first, second = ""] = sources;
+    const filesDecide = (first === "files" || first === "compat") && !second.startsWith("[");
+    if (local !== undefined && filesDecide) return local;
+    // getent would take such a name for an option or an id.
+    if (typeof key === "string" && /^-|^\s*\+?\d+$/.test(key)) return local;
+    const answer = this.#mayAsk() ? await this.#getent.ask(key, call) : "no getent";
+    if (answer !== "no getent") return answer;
+    const directory = sources.find((source) => !LOCAL_SOURCE.test(source));
+    if (local !== undefined || directory === undefined) return local;
+    throw new HostError(
+      `${key} is not in /etc/${this.#name}, and ${directory} cannot be asked without the programs ` +
+        "getent and /bin/sh",
+    );
   }
 }
 
+/**
+ * Returns a function that gives the parsed text of a file; a missing file is empty. It blocks, since
+ * /etc is on a file system that answers, and raises `HostError`.
+ */
+function cachedFile<T>(path: string, parse: (text: string) => T): () => T {
+  let cached: { readonly value: T; readonly state: string } | undefined;
+  return () => {
+    try {
+      const { ino, size, mtime } = Deno.statSync(path);
+      const state = `${ino} ${size} ${mtime?.getTime()}`;
+      if (cached?.state === state) return cached.value;
+      const isSettled = mtime !== null && Date.now() - mtime.getTime() > SETTLED_MS;
+      const value = parse(Deno.readTextFileSync(path));
+      cached = isSettled ? { value, state } : undefined;
+      return value;
+    } catch (cause) {
+      if (cause instanceof Deno.errors.NotFound) return parse("");
+      const reason = errorText(cause).replace(/ \(os error .*|\n.*/s, "");
+      throw new HostError(`${path} cannot be read: ${reason}`, { cause });
+    }
+  };
+}
+
 /** The first account with a name or id counts, as for the C library. */
-function byKey<T extends Account>(accounts: readonly T[]): ByKey<T> {
-  const found = new Map<string | number, T>();
+function byKey<T extends Account>(accounts: readonly T[]): ReadonlyMap<Key, T> {
+  const found = new Map<Key, T>();
   for (const account of accounts) {
     if (!found.has(account.name)) found.set(account.name, account);
     if (!found.has(account.id)) found.set(account.id, account);
@@ -112,26 +132,58 @@ function byKey<T extends Account>(accounts: readonly T[]): ByKey<T> {
   return found;
 }
 
-async function ask(name: string, keys: readonly (string | number)[]): Promise<string> {
-  const script = 'command -v getent >/dev/null || exit 0; getent "$@"';
-  const args = [name, ...keys.map(String)];
-  const { code, stdout } = await runHelper(script, { args, outputLimitBytes: OUTPUT_MAX_BYTES });
-  // 2: at least one was not found.
-  if (code === 0 || code === 2) return new TextDecoder().decode(stdout);
-  throw new HostError(`getent ${name} failed with exit status ${code}`);
+type Answer<T> = T | undefined | "no getent";
+
+/**
+ * The account of each key. getent prints a line for each key that it finds, but a directory may spell
+ * the name otherwise (`worker` for `Worker@corp.example`). If it is not clear which key a line
+ * answers, each half of the keys is asked again.
+ */
+async function getent<T extends Account>(
+  database: Database<T>,
+  keys: readonly Key[],
+): Promise<Answer<T>[]> {
+  const options = {
+    args: [database.name, ...keys.map(String)],
+    outputLimitBytes: OUTPUT_MAX_BYTES,
+  };
+  const script = `command -v getent >/dev/null || exit ${NOT_INSTALLED}; getent "$@"`;
+  const { code, stdout } = await runHelper(script, options);
+  if (code === NOT_INSTALLED) return keys.map(() => "no getent");
+  // 2: at least one key was not found.
+  if (code !== 0 && code !== 2) {
+    throw new HostError(`getent ${database.name} failed with exit status ${code}`);
+  }
+  const accounts = database.parse(new TextDecoder().decode(stdout));
+  if (accounts.length === keys.length || keys.length === 1) {
+    return keys.map((_, at) => accounts[at]);
+  }
+  const found = byKey(accounts);
+  const answers = keys.map((key) => found.get(key));
+  if (answers.filter((each) => each !== undefined).length === accounts.length) return answers;
+  const half = keys.length >> 1;
+  return [
+    ...await getent(database, keys.slice(0, half)),
+    ...await getent(database, keys.slice(half)),
+  ];
 }
 
 /** The ids of the groups of each user; whether the primary one is among them depends on the system. */
 async function furtherGroupIds(names: readonly string[]): Promise<readonly number[][]> {
   // The getent of musl does not know initgroups. Each line begins with the name of its user.
-  const script = `getent initgroups -- "$@" 2>/dev/null ||
-    for user; do ids=$(id -G -- "$user") && echo "$user $ids" || echo; done`;
+  const script = `getent initgroups -- "$@" 2>/dev/null || {
+    command -v id >/dev/null || exit ${NOT_INSTALLED}
+    for user; do ids=$(id -G -- "$user") && echo "$user $ids" || echo; done
+  }`;
   const options = { args: names, outputLimitBytes: OUTPUT_MAX_BYTES };
-  const lines = new TextDecoder().decode((await runHelper(script, options)).stdout).split("\n");
+  const { code, stdout } = await runHelper(script, options);
+  if (code === NOT_INSTALLED) {
+    throw new HostError("the program id is not installed, or its directory is not in PATH");
+  }
+  const lines = new TextDecoder().decode(stdout).split("\n");
   return names.map((name, index) => {
     const line = lines[index] ?? "";
-    const ids = line.slice(name.length).match(/\d+/g)?.map(Number) ?? [];
-    if (line.startsWith(name)) return ids;
+    if (line.startsWith(name)) return line.slice(name.length).match(/\d+/g)?.map(Number) ?? [];
     throw new HostError(`the groups of the user ${name} are not known`);
   });
 }

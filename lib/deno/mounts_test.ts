@@ -6,9 +6,9 @@ const MOUNTS = [
   "22 21 0:21 / /run rw,nosuid shared:2 - tmpfs tmpfs rw",
   "23 22 0:22 / /run/secrets ro,relatime shared:3 - tmpfs tmpfs rw",
   "24 22 0:23 / /run/more\\040secrets rw - tmpfs tmpfs ro,size=1k",
-  "25 22 0:24 / /run/secrets/loose rw - tmpfs tmpfs rw",
+  "25 23 0:24 / /run/secrets/loose rw - tmpfs tmpfs rw",
   "26 22 0:25 / /run/twice ro - tmpfs tmpfs rw",
-  "27 22 0:26 / /run/twice rw - tmpfs tmpfs rw",
+  "27 26 0:26 / /run/twice rw - tmpfs tmpfs rw",
   "not a mount",
   "",
 ].join("\n");

@@ -2,7 +2,15 @@
  * Check type `disk`: the free space and inodes of a file system.
  * @module
  */
-import { type CheckType, defineCheckType, optional, required } from "../check_type.ts";
+import { HostError } from "../../errors.ts";
+import { mountHolding, parseMounts } from "../../mount_table.ts";
+import {
+  type CheckType,
+  defineCheckType,
+  optional,
+  type ProbeContext,
+  required,
+} from "../check_type.ts";
 import { MATCHER, PATH, quantity } from "../kinds.ts";
 import {
   type Attribute,
@@ -19,8 +27,8 @@ import type { Quantity } from "../quantity.ts";
 export const DISK: CheckType = defineCheckType({
   name: "disk",
   summary: "Passes if the file system of a path has the given space and inodes. Percentages are " +
-    "those of `df`: what only root may write counts as neither free nor used. The outcome is error " +
-    "if the file system does not answer for 10 s.",
+    "those of `df`, but not rounded up: what only root may write counts as neither free nor used. " +
+    "The outcome is error if the file system does not answer for 10 s, or reports no size.",
   fields: {
     path: required(PATH, "Absolute path of any file or directory on the file system."),
     free: optional(quantity("percent", "bytes"), 'Space that can be written: ">10%" or ">=5G".'),
@@ -39,11 +47,16 @@ export const DISK: CheckType = defineCheckType({
   },
   atLeastOneOf: ["free", "used", "size", "inodes_free", "inodes_used", "mount"],
   needsProcesses: true,
+  comparedWith: { tools: ["df of coreutils 9.1"], notTried: ["Btrfs", "ZFS", "NFS", "quotas"] },
   example: { path: "/var", free: ">10%", inodes_free: ">5%" },
   async probe({ path, free, used, size, inodes_free, inodes_used, mount }, context) {
     const found = await context.host.fileSystem(path, context);
     if (found === undefined) return await judge({ subject: path, exists: false });
-    const { mountPoint, totalBytes, freeBytes, availableBytes, totalInodes, freeInodes } = found;
+    const mountPoint = (mount && await mountPointOf(path, context)) ?? found.mountPoint;
+    const { totalBytes, freeBytes, availableBytes, totalInodes, freeInodes } = found;
+    if (totalBytes === 0 && (free ?? used ?? size) !== undefined) {
+      throw new HostError(`the file system of ${path} reports no size`);
+    }
     const usedBytes = totalBytes - freeBytes;
     const whole = usedBytes + availableBytes;
     // Btrfs creates inodes as it needs them.
@@ -70,6 +83,15 @@ export const DISK: CheckType = defineCheckType({
     });
   },
 });
+
+/** The mount point by the mount table: `df` may name a mount that another one hides. */
+async function mountPointOf(path: string, context: ProbeContext): Promise<string | undefined> {
+  const [real = path, table = ""] = await Promise.all([
+    context.host.realPath(path, context),
+    context.host.kernelText("/proc/self/mountinfo", context),
+  ]);
+  return mountHolding(parseMounts(table), real)?.mountPoint;
+}
 
 function inodes(
   name: string,

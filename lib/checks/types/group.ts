@@ -32,6 +32,10 @@ export const GROUP: CheckType = defineCheckType({
     observed: ["gid"],
     missing: { absent: true },
   },
+  comparedWith: {
+    tools: ["getent of glibc 2.36 with libnss-extrausers"],
+    notTried: ["SSSD, LDAP and NIS", "musl"],
+  },
   example: { name: "sudo", members: { "consist-of": ["anna"] } },
   async probe({ name, gid, members, absent }, context) {
     const group = await context.host.accounts.group(name, context);

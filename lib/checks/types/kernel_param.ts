@@ -4,7 +4,9 @@
  */
 import { UsageError } from "../../errors.ts";
 import { type CheckType, defineCheckType, required } from "../check_type.ts";
+import { kernelText } from "../kernel_text.ts";
 import { type Kind, MATCHER, NAME } from "../kinds.ts";
+import type { Matcher } from "../matcher.ts";
 import { judge } from "../observed.ts";
 import { quote } from "../quote.ts";
 
@@ -22,6 +24,12 @@ const PARAMETER: Kind<string> = {
   },
 };
 
+/** A matcher. A plain text may have the tabs that `sysctl` prints. */
+const VALUE: Kind<Matcher> = {
+  ...MATCHER,
+  read: (value) => MATCHER.read(typeof value === "string" ? withSpaces(value) : value),
+};
+
 /** The definition of `kernel_param`. */
 export const KERNEL_PARAM: CheckType = defineCheckType({
   name: "kernel_param",
@@ -32,14 +40,17 @@ export const KERNEL_PARAM: CheckType = defineCheckType({
       "Name of the parameter. If a part of it has a dot, as in net/ipv4/conf/eth0.100/forwarding, " +
         "write slashes between all parts.",
     ),
-    value: required(MATCHER, "Its value; several numbers have one space in between."),
+    value: required(VALUE, "Its value; several numbers have one space in between."),
   },
   needsProcesses: true,
   addition: { fieldsOf: (name) => ({ name }), observed: ["value"] },
+  comparedWith: { tools: ["sysctl of procps 4.0"] },
   example: { name: "net.ipv4.ip_forward", value: 1 },
   async probe({ name, value }, context) {
     const text = await context.host.kernelText(`/proc/sys/${name}`, context);
-    const found = text?.trimEnd().replaceAll(/[ \t]+/g, " ") ?? "";
+    // Without /proc/sys, every parameter would seem to be missing.
+    if (text === undefined) await kernelText("/proc/sys/kernel/ostype", context);
+    const found = withSpaces(text ?? "");
     return await judge({
       subject: `kernel parameter ${name.replaceAll("/", ".")}`,
       exists: text !== undefined,
@@ -53,4 +64,8 @@ function pathOf(name: string): string {
   const [separator] = name.match(/[./]/) ?? [];
   if (separator !== ".") return name;
   return name.replaceAll(/[./]/g, (each) => each === "." ? "/" : ".");
+}
+
+function withSpaces(text: string): string {
+  return text.trimEnd().replaceAll(/[ \t]+/g, " ");
 }

@@ -2,7 +2,9 @@
  * Check type `mount`: what is mounted at a path.
  * @module
  */
+import { resolve } from "@std/path";
 import { HostError } from "../../errors.ts";
+import { mountHolding, optionsInForce, parseMounts } from "../../mount_table.ts";
 import {
   type CheckType,
   defineCheckType,
@@ -19,7 +21,8 @@ import { judge, percentOf } from "../observed.ts";
 export const MOUNT: CheckType = defineCheckType({
   name: "mount",
   summary: "Passes if something is mounted at the path and has all given attributes. The file " +
-    "system itself is not asked, so that one that hangs is found too.",
+    "system itself is not asked, so that one that hangs is found too. A mount that a later " +
+    "one hides does not count.",
   fields: {
     path: required(PATH, "The mount point as `mount` shows it; symbolic links are not followed."),
     source: optional(MATCHER, "What is mounted: a device, or a server and its directory."),
@@ -46,12 +49,20 @@ export const MOUNT: CheckType = defineCheckType({
     observed: ["source", "filesystem", "options"],
     missing: { absent: true },
   },
+  comparedWith: {
+    tools: ["findmnt 2.38"],
+    notTried: ["NFS", "automounts", "SELinux"],
+  },
   example: { path: "/tmp", filesystem: "tmpfs", options: ["nosuid", "nodev"] },
   async probe({ path, absent, ...fields }, context) {
-    const wanted = path.replace(/(?<=.)\/+$/, "");
-    // Of several file systems at one path, the last one is visible.
-    const found = (await kernelText("/proc/self/mountinfo", context)).split("\n")
-      .map(mountOf).findLast(({ mountPoint }) => mountPoint === wanted);
+    const wanted = resolve(path);
+    const mounts = parseMounts(await kernelText("/proc/self/mountinfo", context));
+    const holding = mountHolding(mounts, wanted);
+    const found = holding?.mountPoint === wanted ? holding : undefined;
+    if (!found && !absent && mounts.some(({ mountPoint }) => mountPoint === wanted)) {
+      const reason = `mount ${wanted} is hidden by a later mount on a directory above it`;
+      return { status: "fail", reason };
+    }
     return await judge({
       subject: `mount ${wanted}`,
       exists: found !== undefined,
@@ -68,39 +79,8 @@ export const MOUNT: CheckType = defineCheckType({
   },
 });
 
-/** A line of `/proc/PID/mountinfo`. */
-interface Mount {
-  readonly mountPoint: string;
-  readonly filesystem: string;
-  readonly source: string;
-  /** The options of this mount. */
-  readonly own: readonly string[];
-  /** The options of its file system, which may be mounted elsewhere too. */
-  readonly shared: readonly string[];
-}
-
-/** Reads a line of `/proc/PID/mountinfo` (proc_pid_mountinfo(5)). */
-function mountOf(line: string): Mount {
-  const [mount = "", device = ""] = line.split(" - ");
-  const [, , , , mountPoint = "", own = ""] = mount.split(" ").map(unescaped);
-  const [filesystem = "", source = "", shared = ""] = device.split(" ").map(unescaped);
-  return { mountPoint, filesystem, source, own: own.split(","), shared: shared.split(",") };
-}
-
-/** As `mount` shows them: it can be written to only if both the mount and its file system can. */
-function optionsInForce({ own, shared }: Mount): string[] {
-  const all = new Set([...own, ...shared]);
-  if (all.has("ro")) all.delete("rw");
-  return [...all];
-}
-
 async function usageOf(path: string, context: ProbeContext): Promise<number> {
   const found = await context.host.fileSystem(path, context);
   if (found === undefined) throw new HostError(`${path} was unmounted while it was examined`);
   return Math.round(percentOf(found.totalBytes - found.freeBytes, found.totalBytes));
-}
-
-/** Replaces white space and backslashes, which the kernel writes as octal numbers (fstab(5)). */
-function unescaped(text: string): string {
-  return text.replaceAll(/\\([0-7]{3})/g, (_, digits) => String.fromCharCode(parseInt(digits, 8)));
 }

@@ -19,14 +19,16 @@ import { quote } from "../quote.ts";
 export const USER: CheckType = defineCheckType({
   name: "user",
   summary: "Passes if the node knows the user, from /etc/passwd or a directory service, and the " +
-    "account has all given attributes.",
+    "account has all given attributes. A directory service that is down looks like one without " +
+    "the user, to this check as to `getent`.",
   fields: {
     name: required(NAME, "Login name."),
     uid: optional(MATCHER, "Its id."),
     gid: optional(MATCHER, "Id of its primary group."),
     groups: optional(
       LIST_MATCHER,
-      'Names of its groups, as a list: ["adm", "docker"] asks for these among others.',
+      'Names of its groups, as a list: ["adm", "docker"] asks for these among others. ' +
+        "Spell them as `id` prints them.",
     ),
     home: optional(MATCHER, "Home directory."),
     shell: optional(MATCHER, "Login shell."),
@@ -40,6 +42,10 @@ export const USER: CheckType = defineCheckType({
     fieldsOf: (name) => ({ name }),
     observed: ["uid", "gid", "groups", "home", "shell"],
     missing: { absent: true },
+  },
+  comparedWith: {
+    tools: ["getent of glibc 2.36 with libnss-extrausers", "id"],
+    notTried: ["SSSD, LDAP and NIS", "musl"],
   },
   example: { name: "deploy", groups: ["docker"], shell: "/bin/bash" },
   async probe({ name, uid, gid, groups, home, shell, absent }, context) {

@@ -1,0 +1,84 @@
+/**
+ * The mount table of Linux, `/proc/PID/mountinfo` (proc_pid_mountinfo(5)).
+ * @module
+ */
+import { keepingLastResult } from "./last_result.ts";
+
+/** One mount. */
+export interface Mount {
+  readonly id: string;
+  /** The mount that this one is attached to. */
+  readonly parentId: string;
+  readonly mountPoint: string;
+  readonly filesystem: string;
+  readonly source: string;
+  /** The options of this mount. */
+  readonly own: readonly string[];
+  /** The options of its file system, which may be mounted elsewhere too. */
+  readonly shared: readonly string[];
+}
+
+/** Parses the text of a mount table. */
+export const parseMounts: (text: string) => readonly Mount[] = keepingLastResult((text) =>
+  text.split("\n").flatMap((line) => {
+    const fields = line.split(" ");
+    const [id = "", parentId = "", , , mountPoint = "", own = ""] = fields;
+    const separator = fields.indexOf("-", 6);
+    if (separator === -1) return [];
+    const [filesystem = "", source = "", shared = ""] = fields.slice(separator + 1);
+    return [{
+      id,
+      parentId,
+      mountPoint: unescaped(mountPoint),
+      filesystem: unescaped(filesystem),
+      source: unescaped(source),
+      own: optionsOf(own),
+      shared: optionsOf(shared),
+    }];
+  })
+);
+
+/**
+ * The mount that holds the file at a real path. The table also lists mounts that are hidden, because
+ * a later one covers their mount point or a directory above it.
+ */
+export function mountHolding(mounts: readonly Mount[], path: string): Mount | undefined {
+  const above = mounts.filter(({ mountPoint }) => isWithin(path, mountPoint));
+  // As the kernel resolves a path: of the mounts on the current one, it enters the first that it meets.
+  const first = (some: readonly Mount[]) =>
+    some.toSorted((a, b) => b.mountPoint.length - a.mountPoint.length).at(-1);
+  let current = first(above.filter((mount) => !above.some((other) => isOn(mount, other))));
+  while (current !== undefined) {
+    const parent = current;
+    // The root of a process stays what it is if something is mounted on it.
+    const next = first(above.filter((mount) => isOn(mount, parent) && mount.mountPoint !== "/"));
+    if (next === undefined) break;
+    current = next;
+  }
+  return current;
+}
+
+/** The options as `mount` shows them: it is writable only if the mount and its file system are. */
+export function optionsInForce({ own, shared }: Mount): string[] {
+  const all = new Set([...own, ...shared]);
+  if (all.has("ro")) all.delete("rw");
+  return [...all];
+}
+
+function isOn(mount: Mount, parent: Mount): boolean {
+  return mount !== parent && mount.parentId === parent.id;
+}
+
+function isWithin(path: string, directory: string): boolean {
+  return directory === "/" || path === directory || path.startsWith(`${directory}/`);
+}
+
+/** Splits at commas, other than those in the quotes of an SELinux context. */
+function optionsOf(text: string): string[] {
+  return text.match(/(?:"[^"]*"|[^,])+/g)?.map(unescaped) ?? [];
+}
+
+/** Replaces white space and backslashes, which the kernel writes as octal numbers (fstab(5)). */
+function unescaped(text: string): string {
+  return text.replaceAll(/\\([0-7]{3})/g, (_, digits) => String.fromCharCode(parseInt(digits, 8)));
+}
