@@ -1,54 +1,61 @@
 /**
- * Asks the package manager of the host which packages are installed, and which of two versions is the
- * newer one: each manager has rules of its own (epochs, `~`, letters).
+ * Asks the package manager of the host which packages are installed, and which of two versions is
+ * the newer one: each manager has rules of its own (epochs, `~`, letters).
  * @module
  */
 import type { FieldValue } from "../batch/check.ts";
 import { HostError } from "../errors.ts";
+import { keepingLastResult } from "../last_result.ts";
 import type { ProbeContext } from "./check_type.ts";
+import { linesOf, programError, runScript } from "./probes/programs.ts";
 import { quote } from "./quote.ts";
 
-/** Exit status of the list if there is no package manager. */
-const NO_MANAGER = 3;
-
 /**
- * A shell function that prints the name of the package manager; nothing if there is none. The manager
- * whose database has packages is meant: Debian also has rpm and pacman as tools.
+ * A shell function that prints the name of the package manager; nothing if there is none. It takes
+ * the manager whose database has packages, since Debian also has rpm and pacman as tools.
  */
 export const FIND_MANAGER = `
   manager() {
+    set -- /var/lib/pacman/local/*/
     if [ -s /var/lib/dpkg/status ]; then echo dpkg
     elif [ -s /lib/apk/db/installed ] || [ -s /usr/lib/apk/db/installed ]; then echo apk
-    elif [ -d /var/lib/pacman/local ]; then echo pacman
+    elif [ -d "$1" ]; then echo pacman
     elif command -v rpm >/dev/null; then echo rpm
     fi
   }
 `;
 
-/** Prints the name of the manager, then name and version of each package. */
+/** Prints the manager, then a line for each package: name, version, architecture, dpkg's state. */
 const LIST_SCRIPT = `
   ${FIND_MANAGER}
   manager=$(manager)
   echo "$manager"
   case $manager in
   dpkg)
-    dpkg-query -W -f '\${db:Status-Status} \${Package} \${Version}\\n' |
-      sed -n 's/^installed //p; s/^triggers-[a-z]* //p'
+    dpkg-query -W -f '\${Package} \${Version} \${Architecture} \${Status}\\n'
     ;;
   apk)
-    cat /lib/apk/db/installed /usr/lib/apk/db/installed 2>/dev/null |
-      awk '/^P:/ { name = substr($0, 3) } /^V:/ { version = substr($0, 3) }
-        /^$/ { print name, version }'
+    database=/lib/apk/db/installed
+    [ -s $database ] || database=/usr$database
+    awk '/^[PVA]:/ { field[substr($0, 1, 1)] = substr($0, 3) }
+      /^$/ { print field["P"], field["V"], field["A"] }' $database
     ;;
-  pacman) pacman -Q ;;
-  rpm) rpm -qa --qf '%{NAME} %|EPOCH?{%{EPOCH}:}|%{VERSION}-%{RELEASE}\\n' ;;
-  *) exit ${NO_MANAGER} ;;
+  pacman)
+    awk '/^%(NAME|VERSION)%$/ { getline; printf "%s ", $0 } /^%ARCH%$/ { getline; print }' \\
+      /var/lib/pacman/local/*/desc
+    ;;
+  rpm) rpm -qa --qf '%{NAME} %|EPOCH?{%{EPOCH}:}|%{VERSION}-%{RELEASE} %{ARCH}\\n' ;;
   esac
 `;
 
+/** The states of dpkg(1) in which no file of a package is there, other than its configuration. */
+const REMOVED = ["not-installed", "config-files"];
+/** Its states in which a package is configured. */
+const CONFIGURED = ["installed", "triggers-awaited", "triggers-pending"];
+
 /**
  * Compares the versions $2 and $3 with the manager $1. Prints <, = or >; for rpm, one for each of
- * epoch, version and release.
+ * epoch, version and release, which rpm before 4.16 does not separate.
  */
 const COMPARE_SCRIPT = `
   case $1 in
@@ -59,22 +66,19 @@ const COMPARE_SCRIPT = `
     fi
     ;;
   apk) apk version -t "$2" "$3" ;;
-  pacman) vercmp "$2" "$3" | sed 's/^-.*/</; s/^0$/=/; s/^[1-9].*/>/' ;;
+  pacman) case $(vercmp "$2" "$3") in -*) echo '<' ;; 0) echo = ;; [1-9]*) echo '>' ;; esac ;;
   rpm)
     parts() {
-      epoch=0 version=$1 release=
+      epoch=0 version=$1
       case $version in *:*) epoch=\${version%%:*} version=\${version#*:} ;; esac
-      case $version in *-*) release=\${version##*-} version=\${version%-*} ;; esac
+      release=\${version##*-} version=\${version%-*}
     }
     parts "$2"
-    one="$epoch $version $release"
-    parts "$3"
-    set -- $one
-    compare="%{lua: for _, pair in ipairs({{'$1', '$epoch'}, {'$2', '$version'}"
-    # Without a release, every release of the version is meant.
-    [ -z "$release" ] || compare="$compare, {'$3', '$release'}"
-    compare="$compare}) do local order = rpm.vercmp(pair[1], pair[2])"
-    rpm --eval "$compare print(order < 0 and '<' or order > 0 and '>' or '=') end}"
+    set -- "$epoch" "$version" "$release" "$3"
+    parts "$4"
+    pairs="{'$1', '$epoch'}, {'$2', '$version'}, {'$3', '$release'}"
+    rpm --eval "%{lua: for _, pair in ipairs({$pairs}) do local order = rpm.vercmp(pair[1], pair[2])
+      print(order < 0 and '<' or order > 0 and '>' or '=') end}"
     ;;
   esac
 `;
@@ -82,59 +86,78 @@ const COMPARE_SCRIPT = `
 /** What a version may consist of, in every manager. No character has a meaning in a script. */
 export const VERSION_PATTERN = "[A-Za-z0-9][A-Za-z0-9.+~^:_-]*";
 
+/** A package of which files are on the host. */
+export interface InstalledPackage {
+  readonly name: string;
+  readonly version: string;
+  readonly architecture: string;
+  /** The state in which dpkg stopped to install or remove it, such as `half-configured`. */
+  readonly unfinished?: string;
+}
+
 /** The packages of a host. */
 export interface InstalledPackages {
   /** `dpkg`, `rpm`, `apk` or `pacman`. */
   readonly manager: string;
-  /** The installed versions of a package: none, or several for kernels and other architectures. */
-  versionsOf(name: string): string[];
+  /** A name is there several times for kernels, and for several architectures. */
+  readonly packages: readonly InstalledPackage[];
 }
+
+const parseList = keepingLastResult((text): InstalledPackages => {
+  const [manager = "", ...lines] = linesOf(text);
+  const packages = lines.flatMap((line) => {
+    const [name = "", version = "", architecture = "", , flag, state] = line.split(" ");
+    const found = { name, version, architecture };
+    if (state === undefined) return [found];
+    if (REMOVED.includes(state)) return [];
+    if (!CONFIGURED.includes(state)) return [{ ...found, unfinished: state }];
+    return [flag === "ok" ? found : { ...found, unfinished: "marked for reinstallation" }];
+  });
+  return { manager, packages };
+});
 
 /** Lists the installed packages. Rejects with `HostError`. */
 export async function installedPackages(context: ProbeContext): Promise<InstalledPackages> {
-  const { code, output } = await context.host.inspect(LIST_SCRIPT, context);
-  if (code === NO_MANAGER) {
+  const output = await runScript(LIST_SCRIPT, [], context);
+  const { manager, packages } = parseList(output.stdout);
+  if (output.code === 0 && manager === "") {
     throw new HostError("this host has no package manager; expected dpkg, rpm, apk or pacman");
   }
-  const manager = output.slice(0, output.indexOf("\n"));
-  if (code !== 0 || output.length <= manager.length + 1) {
-    throw new HostError(`${manager || "the package manager"} cannot list the installed packages`);
+  // rpm skips a damaged entry with a message, and exits with 0.
+  if (output.code !== 0 || /^error:/m.test(output.stderr)) {
+    throw programError(`${manager || "the host"} cannot list the installed packages`, output);
   }
-  return {
-    manager,
-    versionsOf(name) {
-      const versions = new Set<string>();
-      const start = `\n${name} `;
-      for (let at = output.indexOf(start); at !== -1; at = output.indexOf(start, at + 1)) {
-        versions.add(output.slice(at + start.length, output.indexOf("\n", at + 1)));
-      }
-      return [...versions];
-    },
-  };
+  if (packages.length === 0) throw new HostError(`the database of ${manager} has no packages`);
+  return { manager, packages };
 }
 
-/** Two versions to compare. */
+/** An installed version, and one of a check to compare it with. */
 export interface VersionPair {
   readonly manager: string;
-  readonly version: string;
-  readonly other: string;
+  readonly installed: string;
+  readonly wanted: string;
 }
 
 /**
- * Compares versions as their package manager does: negative if `version` is the older one, 0 if they
- * are equal. Rejects with `HostError`.
+ * Compares versions as their package manager does: negative if the installed one is older, 0 if they
+ * are equal. The epoch and the revision count only if `wanted` has them, so `1:9.2-3` equals `9.2`.
+ * Rejects with `HostError`.
  */
 export async function compareVersions(pair: VersionPair, context: ProbeContext): Promise<number> {
-  const { manager, version, other } = pair;
-  if (!new RegExp(`^${VERSION_PATTERN}$`).test(version)) {
-    throw new HostError(`the installed version ${quote(version)} is not one of ${manager}`);
+  const { manager, installed, wanted } = pair;
+  if (!new RegExp(`^${VERSION_PATTERN}$`).test(installed)) {
+    throw new HostError(`the installed version ${quote(installed)} is not one of ${manager}`);
   }
-  const args = [manager, version, other];
-  const { code, output } = await context.host.inspect(COMPARE_SCRIPT, { ...context, args });
-  if (code !== 0 || !/^[<=>\s]*[<=>]\s*$/.test(output)) {
-    throw new HostError(`${manager} cannot compare the versions ${version} and ${other}`);
+  const epoch = wanted.includes(":") ? "" : /^\d+:/.exec(installed)?.[0] ?? "";
+  const revision = wanted.includes("-") ? "" : /-[^-]*$/.exec(installed)?.[0] ?? "";
+  const args = [manager, installed, `${epoch}${wanted}${revision}`];
+  const output = await runScript(COMPARE_SCRIPT, args, context);
+  // dpkg only warns of a version such as v1.2, and sorts it after all numbers.
+  const isInvalid = output.stderr.includes("bad syntax");
+  if (output.code !== 0 || isInvalid || !/^[<=>]+\s*$/.test(output.stdout)) {
+    throw programError(`${manager} cannot compare the versions ${installed} and ${wanted}`, output);
   }
-  const first = output.match(/[<>]/)?.[0];
+  const first = /[<>]/.exec(output.stdout)?.[0];
   return first === undefined ? 0 : first === "<" ? -1 : 1;
 }
 

@@ -128,82 +128,14 @@ Deno.test("users and groups: what id(1) shows", async () => {
   ]);
 });
 
-/**
- * Answers of systemd 252, as on Debian 12. The failed units are those of reports: one without a mark
- * (systemd/systemd issue 3335), and one with it (coreos/console-login-helper-messages pull request 83).
- */
-const SYSTEMCTL = `
-  unit=$(for last; do :; done; echo "$last")
-  case $1-$unit in
-  show-ssh) printf 'LoadState=loaded\nActiveState=active\n' ;;
-  show-postfix) printf 'LoadState=loaded\nActiveState=failed\n' ;;
-  show-*) printf 'LoadState=not-found\nActiveState=inactive\n' ;;
-  is-enabled-ssh) exit 0 ;;
-  list-units-*)
-    echo 'apache2.service loaded failed failed The Apache Webserver'
-    echo '● fail-test-unit.service loaded failed failed Failing unit'
-    ;;
-  *) exit 1 ;;
-  esac
-`;
-
-/** Answers of OpenRC 0.45. */
-const RC_STATUS = "echo db";
-const RC_SERVICE = `
-  case "$*" in
-  "web status" | "--exists web" | "--exists db") exit 0 ;;
-  "db status") exit 32 ;;
-  *) exit 1 ;;
-  esac
-`;
-
-/** An init script, of which the machine has a process if a file is there. */
-const INIT_SCRIPT = `
-  printf '#!/bin/sh\n%s\n' 'case $1 in status) [ -e /run/up ] || exit 3 ;; esac' >/etc/init.d/web
-  chmod 755 /etc/init.d/web
-  ln -s ../init.d/web /etc/rc3.d/S09web
-`;
-
 Deno.test({
-  name: "services of systemd and OpenRC, by their recorded answers, and of init scripts",
+  name: "a host without a service manager",
   ignore: !canMakeMachine(),
-  async fn() {
-    await assertOutcomes([
-      ["service", { name: "ssh", running: true, enabled: true }, "pass"],
-      ["service", { name: "postfix", enabled: false }, "pass"],
-      ["service", { name: "postfix" }, "service postfix: running is false (failed), expected true"],
-      ["service", { name: "postfix", failed: false }, /: failed is true, expected false$/],
-      ["service", { name: "ssh", failed: false }, "pass"],
-      ["service", { name: "nginx" }, "service nginx does not exist"],
-      ["failed_units", {}, "failed: apache2.service, fail-test-unit.service"],
-      ["failed_units", { except: "fail-test-unit" }, "failed: apache2.service"],
-      ["failed_units", { except: ["apache2.service", "fail-test-unit"] }, "pass"],
-    ], { programs: { systemctl: SYSTEMCTL }, prepare: "mkdir -p /run/systemd/system" });
-    const noSystemd = "rm -rf /run/systemd/system /run/openrc";
-    await assertOutcomes([
-      ["service", { name: "web", enabled: true }, "pass"],
-      ["service", { name: "web" }, "service web: running is false (stopped), expected true"],
-      ["service", { name: "nginx" }, "service nginx does not exist"],
-      ["failed_units", {}, /^HostError: init scripts do not record what has failed/],
-    ], { prepare: `${noSystemd}; ${INIT_SCRIPT}` });
-    await assertOutcomes([
-      ["service", { name: "web", running: true }, "pass"],
-    ], { prepare: `${noSystemd}; touch /run/up; ${INIT_SCRIPT}` });
-    await assertOutcomes([
-      ["service", { name: "web", running: true, enabled: true }, "pass"],
-      ["service", { name: "db" }, "service db: running is false (crashed), expected true"],
-      ["service", { name: "db", enabled: false }, "pass"],
-      ["service", { name: "nginx" }, "service nginx does not exist"],
-      ["failed_units", {}, "failed: db"],
-    ], {
-      programs: { "rc-service": RC_SERVICE, "rc-status": RC_STATUS },
-      prepare: `rm -rf /run/systemd/system; mkdir -p /run/openrc /etc/runlevels/default
-        touch /etc/runlevels/default/web`,
-    });
-    await assertOutcomes([
-      ["service", { name: "web" }, /this host has no service manager/],
-    ], { prepare: `${noSystemd}; rm -rf /etc/init.d` });
-  },
+  fn: () =>
+    assertOutcomes([
+      ["service", { name: "web", absent: true }, /this host has no service manager/],
+      ["failed_units", {}, /this host has no service manager/],
+    ], { prepare: "rm -rf /run/systemd/system /run/openrc /etc/init.d /usr/bin/systemctl" }),
 });
 
 Deno.test("ports on which this process listens, over IPv4, IPv6 and UDP", async () => {
@@ -260,46 +192,5 @@ Deno.test({
         "interface lo: up is false (switched off), expected true",
       ],
     ], { prepare: isolated });
-  },
-});
-
-Deno.test({
-  name: "a reboot is required by files of the distribution, needs-restarting, or a new kernel",
-  ignore: !canMakeMachine(),
-  async fn() {
-    const release = await sh("uname -r");
-    const flavour = release.replace(/^.*\d-/, "").replace(/^.*\./, "");
-    const noneYet = "rm -f /run/reboot-required* /run/reboot-needed /usr/bin/needs-restarting";
-    const boot = `${noneYet}; mount -t tmpfs boot /boot`;
-    const outcomes: readonly (readonly [string, string | RegExp])[] = [
-      [boot, "pass"],
-      [`${boot}; touch /run/reboot-required`, "a reboot is required"],
-      [
-        `${boot}; touch /run/reboot-required; printf 'libc6\ndbus\nlibc6\n' >/run/reboot-required.pkgs`,
-        "a reboot is required by dbus, libc6",
-      ],
-      [`${boot}; mkdir -p /lib/modules/${release}; touch /boot/vmlinuz-${release}`, "pass"],
-      [
-        `${boot}; touch /boot/vmlinuz-${release} /boot/vmlinuz-99.1-${flavour}`,
-        /^a reboot is required by kernel 99\.1-.* \(running: /,
-      ],
-      [
-        `${boot}; rm -rf /lib/modules/${release}; touch /boot/vmlinuz-lts`,
-        `a reboot is required by a kernel that replaced ${release}`,
-      ],
-    ];
-    for (const [prepare, expected] of outcomes) {
-      await assertOutcomes([["reboot_required", {}, expected]], { prepare });
-    }
-    for (
-      const [status, expected] of [[0, "pass"], [1, /by an update$/], [2, /^HostError/]] as const
-    ) {
-      const programs = { "needs-restarting": `exit ${status}` };
-      const prepare = "mount -t tmpfs boot /boot; rm -f /run/reboot-required*";
-      await assertOutcomes([["reboot_required", {}, expected]], { programs, prepare });
-    }
-    await assertOutcomes([
-      ["reboot_required", { required: true }, "no reboot is required"],
-    ], { prepare: boot });
   },
 });

@@ -10,11 +10,16 @@ import { failedUnits, SERVICE_NAME } from "../service_managers.ts";
 export const FAILED_UNITS: CheckType = defineCheckType({
   name: "failed_units",
   summary: "Passes if no unit of systemd has failed, as `systemctl --failed` lists them; with " +
-    "OpenRC, if no service has crashed.",
+    "OpenRC, if no service has crashed; it keeps no record of a failed start. The outcome is error if the manager " +
+    "is not running.",
   fields: {
     except: optional(listOf(SERVICE_NAME), "Units that may have failed: fwupd, logrotate.timer."),
   },
   needsProcesses: true,
+  comparedWith: {
+    tools: ["systemd 252", "OpenRC 0.45"],
+    notTried: ["OpenRC as the first process"],
+  },
   example: { except: "fwupd" },
   async probe({ except = [] }, context) {
     const allowed = except.flatMap((name) => [name, `${name}.service`]);

@@ -59,6 +59,7 @@ const BAD_VALUES: readonly BadValue[] = [
   ["group", "members", {}, NO_MATCHER],
   ["group", "absent", "no", "must be true or false, not a string"],
   ["package", "name", "", "must not be empty"],
+  ["package", "name", "php[8", 'is "php[8"; expected a set such as [0-9] after "["'],
   ["package", "version", 1.2, 'must be a text such as ">=1.2", not 1.2'],
   ["package", "version", ">=1 2", 'is ">=1 2"; expected a version such as "1.2-3" or ">=1.2,<2"'],
   ["package", "version", "$(id)", 'is "$(id)"; expected a version such as "1.2-3" or ">=1.2,<2"'],
@@ -198,6 +199,7 @@ Deno.test("kernel_param reads what sysctl shows", async () => {
   const host = new FakeHost();
   host.kernelTexts.set("/proc/sys/net/ipv4/tcp_rmem", "4096\t131072\t6291456\n")
     .set("/proc/sys/net/ipv4/conf/eth0.1/forwarding", "1\n")
+    .set("/proc/sys/kernel/ostype", "Linux\n")
     .set("/proc/sys/net/secret", new HostError("permission denied"));
   await assertOutcomes("kernel_param", {
     host,
@@ -225,6 +227,8 @@ Deno.test("mount finds what is visible at a path", async () => {
     `29 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw,errors=remount-ro
 30 29 0:5 / /a\\040b\\134c rw - proc proc rw
 31 29 8:17 / /data rw,relatime shared:2 master:1 - xfs /dev/sdb1 rw
+33 29 0:41 / /data/old rw - tmpfs old rw,context="a:c1,c2"
+34 29 0:42 / /new rw - tmpfs new rw,context="a:c1,c2"
 32 31 0:40 / /data ro,noexec shared:3 - nfs4 nas:/vol/data rw,vers=4.2
 `,
   );
@@ -244,6 +248,8 @@ Deno.test("mount finds what is visible at a path", async () => {
       [{ path: "/", usage: 75 }, "pass"],
       [{ path: "/", usage: { lt: 75 } }, "mount /: usage is 75, expected a number less than 75"],
       [{ path: "/a b\\\\c", filesystem: "proc" }, "pass"],
+      [{ path: "/data/old", absent: true }, "pass"],
+      [{ path: "/new", options: 'context="a:c1,c2"' }, "pass"],
       [{ path: "/dat" }, "mount /dat does not exist"],
       [{ path: "/dat", absent: true }, "pass"],
       [{ path: "/data", absent: true }, "mount /data exists"],
@@ -291,8 +297,9 @@ Deno.test("package asks the package manager which version is the newer one", asy
   const host = new FakeHost();
   const packages = "vim 9.0-1\nlinux 6.1-1\nlinux 6.12-1\n" +
     "apache 1:2.4.57+dfsg-2ubuntu1\nnext 3.0~rc2-1\nssh 1:9.2p1-2\n";
-  host.inspections.set("", `dpkg\n${packages}`).set("dpkg 9.0-1 9", ">").set("dpkg 9.0-1 10", "<")
-    .set("dpkg 6.1-1 6.5", "<").set("dpkg 6.12-1 6.5", ">");
+  host.inspections.set("", `dpkg\n${packages}`).set("dpkg 9.0-1 9-1", ">")
+    .set("dpkg 9.0-1 10-1", "<").set("dpkg 9.0-1 11-1", { code: 2, output: "" })
+    .set("dpkg 6.1-1 6.5-1", "<").set("dpkg 6.12-1 6.5-1", ">");
   const cases: Case[] = [
     [{ name: "vim" }, "pass"],
     [{ name: "vim", version: ">=9,<10" }, "pass"],
@@ -331,26 +338,37 @@ Deno.test("package asks the package manager which version is the newer one", asy
     [{ name: "vi" }, 'package "vi" does not exist'],
     [{ name: "vi", absent: true, version: ">1" }, "pass"],
     [{ name: "vim", absent: true }, 'package "vim" exists'],
-    [{ name: "vim", version: "11" }, "error: dpkg cannot compare the versions 9.0-1 and 11"],
+    [{ name: "vim", absent: true, version: ">=10" }, "pass"],
+    [{ name: "vim", absent: true, versions: "8.0-1" }, "pass"],
+    [{ name: "*i?u*", absent: true }, 'package "*i?u*" exists: linux 6.1-1, linux 6.12-1'],
+    [{ name: "v[!i]m" }, 'package "v[!i]m" does not exist'],
+    [
+      { name: "vim", version: "11" },
+      "error: dpkg cannot compare the versions 9.0-1 and 11: exit status 2",
+    ],
   ];
   await assertOutcomes("package", { host, cases });
   const none = "error: this host has no package manager; expected dpkg, rpm, apk or pacman";
-  host.inspections.set("", { code: 3, output: "" });
+  host.inspections.set("", "\n");
   await assertOutcomes("package", { host, cases: [[{ name: "vim" }, none]] });
   host.inspections.set("", "rpm\n");
-  const failed = "error: rpm cannot list the installed packages";
+  const failed = "error: the database of rpm has no packages";
   await assertOutcomes("package", { host, cases: [[{ name: "vim" }, failed]] });
 });
 
 Deno.test("service: running unless only enabled is asked for", async () => {
   const host = new FakeHost();
-  host.inspections.set("sshd", "active\nenabled\n").set("cups", "failed\nenabled\n")
-    .set("nfs", "inactive\n").set("ntp", "running\n/etc/runlevels/default/ntp\n")
-    .set("halt", "stopped\n/etc/rc0.d/S90halt\n/etc/rc.d/rc6.d/S90halt\n").set("none", {
-      code: 3,
-      output: "",
-    })
-    .set("odd", { code: 5, output: "" });
+  const answers = {
+    sshd: "ActiveState=active\nUnitFileState=enabled\n",
+    cups: "ActiveState=failed\nUnitFileState=enabled\n",
+    nfs: "ActiveState=inactive\nUnitFileState=disabled\n",
+    ntp: "OpenRC=0\nLink=/etc/runlevels/default/ntp\n",
+    halt: "Script=3\nLink=/etc/rc0.d/S90halt\nLink=/etc/rc.d/rc6.d/S90halt\n",
+    none: { code: 3, output: "" },
+  };
+  for (const [name, answer] of Object.entries(answers)) {
+    host.inspections.set(`${name} ${name}.service`, answer);
+  }
   await assertOutcomes("service", {
     host,
     cases: [
@@ -375,7 +393,7 @@ Deno.test("service: running unless only enabled is asked for", async () => {
       [{ name: "nfs", runlevels: "3" }, 'service nfs: runlevels is [], expected a list with "3"'],
       [{ name: "none", absent: true }, "pass"],
       [{ name: "sshd", absent: true }, "service sshd exists"],
-      [{ name: "odd" }, "error: the service manager does not say whether odd runs"],
+      [{ name: "odd" }, "error: the state of odd is not known: exit status 1"],
     ],
   });
 });

@@ -3,7 +3,7 @@
  * @module
  */
 import type { FieldValue, Outcome } from "../../batch/check.ts";
-import { UsageError } from "../../errors.ts";
+import { AddressError, UsageError } from "../../errors.ts";
 import {
   type CheckType,
   defineCheckType,
@@ -12,17 +12,18 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { BOOLEAN, type Kind, MATCHER, NAME } from "../kinds.ts";
+import { BOOLEAN, type Kind, MATCHER } from "../kinds.ts";
 import type { Matcher } from "../matcher.ts";
 import { compileMatcher } from "../matchers/registry.ts";
 import { judge } from "../observed.ts";
 import {
   compareVersions,
-  type InstalledPackages,
+  type InstalledPackage,
   installedPackages,
   semanticVersion,
   VERSION_PATTERN,
 } from "../package_managers.ts";
+import { hasWildcards, PACKAGE_NAME } from "../probes/package_names.ts";
 import { quote } from "../quote.ts";
 
 /** A comparison with a version. */
@@ -71,64 +72,93 @@ const VERSION: Kind<WantedVersion> = {
 export const PACKAGE: CheckType = defineCheckType({
   name: "package",
   summary: "Passes if the package is installed, and one of its installed versions is as given. " +
-    "The package manager of the node answers: dpkg, rpm, apk or pacman.",
+    "The package manager of the node answers: dpkg, rpm, apk or pacman. A package that dpkg has " +
+    "not finished installing or removing fails the check, also with `absent`.",
   fields: {
-    name: required(NAME, "Name of the package."),
+    name: required(
+      PACKAGE_NAME,
+      "Name of the package, not one that it provides. It may have an architecture (`libc6:i386`; " +
+        "with rpm also `glibc.i686`) and wildcards (`php8.*`). Each package that matches must " +
+        "have the version.",
+    ),
     version: optional(
       VERSION,
-      'A version, ">=1.2" or ">=1.2,<2", compared by the rules of the package manager; or a ' +
-        "matcher of its text. `semver-constraint` compares the upstream version: 2.4.57 of " +
-        "1:2.4.57+dfsg-2ubuntu1.",
+      'A version, ">=1.2" or ">=1.2,<2", compared by the rules of the package manager. The epoch ' +
+        "and the revision count only if they are given: 1:9.2-3 equals 9.2. Or a matcher of its " +
+        "text; `semver-constraint` compares the upstream version: 2.4.57 of 1:2.4.57+dfsg-2.",
     ),
     versions: optional(MATCHER, "All its installed versions, as a list."),
     absent: withDefault(BOOLEAN, {
-      summary: "If true, the check passes if the package is not installed.",
+      summary: "If true, the check passes if the package is not installed; with `version` or " +
+        "`versions`, if it is not installed in such a version.",
       default: false,
     }),
   },
   needsProcesses: true,
   addition: {
-    fieldsOf: (name) => ({ name }),
+    fieldsOf(name) {
+      if (!hasWildcards(name)) return { name };
+      throw new AddressError("a name with wildcards has no single version; name one package");
+    },
     observed: ["version"],
     missing: { absent: true },
   },
+  comparedWith: {
+    tools: ["dpkg-query 1.21", "rpm 4.18", "pacman 6.0"],
+    notTried: ["apk, other than by recorded answers", "rpm and pacman on their own distributions"],
+  },
   example: { name: "openssl", version: ">=3.0.11" },
-  async probe({ name, version, versions: all, absent }, context) {
-    const installed = await installedPackages(context);
-    const versions = installed.versionsOf(name);
-    const subject = `package ${quote(name)}`;
-    const attributes = [{ name: "versions", expected: all, read: () => versions }];
-    const outcome = await judge({ subject, exists: versions.length > 0, absent, attributes });
-    if (outcome.status !== "pass" || absent || version === undefined) return outcome;
-    return await judgeVersions({ subject, versions, wanted: version, installed }, context);
+  async probe({ name, version, versions, absent }, context) {
+    const { manager, packages } = await installedPackages(context);
+    const named = packages.filter((each) => name.matches(each, manager));
+    const wanted = await filtered(named, (each) => hasVersion(each, version, manager, context));
+    const subject = `package ${quote(name.text)}`;
+    const describe = (some: readonly InstalledPackage[]) => described(some, name.text);
+    const fail = (reason: string): Outcome => ({ status: "fail", reason: `${subject}${reason}` });
+
+    const unfinished = (absent ? wanted : named).find((each) => each.unfinished !== undefined);
+    if (unfinished !== undefined) {
+      return fail(`: ${describe([unfinished])} is ${unfinished.unfinished}; see dpkg --audit`);
+    }
+    const all = [...new Set(named.map((each) => each.version))];
+    if (absent) {
+      if (wanted.length === 0 || versions?.matches(all) === false) return { status: "pass" };
+      const isPlain = version === undefined && !hasWildcards(name.text);
+      return fail(isPlain ? " exists" : ` exists: ${describe(wanted)}`);
+    }
+    const attributes = [{ name: "versions", expected: versions, read: () => all }];
+    const outcome = await judge({ subject, exists: named.length > 0, attributes });
+    const passed = new Set(wanted.map((each) => each.name));
+    const wrong = named.filter((each) => !passed.has(each.name));
+    if (outcome.status !== "pass" || wrong.length === 0) return outcome;
+    return fail(`: version is ${describe(wrong)}, expected ${version?.expected}`);
   },
 });
 
-async function judgeVersions(
-  { subject, versions, wanted, installed }: {
-    readonly subject: string;
-    readonly versions: readonly string[];
-    readonly wanted: WantedVersion;
-    readonly installed: InstalledPackages;
-  },
+async function hasVersion(
+  { version: installed }: InstalledPackage,
+  version: WantedVersion | undefined,
+  manager: string,
   context: ProbeContext,
-): Promise<Outcome> {
-  const { manager } = installed;
-  const isAsWanted = async (version: string) => {
-    if ("matches" in wanted) return wanted.matches(version);
-    const { comparisons } = wanted;
-    const orders = await Promise.all(
-      comparisons.map(({ version: other }) =>
-        compareVersions({ manager, version, other }, context)
-      ),
-    );
-    return comparisons.every(({ holds }, index) => holds(orders[index]!));
-  };
-  const results = await Promise.all(versions.map(isAsWanted));
-  if (results.includes(true)) return { status: "pass" };
-  const found = versions.join(" and ");
-  return {
-    status: "fail",
-    reason: `${subject}: version is ${found}, expected ${wanted.expected}`,
-  };
+): Promise<boolean> {
+  if (version === undefined) return true;
+  if ("matches" in version) return version.matches(installed);
+  const results = await Promise.all(
+    version.comparisons.map(async ({ version: wanted, holds }) =>
+      holds(await compareVersions({ manager, installed, wanted }, context))
+    ),
+  );
+  return !results.includes(false);
+}
+
+async function filtered<T>(all: readonly T[], keep: (each: T) => Promise<boolean>): Promise<T[]> {
+  const results = await Promise.all(all.map(keep));
+  return all.filter((_, index) => results[index]);
+}
+
+/** The versions of packages for a message; with their names if the check has wildcards. */
+function described(packages: readonly InstalledPackage[], pattern: string): string {
+  const withNames = hasWildcards(pattern);
+  const texts = packages.map(({ name, version }) => withNames ? `${name} ${version}` : version);
+  return [...new Set(texts)].join(withNames ? ", " : " and ");
 }

@@ -2,52 +2,62 @@
  * Check type `reboot_required`: whether an update waits for a reboot of the machine.
  * @module
  */
-import { HostError } from "../../errors.ts";
-import { type CheckType, defineCheckType, withDefault } from "../check_type.ts";
+import { type CheckType, defineCheckType, type ProbeContext, withDefault } from "../check_type.ts";
 import { BOOLEAN } from "../kinds.ts";
+import { FIND_MANAGER } from "../package_managers.ts";
+import { pendingKernel } from "../probes/kernels.ts";
+import { linesOf, programError, runScript } from "../probes/programs.ts";
 
+/** Exit statuses of the script, beside 0 if no reboot is required. */
 const REQUIRED = 3;
+const ASK_KERNELS = 4;
 
 /**
- * Prints why a reboot is required. Debian and SUSE leave a file, `needs-restarting` is that of Red
- * Hat. Otherwise a kernel is installed that does not run, or the modules of the one that runs are
- * gone. A container has no kernel in /boot.
+ * Asks the distribution, and prints the updates that require a reboot. Debian and SUSE leave a file;
+ * NixOS links the booted and the current system. Red Hat's `needs-restarting` exits with 1 also if it
+ * crashes, and knows only the packages of rpm. A container does not boot the kernels that it has.
  */
 const SCRIPT = `
-  # That of 6.1.0-18-cloud-amd64 is cloud-amd64: several may be installed.
-  flavour() {
-    echo "$1" | sed 's/^.*[0-9]-//; s/^.*\\.//'
-  }
+  ${FIND_MANAGER}
   if [ -e /run/reboot-required ] || [ -e /run/reboot-needed ]; then
-    sort -u /run/reboot-required.pkgs 2>/dev/null
+    [ ! -e /run/reboot-required.pkgs ] || sort -u /run/reboot-required.pkgs
     exit ${REQUIRED}
   fi
-  if command -v needs-restarting >/dev/null; then
-    timeout 15 needs-restarting -r >/dev/null 2>&1
-    case $? in 0) exit 0 ;; 1) echo an update; exit ${REQUIRED} ;; *) exit 1 ;; esac
+  if [ -e /run/booted-system/kernel ]; then
+    for part in kernel initrd kernel-modules; do
+      booted=/run/booted-system/$part
+      [ ! -e $booted ] || [ $booted -ef /run/current-system/$part ] || { echo $part; exit ${REQUIRED}; }
+    done
+    exit 0
   fi
-  running=$(uname -r) newest=
-  for kernel in $(ls /boot | sed -n 's/^vmlinuz-\\([1-9]\\)/\\1/p' | sort -V); do
-    [ "$(flavour "$kernel")" != "$(flavour "$running")" ] || newest=$kernel
-  done
-  if [ -n "$newest" ] && [ "$newest" != "$running" ]; then
-    echo "kernel $newest (running: $running)"
-    exit ${REQUIRED}
+  manager=$(manager) ask=
+  if command -v needs-restarting >/dev/null; then ask=needs-restarting
+  elif [ "$manager" = rpm ] && command -v dnf >/dev/null; then ask='dnf -C needs-restarting'
   fi
-  for kernel in /boot/vmlinuz*; do
-    if [ -e "$kernel" ] && [ ! -d "/lib/modules/$running" ]; then
-      echo "a kernel that replaced $running"
+  if [ -n "$ask" ]; then
+    answer=$($ask -r 2>&1)
+    case $?:$answer in
+    0:*) [ "$manager" != rpm ] || exit 0 ;;
+    1:*'Reboot is required'* | 1:*'Reboot is suggested'*)
+      echo "$answer" | sed -n 's/^  \\* //p; s/^  \\([^ ]*\\) -> .*/\\1/p'
       exit ${REQUIRED}
-    fi
+      ;;
+    *'No such command'* | *'Unknown argument'*) ;;
+    *) echo "$answer" >&2; exit 1 ;;
+    esac
+  fi
+  for mark in systemd/container host/container-manager .containerenv; do
+    [ ! -e /run/$mark ] || exit 0
   done
-  exit 0
+  exit ${ASK_KERNELS}
 `;
 
 /** The definition of `reboot_required`. */
 export const REBOOT_REQUIRED: CheckType = defineCheckType({
   name: "reboot_required",
   summary: "Passes if no update waits for a reboot: neither a kernel nor, if the distribution " +
-    "says so, a library.",
+    "says so, a library. It asks /run/reboot-required, /run/reboot-needed and `needs-restarting`, " +
+    "and then compares the running kernel with those of the same flavour in /boot.",
   fields: {
     required: withDefault(BOOLEAN, {
       summary: "If true, the check passes if a reboot is required; for only_if.",
@@ -55,18 +65,24 @@ export const REBOOT_REQUIRED: CheckType = defineCheckType({
     }),
   },
   needsProcesses: true,
+  comparedWith: {
+    tools: ["needs-restarting of dnf 4.14 and of zypper 1.14", "needrestart 3.6"],
+    notTried: ["real reboots (the kernels are mock images)", "NixOS itself", "dnf 5"],
+  },
   example: {},
   async probe({ required }, context) {
-    const { code, output } = await context.host.inspect(SCRIPT, context);
-    if (code !== 0 && code !== REQUIRED) {
-      throw new HostError("needs-restarting does not say whether a reboot is required");
-    }
-    if (required === (code === REQUIRED)) return { status: "pass" };
-    if (required) return { status: "fail", reason: "no reboot is required" };
-    const causes = output.trim().replaceAll("\n", ", ");
-    return {
-      status: "fail",
-      reason: `a reboot is required${causes === "" ? "" : ` by ${causes}`}`,
-    };
+    const causes = await causesOfReboot(context);
+    if (required === (causes !== undefined)) return { status: "pass" };
+    if (causes === undefined) return { status: "fail", reason: "no reboot is required" };
+    return { status: "fail", reason: `a reboot is required${causes && ` by ${causes}`}` };
   },
 });
+
+/** What requires a reboot, as far as it is known; `undefined` if nothing does. */
+async function causesOfReboot(context: ProbeContext): Promise<string | undefined> {
+  const output = await runScript(SCRIPT, [], context);
+  if (output.code === 0) return undefined;
+  if (output.code === REQUIRED) return linesOf(output.stdout).join(", ");
+  if (output.code === ASK_KERNELS) return await pendingKernel(context);
+  throw programError("needs-restarting does not say whether a reboot is required", output);
+}

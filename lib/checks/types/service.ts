@@ -2,18 +2,19 @@
  * Check type `service`: a service of the machine.
  * @module
  */
+import { HostError } from "../../errors.ts";
 import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
 import { BOOLEAN, BOOLEAN_MATCHER, LIST_MATCHER } from "../kinds.ts";
 import { judge } from "../observed.ts";
-import { SERVICE_NAME, type ServiceStatus, serviceStatus } from "../service_managers.ts";
+import {
+  FAILED_STATES,
+  RUNNING_STATES,
+  SERVICE_NAME,
+  type ServiceStatus,
+  serviceStatus,
+} from "../service_managers.ts";
 
-const NO_SERVICE: ServiceStatus = {
-  isRunning: false,
-  hasFailed: false,
-  isEnabled: false,
-  runlevels: [],
-  state: "does not exist",
-};
+const NO_SERVICE: ServiceStatus = { state: "does not exist", isEnabled: false, runlevels: [] };
 const RUNNING = BOOLEAN_MATCHER.read(true);
 
 /** The definition of `service`. */
@@ -21,7 +22,9 @@ export const SERVICE: CheckType = defineCheckType({
   name: "service",
   summary:
     "Passes if the service is known to the service manager of the node (systemd, OpenRC or " +
-    "init scripts), and runs or is enabled as given.",
+    "init scripts), and runs or is enabled as given. If the manager is installed but not " +
+    "running, as while an image is built, `enabled` comes from its files and no service runs, " +
+    "unless its init script says so.",
   fields: {
     name: required(SERVICE_NAME, "Name of the service; with systemd, any unit: fstrim.timer."),
     running: optional(
@@ -35,7 +38,9 @@ export const SERVICE: CheckType = defineCheckType({
     ),
     enabled: optional(
       BOOLEAN_MATCHER,
-      "Whether it starts with the machine, as `systemctl is-enabled` says.",
+      "Whether it starts with the machine: `systemctl is-enabled` prints enabled for it, or for " +
+        "the unit of which it is an alias. A static, generated or indirect unit counts only if a " +
+        "target of the boot wants it directly; enabled-runtime does not count.",
     ),
     runlevels: optional(
       LIST_MATCHER,
@@ -56,6 +61,10 @@ export const SERVICE: CheckType = defineCheckType({
     observed: ["running", "enabled"],
     missing: { absent: true },
   },
+  comparedWith: {
+    tools: ["systemd 252 (booted, not booted, in a chroot)", "OpenRC 0.45", "Debian's `service`"],
+    notTried: ["OpenRC as the first process", "runit, s6 and Upstart, which are not supported"],
+  },
   example: { name: "nginx", running: true, enabled: true },
   async probe({ name, running, failed, enabled, runlevels, optional: mayLack, absent }, context) {
     const found = await serviceStatus(name, context);
@@ -69,13 +78,30 @@ export const SERVICE: CheckType = defineCheckType({
         {
           name: "running",
           expected: running ?? (isAlone ? RUNNING : undefined),
-          read: () => status.isRunning,
+          read: () => RUNNING_STATES.includes(known(status.state)),
           text: (isRunning) => `${isRunning} (${status.state})`,
         },
-        { name: "failed", expected: failed, read: () => status.hasFailed },
-        { name: "enabled", expected: enabled, read: () => status.isEnabled },
+        {
+          name: "failed",
+          expected: failed,
+          read: () => FAILED_STATES.includes(known(status.state)),
+        },
+        {
+          name: "enabled",
+          expected: enabled,
+          read: () => known(status.isEnabled),
+          text: (isEnabled) =>
+            /^(?:en|dis)abled$/.test(status.unitFileState ?? "enabled")
+              ? `${isEnabled}`
+              : `${isEnabled} (${status.unitFileState})`,
+        },
         { name: "runlevels", expected: runlevels, read: () => [...status.runlevels] },
       ],
     });
   },
 });
+
+function known<T>(value: T | HostError): T {
+  if (value instanceof HostError) throw value;
+  return value;
+}

@@ -1,0 +1,69 @@
+/**
+ * The ways to name packages: with an architecture, with wildcards, and as rpm does.
+ * @module
+ */
+import { UsageError } from "../../errors.ts";
+import { type Kind, NAME } from "../kinds.ts";
+import type { InstalledPackage } from "../package_managers.ts";
+import { quote } from "../quote.ts";
+
+/** A name of a check file, which may match several packages. */
+export interface PackageName {
+  readonly text: string;
+  /** Whether it names this package of this package manager. */
+  matches(installed: InstalledPackage, manager: string): boolean;
+}
+
+/** The name of a package: `openssl`, `libc6:i386`, `php8.*`; with rpm also `glibc.i686`. */
+export const PACKAGE_NAME: Kind<PackageName> = {
+  ...NAME,
+  read(value) {
+    const text = NAME.read(value);
+    const [name = "", ...rest] = text.split(":");
+    const isName = wildcardMatcher(name, text);
+    const isArchitecture = wildcardMatcher(rest.length === 0 ? "*" : rest.join(":"), text);
+    return {
+      text,
+      matches: (installed, manager) =>
+        (isName(installed.name) && isArchitecture(installed.architecture)) ||
+        (manager === "rpm" && isRpmLabel(text, installed)),
+    };
+  },
+};
+
+/** Whether a name has the wildcards of a shell. */
+export function hasWildcards(name: string): boolean {
+  return /[*?[]/.test(name);
+}
+
+/** Whether `rpm -q` finds a package by this text: `NAME[-[EPOCH:]VERSION[-RELEASE]][.ARCH]`. */
+function isRpmLabel(text: string, { name, version, architecture }: InstalledPackage): boolean {
+  if (!text.startsWith(name)) return false;
+  const versions = [version, version.replace(/^\d+:/, "")]
+    .flatMap((each) => [`-${each}`, `-${each.replace(/-[^-]*$/, "")}`]);
+  const rest = text.slice(name.length);
+  return ["", ...versions].some((each) => rest === each || rest === `${each}.${architecture}`);
+}
+
+/** Matches like fnmatch(3). It takes the first place for each piece between stars, so it never backtracks. */
+function wildcardMatcher(pattern: string, whole: string): (text: string) => boolean {
+  if (!hasWildcards(pattern)) return (text) => text === pattern;
+  const pieces = pattern.split("*").map((piece, index, { length }) => {
+    const source = piece.replaceAll(/\[([!^]?)([\w.+-]+)\]|[^\w-]/g, (token, not, set) => {
+      if (set !== undefined) return `[${not === "" ? "" : "^"}${set}]`;
+      // A bracket that starts no set is left open, so that the expression is invalid.
+      return token === "?" ? "." : token === "[" ? "(" : `\\${token}`;
+    });
+    try {
+      return new RegExp(`${index === 0 ? "^" : ""}${source}${index === length - 1 ? "$" : ""}`);
+    } catch {
+      throw new UsageError(`is ${quote(whole)}; expected a set such as [0-9] after "["`);
+    }
+  });
+  return (text) =>
+    pieces.every((piece) => {
+      const found = piece.exec(text);
+      if (found !== null) text = text.slice(found.index + found[0].length);
+      return found !== null;
+    });
+}
