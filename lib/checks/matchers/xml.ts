@@ -5,7 +5,7 @@ import { XPATH_MAX_MS } from "../../limits.ts";
 import { expressionOf } from "../../regular_expression.ts";
 import { parseXPath, type XPathFunction } from "../../std/xpath.ts";
 import { kindOf, type MatcherType, shown } from "../matcher.ts";
-import { parseXmlTree, type XmlNode } from "./xml_tree.ts";
+import { parseXmlTree, type XmlNode } from "../xml_tree.ts";
 
 /** The definition of `xml`. */
 export const XML: MatcherType = {

@@ -3,9 +3,9 @@
  * names match by their prefix, whatever namespace that stands for.
  * @module
  */
-import { HostError } from "../../errors.ts";
-import { XML_MAX_NODES } from "../../limits.ts";
-import { parseXml, type XmlDocument, type XmlElement, XmlError } from "../../std/xpath.ts";
+import { HostError } from "../errors.ts";
+import { XML_MAX_NODES } from "../limits.ts";
+import { parseXml, type XmlDocument, type XmlElement, XmlError } from "../std/xpath.ts";
 
 /** The values of `nodeType` in the DOM. */
 const ELEMENT = 1;
@@ -24,14 +24,21 @@ interface Tree {
 
 /** A node of a document. */
 export class XmlNode {
+  /** With its prefix; empty for a text. */
   readonly nodeName: string;
+  /** Without its prefix. */
   readonly localName: string;
+  /** The part of the name before a colon. */
   readonly prefix: string | null;
   /** The prefix again, since `xpath` compares namespaces. */
   readonly namespaceURI: string | null;
+  /** The text of an attribute, a text or a comment. */
   readonly nodeValue: string | null;
+  /** Of an attribute: its element. */
   readonly parentNode: XmlNode | null;
+  /** The root of the tree. */
   readonly ownerDocument: XmlNode;
+  /** Without the attributes. */
   readonly childNodes: XmlNode[] = [];
   readonly #attributes: XmlNode[] = [];
   readonly #type: number;
