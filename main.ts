@@ -4,11 +4,13 @@
  * stops; a second signal ends the program at once with status 130.
  * @module
  */
-import { type DaemonSettings, parseDaemonArguments } from "./lib/config/daemon_settings.ts";
+import { describeConfiguration, loadConfiguration } from "./lib/config/configuration.ts";
+import type { DaemonSettings } from "./lib/config/daemon_settings.ts";
 import { Daemon } from "./lib/daemon/daemon.ts";
 import { type DaemonRuntime, needsInterfaces, needsProcesses } from "./lib/daemon/settings.ts";
 import { readActionEnvironment, readVariables } from "./lib/deno/action_environment.ts";
 import { RotatingFile } from "./lib/deno/append_file.ts";
+import { CONFIG_MACHINE } from "./lib/deno/config_machine.ts";
 import { DenoDetachedActions } from "./lib/deno/detached.ts";
 import { raiseFileLimit } from "./lib/deno/file_limit.ts";
 import { keepReturningFreeMemory } from "./lib/deno/free_memory.ts";
@@ -190,8 +192,10 @@ async function main(args: readonly string[], output: LogOutput): Promise<void> {
   keepReturningFreeMemory();
   const enlargeReceiveBuffers = receiveBufferEnlarger();
   const waitCalls = openWaitCalls();
-  const settings = parseDaemonArguments(args);
-  if ("help" in settings) return printOut(settings.help);
+  const configuration = await loadConfiguration(args, CONFIG_MACHINE);
+  if ("help" in configuration) return printOut(configuration.help);
+  const { settings } = configuration;
+  if (settings.checkConfig) return printOut(describeConfiguration(configuration));
   const failing = { output, showStack: settings.logLevel === "debug" };
   failOnUncaught(failing);
   const log = logTo(output, settings);

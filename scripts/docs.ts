@@ -12,6 +12,7 @@ import { checkFileSchema } from "../lib/checks/schema.ts";
 import { CLIENT_FLAGS } from "../lib/cli/client_flags.ts";
 import { COMMANDS } from "../lib/cli/command_table.ts";
 import { DAEMON_SETTINGS } from "../lib/config/settings_table.ts";
+import { configSchema } from "../lib/config/schema.ts";
 import { commandTableMarkdown, flagListMarkdown } from "../lib/config/help.ts";
 import { fromFileUrl, join } from "@std/path";
 import {
@@ -127,16 +128,17 @@ export function readDocuments(): Map<string, string> {
   return new Map(pages.map((path) => [path, Deno.readTextFileSync(join(ROOT, path))]));
 }
 
-/** Where the JSON Schema of check files is, in the project. */
-export const SCHEMA_PATH = "docs/checks.schema.json";
-
-/** The text of that file. */
-export function schemaText(): string {
-  return JSON.stringify(checkFileSchema(), null, 2) + "\n";
+/** The texts of the JSON Schemas, by their paths in the project. */
+export function schemaTexts(): Map<string, string> {
+  const text = (schema: unknown) => JSON.stringify(schema, null, 2) + "\n";
+  return new Map([
+    ["docs/checks.schema.json", text(checkFileSchema())],
+    ["docs/config.schema.json", text(configSchema())],
+  ]);
 }
 
 if (import.meta.main) {
-  Deno.writeTextFileSync(join(ROOT, SCHEMA_PATH), schemaText());
+  for (const [path, text] of schemaTexts()) Deno.writeTextFileSync(join(ROOT, path), text);
   const documents = readDocuments();
   for (const [path, text] of withGeneratedParts(documents)) {
     if (text !== documents.get(path)) Deno.writeTextFileSync(join(ROOT, path), text);

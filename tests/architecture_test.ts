@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { dirname, fromFileUrl, globToRegExp, join, relative, resolve } from "@std/path";
 import { EXIT_STATUS } from "../lib/errors.ts";
-import { readDocuments, SCHEMA_PATH, schemaText, withGeneratedParts } from "../scripts/docs.ts";
+import { readDocuments, schemaTexts, withGeneratedParts } from "../scripts/docs.ts";
 import { additionRows, quoted, table } from "./support/architecture_tables.ts";
 
 const ROOT = fromFileUrl(new URL("..", import.meta.url));
@@ -209,7 +209,7 @@ Deno.test("a registry has one line for each file of its folder, and nothing else
 Deno.test("the generated parts of the documents are up to date (deno task docs)", () => {
   const documents = readDocuments();
   assertEquals(documents, withGeneratedParts(documents));
-  assertEquals(text(SCHEMA_PATH), schemaText());
+  for (const [path, schema] of schemaTexts()) assertEquals(text(path), schema);
 });
 
 Deno.test("the documents name every exit status", () => {

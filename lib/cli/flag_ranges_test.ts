@@ -2,7 +2,7 @@
 import { assertEquals, assertObjectMatch, assertThrows } from "@std/assert";
 import { UsageError } from "../errors.ts";
 import { parseClientArguments } from "./client_settings.ts";
-import { parseDaemonArguments } from "../config/daemon_settings.ts";
+import { parseDaemonArguments } from "../../tests/support/daemon_arguments.ts";
 
 /** A flag of the daemon, the setting, its lowest and highest value, and what is just outside. */
 const DAEMON: readonly (readonly [string, string, [string, number], [string, number], string[]])[] =

@@ -5,7 +5,7 @@ import { parseClientArguments } from "./client_settings.ts";
 import { COMMANDS } from "./command_table.ts";
 import type { CommandDefinition } from "../config/help.ts";
 import { DAEMON_SETTINGS } from "../config/settings_table.ts";
-import { parseDaemonArguments } from "../config/daemon_settings.ts";
+import { parseDaemonArguments } from "../../tests/support/daemon_arguments.ts";
 import { FILE, integerBetween, LABEL } from "../config/value_kinds.ts";
 import type { FlagTable } from "../config/flag_table.ts";
 import {

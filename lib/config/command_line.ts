@@ -10,6 +10,7 @@
  * @module
  */
 import { UsageError } from "../errors.ts";
+import { inFlag } from "../flag_errors.ts";
 import { nearWord } from "../near_word.ts";
 import {
   type FlagTable,
@@ -26,6 +27,8 @@ export interface CommandLine<T extends FlagTable> {
   readonly settings: SettingsOf<T>;
   /** The flags that were given. */
   readonly given: ReadonlySet<keyof T>;
+  /** What was typed for each of them. */
+  readonly texts: FlagTexts;
   /** The arguments that are not flags, in order. */
   readonly positional: readonly string[];
   /** Whether `--` ended the flags. */
@@ -64,13 +67,15 @@ export function parseFlags<T extends FlagTable>(
   options: CommandLineOptions = {},
 ): CommandLine<T> | TextRequest {
   const { texts, positional, hasTerminator } = splitArguments(args, flags, options);
-  const request = BUILT_IN.find((name) => texts.get(name)?.some((text) => isOn(name, text)));
+  const request = BUILT_IN.find((name) =>
+    texts.get(name)?.some((text) => inFlag(`-${name}`, () => isOn(text)))
+  );
   if (request !== undefined) {
     return { request: request === "version" ? "version" : "help", positional };
   }
   const given = Object.keys(flags).filter((name) => texts.has(name));
   const settings = resolveSettings(flags, texts);
-  return { settings, given: new Set(given), positional, hasTerminator };
+  return { settings, given: new Set(given), texts, positional, hasTerminator };
 }
 
 /** The first argument that is not a flag. Raises `UsageError` as `parseFlags` does. */

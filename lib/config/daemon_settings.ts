@@ -1,52 +1,58 @@
 /**
- * The command line of `gossipcheckd`: its settings, the rules between its flags, and its help.
+ * The settings of `gossipcheckd`, the rules between them, and its help.
  * @module
  */
 import { UsageError } from "../errors.ts";
 import { DAEMON_SETTINGS } from "./settings_table.ts";
-import { type CommandLine, parseFlags } from "./command_line.ts";
-import type { SettingsOf } from "./flag_table.ts";
+import { resolveSettings, type SettingsOf } from "./flag_table.ts";
+import { parseFlags } from "./command_line.ts";
 import { type HelpRequest, programHelp, versionText } from "./help.ts";
+import { fromFlags, type Given } from "./sources.ts";
 
 /** The settings of `gossipcheckd`: each field comes from an entry of `DAEMON_SETTINGS`. */
 export type DaemonSettings = SettingsOf<typeof DAEMON_SETTINGS>;
 
-/** Parses the command line of `gossipcheckd`. Raises `UsageError` that names the flag. */
-export function parseDaemonArguments(args: readonly string[]): DaemonSettings | HelpRequest {
-  const parsed = parseFlags(args, DAEMON_SETTINGS);
-  if (parsed.request !== undefined) {
-    return { help: parsed.request === "help" ? daemonHelp() : versionText("gossipcheckd") };
+/** Reads a command line. Raises `UsageError` that names the flag. */
+export function readDaemonFlags(args: readonly string[]): Given[] | HelpRequest {
+  const line = parseFlags(args, DAEMON_SETTINGS);
+  if (line.request !== undefined) {
+    return { help: line.request === "help" ? daemonHelp() : versionText("gossipcheckd") };
   }
-  const [stray] = parsed.positional;
+  const [stray] = line.positional;
   if (stray !== undefined) {
-    throw new UsageError(
-      `unexpected argument ${JSON.stringify(stray)}: gossipcheckd takes flags only`,
-    );
+    const shown = JSON.stringify(stray);
+    throw new UsageError(`unexpected argument ${shown}: gossipcheckd takes flags only`);
   }
-  checkCombinations(parsed);
-  return parsed.settings;
+  return fromFlags(line.texts);
 }
 
-/** Raises `UsageError` if two flags contradict each other. */
-function checkCombinations({ settings, given }: CommandLine<typeof DAEMON_SETTINGS>): void {
-  const noClients = settings.clientBind === undefined;
-  if (noClients && given.has("cli-bind")) throw contradiction("-no-cli", "-cli-bind");
-  if (noClients && given.has("token-file")) throw contradiction("-no-cli", "-token-file");
-  if (given.has("encrypt") && given.has("keyring-file")) {
-    throw contradiction("-encrypt", "-keyring-file");
+/** Parses the values that were given. Raises `UsageError` that names the source of a bad one. */
+export function resolveDaemonSettings(given: readonly Given[]): DaemonSettings {
+  const sources = new Map(given.map(({ name, source }) => [name, source]));
+  const sourceOf = (name: string) => sources.get(name) ?? `flag -${name}`;
+  const texts = new Map(given.map(({ name, texts }) => [name, texts]));
+  const settings = resolveSettings(DAEMON_SETTINGS, texts, sourceOf);
+  const exclude = (one: string, other: string) => {
+    if (!sources.has(one) || !sources.has(other)) return;
+    const both = `${sourceOf(one)} and ${sourceOf(other)}`.replace(
+      /^flag (\S+ and) flag/,
+      "flags $1",
+    );
+    throw new UsageError(`${both} contradict each other: give one of them`);
+  };
+  if (settings.clientBind === undefined) {
+    exclude("no-cli", "cli-bind");
+    exclude("no-cli", "token-file");
   }
-  if (settings.plaintext !== "refuse" && !given.has("encrypt") && !given.has("keyring-file")) {
+  exclude("encrypt", "keyring-file");
+  if (settings.noActions) exclude("no-actions", "allow-actions");
+  if (settings.plaintext !== "refuse" && !sources.has("encrypt") && !sources.has("keyring-file")) {
+    const remedy = "give -keyring-file as well";
     throw new UsageError(
-      `flag -plaintext: ${settings.plaintext} needs a cluster key: give -keyring-file as well`,
+      `${sourceOf("plaintext")}: ${settings.plaintext} needs a cluster key: ${remedy}`,
     );
   }
-  if (settings.noActions && given.has("allow-actions")) {
-    throw contradiction("-no-actions", "-allow-actions");
-  }
-}
-
-function contradiction(one: string, other: string): UsageError {
-  return new UsageError(`flags ${one} and ${other} contradict each other: give one of them`);
+  return settings;
 }
 
 /** The help of `gossipcheckd`, as `-help` prints it. */

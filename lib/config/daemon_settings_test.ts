@@ -1,7 +1,8 @@
 import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { UsageError } from "../errors.ts";
 import { DAEMON_SETTINGS } from "./settings_table.ts";
-import { type DaemonSettings, parseDaemonArguments } from "./daemon_settings.ts";
+import { parseDaemonArguments } from "../../tests/support/daemon_arguments.ts";
+import type { DaemonSettings } from "./daemon_settings.ts";
 
 const DAEMON_DEFAULTS: DaemonSettings = {
   bind: { hostname: "", port: 3505 },
@@ -21,6 +22,7 @@ const DAEMON_DEFAULTS: DaemonSettings = {
 /** Command lines that are accepted, and the settings that they change. */
 const ACCEPTED: readonly [string[], Partial<DaemonSettings>][] = [
   [[], {}],
+  [["-config", "none", "-check-config"], { config: "none", checkConfig: true }],
   [["-bind", "[::1]:2000"], { bind: { hostname: "::1", port: 2000 } }],
   [["-advertise", "node1:9"], { advertise: { hostname: "node1", port: 9 } }],
   [["-cli-bind", ":1"], { clientBind: { hostname: "", port: 1 } }],

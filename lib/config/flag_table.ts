@@ -21,7 +21,7 @@
  * @module
  */
 import { UsageError } from "../errors.ts";
-import { inFlag } from "../flag_errors.ts";
+import { withSource } from "../flag_errors.ts";
 
 /** A kind of value that a flag takes: how it is typed and how it is parsed. */
 export interface ValueKind<T> {
@@ -41,6 +41,13 @@ export interface ValueKind<T> {
   join?(values: readonly T[]): T;
   /** Whether errors must not repeat a value. */
   readonly isSecret?: true;
+  /** All values, if they are few. */
+  readonly choices?: readonly string[];
+  /**
+   * How a configuration file may write it. `path`: relative to the file. `map`: also as a map, for
+   * `key=value` entries. `json`: as any structure, which `parse` gets as JSON.
+   */
+  readonly inFile?: "path" | "map" | "json";
 }
 
 /** The properties that all entries of a flag table have. */
@@ -51,6 +58,8 @@ export interface FlagText {
   readonly meaning: string;
   /** What a higher and a lower value cost. */
   readonly tradeOff?: string;
+  /** Set if no configuration file may hold it. */
+  readonly only?: "flag" | "flag or variable";
 }
 
 /** A flag that takes a value. */
@@ -117,18 +126,24 @@ export type FlagTexts = ReadonlyMap<string, readonly string[]>;
 
 /**
  * Parses the texts that were given, and the defaults of the other flags. Raises `UsageError` that
- * names the flag: for a bad value, or for several values of a flag that takes no list.
+ * begins with the source of the value: for a bad value, or for several values of a flag that takes no list.
  */
-export function resolveSettings<T extends FlagTable>(flags: T, texts: FlagTexts): SettingsOf<T> {
+export function resolveSettings<T extends FlagTable>(
+  flags: T,
+  texts: FlagTexts,
+  sourceOf: (name: string) => string = (name) => `flag -${name}`,
+): SettingsOf<T> {
   const settings: Record<string, unknown> = {};
   for (const [name, flag] of Object.entries<Flag>(flags)) {
     const given = texts.get(name) ?? [];
     if (!("value" in flag)) {
       checkOnce(name, given);
-      if (isOn(name, given[0])) settings[flag.field] = flag.on;
+      if (withSource(sourceOf(name), () => isOn(given[0]))) settings[flag.field] = flag.on;
       else if ("off" in flag) settings[flag.field] = flag.off;
     } else if (given.length > 0 || "default" in flag) {
-      settings[flag.field] = valueOf(name, flag, given, settings as never);
+      if (flag.value.join === undefined) checkOnce(name, given, { quote: !flag.value.isSecret });
+      const parse = () => valueOf(flag, given, settings as never);
+      settings[flag.field] = withSource(sourceOf(name), parse);
     }
   }
   return settings as SettingsOf<T>;
@@ -136,18 +151,14 @@ export function resolveSettings<T extends FlagTable>(flags: T, texts: FlagTexts)
 
 /** The value of a flag that was given, or its default. */
 function valueOf(
-  name: string,
   flag: DefaultedFlag | OptionalFlag,
   given: readonly string[],
   earlier: never,
 ): unknown {
   const { value } = flag;
-  if (value.join === undefined) checkOnce(name, given, { quote: !value.isSecret });
   const texts = given.length === 0 && "default" in flag ? [flag.default] : given;
-  return inFlag(`-${name}`, () => {
-    const [first, ...more] = texts.map((text) => value.parse(text, earlier));
-    return more.length === 0 ? first : value.join?.([first, ...more]);
-  });
+  const [first, ...more] = texts.map((text) => value.parse(text, earlier));
+  return more.length === 0 ? first : value.join?.([first, ...more]);
 }
 
 /** Raises `UsageError` if a flag was given more than once; with `quote`, it lists the values. */
@@ -164,10 +175,8 @@ function checkOnce(
 }
 
 /** Whether a switch was given and is on, in the spellings of Go's `strconv.ParseBool`. */
-export function isOn(name: string, text: string | undefined): boolean {
+export function isOn(text: string | undefined): boolean {
   if (text === undefined || /^(0|f|F|false|FALSE|False)$/.test(text)) return false;
   if (/^(1|t|T|true|TRUE|True)$/.test(text)) return true;
-  return inFlag(`-${name}`, () => {
-    throw new UsageError(`bad value ${JSON.stringify(text)}: expected true or false`);
-  });
+  throw new UsageError(`bad value ${JSON.stringify(text)}: expected true or false`);
 }

@@ -1,6 +1,6 @@
 /**
  * The settings of `gossipcheckd`. To add one, add an entry: its type in `DaemonSettings`, its flag,
- * its help and its reference in docs/ come from the entry.
+ * its variable, its key in files, its help and its reference in docs/ come from the entry.
  * @module
  */
 import { formatDuration } from "../duration.ts";
@@ -32,10 +32,28 @@ import {
 } from "./value_kinds.ts";
 import type { FlagTable } from "./flag_table.ts";
 
+/** Where the configuration is, unless `-config` says otherwise. */
+export const DEFAULT_CONFIG_FOLDER = "/etc/gossipcheck";
+
 const LOG_LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 
 /** The settings of `gossipcheckd` by the name of their flag, in the order of help. */
 export const DAEMON_SETTINGS = {
+  config: {
+    field: "config",
+    value: FILE,
+    only: "flag or variable",
+    unset: `${DEFAULT_CONFIG_FOLDER}, if it exists`,
+    meaning: "Configuration file in YAML, TOML or JSON, whose keys are the names of these flags; " +
+      "or a folder, of which config.yaml and the files in config.d are read; or none. A flag wins " +
+      "over its variable, such as GOSSIPCHECK_LOG_LEVEL, and that over a file.",
+  },
+  "check-config": {
+    field: "checkConfig",
+    on: true,
+    only: "flag",
+    meaning: "Print each setting with its value and its source, without secrets, and exit.",
+  },
   bind: {
     field: "bind",
     value: LISTEN_ADDRESS,
@@ -146,6 +164,7 @@ export const DAEMON_SETTINGS = {
   },
   "state-moved": {
     field: "stateMoved",
+    only: "flag or variable",
     on: true,
     meaning: "Use the state in -state-dir although another machine wrote it, or although it is a " +
       "copy: for a disk that was moved to new hardware. Needed once. Give it only if the original is " +

@@ -70,6 +70,7 @@ export function oneOf<const T extends string>(
 ): ValueKind<T> {
   return {
     placeholder: options.placeholder,
+    choices: words,
     parse: (text) => {
       const found = words.find((word) => word === text);
       if (found !== undefined) return found;
@@ -163,6 +164,7 @@ export const VARIABLES: ValueKind<Readonly<Record<string, string>>> = {
 /** Tags of a node: `role=web,zone=b`. */
 export const TAGS: ValueKind<ReadonlyMap<string, string>> = {
   placeholder: "KEY=VALUE,…",
+  inFile: "map",
   parse: (text) => {
     const tags = listEntries(text).map((entry): Tag => {
       const at = entry.indexOf("=");
@@ -242,6 +244,7 @@ export function secretText(options: { readonly placeholder: string }): ValueKind
 /** The path of a file. */
 export const FILE: ValueKind<string> = {
   placeholder: "FILE",
+  inFile: "path",
   parse: (text) => {
     if (text === "-") throw new UsageError('bad path "-": expected a file');
     return parsePath(text, { expected: "a file" });
@@ -257,6 +260,7 @@ export const OUTPUT_FILE: ValueKind<string> = dashOrFile(["stdout", "fd/1"]);
 /** The path of a directory, or `none`. */
 export const DIRECTORY_OR_NONE: ValueKind<string> = {
   placeholder: "DIR",
+  inFile: "path",
   parse: (text) => parsePath(text, { expected: "a directory, or none" }),
 };
 

@@ -81,7 +81,8 @@ async function runPage(path: string, { steps, network, tools }: {
 /** The output of a command; of a daemon those lines of its log that the page shows, once they are there. */
 async function outputOf(step: DocumentCommand, hosts: DocumentHosts): Promise<readonly string[]> {
   const host = step.host ?? DEFAULT_HOST;
-  if (!step.command.startsWith("gossipcheckd")) return await hosts.run(step.command, { host });
+  const isDaemon = /^gossipcheckd(?!.*-check-config)/.test(step.command);
+  if (!isDaemon) return await hosts.run(step.command, { host });
   const { stderr } = await hosts.startDaemon(step.command, { host });
   const shown = step.output ?? [];
   const log = () => stderr.all.filter((line) => shown.some((one) => isOutput([line], [one])));

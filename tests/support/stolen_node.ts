@@ -6,7 +6,7 @@
 import type { NodeReference } from "../../lib/address.ts";
 import type { Batch } from "../../lib/batch/batch.ts";
 import type { BatchId } from "../../lib/batch/id.ts";
-import { parseDaemonArguments } from "../../lib/config/daemon_settings.ts";
+import { parseDaemonArguments } from "./daemon_arguments.ts";
 import { MemoryBatchStore } from "../../lib/journal/batch_store.ts";
 import { bindAll } from "../../lib/node/bind.ts";
 import { clusterEnvelope } from "../../lib/node/keyring_source.ts";

@@ -1,0 +1,100 @@
+/**
+ * Reads a configuration file in YAML, TOML or JSON: its keys are the names of flags.
+ * @module
+ */
+import { dirname, isAbsolute, join } from "@std/path";
+import { formatOfPath, formatOfText, parseSource } from "../checks/files/formats.ts";
+import { type SourceNode, SourceText, valueOf } from "../checks/files/source.ts";
+import { CheckFileError, UsageError } from "../errors.ts";
+import { nearWord } from "../near_word.ts";
+import { contentLines } from "../text_encoding.ts";
+import type { Flag, FlagTable } from "./flag_table.ts";
+import { type Given, takesList } from "./sources.ts";
+
+/** Editors find the JSON Schema by this key. */
+const SCHEMA_KEY = "$schema";
+
+/**
+ * Parses a file. A relative path in it starts at its folder. Rejects with `UsageError` that names
+ * the file and the line.
+ */
+export async function parseConfigFile(
+  path: string,
+  text: string,
+  table: FlagTable,
+): Promise<Given[]> {
+  if (contentLines(text).length === 0) return [];
+  const source = new SourceText(text);
+  const root = await parseDocument(path, source);
+  if (root.type === "null") return [];
+  const place = ({ offset }: SourceNode) => `${path}:${source.line(offset)}`;
+  if (root.type !== "object") {
+    throw new UsageError(`${place(root)}: expected settings by name, such as "peers: [web-1]"`);
+  }
+  const found = new Map<string, Given>();
+  for (const { children: [key, value] = [] } of root.children ?? []) {
+    const name = String(key?.value);
+    if (key === undefined || name === SCHEMA_KEY) continue;
+    const flag = Object.hasOwn(table, name) ? table[name] : undefined;
+    if (flag === undefined) throw new UsageError(`${place(key)}: ${unknownSetting(name, table)}`);
+    const at = `${place(key)}: ${name}`;
+    if (flag.only !== undefined) throw new UsageError(`${at}: give it as the flag -${name}`);
+    if (found.has(name)) throw new UsageError(`${at}: it is set twice; remove one`);
+    if (value === undefined || value.type === "null") continue;
+    const texts = textsOf(value, flag, at).map((text) => withFolder(text, flag, dirname(path)));
+    found.set(name, { name, texts: texts.length === 0 ? [""] : texts, source: at });
+  }
+  return [...found.values()];
+}
+
+async function parseDocument(path: string, source: SourceText): Promise<SourceNode> {
+  try {
+    return await parseSource(source, formatOfPath(path) ?? formatOfText(source.text));
+  } catch (cause) {
+    if (!(cause instanceof CheckFileError)) throw cause;
+    const { line, message } = cause.problems[0]!;
+    throw new UsageError(`${path}${line === undefined ? "" : `:${line}`}: ${message}`, { cause });
+  }
+}
+
+function unknownSetting(name: string, table: FlagTable): string {
+  const nearest = nearWord(name.toLowerCase().replaceAll("_", "-"), Object.keys(table));
+  const hint = nearest === undefined ? "gossipcheckd -help shows all" : `did you mean ${nearest}?`;
+  return `unknown setting ${JSON.stringify(name)}: ${hint}`;
+}
+
+/** A value as the texts of its flag: one for each item of a list, `key=value` for each of a map. */
+function textsOf(node: SourceNode, flag: Flag, at: string): string[] {
+  const kind = "value" in flag ? flag.value : undefined;
+  if (node.type !== "array" && node.type !== "object") return [scalarText(node, at)];
+  if (kind?.inFile === "json") return [JSON.stringify(valueOf(node))];
+  if (node.type === "object" ? kind?.inFile !== "map" : !takesList(flag)) {
+    const expected = takesList(flag) ? "a list" : "one value";
+    throw new UsageError(
+      `${at}: found a ${node.type === "array" ? "list" : "map"}; expected ${expected}`,
+    );
+  }
+  return (node.children ?? []).map((item) => {
+    const parts = item.type === "property" ? item.children ?? [] : [item];
+    const text = parts.map((part) => scalarText(part, at)).join("=");
+    if (!text.includes(",")) return text;
+    throw new UsageError(`${at}: ${JSON.stringify(text)} has a comma; expected one entry`);
+  });
+}
+
+/** A text, number or boolean as it was written. */
+function scalarText(node: SourceNode, at: string): string {
+  if (node.children !== undefined) {
+    throw new UsageError(`${at}: expected a text, not a list or map`);
+  }
+  if (node.lost?.startsWith("!")) {
+    throw new UsageError(`${at}: YAML drops the "!"; quote the value`);
+  }
+  return node.written ?? String(node.value ?? "");
+}
+
+function withFolder(text: string, flag: Flag, folder: string): string {
+  const isPath = "value" in flag && flag.value.inFile === "path" && !["", "none"].includes(text);
+  // The parser of the setting refuses what looks as if a shell should have expanded it.
+  return isPath && !isAbsolute(text) && !/^[~$]/.test(text) ? join(folder, text) : text;
+}

@@ -1,0 +1,96 @@
+/**
+ * The whole configuration of a daemon: its flags, its environment and its files.
+ * @module
+ */
+import { UsageError } from "../errors.ts";
+import { withSource } from "../flag_errors.ts";
+import { printable } from "../printable.ts";
+import { type DaemonSettings, readDaemonFlags, resolveDaemonSettings } from "./daemon_settings.ts";
+import type { Flag } from "./flag_table.ts";
+import type { HelpRequest } from "./help.ts";
+import { DAEMON_SETTINGS, DEFAULT_CONFIG_FOLDER } from "./settings_table.ts";
+import { effective, fromVariables, type Given, mergeFiles } from "./sources.ts";
+
+/** Where a configuration is read from. Each method raises `UsageError` that names the file. */
+export interface ConfigMachine {
+  /** A variable of the environment. */
+  variable(name: string): string | undefined;
+  /** Whether a path is a file or a folder; `undefined` if it does not exist. */
+  kindOf(path: string): "file" | "folder" | undefined;
+  /** The names in a folder. */
+  list(folder: string): readonly string[];
+  /** Reads a file that no other user can change. */
+  read(path: string): string;
+  /** Raises `UsageError` if other users can read a file. */
+  mustBeSecret(path: string): void;
+}
+
+/** The settings of a daemon, and where they come from. */
+export interface Configuration {
+  readonly settings: DaemonSettings;
+  /** The settings that do not have their defaults. */
+  readonly given: readonly Given[];
+}
+
+/** Reads the configuration. Rejects with `UsageError` that names the flag, the variable or the line. */
+export async function loadConfiguration(
+  args: readonly string[],
+  machine: ConfigMachine,
+): Promise<Configuration | HelpRequest> {
+  const flags = readDaemonFlags(args);
+  if ("help" in flags) return flags;
+  const direct = [flags, fromVariables(DAEMON_SETTINGS, machine.variable)];
+  const named = direct.flat().find(({ name }) => name === "config");
+  const files: Given[][] = [];
+  for (const path of configPaths(named, machine)) files.push(await readFile(path, machine));
+  const given = effective(DAEMON_SETTINGS, [...direct, mergeFiles(DAEMON_SETTINGS, files)]);
+  return { settings: resolveDaemonSettings(given), given };
+}
+
+/** The files to read, in order: of a folder, `config.yaml` and then those in `config.d` by name. */
+function configPaths(named: Given | undefined, machine: ConfigMachine): string[] {
+  const path = named?.texts[0] ?? DEFAULT_CONFIG_FOLDER;
+  if (path === "none") return [];
+  const kind = machine.kindOf(path);
+  if (kind === undefined && named !== undefined) {
+    throw new UsageError(`${named.source}: ${path} does not exist`);
+  }
+  if (kind !== "folder") return kind === undefined ? [] : [path];
+  const [main, parts] = [`${path}/config.yaml`, `${path}/config.d`];
+  const names = machine.kindOf(parts) === "folder" ? machine.list(parts) : [];
+  return [
+    ...(machine.kindOf(main) === undefined ? [] : [main]),
+    ...names.filter((name) => /^[^.].*\.(ya?ml|toml|jsonc?)$/.test(name)).sort()
+      .map((name) => `${parts}/${name}`),
+  ];
+}
+
+async function readFile(path: string, machine: ConfigMachine): Promise<Given[]> {
+  const { parseConfigFile } = await import("./config_file.ts");
+  const values = await parseConfigFile(path, machine.read(path), DAEMON_SETTINGS);
+  const secret = values.find(({ name }) => isSecret(name));
+  if (secret) withSource(`${secret.source} is a secret`, () => machine.mustBeSecret(path));
+  return values;
+}
+
+function isSecret(name: string): boolean {
+  const flag: Flag = DAEMON_SETTINGS[name as keyof typeof DAEMON_SETTINGS];
+  return "value" in flag && flag.value.isSecret === true;
+}
+
+/** What `-check-config` prints: a line for each setting with its value, unless secret, and its source. */
+export function describeConfiguration({ given }: Configuration): string {
+  const rows = Object.entries<Flag>(DAEMON_SETTINGS).filter(([, { only }]) => only !== "flag")
+    .map(([name, flag]) => {
+      const { texts, source } = given.find((one) => one.name === name) ?? {};
+      const fallback = "default" in flag ? flag.default : "value" in flag ? "" : "false";
+      const value = texts && isSecret(name) ? "(secret)" : texts?.join(",") ?? fallback;
+      const origin = source?.replaceAll(`: ${name}`, "") ?? "default";
+      return [name, printable(value || "-"), printable(origin)];
+    });
+  const all = [["SETTING", "VALUE", "SOURCE"], ...rows];
+  const width = (column: number) => Math.max(...all.map((row) => row[column]!.length)) + 2;
+  return all.map(([name, value, source]) =>
+    `${name!.padEnd(width(0))}${value!.padEnd(width(1))}${source}\n`
+  ).join("");
+}

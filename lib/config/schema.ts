@@ -1,0 +1,32 @@
+/**
+ * The JSON Schema of configuration files, for editors.
+ * @module
+ */
+import type { Flag } from "./flag_table.ts";
+import { DAEMON_SETTINGS } from "./settings_table.ts";
+import { takesList } from "./sources.ts";
+
+const SCALAR = { type: ["string", "number", "boolean", "null"] };
+
+/** The schema, in draft 7. */
+export function configSchema(): Record<string, unknown> {
+  const settings = Object.entries<Flag>(DAEMON_SETTINGS).filter(([, { only }]) => !only)
+    .map(([name, flag]) => [name, { description: flag.meaning, ...valuesOf(flag) }]);
+  return {
+    $schema: "http://json-schema.org/draft-07/schema#",
+    title: "Configuration of gossipcheckd",
+    type: ["object", "null"],
+    properties: { $schema: { type: "string" }, ...Object.fromEntries(settings) },
+    additionalProperties: false,
+  };
+}
+
+function valuesOf(flag: Flag): object {
+  if (!("value" in flag)) return { type: "boolean" };
+  const { choices, inFile } = flag.value;
+  if (choices !== undefined) return { enum: choices };
+  if (inFile === "json") return {};
+  if (!takesList(flag)) return SCALAR;
+  const map = inFile === "map" ? [{ type: "object", additionalProperties: SCALAR }] : [];
+  return { anyOf: [SCALAR, { type: "array", items: SCALAR }, ...map] };
+}

@@ -1,0 +1,72 @@
+/**
+ * Where the values of settings come from: flags win over variables, and those over files.
+ * @module
+ */
+import type { Flag, FlagTable, FlagTexts } from "./flag_table.ts";
+
+/** The value that one source gives a setting, as the texts of its flag. */
+export interface Given {
+  /** The name of the flag. */
+  readonly name: string;
+  /** One for each time that the flag would be given. */
+  readonly texts: readonly string[];
+  /** For messages: `flag -bind`, `variable GOSSIPCHECK_BIND`, `/etc/x.yaml:3: bind`. */
+  readonly source: string;
+}
+
+/** The environment variable of a setting: `GOSSIPCHECK_STATE_DIR` for `state-dir`. */
+export function variableOf(name: string): string {
+  return `GOSSIPCHECK_${name.toUpperCase().replaceAll("-", "_")}`;
+}
+
+/** The values of a command line. */
+export function fromFlags(texts: FlagTexts): Given[] {
+  return Array.from(texts, ([name, texts]) => ({ name, texts, source: `flag -${name}` }));
+}
+
+/** The values of an environment. An empty variable counts as unset. */
+export function fromVariables(
+  table: FlagTable,
+  variable: (name: string) => string | undefined,
+): Given[] {
+  return Object.entries(table).flatMap(([name, { only }]) => {
+    const text = only === "flag" ? undefined : variable(variableOf(name));
+    return text ? [{ name, texts: [text], source: `variable ${variableOf(name)}` }] : [];
+  });
+}
+
+/** The values of several files, in their order: lists add up, any other value replaces the earlier one. */
+export function mergeFiles(table: FlagTable, files: readonly (readonly Given[])[]): Given[] {
+  const joined = new Map<string, Given>();
+  const layers = files.map((file) =>
+    file.map((given) => {
+      const earlier = joined.get(given.name);
+      const sum = earlier === undefined || !takesList(table[given.name]) ? given : {
+        name: given.name,
+        texts: [...earlier.texts, ...given.texts],
+        source: `${earlier.source}, ${given.source}`,
+      };
+      joined.set(given.name, sum);
+      return sum;
+    })
+  );
+  return effective(table, layers.reverse());
+}
+
+/**
+ * The values that count, of sources in the order of their precedence. Settings that fill the same
+ * field override each other: `-cli-bind` wins over `no-cli: true` in a file.
+ */
+export function effective(table: FlagTable, layers: readonly (readonly Given[])[]): Given[] {
+  const taken = new Set<string | undefined>();
+  return layers.flatMap((layer) => {
+    const counted = layer.filter(({ name }) => !taken.has(table[name]?.field));
+    for (const { name } of layer) taken.add(table[name]?.field);
+    return counted;
+  });
+}
+
+/** Whether a flag may be given several times. */
+export function takesList(flag: Flag | undefined): boolean {
+  return flag !== undefined && "value" in flag && flag.value.join !== undefined;
+}
