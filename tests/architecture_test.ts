@@ -102,7 +102,7 @@ Deno.test("Deno's standard library is imported by @std names, other libraries by
   const named = Object.values(imports).map((path) => path.replace(/^\.\//, ""));
   const wrong = Object.keys(imports).filter((name) => !name.startsWith("@std/"));
   for (const path of LIBRARY_FILES) {
-    const isStd = /"npm:(deno-std|xpath)@/.test(text(path));
+    const isStd = text(path).includes('"npm:deno-std@');
     if (named.includes(path) === isStd) continue;
     wrong.push(`${path} ${isStd ? "needs a" : "must not have a"} name in deno.json`);
   }
@@ -118,7 +118,7 @@ Deno.test("Deno's standard library is imported by @std names, other libraries by
 Deno.test("only deno-std, which ships no types, and xpath, whose types need a DOM, have a .d.ts", () => {
   for (const path of LIBRARY_FILES) {
     const types = path.replace(/\.ts$/, ".d.ts");
-    assertEquals(FILES.includes(types), text(path).includes('"npm:deno-std@'), types);
+    assertEquals(FILES.includes(types), /"npm:(deno-std|xpath)@/.test(text(path)), types);
   }
 });
 
