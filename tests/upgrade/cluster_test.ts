@@ -6,6 +6,8 @@ import { CURRENT, type Programs, testLastRelease } from "./programs.ts";
 const OLD = ["old1", "old2", "old3"];
 const NEW = ["new1", "new2", "new3"];
 const ALL = [...NEW, ...OLD];
+/** The reasons for which a node drops a message of a later version. */
+const UNREADABLE = ["bad_version", "unknown_type", "malformed"];
 const ONCE = { fields: { recheck: "0" } };
 
 testLastRelease("nodes of %s and of this version are one cluster", async (release, test) => {
@@ -28,6 +30,11 @@ testLastRelease("nodes of %s and of this version are one cluster", async (releas
     await step(`a batch of ${origin} is cancelled by the other side`, () => cancel(fleet, origin));
     await step(`${origin} changes the key`, () => changeKey(fleet, origin));
   }
+  await test.step("no node was sent what it cannot read", () => {
+    const drops = ALL.flatMap((name) => fleet.node(name).events.all)
+      .filter(({ event }) => event === "input_dropped").map(({ fields }) => fields);
+    assertEquals(drops.filter(({ reason }) => UNREADABLE.includes(String(reason))), []);
+  });
   await step("the cluster is upgraded node by node", () => upgrade(fleet, release));
   for (const name of ["early", "small-old2", "small-new2", "stages-old2", "stages-new2"]) {
     assertEquals(fleet.runs(name), ALL, `starts of the action ${name}`);

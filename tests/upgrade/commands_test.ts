@@ -156,6 +156,10 @@ async function cancellation(fleet: Fleet, operator: Operator): Promise<void> {
   const held = fleet.repair("held", { held: true });
   const id = await operator.run("check -no-wait", ["check", ...fleet.signing, held, "-no-wait"]);
   await fleet.ran("held", ["a", "b"]);
+  // Until a node has said that it runs the batch, it counts as still to run it.
+  await eventually(async () => {
+    assertEquals((await fleet.json("a", ["results", id])).summary.owed ?? 0, 0);
+  });
   await operator.run("results of a running batch", ["results", id]);
   await operator.run("cancel", ["cancel", id]);
   await fleet.results("a", id, { a: "fail aborted", b: "fail aborted" });

@@ -1,4 +1,5 @@
 /** The state that daemons of each release left when they were killed opens whole in this version. */
+import { DatabaseSync } from "node:sqlite";
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { eventually } from "../support/process.ts";
 import { Fleet, onEach, outcomesOf, PATIENT } from "./fleet.ts";
@@ -22,6 +23,7 @@ testEachRelease("the state of %s opens whole", async (release, test) => {
   const files = (name: string) =>
     BOTH.map((node) => Deno.readTextFileSync(fleet.statePath(node, name)));
   await killWithUndeliveredReport(fleet, open.undelivered);
+  evict(fleet.statePath("b", "state.db"), ended[0]!);
   const [tokens, audits] = [files("token"), files("audit.log")];
 
   for (const name of ["b", "a"]) await fleet.restart(name, CURRENT);
@@ -63,6 +65,13 @@ testEachRelease("the state of %s opens whole", async (release, test) => {
     assertEquals([fleet.runs("finished"), fleet.runs("undelivered")], [[...BOTH, "c"], ["b"]]);
   });
 });
+
+/** Leaves only the id of a batch, as its eviction does: when a peer offers it, it must not run again. */
+function evict(path: string, id: string): void {
+  const database = new DatabaseSync(path);
+  database.prepare("DELETE FROM batch WHERE id = ?").run(id);
+  database.close();
+}
 
 /** Sends batches of each kind through `a` and waits for their end. Returns their ids. */
 async function endedBatches(fleet: Fleet): Promise<string[]> {
