@@ -20,8 +20,14 @@ export const CORRECTIONS: readonly Correction[] = [
   {
     version: "07511d8",
     subject: /^results ID, not at the origin$/,
-    statement: /\.exit(_status)? = /,
-    reason: "A node that is not the origin gave the verdict on its own part as that of the batch.",
+    statement: /\.summary\.\w+ = /,
+    reason: "A node that is not the origin counted its own part as the whole batch.",
+  },
+  {
+    version: "0.1.0",
+    subject: /^results ID, not at the origin$/,
+    statement: /\.(exit|exit_status|partial|summary\.\w+) = /,
+    reason: "The results were incomplete, although the origin was alive and had all of them.",
   },
   {
     version: "07511d8",
