@@ -80,12 +80,12 @@ function mustBeUsable({ serverName, trusted, client }: ServiceTls): void {
   if (isIP(serverName) === 0 && (serverName.length > 253 || !SERVER_NAME.test(serverName))) {
     throw new HostError(`the TLS library of this program refuses the name ${quote(serverName)}`);
   }
+  if (client === undefined) return;
   try {
     if (trusted !== undefined) Deno.createHttpClient({ caCerts: [trusted] }).close();
   } catch (cause) {
     throw new HostError("the TLS library of this program refuses a CA certificate", { cause });
   }
-  if (client === undefined) return;
   try {
     // A listener loads certificate and key in the same way, and throws.
     const { certificate: cert, key } = client;

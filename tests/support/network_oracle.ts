@@ -79,12 +79,19 @@ export function oracleTest(
   rows: readonly Row[],
 ): void {
   const needed = ["unshare", "ip", "ss", ...programs];
-  const canRun = Deno.uid() === 0 && hasPrograms(...needed);
+  const canRun = Deno.uid() === 0 && hasPrograms(...needed) && hasLibraries();
   Deno.test({
-    name: canRun ? name : `${name} (needs root and ${needed.join(", ")})`,
+    name: canRun
+      ? name
+      : `${name} (needs root and ${needed.join(", ")}, python3-aiosmtpd, libfaketime)`,
     ignore: !canRun,
     fn: () => inTemporaryFolder((folder) => compare(folder, scene, rows)),
   });
+}
+
+function hasLibraries(): boolean {
+  const script = "ls /usr/lib/*/faketime/libfaketime.so.1 /usr/lib/python3/*/aiosmtpd";
+  return new Deno.Command("/bin/sh", { args: ["-c", script] }).outputSync().success;
 }
 
 async function compare(folder: string, scene: Scene, rows: readonly Row[]): Promise<void> {

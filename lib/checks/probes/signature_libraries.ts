@@ -4,6 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { createHash, createPublicKey, verify } from "node:crypto";
+import { setImmediate } from "node:timers/promises";
 import { ed25519, ed448, p521 } from "../../std/curves.ts";
 import {
   mgf1,
@@ -17,13 +18,15 @@ import {
 } from "../../std/rsa.ts";
 import type { PublicKey, SignatureAlgorithm } from "./signatures.ts";
 
-/** Whether a signature is valid. Throws the error of the library if it or the key is malformed. */
-export function verifySignature(
+/** Whether a signature is valid. Rejects with the error of the library if it or the key is malformed. */
+export async function verifySignature(
   key: PublicKey,
   algorithm: SignatureAlgorithm,
   signature: Uint8Array,
   signed: Uint8Array,
-): boolean {
+): Promise<boolean> {
+  // One verification takes up to tens of milliseconds, and a chain needs several: others run between.
+  await setImmediate();
   if (key.type === "rsa" && algorithm.type === "pkcs1") {
     const schemes = { sha256: PKCS1_SHA256, sha384: PKCS1_SHA384, sha512: PKCS1_SHA512 };
     return schemes[algorithm.hash].verify(key, signed, signature);

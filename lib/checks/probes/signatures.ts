@@ -107,7 +107,7 @@ export async function isSignedBy(key: PublicKey, message: Signed): Promise<boole
   }
   const { verifySignature } = await import("./signature_libraries.ts");
   try {
-    return verifySignature(key, algorithm, signature, signed);
+    return await verifySignature(key, algorithm, signature, signed);
   } catch {
     // The key or the signature is malformed.
     return false;

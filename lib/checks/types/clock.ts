@@ -14,6 +14,7 @@ import { judge, measured } from "../observed.ts";
 import type { Quantity } from "../quantity.ts";
 import { HOST, PORT_NUMBER, serviceCall, WITHIN } from "../service.ts";
 
+const NTP_PORT = 123;
 const MESSAGE_BYTES = 48;
 /** Version 4, mode 3: a client. */
 const REQUEST = 0x23;
@@ -50,7 +51,7 @@ export const CLOCK: CheckType = defineCheckType({
       HOST,
       "Name or IP address of the time server. Default: the origin of the batch.",
     ),
-    port: withDefault(PORT_NUMBER, { default: 123, summary: "UDP port of the time server." }),
+    port: withDefault(PORT_NUMBER, { default: NTP_PORT, summary: "UDP port of the time server." }),
     offset: withDefault(quantity("ms"), {
       default: "<1s",
       summary: "The difference, whichever clock is ahead.",
@@ -61,6 +62,9 @@ export const CLOCK: CheckType = defineCheckType({
   example: { server: "pool.ntp.org", offset: "<500ms" },
   async probe({ server, port, offset, within }, context) {
     const { origin, host: { services } } = context;
+    if (server === undefined && port !== NTP_PORT) {
+      throw new HostError(`port ${port} needs server, the time server to ask there`);
+    }
     const other = server ?? origin?.name;
     if (other === undefined) {
       throw new HostError("no other node has sent this check; name a time server to compare with");

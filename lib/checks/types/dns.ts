@@ -32,6 +32,7 @@ import {
 
 /** Labels of at most 63 characters (RFC 1035, section 2.3.4); some begin with an underscore. */
 const NAME_PATTERN = /^([a-z0-9_*-]{1,63}(\.|$))+$/i;
+const DNS_PORT = 53;
 const NAME_MAX_LENGTH = 254;
 /** How long one name server of the node has: the next one may answer. */
 const SERVER_TIMEOUT_MS = 3_000;
@@ -71,7 +72,7 @@ export const DNS: CheckType = defineCheckType({
     record: withDefault(choice(...RECORDS, "address"), {
       default: "A",
       summary: "Type of the record; PTR with an IP address as name looks for its name. `address` " +
-        "means A and AAAA, and without `server` what programs of the node find, also in /etc/hosts.",
+        "means A and AAAA, and without `server` and `port` what programs of the node find, also in /etc/hosts.",
     }),
     answers: optional(
       ANSWERS,
@@ -84,7 +85,7 @@ export const DNS: CheckType = defineCheckType({
         "outcome is error if it does not answer or reports an error.",
     }),
     server: optional(HOST, "Name server to ask."),
-    port: withDefault(PORT_NUMBER, { default: 53, summary: "Its port." }),
+    port: withDefault(PORT_NUMBER, { default: DNS_PORT, summary: "Its port." }),
     latency: optional(LATENCY, "How long the answer takes."),
     within: WITHIN,
   },
@@ -134,12 +135,12 @@ async function recordsOf(
   { name, type }: { readonly name: string; readonly type: DnsQuestion["type"] | "address" },
   asking: Asking,
 ): Promise<readonly string[]> {
-  const { server, within, context } = asking;
+  const { server, port, within, context } = asking;
   if (type !== "address") {
     const asked = type === "PTR" && isIp(name) ? reverseName(name) : name;
     return await answersTo({ name: asked, type }, asking);
   }
-  if (server === undefined) {
+  if (server === undefined && port === DNS_PORT) {
     return await context.host.services.addresses(name, serviceCall(context, within));
   }
   const types = ["A", "AAAA"] as const;

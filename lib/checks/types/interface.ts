@@ -17,8 +17,9 @@ import { judge } from "../observed.ts";
 import { quote } from "../quote.ts";
 
 const MISSING = 3;
-/** Prints flags in hexadecimal digits, state and MTU. */
+/** Prints flags in hexadecimal digits, state and MTU. Without sysfs no interface is known. */
 const STATUS_SCRIPT = `
+  [ -d /sys/class/net/lo ] || exit 1
   cd "/sys/class/net/$1" 2>/dev/null || exit ${MISSING}
   cat flags operstate mtu
 `;
@@ -61,6 +62,7 @@ export const INTERFACE: CheckType = defineCheckType({
     observed: ["up", "mtu", "addresses"],
     missing: { absent: true },
   },
+  comparedWith: { tools: ["ip of iproute2 6.1"], notTried: ["ip of BusyBox"] },
   example: { name: "eth0", up: true, addresses: { "contain-element": { "have-prefix": "10." } } },
   async probe({ name, up, mtu, addresses, absent }, context) {
     const args = [name];

@@ -80,6 +80,7 @@ export const LISTENING: CheckType = defineCheckType({
     observed: ["address"],
     missing: { absent: true },
   },
+  comparedWith: { tools: ["ss of iproute2 6.1"] },
   example: { port: 5432, address: { "consist-of": ["127.0.0.1"] }, process: "postgres" },
   async probe({ port, protocol, address, process, absent }, context) {
     const sockets = await socketsOn({ port, protocol }, context);

@@ -51,6 +51,7 @@ export const PORT: CheckType = defineCheckType({
     observed: [],
     missing: { open: false },
   },
+  comparedWith: { tools: ["the connections of bash 5.2"] },
   example: { host: "db-1.example.com", port: 22, banner: { "have-prefix": "SSH-2.0-" } },
   async probe({ host, port, open, banner, within, ...expected }, context) {
     const { services } = context.host;
