@@ -3,7 +3,7 @@
  * for the batch (lazy push: Leitão, Pereira and Rodrigues, "Epidemic broadcast trees", 2007). Nobody
  * acknowledges them, and they take no packet of their own unless there is a sign of a miss:
  *
- * - For ten seconds an id is in a notice, which fills the pings and acks of SWIM. Each node pings a
+ * - For ten seconds an id is in a notice, which fills the acks and the gossip of SWIM. Each node pings a
  *   member in every probe interval, so it learns of a batch within that time.
  * - If reports stop coming, the origin announces the batch to members that have not answered.
  * - A node that the push has missed announces the batch to random members: a whole part of the tree,

@@ -34,7 +34,7 @@ export interface MembershipOptions {
   readonly clock: Clock;
   readonly random: Random;
   /**
-   * The payload of a user message that fills the rest of a packet to a member, after all broadcasts
+   * The payload of a user message that fills the rest of an ack or a gossip packet, after all broadcasts
    * (the delegate's `GetBroadcasts` in memberlist, but for one member). Default: there is none.
    */
   readonly notice?: (to: string, maxBytes: number) => Uint8Array | undefined;
@@ -46,7 +46,7 @@ export interface Outgoing {
   readonly messages: readonly PacketMessage[];
   /** The receiver's record, if known: decides on CRC and compression. */
   readonly peer?: MemberRecord | undefined;
-  /** Whether broadcasts and, unless it has a user message, the application's notice fill the rest. */
+  /** Whether broadcasts and, in an ack, the application's notice fill the rest. */
   readonly piggyback: boolean;
 }
 
@@ -173,8 +173,8 @@ export class LocalNode {
         const bytes = this.#roomFor(to, parts);
         if (bytes > 0) parts.push(...this.takeBroadcasts(bytes, COMPOUND_MAX_PARTS - parts.length));
       }
-      // The application's own packets come in a burst and would all say the same.
-      if (messages[0]?.type !== "user") this.addNotice(to, { parts, peer });
+      // Each node gets an ack in every probe interval; a notice in the ping too would double the cost.
+      if (messages[0]?.type === "ack") this.addNotice(to, { parts, peer });
     }
     this.sendParts(to, { parts, peer });
   }

@@ -20,20 +20,23 @@ function withNotices() {
 
 const isNotice = (message: PacketMessage) => message.type === "user" && message.payload[0] === 7;
 
-Deno.test("pings, acks and gossip to a member have its notice, which fills the packet", () => {
+Deno.test("acks and gossip to a member have its notice, which fills the packet; pings have none", () => {
   const { me, asked } = withNotices();
   const source = { name: "peer-1", address: aliveOf(1).address };
-  me.hear(1, { type: "ping", sequence: 5, targetName: "me", source });
   me.passAnswered(10_000);
   me.clear();
+  me.hear(1, { type: "ping", sequence: 5, targetName: "me", source });
+  me.hear(2, aliveOf(4));
   me.pass(3_000);
   const kinds = new Set<string>();
   for (const { to, messages, bytes } of me.packets) {
+    const { type } = messages[0]!;
+    const expected = to.host === source.address.host && !/ping/i.test(type);
     assert(bytes.length <= PACKET_MAX_BYTES);
-    assertEquals(messages.filter(isNotice).length, to.host === source.address.host ? 1 : 0);
-    kinds.add(messages[0]!.type);
+    assertEquals(messages.filter(isNotice).length, expected ? 1 : 0, type);
+    if (to.host === source.address.host) kinds.add(type);
   }
-  assert(kinds.has("ping"), [...kinds].join());
+  assert(["ping", "ack", "alive"].every((type) => kinds.has(type)), [...kinds].join());
   assert(asked.some(([to]) => to === "peer-2"));
 });
 
