@@ -4,10 +4,6 @@
  * date.
  * @module
  */
-import type { CheckType, FieldDefinition } from "../lib/checks/check_type.ts";
-import { COMMON_FIELDS } from "../lib/checks/fields.ts";
-import { MATCHERS } from "../lib/checks/matchers/registry.ts";
-import { CHECK_TYPES } from "../lib/checks/registry.ts";
 import { checkFileSchema } from "../lib/checks/schema.ts";
 import { CLIENT_FLAGS } from "../lib/cli/client_flags.ts";
 import { COMMANDS } from "../lib/cli/command_table.ts";
@@ -15,6 +11,7 @@ import { DAEMON_SETTINGS } from "../lib/config/settings_table.ts";
 import { configSchema } from "../lib/config/schema.ts";
 import { commandTableMarkdown, flagListMarkdown } from "../lib/config/help.ts";
 import { fromFileUrl, join } from "@std/path";
+import { checkIndex, checkReference, commonFields, matcherReference } from "./check_reference.ts";
 import {
   boundsReference,
   clientReference,
@@ -23,68 +20,18 @@ import {
   structuresReference,
   swimReference,
 } from "./protocol_reference.ts";
-import { outputReference, table } from "./references.ts";
+import { outputReference } from "./references.ts";
 
 const ROOT = fromFileUrl(new URL("..", import.meta.url));
-
-function fieldCells([name, field]: readonly [string, FieldDefinition]): string[] {
-  const needed = field.required ? "yes" : String(field.default ?? "no");
-  return [`\`${name}\``, field.kind.name, needed, field.summary];
-}
-
-function fieldTable(fields: CheckType["fields"]): string {
-  const head = ["field", "type", "required, or default", "meaning"];
-  return table(head, Object.entries(fields).map(fieldCells));
-}
-
-function checkSection(type: CheckType): string {
-  const parts = [`## ${type.name}`, type.summary, fieldTable(type.fields)];
-  if (type.atLeastOneOf !== undefined) {
-    parts.push(
-      `At least one of ${type.atLeastOneOf.map((name) => `\`${name}\``).join(", ")} is required.`,
-    );
-  }
-  if (type.needsProcesses) parts.push("The node needs `/bin/sh` and the permission to run it.");
-  if (type.addition !== undefined) {
-    parts.push(`\`gcheck add ${type.addition.word ?? type.name} …\` writes one.`);
-  }
-  if (type.comparedWith !== undefined) {
-    const { tools, notTried } = type.comparedWith;
-    const rest = notTried === undefined ? "" : ` Not tried: ${notTried.join("; ")}.`;
-    parts.push(`Compared with ${tools.join(", ")}.${rest}`);
-  }
-  const example = { [`my_${type.name}`]: { type: type.name, ...type.example } };
-  parts.push("```json\n" + JSON.stringify(example, null, 2) + "\n```");
-  return parts.join("\n\n");
-}
-
-function matcherTable(): string {
-  return table(
-    ["matcher", "matches", "example"],
-    MATCHERS.map(({ name, summary, example }) => [
-      ...[`\`${name}\``, summary, `\`${JSON.stringify({ [name]: example })}\``],
-    ]),
-  );
-}
-
-function checkReference(): string {
-  return [
-    ...CHECK_TYPES.map(checkSection),
-    "## Fields of every check",
-    fieldTable(COMMON_FIELDS),
-    "## Matchers",
-    "A field of the kind `matcher` is compared with what the machine shows. A text, a number, true " +
-    "or false matches an equal value; a list matches a list with an element for each of its own. " +
-    "An object with one of these names matches",
-    matcherTable(),
-  ].join("\n\n");
-}
 
 /** Generators of the parts, by the name in the first mark. */
 const GENERATED: Readonly<Record<string, () => string>> = {
   "flags of gossipcheckd": () => flagListMarkdown(DAEMON_SETTINGS),
   "commands of gcheck": () => commandTableMarkdown(COMMANDS),
   "flags of gcheck": () => flagListMarkdown(CLIENT_FLAGS),
+  "index of check types": checkIndex,
+  "fields of every check": commonFields,
+  "matchers": matcherReference,
   "check reference": checkReference,
   "fields of the output": outputReference,
   "messages of memberlist": swimReference,
