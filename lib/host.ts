@@ -125,7 +125,7 @@ export interface ShellResult {
   readonly droppedBytes: number;
 }
 
-/** How a check follows its calls of the host. */
+/** How a check controls its calls of the host. */
 export interface HostCall {
   /** If it aborts, the call rejects with `HostError`, and what it started is ended. */
   readonly signal?: AbortSignal;
@@ -134,6 +134,8 @@ export interface HostCall {
    * an answer that it shares with other checks: they may run meanwhile.
    */
   stalled?(): void;
+  /** The timeout of the check: no computation continues for longer. */
+  readonly timeoutMs?: number;
 }
 
 /** How a check looks at a file. */
@@ -154,6 +156,17 @@ export interface Inspection {
   readonly code: number;
   /** Its stdout; invalid UTF-8 is replaced by U+FFFD. */
   readonly output: string;
+}
+
+/** A computation without side effects, whose input and output can be copied to another thread. */
+export interface Computation<Input, Output> {
+  /** Its name in `lib/checks/computations.ts`, by which a worker thread finds it. */
+  readonly name: string;
+  /**
+   * Returns the function that computes the output. Only that function can be interrupted. Both may
+   * raise `HostError`.
+   */
+  prepare(input: Input): (() => Output) | Promise<() => Output>;
 }
 
 /** Files, processes, the shell and the network of one host, for checks and actions. */
@@ -198,6 +211,22 @@ export interface Host {
    * background continues. Rejects with `HostError` if it cannot be started.
    */
   runShell(command: string, options: ShellOptions): Promise<ShellResult>;
+  /**
+   * Runs a computation without holding up the event loop: a costly one runs in a worker thread.
+   * `steps` estimates its worst case; a step is one state of a regular expression for one character,
+   * about 50 ns. Rejects with `HostError`.
+   */
+  compute<I, O>(
+    computation: Computation<I, O>,
+    input: I,
+    steps: number,
+    call?: HostCall,
+  ): Promise<O>;
+  /**
+   * Runs a piece of work of a few milliseconds: at once, or after a turn of the event loop if such
+   * pieces have used up their time slice.
+   */
+  pace<T>(work: () => T | Promise<T>): Promise<T>;
 }
 
 /** A detached action to start. */

@@ -1,6 +1,6 @@
-import { assertEquals, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
 import { UsageError } from "./errors.ts";
-import { expressionOf } from "./regular_expression.ts";
+import { expressionOf, prefilterOf, validityOf } from "./regular_expression.ts";
 
 Deno.test("an expression that would take long to compile is refused before, by an estimate", () => {
   const cases = {
@@ -16,4 +16,27 @@ Deno.test("an expression that would take long to compile is refused before, by a
 Deno.test("an expression finds what it matches anywhere in a text", () => {
   const search = expressionOf("b(c|d)+$");
   assertEquals(["abcd", "abce"].map(search), [true, false]);
+});
+
+Deno.test("a prefilter finds every text that its expression matches", () => {
+  const parts = String
+    .raw`a b ab k S - , } ] . | | ( ( ) ) (?: (?i) (?i: (?-i) (?P<n> * + ? {0,2} {2} {01} {
+    ^ $ \b \. \x61 \141 \pL \p{^Greek} \d \Qa|\E [ab] [^a] []a] [[:alpha:]] [(] \( \| é`.split(
+    /\s+/,
+  );
+  const letters = [..."aaabbABkKsS\u212a\u017f-,{}].(|1é"];
+  let state = 1;
+  const next = (below: number) => (state = state * 48_271 % 0x7fff_ffff) % below;
+  const draw = (from: string[], most: number) =>
+    Array.from({ length: 1 + next(most) }, () => from[next(from.length)]).join("");
+  let matched = 0;
+  for (let round = 0; round < 3_000; round++) {
+    const pattern = draw(parts, 6);
+    const prefilter = "steps" in validityOf(pattern) ? prefilterOf(pattern) : undefined;
+    if (prefilter === undefined) continue;
+    const texts = Array.from({ length: 60 }, () => draw(letters, 6)).filter(expressionOf(pattern));
+    for (const text of texts) assert(text.search(prefilter) !== -1, `${pattern} matches ${text}`);
+    matched += texts.length;
+  }
+  assert(matched > 1_000, `only ${matched} texts matched`);
 });

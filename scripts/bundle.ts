@@ -23,6 +23,7 @@ const BUNDLES = [
   ["--format=cjs", ...WITHOUT_LAZY, "cli.ts"],
   ["--format=cjs", ...LAZY_LIBRARIES.map((name) => `lib/std/${name}.ts`)],
   ["lib/deno/bundled_script.ts"],
+  ["worker.ts"],
   ["--external=./main.ts", "--external=./cli.ts", "gossipcheck.ts"],
 ];
 
@@ -31,13 +32,14 @@ const SCRIPTS = NAMES.map((name) => `${name}.js`);
 const CACHES = NAMES.map((name) => `${name}.cache`);
 
 /** The files of a bundle that the executable needs beside its modules. */
-export const EXECUTABLE_FILES = [...SCRIPTS, ...CACHES];
+export const EXECUTABLE_FILES = [...SCRIPTS, ...CACHES, "worker.js"];
 
 /** Modules that run a script and export its program, and modules that run a program. */
 function modulesOf(commit: string | undefined): Record<string, string> {
   const moduleOf = (script: string, program: string) =>
     `import { runBundledScript } from "./bundled_script.js";
 globalThis.gossipcheckCommit = ${JSON.stringify(commit)};
+globalThis.gossipcheckWorker = import.meta.resolve("./worker.js");
 export const { ${program} } = runBundledScript(new URL("${script}", import.meta.url)).exports;
 `;
   return {

@@ -3,6 +3,7 @@
  * the JSON Schema are derived, and their probe.
  * @module
  */
+import { AsyncLocalStorage } from "node:async_hooks";
 import type { CheckResult, FieldValue, Outcome } from "../batch/check.ts";
 import type { ClockOffset } from "../clock_offset.ts";
 import type { Host } from "../host.ts";
@@ -37,6 +38,8 @@ export interface ProbeContext {
   readonly signal: AbortSignal;
   /** As in `HostCall`: others may run meanwhile. */
   stalled?(): void;
+  /** The timeout of the check. */
+  readonly timeoutMs?: number;
   /** What the commands of the check have in their environment beside what actions have. */
   readonly environment?: Readonly<Record<string, string>>;
   /** Absent without a daemon. */
@@ -133,6 +136,13 @@ export interface TypeDefinition<F> extends Omit<CheckType, "fields" | "probe"> {
   probe(fields: ReadFields<F>, context: ProbeContext): Promise<ProbeOutcome>;
 }
 
+const RUNNING = new AsyncLocalStorage<ProbeContext>();
+
+/** The context of the probe that the caller is a part of; `undefined` outside a probe. */
+export function currentProbe(): ProbeContext | undefined {
+  return RUNNING.getStore();
+}
+
 /** Defines a check type. */
 export function defineCheckType<F extends Readonly<Record<string, FieldDefinition>>>(
   definition: TypeDefinition<F>,
@@ -140,7 +150,9 @@ export function defineCheckType<F extends Readonly<Record<string, FieldDefinitio
   return {
     ...definition,
     probe: async (fields, context) =>
-      await definition.probe(
+      await RUNNING.run(
+        context,
+        definition.probe,
         { ...readFields(definition.fields, fields), ...context.observers },
         context,
       ),

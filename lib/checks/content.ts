@@ -7,13 +7,12 @@ import type { FieldValue } from "../batch/check.ts";
 import { HostError } from "../errors.ts";
 import { FILE_TEXT_MAX_BYTES } from "../limits.ts";
 import type { ProbeContext } from "./check_type.ts";
-import { contentOf } from "./file_content.ts";
 import { type Kind, MATCHER } from "./kinds.ts";
 import { shown } from "./matcher.ts";
 import { type LinePattern, linePatterns } from "./line_patterns.ts";
 import type { Attribute } from "./observed.ts";
 import { readText } from "./read_text.ts";
-import { lineSearch } from "./text_search.ts";
+import { searchFile, type Sought } from "./text_search.ts";
 
 /** Makes the attribute `content` of the file at a path. */
 export type WantedContent = (path: string, context: ProbeContext) => Attribute;
@@ -35,7 +34,7 @@ export const CONTENT: Kind<WantedContent> = {
   },
 };
 
-/** What was read are the patterns that are not as wanted. */
+/** The value of the attribute is the list of the patterns that do not hold. */
 function withPatterns(patterns: readonly LinePattern[]): WantedContent {
   const expected = {
     expected: `lines with ${patterns.map(({ text }) => shown(text)).join(", ")}`,
@@ -44,33 +43,22 @@ function withPatterns(patterns: readonly LinePattern[]): WantedContent {
   return (path, context) => ({
     name: "content",
     expected,
-    read: () => wrongPatterns(path, { patterns, context }),
+    read: () => wrongPatterns(path, patterns, context),
     text: (wrong) => `not as in ${Array.isArray(wrong) ? wrong.map(shown).join(", ") : ""}`,
   });
 }
 
 async function wrongPatterns(
   path: string,
-  { patterns, context }: {
-    readonly patterns: readonly LinePattern[];
-    readonly context: ProbeContext;
-  },
+  patterns: readonly LinePattern[],
+  context: ProbeContext,
 ): Promise<string[]> {
-  const file = await context.host.openFile(path, context) ?? gone(path);
-  const searches = patterns.map((pattern) => ({
-    pattern,
-    search: lineSearch({ expected: "a text", matches: (line) => pattern.finds(String(line)) }),
-    isFound: false,
-  }));
-  for await (const piece of contentOf(file, context)) {
-    for (const each of searches) each.isFound ||= each.search.push(piece);
-    if (searches.every(({ isFound }) => isFound)) break;
-  }
-  return searches
-    .filter(({ pattern, search, isFound }) =>
-      !pattern.isEmpty && (isFound || search.end()) === pattern.inverse
-    )
-    .map(({ pattern }) => pattern.text);
+  const asked = patterns.filter(({ isEmpty }) => !isEmpty);
+  const isDecided = (found: ReadonlySet<Sought>) => found.size === asked.length;
+  const sought = asked.map((pattern) => pattern.sought);
+  const found = await searchFile(path, sought, isDecided, context) ?? gone(path);
+  return asked.filter(({ sought, inverse }) => found.has(sought) === inverse)
+    .map(({ text }) => text);
 }
 
 function gone(path: string): never {

@@ -14,10 +14,14 @@ const FLAGS = /^(?!.*(.).*\1)[ims]+$/;
 /** Paths such as `/usr/bin/ms` and `/opt/ms`: on a line, only the flag `i` changes what a word finds. */
 const PATH = /^!?(?:(?:\/[\w.-]+){3,}|\/[\w-]+\/[^i]+)$/;
 
+/** A line that matches a regular expression, or one that contains a text. */
+export type SoughtLine = { readonly expression: string } | { readonly part: string };
+
 /** One pattern: which line it finds, and whether a line must or must not be found. */
 export interface LinePattern {
   /** As in the check file. */
   readonly text: string;
+  readonly sought: SoughtLine;
   /** Whether it finds a line, which has no line end. Raises `HostError` if that cannot be decided. */
   readonly finds: (line: string) => boolean;
   readonly inverse: boolean;
@@ -46,15 +50,26 @@ export function patternWarning(text: string): string | undefined {
     `expression with a flag, or "${not}\\/…" for a text`;
 }
 
+/** The regular expression of a pattern; `undefined` if the pattern is a text. */
+export function expressionIn(written: string): string | undefined {
+  return /^!?\/(.*)\/$/s.exec(withInlineFlags(written))?.[1];
+}
+
 function patternOf(written: string): LinePattern {
   const text = withInlineFlags(written);
   const inverse = text.startsWith("!");
-  const isExpression = /^!?\/.*\/$/s.test(text) && text.length > (inverse ? 2 : 1);
-  if (isExpression) {
-    const finds = expressionOf(text.slice(inverse ? 2 : 1, -1));
-    return { text, finds, inverse, isEmpty: false };
+  const expression = expressionIn(text);
+  if (expression !== undefined) {
+    return {
+      text,
+      sought: { expression },
+      finds: expressionOf(expression),
+      inverse,
+      isEmpty: false,
+    };
   }
   // A backslash in front of "!" or "/" makes it an ordinary character.
   const part = text.replace(/^[\\/!]+/, "");
-  return { text, finds: (line) => line.includes(part), inverse, isEmpty: text === "" };
+  const finds = (line: string) => line.includes(part);
+  return { text, sought: { part }, finds, inverse, isEmpty: text === "" };
 }

@@ -17,6 +17,9 @@ export interface Matcher {
   matches(actual: FieldValue): boolean;
 }
 
+/** The notations of matchers that were compiled, from which another thread can compile them again. */
+export const NOTATIONS: WeakMap<Matcher, FieldValue> = new WeakMap();
+
 /** Makes a matcher from its notation in a check file. Raises `UsageError` if it is malformed. */
 export type CompileMatcher = (notation: FieldValue) => Matcher;
 

@@ -6,6 +6,7 @@ import type { CheckResult, FieldValue, Outcome } from "../batch/check.ts";
 import { formatPerformance, type PerformanceValue } from "../batch/performance.ts";
 import { bytesText } from "../byte_size.ts";
 import { HostError } from "../errors.ts";
+import { compare } from "./comparison.ts";
 import { type Matcher, shown } from "./matcher.ts";
 import type { Measured, Quantity } from "./quantity.ts";
 
@@ -107,30 +108,25 @@ export async function judge(
   const { subject, exists, absent = false, attributes = [] } = observation;
   if (absent) return exists ? { status: "fail", reason: `${subject} exists` } : { status: "pass" };
   if (!exists) return { status: "fail", reason: `${subject} does not exist` };
-  const wrong: string[] = [];
-  const undecided: HostError[] = [];
+  const differences: Difference[] = [];
   const values: PerformanceValue[] = [];
   for (const { name, expected, read, text = shown, secret = false, reported } of attributes) {
     if (expected === undefined && reported !== "always") continue;
     try {
       const actual = await read();
       if (reported !== undefined) values.push(...performanceOf(name, actual as Measured));
-      if (expected === undefined || expected.matches(actual)) continue;
+      if (expected === undefined || await compare(expected, actual)) continue;
       const difference = secret
         ? "not as expected"
         : `${text(actual)}, expected ${expected.expected}`;
-      wrong.push(`${name} is ${difference}`);
+      differences.push(`${name} is ${difference}`);
     } catch (error) {
       if (!(error instanceof HostError)) throw error;
-      undecided.push(secret ? new HostError(`${subject}: ${name} cannot be compared`) : error);
+      differences.push(secret ? new HostError(`${subject}: ${name} cannot be compared`) : error);
     }
   }
   const data = values.length === 0 ? {} : { performance: formatPerformance(values) };
-  if (wrong.length > 0) {
-    return { status: "fail", reason: `${subject}: ${wrong.join("; ")}`, ...data };
-  }
-  if (undecided[0] !== undefined) throw undecided[0];
-  return { status: "pass", ...data };
+  return { ...outcomeOf(subject, differences), ...data };
 }
 
 /** A value for each unit: `free=1024B free_percent=12.5%`. Times are in seconds. */
@@ -148,4 +144,16 @@ function performanceOf(name: string, { number, bytes, ms, percent }: Measured): 
     },
   ];
   return values.filter(({ value }) => Number.isFinite(value));
+}
+
+/** How an attribute differs from what is expected, or why that is unknown; `undefined` if it does not. */
+export type Difference = string | HostError | undefined;
+
+/** `fail` if an attribute differs, else `pass`. Raises the first `HostError` if none differs. */
+export function outcomeOf(subject: string, differences: readonly Difference[]): Outcome {
+  const wrong = differences.filter((each) => typeof each === "string");
+  if (wrong.length > 0) return { status: "fail", reason: `${subject}: ${wrong.join("; ")}` };
+  const undecided = differences.find((each) => each instanceof HostError);
+  if (undecided !== undefined) throw undecided;
+  return { status: "pass" };
 }

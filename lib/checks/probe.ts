@@ -99,15 +99,20 @@ export class Prober {
       answer.resolve({ status: "error", reason });
     });
     const context = {
-      ...{ host, signal: ended.signal, stalled: () => slot.release() },
-      ...{ environment: environmentOf({ check, options }), origin: options.origin },
+      host,
+      signal: ended.signal,
+      stalled: () => slot.release(),
+      timeoutMs,
+      environment: environmentOf({ check, options }),
+      origin: options.origin,
     };
     const look = async () => {
+      ended.signal.throwIfAborted();
       const command = type.commandOf?.(check.fields);
       if (command !== undefined) options.beforeCommand?.(command);
       return await type.probe(check.fields, context);
     };
-    look().then(answer.resolve, (error) => answer.resolve(errorOutcome(error)));
+    host.pace(look).then(answer.resolve, (error) => answer.resolve(errorOutcome(error)));
     try {
       const { performance, output, ...outcome } = await answer.promise;
       const weighed = check.severity === "warning" && outcome.status === "fail"

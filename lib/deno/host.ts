@@ -9,6 +9,7 @@ import { type FileHandle, open } from "node:fs/promises";
 import { resolve } from "@std/path";
 import { HostError } from "../errors.ts";
 import type {
+  Computation,
   FileStatus,
   FileStatusCall,
   FileSystem,
@@ -35,6 +36,7 @@ import {
   isNoText,
   realPathThroughHelper,
 } from "./helper_files.ts";
+import { Computer } from "./host/computer.ts";
 import { Gathered } from "./gathered.ts";
 import { mayStart, SHELL } from "./helper.ts";
 import { Inspections } from "./inspections.ts";
@@ -64,6 +66,7 @@ export class DenoHost implements Host {
   readonly #inspections = new Inspections();
   readonly #kernelTexts = new KernelTexts(this.#inspections);
   readonly #smallFiles = new SmallFiles();
+  readonly #computer = new Computer();
   readonly #shells: ActionShells;
 
   /** Starts no process yet. */
@@ -143,6 +146,21 @@ export class DenoHost implements Host {
   /** Runs a command with `/bin/sh` in its own session; see `runAction`. */
   runShell(command: string, options: ShellOptions): Promise<ShellResult> {
     return runAction(command, { ...options, shells: this.#shells });
+  }
+
+  /** Runs a computation, in a worker thread if it is costly. Rejects with `HostError`. */
+  compute<I, O>(
+    computation: Computation<I, O>,
+    input: I,
+    steps: number,
+    call: HostCall = {},
+  ): Promise<O> {
+    return this.#computer.compute(computation, input, steps, call);
+  }
+
+  /** Runs a small piece of work when the event loop has time for it. */
+  pace<T>(work: () => T | Promise<T>): Promise<T> {
+    return this.#computer.pace(work);
   }
 
   /** A file whose length is 0 may be one that a file system makes while it is read. */

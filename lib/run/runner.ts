@@ -25,6 +25,7 @@ import {
 } from "../batch/check.ts";
 import { dependencyOrder } from "../batch/dependencies.ts";
 import type { TargetedMember } from "../batch/target.ts";
+import { validateExpressions } from "../checks/comparison.ts";
 import { environmentOf } from "../checks/environment.ts";
 import { messageOf, plannedAction, refusedAction, withShortReason } from "../checks/outcomes.ts";
 import { type Probe, Prober } from "../checks/probe.ts";
@@ -157,7 +158,9 @@ export class Runner {
   ): Promise<CheckResult | undefined> {
     const { check, stopping } = task;
     const notRun = (outcome: Outcome) => resultOf(check, { outcome, durationMs: 0 });
-    const problem = checkProblem(check, this.#options.policy);
+    const { host, policy } = this.#options;
+    await validateExpressions(check, host, stopping);
+    const problem = await host.pace(() => checkProblem(check, policy));
     if (problem !== undefined) return notRun({ status: "error", reason: problem });
     const unmet = await dependencies.unmet(check);
     if (unmet !== undefined) return notRun(unmet);

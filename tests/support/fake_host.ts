@@ -6,6 +6,7 @@ import { type Accounts, parseGroups, parseUsers } from "../../lib/accounts.ts";
 import { HostError } from "../../lib/errors.ts";
 import type { Services, ServiceStream } from "../../lib/services.ts";
 import type {
+  Computation,
   FileStatus,
   FileStatusCall,
   FileSystem,
@@ -183,6 +184,16 @@ export class FakeHost implements Host {
   /** Returns what is in `fileSystems`. */
   fileSystem(path: string): Promise<FileSystem | undefined> {
     return Promise.resolve(this.fileSystems.get(path));
+  }
+
+  /** Computes in this thread. */
+  async compute<I, O>(computation: Computation<I, O>, input: I): Promise<O> {
+    return (await computation.prepare(structuredClone(input)))();
+  }
+
+  /** Runs the work at once. */
+  async pace<T>(work: () => T | Promise<T>): Promise<T> {
+    return await work();
   }
 
   /** Starts a command that runs until the test ends it. */

@@ -4,7 +4,15 @@
  */
 import type { FieldValue } from "../../batch/check.ts";
 import { UsageError } from "../../errors.ts";
-import { kindOf, type Matcher, type MatcherType, shown, toNumber, toText } from "../matcher.ts";
+import {
+  kindOf,
+  type Matcher,
+  type MatcherType,
+  NOTATIONS,
+  shown,
+  toNumber,
+  toText,
+} from "../matcher.ts";
 import { isLongInteger } from "../numbers.ts";
 import { AND } from "./and.ts";
 import { COMPARISONS } from "./comparisons.ts";
@@ -55,8 +63,14 @@ export type Conversions = Readonly<Record<string, (actual: FieldValue) => FieldV
  * and false themselves, a list a list with an element for each of its own; an object with one key is
  * the matcher of that name, which gets each value as `conversions` give it. Raises `UsageError`.
  */
-export function compileMatcher(notation: FieldValue, conversions: Conversions = {}): Matcher {
-  const compile = (inner: FieldValue) => compileMatcher(inner, conversions);
+export function compileMatcher(notation: FieldValue, conversions?: Conversions): Matcher {
+  const matcher = matcherOf(notation, conversions ?? {});
+  if (conversions === undefined && typeof notation === "object") NOTATIONS.set(matcher, notation);
+  return matcher;
+}
+
+function matcherOf(notation: FieldValue, conversions: Conversions): Matcher {
+  const compile = (inner: FieldValue) => matcherOf(inner, conversions);
   if (typeof notation === "string") return equalText(notation);
   if (typeof notation === "number") return equalNumber(notation);
   if (typeof notation === "boolean") {

@@ -24,7 +24,8 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
       "A shell command, or a list: a program and its arguments, in which nothing is expanded.",
     ),
     plugin: withDefault(BOOLEAN, {
-      ...{ default: false, summary: "Whether it is a plugin of Nagios, Icinga or Sensu." },
+      default: false,
+      summary: "Whether it is a plugin of Nagios, Icinga or Sensu.",
     }),
     status: optional(MATCHER, "Exit status. Default: 0, without `plugin`."),
     stdout: optional(LINES_MATCHER, "What it writes to stdout, at most 1 MiB."),
@@ -38,7 +39,8 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
       "Variables of its environment, beside those that actions have: GOSSIPCHECK_NODE and others.",
     ),
     output: withDefault(BOOLEAN, {
-      ...{ default: false, summary: "Whether the results show what it writes, also if it passes." },
+      default: false,
+      summary: "Whether the results show what it writes, also if it passes.",
     }),
     directory: optional(PATH, "Its working directory."),
     user: optional(NAME, "Name of the user that it runs as; the daemon must run as root."),

@@ -2,9 +2,10 @@
  * Check types `json`, `yaml` and `toml`: values in a file, found by their paths.
  * @module
  */
-import type { FieldValue } from "../../batch/check.ts";
+import type { FieldValue, Outcome } from "../../batch/check.ts";
 import { bytesText } from "../../byte_size.ts";
 import { CheckFileError, HostError, type Problem, UsageError } from "../../errors.ts";
+import type { Computation } from "../../host.ts";
 import { JSON_FILE_MAX_BYTES, YAML_FILE_MAX_BYTES } from "../../limits.ts";
 import {
   type CheckType,
@@ -14,37 +15,34 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
+import { comparisonSteps } from "../comparison.ts";
 import { findInDocuments, parseData } from "../files/data.ts";
-import { compileJsonPath, type JsonPath } from "../json_path.ts";
+import { compileJsonPath } from "../json_path.ts";
 import { BOOLEAN, type Kind, listOf, mapOf, MATCHER, PATH, TEXT } from "../kinds.ts";
-import { type Matcher, shown } from "../matcher.ts";
-import { type Attribute, judge } from "../observed.ts";
+import { shown } from "../matcher.ts";
+import { type Difference, outcomeOf } from "../observed.ts";
 import { readText } from "../read_text.ts";
 
-/** Where to find a value. */
-interface Location {
-  readonly path: string;
-  readonly find: JsonPath;
-}
-
-const LOCATION: Kind<Location> = {
+const LOCATION: Kind<string> = {
   name: "path in the file",
   schema: TEXT.schema,
   read(value) {
     const path = TEXT.read(value);
-    return { path, find: compileJsonPath(path) };
+    compileJsonPath(path);
+    return path;
   },
 };
 
 const VALUES_BY_PATH = mapOf(MATCHER);
 
-const VALUES: Kind<readonly (Location & { readonly expected: Matcher })[]> = {
+const VALUES: Kind<readonly { readonly path: string; readonly notation: FieldValue }[]> = {
   ...VALUES_BY_PATH,
   schema: { ...VALUES_BY_PATH.schema, minProperties: 1 },
   read(value) {
-    const values = Object.entries(VALUES_BY_PATH.read(value));
+    VALUES_BY_PATH.read(value);
+    const values = Object.entries(value as FieldValues);
     if (values.length === 0) throw new UsageError("must not be empty");
-    return values.map(([path, expected]) => ({ ...LOCATION.read(path), expected }));
+    return values.map(([path, notation]) => ({ path: LOCATION.read(path), notation }));
   },
 };
 
@@ -58,7 +56,9 @@ interface Format {
 
 const FORMATS: readonly Format[] = [
   {
-    ...{ name: "json", title: "JSON", maxBytes: JSON_FILE_MAX_BYTES },
+    name: "json",
+    title: "JSON",
+    maxBytes: JSON_FILE_MAX_BYTES,
     example: {
       path: "/etc/docker/daemon.json",
       values: { "log-driver": "journald", "log-opts.max-size": { "have-suffix": "m" } },
@@ -66,14 +66,18 @@ const FORMATS: readonly Format[] = [
     },
   },
   {
-    ...{ name: "yaml", title: "YAML", maxBytes: YAML_FILE_MAX_BYTES },
+    name: "yaml",
+    title: "YAML",
+    maxBytes: YAML_FILE_MAX_BYTES,
     example: {
       path: "/etc/prometheus/prometheus.yml",
       values: { 'scrape_configs.#(job_name=="node").scrape_interval': "15s" },
     },
   },
   {
-    ...{ name: "toml", title: "TOML", maxBytes: YAML_FILE_MAX_BYTES },
+    name: "toml",
+    title: "TOML",
+    maxBytes: YAML_FILE_MAX_BYTES,
     example: { path: "/etc/containerd/config.toml", values: { "version": { ge: 2 } } },
   },
 ];
@@ -84,7 +88,8 @@ export const DATA_FILES: readonly CheckType[] = FORMATS.map((format) =>
     name: format.name,
     summary:
       `Passes if a file in ${format.title} has the given values. The outcome is error if it ` +
-      `is not valid, or larger than ${bytesText(format.maxBytes)}.`,
+      `is not valid, or larger than ${bytesText(format.maxBytes)}. It may be in UTF-8, UTF-16, ` +
+      "UTF-32 or Latin-1.",
     fields: {
       path: required(PATH, "Absolute path of the file."),
       values: optional(
@@ -93,7 +98,8 @@ export const DATA_FILES: readonly CheckType[] = FORMATS.map((format) =>
           '(how many), users.#(name=="eve").id. A backslash makes a dot a part of a name.',
       ),
       secret: withDefault(BOOLEAN, {
-        ...{ default: false, summary: "If true, results do not show the values." },
+        default: false,
+        summary: "If true, results do not show the values.",
       }),
       absent: optional(listOf(LOCATION), "Paths at which the file must have no value."),
     },
@@ -102,33 +108,56 @@ export const DATA_FILES: readonly CheckType[] = FORMATS.map((format) =>
     async probe({ path, values = [], absent = [], secret }, context) {
       const text = await readText(path, { maxBytes: format.maxBytes, context });
       if (text === undefined) return { status: "fail", reason: `${path} does not exist` };
-      const documents = await parse(text, { path, format: format.name });
-      return await judge({
-        ...{ subject: path, exists: true },
-        attributes: [
-          ...values.map((each) => valueAt(each, documents)),
-          ...absent.map((each) => valueAt({ ...each, expected: undefined }, documents)),
-        ].map((attribute) => ({ ...attribute, secret })),
-      });
+      const wanted = [...values, ...absent.map((path) => ({ path }))];
+      const steps = values.reduce(
+        (sum, { notation }) => sum + comparisonSteps(notation, text.length),
+        text.length * (PARSE_STEPS + wanted.length),
+      );
+      const input = { path, format: format.name, text, wanted, secret };
+      return await context.host.compute(JUDGE_DATA, input, steps, context);
     },
   })
 );
 
-/** The value at a path, to compare with a matcher; without one there must be no value. */
-function valueAt(
-  { path, find, expected }: Location & { readonly expected: Matcher | undefined },
+/** Steps of `Host.compute` to parse one character. */
+const PARSE_STEPS = 100;
+
+/** A data file, and what a check expects of it. */
+export interface DataCheck {
+  readonly path: string;
+  readonly format: "json" | "yaml" | "toml";
+  readonly text: string;
+  /** Paths in the file, with the notations of their matchers; without one, no value may be there. */
+  readonly wanted: readonly { readonly path: string; readonly notation?: FieldValue }[];
+  readonly secret: boolean;
+}
+
+/** Parses a data file and compares its values. */
+export const JUDGE_DATA: Computation<DataCheck, Outcome> = {
+  name: "judge_data",
+  async prepare({ path, format, text, wanted, secret }) {
+    const documents = await parse(text.replaceAll("\r\n", "\n"), { path, format });
+    return () =>
+      outcomeOf(path, wanted.map((each) => differenceAt(documents, each, { file: path, secret })));
+  },
+};
+
+function differenceAt(
   documents: readonly FieldValue[],
-): Attribute {
-  const value = findInDocuments(documents, { path, find });
-  return {
-    name: path,
-    expected: {
-      expected: expected?.expected ?? "no value",
-      matches: () => value === undefined ? expected === undefined : !!expected?.matches(value),
-    },
-    read: () => value ?? null,
-    text: () => value === undefined ? "missing" : shown(value),
-  };
+  { path, notation }: DataCheck["wanted"][number],
+  { file, secret }: { readonly file: string; readonly secret: boolean },
+): Difference {
+  const expected = notation === undefined ? undefined : MATCHER.read(notation);
+  try {
+    const value = findInDocuments(documents, { path, find: compileJsonPath(path) });
+    if (value === undefined ? expected === undefined : expected?.matches(value)) return undefined;
+    if (secret) return `${path} is not as expected`;
+    const actual = value === undefined ? "missing" : shown(value);
+    return `${path} is ${actual}, expected ${expected?.expected ?? "no value"}`;
+  } catch (error) {
+    if (!(error instanceof HostError)) throw error;
+    return secret ? new HostError(`${file}: ${path} cannot be compared`) : error;
+  }
 }
 
 async function parse(

@@ -75,7 +75,8 @@ export const FILE_EXISTS: CheckType = defineCheckType({
         '"!debug"], or a matcher of its whole text of at most 1 MiB.',
     ),
     secret: withDefault(BOOLEAN, {
-      ...{ default: false, summary: "If true, results do not show the content." },
+      default: false,
+      summary: "If true, results do not show the content.",
     }),
     md5: optional(MATCHER, "MD5 checksum of the content."),
     sha256: optional(MATCHER, "SHA-256 checksum of the content."),

@@ -1,0 +1,16 @@
+/**
+ * The registry of the computations that a worker thread can run.
+ * @module
+ */
+import type { Computation } from "../host.ts";
+import { MATCH, VALIDATE_EXPRESSION } from "./comparison.ts";
+import { FIND_LINES } from "./text_search.ts";
+import { JUDGE_DATA } from "./types/data_file.ts";
+
+/** All computations that are passed to `Host.compute`. */
+export const COMPUTATIONS: readonly Computation<never, unknown>[] = [
+  MATCH,
+  VALIDATE_EXPRESSION,
+  FIND_LINES,
+  JUDGE_DATA,
+];

@@ -1,0 +1,92 @@
+/**
+ * Runs the computations of checks so that the event loop keeps turning: cheap ones in time slices,
+ * costly ones in worker threads.
+ * @module
+ */
+import { HostError } from "../../errors.ts";
+import type { Computation, HostCall } from "../../host.ts";
+import { CHECK_TIMEOUT_MS } from "../../limits.ts";
+import { startTimer } from "../runtime.ts";
+import { WorkerQueue } from "./worker_queue.ts";
+
+/** After this time, paced work waits for a turn of the event loop. */
+const SLICE_MS = 15;
+/** Maximum cost of a computation in the event loop: 25 ms in the worst case, mostly far less. */
+const INLINE_MAX_STEPS = 500_000;
+/** A computation that takes longer starts again in the second worker, so that it delays no quick one. */
+const QUICK_MAX_MS = 1_000;
+
+/** Implements `Host.compute` and `Host.pace`. A worker starts when it is needed, and ends when idle. */
+export class Computer {
+  readonly #quick = new WorkerQueue();
+  readonly #slow = new WorkerQueue();
+  /** Paced work that waits for the next slice, in order. */
+  readonly #waiting = new Set<() => void>();
+  /** Absent if no work was paced since the last turn of the event loop. */
+  #sliceEndMs: number | undefined;
+  /** The last computation in this thread. They run in turn, since their time counts when it is spent. */
+  #inline: Promise<unknown> = Promise.resolve();
+
+  /** Runs a computation that costs at most `steps`. Rejects with `HostError`. */
+  async compute<I, O>(
+    computation: Computation<I, O>,
+    input: I,
+    steps: number,
+    { signal, timeoutMs = CHECK_TIMEOUT_MS }: HostCall,
+  ): Promise<O> {
+    if (steps <= INLINE_MAX_STEPS) {
+      const run = async () => {
+        if (signal?.aborted) throw new HostError("the check has ended");
+        return (await computation.prepare(input))();
+      };
+      const output = this.#inline.then(() => this.pace(run));
+      this.#inline = output.then(() => {}, () => {});
+      return await output;
+    }
+    const { name } = computation;
+    const first = await this.#quick.run({ name, input, limitMs: QUICK_MAX_MS }, signal);
+    const reply = first.type === "timed_out"
+      ? await this.#slow.run({ name, input, limitMs: timeoutMs }, signal)
+      : first;
+    switch (reply.type) {
+      case "done":
+        return reply.output as O;
+      case "timed_out":
+        throw new HostError(`timed out after ${timeoutMs / 1_000} s`);
+      case "failed":
+        throw reply.isHostError ? new HostError(reply.message) : new Error(reply.message);
+    }
+  }
+
+  /** Runs work at once if the slice has time left, else in a later slice. */
+  pace<T>(work: () => T | Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const run = () => {
+        try {
+          resolve(work());
+        } catch (error) {
+          reject(error);
+        }
+      };
+      if (this.#hasTime() && this.#waiting.size === 0) run();
+      else this.#waiting.add(run);
+    });
+  }
+
+  /** Starts a slice if none has started. */
+  #hasTime(): boolean {
+    if (this.#sliceEndMs !== undefined) return performance.now() < this.#sliceEndMs;
+    this.#sliceEndMs = performance.now() + SLICE_MS;
+    startTimer(0, () => this.#nextSlice());
+    return true;
+  }
+
+  #nextSlice(): void {
+    this.#sliceEndMs = undefined;
+    for (const run of this.#waiting) {
+      if (!this.#hasTime()) return;
+      this.#waiting.delete(run);
+      run();
+    }
+  }
+}

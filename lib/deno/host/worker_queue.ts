@@ -1,0 +1,87 @@
+/**
+ * A queue of computations for one worker thread, whose other end is `worker_thread.ts`.
+ * @module
+ */
+import { HostError } from "../../errors.ts";
+import { onAbort } from "../../on_abort.ts";
+import { startTimer } from "../runtime.ts";
+import type { WorkerReply, WorkerRequest } from "./worker_thread.ts";
+
+/** A worker takes 15 MB or more, so it ends after this time without work. */
+const IDLE_MS = 2_000;
+
+interface Job extends PromiseWithResolvers<WorkerReply> {
+  readonly request: WorkerRequest;
+}
+
+/** Runs requests one after another in a worker thread, which it starts when it needs one. */
+export class WorkerQueue {
+  readonly #waiting = new Set<Job>();
+  #running: Job | undefined;
+  #worker: Worker | undefined;
+  #cancelIdleTimer = () => {};
+
+  /**
+   * Resolves with the worker's reply. Rejects with `HostError` if the worker fails or the signal
+   * aborts. A request that has started then runs to its end or its time limit: `Worker.terminate` of
+   * Deno 2.9 does not interrupt a running script, so a new worker would only add a busy thread.
+   */
+  async run(request: WorkerRequest, signal: AbortSignal | undefined): Promise<WorkerReply> {
+    const job = { request, ...Promise.withResolvers<WorkerReply>() };
+    const abort = () => {
+      this.#waiting.delete(job);
+      job.reject(new HostError("the check has ended"));
+    };
+    this.#waiting.add(job);
+    if (signal?.aborted) abort();
+    const forget = signal && onAbort(signal, abort);
+    if (this.#running === undefined) this.#next();
+    try {
+      return await job.promise;
+    } finally {
+      forget?.();
+    }
+  }
+
+  #next(): void {
+    const [job] = this.#waiting;
+    this.#running = job;
+    this.#cancelIdleTimer();
+    if (job === undefined) {
+      this.#cancelIdleTimer = startTimer(IDLE_MS, () => this.#stop());
+      return;
+    }
+    this.#waiting.delete(job);
+    this.#worker ??= this.#start();
+    this.#worker.postMessage(job.request);
+  }
+
+  #start(): Worker {
+    const worker = new Worker(workerUrl(), { type: "module" });
+    worker.onmessage = ({ data: reply }: MessageEvent<WorkerReply>) => {
+      // An interrupted computation may have left the caches of a library half written.
+      if (reply.type === "timed_out") this.#stop();
+      this.#running?.resolve(reply);
+      this.#next();
+    };
+    worker.onerror = (event) => {
+      event.preventDefault();
+      this.#stop();
+      const [reason] = event.message.split("\n");
+      this.#running?.reject(new HostError(`the worker thread for checks failed: ${reason}`));
+      this.#next();
+    };
+    return worker;
+  }
+
+  #stop(): void {
+    this.#worker?.terminate();
+    this.#worker = undefined;
+  }
+}
+
+/** The worker's module: that of the bundle, which `scripts/bundle.ts` sets, or else the source. */
+function workerUrl(): string {
+  return (globalThis as { gossipcheckWorker?: string }).gossipcheckWorker ??
+    new URL("../../../worker.ts", import.meta.url).href;
+}
