@@ -104,6 +104,8 @@ export interface ShellOptions {
   readonly timeoutMs: number;
   /** Further output (stdout and stderr together, in order of arrival) is read and dropped. */
   readonly outputLimitBytes: number;
+  /** If true, stderr is kept apart from stdout, with a limit of its own. */
+  readonly separateErrors?: boolean;
   /** If it aborts, all that the command started is ended. */
   readonly signal?: AbortSignal;
 }
@@ -123,6 +125,8 @@ export interface ShellResult {
   readonly output: string;
   /** Number of bytes of output that were dropped. */
   readonly droppedBytes: number;
+  /** With `separateErrors`: the same of stderr, which `output` then lacks. */
+  readonly errors?: Pick<ShellResult, "output" | "droppedBytes">;
 }
 
 /** How a check controls its calls of the host. */

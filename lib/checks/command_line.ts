@@ -1,11 +1,9 @@
 /**
- * Commands that checks run: how they are written in a check file, and how they run with their stdout
- * and stderr apart.
+ * The commands of checks: reads them from a check file, and runs them with separate stdout and stderr.
  * @module
  */
 import { HostError, UsageError } from "../errors.ts";
 import { ACTION_TIMEOUT_MAX_MS, COMMAND_OUTPUT_MAX_BYTES } from "../limits.ts";
-import { utf8Length } from "../utf8.ts";
 import type { ProbeContext } from "./check_type.ts";
 import { COMMAND, type Kind, listOf, mapOf } from "./kinds.ts";
 import { describe, quote } from "./quote.ts";
@@ -31,7 +29,7 @@ const WORD: Kind<string> = {
 };
 const WORDS = listOf(WORD);
 const VARIABLE_NAME = /^[A-Za-z_][A-Za-z0-9_]*$/;
-/** What the shell takes as it is. */
+/** A word that needs no quotes. */
 const PLAIN_WORD = /^(?:--?[\w@%+=:,./-]+|[\w@%+:,./-]+)$/;
 
 /** Writes a text so that the shell reads it as one word. */
@@ -69,20 +67,24 @@ export interface CommandSettings {
 
 /** How a command ended. */
 export interface CommandEnd {
-  /** Its exit status; 128 and the number of the signal if one ended it. */
+  /** Its exit status; 128 and the number of the signal if one ended its last program. */
   readonly status: number;
+  /** The first `COMMAND_OUTPUT_MAX_BYTES` that it wrote there. */
   readonly stdout: string;
   readonly stderr: string;
+  /** The number of further bytes. */
+  readonly droppedBytes: Readonly<Record<"stdout" | "stderr", number>>;
 }
 
 /**
- * Runs a command and waits for its end and for that of all that can write to its stderr. Rejects with
- * `HostError` if it cannot be started or writes too much.
+ * Runs a command and waits until its shell ends; what it left in the background continues. Rejects with
+ * `HostError` if it cannot be started, or if a signal ends the shell itself.
  */
 export async function runCommand(
   { command, directory, user, environment }: CommandSettings,
-  { host, signal, environment: purpose }: ProbeContext,
+  context: ProbeContext,
 ): Promise<CommandEnd> {
+  const { host, signal } = context;
   const call = { signal };
   if (directory !== undefined && (await host.fileStatus(directory, call))?.type !== "directory") {
     throw new HostError(`the working directory ${directory} does not exist`);
@@ -90,41 +92,35 @@ export async function runCommand(
   if (user !== undefined && await host.accounts.user(user, call) === undefined) {
     throw new HostError(`the user ${JSON.stringify(user)} does not exist`);
   }
-  const mark = crypto.randomUUID();
-  const place = directory === undefined ? "" : `cd ${quoteWord(directory)} && `;
+  const id = crypto.randomUUID();
+  const started = `${id}\n`;
+  // The command is in no command line: a plugin that counts processes by their arguments would count
+  // the shells of its own check. The id on stderr shows that `cd` and `su` have succeeded.
+  const evaluate = `echo ${id} >&2; set --; ` +
+    'eval "unset GOSSIPCHECK_COMMAND; $GOSSIPCHECK_COMMAND"';
+  const place = directory === undefined ? "" : `cd ${quoteWord(directory)} || exit; `;
   const body = user === undefined
-    ? EVALUATE
-    : `exec su -s /bin/sh -c ${quoteWord(EVALUATE)} ${quoteWord(user)}`;
-  const { end, output, droppedBytes } = await host.runShell(scriptOf(place + body, mark), {
-    ...{ id: mark, signal, timeoutMs: ACTION_TIMEOUT_MAX_MS },
-    environment: { ...purpose, ...environment, GOSSIPCHECK_COMMAND: command },
-    outputLimitBytes: 3 * COMMAND_OUTPUT_MAX_BYTES,
+    ? `(${evaluate})`
+    : `exec su -s /bin/sh -c ${quoteWord(evaluate)} ${quoteWord(user)}`;
+  const { end, errors, ...written } = await host.runShell(place + body, {
+    id,
+    signal,
+    timeoutMs: ACTION_TIMEOUT_MAX_MS,
+    environment: { ...context.environment, ...environment, GOSSIPCHECK_COMMAND: command },
+    outputLimitBytes: COMMAND_OUTPUT_MAX_BYTES + started.length,
+    separateErrors: true,
   });
-  const [stdout = "", status, withDot] = output.split(mark);
-  const stderr = withDot?.slice(0, -1);
-  const isLong = (text = "") => utf8Length(text) > COMMAND_OUTPUT_MAX_BYTES;
-  if (droppedBytes > 0 || isLong(stdout) || isLong(stderr)) {
-    throw new HostError(`the command wrote more than ${COMMAND_OUTPUT_MAX_BYTES} bytes`);
+  if (end.type !== "exited") {
+    const cause = end.type === "signaled" ? end.signal : "its timeout";
+    throw new HostError(`the shell of the command was ended by ${cause}`);
   }
-  if (end.type !== "exited" || status === undefined || stderr === undefined) {
-    throw new HostError("the command was ended by something else");
-  }
-  if (user !== undefined && stderr.startsWith("su: ")) throw new HostError(stderr.trimEnd());
-  return { status: Number(status), stdout, stderr };
-}
-
-/**
- * Runs the command, which stands in no command line: a plugin that counts processes by their arguments
- * would count the shells of its own check.
- */
-const EVALUATE = 'command=$GOSSIPCHECK_COMMAND; unset GOSSIPCHECK_COMMAND; eval "$command"';
-
-/**
- * Prints the command's stdout, its exit status and its stderr, with the mark between them. The shell
- * takes away line ends at the end of the stderr but for the dot after them.
- */
-function scriptOf(body: string, mark: string): string {
-  const run = `(${body}) 2>&1 >&3 3>&-; printf '%s' "${mark}$?" >&3`;
-  const keep = `head -c ${COMMAND_OUTPUT_MAX_BYTES + 1}; cat >/dev/null; printf .`;
-  return `exec 3>&1; errors=$({ ${run}; } | { ${keep}; }); printf '%s' "${mark}$errors"`;
+  const { output: allErrors = "", droppedBytes = 0 } = errors ?? {};
+  const start = allErrors.indexOf(started);
+  if (start === -1) throw new HostError(`the command cannot be started: ${allErrors.trim()}`);
+  return {
+    status: end.code,
+    stdout: written.output,
+    stderr: allErrors.slice(start + started.length),
+    droppedBytes: { stdout: written.droppedBytes, stderr: droppedBytes },
+  };
 }

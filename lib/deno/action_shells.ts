@@ -16,9 +16,15 @@ import { markScript } from "./marked_processes.ts";
  * can write to it has ended: what the action has left in the background gets no SIGPIPE, whenever it
  * writes, and costs the daemon no descriptor.
  */
-const DRAIN_SCRIPT = "while read -r line <&3; do " +
-  '[ "$line" ] || exit; printf %s "$line" >/proc/self/fd/4; ' +
-  "done; exec cat <&4";
+function drainScript(hasErrorPipe: boolean): string {
+  const [open, write, copy] = hasErrorPipe
+    ? ["5</proc/self/fd/2 ", 'printf %s "$line" >/proc/self/fd/5; ', "cat <&5 & "]
+    : ["", "", ""];
+  return `(trap "" HUP INT TERM PIPE; exec ${open}2>/dev/null 4</proc/self/fd/1 >&2; ` +
+    '{ while read -r line <&3; do [ "$line" ] || exit; printf %s "$line" >/proc/self/fd/4; ' +
+    `${write}done; ${copy}exec cat <&4; } & )`;
+}
+
 /**
  * Waits for the line of `ActionShells.start` and runs that action; ends if the line does not come whole. Its
  * stdout and stderr are one pipe, so that the order of the output is kept. The drain is no child of the
@@ -26,13 +32,17 @@ const DRAIN_SCRIPT = "while read -r line <&3; do " +
  * `LC_ALL=C`, since a locale for setsid(1) is a fifth of the start. At first `$1` is `=` and the
  * value of `LC_ALL` for the action, or empty, and `$2` is a line feed.
  */
-const ACTION_SCRIPT = "exec 2>&1 3<&0 </dev/null; " +
-  'read -r GOSSIPCHECK_START <&3 || exit; eval "$GOSSIPCHECK_START"; unset GOSSIPCHECK_START; ' +
-  "if [ -p /proc/self/fd/1 ]; then " +
-  '(trap "" HUP INT TERM PIPE; exec 2>/dev/null 4</proc/self/fd/1 >&2; ' +
-  `{ ${DRAIN_SCRIPT}; } & ); fi; ` +
-  `exec 3<&-; ${markScript("$1")}; ` +
-  'if [ "$2" ]; then LC_ALL=${2#=}; else unset LC_ALL; fi; shift 2; eval "$1"';
+function shellScript(hasErrorPipe: boolean): string {
+  return `exec ${hasErrorPipe ? "" : "2>&1 "}3<&0 </dev/null; ` +
+    'read -r GOSSIPCHECK_START <&3 || exit; eval "$GOSSIPCHECK_START"; unset GOSSIPCHECK_START; ' +
+    `if [ -p /proc/self/fd/1 ]; then ${drainScript(hasErrorPipe)}; fi; ` +
+    `exec 3<&-; ${markScript("$1")}; ` +
+    'if [ "$2" ]; then LC_ALL=${2#=}; else unset LC_ALL; fi; shift 2; eval "$1"';
+}
+
+const ACTION_SCRIPT = shellScript(false);
+/** For the commands of checks, whose stderr is a pipe of its own (descriptor 5 of the drain). */
+const COMMAND_SCRIPT = shellScript(true);
 /** `$0` of the shell of an action, in its error messages and in process lists. */
 export const ACTION_NAME = "gossipcheck-action";
 /** The variables that all actions have, with other values: a shell gets them with its command. */
@@ -70,6 +80,8 @@ export interface ActionStart {
   readonly mark: string;
   /** Added to the environment of all actions. */
   readonly environment: Environment;
+  /** If true, stderr is a pipe of its own, which the caller must read too. */
+  readonly separateErrors?: boolean;
 }
 
 /**
@@ -93,7 +105,7 @@ export class ActionShells {
   }
 
   /** Starts a command. Raises `HostError`. */
-  start(command: string, { mark, environment }: ActionStart): ActionShell {
+  start(command: string, { mark, environment, separateErrors = false }: ActionStart): ActionShell {
     const own = [...this.#linkerExports];
     const others: [string, string][] = [];
     for (const [name, value] of Object.entries(environment)) {
@@ -101,20 +113,22 @@ export class ActionShells {
       else others.push([name, value]);
     }
     const line = `${own.join("")}set -- ${mark} "$1" ${quoted(command)}\n`;
-    const shell = others.length === 0 && this.#takeSpare() ||
-      this.#spawn(Object.fromEntries(others));
+    const shell = others.length === 0 && !separateErrors && this.#takeSpare() ||
+      this.#spawn(Object.fromEntries(others), separateErrors);
     // If the shell has ended, its status says why.
     shell.input.write(encodeUtf8(line)).catch(() => {});
-    void shell.child.status.then(() => this.#startSpareSoon());
+    if (!separateErrors) void shell.child.status.then(() => this.#startSpareSoon());
     return shell;
   }
 
-  #spawn(added: Environment): ActionShell {
+  #spawn(added: Environment, separateErrors = false): ActionShell {
     const { LC_ALL, ...env } = { ...this.#options.environment, ...added };
     const locale = LC_ALL === undefined ? "" : `=${LC_ALL}`;
-    const child = spawnSession(["-c", ACTION_SCRIPT, ACTION_NAME, locale, "\n"], {
+    const script = separateErrors ? COMMAND_SCRIPT : ACTION_SCRIPT;
+    const child = spawnSession(["-c", script, ACTION_NAME, locale, "\n"], {
       env: { ...env, LC_ALL: "C" },
       stdin: "piped",
+      stderr: separateErrors ? "piped" : "null",
     });
     return { child, input: child.stdin.getWriter() };
   }
@@ -166,7 +180,8 @@ function quoted(text: string): string {
  * another), or of a subshell of it. Its arguments may contain the text that a check searches for.
  */
 export function isOwnShell(commandLine: string): boolean {
-  return isShellOf(commandLine, `${ACTION_SCRIPT} ${ACTION_NAME} `) || isHelper(commandLine);
+  return isHelper(commandLine) || [ACTION_SCRIPT, COMMAND_SCRIPT]
+    .some((script) => isShellOf(commandLine, `${script} ${ACTION_NAME} `));
 }
 
 function exported(name: string, value: string): string {

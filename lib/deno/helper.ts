@@ -14,7 +14,7 @@ import { startTimer } from "./runtime.ts";
 export const SHELL = "/bin/sh";
 /** Where util-linux and BusyBox have setsid(1), which starts a program in a session of its own. */
 const SETSID = ["/usr/bin/setsid", "/bin/setsid"] as const;
-/** How the command line of a shell begins: at the end, and while it gets a session of its own. */
+/** How the command line of a shell begins, before and after setsid(1) has executed it. */
 const BEFORE_SCRIPT = [`${SHELL} -c `, ...SETSID.map((setsid) => `${setsid} ${SHELL} -c `)];
 /**
  * Defines `end_group SIGNAL PID`, which signals the group of a shell that leads a session or, while
@@ -31,10 +31,25 @@ const HELPER_TIMEOUT_MS = 20_000;
 /** Helpers do not start in the directory of the daemon, which may be on a file system that hangs. */
 const IN_ROOT = { cwd: "/" } as const;
 /**
- * The whole environment of a helper but for its script and variables. The daemon's own one may hold
- * `LD_*` variables, with which Deno starts nothing, and a `PATH` through a file system that hangs.
+ * The whole environment of a helper except for its script and variables. That of this program may hold
+ * `LD_*` variables, with which Deno starts nothing. It is read while the module loads, before the
+ * program gives up the permission for it.
  */
-const ENVIRONMENT = { PATH: "/usr/bin:/bin:/usr/sbin:/sbin", LC_ALL: "C" };
+const ENVIRONMENT = { PATH: helperPath(), LC_ALL: "C" };
+/** Exit status of a helper that lacks a program, whose name it has printed. */
+const NO_PROGRAM = 125;
+
+/**
+ * The standard directories come first, since the `PATH` of this program may lead through a file system
+ * that hangs. The last one is that of NixOS, whose services get a short `PATH`.
+ */
+function helperPath(): string {
+  const mayRead = Deno.permissions.querySync({ name: "env", variable: "PATH" }).state === "granted";
+  const own = (mayRead && Deno.env.get("PATH") || "").split(":")
+    .filter((directory) => directory.startsWith("/"));
+  const standard = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];
+  return [...new Set([...standard, ...own, "/run/current-system/sw/bin"])].join(":");
+}
 
 /** Result of a helper script. */
 export interface HelperOutput {
@@ -50,6 +65,10 @@ export interface HelperOptions {
   readonly args?: readonly string[];
   /** Variables of its environment, which other users cannot see. */
   readonly variables?: Readonly<Record<string, string>>;
+  /** The programs that it needs: if one is missing, it does not run, and the error names that one. */
+  readonly programs?: readonly string[];
+  /** Default: 20 s. */
+  readonly timeoutMs?: number;
   /** Maximum length of stdout. */
   readonly outputLimitBytes: number;
   /** If it aborts, the script and its children are killed. */
@@ -58,30 +77,36 @@ export interface HelperOptions {
 
 /**
  * Runs a helper script and resolves with its output. Rejects with `HostError` if it cannot be
- * started, takes over 20 s, is aborted or writes more than `outputLimitBytes`; if it was aborted,
+ * started, lacks a program, times out, is aborted or writes more than `outputLimitBytes`; if it was aborted,
  * only when it has ended.
  */
 export async function runHelper(script: string, options: HelperOptions): Promise<HelperOutput> {
-  const { signal, outputLimitBytes } = options;
-  const child = spawnHelper(script, options);
+  const { signal, outputLimitBytes, programs = [], timeoutMs = HELPER_TIMEOUT_MS } = options;
+  const checks = programs.map((name) =>
+    `command -v ${name} >/dev/null || { printf ${name}; exit ${NO_PROGRAM}; }\n`
+  );
+  const child = spawnHelper(checks.join("") + script, options);
   const output = new BoundedOutput(child.stdout, { limitBytes: outputLimitBytes });
   const onAbort = () => void killGroup(child);
   signal?.addEventListener("abort", onAbort);
   try {
     if (signal?.aborted) onAbort();
     const done = Promise.all([child.status, output.ended]);
-    const isInTime = await settledWithin(done, HELPER_TIMEOUT_MS);
+    const isInTime = await settledWithin(done, timeoutMs);
     if (signal?.aborted) {
       await child.status;
       throw helperError("was aborted");
     }
     if (!isInTime) {
       await killGroup(child);
-      throw helperError(`timed out after ${HELPER_TIMEOUT_MS / 1_000} s`);
+      throw helperError(`timed out after ${timeoutMs / 1_000} s`);
     }
     const { code } = await child.status;
     if (output.droppedBytes > 0) throw helperError(`wrote over ${outputLimitBytes} bytes`);
-    return { pid: child.pid, stdout: output.bytes(), code };
+    const stdout = output.bytes();
+    const printed = code === NO_PROGRAM ? new TextDecoder().decode(stdout) : "";
+    if (programs.includes(printed)) throw missingProgram(printed);
+    return { pid: child.pid, stdout, code };
   } finally {
     signal?.removeEventListener("abort", onAbort);
     await output.close();
@@ -162,7 +187,7 @@ export function spawnSession(args: string[], options: SpawnOptions): Deno.ChildP
     : spawn(setsid, { ...options, args: [SHELL, ...args] });
 }
 
-/** Whether a program is there, which images of containers may lack, and may be started. */
+/** Whether a program exists and may be started. A container image may lack even the shell. */
 export function mayStart(command: string): boolean {
   return exists(command) &&
     Deno.permissions.querySync({ name: "run", command }).state === "granted";
@@ -239,6 +264,11 @@ export async function settledWithin(
   } finally {
     cancelTimer();
   }
+}
+
+/** The error for a program that a helper does not find. */
+export function missingProgram(name: string): HostError {
+  return new HostError(`${name} is not installed, or not in the PATH of this program`);
 }
 
 function helperError(what: string): HostError {

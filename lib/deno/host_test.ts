@@ -10,6 +10,8 @@ import { contentOf } from "../checks/file_content.ts";
 import { HostError } from "../errors.ts";
 import type { OpenFile } from "../host.ts";
 import { DenoHost } from "./host.ts";
+import { runHelper } from "./helper.ts";
+import { SMALL_FILE_MAX_BYTES } from "./host/files.ts";
 
 const HOST = new DenoHost({ environment: {} });
 
@@ -106,3 +108,30 @@ Deno.test("what cannot be read is an error that names the path", () =>
       assertEquals(error.message, `${path} is a directory; expected a regular file`);
     }
   }));
+
+Deno.test("small files that are read together are each read as they are", () =>
+  inTemporaryFolder(async (folder) => {
+    const contents: Record<string, Uint8Array> = {
+      text: new TextEncoder().encode("a line\n\n"),
+      "without a line feed": new TextEncoder().encode("é"),
+      "of any bytes\nwith a line feed in its name": Uint8Array.from({ length: 1_000 }, (_, i) => i),
+      largest: new Uint8Array(SMALL_FILE_MAX_BYTES).fill(48),
+    };
+    for (const [name, bytes] of Object.entries(contents)) {
+      Deno.writeFileSync(join(folder, name), bytes);
+    }
+    const names = [...Object.keys(contents), "missing"];
+    const read = await Promise.all(names.map((name) => HOST.openFile(join(folder, name))));
+    assertEquals(read.map((file) => file?.content), names.map((name) => contents[name]));
+  }));
+
+Deno.test("checks that read files of the kernel at the same time each get their text", async () => {
+  const names = ["ostype", "none", "ostype"];
+  const found = await Promise.all(names.map((name) => HOST.kernelText(`/proc/sys/kernel/${name}`)));
+  assertEquals(found, ["Linux\n", undefined, "Linux\n"]);
+});
+
+Deno.test("a helper names a program that it lacks", async () => {
+  const run = () => runHelper("true", { programs: ["cat", "no-such-cat"], outputLimitBytes: 100 });
+  await assertRejects(run, HostError, "no-such-cat is not installed, or not in the PATH");
+});

@@ -76,6 +76,16 @@ export class Lanes {
     });
   }
 
+  /** Takes a place for `path` if one is free and no caller waits; returns whether it did. */
+  tryAcquire(path: string): boolean {
+    const { active, total } = this.#limits;
+    const { size } = this.#lanes;
+    const isFree = size < total && size - this.#stalled < active && !this.#lanes.has(path);
+    if (!isFree || this.#waiters.size > 0) return false;
+    this.#lanes.set(path, { stalled: false });
+    return true;
+  }
+
   /** Whether the operation on `path` has stalled. */
   hasStalled(path: string): boolean {
     return this.#lanes.get(path)?.stalled ?? false;

@@ -3,41 +3,36 @@
  * `--allow-all`: a helper script of `/bin/sh` reads it. The script works with GNU and BusyBox tools.
  * @module
  */
-import { indexOfNeedle } from "@std/bytes";
 import { HostError } from "../errors.ts";
 import type { ProcessEntry, ProcessList } from "../host.ts";
 import { hidesOthers, parseStat, parseStatus, type ProcessStat } from "./procfs.ts";
 import { parseLinks, type ProcessLinks } from "./process_links.ts";
-import { runHelper } from "./helper.ts";
+import { CAT_FRAMES, END_FRAME, FRAME_END_FILE, runFramed } from "./host/batched_helper.ts";
 import { isDetachedShell } from "./detached.ts";
 import { isOwnShell } from "./action_shells.ts";
 import { PROCESS_LIST_MAX_BYTES } from "../limits.ts";
 
-/** Files of each process that the script prints, each as one part. */
+/** Files of each process that the script prints, each as one frame. */
 const FILES = ["cmdline", "stat", "status"] as const;
 
 /**
- * Prints the parts of the list: the process ids, the mounted file systems, the links of all
- * processes, then the files of each process. The command line of the helper itself, which ends with
- * a nonce, separates the parts: paths and command lines may contain any other text. `ls` and `cat`
- * fail for a process that has ended; another failure (one that was killed, or cannot start) ends
- * the script, since the list would not be complete. A few hundred processes at a time keep the
- * arguments below their maximum.
+ * Prints frames: the process ids, the mounted file systems, the links of all processes, then the files
+ * of each process. `ls` and `cat` fail for a process that has ended; any other failure ends the script,
+ * since the list would be incomplete. Groups of 400 processes keep the arguments below their maximum.
  */
 const LIST_SCRIPT = `
   export QUOTING_STYLE=literal
-  mark=/proc/$$/cmdline
+  end=${FRAME_END_FILE}
   run() {
     "$@" 2>/dev/null
     status=$?
     [ $status -lt 126 ] || exit $status
   }
   set -- /proc/[0-9]*
-  cat $mark
   echo "$@"
-  cat $mark
+  ${END_FRAME}
   run cat /proc/mounts
-  cat $mark
+  ${END_FRAME}
   batch= count=0
   for process; do
     batch="$batch $process/exe $process/cwd $process/fd/0 $process/fd/1 $process/fd/2"
@@ -47,33 +42,24 @@ const LIST_SCRIPT = `
     batch= count=0
   done
   [ -z "$batch" ] || run ls -ln $batch
-  cat $mark
+  ${END_FRAME}
   batch= count=0
   for process; do
     [ $process = /proc/$$ ] && continue
-    batch="$batch $process/cmdline $mark $process/stat $mark $process/status $mark"
+    batch="$batch $process/cmdline $end $process/stat $end $process/status $end"
     count=$((count + 1))
     [ $count -lt 400 ] && continue
-    run cat $batch
+    run ${CAT_FRAMES} $batch
     batch= count=0
   done
-  [ -z "$batch" ] || run cat $batch
+  [ -z "$batch" ] || run ${CAT_FRAMES} $batch
   exit 0
 `;
 
-/** Reads one link at a time: for links that a line feed in a path makes ambiguous. */
-function executablesScript(pids: readonly number[]): string {
-  return `
-    cat /proc/$$/cmdline
-    for pid in ${pids.join(" ")}; do
-      readlink "/proc/$pid/exe"
-      cat /proc/$$/cmdline
-    done 2>/dev/null
-    exit 0
-  `;
-}
+/** Prints the executable of each process as a frame: for paths with a line feed, which `ls` obscures. */
+const EXECUTABLES_SCRIPT = `for pid; do readlink "/proc/$pid/exe"; ${END_FRAME}; done; exit 0`;
 
-/** The parts that the script has printed of one process. */
+/** What the script has printed of one process. */
 interface Found {
   readonly pid: number;
   readonly commandLine: Uint8Array;
@@ -83,8 +69,11 @@ interface Found {
 
 /** Lists the processes of this host. Rejects with `HostError`. */
 export async function listProcesses(): Promise<ProcessList> {
-  const { helperPid, parts } = await runMarked(LIST_SCRIPT);
-  const [pidList, mounts, links, ...files] = parts;
+  const { pid: helperPid, frames } = await runFramed(LIST_SCRIPT, {
+    programs: ["cat", "ls", "env"],
+    outputLimitBytes: PROCESS_LIST_MAX_BYTES,
+  });
+  const [pidList, mounts, links, ...files] = frames.map(({ output }) => output);
   const pids = [...decode(pidList).matchAll(/\/proc\/(\d+)/g)].map((match) => Number(match[1]));
   if (!pids.includes(helperPid)) throw noProcfs();
   const others = pids.filter((pid) => pid !== helperPid);
@@ -93,7 +82,8 @@ export async function listProcesses(): Promise<ProcessList> {
     throw new HostError(`the process list is incomplete: ${counts}`);
   }
   const found = others.flatMap((pid, index) => {
-    const [commandLine = new Uint8Array(), stat, status] = files.slice(index * FILES.length);
+    const first = index * FILES.length;
+    const [commandLine = new Uint8Array(), stat, status] = files.slice(first, first + FILES.length);
     const parsed = parseStat(decode(stat));
     return parsed === undefined ? [] : [{ pid, commandLine, stat: parsed, status: decode(status) }];
   });
@@ -115,33 +105,16 @@ export async function listProcesses(): Promise<ProcessList> {
 async function readLinks(text: string): Promise<Map<number, ProcessLinks>> {
   const { links, ambiguous } = parseLinks(text);
   if (ambiguous.length === 0) return links;
-  const { parts } = await runMarked(executablesScript(ambiguous));
+  const { frames } = await runFramed(EXECUTABLES_SCRIPT, {
+    args: ambiguous.map(String),
+    programs: ["readlink"],
+    outputLimitBytes: PROCESS_LIST_MAX_BYTES,
+  });
   for (const [index, pid] of ambiguous.entries()) {
-    const link = decode(parts[index]);
+    const link = frames[index]?.text ?? "";
     links.set(pid, link === "" ? {} : { exe: link.slice(0, -1) });
   }
   return links;
-}
-
-/** Runs a script that prints a separator first and after each part, and splits its output. */
-async function runMarked(script: string): Promise<{ helperPid: number; parts: Uint8Array[] }> {
-  const nonce = crypto.randomUUID();
-  const options = { args: [nonce], outputLimitBytes: PROCESS_LIST_MAX_BYTES };
-  const { pid, stdout, code } = await runHelper(script, options);
-  if (code !== 0) {
-    throw new HostError(`the process list is incomplete: the helper script exited with ${code}`);
-  }
-  const endOfMark = new TextEncoder().encode(`${nonce}\0`);
-  const firstEnd = indexOfNeedle(stdout, endOfMark);
-  if (firstEnd === -1) throw noProcfs();
-  const mark = stdout.subarray(0, firstEnd + endOfMark.length);
-  const parts: Uint8Array[] = [];
-  let start = mark.length;
-  for (let next = start; (next = indexOfNeedle(stdout, mark, start)) !== -1;) {
-    parts.push(stdout.subarray(start, next));
-    start = next + mark.length;
-  }
-  return { helperPid: pid, parts };
 }
 
 function noProcfs(): HostError {

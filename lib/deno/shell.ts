@@ -33,13 +33,18 @@ export async function runAction(
   command: string,
   options: ShellOptions & { readonly shells: ActionShells },
 ): Promise<ShellResult> {
-  const { signal, shells, environment } = options;
+  const { signal, shells, environment, separateErrors = false } = options;
   if (signal?.aborted) return { end: { type: "aborted" }, output: "", droppedBytes: 0 };
   const mark = markOf(options.id);
-  const { child, input: drain } = shells.start(command, { mark, environment });
+  const { child, input: drain } = shells.start(command, { mark, environment, separateErrors });
   const endMark = encodeUtf8(crypto.randomUUID());
   const limitBytes = options.outputLimitBytes;
   const output = new BoundedOutput(child.stdout, { limitBytes, endMark });
+  const errors = separateErrors
+    ? new BoundedOutput(child.stderr, { limitBytes, endMark })
+    : undefined;
+  const outputs = errors === undefined ? [output] : [output, errors];
+  const close = () => Promise.all(outputs.map((each) => each.close()));
   const stop = Promise.withResolvers<"timed_out" | "aborted">();
   const cancelTimer = startTimer(options.timeoutMs, () => stop.resolve("timed_out"));
   const onAbort = () => stop.resolve("aborted");
@@ -47,17 +52,18 @@ export async function runAction(
   try {
     const first = await Promise.race([child.status, stop.promise]);
     const end = typeof first === "string"
-      ? { type: first, ...await endAll(child, { output, mark }) }
+      ? { type: first, ...await endAll(child, outputs, mark) }
       : endOf(first);
-    if (typeof first !== "string") await readToMark({ drain, output, endMark });
-    await output.close();
-    const text = new TextDecoder().decode(output.bytes());
-    return { end, output: text, droppedBytes: output.droppedBytes };
+    if (typeof first !== "string") await readToMark(drain, outputs, endMark);
+    await close();
+    return { end, ...textOf(output), ...(errors && { errors: textOf(errors) }) };
   } finally {
     cancelTimer();
     signal?.removeEventListener("abort", onAbort);
-    await output.close();
-    if (output.isWhole) await drain.write(Uint8Array.of(LINE_FEED)).catch(() => {});
+    await close();
+    if (outputs.every(({ isWhole }) => isWhole)) {
+      await drain.write(Uint8Array.of(LINE_FEED)).catch(() => {});
+    }
     await drain.close().catch(() => {});
   }
 }
@@ -68,29 +74,37 @@ export async function runAction(
  * background.
  */
 async function readToMark(
-  { drain, output, endMark }: {
-    drain: WritableStreamDefaultWriter<Uint8Array>;
-    output: BoundedOutput;
-    endMark: Uint8Array;
-  },
+  drain: WritableStreamDefaultWriter<Uint8Array>,
+  outputs: readonly BoundedOutput[],
+  endMark: Uint8Array,
 ): Promise<void> {
-  if (output.isWhole || await settledWithin(output.ended, SAME_TIME_MS)) return;
+  if (outputs.every(({ isWhole }) => isWhole)) return;
+  if (await endedWithin(outputs, SAME_TIME_MS)) return;
   // Without a drain the write fails at once.
   const timeoutMs = await drain.write(Uint8Array.of(...endMark, LINE_FEED))
     .then(() => END_MARK_MS, () => LAST_OUTPUT_MS);
-  await settledWithin(output.ended, timeoutMs);
+  await endedWithin(outputs, timeoutMs);
 }
 
 /** Ends all that an action started, and reads its last output. Resolves with what still runs. */
 async function endAll(
   child: Deno.ChildProcess,
-  { output, mark }: { readonly output: BoundedOutput; readonly mark: string },
+  outputs: readonly BoundedOutput[],
+  mark: string,
 ): Promise<{ survivors?: string }> {
   const survivors = await endMarked({ mark, group: String(child.pid) });
   // If no helper could be started, at least the shell itself is killed.
   if (!await settledWithin(child.status, KILL_GRACE_MS)) killQuietly(child);
-  await settledWithin(output.ended, LAST_OUTPUT_MS);
+  await endedWithin(outputs, LAST_OUTPUT_MS);
   return survivors === undefined ? {} : { survivors };
+}
+
+function endedWithin(outputs: readonly BoundedOutput[], timeoutMs: number): Promise<boolean> {
+  return settledWithin(Promise.all(outputs.map(({ ended }) => ended)), timeoutMs);
+}
+
+function textOf(output: BoundedOutput): Pick<ShellResult, "output" | "droppedBytes"> {
+  return { output: new TextDecoder().decode(output.bytes()), droppedBytes: output.droppedBytes };
 }
 
 function endOf({ code, signal }: Deno.CommandStatus): ShellResult["end"] {

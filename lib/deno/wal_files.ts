@@ -4,6 +4,7 @@
  */
 import { dirname, resolve } from "@std/path";
 import { runHelper } from "./helper.ts";
+import { recordLockedFile } from "./locked_files.ts";
 
 /** Flushes the file `$1`: `fsync` covers what other processes have written to it as well. */
 const FLUSH_SCRIPT = 'dd if=/dev/null of="$1" count=0 conv=notrunc,fsync';
@@ -22,6 +23,7 @@ export class WalFiles {
   readonly #log: Deno.FsFile;
   /** The inode of each of them, by its path. */
   readonly #inodes: ReadonlyMap<string, number | null>;
+  readonly #forgetLock: () => void;
   #logBytes = 0;
 
   /**
@@ -38,6 +40,7 @@ export class WalFiles {
     ]);
     using directory = Deno.openSync(dirname(path), { read: true });
     directory.syncSync();
+    this.#forgetLock = recordLockedFile(this.#database.statSync());
   }
 
   /** Flushes the log. Rejects if the log or the database is no longer at its path. */
@@ -76,6 +79,7 @@ export class WalFiles {
   close(): void {
     this.#log.close();
     this.#database.close();
+    this.#forgetLock();
   }
 }
 

@@ -52,11 +52,11 @@ Deno.test("a command is decided by its exit status, stdout and stderr", () =>
         "pass",
         'fail: "(": status is 2 (gossipcheck-action: 1: eval: Syntax error: end of file ' +
         'unexpected (expecting ")")), expected 0',
-        "error: HostError: the command was ended by something else",
+        "error: HostError: the shell of the command was ended by SIGKILL",
         `error: HostError: the working directory ${folder}/none does not exist`,
         'error: HostError: the user "nobody-at-all" does not exist',
-        "error: HostError: the command wrote more than 1048576 bytes",
-        "error: HostError: the command wrote more than 1048576 bytes",
+        "pass",
+        "pass",
       ],
     );
   }));

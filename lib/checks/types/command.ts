@@ -3,7 +3,8 @@
  * @module
  */
 import { truncatePerformance } from "../../batch/performance.ts";
-import { PERFORMANCE_MAX_BYTES } from "../../limits.ts";
+import { HostError } from "../../errors.ts";
+import { COMMAND_OUTPUT_MAX_BYTES, PERFORMANCE_MAX_BYTES } from "../../limits.ts";
 import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
 import type { ProbeOutcome } from "../check_type.ts";
 import { COMMAND_LINE, type CommandEnd, runCommand, VARIABLES } from "../command_line.ts";
@@ -17,7 +18,9 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
   summary:
     "Passes if a command ends with exit status 0 or as given. With `plugin` its exit status counts " +
     "as that of a Nagios plugin: 0 passes, 1 is a warning, 2 fails, all others are an error. The " +
-    "command may run several times, so it should change nothing.",
+    "command may run several times, so it should change nothing. It has ended when its shell has; " +
+    "what it started in the background continues.",
+  comparedWith: { tools: ["dash 0.5.12"], notTried: ["bash or BusyBox as /bin/sh"] },
   fields: {
     command: required(
       COMMAND_LINE,
@@ -28,8 +31,8 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
       summary: "Whether it is a plugin of Nagios, Icinga or Sensu.",
     }),
     status: optional(MATCHER, "Exit status. Default: 0, without `plugin`."),
-    stdout: optional(LINES_MATCHER, "What it writes to stdout, at most 1 MiB."),
-    stderr: optional(LINES_MATCHER, "What it writes to stderr, at most 1 MiB."),
+    stdout: optional(LINES_MATCHER, "What it writes to stdout; over 1 MiB cannot be compared."),
+    stderr: optional(LINES_MATCHER, "What it writes to stderr; over 1 MiB cannot be compared."),
     trim: withDefault(BOOLEAN, {
       default: true,
       summary: "Whether stdout and stderr are compared without the line ends at their end.",
@@ -55,7 +58,15 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     const end = { ...whole, stdout: trimmed(whole.stdout), stderr: trimmed(whole.stderr) };
     const compared = fields.trim ? end : whole;
     const text = [end.stdout, end.stderr].filter((part) => part !== "").join("\n");
-    const output = fields.output && { output: { text, droppedBytes: 0 } };
+    const droppedBytes = end.droppedBytes.stdout + end.droppedBytes.stderr;
+    const output = fields.output && { output: { text, droppedBytes } };
+    const read = (name: "stdout" | "stderr") => {
+      if (end.droppedBytes[name] === 0) return compared[name];
+      throw new HostError(
+        `the command wrote more than ${COMMAND_OUTPUT_MAX_BYTES} bytes to ${name}, too much to ` +
+          "compare; filter its output, as with grep",
+      );
+    };
     const verdict = plugin ? verdictOf(end) : undefined;
     if (verdict !== undefined && verdict.status !== "pass") return { ...verdict, ...output };
     const { status = plugin ? undefined : SUCCESS } = fields;
@@ -64,23 +75,26 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
       exists: true,
       attributes: [
         { name: "status", expected: status, read: () => end.status, text: () => statusText(end) },
-        { name: "stdout", expected: fields.stdout, read: () => compared.stdout },
-        { name: "stderr", expected: fields.stderr, read: () => compared.stderr },
+        { name: "stdout", expected: fields.stdout, read: () => read("stdout") },
+        { name: "stderr", expected: fields.stderr, read: () => read("stderr") },
       ],
     });
     return { ...(judged.status === "pass" ? verdict ?? judged : judged), ...output };
   },
 });
 
+/** Without the line ends at the end. A regular expression for them takes quadratic time. */
 function trimmed(text: string): string {
-  return text.replace(/[\r\n]+$/, "");
+  let end = text.length;
+  while (text[end - 1] === "\n" || text[end - 1] === "\r") end--;
+  return text.slice(0, end);
 }
 
 const SUCCESS = MATCHER.read(0);
 
 /** With the first line that says why. */
 function statusText({ status, stdout, stderr }: CommandEnd): string {
-  const [line = ""] = (stderr.trim() || stdout.trim()).split("\n");
+  const [line = ""] = (stderr.trim() || stdout.trim()).split("\n", 1);
   return status === 0 || line === "" ? `${status}` : `${status} (${line})`;
 }
 

@@ -31,12 +31,17 @@ Deno.test("command shows its output on demand", async () => {
   assertEquals(outcome, { status: "pass", output: { text: "out\nerr", droppedBytes: 0 } });
 });
 
-Deno.test("command may write 1 MiB to each of its outputs, and no more", async () => {
-  const write = (bytes: number) => `yes | head -c ${bytes}`;
-  const command = `${write(2 ** 20)}; ${write(2 ** 20)} >&2`;
-  assertEquals(await probeHere({ type: "command", command }), { status: "pass" });
-  for (const to of ["", ">&2"]) {
-    const more = () => probeHere({ type: "command", command: `${write(2 ** 20 + 1)} ${to}` });
-    await assertRejects(more, Error, "the command wrote more than 1048576 bytes");
+Deno.test("command compares up to 1 MiB of each output, and may write more", async () => {
+  const write = (bytes: number) => `head -c ${bytes} /dev/zero`;
+  const some = { not: "" };
+  const most = { command: `${write(2 ** 20)}; ${write(2 ** 20)} >&2`, stdout: some, stderr: some };
+  assertEquals(await probeHere({ type: "command", ...most }), { status: "pass" });
+  for (
+    const [name, other, to] of [["stdout", "stderr", ""], ["stderr", "stdout", ">&2"]] as const
+  ) {
+    const more = { type: "command", command: `${write(2 ** 21)} ${to}` };
+    assertEquals(await probeHere({ ...more, [other]: "" }), { status: "pass" });
+    const compared = () => probeHere({ ...more, [name]: some });
+    await assertRejects(compared, Error, `the command wrote more than 1048576 bytes to ${name}`);
   }
 });

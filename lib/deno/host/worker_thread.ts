@@ -2,10 +2,10 @@
  * Runs computations inside a worker thread, each within a time limit.
  * @module
  */
+import process from "node:process";
 import vm from "node:vm";
 import { errorText, HostError } from "../../errors.ts";
 import type { Computation } from "../../host.ts";
-import { revokePermissions } from "../permissions.ts";
 
 /** A computation for a worker. */
 export interface WorkerRequest {
@@ -31,7 +31,9 @@ interface WorkerScope {
 
 /** Answers the requests of a `WorkerQueue`. To be called in a worker. */
 export function serveComputations(computations: readonly Computation<never, unknown>[]): void {
-  revokePermissions({ processes: false, files: false });
+  // The YAML parser looks for its own variables, which this program may no longer read. Permissions
+  // cannot be revoked here: a worker shares them with the program.
+  Object.defineProperty(process, "env", { value: {} });
   const scope = globalThis as unknown as WorkerScope;
   // The timeout of a script is the only way to interrupt synchronous code.
   const script = new vm.Script("runComputation()");

@@ -2,6 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { GossipcheckNode } from "../../support/gossipcheck_node.ts";
+import { mustRun, runCommand } from "../../support/process.ts";
 import { inTemporaryFolder } from "../../support/temporary_folder.ts";
 
 /** The status of each check, and its reason if it has one. */
@@ -78,4 +79,26 @@ Deno.test("a worker parses each format, and reports what is wrong with a file", 
     });
     assertEquals(others, { yaml: "pass", toml: "pass" });
     assert(wrong?.startsWith(`error: ${folder}/toml:1:1: `), wrong);
+  }));
+
+Deno.test("a check of the daemon's own database leaves it locked", () =>
+  inTemporaryFolder(async (folder) => {
+    await using daemon = await GossipcheckNode.start({ name: "one", stateDirectory: folder });
+    const found = await mustRun({ program: "find", args: [folder, "-name", "*-wal"] });
+    const path = found.trim().replace(/-wal$/, "");
+    // So large a file is read without a helper process. SQLite ignores what follows its pages.
+    Deno.truncateSync(path, 9 * 2 ** 20);
+    const link = join(folder, "link");
+    Deno.linkSync(path, link);
+    const isLocked = async () => {
+      const lock = `POSIX.* ${daemon.pid} .*:${Deno.statSync(path).ino} `;
+      return (await runCommand({ program: "grep", args: [lock, "/proc/locks"] })).code === 0;
+    };
+    assert(await isLocked());
+    const outcomes = await outcomesOf(daemon, {
+      text: { type: "file_contains", path, check: "SQLite format 3" },
+      link: { type: "file_exists", path: link, sha256: { not: "" } },
+    });
+    assertEquals(outcomes, { text: "pass", link: "pass" });
+    assert(await isLocked());
   }));

@@ -1,0 +1,181 @@
+/**
+ * Examines and opens the files of this host for checks. Chooses for each call between Deno's threads
+ * and a helper process, and puts it under the stall guard.
+ * @module
+ */
+import { resolve } from "@std/path";
+import { HostError } from "../../errors.ts";
+import type { FileStatus, FileStatusCall, FileSystem, HostCall, OpenFile } from "../../host.ts";
+import { fileStatusOf } from "../file_status.ts";
+import { mayStart, SHELL } from "../helper.ts";
+import { isLockedFile } from "../locked_files.ts";
+import { DenoTimers } from "../runtime.ts";
+import { BatchedHelper, type BatchScript, CAT_FRAMES, FRAME_END_FILE } from "./batched_helper.ts";
+import {
+  fileStatusThroughHelper,
+  fileSystemThroughHelper,
+  isGuardedPath,
+  isLocalThroughHelper,
+  isNoText,
+  realPathThroughHelper,
+} from "./file_metadata.ts";
+import { fileInMemory, openDirectly, PipedFiles } from "./file_stream.ts";
+import { type FileCall, StallGuard } from "./stall_guard.ts";
+
+/** Files up to this size are read in batches. */
+export const SMALL_FILE_MAX_BYTES: number = 64 * 1024;
+/** Files from this size on are read directly if they are local, which takes half the time. */
+const LARGE_FILE_BYTES = 8 * 1024 * 1024;
+
+/** Prints the file of each request; the frame is empty if it cannot be read. */
+export const PRINT_FILES: Pick<BatchScript, "text" | "programs" | "argumentsOf"> = {
+  text: `${CAT_FRAMES} "$@"; exit 0`,
+  programs: ["env", "cat"],
+  argumentsOf: (path) => [path, FRAME_END_FILE],
+};
+
+/** The files of this host. All methods reject with `HostError`, and give `undefined` for no file. */
+export class HostFiles {
+  readonly #guard = new StallGuard(new DenoTimers());
+  readonly #piped = new PipedFiles();
+  readonly #smallFiles = new BatchedHelper({
+    ...PRINT_FILES,
+    requestsMax: 100,
+    outputLimitBytes: 200 * SMALL_FILE_MAX_BYTES,
+    // One file that hangs holds up the others; each is then read by a process of its own.
+    timeoutMs: 2_000,
+  });
+
+  /** Implements `Host.fileStatus`. */
+  status(path: string, call: FileStatusCall): Promise<FileStatus | undefined> {
+    const { follow = true } = call;
+    return this.#look(path, call, {
+      async direct() {
+        const status = await (follow ? Deno.stat(path) : Deno.lstat(path));
+        return fileStatusOf(status, status.isSymlink ? await Deno.readLink(path) : undefined);
+      },
+      helper: (signal) => fileStatusThroughHelper(resolve(path), signal, follow),
+    });
+  }
+
+  /** Implements `Host.realPath`. */
+  realPath(path: string, call: HostCall): Promise<string | undefined> {
+    return this.#look(path, call, {
+      direct: () => Deno.realPath(path),
+      helper: (signal) => realPathThroughHelper(resolve(path), signal),
+    });
+  }
+
+  /** Implements `Host.fileSystem`. */
+  fileSystem(path: string, call: HostCall): Promise<FileSystem | undefined> {
+    return this.#look(path, call, {
+      helper: (signal) => fileSystemThroughHelper(resolve(path), signal),
+    });
+  }
+
+  /**
+   * Implements `Host.openFile`. A helper process reads most files: Deno opens a file (2.6.8), or
+   * resolves its links (2.9.6), in the event loop, which a file system that hangs would stop.
+   */
+  async open(path: string, call: HostCall): Promise<OpenFile | undefined> {
+    const real = await this.realPath(path, call);
+    if (real === undefined) return undefined;
+    if (isNoText(real)) {
+      throw new HostError(`${path} is memory or a stream of the kernel; expected a regular file`);
+    }
+    const isGuarded = isGuardedPath(real);
+    // The real path of /proc/self is that of a helper that has ended.
+    const target = isGuarded ? path : real;
+    const status = await this.status(target, call);
+    if (status === undefined) return undefined;
+    if (status.type !== "file") {
+      throw new HostError(`${path} is a ${status.type}; expected a regular file`);
+    }
+    const content = isGuarded ? undefined : await this.#readSmall(target, status.sizeBytes, call);
+    if (content !== undefined) return fileInMemory(content);
+    const isDirect = !isGuarded && await this.#mayOpenDirectly(target, status.sizeBytes, call);
+    const file = await this.#look<OpenFile>(target, call, {
+      ...(isDirect && { direct: () => openDirectly(target) }),
+      helper: (signal) => this.#piped.open(resolve(target), signal),
+      discard: (late) => late?.close(),
+    });
+    return file && {
+      read: (buffer) =>
+        this.#guard.run({ path, direct: () => file.read(buffer) }, call)
+          .catch((error) => Promise.reject(hostError(path, error))),
+      close: file.close,
+    };
+  }
+
+  /** The content of a small file; `undefined` if it must be read as a stream. */
+  async #readSmall(path: string, bytes: number, call: HostCall): Promise<Uint8Array | undefined> {
+    // A file of size 0 may be one that its file system generates while it is read.
+    if (bytes === 0 || bytes > SMALL_FILE_MAX_BYTES || !mayStart(SHELL)) return undefined;
+    try {
+      const { output } = await this.#smallFiles.ask(path, call);
+      return output.length === bytes ? output : undefined;
+    } catch (error) {
+      if (error instanceof HostError) return undefined;
+      throw error;
+    }
+  }
+
+  /** A program that may start no process has to open every file itself. */
+  async #mayOpenDirectly(path: string, bytes: number, call: HostCall): Promise<boolean> {
+    const hasShell = mayStart(SHELL);
+    const helper = (signal: AbortSignal) => isLocalThroughHelper(path, signal);
+    if (hasShell && (bytes < LARGE_FILE_BYTES || !await this.#look(path, call, { helper }))) {
+      return false;
+    }
+    const direct = async () => isLockedFile(await Deno.stat(path));
+    if (!await this.#look(path, call, { direct })) return true;
+    if (hasShell) return false;
+    throw new HostError(
+      `${path} is the database of this daemon, which it reads only through ${SHELL}; ` +
+        `grant --allow-run=${SHELL}`,
+    );
+  }
+
+  /** Resolves with `undefined` if the path does not exist. */
+  async #look<T>(
+    path: string,
+    call: HostCall,
+    { direct, helper, discard }: Pick<FileCall<T | undefined>, "direct" | "helper" | "discard">,
+  ): Promise<T | undefined> {
+    try {
+      const hasHelper = () => direct === undefined || mayStart(SHELL);
+      const ways = { path, direct, inThread: true, helper, hasHelper, discard };
+      return await this.#guard.run(ways, call);
+    } catch (error) {
+      if (isMissing(error)) return undefined;
+      if (helper !== undefined && isRefusedByDeno(error)) {
+        return await this.#guard.run({ path, helper, discard }, call);
+      }
+      throw hostError(path, error);
+    }
+  }
+}
+
+/** Whether a path does not exist, or a parent of it is not a directory. */
+function isMissing(error: unknown): boolean {
+  const code = error instanceof Error && "code" in error ? error.code : undefined;
+  return code === "ENOENT" || code === "ENOTDIR";
+}
+
+/** Whether Deno refuses a path in spite of `--allow-read`: /proc, /sys and most of /dev. */
+function isRefusedByDeno(error: unknown): boolean {
+  return error instanceof Deno.errors.NotCapable &&
+    Deno.permissions.querySync({ name: "read" }).state === "granted";
+}
+
+function hostError(path: string, cause: unknown): HostError {
+  if (cause instanceof HostError) return cause;
+  if (cause instanceof Deno.errors.NotCapable) {
+    return new HostError(`${path} cannot be read: grant --allow-read`, { cause });
+  }
+  if (cause instanceof Deno.errors.PermissionDenied) {
+    return new HostError(`${path} cannot be read: permission denied`, { cause });
+  }
+  const reason = cause instanceof Error ? cause.message.split("\n")[0] : String(cause);
+  return new HostError(`${path} cannot be read: ${reason}`, { cause });
+}

@@ -1,0 +1,177 @@
+/**
+ * File system calls with a stall timeout, so that a file system that hangs costs only the checks that
+ * name it. Deno makes asynchronous calls in 32 threads for the whole process, and cannot cancel one.
+ * So the guard uses few of these threads, and one for a path at a time. A call that stalls, or that
+ * gets no thread, is made by a helper process, which can be killed.
+ * @module
+ */
+import { BoundedMap } from "../../bounded_map.ts";
+import { HostError } from "../../errors.ts";
+import type { HostCall } from "../../host.ts";
+import type { Timers } from "../../runtime.ts";
+import { Lanes } from "../lanes.ts";
+
+/** Threads that calls may hold. */
+const THREADS = { active: 8, total: 8 };
+/** Helper processes; those that have stalled do not count as active. */
+const HELPERS = { active: 8, total: 64 };
+/**
+ * One timer serves all calls. Time is counted in its ticks, so that a busy process does not take its
+ * own delay for that of a file system.
+ */
+const TICK_MS = 50;
+/** Time after which a call has stalled. */
+const STALL_MS = 1_000;
+/** The same while other calls have stalled: a batch may name many paths of one file system. */
+const NEXT_STALL_MS = 100;
+/** Time after which a call fails. */
+const TIMEOUT_MS = 10_000;
+/** The same for a path that has timed out in the last `TIMEOUT_MS`: many checks in a row may name it. */
+const NEXT_TIMEOUT_MS = 2_000;
+
+/** One call of the file system. */
+export interface FileCall<T> {
+  readonly path: string;
+  /** Makes the call in this process. Without it, only the helper is used. */
+  readonly direct?: (() => Promise<T>) | undefined;
+  /** Whether `direct` counts against the limit of threads. */
+  readonly inThread?: boolean;
+  /**
+   * Makes the call in a helper process, if `direct` is missing or has stalled. If the signal aborts it
+   * must kill the process, and it must not settle before the process has ended or has answered.
+   */
+  readonly helper?: ((signal: AbortSignal) => Promise<T>) | undefined;
+  /** Whether `helper` can be used now. Default: yes. */
+  readonly hasHelper?: () => boolean;
+  /** Releases a result that came too late. */
+  readonly discard?: ((late: T) => void) | undefined;
+}
+
+/** A call that has not ended; its first result or error ends it. */
+interface Pending<T> {
+  readonly call: FileCall<T>;
+  /** Its signal aborts when the call ends. */
+  ended(): AbortSignal;
+  resolve(value: T): void;
+  reject(error: unknown): void;
+}
+
+/** Makes the file system calls of one host. */
+export class StallGuard {
+  readonly #timers: Timers;
+  readonly #threads = new Lanes(THREADS);
+  readonly #helpers = new Lanes(HELPERS);
+  /** Paths that have just timed out, with the functions that cancel their expiry. */
+  readonly #timedOut = new BoundedMap<string, () => void>({ max: 10_000 });
+  readonly #onTick = new Set<() => void>();
+  #isTicking = false;
+
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
+
+  /**
+   * Makes a call. Rejects with its error, or with `HostError` if the file system does not answer for
+   * 10 s (2 s if it has just timed out), or soon after the signal aborts.
+   */
+  run<T>(call: FileCall<T>, { signal, stalled }: HostCall): Promise<T> {
+    const { path } = call;
+    const failure = (why: string) => new HostError(`${path} cannot be read: ${why}`);
+    if (signal?.aborted) return Promise.reject(failure("the check has ended"));
+    return new Promise((resolve, reject) => {
+      const timeoutMs = this.#timedOut.has(path) ? NEXT_TIMEOUT_MS : TIMEOUT_MS;
+      let ended: AbortController | undefined;
+      const end = () => {
+        // With a reason, the platform makes no error with a stack trace.
+        ended?.abort("the call has ended");
+        return stopWatching();
+      };
+      const pending: Pending<T> = {
+        call,
+        ended: () => (ended ??= new AbortController()).signal,
+        resolve: (value) => {
+          if (!end()) return call.discard?.(value);
+          this.#setTimedOut(path, false);
+          resolve(value);
+        },
+        reject: (error) => {
+          end();
+          reject(error);
+        },
+      };
+      const stopWatching = this.#watch((waitedMs) => {
+        if (signal?.aborted) return pending.reject(failure("the check has ended"));
+        if (waitedMs >= this.#stallMs()) stalled?.();
+        if (waitedMs < timeoutMs) return;
+        this.#setTimedOut(path, true);
+        pending.reject(failure(`its file system has not answered for ${timeoutMs / 1_000} s`));
+      });
+      this.#attempt(pending).catch(pending.reject);
+    });
+  }
+
+  async #attempt<T>({ call, ended, resolve, reject }: Pending<T>): Promise<void> {
+    const { path, direct, helper, hasHelper } = call;
+    if (direct !== undefined) {
+      const threads = call.inThread ? this.#threads : undefined;
+      const hasThread = threads === undefined || threads.tryAcquire(path) ||
+        await threads.acquire(path, { signal: ended(), unlessStalled: true });
+      if (hasThread && !await this.#stalls(direct().then(resolve, reject), threads, path)) return;
+    }
+    if (helper === undefined || hasHelper?.() === false) return;
+    const evicted = new AbortController();
+    if (!await this.#helpers.acquire(path, { signal: ended(), evict: () => evicted.abort() })) {
+      return;
+    }
+    // A call whose helper was evicted fails at its timeout.
+    const helped = helper(AbortSignal.any([ended(), evicted.signal]))
+      .then(resolve, (error) => evicted.signal.aborted || reject(error));
+    await this.#stalls(helped, this.#helpers, path);
+  }
+
+  /** Resolves true if an operation stalls, false if it ends before. Its end releases its place. */
+  #stalls(operation: Promise<unknown>, limiter: Lanes | undefined, path: string): Promise<boolean> {
+    return new Promise((resolve) => {
+      const stopWatching = this.#watch((waitedMs) => {
+        if (waitedMs < this.#stallMs()) return;
+        stopWatching();
+        limiter?.stall(path);
+        resolve(true);
+      });
+      void operation.then(() => {
+        stopWatching();
+        limiter?.release(path);
+        resolve(false);
+      });
+    });
+  }
+
+  #stallMs(): number {
+    return this.#threads.stalled + this.#helpers.stalled === 0 ? STALL_MS : NEXT_STALL_MS;
+  }
+
+  #setTimedOut(path: string, hasTimedOut: boolean): void {
+    this.#timedOut.get(path)?.();
+    this.#timedOut.delete(path);
+    if (!hasTimedOut) return;
+    this.#timedOut.set(path, this.#timers.after(TIMEOUT_MS, () => this.#timedOut.delete(path)));
+  }
+
+  /** Calls back at each tick. The returned function ends that, and returns false if it had ended. */
+  #watch(callback: (waitedMs: number) => void): () => boolean {
+    let waitedMs = 0;
+    const onTick = () => callback(waitedMs += TICK_MS);
+    this.#onTick.add(onTick);
+    if (!this.#isTicking) this.#planTick();
+    return () => this.#onTick.delete(onTick);
+  }
+
+  #planTick(): void {
+    this.#isTicking = this.#onTick.size > 0;
+    if (!this.#isTicking) return;
+    this.#timers.after(TICK_MS, () => {
+      for (const onTick of this.#onTick) onTick();
+      this.#planTick();
+    });
+  }
+}
