@@ -47,7 +47,7 @@ export function compare(matcher: Matcher, actual: FieldValue): boolean | Promise
 export function comparisonSteps(notation: FieldValue, length: number): number {
   return expressionsIn(notation).reduce(
     (sum, pattern) => sum + searchSteps(pattern, length),
-    length * (READ_STEPS + VALUE_STEPS * valueCount(notation)),
+    (length + 1) * (READ_STEPS + VALUE_STEPS * valueCount(notation)),
   );
 }
 
@@ -88,7 +88,9 @@ function expressionsIn(value: FieldValue, key = "", found: string[] = []): strin
   return found;
 }
 
+/** The number of values in a matcher; an XPath expression counts as infinitely many: it is not linear. */
 function valueCount(value: FieldValue): number {
   if (value === null || typeof value !== "object") return 1;
+  if ("xpath" in value) return Infinity;
   return Object.values(value).reduce((sum: number, each) => sum + valueCount(each), 1);
 }

@@ -5,7 +5,7 @@
  */
 import { isIP } from "node:net";
 import { AddressError, HostError } from "../errors.ts";
-import { Lanes } from "./lanes.ts";
+import { KeyedLimiter } from "./keyed_limiter.ts";
 import { DenoNetwork } from "./network.ts";
 
 /** Lookups at once. */
@@ -23,7 +23,7 @@ interface Lookup {
 
 /** Resolves names with the resolver of the operating system, `/etc/hosts` included. */
 export class NameLookups {
-  readonly #lanes = new Lanes(LOOKUPS);
+  readonly #limiter = new KeyedLimiter(LOOKUPS);
   readonly #network = new DenoNetwork();
   readonly #lookups = new Map<string, Lookup>();
 
@@ -50,7 +50,7 @@ export class NameLookups {
 
   #start(hostname: string): Lookup {
     const unneeded = new AbortController();
-    const found = this.#inLane(hostname, unneeded.signal);
+    const found = this.#limited(hostname, unneeded.signal);
     const lookup = { found, unneeded, callers: 0 };
     this.#lookups.set(hostname, lookup);
     const end = () => {
@@ -60,8 +60,8 @@ export class NameLookups {
     return lookup;
   }
 
-  async #inLane(hostname: string, signal: AbortSignal): Promise<readonly string[]> {
-    if (!await this.#lanes.acquire(hostname, { signal })) {
+  async #limited(hostname: string, signal: AbortSignal): Promise<readonly string[]> {
+    if (!await this.#limiter.acquire(hostname, { signal })) {
       throw new HostError(
         `the check that needs the addresses has ended: ${JSON.stringify(hostname)}`,
       );
@@ -75,7 +75,7 @@ export class NameLookups {
         cause: error,
       });
     } finally {
-      this.#lanes.release(hostname);
+      this.#limiter.release(hostname);
     }
   }
 }

@@ -8,7 +8,7 @@ import process from "node:process";
 import { formatAddress } from "../address.ts";
 import { AddressError, StreamError } from "../errors.ts";
 import { DATAGRAM_MAX_BYTES, LISTEN_BACKLOG } from "../limits.ts";
-import { Lanes } from "./lanes.ts";
+import { KeyedLimiter } from "./keyed_limiter.ts";
 import { defaultInterfaces4, defaultInterfaces6, ROUTE_FILES } from "./routes.ts";
 import { readThroughShellSync } from "./helper.ts";
 import type {
@@ -35,7 +35,7 @@ const LOOKUPS = { active: 8, total: 8 };
 
 /** The network of the host that this program runs on. */
 export class DenoNetwork implements Network {
-  readonly #lookups = new Lanes(LOOKUPS);
+  readonly #lookups = new KeyedLimiter(LOOKUPS);
 
   /** Binds a UDP socket; port 0 binds a free port. Raises `AddressError`. */
   listenDatagrams(local: Address): DatagramSocket {

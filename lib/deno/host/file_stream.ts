@@ -7,7 +7,7 @@ import { open } from "node:fs/promises";
 import { HostError } from "../../errors.ts";
 import type { OpenFile } from "../../host.ts";
 import { killQuietly, missingProgram, spawnHelper } from "../helper.ts";
-import { Lanes } from "../lanes.ts";
+import { KeyedLimiter } from "../keyed_limiter.ts";
 
 /** Maximum number of processes that read files, including those that could not be killed. */
 const READERS_MAX = 64;
@@ -28,7 +28,7 @@ export function fileInMemory(content: Uint8Array): OpenFile {
 
 /** Opens files through processes that print them, which can be killed if a file system hangs. */
 export class PipedFiles {
-  readonly #processes = new Lanes({ active: READERS_MAX, total: READERS_MAX });
+  readonly #processes = new KeyedLimiter({ active: READERS_MAX, total: READERS_MAX });
   #opened = 0;
 
   /**

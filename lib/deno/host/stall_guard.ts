@@ -9,7 +9,7 @@ import { BoundedMap } from "../../bounded_map.ts";
 import { HostError } from "../../errors.ts";
 import type { HostCall } from "../../host.ts";
 import type { Timers } from "../../runtime.ts";
-import { Lanes } from "../lanes.ts";
+import { KeyedLimiter } from "../keyed_limiter.ts";
 
 /** Threads that calls may hold. */
 const THREADS = { active: 8, total: 8 };
@@ -59,8 +59,8 @@ interface Pending<T> {
 /** Makes the file system calls of one host. */
 export class StallGuard {
   readonly #timers: Timers;
-  readonly #threads = new Lanes(THREADS);
-  readonly #helpers = new Lanes(HELPERS);
+  readonly #threads = new KeyedLimiter(THREADS);
+  readonly #helpers = new KeyedLimiter(HELPERS);
   /** Paths that have just timed out, with the functions that cancel their expiry. */
   readonly #timedOut = new BoundedMap<string, () => void>({ max: 10_000 });
   readonly #onTick = new Set<() => void>();
@@ -130,7 +130,11 @@ export class StallGuard {
   }
 
   /** Resolves true if an operation stalls, false if it ends before. Its end releases its place. */
-  #stalls(operation: Promise<unknown>, limiter: Lanes | undefined, path: string): Promise<boolean> {
+  #stalls(
+    operation: Promise<unknown>,
+    limiter: KeyedLimiter | undefined,
+    path: string,
+  ): Promise<boolean> {
     return new Promise((resolve) => {
       const stopWatching = this.#watch((waitedMs) => {
         if (waitedMs < this.#stallMs()) return;
