@@ -4,8 +4,8 @@
  */
 import type { Computation } from "../host.ts";
 import { MATCH, VALIDATE_EXPRESSION } from "./comparison.ts";
+import { JUDGE_DATA } from "./data_values.ts";
 import { FIND_LINES } from "./text_search.ts";
-import { JUDGE_DATA } from "./types/data_file.ts";
 
 /** All computations that are passed to `Host.compute`. */
 export const COMPUTATIONS: readonly Computation<never, unknown>[] = [

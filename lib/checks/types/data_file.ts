@@ -2,10 +2,9 @@
  * Check types `json`, `yaml` and `toml`: values in a file, found by their paths.
  * @module
  */
-import type { FieldValue, Outcome } from "../../batch/check.ts";
+import type { FieldValue } from "../../batch/check.ts";
 import { bytesText } from "../../byte_size.ts";
-import { CheckFileError, HostError, type Problem, UsageError } from "../../errors.ts";
-import type { Computation } from "../../host.ts";
+import { UsageError } from "../../errors.ts";
 import { JSON_FILE_MAX_BYTES, YAML_FILE_MAX_BYTES } from "../../limits.ts";
 import {
   type CheckType,
@@ -16,11 +15,9 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { comparisonSteps } from "../comparison.ts";
-import { findInDocuments, parseData } from "../files/data.ts";
+import { JUDGE_DATA } from "../data_values.ts";
 import { compileJsonPath } from "../json_path.ts";
 import { BOOLEAN, type Kind, listOf, mapOf, MATCHER, PATH, TEXT } from "../kinds.ts";
-import { shown } from "../matcher.ts";
-import { type Difference, outcomeOf } from "../observed.ts";
 import { readText } from "../read_text.ts";
 
 const LOCATION: Kind<string> = {
@@ -121,58 +118,3 @@ export const DATA_FILES: readonly CheckType[] = FORMATS.map((format) =>
 
 /** Steps of `Host.compute` to parse one character. */
 const PARSE_STEPS = 100;
-
-/** A data file, and what a check expects of it. */
-export interface DataCheck {
-  readonly path: string;
-  readonly format: "json" | "yaml" | "toml";
-  readonly text: string;
-  /** Paths in the file, with the notations of their matchers; without one, no value may be there. */
-  readonly wanted: readonly { readonly path: string; readonly notation?: FieldValue }[];
-  readonly secret: boolean;
-}
-
-/** Parses a data file and compares its values. */
-export const JUDGE_DATA: Computation<DataCheck, Outcome> = {
-  name: "judge_data",
-  async prepare({ path, format, text, wanted, secret }) {
-    const documents = await parse(text.replaceAll("\r\n", "\n"), { path, format });
-    return () =>
-      outcomeOf(path, wanted.map((each) => differenceAt(documents, each, { file: path, secret })));
-  },
-};
-
-function differenceAt(
-  documents: readonly FieldValue[],
-  { path, notation }: DataCheck["wanted"][number],
-  { file, secret }: { readonly file: string; readonly secret: boolean },
-): Difference {
-  const expected = notation === undefined ? undefined : MATCHER.read(notation);
-  try {
-    const value = findInDocuments(documents, { path, find: compileJsonPath(path) });
-    if (value === undefined ? expected === undefined : expected?.matches(value)) return undefined;
-    if (secret) return `${path} is not as expected`;
-    const actual = value === undefined ? "missing" : shown(value);
-    return `${path} is ${actual}, expected ${expected?.expected ?? "no value"}`;
-  } catch (error) {
-    if (!(error instanceof HostError)) throw error;
-    return secret ? new HostError(`${file}: ${path} cannot be compared`) : error;
-  }
-}
-
-async function parse(
-  text: string,
-  { path, format }: { readonly path: string; readonly format: Format["name"] },
-): Promise<readonly FieldValue[]> {
-  try {
-    const documents = await parseData(text, format);
-    // Most text files are one text in YAML; a result does not show what they hold.
-    if (documents.some((each) => typeof each !== "string")) return documents;
-  } catch (error) {
-    if (!(error instanceof CheckFileError)) throw error;
-    const { line, column, message }: Problem = error.problems[0] ?? error;
-    const place = line === undefined ? path : `${path}:${line}:${column}`;
-    throw new HostError(`${place}: ${message}`);
-  }
-  throw new HostError(`${path} is one text; expected names with values, or a list`);
-}
