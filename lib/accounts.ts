@@ -2,7 +2,6 @@
  * The users and groups of a host.
  * @module
  */
-import type { HostCall } from "./host.ts";
 
 /** A user account, as in passwd(5). */
 export interface User {
@@ -21,19 +20,6 @@ export interface Group {
   readonly id: number;
   /** Names of the users that it lists; those with this primary group need not be among them. */
   readonly members: readonly string[];
-}
-
-/**
- * Finds users and groups by name or id, those of a directory service (LDAP) included. A user or group
- * that does not exist is `undefined`. All methods reject with `HostError` if the answer is not known.
- */
-export interface Accounts {
-  /** Finds a user. */
-  user(key: string | number, call?: HostCall): Promise<User | undefined>;
-  /** Finds a group. */
-  group(key: string | number, call?: HostCall): Promise<Group | undefined>;
-  /** The ids of a user's groups, the primary one first. */
-  groupIds(user: User, call?: HostCall): Promise<readonly number[]>;
 }
 
 /** Parses lines of passwd(5); others are left out. */

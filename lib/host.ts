@@ -3,7 +3,7 @@
  * Types only: `lib/deno/host.ts` implements them on Deno, `tests/support/fake_host.ts` in memory.
  * @module
  */
-import type { Accounts } from "./accounts.ts";
+import type { Group, User } from "./accounts.ts";
 import type { Services } from "./services.ts";
 
 /** The type of a file, `S_IFMT` of its mode. */
@@ -160,6 +160,19 @@ export interface Inspection {
   readonly code: number;
   /** Its stdout; invalid UTF-8 is replaced by U+FFFD. */
   readonly output: string;
+}
+
+/**
+ * Finds users and groups by name or id, those of a directory service (LDAP) included. A user or group
+ * that does not exist is `undefined`. All methods reject with `HostError` if the answer is not known.
+ */
+export interface Accounts {
+  /** Finds a user. */
+  user(key: string | number, call?: HostCall): Promise<User | undefined>;
+  /** Finds a group. */
+  group(key: string | number, call?: HostCall): Promise<Group | undefined>;
+  /** The ids of a user's groups, the primary one first. */
+  groupIds(user: User, call?: HostCall): Promise<readonly number[]>;
 }
 
 /** A computation without side effects, whose input and output can be copied to another thread. */

@@ -3,17 +3,10 @@
  * or /etc/group decide, they are read directly; otherwise `getent` asks the directory services.
  * @module
  */
-import {
-  type Accounts,
-  type Group,
-  parseGroups,
-  parseUsers,
-  sourcesOf,
-  type User,
-} from "../accounts.ts";
+import { type Group, parseGroups, parseUsers, sourcesOf, type User } from "../accounts.ts";
 import { errorText, HostError } from "../errors.ts";
-import type { HostCall } from "../host.ts";
-import { Gathered } from "./gathered.ts";
+import type { Accounts, HostCall } from "../host.ts";
+import { Batcher } from "./batcher.ts";
 import { runHelper } from "./helper.ts";
 
 /** Maximum output of one call of `getent`. */
@@ -40,7 +33,7 @@ interface Database<T> {
 export class DenoAccounts implements Accounts {
   readonly #users: AccountFinder<User>;
   readonly #groups: AccountFinder<Group>;
-  readonly #groupIds = new Gathered({ answer: furtherGroupIds, most: KEYS_MAX });
+  readonly #groupIds = new Batcher({ answer: furtherGroupIds, most: KEYS_MAX });
 
   /** `mayAsk`: whether there is a shell that may be run. */
   constructor({ mayAsk }: { readonly mayAsk: () => boolean }) {
@@ -69,7 +62,7 @@ class AccountFinder<T extends Account> {
   readonly #mayAsk: () => boolean;
   readonly #local: () => ReadonlyMap<Key, T>;
   readonly #sources: () => readonly string[];
-  readonly #getent: Gathered<Key, Answer<T>>;
+  readonly #getent: Batcher<Key, Answer<T>>;
 
   constructor(database: Database<T>, mayAsk: () => boolean) {
     const { name, parse } = database;
@@ -77,7 +70,7 @@ class AccountFinder<T extends Account> {
     this.#mayAsk = mayAsk;
     this.#local = cachedFile(`/etc/${name}`, (text) => byKey(parse(text)));
     this.#sources = cachedFile("/etc/nsswitch.conf", (text) => sourcesOf(name, text));
-    this.#getent = new Gathered({ answer: (keys) => getent(database, keys), most: KEYS_MAX });
+    this.#getent = new Batcher({ answer: (keys) => getent(database, keys), most: KEYS_MAX });
   }
 
   async find(key: Key, call: HostCall | undefined): Promise<T | undefined> {

@@ -22,7 +22,7 @@ import type {
 import { KERNEL_TEXTS_MAX_BYTES } from "../limits.ts";
 import { DenoAccounts } from "./accounts.ts";
 import { ActionShells, type ActionShellsOptions } from "./action_shells.ts";
-import { Gathered } from "./gathered.ts";
+import { Batcher } from "./batcher.ts";
 import { mayStart, SHELL } from "./helper.ts";
 import { BatchedHelper, END_FRAME } from "./host/batched_helper.ts";
 import { Computer } from "./host/computer.ts";
@@ -63,7 +63,7 @@ export class DenoHost implements Host {
   /** The users and groups of this host. */
   readonly accounts: DenoAccounts = new DenoAccounts({ mayAsk: () => mayStart(SHELL) });
   readonly #files = new HostFiles();
-  readonly #processes = new Gathered<void, ProcessList>({
+  readonly #processes = new Batcher<void, ProcessList>({
     most: Infinity,
     answer: async (requests) => new Array(requests.length).fill(await listProcesses()),
   });

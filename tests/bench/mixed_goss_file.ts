@@ -53,8 +53,13 @@ function users(count: number): Resources {
     )
       .map((group) => group.name);
     return [`user ${index}`, {
-      ...{ username: name, exists: true, uid: id, gid: groupId },
-      ...{ groups: groupNames, home, shell },
+      username: name,
+      exists: true,
+      uid: id,
+      gid: groupId,
+      groups: groupNames,
+      home,
+      shell,
     }];
   });
   return Object.fromEntries(found);

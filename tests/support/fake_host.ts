@@ -2,10 +2,11 @@
  * A fake host, whose files, processes and shell commands the test defines.
  * @module
  */
-import { type Accounts, parseGroups, parseUsers } from "../../lib/accounts.ts";
+import { parseGroups, parseUsers } from "../../lib/accounts.ts";
 import { HostError } from "../../lib/errors.ts";
 import type { Services, ServiceStream } from "../../lib/services.ts";
 import type {
+  Accounts,
   Computation,
   FileStatus,
   FileStatusCall,

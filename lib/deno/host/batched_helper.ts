@@ -9,7 +9,7 @@
  */
 import { Buffer } from "node:buffer";
 import { HostError } from "../../errors.ts";
-import { Gathered } from "../gathered.ts";
+import { Batcher } from "../batcher.ts";
 import { type HelperOptions, runHelper } from "../helper.ts";
 
 /** Shell command that ends a frame with the exit status of the last command. */
@@ -55,7 +55,7 @@ export interface BatchScript
 }
 
 /** Runs one script for the requests that wait; equal requests share their frame. */
-export class BatchedHelper extends Gathered<string, Frame> {
+export class BatchedHelper extends Batcher<string, Frame> {
   constructor(
     { text, requestsMax, argumentsOf = (request) => [request], ...options }: BatchScript,
   ) {
