@@ -58,8 +58,9 @@ const FIND_MANAGER = `
   if [ -d /run/systemd/system ]; then manager=systemd booted=yes
   elif [ -e /run/openrc/softlevel ]; then manager=openrc booted=yes
   elif [ -d /etc/runlevels ] && command -v rc-service >/dev/null; then manager=openrc
-  elif command -v systemctl >/dev/null &&
-    { [ ! -e /sbin/init ] || [ /sbin/init -ef /lib/systemd/systemd ]; }; then manager=systemd
+  elif command -v systemctl >/dev/null && { [ ! -e /sbin/init ] ||
+    [ /sbin/init -ef /lib/systemd/systemd ] || [ /sbin/init -ef /usr/lib/systemd/systemd ]; }; then
+    manager=systemd
   elif [ -d /etc/init.d ]; then manager=scripts
   else exit ${NO_MANAGER}
   fi
@@ -82,16 +83,17 @@ const SCRIPT = `
   status() {
     key=$1
     shift
-    timeout 5 true || exit
+    command -v timeout >/dev/null || { timeout; exit; } # The shell reports that it is missing.
     timeout 5 "$@" status >/dev/null 2>&1
     echo "$key=$?"
   }
   script_status() {
-    [ -f "/etc/init.d/$name" ] && [ -x "/etc/init.d/$name" ] || return
-    if grep -qw status "/etc/init.d/$name"; then status Script "/etc/init.d/$name"; fi
+    [ -x "/etc/init.d/$name" ] && grep -qw status "/etc/init.d/$name" &&
+      status Script "/etc/init.d/$name"
   }
   script() {
-    script_status || exit ${MISSING}
+    [ -f "/etc/init.d/$name" ] && [ -x "/etc/init.d/$name" ] || exit ${MISSING}
+    script_status
     links /etc/rc[0-9S].d/S[0-9][0-9]"$name" /etc/rc.d/rc[0-9].d/S[0-9][0-9]"$name"
     exit 0
   }

@@ -36,10 +36,13 @@ const SERVE = `
  * they have not changed.
  */
 async function assertOldestCounts(container: Container, name: string, refresh: string) {
-  await container.sh(`sleep 3; ${refresh} || true`);
+  // Its lists become the newest, so it is the oldest only if the refresh renews all others.
+  await container.sh(`sleep 1
+    find /var/cache /var/lib/apt -path '*${name}*' -exec touch -ah {} +
+    sleep 1; ${refresh} || true`);
   await assertRows(container, [
     [
-      updates({ security: ">=0", pending: ">=0", list_age: "<3s" }),
+      updates({ security: ">=0", pending: ">=0", list_age: "<1s" }),
       new RegExp(`^fail: .* list_age is \\w+ \\(\\S* ?${name}\\)`),
     ],
   ]);
@@ -89,6 +92,11 @@ containerTest(
     ${
       suites.map((suite) => `suite ${suite} '${stanzas(suite, "Filename: x\nSize: 1")}'`).join("\n")
     }
+    mkdir /work/flat_1 && cd /work/flat_1 && cp /work/dists/one-updates/main/*/Packages .
+    printf '%s\\n' SHA256: " $(sha256sum <Packages | cut -c -64) $(wc -c <Packages) Packages" >Release
+    cp -r . ../bare && rm ../bare/Release
+    printf 'deb [trusted=yes] %s ./\\n' file:/work/flat_1 file:/work/bare http://127.0.0.1/flat_1 \\
+      http://127.0.0.1/bare >>/etc/apt/sources.list
     printf '%s\\n' 'Package: pinned' 'Pin: version 1' 'Pin-Priority: 1001' '' \\
       'Package: *' 'Pin: release n=two-security' 'Pin-Priority: 50' >/etc/apt/preferences
     ${SERVE}`);
@@ -153,8 +161,14 @@ const RPM_REPOSITORIES = `${USE_RPM} ${MAKE_PACKAGES}
   ["fixed", "superseded", "held", "current"].map((name) => advisory(name, "security")).join("")
 }${advisory("bugfix", "bugfix")}</updates>' >updateinfo.xml
   createrepo_c fixes && createrepo_c extra && modifyrepo_c updateinfo.xml fixes/repodata
-  repository() { printf '%s\\n' "[$1]" name=$1 baseurl=http://127.0.0.1/$1 gpgcheck=0 enabled=$2; }
-  { repository fixes 1; repository extra 1; repository disabled 0; } >test.repo
+  repository() { printf '%s\\n' "[$1]" name=$1 baseurl=$2/$1 gpgcheck=0 enabled=$3; }
+  cp -r extra local
+  {
+    repository fixes http://127.0.0.1 1
+    repository extra http://127.0.0.1 1
+    repository local file:///work 1
+    repository disabled http://127.0.0.1 0
+  } >test.repo
   ${SERVE}
 `;
 
@@ -211,7 +225,11 @@ containerTest("updates agrees with zypper", async (container) => {
     [updates({ security: 0 }), /^error: zypper has no list of the repository fixes;/],
     [updates({ pending: 0 }), "fail"],
   ]);
-  assertEquals(await container.sh("ls /var/cache/zypp/raw"), "extra", "a check downloads nothing");
+  assertEquals(
+    await container.sh("ls /var/cache/zypp/raw"),
+    "extra\nlocal",
+    "a check downloads nothing",
+  );
 
   await container.sh("sleep 600 </dev/null >/dev/null 2>&1 & echo $! >/run/zypp.pid");
   await assertRows(container, [[updates({ pending: 0 }), /^error: zypper cannot list .* locked/]]);

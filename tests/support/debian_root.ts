@@ -49,6 +49,8 @@ export async function debianRoot(): Promise<string> {
   await mustRun({
     program: "unshare",
     args: ["--mount", "--pid", "--fork", "--kill-child", "sh", "-c", BUILD, "sh", unfinished],
+    // The temporary folder of the tests does not exist in the root.
+    environment: { TMPDIR: "/tmp" },
   }, { timeoutMs: 1_500_000 });
   await Deno.rename(unfinished, root);
   return root;

@@ -10,7 +10,7 @@ import { failedUnits, SERVICE_NAME } from "../service_managers.ts";
 export const FAILED_UNITS: CheckType = defineCheckType({
   name: "failed_units",
   summary: "Passes if no unit of systemd has failed, as `systemctl --failed` lists them; with " +
-    "OpenRC, if no service has crashed; it keeps no record of a failed start. The outcome is error if the manager " +
+    "OpenRC, if no service has crashed. OpenRC keeps no record of a failed start. The outcome is error if the manager " +
     "is not running.",
   fields: {
     except: optional(listOf(SERVICE_NAME), "Units that may have failed: fwupd, logrotate.timer."),

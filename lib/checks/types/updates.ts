@@ -35,7 +35,8 @@ export const UPDATES: CheckType = defineCheckType({
     list_age: optional(
       quantity("ms"),
       "How long ago the oldest list was refreshed (with apk and pacman, the newest): <1d. " +
-        "Without it, a list of over 7 days does not let the check pass: the outcome is error.",
+        "Without it, a list of over 7 days does not let the check pass: the outcome is error. " +
+        "An unsigned repository of apt counts as refreshed with the others, unless it is for security.",
     ),
   },
   atLeastOneOf: ["pending", "security"],

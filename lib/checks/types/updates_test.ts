@@ -20,7 +20,7 @@ function withApt(days: readonly [number, number], pending: Iterable<string>): Fa
   const answers = {
     "echo apt": "apt\n",
     "indextargets": target("main") + target("main-security"),
-    "date +%s": `${100 * DAY_SECONDS}\n${(100 - days[0]) * DAY_SECONDS} /lists/main_Release\n` +
+    "date +%s": `${100 * DAY_SECONDS}\n${(100 - days[0]) * DAY_SECONDS} /lists/main_InRelease\n` +
       `${
         (100 - days[1]) * DAY_SECONDS
       } /lists/main-security_Release\n/lists/main-security_Release\n`,

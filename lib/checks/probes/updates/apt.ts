@@ -16,6 +16,10 @@ const POLICY_SCRIPT = `
   apt-cache policy && packages=$(dpkg-query -W -f '\${binary:Package} ') && apt-cache policy $packages
 `;
 
+/** How the names of a repository's files go on after its prefix. */
+const INDEX = /^_(?:InRelease|Release|Packages)/;
+const SIGNATURE = /^_(?:InRelease|Release\.gpg)$/;
+
 /** The priority of a source without a pin (apt_preferences(5)). */
 const DEFAULT_PRIORITY = 500;
 
@@ -33,13 +37,18 @@ export const APT: UpdateManager = {
     }
     const directories = new Set([...names.keys()].map((prefix) => prefix.replace(/\/[^/]*$/, "")));
     const files = await listFiles([...directories], context);
+    const indexes = (prefix: string, kinds: RegExp) =>
+      files.filter(({ path }) => path.startsWith(prefix) && kinds.test(path.slice(prefix.length)));
+    const lastRefreshMs = Math.min(
+      ...[...names.keys()].flatMap((prefix) => indexes(prefix, INDEX)).map(({ ageMs }) => ageMs),
+    );
     return Array.from(names, ([prefix, name]) => {
-      const isIndex = (path: string) =>
-        path.startsWith(prefix) &&
-        /^_(?:InRelease|Release|Packages)/.test(path.slice(prefix.length));
-      const repository = repositoryOf(name, files.filter(({ path }) => isIndex(path)));
-      if (repository.ageMs !== undefined) return repository;
-      return { ...repository, hasSecurity: /security/i.test(name) };
+      const found = repositoryOf(name, indexes(prefix, INDEX));
+      if (found.ageMs === undefined) return { ...found, hasSecurity: /security/i.test(name) };
+      // A refresh leaves no trace on an unsigned repository that has not changed. Unless it is for
+      // security, it counts as refreshed with the others.
+      const isSigned = indexes(prefix, SIGNATURE).length > 0;
+      return isSigned || found.hasSecurity ? found : { ...found, ageMs: lastRefreshMs };
     });
   },
 

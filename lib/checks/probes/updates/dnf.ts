@@ -38,8 +38,9 @@ export function dnf(name: "dnf" | "yum"): UpdateManager {
         listFiles(CACHES, context),
       ]);
       const idOf = (path: string) => REPOSITORY_ID.exec(path)?.slice(1).join("");
-      // yum marks an id with ! or *, and appends the release and the architecture.
-      return captures(list, /^(?!repo id )[!*]?([^\s/]+)/gm)
+      // Plugins print before the header. yum marks an id with ! or *, and appends the architecture.
+      const [, table = ""] = list.split(/^repo id .*/m);
+      return captures(table, /^(?!repolist:)[!*]?([^\s/]+)/gm)
         .map((id) => repositoryOf(id, files.filter(({ path }) => idOf(path) === id)));
     },
     pending: (repositories, context) => updates(only(repositories), context),
