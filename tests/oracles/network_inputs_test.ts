@@ -139,7 +139,7 @@ oracleTest("no input of a network check ends the program", ["openssl"], {
     sed 3d client.key >cut.key; grep -e ----- client.key >empty.key; sed 3d client.crt >cut.crt
     serve() {
       openssl s_server -quiet -www -cert web.crt -key web.key -Verify 1 -verify_return_error \\
-        -CAfile root.crt "$@" 2>/dev/null &
+        -CAfile root.crt "$@" &
     }
     serve -accept 4000; serve -accept 4001 -tls1_2
     servers ${Object.keys(HANDSHAKES).map((_, at) => `replay:${5000 + at}`).join(" ")}

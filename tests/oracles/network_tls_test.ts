@@ -60,7 +60,7 @@ unset SSL_CERT_FILE SSL_CERT_DIR CURL_CA_BUNDLE
 serve() {
   port=$1 name=$2; shift 2
   sed '1,/END/d' $name.chain >$port.pem; [ ! -s $port.pem ] || set -- -cert_chain $port.pem "$@"
-  openssl s_server -quiet -www -accept $port -cipher ALL@SECLEVEL=0 -cert $name.crt -key $name.key "$@" 2>/dev/null &
+  openssl s_server -quiet -www -accept $port -cipher ALL@SECLEVEL=0 -cert $name.crt -key $name.key "$@" &
 }
 `;
 
