@@ -94,12 +94,20 @@ export function settingsReference(): string {
   ];
   const sections = parts.map(({ title, path, values }) => {
     const [settings] = interfacesIn(path);
-    const rows = (settings?.properties ?? []).map(({ name, comment }) => [
-      ...[`\`${name}\``, String(values[name as keyof typeof values]), comment],
-    ]);
+    const rows = (settings?.properties ?? []).map((
+      { name, comment },
+    ) => [`\`${name}\``, String(values[name as keyof typeof values]), comment]);
     return `### ${title}\n\n${table(["setting", "value", "meaning"], rows)}`;
   });
-  const link = ["transport", "link", "fragment_sender", "round_trip", "congestion", "reassembly"]
+  const link = [
+    "transport",
+    "link",
+    "fragment_sender",
+    "round_trip",
+    "congestion",
+    "reassembly",
+    "calls",
+  ]
     .flatMap((file) => constantsOf(sourceOf(`lib/link/${file}.ts`)))
     .map(({ name, value, comment }) => [`\`${name}\``, value.replace(/(?<=\d)_/g, ""), comment]);
   return [...sections, `### Link\n\n${table(["constant", "value", "meaning"], link)}`].join("\n\n");
@@ -120,8 +128,8 @@ export function boundsReference(): string {
     return names.split(",").map((name) => name.trim());
   }));
   const rows = constantsOf(sourceOf("lib/limits.ts")).filter(({ name }) => used.has(name))
-    .map(({ name, comment }) => [
-      ...[`\`${name}\``, String(limits[name as keyof typeof limits]), comment],
-    ]);
+    .map((
+      { name, comment },
+    ) => [`\`${name}\``, String(limits[name as keyof typeof limits]), comment]);
   return table(["bound", "value", "of"], rows);
 }

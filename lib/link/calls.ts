@@ -25,15 +25,19 @@ import { type LinkEffects, type LinkPeer, reads } from "./types.ts";
 const CALL_TIMEOUT_MS = 5_000;
 /** The answer to a datagram is awaited for a retransmission timeout and this. */
 const HANDLER_DELAY_MS = 200;
-/** Delays before a call is sent again: without an answer, after the link has given up, and at most. */
-const RETRY_DELAYS = { answerTimeoutMs: 1_000, failedDelayMs: 200, maxDelayMs: 10_000 };
+/** A call without an answer is sent again after this, at first. */
+const ANSWER_TIMEOUT_MS = 1_000;
+/** The same if the link has given up. */
+const FAILED_DELAY_MS = 200;
+/** Longest delay between two attempts of a call. */
+const RETRY_MAX_MS = 10_000;
 /** Further calls that wait at once use the link, since datagrams have no congestion control. */
 const DATAGRAM_CALLS_MAX = 16;
 /** Calls that a node handles or answers at once; further ones are dropped, and come again. */
 const SERVED_MAX = 256;
-/** The same for the calls of one member. */
+/** Calls of one member that a node handles or answers at once. */
 const SERVED_MAX_PER_MEMBER = 32;
-/** A handler that has not returned after this no longer counts against these bounds. */
+/** A handler that has not returned after this no longer counts against the bounds on calls. */
 const HANDLER_TIMEOUT_MS = 60_000;
 
 const UNANSWERED = { ok: false, failure: "unanswered" } as const;
@@ -143,7 +147,9 @@ export class Calls implements PeerCalls {
   #planOf(to: string, call: Omit<CallMessage, "datagram">): DeliveryPlan {
     let isInFlight = false;
     return {
-      ...RETRY_DELAYS,
+      answerTimeoutMs: ANSWER_TIMEOUT_MS,
+      failedDelayMs: FAILED_DELAY_MS,
+      maxDelayMs: RETRY_MAX_MS,
       sendDatagram: () => {
         if (this.#requests.size > DATAGRAM_CALLS_MAX) return undefined;
         if (!this.#sendDatagram(to, { ...call, datagram: true })) return undefined;

@@ -30,7 +30,7 @@ const CONNECT_TIMEOUT_MS = 3_500;
  * A message up to this size is sent in packets if the receiver is alive: a packet and its ack take a
  * tenth of the processor time of a connection. All its fragments fit in the first window.
  */
-export const PACKETS_FIRST_MAX_BYTES: number = 8 * 1024;
+export const PACKETS_FIRST_MAX_BYTES = 8_192;
 /** A small message of which nothing is acknowledged in this time is sent on a stream. */
 const PACKETS_FIRST_TIMEOUT_MS = 1_000;
 /** A message that can only be sent in packets fails if nothing of it is acknowledged in this time. */
