@@ -157,9 +157,10 @@ export class Transport implements MessageSender {
     // Without a cluster key anybody may name the address of a host that is no member.
     const untilMs = clock.nowMs() + timeoutMs;
     members.verify(to.name, (over) => {
-      // After a suspend, the batch ages in the message would be stale.
-      if (over === undefined || clock.nowMs() > untilMs) this.#sent(id, false);
-      else this.#link.send({ ...request, streamFirst: over === "tcp" });
+      // The member may have been replaced meanwhile. After a suspend, batch ages would be stale.
+      if (over === undefined || peers.peer(to.name)?.unverified || clock.nowMs() > untilMs) {
+        this.#sent(id, false);
+      } else this.#link.send({ ...request, streamFirst: over === "tcp" });
     });
   }
 

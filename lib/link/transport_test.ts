@@ -94,13 +94,22 @@ Deno.test("an unverified member gets a message the way that it has answered, and
     "done false",
   ]] as const;
   for (const [over, afterMs, expected] of cases) {
-    const { schedule, happened, verifications, send } = bench({ unverified: true });
+    const peer = { unverified: true };
+    const { schedule, happened, verifications, send } = bench(peer);
     send();
     schedule.pass(afterMs);
     assertEquals(happened, []);
+    peer.unverified = over === undefined;
     verifications[0]!(over);
     assertEquals(happened, [expected]);
   }
+});
+
+Deno.test("an answer does not count for another unverified member that has taken the name meanwhile", () => {
+  const { happened, verifications, send } = bench({ unverified: true });
+  send();
+  verifications[0]!("udp");
+  assertEquals(happened, ["done false"]);
 });
 
 Deno.test("a small message is overdue after two retransmission timeouts, unless it is acknowledged", () => {

@@ -178,7 +178,11 @@ export class Streams {
     this.#verify(to);
     if (ping.sequence === undefined) this.#options.reachability.streamWorked(ping.record);
     else this.#options.detector.streamAck(ping.sequence);
-    ping.verified?.(sameAddress(to, ping.record.member.address));
+    if (ping.verified === undefined) return;
+    // Several members may have the address, and this one may have moved meanwhile.
+    const isThere = sameAddress(to, ping.record.member.address);
+    ping.record.verified ||= isThere;
+    ping.verified(isThere);
   }
 
   #verify(address: Address): void {
