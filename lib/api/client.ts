@@ -325,6 +325,7 @@ function isLast(request: Request, reply: Reply): boolean {
       return request.type === "check" && !request.wait;
     case "progress":
     case "state":
+    case "schedule":
     case "members":
       return false;
     case "entry":

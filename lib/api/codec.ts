@@ -53,6 +53,7 @@ import {
   type Request,
   TOKEN_PATH_MAX_BYTES,
 } from "./protocol.ts";
+import { SCHEDULE_INFO } from "./schedules.ts";
 import type {
   BatchEnd,
   BatchInfo,
@@ -100,6 +101,7 @@ const REQUEST: Codec<Request> = tagged<Request, "type">("type", {
   results: { batchId: BATCH_ID_TEXT, wait: optional(boolean) },
   cancel: { batchId: BATCH_ID_TEXT },
   ...ENTRY_REQUESTS,
+  schedules: {},
 });
 
 /** The progress of one member. */
@@ -220,6 +222,7 @@ const REPLY: Codec<Reply> = tagged<Reply, "type">("type", {
   },
   error: { code: ERROR_CODE, message: freeText },
   ...ENTRY_REPLIES,
+  schedule: { schedule: SCHEDULE_INFO },
 });
 
 /** A handshake message's bytes, without their length in front. */

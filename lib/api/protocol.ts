@@ -28,6 +28,7 @@ import type {
   MemberInfo,
   NodeProgress,
 } from "../status/read_model.ts";
+import type { ScheduleInfo } from "../status/schedule_model.ts";
 import type { EntryReply, EntryRequest } from "./entries.ts";
 
 /**
@@ -104,6 +105,10 @@ export type Request =
   /** Replies: `members`…, `settled`. */
   | {
     readonly type: "members";
+  }
+  /** Lists the schedules that the daemon holds. Replies: `schedule`…, `settled`. */
+  | {
+    readonly type: "schedules";
   }
   /** Replies: `batches`. */
   | {
@@ -186,6 +191,12 @@ export type Reply =
     readonly type: "members";
     /** In no order. */
     readonly members: readonly MemberInfo[];
+  }
+  /** One schedule; they come in the order of their names. */
+  | {
+    readonly type: "schedule";
+    /** Its settings, its state, and its checks in short. */
+    readonly schedule: ScheduleInfo;
   }
   /** The batches that are remembered. */
   | {

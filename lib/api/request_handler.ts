@@ -13,6 +13,7 @@ import { matchesTarget, namesAll, type Target } from "../batch/target.ts";
 import type { Order } from "../batch/order.ts";
 import type { Reply, Request } from "./protocol.ts";
 import type { BatchEnd, BatchState, NameConflict, NodeProgress } from "../status/read_model.ts";
+import type { ScheduleView } from "../status/schedule_model.ts";
 import type { ClientService } from "./server.ts";
 import { BusyError, RefusedError, StoreError, UsageError, WireError } from "../errors.ts";
 import type { Dissemination } from "../gossip/dissemination.ts";
@@ -44,6 +45,8 @@ export interface RequestHandlerOptions {
   /** Tags of the members. */
   readonly peers: MembershipPeers;
   readonly batches: BatchOperations;
+  /** Default: there are none. */
+  readonly schedules?: Pick<ScheduleView, "list">;
   /** The replicated maps. Default: there are none. */
   readonly entries?: EntryService;
   /** Reports of this node. */
@@ -137,6 +140,11 @@ export class RequestHandler implements ClientService {
       case "entry":
       case "put_entry":
         return yield await answerEntryRequest(request, this.#options.entries, signal);
+      case "schedules":
+        for (const schedule of this.#options.schedules?.list() ?? []) {
+          yield { type: "schedule", schedule };
+        }
+        return yield { type: "settled" };
       case "members":
         return yield* memberReplies(this.#options);
       case "batches":

@@ -87,14 +87,19 @@ export class BatchRuns {
 
   /**
    * Waits for the detached actions that an earlier session of the daemon started, and reports on
-   * their batches. Starts nothing of them. Removes the records of all other detached actions.
+   * their batches. Starts nothing of them. Removes the records of all other detached actions
+   * except `otherIds`.
    */
-  resume(runs: readonly ResumableRun[], isCancelled: (batchId: BatchId) => boolean): void {
+  resume(
+    runs: readonly ResumableRun[],
+    isCancelled: (batchId: BatchId) => boolean,
+    otherIds: readonly string[] = [],
+  ): void {
     const { events, detached, report } = this.#options;
     const ids = runs.flatMap((run) =>
       run.detached.map(({ index }) => detachedId(run.batch.id, index))
     );
-    void detached?.keepOnly(new Set(ids));
+    void detached?.keepOnly(new Set([...ids, ...otherIds]));
     for (const run of runs) {
       const { batch } = run;
       events.publish({ type: "batch_resumed", batchId: batch.id, actions: run.detached.length });

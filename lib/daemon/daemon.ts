@@ -7,7 +7,7 @@ import { CHECK_TYPES } from "../checks/registry.ts";
 import { Replication } from "../cluster/replication/replication.ts";
 import { Runner } from "../run/runner.ts";
 import { EventBus } from "../event_bus.ts";
-import type { NodeValues } from "../checks/variables/node.ts";
+import { fillChecks, type NodeValues } from "../checks/variables/node.ts";
 import { ClientServer } from "../api/server.ts";
 import { readBody, summaryOf } from "../batch/body.ts";
 import { shareFiles } from "../file_shares.ts";
@@ -28,7 +28,9 @@ import { clusterEnvelope } from "../node/keyring_source.ts";
 import { Node } from "../node/node.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 import { type NodeState, openState } from "../journal/node_state.ts";
+import type { Schedules } from "../schedules/schedules.ts";
 import { Trust } from "../trust/trust.ts";
+import { startSchedules } from "./watch.ts";
 
 /** Options of the constructor of `Daemon`. */
 export interface DaemonParts {
@@ -58,6 +60,8 @@ export class Daemon {
 
   /** What happens on this node; any module may subscribe. */
   readonly events: DaemonEvents = new EventBus();
+  /** The schedules that this node holds and runs. */
+  readonly schedules: Schedules;
   /** The replicated maps; open them in the constructor. */
   readonly replication: Replication;
   /** Unique in the cluster. */
@@ -135,6 +139,7 @@ export class Daemon {
     const { checks } = shareFiles(runtime.openFilesMax);
     const maxParallel = settings.maxParallel ?? Math.min(PARALLEL_PER_CORE * runtime.cores, checks);
     const detached = runtime.detachedActions({ name: this.name });
+    const self = () => ({ ...peers.self, facts: facts.facts });
     this.#runner = new Runner({
       host,
       clock,
@@ -142,7 +147,7 @@ export class Daemon {
       maxParallel,
       detached,
       policy: trust.policy,
-      self: () => ({ ...peers.self, facts: facts.facts }),
+      self,
     });
     // Subscribers are called in this order: a batch is audited and logged before it runs.
     events.on("batch_accepted", ({ batch, targeted, body }) => {
@@ -165,7 +170,21 @@ export class Daemon {
       clock,
       timers,
     });
+    this.schedules = startSchedules({
+      node: this.#node,
+      self,
+      events,
+      runtime,
+      replication: this.replication,
+      records: state.records,
+      trust,
+      runner: this.#runner,
+      detached,
+      fill: (checks) => fillChecks(checks, this.#values()),
+      holdsRepairs: () => false,
+    });
     this.#requests = new RequestHandler({
+      schedules: this.schedules,
       members,
       peers,
       batches: dissemination,
@@ -193,16 +212,23 @@ export class Daemon {
       drop: (input) => this.#node.drops.add(input),
       ...(token === undefined ? {} : { token: token.token, tokenFile: token.file }),
     });
-    facts.onChange((changed) => this.#node.updateFacts(changed));
+    facts.onChange((changed) => {
+      this.#node.updateFacts(changed);
+      this.schedules.refresh();
+    });
     trust.logStart();
     this.#logStart();
-    this.#runs.resume(state.resumable ?? [], (id) => dissemination.isCancelled(id));
+    this.#runs.resume(
+      state.resumable ?? [],
+      (id) => dissemination.isCancelled(id),
+      this.schedules.detachedIds,
+    );
     this.finished = this.#run();
   }
 
   /** Whether detached actions of an earlier session still ran at the start. */
   get awaitsDetached(): boolean {
-    return (this.#options.state.resumable ?? []).length > 0;
+    return (this.#options.state.resumable ?? []).length + this.schedules.detachedIds.length > 0;
   }
 
   /**
@@ -220,7 +246,7 @@ export class Daemon {
     log.write("info", "daemon_stopping", "waiting for running actions, then leaving the cluster", {
       running: this.#runs.running,
     });
-    await this.#runs.drain(graceMs);
+    await Promise.all([this.#runs.drain(graceMs), this.schedules.stop(graceMs)]);
     await this.#runs.reportsSettled(REPORT_GRACE_MS);
     this.#requests.close();
     await this.#node.leave(LEAVE_TIMEOUT_MS);
@@ -236,6 +262,7 @@ export class Daemon {
   async reload(): Promise<void> {
     await this.#options.trust.reload();
     this.replication.reconsider();
+    this.schedules.refresh();
   }
 
   /** What check files may have of this node. */

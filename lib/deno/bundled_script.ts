@@ -26,6 +26,7 @@ export const LAZY_LIBRARIES: readonly string[] = [
   "aes_gcm",
   "chacha",
   "curves",
+  "croner",
   "re2",
   "rsa",
   "string_width",

@@ -60,7 +60,7 @@ export interface RunnerOptions {
 
 /** A check on its way through the pipeline. */
 interface Task {
-  readonly run: RunContext;
+  readonly run: RunContext & Pick<Run, "hold">;
   readonly check: Check;
   /** The position of the check in its run, from 0. */
   readonly index: number;
@@ -227,6 +227,8 @@ export class Runner {
     if (!hasFailed(found)) return found;
     // A check releases its slot while a file system does not answer.
     await slot.take(stopping);
+    const held = run.hold && await run.hold(check);
+    if (held !== undefined) return { ...found, action: refusedAction(held) };
     const action = await this.#act(task, probe, command, found);
     place?.leave();
     return action && await this.#recheck(task, probe, this.#actionEnded(task, found, action));

@@ -70,4 +70,9 @@ export interface Run extends RunContext {
    * node refuses it. `repair` runs the actions of the checks that fail.
    */
   readonly mode: "look" | "dry_run" | "repair";
+  /**
+   * Asked just before an action would start. If it resolves with a reason, the action is `refused`
+   * with that, and is not audited. Must not reject.
+   */
+  hold?(check: Check): Promise<string | undefined>;
 }

@@ -83,6 +83,7 @@ export const REQUESTS: {
   readonly [T in Request["type"]]: readonly (Request & { type: T })[];
 } = {
   entry: [{ type: "entry", collection: "schedules", key: "base" }],
+  schedules: [{ type: "schedules" }],
   put_entry: [{ type: "put_entry", entry: ENTRY, confirm: true }],
   check: [
     ...Object.values(ORDERS).flat().map((order) => ({
@@ -154,6 +155,21 @@ const SUMMARIES: { readonly [T in BodySummary["type"]]: readonly (BodySummary & 
 /** Replies by type. */
 export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type: T })[] } = {
   entry: [{ type: "entry", node: "a" }, { type: "entry", node: "a", entry: ENTRY }],
+  schedule: [{
+    type: "schedule",
+    schedule: {
+      name: "base",
+      version: { counter: 2, hash: "ab" },
+      writer: "a",
+      timing: { type: "cron", cron: "0 4 * * *", zone: "UTC" },
+      target: { where: "role=web" },
+      brakes: { maxRepairs: 3, repairWindowMs: 3_600_000, maxFailures: 1, arbiters: ["a"] },
+      alertAfter: 2,
+      checks: [{ name: "motd", type: "file_exists", severity: "critical", hasAction: true }],
+      paused: false,
+      haltedBy: ["b"],
+    },
+  }],
   entry_put: [{
     type: "entry_put",
     receipts: [{ node: "a", state: "held" }, { node: "b", state: "refused", reason: "why" }],

@@ -1,0 +1,153 @@
+/**
+ * The schedules that a node holds: the three replicated maps, decoded and joined.
+ * @module
+ */
+import type { Entry } from "../cluster/replication/entry.ts";
+import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
+import type { Replication } from "../cluster/replication/replication.ts";
+import { GossipcheckError } from "../errors.ts";
+import type { Log } from "../runtime.ts";
+import {
+  type Control,
+  controlOf,
+  CONTROLS,
+  COUNT_MAX,
+  decodeControl,
+  decodeDefinition,
+  decodeHalt,
+  type Definition,
+  DEFINITIONS,
+  encodeHalt,
+  epochOf,
+  HALTS,
+  nameProblem,
+  SCHEDULES_MAX,
+} from "./definition.ts";
+import { type Timetable, timetableOf } from "./timing.ts";
+
+/** The newest version of a schedule with its state. Each change makes a new object. */
+export interface Schedule {
+  readonly name: string;
+  /** Of the definition. */
+  readonly entry: Entry;
+  readonly definition: Definition;
+  readonly timetable: Timetable;
+  readonly control: Control;
+  readonly epoch: string;
+  /** The members whose failed repairs have halted all repairs; undefined if they are not halted. */
+  readonly haltedBy: readonly string[] | undefined;
+}
+
+/** A new entry of one of the three maps, and the schedule before and after it. */
+export interface CatalogChange {
+  readonly entry: Entry;
+  /** Whether it was written on this node. */
+  readonly isLocal: boolean;
+  readonly before: Schedule | undefined;
+  readonly after: Schedule | undefined;
+}
+
+/** Holds the schedules of one node. */
+export class Catalog {
+  readonly #definitions: ReplicatedMap;
+  readonly #controls: ReplicatedMap;
+  readonly #halts: ReplicatedMap;
+  readonly #log: Log;
+  readonly #schedules = new Map<string, Schedule>();
+
+  /** Opens the maps. Raises `StoreError` and `WireError`. */
+  constructor(
+    replication: Pick<Replication, "map">,
+    log: Log,
+    onChange: (change: CatalogChange) => void,
+  ) {
+    this.#log = log;
+    const rules = (name: string, read: (value: Uint8Array) => unknown) => ({
+      name,
+      maxKeys: KEYS_MAX,
+      refusal: ({ key, value }: Entry) => nameProblem(key) ?? problemOf(() => value && read(value)),
+    });
+    // Maps are exchanged in this order, so a new node knows of a pause before it has the checks.
+    this.#halts = replication.map(rules(HALTS, decodeHalt));
+    this.#controls = replication.map({ ...rules(CONTROLS, decodeControl), byOperators: true });
+    this.#definitions = replication.map({
+      ...rules(DEFINITIONS, readDefinition),
+      byOperators: true,
+      writeRefusal: ({ key, value }) =>
+        value && !this.#schedules.has(key) && this.#schedules.size >= SCHEDULES_MAX
+          ? `there are ${this.#schedules.size} schedules; maximum ${SCHEDULES_MAX}: remove one, ` +
+            "or put the checks into one that exists"
+          : undefined,
+    });
+    for (const { key } of this.#definitions.entries()) this.#join(key);
+    for (const map of [this.#halts, this.#controls, this.#definitions]) {
+      map.onChange((entry, isLocal) => {
+        const before = this.get(entry.key);
+        this.#join(entry.key);
+        onChange({ entry, isLocal, before, after: this.get(entry.key) });
+      });
+    }
+  }
+
+  /** A schedule by its name; `undefined` if there is none, or it was removed. */
+  get(name: string): Schedule | undefined {
+    return this.#schedules.get(name);
+  }
+
+  /** All schedules, in the order of their names. */
+  all(): Schedule[] {
+    return [...this.#schedules.values()].sort((a, b) => a.name < b.name ? -1 : 1);
+  }
+
+  /**
+   * Halts the repairs of a schedule on all nodes if `failed` are enough members for that in `epoch`.
+   * Returns whether they are.
+   */
+  haltIfFailed(name: string, epoch: string, failed: ReadonlySet<string>): boolean {
+    const schedule = this.get(name);
+    const { maxFailures = Infinity } = schedule?.definition.brakes ?? {};
+    if (schedule?.epoch !== epoch || failed.size < maxFailures) return false;
+    if (schedule.haltedBy !== undefined) return true;
+    const members = [...failed].sort().slice(0, COUNT_MAX);
+    // If this fails, the arbiters still refuse leases, and the next member that asks writes it.
+    this.#halts.write(name, encodeHalt({ epoch, members })).catch((error: Error) =>
+      this.#log.write("error", "store_failed", error.message, { schedule: name })
+    );
+    return true;
+  }
+
+  #join(name: string): void {
+    const entry = this.#definitions.get(name);
+    const before = this.get(name);
+    this.#schedules.delete(name);
+    const value = entry?.value;
+    if (entry === undefined || value === undefined) return;
+    const problem = problemOf(() => {
+      const { definition, timetable } = before?.entry === entry ? before : readDefinition(value);
+      const control = controlOf(entry, this.#controls.get(name));
+      const epoch = epochOf(control);
+      const stored = this.#halts.get(name)?.value;
+      const halt = stored && decodeHalt(stored);
+      const haltedBy = halt?.epoch === epoch ? halt.members : undefined;
+      this.#schedules.set(name, { name, entry, definition, timetable, control, epoch, haltedBy });
+    });
+    if (problem === undefined) return;
+    const message = `cannot run a stored schedule: ${problem}`;
+    this.#log.write("error", "schedule_unreadable", message, { schedule: name });
+  }
+}
+
+function readDefinition(value: Uint8Array): Pick<Schedule, "definition" | "timetable"> {
+  const definition = decodeDefinition(value);
+  return { definition, timetable: timetableOf(definition.timing) };
+}
+
+function problemOf(read: () => unknown): string | undefined {
+  try {
+    read();
+    return undefined;
+  } catch (error) {
+    if (error instanceof GossipcheckError) return error.message;
+    throw error;
+  }
+}

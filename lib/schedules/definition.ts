@@ -1,0 +1,231 @@
+/**
+ * The replicated values of a schedule, their encodings and their limits.
+ *
+ * A schedule is three entries under its name. Its definition has the checks. Its control says whether
+ * it is paused, and is apart so that `pause` signs no commands. Its halt is written by the nodes.
+ * @module
+ */
+import { AMOUNT } from "../batch/amount.ts";
+import { decodeBody, encodeBody } from "../batch/body.ts";
+import type { Check } from "../batch/check.ts";
+import { TARGET } from "../batch/target.ts";
+import type { Entry } from "../cluster/replication/entry.ts";
+import { UsageError, WireError } from "../errors.ts";
+import { NAME_MAX_BYTES } from "../limits.ts";
+import {
+  boolean,
+  bytes,
+  checked,
+  type Codec,
+  count,
+  decodeMessage,
+  encodeMessage,
+  type Fields,
+  list,
+  malformed,
+  mapped,
+  optional,
+  row,
+  taggedRow,
+  text,
+} from "../msgpack_codec.ts";
+import type { Brakes, ScheduleSettings, Timing } from "../status/schedule_model.ts";
+
+/** The collection of definitions. */
+export const DEFINITIONS = "schedules";
+/** The collection of controls. */
+export const CONTROLS = "schedule_controls";
+/** The collection of halts. */
+export const HALTS = "schedule_halts";
+
+/** Maximum schedules of a cluster. */
+export const SCHEDULES_MAX = 100;
+/** Maximum size of an encoded definition. */
+export const SCHEDULE_MAX_BYTES: number = 256 * 1024;
+/** Shortest interval. */
+export const EVERY_MIN_MS = 1_000;
+/** Longest interval, and longest window of `maxRepairs`. */
+export const EVERY_MAX_MS: number = 7 * 24 * 3_600_000;
+/** Maximum of `maxRepairs`, `maxFailures` and `alertAfter`. */
+export const COUNT_MAX = 1_000;
+/** Maximum arbiters of a schedule. */
+export const ARBITERS_MAX = 5;
+/** Maximum length of a cron expression, and of the name of a time zone. */
+export const CRON_MAX_BYTES = 255;
+
+const NAME_PATTERN = /^[A-Za-z0-9][\w.-]{0,63}$/;
+
+/** What `schedule add` writes. */
+export interface Definition extends ScheduleSettings {
+  readonly checks: readonly Check[];
+}
+
+/** What `schedule pause`, `resume` and `run` write. */
+export interface Control {
+  /** Those of the definition: a schedule that is removed and added again has a new control. */
+  readonly removals: number;
+  readonly paused: boolean;
+  /** How often it was resumed. */
+  readonly resumes: number;
+  /** When a run was last asked for, in Unix milliseconds by the operator's clock; 0 if never. */
+  readonly runAtMs: number;
+}
+
+/** A change of the control of a schedule. */
+export type ControlStep = "pause" | "resume" | "run";
+
+/** That repairs have failed on too many members. */
+export interface Halt {
+  /** It holds until the schedule has another epoch. */
+  readonly epoch: string;
+  readonly members: readonly string[];
+}
+
+/** The name of a member. */
+export const MEMBER: Codec<string> = text({ min: 1, max: NAME_MAX_BYTES });
+/** An epoch, the hash of a version, or an id. */
+export const TOKEN: Codec<string> = text({ min: 1, max: 64 });
+
+/** The name of a schedule. */
+export const SCHEDULE_NAME: Codec<string> = checked(TOKEN, (name, at) => {
+  if (NAME_PATTERN.test(name)) return name;
+  throw malformed(at, "the name of a schedule");
+});
+
+function between(least: number, most: number): Codec<number> {
+  return checked(count(most), (value, at) => {
+    if (value >= least) return value;
+    throw malformed(at, `at least ${least}`);
+  });
+}
+
+/** A row without further items: a node must not run a schedule without a setting of a later release. */
+function exactRow<T extends object>(fields: Fields<T>): Codec<T> {
+  const codec = row(fields);
+  return {
+    encode: (value) => codec.encode(value),
+    decode: (value, at) => {
+      const further = Array.isArray(value) ? value.slice(Object.keys(fields).length) : [];
+      if (further.every((item) => item === null)) return codec.decode(value, at);
+      throw new WireError("malformed", `${at} has a setting that this version does not know`);
+    },
+  };
+}
+
+const BRAKES = checked(
+  exactRow<Brakes>({
+    maxRepairing: optional(AMOUNT),
+    maxRepairs: between(1, COUNT_MAX),
+    repairWindowMs: between(EVERY_MIN_MS, EVERY_MAX_MS),
+    maxFailures: optional(between(1, COUNT_MAX)),
+    arbiters: list(MEMBER, ARBITERS_MAX),
+  }),
+  (brakes, at) => {
+    const { arbiters } = brakes;
+    const isValid = new Set(arbiters).size === arbiters.length &&
+      needsArbiters(brakes) === arbiters.length > 0;
+    if (isValid) return brakes;
+    throw malformed(`${at}.arbiters`, "different names, given if and only if a brake needs them");
+  },
+);
+
+/** The codecs of the settings of a schedule. */
+export const SETTINGS_FIELDS: Fields<ScheduleSettings> = {
+  timing: taggedRow<Timing, "type">("type", {
+    every: { everyMs: between(EVERY_MIN_MS, EVERY_MAX_MS) },
+    cron: {
+      cron: text({ min: 1, max: CRON_MAX_BYTES }),
+      zone: text({ min: 1, max: CRON_MAX_BYTES }),
+    },
+  }),
+  target: TARGET,
+  brakes: BRAKES,
+  alertAfter: between(1, COUNT_MAX),
+  alertWhen: optional(AMOUNT),
+};
+
+const DEFINITION = exactRow<Definition>({
+  ...SETTINGS_FIELDS,
+  checks: mapped<readonly Check[], Uint8Array>(bytes({ max: SCHEDULE_MAX_BYTES }), {
+    write: (checks) => encodeBody({ type: "checks", checks }),
+    read: (encoded, at) => {
+      const body = decodeBody(encoded);
+      if (body.type === "checks") return body.checks;
+      throw malformed(at, "checks");
+    },
+  }),
+});
+
+const CONTROL = exactRow<Control>({
+  removals: count(),
+  paused: boolean,
+  resumes: count(),
+  runAtMs: count(),
+});
+
+const HALT = row<Halt>({ epoch: TOKEN, members: list(MEMBER, COUNT_MAX) });
+
+/** Whether members must ask arbiters before they repair. */
+export function needsArbiters({ maxRepairing, maxFailures }: Omit<Brakes, "arbiters">): boolean {
+  return maxRepairing !== undefined || maxFailures !== undefined;
+}
+
+/** Why a text cannot be the name of a schedule; `undefined` if it can. */
+export function nameProblem(name: string): string | undefined {
+  if (NAME_PATTERN.test(name)) return undefined;
+  return `${JSON.stringify(name)} is no name for a schedule; expected up to 64 letters, digits, ` +
+    '".", "_" and "-", with a letter or digit first';
+}
+
+/** Encodes a definition. Raises `UsageError` if it is too large. */
+export function encodeDefinition(definition: Definition): Uint8Array {
+  const encoded = encodeMessage(DEFINITION, definition);
+  if (encoded.length <= SCHEDULE_MAX_BYTES) return encoded;
+  throw new UsageError(
+    `the schedule is ${encoded.length} bytes long; maximum ${SCHEDULE_MAX_BYTES}: ` +
+      "divide its checks among several schedules",
+  );
+}
+
+/** Decodes a definition. Raises `WireError`. */
+export function decodeDefinition(value: Uint8Array): Definition {
+  const what = "the schedule";
+  return decodeMessage(value, { codec: DEFINITION, what, maxBytes: SCHEDULE_MAX_BYTES });
+}
+
+/** Decodes a control. Raises `WireError`. */
+export function decodeControl(value: Uint8Array): Control {
+  return decodeMessage(value, { codec: CONTROL, what: "the control", maxBytes: 64 });
+}
+
+/** The control that holds for a definition, from the entry in `CONTROLS`. Raises `WireError`. */
+export function controlOf({ removals }: Entry, entry: Entry | undefined): Control {
+  const control = entry?.value && decodeControl(entry.value);
+  if (control?.removals === removals) return control;
+  return { removals, paused: false, resumes: 0, runAtMs: 0 };
+}
+
+/** The value for `CONTROLS` that follows a control after a step at the time `wallMs`. */
+export function controlValue(control: Control, step: ControlStep, wallMs: number): Uint8Array {
+  const changes = {
+    pause: { paused: true },
+    resume: { paused: false, resumes: control.resumes + 1 },
+    run: { runAtMs: Math.floor(wallMs) },
+  };
+  return encodeMessage(CONTROL, { ...control, ...changes[step] });
+}
+
+/** Failed repairs and repairs in a window are counted per epoch; `resume` and `remove` end one. */
+export function epochOf({ removals, resumes }: Control): string {
+  return `${removals}.${resumes}`;
+}
+
+/** Encodes a halt. */
+export function encodeHalt(halt: Halt): Uint8Array {
+  return encodeMessage(HALT, halt);
+}
+
+/** Decodes a halt. Raises `WireError`. */
+export function decodeHalt(value: Uint8Array): Halt {
+  return decodeMessage(value, { codec: HALT, what: "the halt" });
+}

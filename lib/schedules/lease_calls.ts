@@ -1,0 +1,88 @@
+/**
+ * The calls between a member that wants to repair and the arbiters of its schedule.
+ *
+ * `-max-repairing N` makes N slots. A member repairs only while a majority of the arbiters lease it
+ * the same slot. Two majorities share an arbiter, which leases a slot once, so each slot has one
+ * holder whatever the network does. That arbiter also knows how the previous lease ended, so failed
+ * repairs are counted before the next one starts.
+ * @module
+ */
+import type { Amount } from "../batch/amount.ts";
+import type { Method } from "../link/peer_calls.ts";
+import { boolean, type Codec, count, list, optional, row } from "../msgpack_codec.ts";
+import { COUNT_MAX, MEMBER, SCHEDULE_NAME, TOKEN } from "./definition.ts";
+
+/** Maximum slots of a schedule. */
+export const SLOTS_MAX = 10_000;
+/** Maximum duration of a lease; timers cannot wait much longer. */
+export const LEASE_MAX_MS: number = 20 * 24 * 3_600_000;
+
+/** Asks for a lease, or extends the lease with this id. */
+export interface LeaseRequest {
+  readonly schedule: string;
+  /** The hash of the definition. An arbiter with another version or epoch refuses. */
+  readonly version: string;
+  readonly epoch: string;
+  /** Random; not used again after its release. */
+  readonly id: string;
+  /** From 0; absent without `maxRepairing`. */
+  readonly slot?: number;
+  readonly durationMs: number;
+}
+
+/** An arbiter's answer. */
+export interface LeaseResponse {
+  /** Whether the lease is durable at the arbiter. */
+  readonly granted: boolean;
+  /** The slots of other leases. */
+  readonly taken: readonly number[];
+  /** The members whose repairs have failed in this epoch. */
+  readonly failed: readonly string[];
+}
+
+/** Ends a lease. */
+export interface Release {
+  readonly schedule: string;
+  readonly epoch: string;
+  readonly id: string;
+  /** Whether a repair failed under it. */
+  readonly failed: boolean;
+}
+
+const FAILED = list(MEMBER, COUNT_MAX);
+
+/** A request for a lease, in a call and on an arbiter's disk. */
+export const LEASE_REQUEST: Codec<LeaseRequest> = row<LeaseRequest>({
+  schedule: SCHEDULE_NAME,
+  version: TOKEN,
+  epoch: TOKEN,
+  id: TOKEN,
+  slot: optional(count(SLOTS_MAX)),
+  durationMs: count(LEASE_MAX_MS),
+});
+
+/** Asks an arbiter for a lease. */
+export const LEASE: Method<LeaseRequest, LeaseResponse> = {
+  name: "repair.lease",
+  request: LEASE_REQUEST,
+  response: row<LeaseResponse>({
+    granted: boolean,
+    taken: list(count(SLOTS_MAX), SLOTS_MAX),
+    failed: FAILED,
+  }),
+};
+
+/** Ends a lease; the response has the members whose repairs have failed in the epoch. */
+export const RELEASE: Method<Release, readonly string[]> = {
+  name: "repair.release",
+  request: row<Release>({ schedule: SCHEDULE_NAME, epoch: TOKEN, id: TOKEN, failed: boolean }),
+  response: FAILED,
+};
+
+/** The number of slots. A share of the targeted members is rounded down, to at least 1. */
+export function slotsOf(maxRepairing: Amount, targeted: () => number): number {
+  const slots = maxRepairing.type === "count"
+    ? maxRepairing.count
+    : Math.floor(Number((targeted() * maxRepairing.percent / 100).toFixed(6)));
+  return Math.min(SLOTS_MAX, Math.max(1, slots));
+}

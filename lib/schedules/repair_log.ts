@@ -1,0 +1,188 @@
+/**
+ * The durable record of a node's recent repairs, and the brakes that follow from it: back-off and
+ * `-max-repairs`. Times are monotonic, and stored as ages: the time while the daemon is down does not
+ * count, so neither a restart nor a wrong clock releases a brake.
+ * @module
+ */
+import { CHECK, CHECK_RESULT, type CheckResult, isSuccess } from "../batch/check.ts";
+import { formatDuration } from "../duration.ts";
+import { CHECK_NAME_MAX_BYTES } from "../limits.ts";
+import {
+  count,
+  decodeMessage,
+  encodeMessage,
+  list,
+  optional,
+  row,
+  text,
+} from "../msgpack_codec.ts";
+import type { OpenRecords, Records } from "../records.ts";
+import type { DetachedCheck } from "../run/detached.ts";
+import type { Clock } from "../runtime.ts";
+import type { HoldReason } from "../status/schedule_model.ts";
+import type { Schedule } from "./catalog.ts";
+import { MEMBER, SCHEDULE_NAME, TOKEN } from "./definition.ts";
+
+/** Longest back-off. */
+const BACK_OFF_MAX_MS = 3_600_000;
+/** Members that the reason of a halt names. */
+const NAMED_MAX = 5;
+
+/** Why an action does not start. */
+export interface Hold {
+  readonly why: HoldReason;
+  /** For people. It stays the same while the hold lasts, so that reports do not change. */
+  readonly reason: string;
+}
+
+/** An action that has started; `check` is as in the definition, without the values of the node. */
+export interface RunningRepair extends DetachedCheck {
+  readonly schedule: string;
+  readonly runId: string;
+  /** The writer and the counter of the definition, for the audit log. */
+  readonly writer: string;
+  readonly counter: number;
+}
+
+/** The repairs of one check. On disk its times are ages. */
+interface History {
+  readonly schedule: string;
+  readonly check: string;
+  readonly epoch: string;
+  /** The hash of the definition of the last repair. */
+  readonly version: string;
+  readonly startsMs: readonly number[];
+  /** Repairs since the check last passed. */
+  readonly tries: number;
+  /** When the last repair ended. */
+  readonly endMs: number;
+  readonly running?: RunningRepair | undefined;
+}
+
+const HISTORY = row<History>({
+  schedule: SCHEDULE_NAME,
+  check: text({ min: 1, max: CHECK_NAME_MAX_BYTES }),
+  epoch: TOKEN,
+  version: TOKEN,
+  startsMs: list(count()),
+  tries: count(),
+  endMs: count(),
+  running: optional(row<RunningRepair>({
+    schedule: SCHEDULE_NAME,
+    runId: TOKEN,
+    writer: MEMBER,
+    counter: count(),
+    check: CHECK,
+    index: count(),
+    found: CHECK_RESULT,
+  })),
+});
+
+/** The hold of a schedule whose repairs have failed on these members. */
+export function haltedHold({ name }: Schedule, members: readonly string[]): Hold {
+  const more = members.length > NAMED_MAX ? ` and ${members.length - NAMED_MAX} more` : "";
+  const reason = `repairs have failed on ${members.slice(0, NAMED_MAX).join(", ")}${more} ` +
+    `(-max-failures); all are halted until "gcheck schedule resume ${name}"`;
+  return { why: "halted", reason };
+}
+
+/** The repairs of all schedules on one node. */
+export class RepairLog {
+  readonly #records: Records;
+  readonly #clock: Clock;
+  /** By schedule and check. */
+  readonly #histories = new Map<string, History>();
+
+  /** The repairs that were running when the earlier session ended. Each needs its `ended`. */
+  readonly interrupted: readonly RunningRepair[];
+
+  /** Raises `StoreError` and `WireError`. */
+  constructor(records: OpenRecords, clock: Clock) {
+    this.#records = records("schedules.repairs");
+    this.#clock = clock;
+    for (const [key, bytes] of this.#records.list()) {
+      const stored = decodeMessage(bytes, { codec: HISTORY, what: "a stored repair" });
+      this.#histories.set(key, this.#mirrored(stored));
+    }
+    this.interrupted = [...this.#histories.values()].flatMap(({ running }) => running ?? []);
+  }
+
+  /** Why the check may not be repaired now; `undefined` if it may. */
+  hold(schedule: Schedule, check: string): Hold | undefined {
+    const { startsMs, tries, endMs } = this.#current(schedule, check);
+    const { maxRepairs, repairWindowMs } = schedule.definition.brakes;
+    if (startsMs.length >= maxRepairs) {
+      const times = maxRepairs === 1 ? "once" : `${maxRepairs} times`;
+      const window = formatDuration(repairWindowMs);
+      return { why: "max_repairs", reason: `it was repaired ${times} in ${window} (-max-repairs)` };
+    }
+    if (tries === 0) return undefined;
+    // The 2nd, 4th, 8th run after the repair; half an interval allows for jitter.
+    const intervalMs = schedule.timetable.intervalMs(this.#clock.wallMs());
+    const delayMs = Math.min(BACK_OFF_MAX_MS, intervalMs * (2 ** tries - 0.5));
+    if (this.#clock.nowMs() - endMs >= delayMs) return undefined;
+    return { why: "back_off", reason: "the last repair did not help; backing off" };
+  }
+
+  /** Records that an action starts. Resolves when that is durable, or with the error. */
+  starting(schedule: Schedule, running: RunningRepair): ReturnType<Records["put"]> {
+    const history = this.#current(schedule, running.check.name);
+    const nowMs = this.#clock.nowMs();
+    const startsMs = [...history.startsMs, nowMs];
+    return this.#store({ ...history, startsMs, tries: history.tries + 1, endMs: nowMs, running });
+  }
+
+  /** Records the end of a repair, with the result after its recheck. */
+  ended(schedule: string, { check, outcome }: CheckResult): void {
+    const history = this.#histories.get(`${schedule}/${check}`);
+    if (history === undefined) return;
+    const tries = isSuccess(outcome) ? 0 : history.tries;
+    void this.#store({ ...history, tries, endMs: this.#clock.nowMs(), running: undefined });
+  }
+
+  /**
+   * To be called after each run, and without a schedule when it was removed. Ends the back-off of the
+   * checks that pass, stores the ages, and deletes what no brake needs.
+   */
+  update(name: string, schedule: Schedule | undefined, results: readonly CheckResult[]): void {
+    for (const [key, { schedule: of, check, running }] of this.#histories) {
+      if (of !== name || running !== undefined) continue;
+      const history = schedule && this.#current(schedule, check);
+      const outcome = results.find((result) => result.check === check)?.outcome;
+      const tries = outcome === undefined || isSuccess(outcome) ? 0 : history?.tries ?? 0;
+      if (history !== undefined && (tries > 0 || history.startsMs.length > 0)) {
+        void this.#store({ ...history, tries }, { lazy: true });
+      } else {
+        this.#histories.delete(key);
+        void this.#records.put(key, undefined, { lazy: true });
+      }
+    }
+  }
+
+  /** The history that counts now: a new epoch ends both brakes, a new version the back-off. */
+  #current({ name, epoch, entry, definition }: Schedule, check: string): History {
+    const none = { schedule: name, check, epoch, version: entry.hash, startsMs: [], tries: 0 };
+    const history = this.#histories.get(`${name}/${check}`);
+    if (history?.epoch !== epoch) return { ...none, endMs: this.#clock.nowMs() };
+    const sinceMs = this.#clock.nowMs() - definition.brakes.repairWindowMs;
+    return {
+      ...none,
+      startsMs: history.startsMs.filter((startMs) => startMs > sinceMs),
+      tries: history.version === entry.hash ? history.tries : 0,
+      endMs: history.endMs,
+    };
+  }
+
+  #store(history: History, options?: { lazy: boolean }): ReturnType<Records["put"]> {
+    const key = `${history.schedule}/${history.check}`;
+    this.#histories.set(key, history);
+    return this.#records.put(key, encodeMessage(HISTORY, this.#mirrored(history)), options);
+  }
+
+  /** Turns times into ages, or ages into times. */
+  #mirrored(history: History): History {
+    const nowMs = this.#clock.nowMs();
+    const mirror = (ms: number) => Math.ceil(nowMs) - Math.ceil(ms);
+    return { ...history, startsMs: history.startsMs.map(mirror), endMs: mirror(history.endMs) };
+  }
+}

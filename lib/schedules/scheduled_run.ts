@@ -1,0 +1,230 @@
+/**
+ * One run of a schedule on this node: its checks pass the pipeline of `lib/run`, and each action
+ * passes the brakes first.
+ * @module
+ */
+import { actionId, type Check, type CheckResult, isSuccess, resultOf } from "../batch/check.ts";
+import { newBatchId } from "../batch/id.ts";
+import type { Entry } from "../cluster/replication/entry.ts";
+import { HostError } from "../errors.ts";
+import type { DetachedActions } from "../host.ts";
+import { detachedId } from "../run/detached.ts";
+import type { Runner } from "../run/runner.ts";
+import type { RunContext } from "../run/types.ts";
+import type { Clock, Random } from "../runtime.ts";
+import type { HeldRepair, ScheduleEvent } from "../status/schedule_model.ts";
+import type { Catalog, Schedule } from "./catalog.ts";
+import type { Lease, Leases } from "./leases.ts";
+import { haltedHold, type Hold, type RepairLog, type RunningRepair } from "./repair_log.ts";
+import { repairMs } from "./timing.ts";
+
+/** A run, as the audit log and the node's policy see it. */
+export interface RunSubject
+  extends Pick<RunningRepair, "schedule" | "runId" | "writer" | "counter"> {
+  /** The definition; absent if the run is of an earlier session, and its version was replaced. */
+  readonly entry?: Entry | undefined;
+}
+
+/** What runs need of their node. */
+export interface RunHost {
+  /** The name of this node. */
+  readonly self: string;
+  readonly catalog: Pick<Catalog, "get">;
+  readonly repairs: RepairLog;
+  readonly leases: Leases;
+  readonly runner: Pick<Runner, "run" | "resume">;
+  readonly detached?: Pick<DetachedActions, "remove"> | undefined;
+  /** Ends what is left of actions of an earlier session; returns what survives, by id. */
+  readonly endActions?: ((ids: readonly string[]) => ReadonlyMap<string, string>) | undefined;
+  /** Fills the values of this node into checks. */
+  readonly fill: (checks: readonly Check[]) => readonly Check[];
+  /** Why this node runs nothing of a schedule. */
+  readonly distrust: (schedule: Schedule) => string | undefined;
+  /** The restrictions and the audit log of a run. */
+  readonly contextOf: (run: RunSubject) => RunContext;
+  /** A hold that does not come from the brakes of the schedule. */
+  readonly outerHold: (schedule: Schedule, check: string) => Hold | undefined;
+  readonly publish: (event: ScheduleEvent) => void;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+/** What a run has found. */
+export interface RunResults {
+  /** Lacks the checks whose detached actions outlive the daemon. */
+  readonly results: readonly CheckResult[];
+  readonly held: readonly HeldRepair[];
+}
+
+/** Runs a schedule once. */
+export class ScheduledRun {
+  readonly #schedule: Schedule;
+  readonly #host: RunHost;
+  readonly #subject: RunSubject;
+  readonly #held: HeldRepair[] = [];
+  /** The repairs that have started and not ended, by check. */
+  readonly #running = new Map<string, RunningRepair>();
+  /** All repairs of a run share one lease, or the reason why there is none. */
+  #lease: Lease | undefined;
+  #refused: Hold | undefined;
+  #lastLeaseCall: Promise<Hold | undefined> = Promise.resolve(undefined);
+
+  /** `lease`: one that was acquired for this run, which releases it. */
+  constructor(schedule: Schedule, host: RunHost, lease?: Lease) {
+    const { name, entry } = schedule;
+    const runId = newBatchId({ wallMs: Math.floor(host.clock.wallMs()), random: host.random });
+    this.#schedule = schedule;
+    this.#host = host;
+    this.#subject = { schedule: name, runId, writer: entry.writer, counter: entry.counter, entry };
+    this.#lease = lease;
+  }
+
+  /** Runs the checks and their repairs. `signal` kills running actions. */
+  async run(signal: AbortSignal): Promise<RunResults> {
+    const results = await this.#results(signal);
+    // The next session releases the lease of a detached action.
+    if (this.#lease && this.#running.size === 0) void this.#host.leases.release(this.#lease);
+    return { results, held: this.#held };
+  }
+
+  async #results(signal: AbortSignal): Promise<readonly CheckResult[]> {
+    const { contextOf, distrust, fill, runner } = this.#host;
+    const { checks } = this.#schedule.definition;
+    const refusal = distrust(this.#schedule);
+    if (refusal !== undefined) {
+      const reason = `this node refuses the schedule: ${refusal}`;
+      const found = { outcome: { status: "error", reason }, durationMs: 0 } as const;
+      return checks.map((check) => resultOf(check, found));
+    }
+    return await runner.run({
+      ...contextOf(this.#subject),
+      id: this.#subject.runId,
+      checks: fill(checks),
+      mode: "repair",
+      signal,
+      hold: (check) => this.#hold(check),
+      journal: { actionStarting: (check, found) => this.#starting(check, found), keep() {} },
+      onResult: (result) => {
+        const repair = this.#running.get(result.check);
+        this.#running.delete(result.check);
+        if (repair) endRepair(this.#host, repair, result, this.#lease ? [this.#lease] : []);
+      },
+    });
+  }
+
+  async #hold(check: Check): Promise<string | undefined> {
+    if (this.#isOutdated()) return "held: the schedule was changed during this run";
+    // A halt or a silence may arrive while the arbiters are asked.
+    const hold = this.#localHold(check) ?? await this.#leaseHold(check) ?? this.#localHold(check);
+    if (hold === undefined) return undefined;
+    this.#held.push({ check: check.name, why: hold.why });
+    return `held: ${hold.reason}`;
+  }
+
+  /** Whether the schedule was replaced, removed, paused or resumed since the run began. */
+  #isOutdated(): boolean {
+    const { name, entry, epoch, control } = this.#schedule;
+    const now = this.#host.catalog.get(name);
+    return now?.entry !== entry || now.epoch !== epoch || now.control.paused && !control.paused;
+  }
+
+  #localHold({ name }: Check): Hold | undefined {
+    const { catalog, outerHold, repairs } = this.#host;
+    const schedule = this.#schedule;
+    const haltedBy = catalog.get(schedule.name)?.haltedBy;
+    return outerHold(schedule, name) ?? (haltedBy && haltedHold(schedule, haltedBy)) ??
+      repairs.hold(schedule, name);
+  }
+
+  #leaseHold(check: Check): Promise<Hold | undefined> | undefined {
+    const { leases } = this.#host;
+    const schedule = this.#schedule;
+    if (schedule.definition.brakes.arbiters.length === 0) return undefined;
+    return this.#lastLeaseCall = this.#lastLeaseCall.then(async () => {
+      if (this.#refused) return this.#refused;
+      if (this.#lease) {
+        return this.#refused = await leases.extend(schedule, this.#lease, repairMs(check));
+      }
+      const acquired = await leases.acquire(schedule, repairMs(check));
+      if ("why" in acquired) return this.#refused = acquired;
+      this.#lease = acquired;
+      return undefined;
+    });
+  }
+
+  async #starting(check: Check, found: CheckResult): Promise<void> {
+    const { leases, publish, repairs } = this.#host;
+    const { name: schedule, definition: { checks } } = this.#schedule;
+    const index = checks.findIndex(({ name }) => name === check.name);
+    const repair = { ...this.#subject, check: checks[index]!, index, found };
+    this.#running.set(check.name, repair);
+    publish({ type: "repair_started", schedule, check: check.name, result: found });
+    const error = await repairs.starting(this.#schedule, repair);
+    if (error !== undefined) {
+      throw new HostError(`not started: this node could not record the start: ${error.message}`);
+    }
+    if (this.#isOutdated()) throw new HostError("not started: the schedule was changed");
+    if (this.#lease && !leases.covers(this.#lease, repairMs(check))) {
+      throw new HostError("not started: the lease would end before the repair; the disk is slow");
+    }
+  }
+}
+
+/**
+ * Ends the repairs of one schedule that an earlier session started, and releases its leases. Waits for
+ * detached actions, kills what is left of the others, and starts none again.
+ */
+export async function recoverRepairs(
+  host: RunHost,
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const leases = host.leases.restored.filter(({ schedule }) => schedule === name);
+  const repairs = host.repairs.interrupted.filter(({ schedule }) => schedule === name);
+  const ended = await Promise.all(repairs.map(async (repair) => {
+    const result = await resultAfterRestart(host, repair, signal);
+    if (result !== undefined) endRepair(host, repair, result, leases);
+    return result !== undefined;
+  }));
+  if (ended.includes(false)) return;
+  for (const lease of leases) void host.leases.release(lease);
+}
+
+async function resultAfterRestart(
+  { catalog, contextOf, endActions, fill, runner, self }: RunHost,
+  repair: RunningRepair,
+  signal: AbortSignal,
+): Promise<CheckResult | undefined> {
+  const { runId, check: { name, detach }, found } = repair;
+  const entry = catalog.get(repair.schedule)?.entry;
+  const context = contextOf({
+    ...repair,
+    entry: entry?.counter === repair.counter ? entry : undefined,
+  });
+  const [check = repair.check] = fill([repair.check]);
+  if (detach) return await runner.resume({ ...repair, check }, { ...context, id: runId, signal });
+  const id = actionId({ node: self, batchId: runId, check: name });
+  const survivors = endActions?.([id]).get(id);
+  const command = check.action ?? "";
+  context.audit?.after({ event: "action_ended", check: name, command, outcome: "interrupted" });
+  const end = { type: "interrupted", ...(survivors !== undefined && { survivors }) } as const;
+  return { ...found, action: { end, output: "", droppedBytes: 0, durationMs: 0 } };
+}
+
+function endRepair(
+  host: RunHost,
+  { schedule, check, runId, index }: RunningRepair,
+  result: CheckResult,
+  leases: readonly Lease[],
+): void {
+  if (hasFailed(check, result)) { for (const lease of leases) host.leases.fail(lease); }
+  host.repairs.ended(schedule, result);
+  if (check.detach) void host.detached?.remove(detachedId(runId, index));
+  host.publish({ type: "repair_ended", schedule, check: check.name, result });
+}
+
+/** Without a recheck, an action that exits with 0 has not failed. */
+function hasFailed({ recheckMs = 0 }: Check, { outcome, action }: CheckResult): boolean {
+  if (isSuccess(outcome) || action === undefined || action.end.type === "refused") return false;
+  return recheckMs > 0 || action.end.type !== "exited" || action.end.code !== 0;
+}

@@ -1,0 +1,269 @@
+/**
+ * The schedules of one node: it holds all of them, runs those that apply to it, and is an arbiter of
+ * those that name it.
+ * @module
+ */
+import { matchesTarget, type TargetedMember } from "../batch/target.ts";
+import type { Entry } from "../cluster/replication/entry.ts";
+import type { Replication } from "../cluster/replication/replication.ts";
+import { formatDuration } from "../duration.ts";
+import { STATE_GRACE_MS } from "../limits.ts";
+import type { PeerCalls } from "../link/peer_calls.ts";
+import type { OpenRecords, Records } from "../records.ts";
+import { detachedId } from "../run/detached.ts";
+import type { RunContext } from "../run/types.ts";
+import type { Log, Timers } from "../runtime.ts";
+import type { ScheduleInfo, ScheduleView } from "../status/schedule_model.ts";
+import { TimerSet } from "../timer_set.ts";
+import type { AuditedBatch, AuditedSchedule } from "../trust/audit.ts";
+import type { Trust } from "../trust/trust.ts";
+import { Arbiter } from "./arbiter.ts";
+import { Catalog, type CatalogChange, type Schedule } from "./catalog.ts";
+import { CONTROLS, DEFINITIONS } from "./definition.ts";
+import { Leases } from "./leases.ts";
+import { type Hold, RepairLog } from "./repair_log.ts";
+import type { RunHost, RunSubject } from "./scheduled_run.ts";
+import { runMs } from "./timing.ts";
+import { Worker, type WorkerHost } from "./worker.ts";
+
+/** After its start, a node that hears from no peer holds the repairs of stored schedules this long. */
+export const SYNC_WAIT_MS: number = 10 * 60_000;
+/** A request to run counts only within this time, by the clocks of the operator and the node. */
+const RUN_REQUEST_MS = 5 * 60_000;
+/** A run that is due at once on all members is spread over this time for each of them. */
+const SPREAD_PER_MEMBER_MS = 20;
+
+/** The membership, as schedules need it. */
+export interface ScheduleMembers {
+  self(): TargetedMember;
+  /** The members that are alive or suspect and run schedules, this node included. */
+  up(): readonly TargetedMember[];
+  /** Whether a member is alive or suspect. */
+  isUp(name: string): boolean;
+  /** Whether this node knows of no other member, and has no peer to look for. */
+  isAlone(): boolean;
+}
+
+/** Options of `Schedules`. */
+export interface SchedulesOptions
+  extends
+    Pick<RunHost, "runner" | "detached" | "endActions" | "fill" | "publish" | "clock" | "random"> {
+  readonly members: ScheduleMembers;
+  readonly replication: Pick<Replication, "map" | "synced">;
+  readonly calls: PeerCalls;
+  readonly records: OpenRecords;
+  readonly trust: Pick<Trust, "judgeEntry" | "contextOfSchedule" | "scheduleChanged">;
+  /** Whether a silence holds the repair of a check on this node. */
+  readonly holdsRepairs: (schedule: string, check: string) => boolean;
+  readonly timers: Timers;
+  readonly log: Log;
+}
+
+/** Runs the schedules of one node, from its construction to `stop`. */
+export class Schedules implements ScheduleView {
+  readonly #options: SchedulesOptions;
+  readonly #timers: TimerSet;
+  readonly #catalog: Catalog;
+  readonly #arbiter: Arbiter;
+  readonly #host: WorkerHost;
+  readonly #workers = new Map<string, Worker>();
+  readonly #kill = new AbortController();
+  readonly #startMs: number;
+  readonly #ownRecords: Records;
+  /** The hash of the last version of each schedule that a client of this node has added. */
+  readonly #own: Map<string, string>;
+  /** The versions that were added through this node since its start. */
+  readonly #fresh = new WeakSet<Entry>();
+  /** The schedules that applied to this node when they were last compared with it. */
+  readonly #applying = new Set<string>();
+  #verdicts = new WeakMap<Entry, ReturnType<Trust["judgeEntry"]>>();
+  #stopping = false;
+
+  /** Opens the stored schedules and plans their runs. Raises `StoreError` and `WireError`. */
+  constructor(options: SchedulesOptions) {
+    const { members, records, clock } = options;
+    this.#options = options;
+    this.#startMs = clock.nowMs();
+    this.#ownRecords = records("schedules.own");
+    this.#own = new Map(this.#ownRecords.list().map(([name, hash]) => [name, hash.toHex()]));
+    const timers = this.#timers = new TimerSet(options.timers);
+    const catalog = new Catalog(options.replication, options.log, (each) => this.#changed(each));
+    this.#catalog = catalog;
+    const targeted = ({ definition }: Schedule) =>
+      members.up().filter((member) => matchesTarget(definition.target, member)).length;
+    const shared = { ...options, self: members.self().name, catalog, timers, targeted };
+    this.#arbiter = new Arbiter(shared);
+    const leases = new Leases({ ...shared, isUp: (name) => members.isUp(name) });
+    const repairs = new RepairLog(records, clock);
+    this.#host = {
+      ...shared,
+      leases,
+      repairs,
+      signal: this.#kill.signal,
+      active: (name) => this.#stopping || !this.#applying.has(name) ? undefined : catalog.get(name),
+      spreadMs: () => SPREAD_PER_MEMBER_MS * members.up().length,
+      distrust: ({ entry }) => this.#verdict(entry).refusal?.reason,
+      contextOf: (run) => this.#contextOf(run),
+      outerHold: (schedule, check) => this.#outerHold(schedule, check),
+    };
+    for (const { name } of catalog.all()) this.#compare(name);
+    // After this turn, so that all subscribers get the ends of interrupted repairs.
+    const unfinished = [...repairs.interrupted, ...leases.restored].map((each) => each.schedule);
+    const names = [...this.#applying, ...unfinished];
+    if (names.length > 0) timers.after(0, () => names.forEach((name) => this.#worker(name)));
+  }
+
+  /** The ids of the detached actions that an earlier session has started. */
+  get detachedIds(): string[] {
+    return this.#host.repairs.interrupted.filter(({ check }) => check.detach)
+      .map(({ runId, index }) => detachedId(runId, index));
+  }
+
+  /** All schedules, in the order of their names. */
+  list(): ScheduleInfo[] {
+    return this.#catalog.all().map(({ name, entry, definition, control, haltedBy }) => {
+      const { signer } = this.#verdict(entry);
+      const nextRunAtMs = this.#workers.get(name)?.nextRunAtMs;
+      return {
+        ...definition,
+        name,
+        version: { counter: entry.counter, hash: entry.hash },
+        writer: entry.writer,
+        ...(signer !== undefined && { signer }),
+        checks: definition.checks.map(({ name, type, title, severity = "critical", action }) => ({
+          name,
+          type,
+          ...(title !== undefined && { title }),
+          severity,
+          hasAction: action !== undefined,
+        })),
+        paused: control.paused,
+        ...(haltedBy && { haltedBy }),
+        ...(nextRunAtMs !== undefined && { nextRunAtMs }),
+      };
+    });
+  }
+
+  /** Whether a schedule exists and its target names a member; it may be paused. */
+  applies(name: string, member: TargetedMember): boolean {
+    const schedule = this.#catalog.get(name);
+    return schedule !== undefined && matchesTarget(schedule.definition.target, member);
+  }
+
+  /** The age of its last run from which a member is overdue now. */
+  overdueAfterMs(name: string): number {
+    const schedule = this.#catalog.get(name);
+    if (schedule === undefined || schedule.control.paused) return Infinity;
+    const { timetable, definition } = schedule;
+    return timetable.overdueAfterMs(this.#options.clock.wallMs(), runMs(definition.checks));
+  }
+
+  /** To be called when the tags, the facts or the trusted keys of this node have changed. */
+  refresh(): void {
+    this.#verdicts = new WeakMap();
+    const schedules = this.#catalog.all();
+    for (const { name } of schedules) {
+      if (this.#compare(name)) this.#worker(name).update("changed");
+    }
+    if (schedules.length > 0) this.#options.publish({ type: "schedules_changed" });
+  }
+
+  /**
+   * Starts no more runs, and waits for the present ones. After `graceMs` their actions are killed, and
+   * `STATE_GRACE_MS` later the wait ends. Close the runner first, so that detached actions go on.
+   */
+  async stop(graceMs: number): Promise<void> {
+    this.#stopping = true;
+    const late = Promise.withResolvers<void>();
+    this.#timers.after(graceMs, () => this.#kill.abort("this node is stopping"));
+    this.#timers.after(graceMs + STATE_GRACE_MS, late.resolve);
+    const idle = Promise.all(Array.from(this.#workers.values(), (worker) => worker.idle));
+    await Promise.race([idle, late.promise]);
+    this.#timers.close();
+  }
+
+  #worker(name: string): Worker {
+    const worker = this.#workers.get(name) ?? new Worker(name, this.#host);
+    this.#workers.set(name, worker);
+    return worker;
+  }
+
+  /** Compares the target of a schedule with this node. Returns whether the answer has changed. */
+  #compare(name: string): boolean {
+    const applied = this.#applying.delete(name);
+    if (this.applies(name, this.#options.members.self())) this.#applying.add(name);
+    return applied !== this.#applying.has(name);
+  }
+
+  #changed(change: CatalogChange): void {
+    const { entry, isLocal, after } = change;
+    const { clock, publish } = this.#options;
+    const { key: name } = entry;
+    if (isLocal && entry.collection === DEFINITIONS) {
+      this.#fresh.add(entry);
+      this.#own.set(name, entry.hash);
+      void this.#ownRecords.put(name, Uint8Array.fromHex(entry.hash));
+    }
+    const step = stepOf(change);
+    this.#report(change, step);
+    this.#arbiter.prune();
+    this.#compare(name);
+    if (after === undefined) this.#host.repairs.update(name, undefined, []);
+    const isAsked = step === "run" &&
+      Math.abs(clock.wallMs() - (after?.control.runAtMs ?? 0)) < RUN_REQUEST_MS;
+    const isNew = step === "added" || step === "resumed";
+    const worker = this.#applying.has(name) ? this.#worker(name) : this.#workers.get(name);
+    worker?.update(isAsked ? "asked" : isNew ? "changed" : undefined);
+    publish({ type: "schedules_changed" });
+  }
+
+  #report({ entry, before, after }: CatalogChange, change: Step | undefined): void {
+    const { log, trust } = this.#options;
+    const { key: schedule, writer: origin } = entry;
+    if (after?.haltedBy && !before?.haltedBy) {
+      const message = `repairs are halted until "gcheck schedule resume ${schedule}"`;
+      log.write("warn", "repairs_halted", message, { schedule, failed: after.haltedBy.length });
+    }
+    if (change === undefined) return;
+    const { signer } = this.#verdict(entry);
+    const version = (after?.entry ?? entry).counter;
+    const checks = change === "added" && after?.definition.checks.map(({ name }) => name);
+    const fields = { schedule, change, version, origin, ...(signer !== undefined && { signer }) };
+    trust.scheduleChanged({ ...fields, ...(checks && { checks }) });
+    log.write("info", "schedule_changed", "accepted a change of a schedule", fields);
+  }
+
+  #verdict(entry: Entry): ReturnType<Trust["judgeEntry"]> {
+    const verdict = this.#verdicts.get(entry) ?? this.#options.trust.judgeEntry(entry);
+    this.#verdicts.set(entry, verdict);
+    return verdict;
+  }
+
+  #contextOf({ schedule, runId, writer, counter, entry }: RunSubject): RunContext {
+    const signer = entry && this.#verdict(entry).signer;
+    const run: AuditedBatch = { batch: runId, origin: writer, schedule, version: counter };
+    const isOwn = entry !== undefined && this.#own.get(schedule) === entry.hash;
+    return this.#options.trust.contextOfSchedule(signer ? { ...run, signer } : run, isOwn);
+  }
+
+  #outerHold({ name, entry }: Schedule, check: string): Hold | undefined {
+    const { clock, holdsRepairs, members, replication } = this.#options;
+    if (holdsRepairs(name, check)) return { why: "silence", reason: "a silence holds repairs" };
+    const isCurrent = replication.synced || this.#fresh.has(entry) || members.isAlone();
+    if (isCurrent || clock.nowMs() - this.#startMs >= SYNC_WAIT_MS) return undefined;
+    const reason = "the schedule may be outdated: this node has heard from no peer since its " +
+      `start, and waits up to ${formatDuration(SYNC_WAIT_MS)}`;
+    return { why: "not_synced", reason };
+  }
+}
+
+type Step = AuditedSchedule["change"];
+
+/** What an operator has done; `undefined` if the entry changes no schedule that this node has. */
+function stepOf({ entry, before, after }: CatalogChange): Step | undefined {
+  if (entry.collection === DEFINITIONS) return after ? "added" : before && "removed";
+  if (entry.collection !== CONTROLS || !before || !after) return undefined;
+  if (after.control.paused && !before.control.paused) return "paused";
+  if (after.epoch !== before.epoch) return "resumed";
+  return after.control.runAtMs === before.control.runAtMs ? undefined : "run";
+}

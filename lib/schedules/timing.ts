@@ -1,0 +1,98 @@
+/**
+ * When the runs of a schedule are due, and how long they may take.
+ * @module
+ */
+import type { Check } from "../batch/check.ts";
+import { errorText, UsageError } from "../errors.ts";
+import { CHECK_TIMEOUT_MS } from "../limits.ts";
+import type { Timing } from "../status/schedule_model.ts";
+import { Cron } from "../std/croner.ts";
+
+/** The members start within this time after the time of a cron expression. */
+const CRON_SPREAD_MS = 30_000;
+/** Time to end an action after its timeout. */
+const KILL_MS = 10_000;
+
+/** The times of one schedule. All are in Unix milliseconds. */
+export interface Timetable {
+  /** The interval; of a cron expression, the time between its next two runs. */
+  intervalMs(wallMs: number): number;
+  /**
+   * The first time after `wallMs` at which a member runs; `undefined` if there is none.
+   *
+   * @param phase the member's place among the others, in [0, 1)
+   */
+  next(wallMs: number, phase: number): number | undefined;
+  /** The age from which a last run is overdue, if a run takes up to `runMs`. */
+  overdueAfterMs(wallMs: number, runMs: number): number;
+}
+
+/** The timetable of a timing. Raises `UsageError` for an invalid cron expression or time zone. */
+export function timetableOf(timing: Timing): Timetable {
+  if (timing.type === "cron") return cronTimetable(timing);
+  const { everyMs } = timing;
+  return {
+    intervalMs: () => everyMs,
+    next(wallMs, phase) {
+      const offsetMs = Math.floor(phase * everyMs);
+      return (Math.floor((wallMs - offsetMs) / everyMs) + 1) * everyMs + offsetMs;
+    },
+    overdueAfterMs: (_, runMs) => 2 * everyMs + runMs,
+  };
+}
+
+function cronTimetable({ cron: pattern, zone }: Timing & { type: "cron" }): Timetable {
+  const cron = parseCron(pattern, zone);
+  // Only an expression with a field for seconds runs more often than once a minute.
+  const spreadMs = pattern.trim().split(/\s+/).length > 5 ? 1_000 : CRON_SPREAD_MS;
+  return {
+    intervalMs(wallMs) {
+      const [first, second] = cron.nextRuns(2, new Date(wallMs));
+      return first && second ? second.getTime() - first.getTime() : Infinity;
+    },
+    next(wallMs, phase) {
+      const offsetMs = Math.floor(phase * spreadMs);
+      const next = cron.nextRun(new Date(wallMs - offsetMs));
+      return next === null ? undefined : next.getTime() + offsetMs;
+    },
+    overdueAfterMs(wallMs, runMs) {
+      const graceMs = 2 * CRON_SPREAD_MS + runMs;
+      const [due] = cron.previousRuns(1, new Date(wallMs - graceMs));
+      return due === undefined ? Infinity : wallMs - due.getTime() + CRON_SPREAD_MS;
+    },
+  };
+}
+
+function parseCron(pattern: string, zone: string): Cron {
+  try {
+    new Intl.DateTimeFormat("en", { timeZone: zone });
+  } catch {
+    const expected = "expected a name such as UTC or Europe/Berlin";
+    throw new UsageError(`unknown time zone ${JSON.stringify(zone)}; ${expected}`);
+  }
+  try {
+    // Croner would take it for a date.
+    if (pattern.includes(":")) throw new Error("it has a colon");
+    return new Cron(pattern, { timezone: zone });
+  } catch (error) {
+    throw new UsageError(
+      `${JSON.stringify(pattern)} is no cron expression (${errorText(error)}); expected minute, ` +
+        'hour, day, month and weekday, as in "30 4 * * 1-5"',
+    );
+  }
+}
+
+function probeMs({ timeoutMs = CHECK_TIMEOUT_MS, retry }: Check): number {
+  return (timeoutMs + (retry?.delayMs ?? 0)) * (retry?.attempts ?? 1);
+}
+
+/** The longest time from the start of a check's action to the end of its recheck; 0 without one. */
+export function repairMs(check: Check): number {
+  if (check.action === undefined) return 0;
+  return check.actionTimeoutMs + KILL_MS + (check.recheckMs ?? 0) + probeMs(check);
+}
+
+/** The time that the slowest check may take with its repair. */
+export function runMs(checks: readonly Check[]): number {
+  return checks.reduce((most, check) => Math.max(most, probeMs(check) + repairMs(check)), 0);
+}

@@ -1,0 +1,159 @@
+/**
+ * Starts the runs of one schedule on this node: at their times, one at a time, and none that was missed.
+ * @module
+ */
+import { backoffMs } from "../backoff.ts";
+import { weightOf } from "../rendezvous.ts";
+import type { Timers } from "../runtime.ts";
+import type { Schedule } from "./catalog.ts";
+import type { Lease } from "./leases.ts";
+import { recoverRepairs, type RunHost, ScheduledRun } from "./scheduled_run.ts";
+import { repairMs } from "./timing.ts";
+
+/** A cron schedule reads the wall clock this often, and skips a run that is later than this. */
+const WALL_CHECK_MS = 60_000;
+/** After a step of the clock back by less than this, a cron schedule repeats no run. */
+const REPEAT_GUARD_MS = 3 * 3_600_000;
+/** How long after a run a member asks for the lease that it did not get. */
+const LEASE_WAIT_MS = 3_600_000;
+
+/** What a worker needs of its node. */
+export interface WorkerHost extends RunHost {
+  /** The schedule if it applies to this node and the node is not stopping. */
+  readonly active: (name: string) => Schedule | undefined;
+  /** The time over which the members spread a run that is due at once. */
+  readonly spreadMs: () => number;
+  /** Kills running actions. */
+  readonly signal: AbortSignal;
+  readonly timers: Timers;
+}
+
+/** The runs of the schedule with one name, through all its versions. */
+export class Worker {
+  readonly #name: string;
+  readonly #host: WorkerHost;
+  /** The place of this node in the interval, in [0, 1). */
+  readonly #phase: number;
+  #busy: Promise<void> | undefined;
+  #disarm = () => {};
+  /** The wait for a lease that may still start a run. */
+  #leaseWait: symbol | undefined;
+  /** Why a run is due at once. */
+  #due: "changed" | "asked" | undefined;
+  #lastStartMs = -Infinity;
+  #lastCronMs = -Infinity;
+  #nextRunAtMs: number | undefined;
+
+  /** Ends the repairs of an earlier session before the first run. */
+  constructor(name: string, host: WorkerHost) {
+    this.#name = name;
+    this.#host = host;
+    this.#phase = weightOf(name, host.self);
+    this.#work(() => recoverRepairs(host, name, host.signal));
+  }
+
+  /** In Unix milliseconds; undefined if no run is planned. */
+  get nextRunAtMs(): number | undefined {
+    return this.#nextRunAtMs;
+  }
+
+  /** Resolves when the present run has ended. */
+  get idle(): Promise<void> {
+    return this.#busy ?? Promise.resolve();
+  }
+
+  /**
+   * Plans the next run again. `changed`: the schedule is new here, and runs at once unless it is paused
+   * or goes by cron. `asked`: it runs at once.
+   */
+  update(due?: "changed" | "asked"): void {
+    if (this.#due !== "asked") this.#due = due ?? this.#due;
+    const { active, clock, spreadMs } = this.#host;
+    const schedule = active(this.#name);
+    this.#disarm();
+    this.#nextRunAtMs = undefined;
+    if (schedule === undefined) return this.#due = undefined;
+    const { timetable, definition: { timing }, control: { paused } } = schedule;
+    const wallMs = clock.wallMs();
+    if (this.#due === "asked" || this.#due === "changed" && !paused && timing.type === "every") {
+      const delayMs = this.#phase * Math.min(spreadMs(), timetable.intervalMs(wallMs));
+      return this.#arm(delayMs, () => this.#start());
+    }
+    this.#due = undefined;
+    if (paused) return;
+    if (timing.type === "cron") return this.#planCron(schedule, wallMs);
+    // A run comes at least half an interval after the start of the last one.
+    const restMs = Math.max(0, this.#lastStartMs + timing.everyMs / 2 - clock.nowMs());
+    this.#arm(timetable.next(wallMs + restMs, this.#phase)! - wallMs, () => this.#start());
+  }
+
+  #planCron({ timetable }: Schedule, wallMs: number): void {
+    const isRepeat = this.#lastCronMs > wallMs && this.#lastCronMs - wallMs < REPEAT_GUARD_MS;
+    const dueMs = timetable.next(isRepeat ? this.#lastCronMs : wallMs, this.#phase);
+    if (dueMs === undefined) return;
+    this.#arm(Math.min(dueMs - wallMs, WALL_CHECK_MS), () => {
+      const lateMs = this.#host.clock.wallMs() - dueMs;
+      if (lateMs < 0 || lateMs > WALL_CHECK_MS) return this.update();
+      this.#lastCronMs = dueMs;
+      this.#start();
+    });
+    this.#nextRunAtMs = dueMs;
+  }
+
+  /** During a run no timer is set: its end plans the next one. */
+  #arm(delayMs: number, callback: () => void): void {
+    const { clock, timers } = this.#host;
+    this.#nextRunAtMs = Math.round(clock.wallMs() + delayMs);
+    if (this.#busy === undefined) this.#disarm = timers.after(delayMs, callback);
+  }
+
+  #start(lease?: Lease): void {
+    const schedule = this.#host.active(this.#name);
+    if (schedule === undefined) return this.update();
+    this.#due = undefined;
+    this.#leaseWait = undefined;
+    if (lease === undefined) this.#lastStartMs = this.#host.clock.nowMs();
+    this.#work(() => this.#run(schedule, lease));
+  }
+
+  #work(work: () => Promise<void>): void {
+    this.#busy = work().then(() => {
+      this.#busy = undefined;
+      this.update();
+    });
+    this.update();
+  }
+
+  async #run(schedule: Schedule, lease: Lease | undefined): Promise<void> {
+    const { active, catalog, clock, publish, repairs, signal } = this.#host;
+    const { name, entry: { counter, hash } } = schedule;
+    const [atMs, startMs] = [Math.floor(clock.wallMs()), clock.nowMs()];
+    const { results, held } = await new ScheduledRun(schedule, this.#host, lease).run(signal);
+    if (catalog.get(name) === undefined) repairs.update(name, undefined, []);
+    // The results of a node that stops are incomplete.
+    if (active(name) === undefined) return;
+    repairs.update(name, active(name), results);
+    const durationMs = Math.round(clock.nowMs() - startMs);
+    const version = { counter, hash };
+    publish({ type: "schedule_ran", schedule: name, version, atMs, durationMs, results, held });
+    if (held.some(({ why }) => why === "no_lease")) {
+      this.#awaitLease(schedule, this.#leaseWait = Symbol(), 0);
+    }
+  }
+
+  /** Asks for a lease until the next run; with one, the checks run again, since they may pass by then. */
+  #awaitLease(schedule: Schedule, wait: symbol, attempt: number): void {
+    const { active, clock, leases, random, timers } = this.#host;
+    const isWanted = () =>
+      this.#leaseWait === wait && active(this.#name) === schedule &&
+      clock.nowMs() - this.#lastStartMs < LEASE_WAIT_MS;
+    timers.after(backoffMs({ attempt, firstMs: 1_000, maxMs: 30_000, random }), async () => {
+      if (!isWanted()) return;
+      const longestMs = Math.max(...schedule.definition.checks.map(repairMs));
+      const acquired = await leases.acquire(schedule, longestMs);
+      if ("why" in acquired) this.#awaitLease(schedule, wait, attempt + 1);
+      else if (isWanted()) this.#start(acquired);
+      else void leases.release(acquired);
+    });
+  }
+}
