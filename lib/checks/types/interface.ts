@@ -14,6 +14,7 @@ import {
 import { BOOLEAN, BOOLEAN_MATCHER, type Kind, LIST_MATCHER, MATCHER, NAME } from "../kinds.ts";
 import { ofNames } from "../name_matchers.ts";
 import { judge } from "../observed.ts";
+import { runScript } from "../probes/programs.ts";
 import { quote } from "../quote.ts";
 
 const MISSING = 3;
@@ -66,7 +67,7 @@ export const INTERFACE: CheckType = defineCheckType({
   example: { name: "eth0", up: true, addresses: { "contain-element": { "have-prefix": "10." } } },
   async probe({ name, up, mtu, addresses, absent }, context) {
     const args = [name];
-    const { code, output } = await context.host.inspect(STATUS_SCRIPT, { ...context, args });
+    const { code, stdout: output } = await runScript(STATUS_SCRIPT, args, context);
     const [flags = "", state = "", size = ""] = output.split("\n");
     if (code !== MISSING && (code !== 0 || size === "")) {
       throw new HostError(`/sys/class/net/${name} cannot be read`);

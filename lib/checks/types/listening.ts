@@ -15,6 +15,7 @@ import {
 import { BOOLEAN, choice, LIST_MATCHER } from "../kinds.ts";
 import { ofNames } from "../name_matchers.ts";
 import { judge } from "../observed.ts";
+import { runScript } from "../probes/programs.ts";
 import { PORT_NUMBER } from "../service.ts";
 
 /**
@@ -104,7 +105,7 @@ async function socketsOn(
   { port, protocol }: { readonly port: number; readonly protocol: string },
   context: ProbeContext,
 ): Promise<Socket[]> {
-  const { code, output } = await context.host.inspect(SOCKETS_SCRIPT, context);
+  const { code, stdout: output } = await runScript(SOCKETS_SCRIPT, [], context);
   if (code !== 0) throw new HostError("/proc/net cannot be read; this type needs Linux procfs");
   const digits = port.toString(16).toUpperCase().padStart(4, "0");
   if (!output.includes(`:${digits} `)) return [];
@@ -123,7 +124,7 @@ function addressOf(digits: string): string {
 
 /** The names of the programs that have one of the sockets open. Rejects with `HostError`. */
 async function programsOf(sockets: readonly Socket[], context: ProbeContext): Promise<string[]> {
-  const { output } = await context.host.inspect(OWNERS_SCRIPT, context);
+  const { stdout: output } = await runScript(OWNERS_SCRIPT, [], context);
   const pids = sockets.flatMap(({ inode }) =>
     Array.from(output.matchAll(new RegExp(`^(\\d+) ${inode}$`, "gm")), ([, pid]) => Number(pid))
   );
