@@ -81,6 +81,11 @@ export interface CheckType {
   readonly fields: Readonly<Record<string, FieldDefinition>>;
   /** Names of fields of which at least one is required. */
   readonly atLeastOneOf?: readonly string[];
+  /**
+   * Why a field has no effect beside the others, such as `with "open: false"`; `undefined` if it has
+   * one. Default: no attribute has an effect with `absent`.
+   */
+  whyIgnored?(field: string, fields: FieldValues): string | undefined;
   /** Set if the probe may start processes: its node then needs `--allow-run`. */
   readonly needsProcesses?: true;
   /** The command that a check with these fields runs: it needs the same rights as an action. */

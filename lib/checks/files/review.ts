@@ -11,6 +11,7 @@ import { patternWarning, withInlineFlags } from "../line_patterns.ts";
 
 /** The kinds of fields that say how a thing must be, and not which thing is meant. */
 const ATTRIBUTE_KINDS = ["matcher", "list", "lines", "comparison", "mode", "boolean"];
+const WITH_ABSENT = 'with "absent", which asks only that nothing is there';
 
 /** How to review the fields of one check. */
 export interface ReviewOptions {
@@ -29,9 +30,9 @@ export function reviewFields(fields: FieldValues, options: ReviewOptions): Field
       if (message !== undefined) options.warn({ field, message });
     };
     const isAttribute = !required && absent === undefined && ATTRIBUTE_KINDS.includes(kind.name);
-    if (isAttribute && fields.absent === true) {
-      warn(`has no effect with "absent", which asks only that nothing is there; remove one`);
-    }
+    const byDefault = isAttribute && fields.absent === true ? WITH_ABSENT : undefined;
+    const why = options.type.whyIgnored ? options.type.whyIgnored(field, fields) : byDefault;
+    if (why !== undefined) warn(`has no effect ${why}; remove it`);
     if (typeof value === "object") {
       return [field, withPatterns(value, { isPatterns: kind.name === "lines", warn })] as const;
     }

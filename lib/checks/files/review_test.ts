@@ -48,7 +48,13 @@ Deno.test("a limit without an operator gets a warning with its likely meaning", 
     'type: disk, path: /, used: ">90%,<10%"':
       'is ">90%,<10%", which no value meets: all comparisons between commas must hold',
     "type: user, name: u, absent: true, uid: 5":
-      'has no effect with "absent", which asks only that nothing is there; remove one',
+      'has no effect with "absent", which asks only that nothing is there; remove it',
+    'type: port, port: 22, open: false, latency: "<1s"':
+      'has no effect with "open: false"; remove it',
+    'type: ping, host: a, reachable: false, latency: "<1s"':
+      'has no effect with "reachable: false"; remove it',
+    "type: clock, within: 1s": 'has no effect without "server"; remove it',
+    "type: dns, name: a, absent: true, answers: [b]": 'has no effect with "absent"; remove it',
   };
   for (const [fields, warning] of Object.entries(warned)) {
     assertEquals((await load(fields)).warnings, [warning]);
@@ -56,6 +62,8 @@ Deno.test("a limit without an operator gets a warning with its likely meaning", 
   const meant = [
     'type: disk, path: /, free: "=10%", used: ">10%,<5G"',
     "type: swap, size: 0, used: 0%",
+    'type: package, name: a, absent: true, versions: ["1"]',
+    'type: dns, name: a, absent: true, latency: "<1s"',
     "type: file_exists, path: /, size: 1024",
     "type: process_running, comm: sh, count: 2",
     'type: load, load1: ">=1,<=1"',

@@ -60,6 +60,8 @@ export const CLOCK: CheckType = defineCheckType({
   },
   comparedWith: { tools: ["chrony 4.3"], notTried: ["ntpd", "the time service of Windows"] },
   example: { server: "pool.ntp.org", offset: "<500ms" },
+  whyIgnored: (field, { server }) =>
+    server === undefined && field === "within" ? 'without "server"' : undefined,
   async probe({ server, port, offset, within }, context) {
     const { origin, host: { services } } = context;
     if (server === undefined && port !== NTP_PORT) {

@@ -96,6 +96,8 @@ export const DNS: CheckType = defineCheckType({
   },
   comparedWith: { tools: ["dig 9.18", "nsd 4.6", "unbound 1.17"], notTried: ["systemd-resolved"] },
   example: { name: "www.example.com", answers: ["192.0.2.10"], server: "ns1.example.com" },
+  whyIgnored: (field, { absent }) =>
+    absent === true && field === "answers" ? 'with "absent"' : undefined,
   async probe({ name, record: type, answers, absent, ...expected }, context) {
     const { clock } = context.host.services;
     const probe = async () => {

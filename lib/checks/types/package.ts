@@ -108,6 +108,8 @@ export const PACKAGE: CheckType = defineCheckType({
     notTried: ["apk, other than by recorded answers", "rpm and pacman on their own distributions"],
   },
   example: { name: "openssl", version: ">=3.0.11" },
+  // With `absent`, a version says which one must not be installed.
+  whyIgnored: () => undefined,
   async probe({ name, version, versions, absent }, context) {
     const { manager, packages } = await installedPackages(context);
     const named = packages.filter((each) => name.matches(each, manager));

@@ -54,6 +54,8 @@ export const PING: CheckType = defineCheckType({
   },
   needsProcesses: true,
   example: { host: "gateway.example.com", latency: "<50ms" },
+  whyIgnored: (field, { reachable }) =>
+    reachable === false && field === "latency" ? 'with "reachable: false"' : undefined,
   async probe({ host, reachable, latency: expected, within }, context) {
     const answer = await ping(host, within, context);
     if (!reachable) {

@@ -53,6 +53,8 @@ export const PORT: CheckType = defineCheckType({
   },
   comparedWith: { tools: ["the connections of bash 5.2"] },
   example: { host: "db-1.example.com", port: 22, banner: { "have-prefix": "SSH-2.0-" } },
+  whyIgnored: (field, { open }) =>
+    open === false && ["banner", "latency"].includes(field) ? 'with "open: false"' : undefined,
   async probe({ host, port, open, banner, within, ...expected }, context) {
     const { services } = context.host;
     const to = { hostname: host, port };
