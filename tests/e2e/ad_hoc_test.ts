@@ -44,7 +44,7 @@ Deno.test("a dry run starts nothing on any node, whatever its version, and the f
   assertMatch(command.stdout, /strict +command +error +this node runs no actions/);
   assertStringIncludes(command.stdout, "nothing was changed; target (3): free, old, strict\n");
   assertEquals(exists(made), false);
-  assertMatch((await free.gcheck(["results"])).stdout, / dry run: command\n/);
+  assertMatch((await free.gcheck(["results"])).stdout, / dry run: \$ /);
 
   const onDb = { type: "file_exists", path: made, only_if: "role=db" };
   const first = await cluster.check(cluster.writeChecks("db.json", { db: onDb }));

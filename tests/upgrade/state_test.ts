@@ -119,7 +119,8 @@ async function resultsOf(fleet: Fleet, ids: readonly string[]): Promise<string[]
     documents[`listed${index}`] = batches.find(({ batch }: { batch: string }) => batch === id);
     documents[`origin${index}`] = await fleet.json("a", ["results", id]);
   }
-  documents.member = (await fleet.json("b", ["results", ids[0]!])).nodes;
+  documents.member = (await fleet.json("b", ["results", ids[0]!])).nodes
+    .filter(({ node }: { node: string }) => node === "b");
   return statementsOf(documents, AGES);
 }
 

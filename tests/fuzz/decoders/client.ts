@@ -8,8 +8,10 @@ import {
   encodeRequest,
 } from "../../../lib/api/codec.ts";
 import { encodeFrame, readFrame } from "../../../lib/api/frames.ts";
+import { RESULTS_COUNTS, RESULTS_PAGE } from "../../../lib/api/origin_results.ts";
 import type { Handshake, Reply, Request } from "../../../lib/api/protocol.ts";
 import { WireError } from "../../../lib/errors.ts";
+import { type Codec, decodeMessage, encodeMessage } from "../../../lib/msgpack_codec.ts";
 import type { ByteStream } from "../../../lib/runtime.ts";
 import { HANDSHAKES, REPLIES, REQUESTS } from "../../support/client_samples.ts";
 import { type Decoder, type Subject, subject } from "../subject.ts";
@@ -53,8 +55,39 @@ function streamOf(bytes: Uint8Array): ByteStream {
   };
 }
 
+/** The request or the response of a call between nodes. */
+function callPart<T>(name: string, codec: Codec<T>, sample: T): Subject {
+  const decode = (payload: Uint8Array) => decodeMessage(payload, { codec, what: name });
+  return subject({
+    name,
+    form: "msgpack",
+    samples: [encodeMessage(codec, sample)],
+    decode,
+    again: (value) => decode(encodeMessage(codec, value)),
+    errors: [WireError],
+  });
+}
+
+const batchId = "01JGFJJZ00ABCDEFGHJKMNPQRS";
+const cursor = { position: 1, offset: 2 };
+
 /** All of them. */
 export const CLIENT_DECODERS: readonly Subject[] = [
+  callPart("requests for results", RESULTS_PAGE.request, {
+    batchId,
+    ...cursor,
+    final: Uint8Array.of(1),
+  }),
+  callPart("pages of results", RESULTS_PAGE.response, {
+    page: {
+      state: { target: {}, cancelled: false, sender: { user: "ada" }, left: ["b"] },
+      settled: true,
+      members: [{ position: 1, progress: { node: "a", state: "pending" } }],
+      next: cursor,
+    },
+  }),
+  callPart("requests for counts", RESULTS_COUNTS.request, { batchIds: [batchId], nodes: ["a*"] }),
+  callPart("counts of batches", RESULTS_COUNTS.response, [{ batchId }]),
   subject({
     ...messages("handshakes of gcheck", {
       samples: HANDSHAKES,

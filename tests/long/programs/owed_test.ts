@@ -81,15 +81,19 @@ Deno.test("members that may still run a batch are named, and until when; with an
   }, { timeoutMs: PATIENCE_MS });
 });
 
-Deno.test("results asked of another node are said to be a part, with the node to ask", async () => {
+Deno.test("without the origin, the results of another node are said to be a part", async () => {
   await using cluster = await startThree();
   const { report } = await cluster.check(passingFile(cluster));
   const batch = String(report.batch);
   const other = cluster.node(1);
+  const cancelled = await other.gcheck(["cancel", batch]);
+  assertStringIncludes(cancelled.stdout, `is cancelled, unless it had ended: only ${N0} knows`);
+  await cluster.origin.leave();
+  await other.waitFor("left", { name: N0 });
   const text = await other.gcheck(["results", batch]);
   assertEquals(text.code, 3);
   assertStringIncludes(text.stdout, "INCOMPLETE");
-  assertStringIncludes(text.stdout, `only ${N0} has the results of all nodes`);
+  assertStringIncludes(text.stdout, `${N0} has the results of all nodes, and does not answer`);
   assertEquals(text.stdout.includes("PASS"), false);
   const asJson = await other.gcheck(["-output=json", "results", batch]);
   const document = JSON.parse(asJson.stdout) as ReportRecord;
@@ -100,20 +104,6 @@ Deno.test("results asked of another node are said to be a part, with the node to
   assertEquals(asLines.code, 3);
   const last = JSON.parse(asLines.stdout.trim().split("\n").at(-1) ?? "") as ReportRecord;
   assertEquals([last.batch, last.partial, last.origin], [batch, true, N0]);
-  const cancelled = await other.gcheck(["cancel", batch]);
-  assertStringIncludes(cancelled.stdout, `is cancelled, unless it had ended: only ${N0} knows`);
-  const own = await cluster.origin.gcheck(["-output=json", "results", batch]);
-  const whole = JSON.parse(own.stdout) as ReportRecord;
-  assertEquals([own.code, whole.partial, whole.origin], [0, undefined, N0]);
-  // Also when the batch has expired there.
-  const short = await cluster.check(passingFile(cluster), ["-expires=1s"]);
-  await eventually(async () => {
-    const { code, stdout } = await other.gcheck(["results", String(short.report.batch)]);
-    assertEquals([code, stdout.includes(`only ${N0} has`)], [3, true], stdout);
-    const { stdout: list } = await other.gcheck(["-output=json", "results"]);
-    const { batches } = JSON.parse(list) as { batches: BatchRecord[] };
-    assertEquals(batches.some((each) => each.batch === short.report.batch), false);
-  }, { timeoutMs: PATIENCE_MS });
 });
 
 Deno.test("a batch that has ended says so when it is cancelled, and is listed as finished", async () => {
