@@ -35,7 +35,7 @@ async function read(
     }
   })().finally(() => isOver = true);
   while (!isOver) {
-    await time.advance(100);
+    await time.pass(100);
     await settle();
   }
   await reading;
@@ -56,7 +56,9 @@ Deno.test("results come back whole, whatever the number of members and the size 
     ];
     const got = await read(() => ({ state: STATE, settled: false, members }));
     const text = (all: readonly NodeProgress[]) =>
-      JSON.stringify(all.map((each) => "report" in each ? [each.node, each.report.toHex()] : each));
+      JSON.stringify(
+        all.map((each) => "report" in each ? [each.node, each.report.toHex()] : each.node),
+      );
     assert(text(got.members) === text(members), `${sizes}`);
     assertEquals(got.states.at(-1), STATE);
   }

@@ -7,7 +7,7 @@ import { TestBuild } from "../support/test_build.ts";
 /** A node of a version from before dry runs. */
 const BEFORE = [{
   file: "lib/batch/body.ts",
-  find: "  dry_run: { checks: CHECKS },\n",
+  find: "    dry_run: WITH_CHECKS,\n",
   replace: "",
 }];
 
@@ -61,6 +61,5 @@ Deno.test("a dry run starts nothing on any node, whatever its version, and the f
     /^gcheck: no member of the target failed in batch .*: nothing was sent/,
   );
   const elsewhere = await strict.gcheck([`-failed-of=${batch}`, "run", "true"]);
-  assertEquals(elsewhere.code, 2);
-  assertStringIncludes(elsewhere.stderr, "only free has them");
+  assertEquals(elsewhere.stderr, again.stderr);
 });

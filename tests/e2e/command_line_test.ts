@@ -14,8 +14,19 @@ const FILE = '{"hosts": {"type": "file_exists", "path": "/etc/hosts"}}';
 const BATCH_ID = "01JGFJJZ00ABCDEFGHJKMNPQRS";
 
 Deno.test("flags of gcheck that take a list add up; any other flag is refused if it is repeated", async () => {
+  const member = {
+    name: "a",
+    address: { host: "127.0.0.1", port: 1 },
+    state: "alive",
+    tags: { role: "web", zone: "b" },
+    runsGossipcheck: true,
+    self: true,
+  } as const;
   await using daemon = new FakeDaemon({
-    replies: () => [{ type: "accepted", batchId: BATCH_ID, nodes: ["a"] }],
+    replies: ({ type }) =>
+      type === "members"
+        ? [{ type, members: [member] }, { type: "settled" }]
+        : [{ type: "accepted", batchId: BATCH_ID, nodes: ["a"] }],
   });
   const send = (...flags: string[]) =>
     runCommand(gcheck("-server", daemon.server, "-file=-", "-no-wait", ...flags, "check"), {
@@ -24,7 +35,7 @@ Deno.test("flags of gcheck that take a list add up; any other flag is refused if
   const targetOf = async (...flags: string[]) => {
     const { code, stderr } = await send(...flags);
     assertEquals([code, stderr], [0, ""], flags.join(" "));
-    const request = daemon.requests.pop();
+    const request = daemon.requests.splice(0).pop();
     assert(request?.type === "check" && request.order.type === "unsigned");
     return request.order.target;
   };

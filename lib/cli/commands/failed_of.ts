@@ -107,8 +107,11 @@ async function nodesOf(
   return builder.report().nodes;
 }
 
-function elsewhere(batchId: BatchId, { origin }: BatchState): UsageError {
+function elsewhere(batchId: BatchId, { origin, originUnreached }: BatchState): UsageError {
   const what = `flag -failed-of: this daemon does not have the results of batch ${batchId}`;
+  if (originUnreached) {
+    return new UsageError(`${what}: ${origin} does not answer: name the members with -nodes`);
+  }
   return new UsageError(
     origin === undefined
       ? `${what} any more: name the members with -nodes`
