@@ -33,6 +33,7 @@ import {
 import type { Flag, FlagTable, ValueKind } from "../config/flag_table.ts";
 import { SINCE } from "./since.ts";
 import { REPORT_FORMATS } from "../status/formats/registry.ts";
+import { SCHEDULE_FLAGS } from "./schedule_flags.ts";
 
 /** One entry of the table: a flag and the commands that use it. */
 export type ClientFlag = Flag & {
@@ -49,9 +50,17 @@ export type ClientFlag = Flag & {
 export type ClientFlagTable = Readonly<Record<string, ClientFlag>>;
 
 const SHOW_MEMBERS = ["list-members", "facts"] as const;
-const ASK_DAEMON = ["check", "run", ...SHOW_MEMBERS, "results", "cancel", "keys"] as const;
+const ASK_DAEMON = [
+  "check",
+  "run",
+  ...SHOW_MEMBERS,
+  "results",
+  "cancel",
+  "keys",
+  "schedule",
+] as const;
 const SEND = ["check", "run"] as const;
-const READ_CHECKS = ["check", "local-check", "validate", "convert"] as const;
+const READ_CHECKS = ["check", "local-check", "validate", "convert", "schedule"] as const;
 const USE_FILES = [...READ_CHECKS, "add"] as const;
 
 const TARGET: ValueKind<string> = {
@@ -181,8 +190,9 @@ export const CLIENT_FLAGS = {
     on: true,
     off: false,
     meaning: "Start no action, and for run not the command: show which members are meant, which " +
-      "actions would run, and what the policy of each node would refuse. Checks run, all at once.",
-    commands: SEND,
+      "actions would run, and what the policy of each node would refuse. Checks run, all at once. " +
+      "For schedule add: only show the difference.",
+    commands: [...SEND, "schedule"],
   },
   "no-wait": {
     field: "wait",
@@ -199,7 +209,7 @@ export const CLIENT_FLAGS = {
     meaning: "Only members whose tags and facts meet the conditions, such as role=web, " +
       "zone!=b or 'os=debian, memory>=4G, not (zone=a or zone=b)'. The other members forward the " +
       "batch and do not run it. gcheck facts shows the facts.",
-    commands: [...SEND, ...SHOW_MEMBERS],
+    commands: [...SEND, ...SHOW_MEMBERS, "schedule"],
   },
   nodes: {
     field: "targetNodes",
@@ -210,7 +220,7 @@ export const CLIENT_FLAGS = {
       "name without wildcards must be that of a member; one that left counts as unreached, as each " +
       "failed or suspect member does. With -target, both must match. For results: only the " +
       "batches and the results of these members.",
-    commands: [...SEND, ...SHOW_MEMBERS, "results"],
+    commands: [...SEND, ...SHOW_MEMBERS, "results", "schedule"],
   },
   since: {
     field: "since",
@@ -260,8 +270,9 @@ export const CLIENT_FLAGS = {
     value: integerBetween({ least: 0, most: ROLLOUT_MAX_FAILURES_MAX }),
     default: "0",
     meaning: "With -batch-size: start no further stage if more members than this were " +
-      "unreached, refused the batch, or have a check that failed or was not decided; a warning does not count.",
-    commands: SEND,
+      "unreached, refused the batch, or have a check that failed or was not decided; a warning does not count. " +
+      "For a schedule: halt all repairs when repairs have failed on this many members; without the flag, never.",
+    commands: [...SEND, "schedule"],
   },
   strict: {
     field: "strict",
@@ -281,6 +292,7 @@ export const CLIENT_FLAGS = {
       "from running old batches.",
     commands: SEND,
   },
+  ...SCHEDULE_FLAGS,
   "key-file": {
     field: "keyFile",
     value: INPUT_FILE,
@@ -296,7 +308,7 @@ export const CLIENT_FLAGS = {
     meaning: "File with a private key from keygen -sign, which signs the batch: nodes with " +
       "-trusted-keys run only batches signed by one of these keys. The file must be readable by " +
       "its owner only, unless it is on a read-only mount.",
-    commands: [...SEND, "keys", "keygen"],
+    commands: [...SEND, "keys", "keygen", "schedule"],
   },
   out: {
     field: "outFile",
@@ -319,7 +331,7 @@ export const CLIENT_FLAGS = {
     off: false,
     meaning: "For the format text: cut no names or reasons, and print the output of actions in " +
       "full.",
-    commands: [...SEND, "local-check", ...SHOW_MEMBERS, "results", "keys"],
+    commands: [...SEND, "local-check", ...SHOW_MEMBERS, "results", "keys", "schedule"],
     ignoredElsewhere: true,
   },
   quiet: {

@@ -22,6 +22,7 @@ import {
   type TextRequest,
 } from "../config/command_line.ts";
 import { reportFormat } from "../status/formats/registry.ts";
+import { checkScheduleLine } from "./schedule_flags.ts";
 import type { SettingsOf } from "../config/flag_table.ts";
 import { commandHelp, type HelpRequest, programHelp, versionText } from "../config/help.ts";
 
@@ -44,6 +45,8 @@ export interface ClientSettings extends Omit<ClientFlagSettings, CombinedField> 
   readonly wordsAreVerbatim?: true;
   /** Whether -timeout was given: `results ID` then waits for what is missing. */
   readonly waitsForMissing: boolean;
+  /** For `schedule`: `-max-failures`, if it was given. */
+  readonly haltAfter?: number;
   /** The members that run the batch. */
   readonly target: Target;
   /** Stages, and the failures that end the roll-out; absent if all members start at once. */
@@ -79,6 +82,8 @@ export function parseClientArguments(args: readonly string[]): ClientSettings | 
     ...(secondArgument === undefined ? {} : { secondArgument }),
     ...(takesWords && { words: rest }),
     ...(takesWords && parsed.hasTerminator && { wordsAreVerbatim: true }),
+    ...(command === "schedule" && parsed.given.has("max-failures") &&
+      { haltAfter: parsed.settings.maxFailures }),
     waitsForMissing: parsed.given.has("timeout"),
     ...combined(parsed.settings),
   };
@@ -108,7 +113,8 @@ function checkCombinations(
   command: WorkingCommand,
   { settings, given, positional }: CommandLine<typeof CLIENT_FLAGS>,
 ): void {
-  if (given.has("max-failures") && !given.has("batch-size")) {
+  if (command === "schedule") checkScheduleLine(positional.slice(1), given);
+  else if (given.has("max-failures") && !given.has("batch-size")) {
     throw new UsageError("flag -max-failures needs -batch-size: give both, or leave it out");
   }
   if (given.has("sleep") && !given.has("retry-timeout")) {
@@ -138,7 +144,9 @@ function checkCombinations(
   if (command === "add" && (files.length > 1 || files.includes("-"))) {
     throw new UsageError("flag -file: add writes to one file, or to stdout without the flag");
   }
-  if (takesFlag(command, "file") && command !== "add" && files.length === 0) {
+  if (
+    takesFlag(command, "file") && command !== "add" && command !== "schedule" && files.length === 0
+  ) {
     throw new UsageError(`command ${command} needs checks: give -file FILE, or -file - for stdin`);
   }
 }

@@ -23,6 +23,14 @@ const CLIENT_DEFAULTS: ClientSettings = {
 
 const CHECK: Partial<ClientSettings> = { command: "check", files: ["f"] };
 
+const SCHEDULE_ADD = ["schedule", "add", "base", "-file=f"];
+const SCHEDULE = {
+  command: "schedule",
+  argument: "add",
+  secondArgument: "base",
+  files: ["f"],
+} as const;
+
 /** Command lines and the settings that differ from the defaults. */
 const GOOD: readonly [string[], Partial<ClientSettings>][] = [
   [["list-members"], {}],
@@ -152,6 +160,26 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     retryTimeoutMs: 60_000,
     sleepMs: 2_000,
   }],
+  [[...SCHEDULE_ADD, "-every=1m", "-max-repairs=1", "-repair-window=2h", "-max-failures=2"], {
+    ...SCHEDULE,
+    everyMs: 60_000,
+    maxRepairs: 1,
+    repairWindowMs: 7_200_000,
+    haltAfter: 2,
+  }],
+  [[...SCHEDULE_ADD, "-cron=@daily", "-time-zone=CET", "-alert-after=1", "-alert-when=2"], {
+    ...SCHEDULE,
+    cron: "@daily",
+    timeZone: "CET",
+    alertAfter: 1,
+    alertWhen: { type: "count", count: 2 },
+  }],
+  [[...SCHEDULE_ADD, "-every=1s", "-max-repairing=5%", "-arbiters=a,b,c"], {
+    ...SCHEDULE,
+    everyMs: 1_000,
+    maxRepairing: { type: "percent", percent: 5 },
+    arbiters: ["a", "b", "c"],
+  }],
   [["-file=f", "check", "-expires=never"], { ...CHECK, expiresInMs: 0 }],
   [["-file=f", "check", "-expires=1m30s"], { ...CHECK, expiresInMs: 90_000 }],
 ];
@@ -231,6 +259,12 @@ const REFUSED: readonly [string[], string][] = [
   [["check", "-file=f", "-strict", "-no-wait"], "flag -strict needs results: leave out -no-wait"],
   [["results", "-strict"], "flag -strict needs the results of one batch: give its id"],
   [["local-check", "-file=f", "-strict"], "flag -strict does not apply to local-check"],
+  [["schedule"], "command schedule needs a step: expected add, list,"],
+  [["schedule", "pause"], "schedule pause needs the NAME of a schedule"],
+  [["schedule", "remove", "base", "-nodes=a"], "flag -nodes does not apply to schedule remove"],
+  [SCHEDULE_ADD, "schedule add needs either -every DURATION or -cron EXPRESSION"],
+  [[...SCHEDULE_ADD, "-every=500ms"], "flag -every: 500ms is out of range"],
+  [[...SCHEDULE_ADD, "-every=1m", "-time-zone=CET"], "flag -time-zone needs -cron"],
   [["help", "chek"], 'unknown command "chek"'],
 ];
 

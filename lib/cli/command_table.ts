@@ -13,6 +13,7 @@ export type CommandName =
   | "facts"
   | "results"
   | "cancel"
+  | "schedule"
   | "keys"
   | "keygen"
   | "validate"
@@ -81,6 +82,17 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
       "have reported, it says that the batch had ended. Exit status: " +
       "0 the cancellation is on its way, 2 no such batch, 4 no daemon.",
     argument: "ID",
+  },
+  schedule: {
+    summary: "run checks and their repairs on the members at an interval, with no server",
+    details: "add NAME with -file, and -every or -cron, makes every targeted member run the " +
+      "checks, also one that joins later. Under an existing name it replaces the schedule and " +
+      "shows the difference; the same schedule changes nothing. list and show read; pause stops " +
+      "the runs; resume starts them again and releases all brakes; run runs once now; remove ends " +
+      "the schedule. Exit status: 0 all members have the change, 1 a member refuses it, 2 bad " +
+      "usage or file (nothing was sent), 3 a member is unreached or too old, 4 no daemon.",
+    argument: "add|list|show|pause|resume|run|remove [NAME]",
+    takesSecondArgument: true,
   },
   keys: {
     summary: "list the cluster keys, or change them on every node without losing a packet",

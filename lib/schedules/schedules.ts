@@ -162,7 +162,12 @@ export class Schedules implements ScheduleView {
   refresh(): void {
     this.#verdicts = new WeakMap();
     const schedules = this.#catalog.all();
-    for (const { name } of schedules) {
+    for (const { name, entry } of schedules) {
+      const { refusal } = this.#verdict(entry);
+      if (refusal !== undefined) {
+        const message = `a schedule does not run until it is signed again: ${refusal.reason}`;
+        this.#options.log.write("warn", "schedule_distrusted", message, { schedule: name });
+      }
       if (this.#compare(name)) this.#worker(name).update("changed");
     }
     if (schedules.length > 0) this.#options.publish({ type: "schedules_changed" });

@@ -24,6 +24,7 @@ const RUNS: Readonly<Record<WorkingCommand, (context: CommandContext) => Promise
   cancel,
   keygen: async (context) => (await import("./keygen.ts")).keygen(context),
   keys: async (context) => (await import("./keys.ts")).keys(context),
+  schedule: async (context) => (await import("./schedule.ts")).schedule(context),
   validate,
   convert,
   add: async (context) => (await import("./add.ts")).add(context),

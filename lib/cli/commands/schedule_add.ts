@@ -1,0 +1,160 @@
+/**
+ * The command `schedule add`: adds a schedule or replaces it, and shows the difference.
+ * @module
+ */
+import { equals } from "@std/bytes";
+import type { Check } from "../../batch/check.ts";
+import type { Entry } from "../../cluster/replication/entry.ts";
+import { EXIT_STATUS, UsageError } from "../../errors.ts";
+import { inFlag } from "../../flag_errors.ts";
+import { rendezvous } from "../../rendezvous.ts";
+import {
+  ARBITERS_MAX,
+  COUNT_MAX,
+  CRON_MAX_BYTES,
+  decodeDefinition,
+  DEFINITIONS,
+  encodeDefinition,
+  needsArbiters,
+} from "../../schedules/definition.ts";
+import { differences } from "../../schedules/difference.ts";
+import { timetableOf } from "../../schedules/timing.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
+import type { ScheduleSettings, Timing } from "../../status/schedule_model.ts";
+import { readBatchSignature } from "../../trust/batch_signature.ts";
+import { SCHEDULE_DEFAULTS } from "../schedule_flags.ts";
+import { printChange } from "../schedule_output.ts";
+import { type Signer, signerOf } from "../signed_submission.ts";
+import { mistypedCondition, refuseOrWarn, warn } from "../slips.ts";
+import { invalidChecks, readChecks } from "./check_file.ts";
+import type { CommandContext } from "./context.ts";
+import { fetchMembers } from "./daemon_replies.ts";
+import { putEntry, readEntry, writeEntry } from "./entries.ts";
+import { isTargeted } from "./list_members.ts";
+
+/** Adds the schedule `name`. Returns the exit status. */
+export async function addSchedule(context: CommandContext, name: string): Promise<number> {
+  const settings = settingsOf(context);
+  const checks = await readChecks(context);
+  if (checks === undefined) return invalidChecks(context);
+  checks.forEach(requireSchedulable);
+  const signer = await signerOf(context);
+  const members = await fetchMembers(context);
+  const current = members && await readEntry(context, DEFINITIONS, name);
+  if (members === undefined || current === undefined) return EXIT_STATUS.interrupted;
+  checkTarget(context, members);
+  const { entry } = current;
+  const before = entry?.value && decodeDefinition(entry.value);
+  const arbiters = needsArbiters(settings.brakes)
+    ? arbitersOf(context, name, members, before?.brakes.arbiters ?? [])
+    : [];
+  const value = encodeDefinition({ ...settings, brakes: { ...settings.brakes, arbiters }, checks });
+  const found = differences(before, decodeDefinition(value));
+  const isSame = entry !== undefined && found.length === 0 && !needsSignature(entry, signer);
+  const change = {
+    schedule: name,
+    version: (entry?.counter ?? 0) + (isSame ? 0 : 1),
+    change: isSame ? "unchanged" : before ? "replaced" : "added",
+    differences: found,
+  } as const;
+  if (context.settings.dryRun) return printChange(context, { ...change, dryRun: true });
+  const written = isSame
+    ? await putEntry(context, entry)
+    : await writeEntry(context, current, { collection: DEFINITIONS, key: name, value, signer });
+  if (written === undefined) return EXIT_STATUS.interrupted;
+  return printChange(context, { ...change, receipts: written.receipts });
+}
+
+/** The settings of the flags, without arbiters. Raises `UsageError`. */
+function settingsOf(context: CommandContext): ScheduleSettings {
+  const given = { ...SCHEDULE_DEFAULTS, ...context.settings };
+  const { target, maxRepairing, maxRepairs, repairWindowMs, alertAfter, alertWhen } = given;
+  const { haltAfter: maxFailures, everyMs, cron = "", timeZone: zone } = given;
+  if (maxFailures !== undefined && (maxFailures < 1 || maxFailures > COUNT_MAX)) {
+    throw new UsageError(
+      `flag -max-failures is ${maxFailures}; for a schedule expected 1 to ${COUNT_MAX}: ` +
+        "the number of members with a failed repair at which all repairs halt",
+    );
+  }
+  const timing: Timing = everyMs ? { type: "every", everyMs } : { type: "cron", cron, zone };
+  if (timing.type === "cron") inFlag("-cron", () => requireRuns(timing, context.clock.wallMs()));
+  const brakes = {
+    ...(maxRepairing && { maxRepairing }),
+    maxRepairs,
+    repairWindowMs,
+    ...(maxFailures !== undefined && { maxFailures }),
+    arbiters: [],
+  };
+  return { timing, target, brakes, alertAfter, ...(alertWhen && { alertWhen }) };
+}
+
+function requireRuns(timing: Timing & { type: "cron" }, wallMs: number): void {
+  const { cron } = timing;
+  if (cron.length > CRON_MAX_BYTES) {
+    throw new UsageError(`the expression is ${cron.length} bytes long; maximum ${CRON_MAX_BYTES}`);
+  }
+  if (timetableOf(timing).next(wallMs, 0) !== undefined) return;
+  throw new UsageError(`${JSON.stringify(cron)} names no time in the future`);
+}
+
+function requireSchedulable({ name, type, fields }: Check): void {
+  if (type !== "clock" || fields.server !== undefined) return;
+  throw new UsageError(
+    `check ${
+      JSON.stringify(name)
+    } compares the clock with that of the origin, and a schedule has ` +
+      "none: give it a server",
+  );
+}
+
+/** A schedule may be for members that join later, so a target that selects nobody is allowed. */
+function checkTarget(context: CommandContext, members: readonly MemberInfo[]): void {
+  const { target } = context.settings;
+  const mistyped = target.where && mistypedCondition(target.where, members);
+  if (!members.some((member) => isTargeted(member, target))) {
+    warn(context, mistyped || "the target selects none of the present members");
+  } else if (mistyped) refuseOrWarn(context, mistyped);
+}
+
+/**
+ * The arbiters change only by `-arbiters`: a choice by the members that seem alive would give each side
+ * of a partition its own.
+ */
+function arbitersOf(
+  context: CommandContext,
+  name: string,
+  members: readonly MemberInfo[],
+  before: readonly string[],
+): readonly string[] {
+  // Release 0.1.0 publishes no version.
+  const able = members.filter((member) => member.runsGossipcheck && member.version !== undefined);
+  const alive = able.filter(({ state }) => state === "alive").map((member) => member.name);
+  const named = [...new Set(context.settings.arbiters)];
+  const unknown = named.find((arbiter) => !able.some((member) => member.name === arbiter));
+  if (unknown !== undefined) {
+    const shown = JSON.stringify(unknown);
+    throw new UsageError(`flag -arbiters: no member that runs schedules is named ${shown}`);
+  }
+  if (named.length > ARBITERS_MAX) {
+    throw new UsageError(`flag -arbiters has ${named.length} names; maximum ${ARBITERS_MAX}`);
+  }
+  const count = [ARBITERS_MAX, 3].find((wanted) => wanted <= alive.length) ?? 1;
+  const chosen = [named, before].find(({ length }) => length > 0) ?? rendezvous(name, alive, count);
+  const down = chosen.filter((arbiter) => !alive.includes(arbiter));
+  if (down.length > 0) {
+    const effect = 2 * down.length < chosen.length ? "" : ", so no member repairs";
+    warn(
+      context,
+      `arbiters that are not alive: ${down.join(", ")}${effect}; -arbiters names others`,
+    );
+  } else if (chosen.length < 3 && alive.length >= 3) {
+    warn(context, "no member repairs while an arbiter is down: name three or five with -arbiters");
+  }
+  return chosen.toSorted();
+}
+
+/** Whether the key of `-sign` has not signed the entry, as after a change of keys. */
+function needsSignature(entry: Entry, signer: Signer | undefined): boolean {
+  const { publicKey = new Uint8Array() } = readBatchSignature(entry.signature) ?? {};
+  return signer !== undefined && !equals(publicKey, signer.key.publicKey);
+}

@@ -1,0 +1,158 @@
+/**
+ * What `gcheck schedule` prints.
+ * @module
+ */
+import type { MemberReceipt } from "../api/entries.ts";
+import type { Check } from "../batch/check.ts";
+import { formatDuration } from "../duration.ts";
+import { EXIT_STATUS } from "../errors.ts";
+import { printable } from "../printable.ts";
+import { checkValues, type Difference, settingValues } from "../schedules/difference.ts";
+import { compareNames, describeNames } from "../status/name_list.ts";
+import type { ScheduleInfo } from "../status/schedule_model.ts";
+import { type ScheduleRecord, scheduleRecord } from "../status/schedule_records.ts";
+import { plural } from "../status/text/counts.ts";
+import { paint, type Style, table, type TextOptions } from "../status/text/table.ts";
+import type { CommandContext } from "./commands/context.ts";
+import { type Output, printOutput } from "./output.ts";
+
+/** What a step has done to a schedule. */
+export interface ScheduleChange {
+  readonly schedule: string;
+  readonly version: number;
+  readonly change:
+    | "added"
+    | "replaced"
+    | "unchanged"
+    | "paused"
+    | "resumed"
+    | "started"
+    | "removed";
+  /** Of `add`. */
+  readonly differences?: readonly Difference[];
+  readonly dryRun?: true;
+  /** Absent in a dry run. */
+  readonly receipts?: readonly MemberReceipt[];
+}
+
+const STATE_STYLES: Readonly<Record<ScheduleRecord["state"], Style>> = {
+  active: "green",
+  paused: "yellow",
+  halted: "red",
+};
+
+const LACKING: Readonly<Record<Exclude<MemberReceipt["state"], "held">, string>> = {
+  replaced: "a newer change replaces it",
+  refused: "refused",
+  unreached: "unreached; it follows when the member returns",
+  too_old: "too old for schedules; upgrade to 0.2.0 or later",
+};
+
+/** The output of `schedule list`. */
+export function listOutput(schedules: readonly ScheduleInfo[]): Output {
+  const lines = schedules.map(scheduleRecord);
+  const rows = lines.map(({ name, version, state, everyMs, cron, timeZone, target, checks }) => [
+    { text: name },
+    { text: String(version) },
+    { text: state, style: STATE_STYLES[state] },
+    { text: everyMs ? `every ${formatDuration(everyMs)}` : printable(`${cron} (${timeZone})`) },
+    { text: String(checks.length) },
+    {
+      text: printable([target.where, target.nodes?.join(",")].filter(Boolean).join("; ") || "all"),
+    },
+  ]);
+  const heads = ["NAME", "VERSION", "STATE", "RUNS", "CHECKS", "TARGET"];
+  const none = 'no schedules: add one with "gcheck schedule add NAME -file FILE -every 1m"\n';
+  return {
+    text: (options) => rows.length === 0 ? none : table(heads, { ...options, rows }),
+    document: { schedules: lines },
+    lines,
+  };
+}
+
+/** The output of `schedule show`. */
+export function showOutput(schedule: ScheduleInfo, checks: readonly Check[]): Output {
+  const record = scheduleRecord(schedule);
+  const { name, version, state, origin, signer, haltedBy, nextRunAt } = record;
+  const indented = (values: ReadonlyMap<string, string>) =>
+    Array.from(values, ([key, value]) => `  ${key}: ${value}`);
+  const lines = [
+    `  added through ${origin}${signer === undefined ? "" : `, signed by ${signer}`}`,
+    ...(haltedBy
+      ? [
+        `  repairs have failed on ${describeNames(haltedBy, {})}, and are halted until ` +
+        `"gcheck schedule resume ${name}"`,
+      ]
+      : []),
+    ...(nextRunAt ? [`  next run on this node: ${nextRunAt}`] : []),
+    ...indented(settingValues(schedule)),
+    ...checks.flatMap((check) => [`check ${check.name}`, ...indented(checkValues(check))]),
+  ];
+  const values = checks.map((check) => Object.fromEntries(checkValues(check)));
+  return {
+    text: ({ color }) =>
+      `schedule ${name}, version ${version}: ${
+        paint(state, { style: STATE_STYLES[state], color })
+      }\n` +
+      lines.map((line) => `${printable(line)}\n`).join(""),
+    document: {
+      ...record,
+      checks: record.checks.map((check, index) => ({ ...check, values: values[index] })),
+    },
+  };
+}
+
+/** Prints a change. Returns the exit status: 1 if a member refuses it, else 3 if one lacks it. */
+export function printChange(context: CommandContext, change: ScheduleChange): number {
+  const { receipts = [], ...fields } = change;
+  const members = receipts.toSorted((a, b) => compareNames(a.node, b.node));
+  printOutput(context, {
+    text: (options) => differenceText(change, options) + summaryText(change, options),
+    document: { ...fields, ...(change.receipts && { members }) },
+  });
+  const states = new Set(receipts.map(({ state }) => state));
+  if (states.has("refused") || states.has("replaced")) return EXIT_STATUS.failed;
+  return states.has("unreached") || states.has("too_old") ? EXIT_STATUS.unanswered : EXIT_STATUS.ok;
+}
+
+/** A new schedule is shown in full only in a dry run. */
+function differenceText(change: ScheduleChange, { color }: TextOptions): string {
+  const { differences = [], dryRun } = change;
+  if (change.change === "added" && !dryRun) return "";
+  const line = (sign: "-" | "+", name: string, value: string | undefined) => {
+    if (value === undefined) return "";
+    const style = sign === "+" ? "green" : "red";
+    return `${paint(printable(`${sign} ${name}: ${value}`), { style, color })}\n`;
+  };
+  return differences.map(({ check, name, before, after }, index) => {
+    const isFirst = check !== undefined && check !== differences[index - 1]?.check;
+    const head = isFirst ? `check ${printable(check)}\n` : "";
+    return head + line("-", name, before) + line("+", name, after);
+  }).join("");
+}
+
+function summaryText(
+  { schedule, version, change, dryRun, receipts = [] }: ScheduleChange,
+  { columns, verbose }: TextOptions,
+): string {
+  if (dryRun) {
+    const effect = change === "unchanged" ? "is unchanged" : `would be ${change}`;
+    return `schedule ${schedule} ${effect}; nothing was sent\n`;
+  }
+  const lacking = Map.groupBy(
+    receipts.filter(({ state }) => state !== "held"),
+    ({ state, reason }) =>
+      LACKING[state as keyof typeof LACKING] + (reason === undefined ? "" : `: ${reason}`),
+  );
+  const holders = receipts.filter(({ state }) => state === "held").length;
+  const what = change === "removed" ? change : `${change}, version ${version}`;
+  const width = verbose || columns === undefined ? {} : { maxColumns: columns / 2 };
+  const lines = [
+    `schedule ${schedule} ${what}: on ${holders} of ${plural(receipts.length, "member")}`,
+    ...Array.from(
+      lacking,
+      ([why, members]) => `  ${describeNames(members.map(({ node }) => node), width)}: ${why}`,
+    ),
+  ];
+  return lines.map((line) => `${printable(line)}\n`).join("");
+}

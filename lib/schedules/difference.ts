@@ -1,0 +1,99 @@
+/**
+ * A definition as named values for people, and the difference between two definitions.
+ * @module
+ */
+import type { Amount } from "../batch/amount.ts";
+import type { Check } from "../batch/check.ts";
+import { formatDuration } from "../duration.ts";
+import type { ScheduleSettings } from "../status/schedule_model.ts";
+import { amountText } from "../status/schedule_records.ts";
+import type { Definition } from "./definition.ts";
+
+/** One value that differs. It was added if it has no `before`, and removed if it has no `after`. */
+export interface Difference {
+  /** The check that it belongs to; absent for a setting of the schedule. */
+  readonly check?: string;
+  /** The flag, or the field of the check file. */
+  readonly name: string;
+  readonly before?: string;
+  readonly after?: string;
+}
+
+/** Texts by name. */
+export type Values = ReadonlyMap<string, string>;
+
+/** The settings that are set, by the names of their flags. */
+export function settingValues(settings: ScheduleSettings): Values {
+  const { timing, target, brakes, alertAfter, alertWhen } = settings;
+  return valuesOf({
+    ...(timing.type === "every"
+      ? { every: formatDuration(timing.everyMs) }
+      : { cron: timing.cron, "time-zone": timing.zone }),
+    target: target.where,
+    nodes: target.nodes?.join(","),
+    "max-repairing": amountValue(brakes.maxRepairing),
+    "max-repairs": brakes.maxRepairs,
+    "repair-window": formatDuration(brakes.repairWindowMs),
+    "max-failures": brakes.maxFailures,
+    arbiters: brakes.arbiters.join(",") || undefined,
+    "alert-after": alertAfter,
+    "alert-when": amountValue(alertWhen),
+  });
+}
+
+/** All values of a check but its name, by the names that a check file has for them. */
+export function checkValues({ name: _, type, fields, ...common }: Check): Values {
+  const named = Object.entries(common).map(([key, value]) => {
+    const name = key.replace(/Ms$/, "").replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+    return [name, key.endsWith("Ms") ? formatDuration(value as number) : value];
+  });
+  const { action_timeout, recheck, ...others } = Object.fromEntries(named);
+  const ofAction = common.action === undefined ? {} : { action_timeout, recheck };
+  return new Map([
+    ...valuesOf({ type }),
+    ...valuesOf(fields),
+    ...valuesOf({ ...others, ...ofAction }),
+  ]);
+}
+
+/** What a new definition changes; empty if it means the same. */
+export function differences(before: Definition | undefined, after: Definition): Difference[] {
+  const [old, next] = [before, after].map((definition) =>
+    new Map(definition?.checks.map((check) => [check.name, checkValues(check)]))
+  ) as [Map<string, Values>, Map<string, Values>];
+  // Actions with the same `serial` run in the order of their checks.
+  const [oldOrder, nextOrder] = [old, next].map((checks) =>
+    valuesOf({ order: [...checks.keys()].filter((name) => old.has(name) && next.has(name)) })
+  );
+  return [
+    ...compare(before && settingValues(before), settingValues(after)),
+    ...compare(oldOrder, nextOrder),
+    ...[...new Set([...old.keys(), ...next.keys()])].flatMap((check) =>
+      compare(old.get(check), next.get(check)).map((difference) => ({ check, ...difference }))
+    ),
+  ];
+}
+
+function compare(old: Values = new Map(), next: Values = new Map()): Difference[] {
+  return [...new Set([...old.keys(), ...next.keys()])].flatMap((name) => {
+    const [before, after] = [old.get(name), next.get(name)];
+    if (before === after) return [];
+    return { name, ...(before !== undefined && { before }), ...(after !== undefined && { after }) };
+  });
+}
+
+function valuesOf(values: Readonly<Record<string, unknown>>): Values {
+  const set = Object.entries(values).filter(([, value]) => value !== undefined);
+  return new Map(set.map(([name, value]) => [name, valueText(value)]));
+}
+
+/** Different values have different texts: a text that could be read as JSON is quoted. */
+function valueText(value: unknown): string {
+  const isPlain = typeof value === "string" &&
+    !/^(?:["[{\s]|(?:true|false|null|-?[\d.e+-]*)$)|\n|\s$/.test(value);
+  return isPlain ? value : JSON.stringify(value);
+}
+
+function amountValue(amount: Amount | undefined): number | string | undefined {
+  return amount?.type === "count" ? amount.count : amount && amountText(amount);
+}
