@@ -2,10 +2,11 @@
  * One session of an operator gives the same exit statuses, outcomes and JSON fields with each release
  * as with this version, and with the client of one and the daemon of the other.
  */
-import { assert, assertEquals } from "@std/assert";
+import { assert, assertEquals, assertMatch } from "@std/assert";
 import { eventually, runCommand } from "../support/process.ts";
 import { Fleet, PATIENT } from "./fleet.ts";
 import { CURRENT, helpOf, type Programs, testEachRelease, testLastRelease } from "./programs.ts";
+import { RELEASES } from "./releases.ts";
 import { anonymous, assertStillStated, parseOutput, statementsOf } from "./statements.ts";
 
 /** What each command of a session stated, by the name of the step. */
@@ -35,6 +36,14 @@ testLastRelease(
   "this client works with the daemon of %s",
   (release, test) => compare({ release, client: CURRENT, daemon: release }, test),
 );
+
+testEachRelease("a command that the daemon of %s cannot do names the version", async (release) => {
+  await using fleet = await Fleet.create(release);
+  await fleet.add("a", release);
+  const { code, stdout, stderr } = await fleet.gcheck("a", ["results", "-since=1h"], CURRENT);
+  assertMatch(stderr, /^gcheck: .*0\.2\.0.*\n$/);
+  assertEquals([code, stdout], [4, ""]);
+}, { releases: RELEASES.filter(({ version }) => version === "0.1.0") });
 
 async function compare(cast: Cast, test: Deno.TestContext): Promise<void> {
   const { release, release: { version } } = cast;

@@ -4,6 +4,7 @@ import { join } from "@std/path";
 import { runCommand } from "../support/process.ts";
 import type { Program } from "../support/programs.ts";
 import { CURRENT, type Help, helpOf, type Programs, testEachRelease } from "./programs.ts";
+import { RELEASES } from "./releases.ts";
 import { anonymous, assertStillStated, parseOutput, statementsOf } from "./statements.ts";
 
 testEachRelease("the flags of gossipcheckd %s are accepted", async (release) => {
@@ -54,6 +55,24 @@ testEachRelease("what the modules of %s export is still exported", async (releas
     assertEquals(names.filter((name) => !(name in exported)), [], module);
   }
 });
+
+// The first release has no JSON Schema.
+testEachRelease("check files have every type, field and matcher of %s", (release) => {
+  const [before, after] = [schemaFields(release), schemaFields(CURRENT)];
+  assert(before.includes("file_exists.path"), "the schema of the release was not understood");
+  assertStillStated({ version: release.version, subject: "JSON Schema", before, after });
+}, { releases: RELEASES.slice(1) });
+
+function schemaFields({ directory }: Programs): string[] {
+  const { $defs } = JSON.parse(Deno.readTextFileSync(join(directory, "docs/checks.schema.json")));
+  const fieldsOf = (schema: unknown): string[] => {
+    const { properties = {}, anyOf = [], oneOf = [] } = Object(schema);
+    return [...Object.keys(properties), ...[...anyOf, ...oneOf].flatMap(fieldsOf)];
+  };
+  return Object.entries($defs).flatMap(([name, schema]) =>
+    fieldsOf(schema).map((field) => `${name}.${field}`)
+  );
+}
 
 // The golden files hold what a short session cannot bring about, such as a conflict of names.
 testEachRelease("the golden files have every JSON field of those of %s", (release) => {
