@@ -33,6 +33,6 @@ Deno.test("the content of a batch has its fields in the documented order", () =>
   const declared = interfacesIn("lib/batch/batch.ts").find(({ name }) => name === "BatchContent");
   const [first, ...names] = declared?.properties.map(({ name }) => name) ?? [];
   assertEquals([first, (id as Uint8Array).length], ["id", 16]);
-  assertEquals(others, names.map((name) => content[name as keyof typeof content]));
+  assertEquals(others, names.map((name) => content[name as keyof typeof content] ?? null));
   assertEquals(PAGE.includes(`\`${context}\``), true);
 });

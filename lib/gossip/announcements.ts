@@ -39,8 +39,10 @@ const NOTICE_MAX_IDS = 64;
 const ANNOUNCED_MAX_IDS = 32;
 /** Random members to which a node announces a batch that the push has missed. */
 const MISSED_FAN_OUT = 2;
-/** Members without an answer to which the origin announces a batch. */
-const STRAGGLERS_MAX = 64;
+/** The origin announces a batch to this many members at once: their requests fit its receive buffer. */
+const STRAGGLERS_AT_ONCE = 64;
+/** Time until it announces the batch to the next ones. */
+const STRAGGLERS_INTERVAL_MS = 20;
 
 /** The announcements of one node. */
 export class Announcements {
@@ -161,8 +163,19 @@ export class Announcements {
       const self = this.#context.peers.self.name;
       const pending = members.keys()
         .filter((name) => name !== self && members.get(name)?.state === "pending");
-      this.#announce([entry], pending.take(STRAGGLERS_MAX));
+      this.#announceInTurn(entry, pending);
     });
+  }
+
+  #announceInTurn(entry: RememberedBatch, pending: Iterator<string, unknown>): void {
+    const names: string[] = [];
+    for (let next; names.length < STRAGGLERS_AT_ONCE && !(next = pending.next()).done;) {
+      names.push(next.value);
+    }
+    if (names.length > 0) this.#announce([entry], names);
+    if (names.length < STRAGGLERS_AT_ONCE) return;
+    const announceNext = () => this.#announceInTurn(entry, pending);
+    this.#context.effects.setTimer("stragglers", STRAGGLERS_INTERVAL_MS, announceNext);
   }
 
   #announce(batches: readonly RememberedBatch[], names: Iterable<string>): void {

@@ -86,6 +86,18 @@ Deno.test("if reports stop coming, the origin announces the batch once to the me
   assertEquals(announcedTo(node), []);
 });
 
+Deno.test("many members without a report get the announcement 64 at a time, each once", () => {
+  const peers = Array.from({ length: 151 }, (_, index) => `n${index}`);
+  const node = new GossipRecorder({ peers });
+  node.datagrams = [];
+  const { id: batchId } = node.submit();
+  const report = { batchId, node: "n0", state: "done", passed: true, report: NONCE } as const;
+  node.receive({ type: "report", from: referenceOf("n0"), nonce: NONCE, report });
+  const rounds = Array.from({ length: 4 }, () => (node.fireLast("stragglers"), announcedTo(node)));
+  assertEquals(rounds.map(({ length }) => length), [64, 64, 22, 0]);
+  assertEquals(rounds.flat(), peers.slice(1));
+});
+
 Deno.test("a member that lacks an announced batch asks for it, and another one if it gets no answer", () => {
   const node = new GossipRecorder({ peers: TEN });
   const digest = { type: "digest", compare: 0, ids: [batchOf("a").id], cancelled: [] } as const;
