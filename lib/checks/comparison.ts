@@ -12,7 +12,7 @@ import {
   type Validity,
   validityOf,
 } from "../regular_expression.ts";
-import { currentProbe } from "./check_type.ts";
+import { currentProbe, type FieldValues } from "./check_type.ts";
 import { expressionIn } from "./line_patterns.ts";
 import { type Matcher, NOTATIONS, toText } from "./matcher.ts";
 import { compileMatcher } from "./matchers/registry.ts";
@@ -83,7 +83,7 @@ function expressionsIn(value: FieldValue, key = "", found: string[] = []): strin
   } else if (Array.isArray(value)) {
     for (const each of value) expressionsIn(each, isExpression ? key : "[]", found);
   } else if (typeof value === "object" && value !== null) {
-    for (const [name, each] of Object.entries(value)) expressionsIn(each, name, found);
+    for (const name in value) expressionsIn((value as FieldValues)[name]!, name, found);
   }
   return found;
 }

@@ -24,9 +24,10 @@ const NOT_ASCII =
  * may have lines in both. A byte order mark is kept.
  */
 export function decodeUtf8OrLatin1(bytes: Uint8Array): string {
-  if (isUtf8(bytes)) return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  if (isUtf8(buffer)) return buffer.toString();
   const latin1 = new TextDecoder("latin1").decode(Uint8Array.from({ length: 256 }, (_, at) => at));
-  return Buffer.from(bytes).toString("latin1").replace(
+  return buffer.toString("latin1").replace(
     NOT_ASCII,
     (byte, utf8?: string) =>
       utf8 === undefined ? latin1[byte.charCodeAt(0)]! : Buffer.from(utf8, "latin1").toString(),
@@ -90,20 +91,31 @@ export class TextCleaner {
 
 /** Joins and divides pieces so that each block ends with a line. */
 export class LineBlocks {
+  /** Shared memory, which a worker thread reads without a copy; copying costs more than searching. */
+  #buffer = new Uint8Array(new SharedArrayBuffer(0));
+  /** The start of a line that has not ended. */
   #held: Uint8Array = new Uint8Array();
 
-  /** The lines that end in the next piece. Raises `HostError` if a line is too long. */
+  /**
+   * The lines that end in the next piece, valid until the next call. Raises `HostError` if a line is too
+   * long.
+   */
   push({ narrow, isLast }: Piece): Uint8Array {
     const end = isLast ? narrow.length : narrow.lastIndexOf(LINE_FEED) + 1;
-    if (end > 0 || isLast) {
-      const block = concat([this.#held, narrow.subarray(0, end)]);
-      this.#held = narrow.slice(end);
-      return block;
+    if (end === 0 && !isLast) {
+      this.#held = concat([this.#held, narrow]);
+      if (this.#held.length <= LINE_MAX_BYTES) return new Uint8Array();
+      throw new HostError(
+        `the file has a line of over ${LINE_MAX_BYTES} bytes, too long for a search of its lines`,
+      );
     }
-    this.#held = concat([this.#held, narrow]);
-    if (this.#held.length <= LINE_MAX_BYTES) return new Uint8Array();
-    throw new HostError(
-      `the file has a line of over ${LINE_MAX_BYTES} bytes, too long for a regular expression`,
-    );
+    const length = this.#held.length + end;
+    if (this.#buffer.length < length) {
+      this.#buffer = new Uint8Array(new SharedArrayBuffer(2 * length));
+    }
+    this.#buffer.set(this.#held);
+    this.#buffer.set(narrow.subarray(0, end), this.#held.length);
+    this.#held = narrow.slice(end);
+    return this.#buffer.subarray(0, length);
   }
 }

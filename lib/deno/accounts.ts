@@ -60,8 +60,8 @@ export class DenoAccounts implements Accounts {
 class AccountFinder<T extends Account> {
   readonly #name: string;
   readonly #mayAsk: () => boolean;
-  readonly #local: () => ReadonlyMap<Key, T>;
-  readonly #sources: () => readonly string[];
+  readonly #local: () => Promise<ReadonlyMap<Key, T>>;
+  readonly #sources: () => Promise<readonly string[]>;
   readonly #getent: Batcher<Key, Answer<T>>;
 
   constructor(database: Database<T>, mayAsk: () => boolean) {
@@ -74,8 +74,8 @@ class AccountFinder<T extends Account> {
   }
 
   async find(key: Key, call: HostCall | undefined): Promise<T | undefined> {
-    const local = this.#local().get(key);
-    const sources = this.#sources();
+    const [accounts, sources] = await Promise.all([this.#local(), this.#sources()]);
+    const local = accounts.get(key);
     const [first, second = ""] = sources;
     const filesDecide = (first === "files" || first === "compat") && !second.startsWith("[");
     if (local !== undefined && filesDecide) return local;
@@ -94,11 +94,14 @@ class AccountFinder<T extends Account> {
 
 /**
  * Returns a function that gives the parsed text of a file; a missing file is empty. It blocks, since
- * /etc is on a file system that answers, and raises `HostError`.
+ * /etc is on a file system that answers, and rejects with `HostError`. Checks that ask at the same time
+ * share one `stat`.
  */
-function cachedFile<T>(path: string, parse: (text: string) => T): () => T {
+function cachedFile<T>(path: string, parse: (text: string) => T): () => Promise<T> {
   let cached: { readonly value: T; readonly state: string } | undefined;
-  return () => {
+  let next: Promise<T> | undefined;
+  const read = () => {
+    next = undefined;
     try {
       const { ino, size, mtime } = Deno.statSync(path);
       const state = `${ino} ${size} ${mtime?.getTime()}`;
@@ -113,6 +116,7 @@ function cachedFile<T>(path: string, parse: (text: string) => T): () => T {
       throw new HostError(`${path} cannot be read: ${reason}`, { cause });
     }
   };
+  return () => next ??= Promise.resolve().then(read);
 }
 
 /** The first account with a name or id counts, as for the C library. */
