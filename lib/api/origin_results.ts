@@ -30,18 +30,20 @@ const SURVEY_PARALLEL = 64;
 const BITMAP_MAX_BYTES = 64 * 1024;
 
 /** A place in the results: the position of a member in the origin's order, and a byte of its report. */
-interface Cursor {
+export interface Cursor {
   readonly position: number;
   readonly offset: number;
 }
 
-interface PageRequest extends Cursor {
+/** Asks for the results from a cursor on. */
+export interface PageRequest extends Cursor {
   readonly batchId: BatchId;
   /** A bit for each position whose final result the reader has; these are left out. */
   readonly final: Uint8Array;
 }
 
-interface Page {
+/** A part of the results of a batch. */
+export interface Page {
   readonly state: BatchState;
   /** Whether no member is awaited any more. */
   readonly settled: boolean;
@@ -77,7 +79,8 @@ export const RESULTS_PAGE: Method<PageRequest, { readonly page?: Page }> = {
   }),
 };
 
-interface CountsRequest {
+/** Asks for the counts of some batches. */
+export interface CountsRequest {
   readonly batchIds: readonly BatchId[];
   readonly nodes?: readonly string[];
 }
