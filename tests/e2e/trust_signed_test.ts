@@ -146,7 +146,7 @@ Deno.test("no field of a signed batch can be changed on its way", async () => {
     const batch = signed();
     const changed = makeBatch({ ...batch, ...change(batch) });
     thief.send(changed);
-    assertMatch(await refusalOf(node, changed), /not what was signed|its signer/, field);
+    assertMatch(await refusalOf(node, changed), /invalid signature|its signer/, field);
   }
   const untouched = signed();
   thief.send(untouched);

@@ -13,8 +13,8 @@ const NEXT: readonly Patch[] = [
   { file: "lib/version.ts", find: VERSIONS, replace: "{ min: 3, max: 5, current: 3 }" },
   {
     file: "lib/batch/batch.ts",
-    find: "    body: bytes({ max: BATCH_BODY_MAX_BYTES }),\n",
-    replace: `    body: bytes({ max: BATCH_BODY_MAX_BYTES }),
+    find: "    sender: optional(SENDER),\n",
+    replace: `    sender: optional(SENDER),
     later: { encode: () => "kept", decode: (it) => (console.error("later: " + it), it) },\n`,
   },
   {
