@@ -6,7 +6,7 @@
 import { type ActionEnd, type CheckResult, endText, isSuccess } from "../../batch/check.ts";
 import { printable } from "../../printable.ts";
 import { lastLine, printableCell } from "./cell_text.ts";
-import { describeNames } from "../name_list.ts";
+import { describeNames, foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
 import type { BatchReport } from "../batch_report.ts";
 import { reasonText } from "../findings.ts";
@@ -129,7 +129,11 @@ function rowOf(
   const names = nodes.map(printable);
   const whole = { whole: verbose };
   return [
-    { text: describeNames(names, terminal && !verbose ? { maxColumns: NAMES_MAX_COLUMNS } : {}) },
+    {
+      text: describeNames(names, terminal && !verbose ? { maxColumns: NAMES_MAX_COLUMNS } : {}),
+      // A cut list must not look like one node.
+      ...(names.length > 1 && { ifCut: `${names.length} nodes: ${foldNames(names).join(", ")}` }),
+    },
     { text: printableCell(check, whole) },
     { text: outcome.status, style: STYLES[outcome.status] },
     { text: printableCell(reasonText(result), whole) },

@@ -24,6 +24,8 @@ export type Style = "plain" | "red" | "green" | "yellow" | "dim" | "bold";
 export interface Cell {
   /** One line without control characters (see `printable`). */
   readonly text: string;
+  /** What is cut in place of `text` if that does not fit, such as a text that starts with a count. */
+  readonly ifCut?: string;
   /** Default "plain". */
   readonly style?: Style;
 }
@@ -74,9 +76,7 @@ export function table(
     shown.map(({ head }): Cell => ({ text: head, style: "bold" })),
     ...rows.map((row) => shown.map(({ index }) => row[index] ?? { text: "" })),
   ].map((line) =>
-    maxWidth === undefined
-      ? line
-      : line.map((cell, at) => ({ ...cell, text: cutText(cell.text, shown[at]!.width) }))
+    maxWidth === undefined ? line : line.map((cell, at) => cutCell(cell, shown[at]!.width))
   );
   const isCut = !verbose && lines.some((line) => line.some(({ text }) => text.endsWith("…")));
   const hidden = used.filter(({ index }) => !shown.some((column) => column.index === index));
@@ -90,6 +90,11 @@ export function usedColumns(rows: readonly (readonly Cell[])[]): number[] {
   const count = rows.reduce((most, row) => Math.max(most, row.length), 0);
   return Array.from({ length: count }, (_, index) => index)
     .filter((index) => rows.some((row) => (row[index]?.text ?? "") !== ""));
+}
+
+function cutCell(cell: Cell, width: number): Cell {
+  const { text, ifCut = text } = cell;
+  return displayWidth(text) <= width ? cell : { ...cell, text: cutText(ifCut, width) };
 }
 
 function lineText(line: readonly Cell[], widths: readonly number[], color: boolean): string {

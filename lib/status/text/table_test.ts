@@ -65,3 +65,10 @@ Deno.test("a table fits every width of a terminal, and says once that it was cut
   const whole = table(columns, { rows, color: false, columns: 40, verbose: true });
   assertEquals(whole.match(/ end\n/g)?.length, 3);
 });
+
+Deno.test("a cell that does not fit shows its text for that case", () => {
+  const rows = [[{ text: "web-1.example, web-2.example", ifCut: "2 nodes: web-1.example" }]];
+  const rowAt = (columns: number) =>
+    table(["NODE"], { rows, color: false, columns }).split("\n")[1];
+  assertEquals([rowAt(28), rowAt(15)], ["web-1.example, web-2.example", "2 nodes: web-1…"]);
+});

@@ -318,9 +318,12 @@ Deno.test({
       disk.free();
       const again = await cluster.restart(1);
       for (const [{ batch }, end] of [[cancelled!, "aborted"], [ended!, "exited"]] as const) {
-        const { stdout } = await again.gcheck(["-output=json", "results", batch]);
-        const { nodes } = JSON.parse(stdout) as ReportRecord;
-        assertEquals(nodes.map(({ results }) => results?.[0]?.action?.end), [end]);
+        await eventually(async () => {
+          const { stdout } = await again.gcheck(["-output=json", "results", batch, "-nodes=full"]);
+          const [own] = (JSON.parse(stdout) as ReportRecord).nodes;
+          // A result that is not provisional is one that the node has stored.
+          assertEquals([own?.results?.[0]?.action?.end, own?.provisional], [end, undefined]);
+        }, { timeoutMs: PATIENCE_MS });
       }
       // What was stored nowhere comes again and runs, and its origin shows that.
       const answer = await cluster.results(provisional, ({ code }) => assertEquals(code, 1));
