@@ -6,7 +6,7 @@ import type { OpenFile } from "../host.ts";
 
 /** Bytes that are read at a time. */
 const READ_BYTES = 256 * 1024;
-/** The same for a quick reader of a large file: each read costs two changes of the thread. */
+/** The same for a quick reader of a large file: each read costs two thread switches. */
 const LARGE_READ_BYTES = 2 * 1024 * 1024;
 /** A file is large after this many reads that have filled their buffer. */
 const LARGE_AFTER_READS = 32;
@@ -19,7 +19,7 @@ const BUFFER_OFFSET_BYTES = 48;
 /**
  * The content of an open file in pieces, each valid until the next one is asked for. Closes the file
  * at the end, also if its reader stops before. `isQuick`: the reader handles megabytes without holding
- * up the node. Rejects with `HostError`.
+ * up the event loop. Rejects with `HostError`.
  */
 export async function* contentOf(
   file: OpenFile,
@@ -30,8 +30,8 @@ export async function* contentOf(
     let [buffer, other] = [readBuffer(READ_BYTES), readBuffer(READ_BYTES)];
     let next = file.read(buffer);
     for (let fullReads = 0;;) {
-      signal.throwIfAborted();
       const count = await next;
+      signal.throwIfAborted();
       if (count === undefined) return;
       if (count === buffer.length) fullReads++;
       if (isQuick && fullReads >= LARGE_AFTER_READS && other.length === READ_BYTES) {

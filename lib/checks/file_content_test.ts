@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertRejects } from "@std/assert";
 import { contentOf } from "./file_content.ts";
 
 Deno.test("a quick reader gets larger pieces after 8 MiB, if the file fills them", async () => {
@@ -14,4 +14,9 @@ Deno.test("a quick reader gets larger pieces after 8 MiB, if the file fills them
   assertEquals(await piecesOf(true), ["32: 256", "33: 2048", "34: 2048", "35: 2048"]);
   assertEquals(await piecesOf(false), ["32: 256", "33: 256", "34: 256", "35: 256"]);
   assertEquals(await piecesOf(true, 65_536), ["32: 64", "33: 64", "34: 64", "35: 64"]);
+});
+
+Deno.test("a check that has ended before the first read leaves no unhandled rejection", async () => {
+  const file = { read: () => Promise.reject(new Error("the check has ended")), close() {} };
+  await assertRejects(() => contentOf(file, { signal: AbortSignal.abort() }).next());
 });

@@ -103,14 +103,14 @@ export class DenoHost implements Host {
 
   /** Lists the processes of the host. */
   async processes(call: HostCall = {}): Promise<ProcessList> {
-    const processes = await this.#processes.ask(undefined, call);
+    const processes = await this.#shared(this.#processes.ask(undefined, call));
     if (call.signal?.aborted) throw new HostError("listing processes was aborted");
     return processes;
   }
 
   /** The text of a file of /proc or /sys, which Deno refuses to read without `--allow-all`. */
   async kernelText(path: string, call: HostCall = {}): Promise<string | undefined> {
-    const frame = await this.#kernelTexts.ask(path, call);
+    const frame = await this.#shared(this.#kernelTexts.ask(path, call));
     if (frame.output.length > 0) return frame.text;
     // The file is empty, missing or unreadable.
     const { code, output } = await this.inspect(PRINT_ONE_FILE, { ...call, args: [path] });
@@ -132,7 +132,7 @@ export class DenoHost implements Host {
       outputLimitBytes: INSPECTIONS_MAX_BYTES,
     });
     this.#inspections.set(script, helper);
-    const frame = await helper.ask(args.join("\n"), call);
+    const frame = await this.#shared(helper.ask(args.join("\n"), call));
     return { code: frame.code, output: frame.text };
   }
 
@@ -154,5 +154,11 @@ export class DenoHost implements Host {
   /** Runs a small piece of work when the event loop has time for it. */
   pace<T>(work: () => T | Promise<T>): Promise<T> {
     return this.#computer.pace(work);
+  }
+
+  /** Hands an answer to the checks that share it one by one, since thousands may go on to parse it. */
+  async #shared<T>(answer: Promise<T>): Promise<T> {
+    const value = await answer;
+    return await this.#computer.inTurn(() => value);
   }
 }

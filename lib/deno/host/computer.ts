@@ -24,8 +24,8 @@ export class Computer {
   readonly #waiting = new Set<() => void>();
   /** Absent if no work was paced since the last turn of the event loop. */
   #sliceEndMs: number | undefined;
-  /** The last computation in this thread. They run in turn, since their time counts when it is spent. */
-  #inline: Promise<unknown> = Promise.resolve();
+  /** The end of the last work of `inTurn`. */
+  #last: Promise<unknown> = Promise.resolve();
 
   /** Runs a computation that costs at most `steps`. Rejects with `HostError`. */
   async compute<I, O>(
@@ -39,9 +39,7 @@ export class Computer {
         if (signal?.aborted) throw new HostError("the check has ended");
         return (await computation.prepare(input))();
       };
-      const output = this.#inline.then(() => this.pace(run));
-      this.#inline = output.then(() => {}, () => {});
-      return await output;
+      return await this.inTurn(run);
     }
     const { name } = computation;
     const first = await this.#quick.run({ name, input, limitMs: QUICK_MAX_MS }, signal);
@@ -56,6 +54,16 @@ export class Computer {
       case "failed":
         throw reply.isHostError ? new HostError(reply.message) : new Error(reply.message);
     }
+  }
+
+  /**
+   * Paces work after the earlier work of this method has ended. `pace` alone would let many callers
+   * through at once if each spends its time after an `await`.
+   */
+  inTurn<T>(work: () => T | Promise<T>): Promise<T> {
+    const result = this.#last.then(() => this.pace(work));
+    this.#last = result.then(() => {}, () => {});
+    return result;
   }
 
   /** Runs work at once if the slice has time left, else in a later slice. */
