@@ -5,6 +5,7 @@
 import { backoffMs } from "../backoff.ts";
 import { weightOf } from "../rendezvous.ts";
 import type { Timers } from "../runtime.ts";
+import type { HeldRepair } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
 import type { Lease } from "./leases.ts";
 import { recoverRepairs, type RunHost, ScheduledRun } from "./scheduled_run.ts";
@@ -14,8 +15,8 @@ import { repairMs } from "./timing.ts";
 const WALL_CHECK_MS = 60_000;
 /** After a step of the clock back by less than this, a cron schedule repeats no run. */
 const REPEAT_GUARD_MS = 3 * 3_600_000;
-/** How long after a run a member asks for the lease that it did not get. */
-const LEASE_WAIT_MS = 3_600_000;
+/** How long after a run a repair waits for a lease or a peer. */
+const RETRY_MAX_MS = 3_600_000;
 
 /** What a worker needs of its node. */
 export interface WorkerHost extends RunHost {
@@ -36,8 +37,8 @@ export class Worker {
   readonly #phase: number;
   #busy: Promise<void> | undefined;
   #disarm = () => {};
-  /** The wait for a lease that may still start a run. */
-  #leaseWait: symbol | undefined;
+  /** The wait of `#retry` that may still start a run. */
+  #wait: symbol | undefined;
   /** Why a run is due at once. */
   #due: "changed" | "asked" | undefined;
   #lastStartMs = -Infinity;
@@ -107,13 +108,14 @@ export class Worker {
     if (this.#busy === undefined) this.#disarm = timers.after(delayMs, callback);
   }
 
-  #start(lease?: Lease): void {
+  /** `retry`: present if the run is for a repair that has waited. */
+  #start(retry?: { readonly lease?: Lease }): void {
     const schedule = this.#host.active(this.#name);
     if (schedule === undefined) return this.update();
     this.#due = undefined;
-    this.#leaseWait = undefined;
-    if (lease === undefined) this.#lastStartMs = this.#host.clock.nowMs();
-    this.#work(() => this.#run(schedule, lease));
+    this.#wait = undefined;
+    if (retry === undefined) this.#lastStartMs = this.#host.clock.nowMs();
+    this.#work(() => this.#run(schedule, retry?.lease));
   }
 
   #work(work: () => Promise<void>): void {
@@ -136,24 +138,29 @@ export class Worker {
     const durationMs = Math.round(clock.nowMs() - startMs);
     const version = { counter, hash };
     publish({ type: "schedule_ran", schedule: name, version, atMs, durationMs, results, held });
-    if (held.some(({ why }) => why === "no_lease")) {
-      this.#awaitLease(schedule, this.#leaseWait = Symbol(), 0);
-    }
+    const waiting = held.find(({ why }) => why === "no_lease" || why === "not_synced");
+    if (waiting !== undefined) this.#retry(schedule, waiting, this.#wait = Symbol(), 0);
   }
 
-  /** Asks for a lease until the next run; with one, the checks run again, since they may pass by then. */
-  #awaitLease(schedule: Schedule, wait: symbol, attempt: number): void {
-    const { active, clock, leases, random, timers } = this.#host;
+  /**
+   * Waits for the lease or the peer that a repair lacks, until the next run at most. The checks then run
+   * again, since they may pass by that time.
+   */
+  #retry(schedule: Schedule, held: HeldRepair, wait: symbol, attempt: number): void {
+    const { active, clock, leases, outerHold, random, timers } = this.#host;
     const isWanted = () =>
-      this.#leaseWait === wait && active(this.#name) === schedule &&
-      clock.nowMs() - this.#lastStartMs < LEASE_WAIT_MS;
+      this.#wait === wait && active(this.#name) === schedule &&
+      clock.nowMs() - this.#lastStartMs < RETRY_MAX_MS;
+    const later = () => this.#retry(schedule, held, wait, attempt + 1);
     timers.after(backoffMs({ attempt, firstMs: 1_000, maxMs: 30_000, random }), async () => {
       if (!isWanted()) return;
+      if (outerHold(schedule, held.check) !== undefined) return later();
+      if (held.why === "not_synced") return this.#start({});
       const longestMs = Math.max(...schedule.definition.checks.map(repairMs));
-      const acquired = await leases.acquire(schedule, longestMs);
-      if ("why" in acquired) this.#awaitLease(schedule, wait, attempt + 1);
-      else if (isWanted()) this.#start(acquired);
-      else void leases.release(acquired);
+      const lease = await leases.acquire(schedule, longestMs);
+      if ("why" in lease) later();
+      else if (isWanted()) this.#start({ lease });
+      else void leases.release(lease);
     });
   }
 }

@@ -1,0 +1,32 @@
+import { assertEquals } from "@std/assert";
+import { CHECK } from "../../tests/support/schedule_world.ts";
+import { differences } from "./difference.ts";
+
+const OTHER = { ...CHECK, name: "other" };
+const BASE = {
+  timing: { type: "every", everyMs: 60_000 },
+  target: {},
+  brakes: { maxRepairs: 3, repairWindowMs: 3_600_000, arbiters: [] },
+  alertAfter: 2,
+  checks: [CHECK, OTHER],
+};
+const changed = (check) => differences(BASE, { ...BASE, checks: [{ ...CHECK, ...check }, OTHER] });
+
+Deno.test("a difference names the flag or the field, with both values", () => {
+  assertEquals(changed({}), []);
+  assertEquals(changed({ actionTimeoutMs: 1_000, serial: "apt" }), [
+    { check: "motd", name: "action_timeout", before: "30s", after: "1s" },
+    { check: "motd", name: "serial", after: "apt" },
+  ]);
+  assertEquals(differences(BASE, { ...BASE, target: { where: "a=b" }, checks: [OTHER, CHECK] }), [
+    { name: "target", after: "a=b" },
+    { name: "order", before: '["motd","other"]', after: '["other","motd"]' },
+  ]);
+});
+
+Deno.test("values that differ only in their type are a difference", () => {
+  const withValue = (value) => ({ ...BASE, checks: [{ ...CHECK, fields: { value } }] });
+  for (const [one, other] of [[1, "1"], [true, "true"], [["a"], '["a"]'], ["a", "a "]]) {
+    assertEquals(differences(withValue(one), withValue(other)).length, 1);
+  }
+});
