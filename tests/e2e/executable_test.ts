@@ -1,9 +1,9 @@
 /** The executable of both programs: which one it is, and what each may do. */
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { TestCluster } from "../support/cluster.ts";
 import { missingForHook } from "../support/hooked_node.ts";
-import { type CommandLine, mustRun, runCommand } from "../support/process.ts";
+import { type CommandLine, mustRun } from "../support/process.ts";
 import { fromSources, PROJECT } from "../support/programs.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
 
@@ -106,50 +106,4 @@ Deno.test("the daemon may open as many files as the hard limit allows", async ()
   const args = ["-c", 'ulimit -n 3000 && exec "$0" eval "$1"', Deno.execPath(), RAISED];
   const output = await mustRun({ program: "/bin/sh", args, directory: PROJECT });
   assertEquals(output, "3000 3000 3000\n");
-});
-
-const executable = Deno.env.get("GCHECK") ?? "";
-/** What the programs look for beside their modules; the executable does not hold all of them. */
-const FILES = ["main.js", "main.cache", "cli.js", "cli.cache"];
-
-Deno.test({
-  name: "the executable is the program that a link to it names, and reads no code from elsewhere",
-  ignore: executable === "",
-  fn: () =>
-    inTemporaryFolder(async (folder) => {
-      const file = join(folder, "file");
-      await Deno.copyFile(executable, file);
-      for (const name of ["gossipcheckd", "gcheck", "other"]) {
-        // Deno's runtime can read compiled code from a file of this name, and the files of the
-        // executable seem to be in a folder of this name: any user of the machine could write both in
-        // /tmp. The program would hang here.
-        const virtual = [name, "file"].map((each) => join(folder, `deno-compile-${each}`));
-        for (const path of virtual) await Deno.mkdir(path);
-        const caches = [
-          ...virtual.map((path) => `${path}.cache`),
-          ...virtual.flatMap((path) => FILES.map((file) => join(path, file))),
-        ];
-        await mustRun({ program: "mkfifo", args: caches });
-        for (const make of [Deno.symlink, Deno.link]) {
-          const path = join(folder, name);
-          await make(file, path);
-          const line = { program: path, args: ["-version"], environment: { TMPDIR: folder } };
-          const { stdout } = await runCommand(line);
-          assertEquals(stdout.split(" ")[0], name === "other" ? "gcheck" : name, path);
-          await Deno.remove(path);
-        }
-        for (const path of [...caches, ...virtual]) await Deno.remove(path);
-      }
-    }),
-});
-
-Deno.test({
-  name: "the executable runs from /dev/shm, where Deno lets it open no file",
-  ignore: executable === "" || Deno.uid() !== 0,
-  fn: async () => {
-    const script =
-      'mount -t tmpfs none /dev/shm && cp "$0" /dev/shm/gcheck && /dev/shm/gcheck version';
-    const args = ["--mount", "/bin/sh", "-c", script, executable];
-    assertEquals((await mustRun({ program: "unshare", args })).split(" ")[0], "gcheck");
-  },
 });

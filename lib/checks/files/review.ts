@@ -11,7 +11,7 @@ import { patternWarning, withInlineFlags } from "../line_patterns.ts";
 
 /** The kinds of fields that say how a thing must be, and not which thing is meant. */
 const ATTRIBUTE_KINDS = ["matcher", "list", "lines", "comparison", "mode", "boolean"];
-const WITH_ABSENT = 'with "absent", which asks only that nothing is there';
+const WITH_ABSENT = 'with "absent"';
 
 /** How to review the fields of one check. */
 export interface ReviewOptions {

@@ -47,8 +47,7 @@ Deno.test("a limit without an operator gets a warning with its likely meaning", 
       'is 4, which means exactly 4; write "<=4" for at most, or "=4" if that is meant',
     'type: disk, path: /, used: ">90%,<10%"':
       'is ">90%,<10%", which no value meets: all comparisons between commas must hold',
-    "type: user, name: u, absent: true, uid: 5":
-      'has no effect with "absent", which asks only that nothing is there; remove it',
+    "type: user, name: u, absent: true, uid: 5": 'has no effect with "absent"; remove it',
     'type: port, port: 22, open: false, latency: "<1s"':
       'has no effect with "open: false"; remove it',
     'type: ping, host: a, reachable: false, latency: "<1s"':
