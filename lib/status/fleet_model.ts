@@ -1,0 +1,179 @@
+/**
+ * The status and the history of the fleet: what the schedules have found on each member. Times are
+ * Unix milliseconds, by the clock of the member that they are about unless they say otherwise.
+ * @module
+ */
+import type { CheckResult, Outcome } from "../batch/check.ts";
+import type { Target } from "../batch/target.ts";
+import type { MemberInfo } from "./read_model.ts";
+import type { HoldReason, ScheduleInfo, ScheduleVersion } from "./schedule_model.ts";
+
+/** One check of a schedule on one member. */
+export interface CheckState {
+  /** Of the last run, with its outputs cut. */
+  readonly result: CheckResult;
+  /** Since when it has succeeded in every run, or in none. */
+  readonly sinceMs: number;
+  /** The number of these runs. In a summary it may lag once it has reached `alertAfter`. */
+  readonly runs: number;
+  /** Bit `n` is set if it did not succeed `n` runs ago. */
+  readonly recent: number;
+  /** Whether it changes between success and failure again and again. */
+  readonly flapping: boolean;
+  /** Why the last run did not repair it. */
+  readonly held?: HoldReason;
+  /** Repairs after which it passed. */
+  readonly repairs: number;
+  /** All other repairs. */
+  readonly failedRepairs: number;
+  /** When the last repair ended. */
+  readonly lastRepairAtMs?: number;
+}
+
+/** The last run of a schedule on one member. */
+export interface RunState {
+  readonly schedule: string;
+  readonly version: ScheduleVersion;
+  /** Its start. In a summary, later runs may have had the same outcomes. */
+  readonly atMs: number;
+  readonly durationMs: number;
+  /** Its checks by outcome. */
+  readonly counts: Readonly<Record<Outcome["status"], number>>;
+  /** All checks; in a summary only those that flap or whose outcome is not `pass`. */
+  readonly checks: readonly CheckState[];
+  /** How many of those did not fit in the summary. */
+  readonly omitted?: number;
+}
+
+/** A repair that runs or has ended. */
+export interface Repair {
+  readonly schedule: string;
+  readonly atMs: number;
+  /** While it runs, what the check found. */
+  readonly result: CheckResult;
+}
+
+/** A receiver of notifications, as one member that has it sees it. */
+export interface ReceiverState {
+  readonly name: string;
+  readonly kind: string;
+  /** Notifications that wait for a retry. */
+  readonly queued: number;
+  /** Why the last attempt failed; absent if it succeeded. */
+  readonly error?: string;
+}
+
+/** What a member knows of itself. */
+export interface OwnState {
+  /** One for each schedule that applies to it and has run. */
+  readonly runs: readonly RunState[];
+  /** The schedules that should have run by now and have not. */
+  readonly overdue: readonly string[];
+  /** The schedules without a recent run of their present version, which is not due yet. */
+  readonly waiting: readonly string[];
+  /** The repairs that run now. */
+  readonly repairing: readonly Repair[];
+  /** The latest repairs that have ended, the oldest first. */
+  readonly repairs: readonly Repair[];
+  readonly receivers: readonly ReceiverState[];
+}
+
+/** The standings of a member. Only `ok` is good. */
+export const STANDINGS = [
+  "ok",
+  "failing",
+  "overdue",
+  "failed",
+  "left",
+  "too_old",
+  "unknown",
+] as const;
+
+/** One of `STANDINGS`. */
+export type Standing = typeof STANDINGS[number];
+
+/** One member, with its summary; that is empty if none is known. */
+export interface MemberStatus extends OwnState {
+  readonly name: string;
+  readonly state: MemberInfo["state"];
+  readonly tags: Readonly<Record<string, string>>;
+  /** Its release. */
+  readonly version?: string;
+  readonly standing: Standing;
+  /** Why results are missing or old; present unless the standing is `ok` or `failing`, and may be then. */
+  readonly why?: string;
+  /** Whether the summary is only its last known state. */
+  readonly stale: boolean;
+  /** When its summary arrived, by the clock of a collector. */
+  readonly heardAtMs?: number;
+  /** The schedules that apply to it. */
+  readonly schedules: readonly string[];
+}
+
+/** The fleet as one node sees it. */
+export interface FleetStatus {
+  /** The members that run gossipcheck, in the order of their names. */
+  readonly members: readonly MemberStatus[];
+  readonly schedules: readonly ScheduleInfo[];
+  /** The collectors that answered. */
+  readonly collectors: readonly string[];
+  /** The peers of `-peers` that the node has not reached, if it is not in its cluster. */
+  readonly unjoinedPeers?: readonly string[];
+}
+
+/** What may happen to a member. It records `started` and `stopped` itself; collectors record the rest. */
+export const MEMBER_CHANGES = ["started", "stopped", "failed", "left", "returned"] as const;
+
+/** One entry of the history. */
+export type HistoryEvent =
+  /**
+   * `change`: the outcome is another than in the run before. `flapping`: changes are not recorded
+   * until it is steady. `held`: a brake or a silence keeps it from being repaired. `repair`: one has ended.
+   */
+  | {
+    readonly type: "change" | "flapping" | "held" | "repair";
+    readonly atMs: number;
+    readonly node: string;
+    readonly schedule: string;
+    readonly result: CheckResult;
+  }
+  | {
+    readonly type: "member";
+    /** By the clock of the first of `seenBy`. */
+    readonly atMs: number;
+    readonly node: string;
+    readonly change: typeof MEMBER_CHANGES[number];
+    /** The members that recorded it. */
+    readonly seenBy: readonly string[];
+  };
+
+/** Selects events. */
+export interface HistoryQuery {
+  readonly sinceMs: number;
+  /** Names or patterns. Default: all members. */
+  readonly nodes?: readonly string[];
+  /** `CHECK`, `SCHEDULE` or `SCHEDULE/CHECK`. Default: all, and the events of members. */
+  readonly check?: string;
+}
+
+/** The answer to a `HistoryQuery`. */
+export interface History {
+  /** The oldest first. */
+  readonly events: readonly HistoryEvent[];
+  /** The selected members whose events are missing. */
+  readonly unanswered: readonly string[];
+  /** Whether older events were left out. */
+  readonly more: boolean;
+}
+
+/** The fleet, for reading. No method rejects because of another member. */
+export interface FleetView {
+  /** This node, with all its checks. */
+  own(): OwnState;
+  /** Asks the collectors for what has changed, so it may be called every second. */
+  status(target?: Target): Promise<FleetStatus>;
+  /** Asks a member for all its checks; undefined if it does not answer. */
+  member(name: string): Promise<readonly RunState[] | undefined>;
+  /** Asks the members for their events. */
+  history(query: HistoryQuery, signal?: AbortSignal): Promise<History>;
+}
