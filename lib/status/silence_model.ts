@@ -1,0 +1,73 @@
+/**
+ * Silences and the state of receivers, as clients and the status of the fleet see them.
+ * @module
+ */
+import { matchesPattern } from "../batch/node_patterns.ts";
+
+/** What a silence covers: all that it names must match. Names may have `*` and `?`. */
+export interface SilenceScope {
+  readonly nodes?: readonly string[];
+  readonly schedule?: string;
+  readonly check?: string;
+}
+
+/** A time in which alerts and repairs are held. Times are Unix milliseconds. */
+export interface Silence extends SilenceScope {
+  readonly createdAtMs: number;
+  readonly endsAtMs: number;
+  readonly author: string;
+  readonly comment: string;
+}
+
+/** A silence that a node holds. */
+export interface SilenceInfo extends Silence {
+  readonly id: string;
+}
+
+/** A silence in JSON; times are in ISO 8601. */
+export interface SilenceRecord extends Omit<SilenceInfo, "createdAtMs" | "endsAtMs"> {
+  readonly createdAt: string;
+  readonly endsAt: string;
+}
+
+/** What may be silenced: a member itself, its runs of a schedule, or one check of them. */
+export interface Silenced {
+  readonly node: string;
+  readonly schedule?: string | undefined;
+  readonly check?: string | undefined;
+}
+
+/** The kinds of receivers. */
+export const RECEIVER_KINDS = ["webhook", "alertmanager", "email", "command"] as const;
+
+/** One of `RECEIVER_KINDS`. */
+export type ReceiverKind = typeof RECEIVER_KINDS[number];
+
+/** A receiver on one node. It holds no secret. Counts are since the start of the daemon. */
+export interface ReceiverState {
+  readonly name: string;
+  readonly kind: ReceiverKind;
+  /** Notifications that wait for a retry. */
+  readonly queued: number;
+  /** Notifications that the receiver has accepted. */
+  readonly sent: number;
+  /** Attempts that have failed. */
+  readonly failed: number;
+  /** Why the last attempt failed; absent unless the receiver is down. */
+  readonly error?: string;
+}
+
+/** Whether a silence covers something, whatever its time. */
+export function covers(scope: SilenceScope, { node, schedule, check }: Silenced): boolean {
+  const matches = (pattern: string | undefined, name: string | undefined) =>
+    pattern === undefined || name !== undefined && matchesPattern(pattern, name);
+  return matches(scope.schedule, schedule) && matches(scope.check, check) &&
+    (scope.nodes?.some((pattern) => matchesPattern(pattern, node)) ?? true);
+}
+
+/** The record of a silence. */
+export function silenceRecord(silence: SilenceInfo): SilenceRecord {
+  const { id, createdAtMs, endsAtMs, ...fields } = silence;
+  const iso = (ms: number) => new Date(ms).toISOString();
+  return { id, ...fields, createdAt: iso(createdAtMs), endsAt: iso(endsAtMs) };
+}
