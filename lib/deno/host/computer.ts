@@ -9,10 +9,10 @@ import { CHECK_TIMEOUT_MS } from "../../limits.ts";
 import { startTimer } from "../runtime.ts";
 import { WorkerQueue } from "./worker_queue.ts";
 
-/** After this time, paced work waits for a turn of the event loop. */
-const SLICE_MS = 15;
-/** Maximum cost of a computation in the event loop: 25 ms in the worst case, mostly far less. */
-const INLINE_MAX_STEPS = 500_000;
+/** After this time, paced work waits for a turn of the event loop. A request takes several turns. */
+const SLICE_MS = 4;
+/** Maximum cost of a computation in the event loop: 15 ms in the worst case, mostly far less. */
+const INLINE_MAX_STEPS = 300_000;
 /** A computation that takes longer starts again in the second worker, so that it delays no quick one. */
 const QUICK_MAX_MS = 1_000;
 
