@@ -177,7 +177,7 @@ function* sources(directory: string): Generator<string> {
   }
 }
 
-const SOURCES = ["main.ts", "cli.ts", ...sources("lib")].sort();
+const SOURCES = ["main.ts", "cli.ts", "worker.ts", ...sources("lib")].sort();
 const FINDINGS = new Map(
   SOURCES.map((path) => [path, findings(path, Deno.readTextFileSync(join(ROOT, path)))]),
 );

@@ -22,6 +22,9 @@ const READ_STEPS = 20;
 /** Further steps for each character and each value in the matcher. */
 const VALUE_STEPS = 4;
 
+/** The first compilation in a thread costs as much as a search of so many characters. */
+const COLD_START_LENGTH = 1_500;
+
 /** Whether a value matches the matcher of a notation. */
 export const MATCH: Computation<{ notation: FieldValue; actual: FieldValue }, boolean> = {
   name: "match",
@@ -64,7 +67,7 @@ export async function validateExpressions(
   for (const pattern of patterns) {
     if (isValidated(pattern)) continue;
     try {
-      const steps = searchSteps(pattern, 0);
+      const steps = searchSteps(pattern, COLD_START_LENGTH);
       recordValidity(pattern, await host.compute(VALIDATE_EXPRESSION, pattern, steps, { signal }));
     } catch (error) {
       // The validation of the fields compiles the rest.

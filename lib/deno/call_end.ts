@@ -1,5 +1,5 @@
 /**
- * The end of a call of a service: when its time is over, or when the check that made it has ended.
+ * The deadline of a call of a network service, which also passes when the check ends.
  * @module
  */
 import { HostError, ServiceError } from "../errors.ts";
@@ -13,7 +13,6 @@ export class CallEnd {
   /** Names the service, to begin the message of an error. */
   readonly subject: string;
 
-  /** Starts the time. */
   constructor(subject: string, { timeoutMs, totalMs = timeoutMs, signal }: ServiceCall) {
     this.subject = subject;
     const seconds = Math.round(totalMs / 10) / 100;
@@ -35,7 +34,7 @@ export class CallEnd {
     return this.#ended.signal;
   }
 
-  /** The call has ended in time. */
+  /** Cancels the deadline. */
   clear(): void {
     this.#clear();
   }

@@ -4,7 +4,8 @@
  * @module
  */
 
-type FileIdentity = Pick<Deno.FileInfo, "dev" | "ino">;
+/** What identifies a file under all its names. */
+export type FileIdentity = Pick<Deno.FileInfo, "dev" | "ino">;
 
 /** Locks belong to the whole process. */
 const LOCKED = new Set<FileIdentity>();

@@ -1,18 +1,18 @@
 /**
- * Whether other users of this machine can change, or could have changed, what a path names. As ssh
- * does for its files, all directories on the way are looked at: who can write to one can replace what
- * is in it. If nobody else can, what was looked at is also what is opened next.
+ * Checks the owner and mode of files, as ssh does with StrictModes. All parent directories are checked,
+ * since a user who can write to a directory can replace its entries. If no other user can, the file
+ * that was checked is also the one that is opened next.
  * @module
  */
 import { join, resolve } from "@std/path";
 
 /** Mode bit: other users can write. */
 const OTHERS_WRITE = 0o002;
-/** Mode bits that nothing may have: the group or other users can write. */
+/** Mode bits that no file or directory may have: the group or other users can write. */
 const FORBIDDEN_BITS = 0o022;
 /** Mode bits that a secret file must not have: the group or other users can do anything. */
 const SECRET_FORBIDDEN_BITS = 0o077;
-/** Mode bit of a directory such as `/tmp`: what is in it can be replaced only by its owner. */
+/** Mode bit of a directory such as `/tmp`: only the owner of an entry can replace it. */
 const STICKY = 0o1000;
 /** Symbolic links that are followed: `MAXSYMLINKS` of Linux. */
 const LINKS_MAX = 40;
