@@ -1,6 +1,6 @@
 /**
  * `deno task demo`: starts five daemons on this machine, and sends a check file twice: in the first
- * run one check fails and its action fixes it. Removes all its files and processes, also on
+ * run one check fails and its action fixes it. A schedule then repairs a file by itself. Removes all its files and processes, also on
  * Control-C.
  *
  * `GOSSIPCHECKD` and `GCHECK` name executables to use in place of the sources.
@@ -12,6 +12,8 @@ import { print, printError } from "./print.ts";
 const NODES = 5;
 /** Timeout for all daemons to join; they take about two seconds. */
 const JOIN_TIMEOUT_MS = 20_000;
+/** Timeout for the repair by the schedule, which runs every second. */
+const REPAIR_TIMEOUT_MS = 20_000;
 /** Time between SIGTERM and SIGKILL for a daemon. */
 const STOP_TIMEOUT_MS = 5_000;
 
@@ -197,6 +199,31 @@ async function tour(demo: Demo): Promise<void> {
   await show(demo, { ...check, status: 0 });
   print("The second run: all checks pass.");
   await show(demo, { ...check, status: 0 });
+  await repairBySchedule(demo, file);
+}
+
+async function repairBySchedule(demo: Demo, file: string): Promise<void> {
+  print("A schedule: all nodes run the checks every second, and one at a time may repair.");
+  const flags = "-every 1s -max-repairing 1";
+  await show(demo, {
+    typed: `schedule add base -file checks.json ${flags}`,
+    given: ["schedule", "add", "base", "-file", file, ...flags.split(" ")],
+    status: 0,
+  });
+  const flag = join(demo.directory, "app.ready");
+  print("$ rm app.ready");
+  await Deno.remove(flag);
+  const startMs = performance.now();
+  while (await Deno.readTextFile(flag).catch(() => "") === "") {
+    demo.interrupted.throwIfAborted();
+    if (performance.now() - startMs > REPAIR_TIMEOUT_MS) {
+      throw new Error("the schedule did not repair app.ready");
+    }
+    await new Promise((resolve) => setTimeout(resolve, 100));
+  }
+  print(
+    `The schedule has repaired it after ${((performance.now() - startMs) / 1000).toFixed(1)} s.\n`,
+  );
 }
 
 /** Prints the logs of the daemons after a failure. */

@@ -5,6 +5,7 @@ import { SeededRandom } from "../support/world_time.ts";
 import { CHECK_DECODERS } from "./decoders/checks.ts";
 import { CLIENT_DECODERS } from "./decoders/client.ts";
 import { GOSSIP_DECODERS } from "./decoders/gossip.ts";
+import { SCHEDULE_DECODERS } from "./decoders/schedules.ts";
 import { SECRET_DECODERS } from "./decoders/secrets.ts";
 import { SERVICE_DECODERS } from "./decoders/services.ts";
 import { WIRE_DECODERS } from "./decoders/wire.ts";
@@ -24,6 +25,7 @@ const SUBJECTS: readonly Subject[] = [
   ...GOSSIP_DECODERS,
   ...CLIENT_DECODERS,
   ...CHECK_DECODERS,
+  ...SCHEDULE_DECODERS,
   ...SECRET_DECODERS,
   ...SERVICE_DECODERS,
 ];

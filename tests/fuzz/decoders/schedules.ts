@@ -1,0 +1,111 @@
+/** Decoders of replicated entries, schedules and repair leases. @module */
+import { encodeContent, entryOf } from "../../../lib/cluster/replication/entry.ts";
+import {
+  COMPARE,
+  FETCH,
+  PUSH,
+  RECEIPT,
+  VERSIONS,
+} from "../../../lib/cluster/replication/methods.ts";
+import { UsageError, WireError } from "../../../lib/errors.ts";
+import type { Method } from "../../../lib/link/peer_calls.ts";
+import { decodeMessage, encodeMessage, row } from "../../../lib/msgpack_codec.ts";
+import {
+  controlValue,
+  decodeControl,
+  decodeDefinition,
+  decodeHalt,
+  encodeDefinition,
+  encodeHalt,
+} from "../../../lib/schedules/definition.ts";
+import { LEASE, RELEASE } from "../../../lib/schedules/lease_calls.ts";
+import { timetableOf } from "../../../lib/schedules/timing.ts";
+import { type Subject, subject } from "../subject.ts";
+
+function values<T>(
+  name: string,
+  samples: readonly Uint8Array[],
+  decode: (bytes: Uint8Array) => T,
+  encode: (value: T) => Uint8Array,
+): Subject {
+  const again = (value: T) => decode(encode(value));
+  return subject({
+    name,
+    form: "msgpack",
+    samples,
+    decode,
+    again,
+    errors: [WireError, UsageError],
+  });
+}
+
+/** A request and its response as one message. */
+function call<Request, Response>(
+  { name, ...codecs }: Method<Request, Response>,
+  request: Request,
+  response: Response,
+): Subject {
+  const codec = row<{ request: Request; response: Response }>(codecs);
+  return values(
+    `calls of ${name}`,
+    [encodeMessage(codec, { request, response })],
+    (bytes) => decodeMessage(bytes, { codec, what: name }),
+    (value) => encodeMessage(codec, value),
+  );
+}
+
+const DEFINITIONS = ([
+  { type: "every", everyMs: 60_000 },
+  { type: "cron", cron: "*/5 4 1-7 * 1", zone: "Europe/Berlin" },
+] as const).map((timing) =>
+  encodeDefinition({
+    timing,
+    target: { where: "role=web" },
+    brakes: { maxRepairs: 3, repairWindowMs: 60_000, maxFailures: 2, arbiters: ["a", "b", "c"] },
+    alertAfter: 2,
+    checks: [{ name: "motd", type: "file_exists", fields: { path: "/m" }, actionTimeoutMs: 1 }],
+  })
+);
+const CONTROL = { removals: 1, paused: false, resumes: 2, runAtMs: 3 };
+const key = { name: "schedules", key: "base" };
+const entry = entryOf(encodeContent({
+  collection: key.name,
+  key: key.key,
+  removals: 0,
+  counter: 1,
+  writer: "a",
+  value: Uint8Array.of(1),
+}));
+const lease = { schedule: "base", epoch: "0.0", id: "1f" };
+
+/** All of them. */
+export const SCHEDULE_DECODERS: readonly Subject[] = [
+  call(COMPARE, [{ name: key.name, digest: entry.hash }], [key.name]),
+  call(VERSIONS, key.name, [entry]),
+  call(FETCH, key, entry),
+  call(PUSH, { entry, last: "z" }, true),
+  call(RECEIPT, { ...entry, ...key }, { state: "refused", reason: "it is not signed" }),
+  call(LEASE, { ...lease, version: entry.hash, slot: 1, durationMs: 9 }, {
+    granted: true,
+    taken: [0],
+    failed: ["a"],
+  }),
+  call(RELEASE, { ...lease, failed: true }, ["a"]),
+  values("definitions of schedules", DEFINITIONS, (bytes) => {
+    const definition = decodeDefinition(bytes);
+    timetableOf(definition.timing).next(Date.UTC(2025, 0, 1), 0);
+    return definition;
+  }, encodeDefinition),
+  values(
+    "controls of schedules",
+    [controlValue(CONTROL, "pause", 0)],
+    decodeControl,
+    (control) => controlValue(control, "run", control.runAtMs),
+  ),
+  values(
+    "halts of schedules",
+    [encodeHalt({ epoch: "0.0", members: ["a"] })],
+    decodeHalt,
+    encodeHalt,
+  ),
+];
