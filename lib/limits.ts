@@ -273,6 +273,10 @@ export const RESULTS_TIMEOUT_DEFAULT_MS = 30_000;
 export const BATCH_EXPIRES_DEFAULT_MS = 3_600_000;
 /** The same for a batch with actions, which a node that returns late should not run unexpectedly. */
 export const ACTIONS_EXPIRE_DEFAULT_MS = 900_000;
+/** How long a batch that changes hosts waits for an earlier one that the node lacks. */
+export const MISSING_BATCH_WAIT_MS = 30_000;
+/** Notes in one report, each on an earlier batch that the node skipped. */
+export const REPORT_NOTES_MAX = 16;
 /** Maximum time until a batch expires, unless it never does. */
 export const BATCH_EXPIRES_MAX_MS = 365 * 24 * 3_600_000;
 /** Maximum of `-max-failures`. */

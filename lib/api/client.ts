@@ -330,6 +330,7 @@ function isLast(request: Request, reply: Reply): boolean {
       return false;
     case "entry":
     case "entry_put":
+    case "precedence":
     case "settled":
     case "batches":
     case "done":

@@ -8,6 +8,7 @@ import { ADDRESS } from "../batch/batch.ts";
 import type { BodySummary } from "../batch/body.ts";
 import { BATCH_ID_TEXT } from "../batch/id.ts";
 import { ORDER } from "../batch/order.ts";
+import { PRECEDENCE } from "../batch/precedence.ts";
 import {
   MEMBER_STATES,
   type RolloutOptions,
@@ -102,6 +103,7 @@ const REQUEST: Codec<Request> = tagged<Request, "type">("type", {
   cancel: { batchId: BATCH_ID_TEXT },
   ...ENTRY_REQUESTS,
   schedules: {},
+  precedence: {},
 });
 
 /** The progress of one member. */
@@ -211,6 +213,7 @@ const REPLY: Codec<Reply> = tagged<Reply, "type">("type", {
   progress: { members: list(PROGRESS) },
   state: { state: record<BatchState>(STATE_FIELDS) },
   settled: {},
+  precedence: { precedence: optional(PRECEDENCE) },
   members: { members: list(MEMBER) },
   batches: { batches: list(BATCH_INFO), more: optional(boolean) },
   done: {

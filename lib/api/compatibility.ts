@@ -30,6 +30,7 @@ const SINCE: { readonly [R in Request as R["type"]]: Readonly<Record<keyof R, st
   entry: { type: "0.2.0", collection: "0.2.0", key: "0.2.0" },
   put_entry: { type: "0.2.0", entry: "0.2.0", confirm: "0.2.0" },
   schedules: { type: "0.2.0" },
+  precedence: { type: "0.2.0" },
   members: { type: "0.1.0" },
   batches: { type: "0.1.0", sinceMs: "0.2.0", nodes: "0.2.0" },
   results: { type: "0.1.0", batchId: "0.1.0", wait: "0.1.0" },

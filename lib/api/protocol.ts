@@ -20,6 +20,7 @@
 import type { Amount } from "../batch/amount.ts";
 import type { BatchId } from "../batch/id.ts";
 import type { Order } from "../batch/order.ts";
+import type { Precedence } from "../batch/precedence.ts";
 import type { RolloutOptions } from "../batch/progress.ts";
 import type {
   BatchEnd,
@@ -101,6 +102,10 @@ export type Request =
     readonly aliveOnly?: boolean;
     /** Whether to follow the batch until it is settled. */
     readonly wait: boolean;
+  }
+  /** Asks for the precedence of a batch that the client is about to sign. Replies: `precedence`. */
+  | {
+    readonly type: "precedence";
   }
   /** Replies: `members`…, `settled`. */
   | {
@@ -205,6 +210,12 @@ export type Reply =
     readonly batches: readonly BatchInfo[];
     /** True if older ones are left out because the list is full. */
     readonly more?: boolean;
+  }
+  /** The place of the next batch among those that change hosts. */
+  | {
+    readonly type: "precedence";
+    /** For the content of the batch; absent if the daemon does not order batches. */
+    readonly precedence?: Precedence;
   }
   /** The request was carried out. */
   | {

@@ -7,6 +7,7 @@ import { formatAddress, type HostPort } from "../address.ts";
 import { type Batch, decodeBatchContent } from "../batch/batch.ts";
 import { decodeBody } from "../batch/body.ts";
 import { type BatchId, issueTimeOf } from "../batch/id.ts";
+import { changesHost, type Precedence } from "../batch/precedence.ts";
 import type { DoneProgress, MemberProgress } from "../batch/progress.ts";
 import { decodeReport, reportPassed } from "../batch/report.ts";
 import { matchesTarget, namesAll, type Target } from "../batch/target.ts";
@@ -18,7 +19,7 @@ import type { ClientService } from "./server.ts";
 import { BusyError, RefusedError, StoreError, UsageError, WireError } from "../errors.ts";
 import type { Dissemination } from "../gossip/dissemination.ts";
 import { isSettled, shownProgress } from "../gossip/stages.ts";
-import type { GossipEvent } from "../gossip/types.ts";
+import type { GossipEvent, Submission } from "../gossip/types.ts";
 import type { BatchStore } from "../journal/batch_store.ts";
 import { KEY_OPERATION_EXPIRES_MS } from "../limits.ts";
 import type { Members, MembershipPeers } from "../node/membership_peers.ts";
@@ -45,6 +46,8 @@ export interface RequestHandlerOptions {
   /** Tags of the members. */
   readonly peers: MembershipPeers;
   readonly batches: BatchOperations;
+  /** The precedence of the next batch that changes hosts. Default: batches state none. */
+  readonly precedence?: () => Precedence;
   /** Default: there are none. */
   readonly schedules?: Pick<ScheduleView, "list">;
   /** The replicated maps. Default: there are none. */
@@ -145,6 +148,8 @@ export class RequestHandler implements ClientService {
           yield { type: "schedule", schedule };
         }
         return yield { type: "settled" };
+      case "precedence":
+        return yield { type: "precedence", ...this.#precedence() };
       case "members":
         return yield* memberReplies(this.#options);
       case "batches":
@@ -201,8 +206,7 @@ export class RequestHandler implements ClientService {
     }
     const { type: _, wait: _wait, ...submission } = request;
     try {
-      const after = this.#validate(request);
-      return this.#options.batches.submit({ ...submission, ...(after && { after }) });
+      return this.#options.batches.submit({ ...submission, ...this.#validate(request) });
     } catch (error) {
       const { message } = error instanceof Error ? error : { message: "" };
       if (error instanceof BusyError) return { type: "error", code: "busy", message };
@@ -216,13 +220,15 @@ export class RequestHandler implements ClientService {
 
   /**
    * Validates a batch before it is issued, so that no batch is sent that nodes cannot decode. Returns
-   * the id that its own must sort after, if it is a key operation. Raises `WireError`, and
+   * its place among other batches: a precedence, or for a key operation an id. Raises `WireError`, and
    * `UsageError` for a key operation that is not for all members, or would not count as the newest.
    */
-  #validate({ order, limit, rollout }: Request & { type: "check" }): BatchId | undefined {
+  #validate(
+    { order, limit, rollout }: Request & { type: "check" },
+  ): Pick<Submission, "after" | "precedence"> {
     const { body, target, expiresInMs, id } = sentBatch(order);
     const sent = decodeBody(body);
-    if (sent.type !== "keys") return undefined;
+    if (sent.type !== "keys") return changesHost(sent) ? this.#precedence() : {};
     const { keys } = this.#options;
     const refusal = keys === undefined ? "this daemon has no keys to change" : keys.refusal();
     if (refusal !== undefined) throw new UsageError(refusal);
@@ -234,12 +240,17 @@ export class RequestHandler implements ClientService {
       );
     }
     const latest = keys?.latest;
-    if (sent.operation.type === "list") return undefined;
-    if (id === undefined || latest === undefined || id > latest) return latest;
+    if (sent.operation.type === "list" || latest === undefined) return {};
+    if (id === undefined || id > latest) return { after: latest };
     throw new UsageError(
       "an earlier key operation was signed by a clock that is ahead of yours: set the clocks right, " +
         `and sign this one again after ${new Date(issueTimeOf(latest)).toISOString()}`,
     );
+  }
+
+  #precedence(): Pick<Submission, "precedence"> {
+    const precedence = this.#options.precedence?.();
+    return precedence === undefined ? {} : { precedence };
   }
 
   /** Resolves when the batch is issued. Rejects with `StoreError` if it could not be stored. */

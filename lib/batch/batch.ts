@@ -31,6 +31,7 @@ import {
 } from "../msgpack_codec.ts";
 import type { Address } from "../runtime.ts";
 import { BATCH_ID, type BatchId } from "./id.ts";
+import { PRECEDENCE, type Precedence } from "./precedence.ts";
 import { SENDER, type Sender } from "./sender.ts";
 import { TARGET, type Target } from "./target.ts";
 
@@ -55,6 +56,8 @@ export interface BatchContent {
   readonly body: Uint8Array;
   /** Absent from release 0.1.0, which passes it on unread. */
   readonly sender?: Sender;
+  /** Present if the batch changes hosts; absent from release 0.1.0, which passes it on unread. */
+  readonly precedence?: Precedence;
 }
 
 /** A batch. Immutable from the moment of issue, but for the origin's address. */
@@ -114,6 +117,7 @@ const CONTENT: Codec<BatchContent & { readonly context: typeof CONTEXT }> = chec
     held: boolean,
     body: bytes({ max: BATCH_BODY_MAX_BYTES }),
     sender: optional(SENDER),
+    precedence: optional(PRECEDENCE),
   }),
   (content, at) => {
     const { id, issuedAtMs, expiresAtMs } = content;

@@ -9,6 +9,7 @@ import {
   PERFORMANCE_MAX_BYTES,
   REASON_MAX_BYTES,
   REPORT_BODY_MAX_BYTES,
+  REPORT_NOTES_MAX,
   RESULTS_OUTPUT_MAX_BYTES,
   RESULTS_REASONS_MAX_BYTES,
 } from "../limits.ts";
@@ -20,6 +21,7 @@ import {
   optional,
   row,
   taggedRow,
+  text,
   tolerant,
 } from "../msgpack_codec.ts";
 import { truncatePerformance } from "./performance.ts";
@@ -42,13 +44,23 @@ import { FINGERPRINT, type KeyListing, KEYS_LISTED_MAX } from "./key_operation.t
  * batch as a whole, which the node could not read.
  */
 export type Report =
-  | { readonly type: "checks"; readonly results: readonly CheckResult[] }
+  | {
+    readonly type: "checks";
+    readonly results: readonly CheckResult[];
+    /** One line for each earlier batch that the node skipped. Release 0.1.0 ignores them. */
+    readonly notes?: readonly string[];
+  }
   | { readonly type: "keys"; readonly outcome: Outcome; readonly listing?: KeyListing }
   | { readonly type: "batch"; readonly outcome: Outcome };
 
+const NOTE_MAX_BYTES = 256;
+
 const REPORT: Codec<Report> = tolerant(
   taggedRow<Report, "type">("type", {
-    checks: { results: list(CHECK_RESULT, CHECKS_MAX) },
+    checks: {
+      results: list(CHECK_RESULT, CHECKS_MAX),
+      notes: optional(list(text({ max: NOTE_MAX_BYTES }), REPORT_NOTES_MAX)),
+    },
     keys: {
       outcome: OUTCOME,
       listing: optional(row<KeyListing>({

@@ -7,6 +7,7 @@ import { encodeBatchContent } from "../batch/batch.ts";
 import { newBatchId } from "../batch/id.ts";
 import type { RequestSource } from "../api/client.ts";
 import type { Order } from "../batch/order.ts";
+import type { Precedence } from "../batch/precedence.ts";
 import type { Request } from "../api/protocol.ts";
 import { inFlag } from "../flag_errors.ts";
 import type { Clock, Random } from "../runtime.ts";
@@ -18,6 +19,8 @@ export interface Signer {
   readonly key: SigningKey;
   readonly clock: Pick<Clock, "wallMs">;
   readonly random: Random;
+  /** From the daemon, if the batch changes hosts. */
+  readonly precedence?: Precedence;
 }
 
 /** An order that is not signed yet. */
@@ -32,7 +35,7 @@ export function signOrder(
   options: Signer & { readonly node: string; readonly held: boolean },
 ): Order {
   const { body, target, expiresInMs, sender } = order;
-  const { key, clock, random, node, held } = options;
+  const { key, clock, random, node, held, precedence } = options;
   const issuedAtMs = Math.floor(clock.wallMs());
   const content = encodeBatchContent({
     id: newBatchId({ wallMs: issuedAtMs, random }),
@@ -43,6 +46,7 @@ export function signOrder(
     held,
     body,
     ...(sender && { sender }),
+    ...(precedence && { precedence }),
   });
   return { type: "signed", content, signature: signBatch(content, key) };
 }

@@ -7,6 +7,7 @@ import { type ReadBody, readBody } from "../batch/body.ts";
 import { type Check, type CheckResult, type Outcome, resultOf } from "../batch/check.ts";
 import type { BatchId } from "../batch/id.ts";
 import type { KeyOperation } from "../batch/key_operation.ts";
+import { changesHost, compareRanks } from "../batch/precedence.ts";
 import type { DoneProgress } from "../batch/progress.ts";
 import { encodeReport, type Report, reportPassed } from "../batch/report.ts";
 import type { OriginView } from "../checks/check_type.ts";
@@ -17,6 +18,7 @@ import type { DetachedActions } from "../host.ts";
 import type { BatchStore, JournalRecord } from "../journal/batch_store.ts";
 import type { ResumableRun } from "../journal/interrupted.ts";
 import { ANNOUNCE_TIMEOUT_MS, RETURN_GRACE_MS, STATE_GRACE_MS } from "../limits.ts";
+import type { BatchQueue } from "../run/batch_queue.ts";
 import { detachedId } from "../run/detached.ts";
 import type { Runner } from "../run/runner.ts";
 import type { RunContext } from "../run/types.ts";
@@ -34,6 +36,8 @@ export interface BatchRunsOptions {
   /** The nodes that sent the batches, as checks see them. */
   readonly origins: { of(batch: Batch): OriginView };
   readonly runner: Pick<Runner, "run" | "resume">;
+  /** Orders the batches that change this host. Default: each starts at once. */
+  readonly queue?: Pick<BatchQueue, "enter" | "resume">;
   /** The values of this node that are filled into checks. Default: none. */
   readonly values?: () => NodeValues;
   /** The records of detached actions; absent without a state directory. */
@@ -50,12 +54,12 @@ export interface BatchRunsOptions {
   readonly timers: Timers;
 }
 
-/** Makes the report on a batch; `undefined` if detached actions still run when this node stops. */
+/** Makes the report on a batch; `undefined` if it is left to the next session of the daemon. */
 type Work = (signal: AbortSignal) => Promise<Report | undefined>;
 
 /**
- * Runs each batch that dissemination accepts for this node or releases, any number at once, and
- * reports on it. The runner limits how many checks run at once.
+ * Runs each batch that dissemination accepts for this node or releases, and reports on it. The queue
+ * orders those that change the host; the runner limits how many checks run at once.
  */
 export class BatchRuns {
   readonly #options: BatchRunsOptions;
@@ -109,6 +113,23 @@ export class BatchRuns {
     }
   }
 
+  /** Queues the batches that waited in an earlier session. To be called after `resume`. */
+  requeue(
+    queued: readonly Batch[],
+    batches: { isCancelled(id: BatchId): boolean; batch(id: BatchId): Batch | undefined },
+  ): void {
+    for (const batch of queued.toSorted(compareRanks)) {
+      const body = readBody(batch.body);
+      const reason = "the batch expired before this node could start it";
+      const work: Work = (signal) =>
+        batches.batch(batch.id) === undefined
+          ? Promise.resolve(uniformReport(body, { status: "skipped", reason }))
+          : this.#executeInOrder(batch, body, signal, { wasQueued: true });
+      this.#options.report(batch.id, { state: "running" });
+      this.#track(batch, body, batches.isCancelled(batch.id), work);
+    }
+  }
+
   /** The report on a batch that has ended here, if the journal could not store it yet. */
   unstored(batchId: BatchId): DoneProgress | undefined {
     return this.#unstored.get(batchId);
@@ -150,7 +171,7 @@ export class BatchRuns {
   /** If the batch was cancelled already, its checks are reported as skipped. */
   #begin(batch: Batch, body: ReadBody, cancelled: boolean): void {
     this.#options.report(batch.id, { state: "running" });
-    this.#track(batch, body, cancelled, (signal) => this.#execute(batch, body, signal));
+    this.#track(batch, body, cancelled, (signal) => this.#executeInOrder(batch, body, signal));
   }
 
   #track(batch: Batch, body: ReadBody, cancelled: boolean, work: Work): void {
@@ -201,6 +222,40 @@ export class BatchRuns {
     events.publish({ type: "batch_done", batchId, report: found, durationMs });
   }
 
+  /** Executes a batch; one that changes the host first waits for its turn. */
+  async #executeInOrder(
+    batch: Batch,
+    body: ReadBody,
+    signal: AbortSignal,
+    { wasQueued = false } = {},
+  ): Promise<Report | undefined> {
+    const { events, queue, store } = this.#options;
+    if (queue === undefined || !changesHost(body)) return await this.#execute(batch, body, signal);
+    const { id: batchId } = batch;
+    using place = queue.enter(batch, signal);
+    if (place.waits) {
+      // In the same commit as the acceptance.
+      store.keep({ type: "waiting", batchId });
+      events.publish({ type: "batch_waiting", batchId });
+    }
+    const turn = await place.turn;
+    if (turn.type === "closed") return undefined;
+    // While the journal says that the batch waits, a restart would run it again.
+    const why = place.waits || wasQueued
+      ? await this.#record({ type: "begun", batchId })
+      : undefined;
+    if (why !== undefined) {
+      const reason = `not started: this node could not record the start: ${why}`;
+      return uniformReport(body, { status: "error", reason });
+    }
+    if (turn.type === "skip") {
+      return uniformReport(body, { status: "skipped", reason: turn.reason });
+    }
+    const report = await this.#execute(batch, body, signal);
+    const { notes } = turn;
+    return report?.type === "checks" && notes.length > 0 ? { ...report, notes } : report;
+  }
+
   async #execute(batch: Batch, body: ReadBody, signal: AbortSignal): Promise<Report | undefined> {
     const { keys, runner, trust } = this.#options;
     try {
@@ -231,6 +286,7 @@ export class BatchRuns {
   }
 
   async #resumeChecks(run: ResumableRun, signal: AbortSignal): Promise<Report | undefined> {
+    using _place = this.#options.queue?.resume(run.batch);
     const context = this.#contextOf(run.batch, signal);
     const ended = await Promise.all(run.detached.map((detached) => {
       const [check = detached.check] = this.#filled([detached.check]);

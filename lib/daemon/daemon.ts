@@ -19,6 +19,7 @@ import {
   STATE_GRACE_MS,
 } from "../limits.ts";
 import { bindAll, type Bound } from "../node/bind.ts";
+import { type BatchOrder, startBatchOrder } from "./batch_order.ts";
 import { BatchRuns } from "./batch_runs.ts";
 import { OriginClocks } from "./origin_clocks.ts";
 import { RequestHandler } from "../api/request_handler.ts";
@@ -53,6 +54,7 @@ export class Daemon {
   readonly #options: DaemonParts;
   readonly #node: Node;
   readonly #runner: Runner;
+  readonly #order: BatchOrder;
   readonly #runs: BatchRuns;
   readonly #requests: RequestHandler;
   readonly #clients: ClientServer | undefined;
@@ -117,8 +119,13 @@ export class Daemon {
       envelope: clusterEnvelope(settings, runtime),
       state,
       facts: facts.facts,
-      // Send no refusal: the origin sees this node leave, and the node runs the batch when it is back.
-      admit: (batch) => this.#stopping ? { reason: "this node is stopping" } : trust.admit(batch),
+      admit: (batch) => {
+        // Send no refusal: the origin sees this node leave, and the node runs the batch when it is back.
+        if (this.#stopping) return { reason: "this node is stopping" };
+        const refusal = trust.admit(batch);
+        if (refusal?.toOrigin !== undefined) this.#order.queue.refused(batch.id);
+        return refusal;
+      },
       onGossipEvent: (event) =>
         events.publish(
           event.type === "batch_accepted" ? { ...event, body: readBody(event.batch.body) } : event,
@@ -156,8 +163,16 @@ export class Daemon {
     events.on("batch_refused", (event) => trust.refused(event));
     logEvents(events, log);
     events.on("batch_expired", ({ batchId }) => this.#node.keys.expired(batchId));
+    this.#order = startBatchOrder({
+      node: this.#node,
+      events,
+      records: state.records,
+      clock,
+      timers,
+    });
     this.#runs = new BatchRuns({
       events,
+      queue: this.#order.queue,
       origins: new OriginClocks({ node: this.name, clock, origins: dissemination }),
       runner: this.#runner,
       values: () => this.#values(),
@@ -188,6 +203,7 @@ export class Daemon {
       members,
       peers,
       batches: dissemination,
+      precedence: () => this.#order.predecessors.next(),
       entries: { replication: this.replication, peers, calls },
       store: state.batches,
       unstored: (id) => this.#runs.unstored(id),
@@ -223,6 +239,7 @@ export class Daemon {
       (id) => dissemination.isCancelled(id),
       this.schedules.detachedIds,
     );
+    this.#runs.requeue(state.queued ?? [], dissemination);
     this.finished = this.#run();
   }
 
@@ -242,6 +259,7 @@ export class Daemon {
     facts.close();
     this.replication.close();
     this.#requests.stop();
+    this.#order.queue.close();
     this.#runner.close("this node is stopping");
     log.write("info", "daemon_stopping", "waiting for running actions, then leaving the cluster", {
       running: this.#runs.running,

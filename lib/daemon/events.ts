@@ -20,10 +20,11 @@ export type RunEvent =
     readonly durationMs: number;
   }
   | {
-    /** The node stops while a detached action runs; its next session resumes the batch. */
+    /** The node stops while a detached action runs or the batch waits; its next session resumes it. */
     readonly type: "batch_handed_over";
     readonly batchId: BatchId;
   }
+  | { readonly type: "batch_waiting"; readonly batchId: BatchId }
   | { readonly type: "batch_resumed"; readonly batchId: BatchId; readonly actions: number };
 
 /** The events of dissemination, with the decoded body of an accepted batch, and those of runs. */
@@ -51,11 +52,17 @@ export function logEvents(events: DaemonEvents, log: Log): void {
     log.write("warn", "batch_refused_by_member", message, { member: node });
   });
   events.on("batch_done", ({ type, batchId, report, durationMs }) => {
+    for (const note of report.type === "checks" ? report.notes ?? [] : []) {
+      log.write("warn", "batch_out_of_order", `batch ${batchId} ${note}`);
+    }
     log.write("info", type, `ran batch ${batchId}`, { ...countsOf(report), durationMs });
   });
   events.on("batch_handed_over", ({ type, batchId }) => {
-    const message = `batch ${batchId} goes on: a detached action runs while this node is stopped`;
+    const message = `batch ${batchId} continues when this node starts again`;
     log.write("info", type, message);
+  });
+  events.on("batch_waiting", ({ type, batchId }) => {
+    log.write("info", type, `batch ${batchId} waits for earlier batches`);
   });
   events.on("batch_resumed", ({ type, batchId, actions }) => {
     const message = `batch ${batchId} goes on: waiting for its detached actions`;

@@ -34,6 +34,7 @@ import { Refusals } from "./refusals.ts";
 import { Relays } from "./relays.ts";
 import { Results } from "./results.ts";
 import { Rollouts } from "./rollouts.ts";
+import { choosePeers } from "./sample.ts";
 import type { LocalReport, RestoredCollection, RestoredState, Submission } from "./types.ts";
 
 /** How much the machine holds, for metrics and for tests of its bounds. */
@@ -245,6 +246,20 @@ export class Dissemination {
   /** A batch that is remembered whole. */
   batch(batchId: BatchId): Batch | undefined {
     return this.#history.whole(batchId)?.batch;
+  }
+
+  /** The time since the issue of a batch that is remembered whole. */
+  ageMs(batchId: BatchId): number | undefined {
+    const entry = this.#history.whole(batchId);
+    return entry && this.#history.ageMs(entry);
+  }
+
+  /** Asks the named member for batches if it is alive, or else a random one. */
+  fetch(ids: readonly BatchId[], from?: string): void {
+    const { peers } = this.#context;
+    const named = from === undefined || from === peers.self.name ? undefined : peers.peer(from);
+    const [member] = named?.state === "alive" ? [named] : choosePeers(this.#context, 1);
+    if (member !== undefined) this.#antiEntropy.ask(member, ids);
   }
 
   /** Whether this node has ever accepted a batch, as far as is remembered. */

@@ -12,7 +12,7 @@ import { BATCH_BODY_MAX_BYTES } from "../limits.ts";
 import type { NodeState } from "../wire/messages.ts";
 import type { Collection, Peer, PeerView, RestoredCollection, Submission } from "./types.ts";
 import { type GossipContext, isGone, mayJoinSoon } from "./context.ts";
-import { type BatchId, newBatchId } from "../batch/id.ts";
+import { newBatchId } from "../batch/id.ts";
 import { isPattern } from "../batch/node_patterns.ts";
 import { matchesTarget, mustCompile, type Target } from "../batch/target.ts";
 
@@ -26,11 +26,11 @@ export interface IssuedBatch {
 
 /** Issues a batch with this node as origin. Raises `UsageError`. */
 export function issueBatch(context: GossipContext, submission: Submission): IssuedBatch {
-  const { order, limit, rollout, after } = submission;
+  const { order, limit, rollout } = submission;
   const held = limit !== undefined || rollout !== undefined;
   const batch = order.type === "signed"
     ? signedBatch(context, { order, held })
-    : newBatch(context, { order, held, ...(after === undefined ? {} : { after }) });
+    : newBatch(context, { ...submission, order, held });
   mustCompile(batch.target);
   mustNameMembers(context, batch.target);
   const { members, leftOut } = chooseMembers(context, { target: batch.target, submission });
@@ -75,10 +75,9 @@ function chooseMembers(
 /** A batch that this node issues for an operator who did not sign it. */
 function newBatch(
   { peers, clock, random }: GossipContext,
-  { order, held, ...place }: {
+  { order, held, after, precedence }: Submission & {
     order: Order & { type: "unsigned" };
     held: boolean;
-    after?: BatchId;
   },
 ): Batch {
   const { body, expiresInMs, target, sender } = order;
@@ -93,7 +92,7 @@ function newBatch(
   const issuedAtMs = Math.floor(clock.wallMs());
   const { name: originName, address } = peers.self;
   const content = encodeBatchContent({
-    id: newBatchId({ wallMs: issuedAtMs, random, ...place }),
+    id: newBatchId({ wallMs: issuedAtMs, random, ...(after && { after }) }),
     originName,
     issuedAtMs,
     expiresAtMs: expiresInMs === 0 ? 0 : issuedAtMs + expiresInMs,
@@ -101,6 +100,7 @@ function newBatch(
     held,
     body,
     ...(sender && { sender }),
+    ...(precedence && { precedence }),
   });
   return batchOf({ content, address, signature: new Uint8Array(0) });
 }

@@ -8,6 +8,7 @@ import type { Amount } from "../batch/amount.ts";
 import type { Batch, BatchCopy } from "../batch/batch.ts";
 import type { BatchId } from "../batch/id.ts";
 import type { Order } from "../batch/order.ts";
+import type { Precedence } from "../batch/precedence.ts";
 import type { MemberProgress, Rollout, RolloutOptions } from "../batch/progress.ts";
 import type { Target } from "../batch/target.ts";
 import type { DropReason } from "../errors.ts";
@@ -78,6 +79,8 @@ export interface Submission {
   readonly aliveOnly?: boolean;
   /** The id of the new batch sorts after this one. A signed batch has its id already. */
   readonly after?: BatchId;
+  /** Of a batch that changes hosts. A signed batch has its precedence already. */
+  readonly precedence?: Precedence;
 }
 
 /**

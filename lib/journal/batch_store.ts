@@ -20,9 +20,11 @@ import { TimerSet } from "../timer_set.ts";
  * ended. If the check runs again after its action, a later record replaces this one; if the action
  * has only waited for its turn, the `action_starting` that follows undoes it. `finished`: the run has
  * ended; from now on the node sends the encoded `report` to the origin until the origin acknowledges
- * it.
+ * it. `waiting`: the run waits for earlier batches, and is queued again after a restart. `begun`: its
+ * wait has ended.
  */
 export type RunRecord =
+  | { readonly type: "waiting" | "begun"; readonly batchId: BatchId }
   | {
     readonly type: "action_starting";
     readonly batch: Batch;

@@ -49,6 +49,9 @@ export type EndActions = (
   checks: readonly string[],
 ) => ReadonlyMap<string, string>;
 
+/** The collection of records whose keys are the ids of runs that wait for earlier batches. */
+const QUEUED = "queued_runs";
+
 /** A record that is not written yet. */
 interface Waiting {
   readonly record: JournalRecord;
@@ -87,6 +90,7 @@ export class Journal implements BatchStore {
     const runs = this.#endInterruptedRuns();
     this.interrupted = runs.interrupted;
     this.resumable = runs.resumable;
+    this.queued = runs.queued;
     for (const { batch } of runs.resumable) this.#started.add(batch.id);
     this.#trimmer.trim();
   }
@@ -99,6 +103,9 @@ export class Journal implements BatchStore {
 
   /** The batches with detached actions that had started, oldest first. */
   readonly resumable: readonly ResumableRun[];
+
+  /** The batches that were waiting for earlier ones: nothing of them has run. */
+  readonly queued: readonly Batch[];
 
   /**
    * The initial state of dissemination, without batches that have expired meanwhile. Raises
@@ -118,7 +125,8 @@ export class Journal implements BatchStore {
     return {
       ...state,
       batches: state.batches.filter((restored) => !expired.includes(restored)),
-      resumed: this.resumable.map(({ batch: { id, origin } }) => ({ batchId: id, origin })),
+      resumed: [...this.resumable.map(({ batch }) => batch), ...this.queued]
+        .map(({ id, origin }) => ({ batchId: id, origin })),
     };
   }
 
@@ -232,6 +240,18 @@ export class Journal implements BatchStore {
         return this.#store.run("DELETE FROM collected WHERE id = ?", record.batchId);
       case "report_settled":
         return this.#store.run("UPDATE outcome SET settled = 1 WHERE id = ?", record.batchId);
+      case "waiting":
+        return this.#store.run(
+          "INSERT OR IGNORE INTO record VALUES (?, ?, x'')",
+          QUEUED,
+          record.batchId,
+        );
+      case "begun":
+        return this.#store.run(
+          "DELETE FROM record WHERE collection = ? AND key = ?",
+          QUEUED,
+          record.batchId,
+        );
       case "action_starting":
         return this.#actionStarting(record);
       case "check_ended":
@@ -291,14 +311,24 @@ export class Journal implements BatchStore {
     this.#insertOutcome(batch.id, { passed, report, header: encodeHeader(batch) });
   }
 
-  #endInterruptedRuns(): { interrupted: number; resumable: readonly ResumableRun[] } {
+  #endInterruptedRuns(): Pick<Journal, "interrupted" | "resumable" | "queued"> {
     const rows = this.#store.query("SELECT header, bytes FROM run ORDER BY rowid");
     const resumable: ResumableRun[] = [];
+    const queued: Batch[] = [];
+    const queuedIds = new Set(
+      this.#store.query("SELECT key FROM record WHERE collection = ?", QUEUED).map(({ key }) =>
+        key
+      ),
+    );
     this.#store.transaction(() => {
       for (const row of rows) {
         const stored = decodeMessage(bytesOf(row.bytes), { codec: BATCH, what: "a batch" });
         // The origin may be this node, under a name that it got later.
         const batch = { ...stored, origin: headerOf(row.header).origin };
+        if (queuedIds.delete(batch.id)) {
+          queued.push(batch);
+          continue;
+        }
         const run = this.#interruptedRun(batch);
         const report = reportOfInterrupted(run);
         const detached = detachedOf(run);
@@ -312,8 +342,9 @@ export class Journal implements BatchStore {
           header: encodeHeader(batch),
         });
       }
+      for (const id of queuedIds) this.#apply({ type: "begun", batchId: textOf(id) });
     });
-    return { interrupted: rows.length - resumable.length, resumable };
+    return { interrupted: rows.length - resumable.length - queued.length, resumable, queued };
   }
 
   #interruptedRun({ id, body }: Batch): InterruptedRun {

@@ -8,6 +8,7 @@ import type { RestoredState } from "../gossip/types.ts";
 import type { OpenRecords } from "../records.ts";
 import type { Clock, Log, Machine, NodeDirectories, Store, Timers } from "../runtime.ts";
 import { type NodePlace, StateClaim } from "./claim_state.ts";
+import type { Batch } from "../batch/batch.ts";
 import type { FormerName } from "./node_identity.ts";
 import { type BatchStore, MemoryBatchStore } from "./batch_store.ts";
 import type { ResumableRun } from "./interrupted.ts";
@@ -30,6 +31,8 @@ export interface NodeState {
   readonly takeRestored?: () => RestoredState | undefined;
   /** The batches whose detached actions may still run; absent without a state directory. */
   readonly resumable?: readonly ResumableRun[];
+  /** The batches that were waiting for earlier ones; absent without a state directory. */
+  readonly queued?: readonly Batch[];
   /** Members from before the restart; absent without a state directory. */
   readonly known?: KnownMembers;
   /** Names that this node had before; empty without a state directory. */
@@ -175,6 +178,7 @@ function stateIn(
     records: records.open,
     takeRestored,
     resumable: journal.resumable,
+    queued: journal.queued,
     known,
     close,
   };

@@ -4,7 +4,8 @@
  * 1. authorize: the check is valid, and the node's policy and the run allow its commands;
  * 2. check: after its dependencies and its `only_if`;
  * 3. audit and record: the start of its action is in the audit log and durable in the journal;
- * 4. act: the action starts, at most once, after those before it with the same `serial`;
+ * 4. act: the action starts, at most once, after those before it with the same `serial`, and never
+ *    while the same repair runs;
  * 5. recheck: the check runs again to see whether the action helped;
  * 6. report: the result goes to the journal and to the caller.
  *
@@ -40,6 +41,7 @@ import { type ActionPolicy, checkProblem } from "./authorize.ts";
 import { type DetachedCheck, DetachedRunner } from "./detached.ts";
 import { Dependencies, unmetCondition } from "./preconditions.ts";
 import { recheck } from "./recheck.ts";
+import { type RepairClaim, RepairLocks } from "./repair_locks.ts";
 import { type SerialPlace, SerialQueues } from "./serial.ts";
 import type { Run, RunContext } from "./types.ts";
 
@@ -81,6 +83,7 @@ export class Runner {
   readonly #checkSlots: Slots;
   readonly #actionSlots: Slots;
   readonly #serial = new SerialQueues();
+  readonly #repairs = new RepairLocks();
   readonly #prober: Prober;
   readonly #detached: DetachedRunner;
   readonly #closing = new AbortController();
@@ -128,6 +131,8 @@ export class Runner {
     using stopping = new LinkedAbort([this.#closing.signal, run.signal]);
     // The action is running, so it is the first in its queue.
     const task = { run, check, index, place: this.#enterQueue(check), stopping: stopping.signal };
+    using claim = this.#repairs.claim(check, run);
+    void claim.acquire(stopping.signal);
     const action = await this.#detached.wait(run.id ?? "", detached, run.signal);
     task.place?.leave();
     if (action === undefined) return undefined;
@@ -171,20 +176,22 @@ export class Runner {
     const probe = this.#probeOf(task, slot);
     const excluded = await unmetCondition(probe, this.#prober, this.#options.self);
     if (excluded !== undefined) return notRun(excluded);
+    const { action: command } = check;
+    const mayAct = command !== undefined && mode === "repair";
+    using claim = mayAct ? this.#repairs.claim(check, task.run) : undefined;
     const found = await this.#prober.look(probe);
     slot.release();
 
-    const { action: command } = check;
     if (command === undefined || mode === "look") return found;
     const refusal = this.#options.policy?.refusal(command) ?? task.run.refusal ??
       this.#detached.refusal(check);
-    if (mode === "dry_run") {
+    if (claim === undefined) { // A dry run.
       if (refusal !== undefined) return { ...found, action: refusedAction(refusal) };
       return hasFailed(found) ? { ...found, action: plannedAction(command) } : found;
     }
     if (!hasFailed(found)) return found;
     if (refusal !== undefined) return this.#actionEnded(task, found, refusedAction(refusal));
-    return await this.#repair(task, command, found);
+    return await this.#repair(task, claim, command, found);
   }
 
   /** The check of a task, which must have no `checkProblem`, for the prober. */
@@ -199,11 +206,12 @@ export class Runner {
   }
 
   /**
-   * Waits for the action's turn and for a slot, then acts and rechecks. After a wait the check runs
+   * Waits for the action's turn, for the end of the same repair and for a slot, then acts and rechecks. After a wait the check runs
    * again first, since another action may have repaired what it found.
    */
   async #repair(
     task: Task,
+    claim: RepairClaim,
     command: string,
     first: FailedResult,
   ): Promise<CheckResult | undefined> {
@@ -218,8 +226,10 @@ export class Runner {
       run.journal?.keep({ ...first, action: notStarted("the node went down") });
       if (!await place.turn(stopping)) return stopped();
     }
+    if (claim.isBlocked) run.journal?.keep({ ...first, action: notStarted("the node went down") });
+    if (!await claim.acquire(stopping)) return stopped();
     using slot = this.#actionSlots.slot();
-    const waits = queued || !this.#actionSlots.free;
+    const waits = queued || claim.isStale || !this.#actionSlots.free;
     if (!await slot.take(stopping)) return stopped();
     const probe = this.#probeOf(task, slot);
     const found = waits ? await this.#prober.look(probe) : first;

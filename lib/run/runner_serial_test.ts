@@ -131,6 +131,7 @@ Deno.test("an action that may not run here is refused without a wait", async () 
   const { run, end } = bench({ policy });
   const first = run([apt("a")]);
   assertEquals((await run([apt("b")])).map(refusal), ["not allowed"]);
+  await settle();
   await end(0);
   await first;
 });

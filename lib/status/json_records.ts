@@ -305,6 +305,7 @@ function partRecord(progress: NodeResults): NodeRecord {
         node,
         state: "done",
         ...(progress.provisional ? { provisional: true } : {}),
+        ...(progress.notes && { notes: progress.notes }),
         results: progress.results.map(outcomeRecord),
       };
     default:

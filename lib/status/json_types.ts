@@ -109,6 +109,8 @@ export interface NodeRecord {
   readonly owed_until?: string | null;
   /** True if a `done` node could not store its results, which may therefore still change. */
   readonly provisional?: true;
+  /** One line for each earlier batch that a `done` node skipped, or a later one that it ran first. */
+  readonly notes?: readonly string[];
   /** The outcomes of a `done` node, without `batch` and `node`. */
   readonly results?: readonly Omit<ResultRecord, "batch" | "node">[];
 }

@@ -23,6 +23,8 @@ export interface AnsweredNode {
   readonly about: Report["type"];
   /** One row for each outcome of the report. */
   readonly results: readonly CheckResult[];
+  /** One line for each earlier batch that it skipped; absent if there is none. */
+  readonly notes?: readonly string[];
   /** Its keys, for the key operation `list`. */
   readonly listing?: KeyListing;
   /** True if it could not store its report, so that its results may still change. */
@@ -44,7 +46,9 @@ export function nodeResults(progress: NodeProgress): NodeResults {
     ? { listing: report.listing }
     : {};
   const provisional = progress.provisional ? { provisional: true } : {};
-  return { node, state, about: report.type, results: rowsOf(report), ...listing, ...provisional };
+  const notes = report.type === "checks" && report.notes !== undefined && { notes: report.notes };
+  const results = rowsOf(report);
+  return { node, state, about: report.type, results, ...listing, ...provisional, ...notes };
 }
 
 /**

@@ -84,6 +84,7 @@ export const REQUESTS: {
 } = {
   entry: [{ type: "entry", collection: "schedules", key: "base" }],
   schedules: [{ type: "schedules" }],
+  precedence: [{ type: "precedence" }],
   put_entry: [{ type: "put_entry", entry: ENTRY, confirm: true }],
   check: [
     ...Object.values(ORDERS).flat().map((order) => ({
@@ -199,6 +200,10 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
     },
   ],
   settled: [{ type: "settled" }],
+  precedence: [{
+    type: "precedence",
+    precedence: { rank: 9, after: [{ id: OTHER_ID, rank: 8, expiresInMs: 5 }], endedRank: 8 },
+  }],
   members: [{
     type: "members",
     members: [

@@ -31,6 +31,7 @@ import { invalidChecks, readChecks } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 import { ask, fetchMembers } from "./daemon_replies.ts";
 import { failedTarget } from "./failed_of.ts";
+import { withPrecedence } from "./precedence.ts";
 import { interruptedEarly, showBatch } from "./show_batch.ts";
 
 /** A command of `run` is killed this long before `-timeout`, so that its nodes can report. */
@@ -133,6 +134,7 @@ async function checkRequest(
   // A node that returns later should not repair or change anything unexpectedly.
   const acts = command === "run" || checks.some(({ action }) => action !== undefined);
   const defaultMs = acts ? ACTIONS_EXPIRE_DEFAULT_MS : BATCH_EXPIRES_DEFAULT_MS;
+  const signer = await signerOf(context);
   return batchRequest({
     order: {
       type: "unsigned",
@@ -145,5 +147,5 @@ async function checkRequest(
     ...(rollout === undefined ? {} : { rollout }),
     ...(aliveOnly ? { aliveOnly } : {}),
     wait,
-  }, await signerOf(context));
+  }, signer && acts && !dryRun ? await withPrecedence(context, signer) : signer);
 }

@@ -108,6 +108,17 @@ export function provisionalLines(nodes: readonly NodeResults[]): string[] {
   return [`provisional, the node could not store its results (${names.length}): ${listed}`];
 }
 
+/** The names of the members that ran the batch out of order, a line for each note. */
+export function orderLines(nodes: readonly NodeResults[]): string[] {
+  const noted = nodes.flatMap((progress) =>
+    progress.state === "done" ? progress.notes?.map((note) => ({ ...progress, note })) ?? [] : []
+  );
+  return Array.from(Map.groupBy(noted, ({ note }) => note), ([note, members]) => {
+    const names = foldNames(members.map(({ node }) => printable(node))).join(", ");
+    return `${printable(note)} (${members.length}): ${names}`;
+  });
+}
+
 /** The name that users see for a member state of SWIM: `dead` is `failed`. */
 export function memberStateName(state: string): string {
   return state === "dead" ? "failed" : state;

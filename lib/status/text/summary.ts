@@ -9,6 +9,7 @@ import { skippedCount } from "../verdict.ts";
 import {
   leftLines,
   missingLines,
+  orderLines,
   owedLines,
   partialLines,
   provisionalLines,
@@ -42,6 +43,7 @@ export function noteLines(
     ...missingLines(nodes),
     ...leftLines(state),
     ...provisionalLines(nodes),
+    ...orderLines(nodes),
     ...refusalLines(nodes, options),
     ...owedLines(report.owed, state),
     ...(state === undefined ? [] : standingLines(state, counts.unanswered > 0)),

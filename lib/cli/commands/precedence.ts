@@ -1,0 +1,25 @@
+/**
+ * Fetches the precedence of a batch that `gcheck` signs: the daemon cannot add it to signed content.
+ * @module
+ */
+import type { RequestSource } from "../../api/client.ts";
+import { isOlder, releaseNeededBy } from "../../api/compatibility.ts";
+import type { Signer } from "../signed_submission.ts";
+import type { CommandContext } from "./context.ts";
+import { follow, silent } from "./daemon_replies.ts";
+
+const REQUEST = { type: "precedence" } as const;
+
+/** The signer with the precedence of the next batch; unchanged if the daemon's release has none. */
+export async function withPrecedence(context: CommandContext, signer: Signer): Promise<Signer> {
+  // An older daemon gets a request that it knows, and its replies are ignored.
+  const source: RequestSource = ({ release }) =>
+    isOlder(release, releaseNeededBy(REQUEST)) ? { type: "members" } : REQUEST;
+  let result = signer;
+  const end = await follow(context, source, (reply) => {
+    if (reply.type !== "precedence" || reply.precedence === undefined) return;
+    result = { ...signer, precedence: reply.precedence };
+  });
+  if (end === "timed_out") throw silent(context);
+  return result;
+}
