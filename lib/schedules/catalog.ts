@@ -70,14 +70,13 @@ export class Catalog {
     // Maps are exchanged in this order, so a new node knows of a pause before it has the checks.
     this.#halts = replication.map(rules(HALTS, decodeHalt));
     this.#controls = replication.map({ ...rules(CONTROLS, decodeControl), byOperators: true });
+    const definitions = rules(DEFINITIONS, readDefinition);
     this.#definitions = replication.map({
-      ...rules(DEFINITIONS, readDefinition),
+      ...definitions,
       byOperators: true,
-      writeRefusal: ({ key, value }) =>
-        value && !this.#schedules.has(key) && this.#schedules.size >= SCHEDULES_MAX
-          ? `there are ${this.#schedules.size} schedules; maximum ${SCHEDULES_MAX}: remove one, ` +
-            "or put the checks into one that exists"
-          : undefined,
+      // Both sides of a partition may have added schedules up to the limit.
+      refusal: (entry) => this.#excess(entry, 2 * SCHEDULES_MAX) ?? definitions.refusal(entry),
+      writeRefusal: (entry) => this.#excess(entry, SCHEDULES_MAX),
     });
     for (const { key } of this.#definitions.entries()) this.#join(key);
     for (const map of [this.#halts, this.#controls, this.#definitions]) {
@@ -114,6 +113,13 @@ export class Catalog {
       this.#log.write("error", "store_failed", error.message, { schedule: name })
     );
     return true;
+  }
+
+  #excess({ key, value }: Entry, max: number): string | undefined {
+    const { size } = this.#schedules;
+    if (value === undefined || this.#schedules.has(key) || size < max) return undefined;
+    return `there are ${size} schedules; maximum ${SCHEDULES_MAX}: remove one, or put the checks ` +
+      "into one that exists";
   }
 
   #join(name: string): void {

@@ -20,7 +20,7 @@ const SLOT_ATTEMPTS = 3;
 const RETRIED_MAX = 100;
 
 /** What a later session needs to release a lease. */
-interface StoredLease extends Release {
+export interface StoredLease extends Release {
   /** The arbiters that may hold it. */
   readonly arbiters: readonly string[];
 }

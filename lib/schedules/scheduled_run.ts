@@ -44,6 +44,7 @@ export interface RunHost {
   readonly contextOf: (run: RunSubject) => RunContext;
   /** A hold that does not come from the brakes of the schedule. */
   readonly outerHold: (schedule: Schedule, check: string) => Hold | undefined;
+  /** Passes an event to the subscribers of the daemon. */
   readonly publish: (event: ScheduleEvent) => void;
   readonly clock: Clock;
   readonly random: Random;

@@ -35,6 +35,7 @@ const SPREAD_PER_MEMBER_MS = 20;
 
 /** The membership, as schedules need it. */
 export interface ScheduleMembers {
+  /** This node as targets see it. */
   self(): TargetedMember;
   /** The members that are alive or suspect and run schedules, this node included. */
   up(): readonly TargetedMember[];

@@ -1,14 +1,19 @@
 /**
  * Schedules under loss, partitions, crashes and wrong clocks, and their traffic at rest. As a program
- * it tries the seeds from the first argument to the second (default: 1 to 2,000), and 10,000 nodes.
+ * it tries the seeds from the first argument to the second (default: 1 to 2,000), and then 10,000 nodes and ten days.
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
+import { memoryInUseBytes } from "../support/heap.ts";
 import { CHECK, FILE, type ScheduleNode, ScheduleWorld } from "../support/schedule_world.ts";
 
 const WINDOW_MS = 120_000;
 const MAX_REPAIRS = 2;
 const YEAR_MS = 365 * 24 * 3_600_000;
+const WITH_BRAKES = {
+  timing: { type: "every", everyMs: 60_000 },
+  brakes: { maxRepairing: { type: "count", count: 1 }, arbiters: ["n0", "n1", "n2"] },
+} as const;
 
 /** Runs one seed and returns the number of repairs. Raises an error that names the seed. */
 export async function scheduleChaos(seed: number): Promise<number> {
@@ -105,16 +110,27 @@ export async function scheduleChaos(seed: number): Promise<number> {
 /** What a node sends in a minute for replication and leases while a schedule with brakes passes. */
 export async function trafficAtRest(size: number): Promise<{ messages: number; bytes: number }> {
   const world = new ScheduleWorld(size);
-  const brakes = {
-    maxRepairing: { type: "count", count: 1 },
-    arbiters: ["n0", "n1", "n2"],
-  } as const;
-  void world.nodes[0]!.add({ timing: { type: "every", everyMs: 60_000 }, brakes });
+  void world.nodes[0]!.add(WITH_BRAKES);
   await world.pass(20_000);
   assert(world.nodes.every(({ session }) => session!.schedules.list().length === 1));
   Object.assign(world.sent, { messages: 0, bytes: 0 });
   await world.pass(60_000);
   return { messages: world.sent.messages / size, bytes: world.sent.bytes / size };
+}
+
+/** Heap and stored bytes of three nodes after each day of a run a minute and a repair an hour. */
+async function* days(count: number): AsyncGenerator<{ heapBytes: number; storedBytes: number }> {
+  const world = new ScheduleWorld(3);
+  void world.nodes[0]!.add(WITH_BRAKES);
+  for (let hour = 1; hour <= 24 * count; hour++) {
+    for (const node of world.nodes) node.break();
+    await world.pass(3_600_000);
+    const storedBytes = Math.max(...world.nodes.map(({ stored }) => stored.bytes));
+    // What the world itself keeps.
+    const kept = world.nodes.flatMap(({ events, machine }) => [events, machine.asked]);
+    for (const list of [world.actions, ...kept]) list.length = 0;
+    if (hour % 24 === 0) yield { heapBytes: memoryInUseBytes(), storedBytes };
+  }
 }
 
 if (import.meta.main) {
@@ -127,6 +143,11 @@ if (import.meta.main) {
     const { messages, bytes } = await trafficAtRest(size);
     print(
       `${size} nodes: ${messages.toFixed(1)} messages, ${bytes.toFixed(0)} bytes a node and minute`,
+    );
+  }
+  for await (const { heapBytes, storedBytes } of days(Deno.args.length === 0 ? 10 : 0)) {
+    print(
+      `another day: heap ${(heapBytes / 1e6).toFixed(2)} MB, ${storedBytes} bytes stored a node`,
     );
   }
 }

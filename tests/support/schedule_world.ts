@@ -202,8 +202,10 @@ export class ScheduleNode {
       nowMs: () => (time.nowMs - startMs) * this.rate,
       wallMs: () => START_MS + time.nowMs * this.rate + this.wallOffsetMs,
     };
+    // A delay below the precision of the clock would not advance it.
     const timers: Timers = {
-      after: (delayMs, callback) => time.after(delayMs / this.rate, () => life.ended || callback()),
+      after: (delayMs, callback) =>
+        time.after(Math.max(delayMs / this.rate, 1e-6), () => life.ended || callback()),
     };
     const handlers: Session["handlers"] = new Map();
     const calls = this.#calls(handlers, timers, life);

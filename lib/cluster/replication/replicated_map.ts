@@ -22,6 +22,8 @@ import {
 
 /** Maximum keys of a map: the versions of all fit in one response. */
 export const KEYS_MAX = 3_000;
+/** Maximum size of all entries of a map. */
+const MAP_MAX_BYTES = 32 * 1024 * 1024;
 
 /** The rules of one map. They should give the same answers on all nodes. */
 export interface MapRules {
@@ -210,6 +212,11 @@ export class ReplicatedMap {
     if (!this.#entries.has(entry.key) && this.#entries.size >= maxKeys) {
       return `there are ${maxKeys} ${name} already, removed ones included; reuse a name`;
     }
+    const bytes = this.entries().filter(({ key }) => key !== entry.key)
+      .reduce((sum, { content }) => sum + content.length, entry.content.length);
+    if (entry.value !== undefined && bytes > MAP_MAX_BYTES) {
+      return `all ${name} would be ${bytes} bytes long; maximum ${MAP_MAX_BYTES}`;
+    }
     return (this.byOperators ? this.#host.distrust(entry) : undefined) ??
       this.#rules.refusal(entry);
   }
@@ -226,6 +233,8 @@ export class ReplicatedMap {
   #apply(entry: Entry, isLocal: boolean): void {
     this.#entries.set(entry.key, entry);
     this.#digest = undefined;
+    // An entry that was refused for a limit may fit after a removal.
+    if (entry.value === undefined) this.reconsider();
     for (const listener of this.#listeners) listener(entry, isLocal);
   }
 }

@@ -101,6 +101,16 @@ Deno.test("a write is refused if it is not the next version, or one key too many
   await assertRejects(() => map.put(stale), UsageError, "changed meanwhile");
 });
 
+Deno.test("a map takes no more than its bytes from peers, and again after a removal", async () => {
+  const { map } = cluster(1, () => ({ maxKeys: 100 })).nodes[0]!;
+  const content = { collection: "things", removals: 0, counter: 1, writer: "x" };
+  const large = (key: number) =>
+    entryOf(encodeContent({ ...content, key: `${key}`, value: new Uint8Array(512 * 1024) }));
+  for (let key = 0; key < 64; key++) assertEquals(await map.merge(large(key)), key < 63);
+  await map.write("0", undefined);
+  assert(await map.merge(large(63)));
+});
+
 Deno.test("an obsolete entry is deleted everywhere, with the version that it replaced", async () => {
   const { time, nodes } = cluster(3, () => ({ isObsolete: ({ value }) => value?.[0] === 0 }));
   await nodes[0]!.map.write("a", Uint8Array.of(7));
