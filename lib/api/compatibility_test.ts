@@ -81,7 +81,7 @@ Deno.test("a daemon names its version when it refuses a request of a later relea
   await hear(stream);
   await say(stream, { type: "proof" });
   await hear(stream);
-  await stream.write(encodeFrame(encode({ type: "schedules" })));
+  await stream.write(encodeFrame(encode({ type: "teleport" })));
   const reply = decodeReply((await readFrame(stream, { maxBytes: 1024 }))!);
   assertStringIncludes(reply.type === "error" ? reply.message : "", `is version ${VERSION}`);
 });

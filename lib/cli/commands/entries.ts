@@ -2,10 +2,11 @@
  * Reads and writes replicated entries through the daemon, signed with the key of `-sign`.
  * @module
  */
+import { equals } from "@std/bytes";
 import { type EntryChange, type MemberReceipt, nextEntry } from "../../api/entries.ts";
 import type { Reply } from "../../api/protocol.ts";
 import type { Entry } from "../../cluster/replication/entry.ts";
-import { signBatch } from "../../trust/batch_signature.ts";
+import { readBatchSignature, signBatch } from "../../trust/batch_signature.ts";
 import type { Signer } from "../signed_submission.ts";
 import type { CommandContext } from "./context.ts";
 import { ask } from "./daemon_replies.ts";
@@ -46,4 +47,10 @@ export async function putEntry(
 ): Promise<WrittenEntry | undefined> {
   const reply = await ask(context, { type: "put_entry", entry, confirm: true }, "entry_put");
   return reply && { entry, receipts: reply.receipts };
+}
+
+/** Whether the key of `-sign` has not signed the entry, as after a change of keys. */
+export function needsSignature(entry: Entry, signer: Signer | undefined): boolean {
+  const { publicKey = new Uint8Array() } = readBatchSignature(entry.signature) ?? {};
+  return signer !== undefined && !equals(publicKey, signer.key.publicKey);
 }

@@ -21,7 +21,7 @@ import { listOutput, printChange, showOutput } from "../schedule_output.ts";
 import { signerOf } from "../signed_submission.ts";
 import type { CommandContext } from "./context.ts";
 import { follow, silent } from "./daemon_replies.ts";
-import { type CurrentEntry, putEntry, readEntry, writeEntry } from "./entries.ts";
+import { type CurrentEntry, needsSignature, putEntry, readEntry, writeEntry } from "./entries.ts";
 import { addSchedule } from "./schedule_add.ts";
 
 const DONE = { pause: "paused", resume: "resumed", run: "started" } as const;
@@ -73,7 +73,7 @@ async function remove(
     value: undefined,
     signer: await signerOf(context),
   };
-  const isDone = entry.value === undefined && (!change.signer || entry.signature.length > 0);
+  const isDone = entry.value === undefined && !needsSignature(entry, change.signer);
   const written = await (isDone ? putEntry(context, entry) : writeEntry(context, current, change));
   if (written === undefined) return EXIT_STATUS.interrupted;
   const { receipts, entry: { counter: version } } = written;

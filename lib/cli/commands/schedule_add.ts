@@ -2,9 +2,7 @@
  * The command `schedule add`: adds a schedule or replaces it, and shows the difference.
  * @module
  */
-import { equals } from "@std/bytes";
 import type { Check } from "../../batch/check.ts";
-import type { Entry } from "../../cluster/replication/entry.ts";
 import { EXIT_STATUS, UsageError } from "../../errors.ts";
 import { inFlag } from "../../flag_errors.ts";
 import { rendezvous } from "../../rendezvous.ts";
@@ -21,15 +19,14 @@ import { differences } from "../../schedules/difference.ts";
 import { timetableOf } from "../../schedules/timing.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
 import type { ScheduleSettings, Timing } from "../../status/schedule_model.ts";
-import { readBatchSignature } from "../../trust/batch_signature.ts";
 import { SCHEDULE_DEFAULTS } from "../schedule_flags.ts";
 import { printChange } from "../schedule_output.ts";
-import { type Signer, signerOf } from "../signed_submission.ts";
+import { signerOf } from "../signed_submission.ts";
 import { mistypedCondition, refuseOrWarn, warn } from "../slips.ts";
 import { invalidChecks, readChecks } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 import { fetchMembers } from "./daemon_replies.ts";
-import { putEntry, readEntry, writeEntry } from "./entries.ts";
+import { needsSignature, putEntry, readEntry, writeEntry } from "./entries.ts";
 import { isTargeted } from "./list_members.ts";
 
 /** Adds the schedule `name`. Returns the exit status. */
@@ -151,10 +148,4 @@ function arbitersOf(
     warn(context, "no member repairs while an arbiter is down: name three or five with -arbiters");
   }
   return chosen.toSorted();
-}
-
-/** Whether the key of `-sign` has not signed the entry, as after a change of keys. */
-function needsSignature(entry: Entry, signer: Signer | undefined): boolean {
-  const { publicKey = new Uint8Array() } = readBatchSignature(entry.signature) ?? {};
-  return signer !== undefined && !equals(publicKey, signer.key.publicKey);
 }
