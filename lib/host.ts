@@ -94,6 +94,9 @@ export interface ProcessList {
   readonly hidesOthers: boolean;
 }
 
+/** One of the two outputs of a command. */
+export type OutputStream = "stdout" | "stderr";
+
 /** Options of a shell command. */
 export interface ShellOptions {
   /** Unique on this host: all that the command starts is found by it. */
@@ -106,6 +109,10 @@ export interface ShellOptions {
   readonly outputLimitBytes: number;
   /** If true, stderr is kept apart from stdout, with a limit of its own. */
   readonly separateErrors?: boolean;
+  /** Files without a name that the command can read, by descriptor. */
+  readonly inputs?: Readonly<Partial<Record<6 | 7, Uint8Array>>>;
+  /** Gets all output as it arrives, also beyond the limit. A chunk is valid only during the call. */
+  readonly onOutput?: (chunk: Uint8Array, stream: OutputStream) => void;
   /** If it aborts, all that the command started is ended. */
   readonly signal?: AbortSignal;
 }

@@ -101,6 +101,16 @@ export const CARRIED_MAX_BYTES = 7 * 1024;
 export const REPORT_NONCE_BYTES = 16;
 /** Output of one action that is kept. */
 export const ACTION_OUTPUT_MAX_BYTES = 64 * 1024;
+/** Script of a command; the audit log records it whole. */
+export const SCRIPT_MAX_BYTES = 256 * 1024;
+/** Standard input of a command, and a file of `gcheck copy`. */
+export const INPUT_MAX_BYTES = 4 * 1024 * 1024;
+/** Such input that travels in its batch; members fetch a larger one from the origin. */
+export const INPUT_IN_BATCH_MAX_BYTES = 1024 * 1024;
+/** One part of an input that the origin holds. */
+export const INPUT_PART_BYTES = 512 * 1024;
+/** How long the origin holds such a part after its last use. */
+export const INPUT_KEEP_MS = 3_600_000;
 /** One path: `PATH_MAX` of Linux (`linux/limits.h`). */
 export const PATH_MAX_BYTES = 4096;
 /** Default of a check's `action_timeout`. */

@@ -324,6 +324,7 @@ function isLast(request: Request, reply: Reply): boolean {
     case "accepted":
       return request.type === "check" && !request.wait;
     case "progress":
+    case "lines":
     case "state":
     case "schedule":
     case "members":

@@ -46,6 +46,8 @@ import {
 } from "../msgpack_codec.ts";
 import type { Address } from "../runtime.ts";
 import { ENTRY_REPLIES, ENTRY_REQUESTS } from "./entries.ts";
+import { LINES_FIELDS } from "./followed_lines.ts";
+import { PUT_INPUT_FIELDS } from "./stored_inputs.ts";
 import {
   type Handshake,
   type Reply,
@@ -96,7 +98,9 @@ const REQUEST: Codec<Request> = tagged<Request, "type">("type", {
     })),
     aliveOnly: optional(boolean),
     wait: boolean,
+    follow: optional(boolean),
   },
+  put_input: PUT_INPUT_FIELDS,
   members: {},
   batches: { sinceMs: optional(count()), nodes: optional(NODE_PATTERNS) },
   results: { batchId: BATCH_ID_TEXT, wait: optional(boolean) },
@@ -212,6 +216,7 @@ const REPLY: Codec<Reply> = tagged<Reply, "type">("type", {
   },
   progress: { members: list(PROGRESS) },
   state: { state: record<BatchState>(STATE_FIELDS) },
+  lines: { node: nodeName, ...LINES_FIELDS },
   settled: {},
   precedence: { precedence: optional(PRECEDENCE) },
   members: { members: list(MEMBER) },

@@ -31,6 +31,7 @@ import type {
 } from "../status/read_model.ts";
 import type { ScheduleInfo } from "../status/schedule_model.ts";
 import type { EntryReply, EntryRequest } from "./entries.ts";
+import type { LinesReply } from "./followed_lines.ts";
 
 /**
  * The version of the handshake and the framing. Both ends must have the same, so new requests and
@@ -102,6 +103,18 @@ export type Request =
     readonly aliveOnly?: boolean;
     /** Whether to follow the batch until it is settled. */
     readonly wait: boolean;
+    /** Whether to send `lines` of the commands with the field `follow` too. Default false. */
+    readonly follow?: boolean;
+  }
+  /** Stores a part of a command's input for the members to fetch. Replies: `done`. */
+  | {
+    readonly type: "put_input";
+    /** SHA-256 of the whole input, in hexadecimal. */
+    readonly sha256: string;
+    /** The number of the part, from 0. */
+    readonly index: number;
+    /** `INPUT_PART_BYTES` of the input, or its rest. */
+    readonly part: Uint8Array;
   }
   /** Asks for the precedence of a batch that the client is about to sign. Replies: `precedence`. */
   | {
@@ -163,6 +176,7 @@ export type ReplyErrorCode = typeof REPLY_ERROR_CODES[number];
 /** A reply of the daemon. */
 export type Reply =
   | EntryReply
+  | LinesReply
   /** The batch is known to the daemon; in reply to `check`, it was issued. */
   | {
     readonly type: "accepted";

@@ -26,6 +26,8 @@ import type { Members, MembershipPeers } from "../node/membership_peers.ts";
 import type { KeyChanges } from "../node/key_changes.ts";
 import { BatchCatalog, type BatchLookup } from "./batch_catalog.ts";
 import { answerEntryRequest, type EntryService } from "./entry_requests.ts";
+import type { Followers, LinesSubscription } from "./followed_lines.ts";
+import type { StoredInputs } from "./stored_inputs.ts";
 import { memberReplies } from "./member_replies.ts";
 import {
   type CollectedResults,
@@ -52,6 +54,10 @@ export interface RequestHandlerOptions {
   readonly schedules?: Pick<ScheduleView, "list">;
   /** The replicated maps. Default: there are none. */
   readonly entries?: EntryService;
+  /** For `-follow`. Default: no lines arrive. */
+  readonly followers?: Pick<Followers, "subscribe">;
+  /** For large input of commands. Default: it is dropped. */
+  readonly inputs?: Pick<StoredInputs, "put">;
   /** Reports of this node. */
   readonly store: Pick<BatchStore, "report" | "origin" | "collection" | "description">;
   /** A report of this node that could not be stored yet. Default: there is none. */
@@ -150,6 +156,9 @@ export class RequestHandler implements ClientService {
         return yield { type: "settled" };
       case "precedence":
         return yield { type: "precedence", ...this.#precedence() };
+      case "put_input":
+        this.#options.inputs?.put(request, request.part);
+        return yield { type: "done" };
       case "members":
         return yield* memberReplies(this.#options);
       case "batches":
@@ -170,6 +179,9 @@ export class RequestHandler implements ClientService {
     const batch = this.#submit(request);
     if ("code" in batch) return yield batch;
     using subscription = this.#subscribe(batch.id);
+    using lines = request.follow
+      ? this.#options.followers?.subscribe(batch.id, (node) => subscription.feed.changed(node))
+      : undefined;
     await this.#untilIssued(batch.id);
     const members = this.#options.batches.progress(batch.id) ?? new Map<string, MemberProgress>();
     const accepted = { type: "accepted", batchId: batch.id, nodes: [...members.keys()] } as const;
@@ -179,7 +191,7 @@ export class RequestHandler implements ClientService {
     }
     if (Array.from(members.values()).every(isSettled)) subscription.feed.settled();
     yield accepted;
-    yield* this.#streamProgress(batch.id, subscription.feed, signal);
+    yield* this.#streamProgress(batch.id, subscription.feed, signal, lines);
   }
 
   /** Yields the state and the progress of a batch as they change, until it is settled. */
@@ -187,10 +199,12 @@ export class RequestHandler implements ClientService {
     batchId: BatchId,
     feed: ProgressFeed,
     signal: AbortSignal,
+    lines?: LinesSubscription,
   ): AsyncGenerator<Reply, void, undefined> {
     const state = new StateReplies(() => this.#stateOf(batchId));
     yield* state.changed();
     for await (const nodes of feed.changes(signal)) {
+      yield* lines?.take() ?? [];
       yield* progressReplies(this.#shownProgress(batchId, nodes));
       // Once per group of changes, because reading the state visits all members.
       yield* state.changed();
@@ -204,7 +218,7 @@ export class RequestHandler implements ClientService {
     if (this.#stopping) {
       return { type: "error", code: "busy", message: "this daemon is stopping; try another one" };
     }
-    const { type: _, wait: _wait, ...submission } = request;
+    const { type: _, wait: _wait, follow: _follow, ...submission } = request;
     try {
       return this.#options.batches.submit({ ...submission, ...this.#validate(request) });
     } catch (error) {

@@ -21,6 +21,7 @@ import {
 } from "../limits.ts";
 import {
   boolean,
+  bytes,
   type Codec,
   count,
   dictionary,
@@ -206,9 +207,24 @@ export interface CheckResult {
 
 /** What the command of a check wrote. */
 export interface CommandOutput {
-  /** Its stdout and then its stderr, from the start. */
+  /** Its stdout and then its stderr, from the start, each without its last line ends. */
   readonly text: string;
-  /** How many further bytes were dropped. */
+  /** How many bytes were dropped after `text`. */
+  readonly droppedBytes: number;
+  /** The text after the dropped bytes. Release 0.1.0 sends none of the fields from here on. */
+  readonly end?: string;
+  /** Equal only for commands that wrote the same bytes to stdout, and to stderr. */
+  readonly digest?: string;
+  /** The exit status; absent if the command was killed. */
+  readonly status?: number;
+  /** Present if the output is not text, which `text` then only approximates. */
+  readonly binary?: BinaryOutput;
+}
+
+/** The bytes of a command's stdout and then of its stderr. */
+export interface BinaryOutput {
+  readonly bytes: Uint8Array;
+  /** How many bytes were dropped between the two halves of `bytes`. */
   readonly droppedBytes: number;
 }
 
@@ -399,6 +415,13 @@ export const CHECK_RESULT: Codec<CheckResult> = row<CheckResult>({
   output: optional(row<CommandOutput>({
     text: text({ max: ACTION_OUTPUT_MAX_BYTES }),
     droppedBytes: count(),
+    end: optional(text({ max: ACTION_OUTPUT_MAX_BYTES })),
+    digest: optional(text({ max: 64 })),
+    status: optional(count()),
+    binary: optional(row<BinaryOutput>({
+      bytes: bytes({ max: ACTION_OUTPUT_MAX_BYTES }),
+      droppedBytes: count(),
+    })),
   })),
   meta: optional(META),
 });

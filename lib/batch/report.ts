@@ -24,6 +24,7 @@ import {
   text,
   tolerant,
 } from "../msgpack_codec.ts";
+import { shortenOutput } from "./long_output.ts";
 import { truncatePerformance } from "./performance.ts";
 import { truncateUtf8 } from "../utf8.ts";
 import {
@@ -31,7 +32,6 @@ import {
   type ActionResult,
   CHECK_RESULT,
   type CheckResult,
-  type CommandOutput,
   isSuccess,
   OUTCOME,
   type Outcome,
@@ -122,7 +122,7 @@ function bounded(report: Report): Report {
   }
   const { results } = report;
   const outputs = results.flatMap(({ action, performance, output }) =>
-    [action, performance, output].filter((each) => each !== undefined)
+    [action, performance, output, output?.binary].filter((each) => each !== undefined)
   );
   const reasons = results.flatMap(({ outcome, action }) =>
     [outcome.reason, action].filter((each) => each !== undefined)
@@ -144,7 +144,7 @@ function boundedResult(result: CheckResult, shares: Shares): CheckResult {
     ...result,
     outcome: boundedOutcome(outcome, reasonMaxBytes),
     ...(action === undefined ? {} : { action: boundedAction(action, shares) }),
-    ...(output && { output: boundedOutput(output, outputMaxBytes) }),
+    ...(output && { output: shortenOutput(output, outputMaxBytes) }),
     ...(performance && { performance: truncatePerformance(performance, maxBytes) }),
   };
 }
@@ -158,16 +158,9 @@ function boundedAction(
   action: ActionResult,
   { outputMaxBytes, reasonMaxBytes }: Shares,
 ): ActionResult {
-  const { text: output, droppedBytes } = boundedOutput(
-    { text: action.output, droppedBytes: action.droppedBytes },
-    outputMaxBytes,
-  );
+  const { text: output, droppedBytes: cut } = truncateUtf8(action.output, outputMaxBytes);
+  const droppedBytes = action.droppedBytes + cut;
   return { ...action, end: boundedEnd(action.end, reasonMaxBytes), output, droppedBytes };
-}
-
-function boundedOutput(output: CommandOutput, maxBytes: number): CommandOutput {
-  const { text, droppedBytes } = truncateUtf8(output.text, maxBytes);
-  return { text, droppedBytes: output.droppedBytes + droppedBytes };
 }
 
 function boundedEnd(end: ActionEnd, maxBytes: number): ActionEnd {

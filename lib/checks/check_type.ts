@@ -4,9 +4,9 @@
  * @module
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { CheckResult, FieldValue, Outcome } from "../batch/check.ts";
+import type { CheckResult, CommandOutput, FieldValue, Outcome } from "../batch/check.ts";
 import type { ClockOffset } from "../clock_offset.ts";
-import type { Host } from "../host.ts";
+import type { Host, OutputStream } from "../host.ts";
 import type { Kind } from "./kinds.ts";
 import type { Matcher } from "./matcher.ts";
 
@@ -29,6 +29,25 @@ export interface OriginView {
   readonly name: string;
   /** Compares this node's clock with its clock. Rejects with `HostError` if it does not answer. */
   clockOffset(): Promise<ClockOffset>;
+  /** Fetches an input that it holds, unverified. Rejects with `HostError`. */
+  fetchInput?(input: StoredInput, signal: AbortSignal): Promise<Uint8Array>;
+  /** Starts to send it the output of a command. */
+  follow?(): OutputFollower;
+}
+
+/** The input of a command that the origin of its batch holds. */
+export interface StoredInput {
+  readonly sha256: string;
+  /** In bytes. */
+  readonly size: number;
+}
+
+/** Gets the output of a command as it arrives. */
+export interface OutputFollower {
+  /** The chunk is valid only during the call. */
+  write(chunk: Uint8Array, stream: OutputStream): void;
+  /** To be called after the last output. Never rejects. */
+  end(): Promise<void>;
 }
 
 /** Arguments of a probe beside the fields of the check. */
@@ -38,6 +57,8 @@ export interface ProbeContext {
   readonly signal: AbortSignal;
   /** As in `HostCall`: others may run meanwhile. */
   stalled?(): void;
+  /** Says how to read the output so far, for the result of a probe that times out or is stopped. */
+  keepOutput?(read: () => CommandOutput): void;
   /** The timeout of the check. */
   readonly timeoutMs?: number;
   /** What the commands of the check have in their environment beside what actions have. */
@@ -90,6 +111,8 @@ export interface CheckType {
   readonly needsProcesses?: true;
   /** The command that a check with these fields runs: it needs the same rights as an action. */
   commandOf?(fields: FieldValues): string;
+  /** The script of such a command, which the audit log records after it. */
+  scriptOf?(fields: FieldValues): string | undefined;
   /** Present if `gcheck add` makes checks of this type. */
   readonly addition?: Addition;
   /** Present if its outcomes are compared with those of real tools. */

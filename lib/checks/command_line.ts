@@ -2,10 +2,14 @@
  * The commands of checks: reads them from a check file, and runs them with separate stdout and stderr.
  * @module
  */
+import { concat, indexOfNeedle } from "@std/bytes";
 import { HostError, UsageError } from "../errors.ts";
+import type { ShellOptions } from "../host.ts";
 import { ACTION_TIMEOUT_MAX_MS, COMMAND_OUTPUT_MAX_BYTES } from "../limits.ts";
+import { encodeUtf8 } from "../utf8.ts";
 import type { ProbeContext } from "./check_type.ts";
 import { COMMAND, type Kind, listOf, mapOf } from "./kinds.ts";
+import { bytesOf, type Input, interpreterOf } from "./probes/command_input.ts";
 import { describe, quote } from "./quote.ts";
 
 /** A shell command, or the words of one: a program and its arguments, in which nothing is expanded. */
@@ -63,7 +67,13 @@ export interface CommandSettings {
   readonly directory: string | undefined;
   /** The name of the user that it runs as; absent for the user of the daemon. */
   readonly user: string | undefined;
+  /** A script that runs in place of the first word of `command`. */
+  readonly script?: string | undefined;
+  readonly stdin?: Input | undefined;
 }
+
+/** Where the interpreter finds the script of a command. */
+const SCRIPT_PATH = "/proc/self/fd/7";
 
 /** How a command ended. */
 export interface CommandEnd {
@@ -81,8 +91,9 @@ export interface CommandEnd {
  * `HostError` if it cannot be started, or if a signal ends the shell itself.
  */
 export async function runCommand(
-  { command, directory, user, environment }: CommandSettings,
+  { command, directory, user, environment, script, stdin }: CommandSettings,
   context: ProbeContext,
+  onOutput?: ShellOptions["onOutput"],
 ): Promise<CommandEnd> {
   const { host, signal } = context;
   const call = { signal };
@@ -102,11 +113,21 @@ export async function runCommand(
   const body = user === undefined
     ? `(${evaluate})`
     : `exec su -s /bin/sh -c ${quoteWord(evaluate)} ${quoteWord(user)}`;
-  const { end, errors, ...written } = await host.runShell(place + body, {
+  const inputs = {
+    ...(stdin !== undefined && { 6: await bytesOf(stdin, context) }),
+    ...(script !== undefined && { 7: encodeUtf8(script) }),
+  };
+  const redirect = stdin === undefined ? "" : "exec <&6 6<&-; ";
+  // The interpreter opens the script again. Only its own user and root can reach that descriptor.
+  const share = script === undefined || user === undefined ? "" : `chmod a+r ${SCRIPT_PATH}; `;
+  const line = script === undefined ? command : scriptCommand(script, command);
+  const { end, errors, ...written } = await host.runShell(redirect + share + place + body, {
+    inputs,
+    ...(onOutput && { onOutput: afterStart(started, onOutput) }),
     id,
     signal,
     timeoutMs: ACTION_TIMEOUT_MAX_MS,
-    environment: { ...context.environment, ...environment, GOSSIPCHECK_COMMAND: command },
+    environment: { ...context.environment, ...environment, GOSSIPCHECK_COMMAND: line },
     outputLimitBytes: COMMAND_OUTPUT_MAX_BYTES + started.length,
     separateErrors: true,
   });
@@ -122,5 +143,27 @@ export async function runCommand(
     stdout: written.output,
     stderr: allErrors.slice(start + started.length),
     droppedBytes: { stdout: written.droppedBytes, stderr: droppedBytes },
+  };
+}
+
+/** The shell command that runs a script with the words of `command` after the first. */
+function scriptCommand(script: string, command: string): string {
+  const interpreter = interpreterOf(script).map(quoteWord).join(" ");
+  return `set -- ${command}\nshift; exec ${interpreter} ${SCRIPT_PATH} "$@"`;
+}
+
+/** Passes output on, but stderr only from after the line `started`. */
+function afterStart(
+  started: string,
+  onOutput: NonNullable<ShellOptions["onOutput"]>,
+): NonNullable<ShellOptions["onOutput"]> {
+  const mark = encodeUtf8(started);
+  let before: Uint8Array | undefined = new Uint8Array();
+  return (chunk, stream) => {
+    if (stream === "stdout" || before === undefined) return onOutput(chunk, stream);
+    const bytes = concat([before, chunk]);
+    const at = indexOfNeedle(bytes, mark);
+    before = at === -1 ? bytes.subarray(-mark.length) : undefined;
+    if (at !== -1) onOutput(bytes.subarray(at + mark.length), stream);
   };
 }

@@ -2,7 +2,14 @@
  * Runs checks without their actions.
  * @module
  */
-import { type Check, type CheckResult, isSuccess, type Outcome, resultOf } from "../batch/check.ts";
+import {
+  type Check,
+  type CheckResult,
+  type CommandOutput,
+  isSuccess,
+  type Outcome,
+  resultOf,
+} from "../batch/check.ts";
 import { HostError } from "../errors.ts";
 import { CHECK_TIMEOUT_MS } from "../limits.ts";
 import type { Host } from "../host.ts";
@@ -98,10 +105,12 @@ export class Prober {
       const reason = `timed out after ${timeoutMs / 1_000} s`;
       answer.resolve({ status: "error", reason });
     });
+    let readOutput: (() => CommandOutput) | undefined;
     const context = {
       host,
       signal: ended.signal,
       stalled: () => slot.release(),
+      keepOutput: (read: () => CommandOutput) => void (readOutput = read),
       timeoutMs,
       environment: environmentOf({ check, options }),
       origin: options.origin,
@@ -109,12 +118,15 @@ export class Prober {
     const look = async () => {
       ended.signal.throwIfAborted();
       const command = type.commandOf?.(check.fields);
-      if (command !== undefined) options.beforeCommand?.(command);
+      if (command !== undefined) {
+        const script = type.scriptOf?.(check.fields);
+        options.beforeCommand?.(script === undefined ? command : `${command}\n${script}`);
+      }
       return await type.probe(check.fields, context);
     };
     host.pace(look).then(answer.resolve, (error) => answer.resolve(errorOutcome(error)));
     try {
-      const { performance, output, ...outcome } = await answer.promise;
+      const { performance, output = readOutput?.(), ...outcome } = await answer.promise;
       const weighed = check.severity === "warning" && outcome.status === "fail"
         ? { ...outcome, status: "warning" as const }
         : outcome;

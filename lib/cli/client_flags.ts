@@ -17,6 +17,7 @@ import {
   ROLLOUT_MAX_FAILURES_MAX,
 } from "../limits.ts";
 import { FORMAT_NAMES } from "../checks/files/format_names.ts";
+import { COMMAND_FLAGS } from "./command_flags.ts";
 import type { WorkingCommand } from "./command_table.ts";
 import {
   durationBetween,
@@ -53,13 +54,14 @@ const SHOW_MEMBERS = ["list-members", "facts"] as const;
 const ASK_DAEMON = [
   "check",
   "run",
+  "copy",
   ...SHOW_MEMBERS,
   "results",
   "cancel",
   "keys",
   "schedule",
 ] as const;
-const SEND = ["check", "run"] as const;
+const SEND = ["check", "run", "copy"] as const;
 const READ_CHECKS = ["check", "local-check", "validate", "convert", "schedule"] as const;
 const USE_FILES = [...READ_CHECKS, "add"] as const;
 
@@ -158,6 +160,7 @@ export const CLIENT_FLAGS = {
     meaning: "The command is a plugin of Nagios: exit status 1 is a warning, 2 a failure.",
     commands: ["run"],
   },
+  ...COMMAND_FLAGS,
   server: {
     field: "server",
     value: REMOTE_ADDRESS,
@@ -179,8 +182,9 @@ export const CLIENT_FLAGS = {
     field: "timeoutMs",
     value: durationBetween({ least: 1, most: 7 * 24 * 3_600_000 }),
     default: formatDuration(RESULTS_TIMEOUT_DEFAULT_MS),
-    meaning: "How long check, run and keys wait for results, and other commands for the daemon's " +
-      "answer. If it is given, results ID waits that long for missing results. The batch " +
+    meaning: "How long check, run, copy and keys wait for results, and other commands for the " +
+      "daemon's answer. Unless it is given, check, run and copy wait on while members run the " +
+      "batch, as long as its own limits allow. If it is given, results ID waits that long for missing results. The batch " +
       "continues after that.",
     commands: ASK_DAEMON,
     ignoredElsewhere: true,
@@ -285,7 +289,9 @@ export const CLIENT_FLAGS = {
     field: "expiresInMs",
     value: durationOrNever({ least: 1_000, most: BATCH_EXPIRES_MAX_MS }),
     unset:
-      `${formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)} for run and if a check has an action, else ` +
+      `${
+        formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)
+      } for run, copy and if a check has an action, else ` +
       formatDuration(BATCH_EXPIRES_DEFAULT_MS),
     meaning: "How long after it was sent a member may still start the batch.",
     tradeOff: "A longer time reaches members that return late; a shorter one keeps a new member " +

@@ -73,7 +73,8 @@ export function parseClientArguments(args: readonly string[]): ClientSettings | 
   checkFlagsOf(command, { given: parsed.given, flags: CLIENT_FLAGS });
   checkCombinations(command, parsed);
   checkOutput(command, parsed.settings, rest);
-  if (expected?.startsWith("[") === false && (rest[0] ?? "") === "") {
+  const hasScript = parsed.settings.scriptFile !== undefined;
+  if (expected?.startsWith("[") === false && !hasScript && (rest[0] ?? "") === "") {
     throw new UsageError(`command ${command} needs ${expected}: ${summary}`);
   }
   return {
@@ -133,7 +134,21 @@ function checkCombinations(
     throw new UsageError("flag -since selects from the list of batches: leave it or the id out");
   }
   const { files = [], variableFiles = [], keyFile, signKeyFile } = settings;
-  const inputs = { file: files, vars: variableFiles, "key-file": [keyFile], sign: [signKeyFile] };
+  if (settings.follows && (!settings.wait || settings.quiet)) {
+    const other = settings.wait ? "-quiet" : "-no-wait";
+    throw new UsageError(`flags -follow and ${other} exclude each other: leave one out`);
+  }
+  if (command === "copy" && positional[1] === "-" && signKeyFile === "-") {
+    throw new UsageError("the source and -sign both read stdin: give one of them a file");
+  }
+  const inputs = {
+    file: files,
+    vars: variableFiles,
+    "key-file": [keyFile],
+    sign: [signKeyFile],
+    script: [settings.scriptFile],
+    stdin: settings.sendsStdin ? ["-"] : [],
+  };
   const readers = Object.entries(inputs).filter(([, paths]) => paths.includes("-"))
     .map(([name]) => `-${name}`);
   if (readers.length > 1) {

@@ -8,6 +8,7 @@ import type { CommandDefinition } from "../config/help.ts";
 export type CommandName =
   | "check"
   | "run"
+  | "copy"
   | "local-check"
   | "list-members"
   | "facts"
@@ -41,10 +42,19 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
     details: "One argument is a shell command; of several, nothing is expanded. Flags of gcheck " +
       "come before it. Without -v, an output is shown by its differences from that of most " +
       "members, if they are few. Nodes that restrict actions (-no-actions) refuse it. It is ended " +
-      "shortly before -timeout. Exit status as for check; 1 also if it ended with another status " +
+      "after -kill-after. With -script, all arguments are those of the script. Exit status as for check; 1 also if it ended with another status " +
       "than 0 on a member.",
     argument: "COMMAND [ARGUMENT…]",
     takesWords: true,
+  },
+  copy: {
+    summary: "put a local file of up to 4 MiB on all members",
+    details: "DESTINATION is an absolute path or a directory, and may contain names such as " +
+      "{{node.name}}; the SOURCE - is stdin. The file is replaced atomically, and not touched if it " +
+      "is as it should be. -dry-run shows the differences. Nodes that restrict actions " +
+      "(-no-actions) refuse it. Exit status as for check.",
+    argument: "SOURCE DESTINATION",
+    takesSecondArgument: true,
   },
   "local-check": {
     summary: "run checks on this host only, without actions or a daemon",

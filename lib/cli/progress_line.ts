@@ -46,6 +46,12 @@ export class ProgressLine {
     this.#cancel = this.#options.timers.after(REDRAW_MS, () => this.start());
   }
 
+  /** Erases the line for what `print` writes; the next redraw puts it below that. */
+  above(print: () => void): void {
+    if (this.#cancel !== undefined) this.#options.write(ERASE_LINE);
+    print();
+  }
+
   /** Erases the line. */
   stop(): void {
     if (this.#cancel === undefined) return;

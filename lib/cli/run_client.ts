@@ -15,13 +15,18 @@ import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./find_toke
 import { GossFiles } from "./goss_files.ts";
 import { passedVariables } from "../deno/action_environment.ts";
 import { exists } from "../deno/exists.ts";
-import { extendCheckFile, listCheckFiles, readCheckFile } from "../deno/check_file.ts";
+import { extendCheckFile, listCheckFiles, readCheckFile, readInput } from "../deno/check_file.ts";
 import { localUser } from "../deno/local_user.ts";
 import { DenoNetwork } from "../deno/network.ts";
 import { revokePermissions } from "../deno/permissions.ts";
 import { createSecretFile, readSecretFile } from "../deno/secret_file.ts";
 import { DenoClock, DenoRandom, DenoTimers } from "../deno/runtime.ts";
-import { describeTerminal, interruptSignal, readEnvironment } from "../deno/terminal.ts";
+import {
+  describeTerminal,
+  interruptSignal,
+  readEnvironment,
+  stdinIsFile,
+} from "../deno/terminal.ts";
 import { printMessage, printOut } from "../deno/write_all.ts";
 import { UsageError } from "../errors.ts";
 import { CLIENT_HANDSHAKE_TIMEOUT_MS, PARALLEL_PER_CORE } from "../limits.ts";
@@ -126,6 +131,8 @@ function contextOf(settings: ClientSettings): CommandContext {
       read: async (path) => exists(path) ? await readCheckFile(path) : undefined,
       extend: extendCheckFile,
     },
+    readInput,
+    stdinIsFile,
     readSecret,
     createSecret: createSecretFile,
     user: () => localUser(environment),

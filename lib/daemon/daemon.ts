@@ -21,6 +21,8 @@ import {
 import { bindAll, type Bound } from "../node/bind.ts";
 import { type BatchOrder, startBatchOrder } from "./batch_order.ts";
 import { BatchRuns } from "./batch_runs.ts";
+import { Followers, LineSender } from "../api/followed_lines.ts";
+import { StoredInputs } from "../api/stored_inputs.ts";
 import { OriginClocks } from "./origin_clocks.ts";
 import { RequestHandler } from "../api/request_handler.ts";
 import { type DaemonEvents, logEvents } from "./events.ts";
@@ -170,10 +172,19 @@ export class Daemon {
       clock,
       timers,
     });
+    const clocks = new OriginClocks({ node: this.name, clock, origins: dissemination });
+    const inputs = new StoredInputs(calls, timers);
     this.#runs = new BatchRuns({
       events,
       queue: this.#order.queue,
-      origins: new OriginClocks({ node: this.name, clock, origins: dissemination }),
+      origins: {
+        of: (batch) => ({
+          ...clocks.of(batch),
+          fetchInput: (input, signal) => inputs.fetch(batch.origin.name, input, signal),
+          follow: () =>
+            new LineSender({ origin: batch.origin.name, batchId: batch.id }, calls, timers),
+        }),
+      },
       runner: this.#runner,
       values: () => this.#values(),
       detached,
@@ -206,6 +217,8 @@ export class Daemon {
       precedence: () => this.#order.predecessors.next(),
       entries: { replication: this.replication, peers, calls },
       store: state.batches,
+      followers: new Followers(calls, clock),
+      inputs,
       unstored: (id) => this.#runs.unstored(id),
       remote: { calls: this.#node.calls, timers },
       keys: this.#node.keys,

@@ -4,6 +4,7 @@
  * @module
  */
 import { HostError } from "../errors.ts";
+import type { ShellOptions } from "../host.ts";
 import type { Timers } from "../runtime.ts";
 import { encodeUtf8 } from "../utf8.ts";
 import { isHelper, isShellOf, spawnSession, workingDirectory } from "./helper.ts";
@@ -38,6 +39,18 @@ function shellScript(hasErrorPipe: boolean): string {
     `if [ -p /proc/self/fd/1 ]; then ${drainScript(hasErrorPipe)}; fi; ` +
     `exec 3<&-; ${markScript("$1")}; ` +
     'if [ "$2" ]; then LC_ALL=${2#=}; else unset LC_ALL; fi; shift 2; eval "$1"';
+}
+
+/**
+ * Copies the next bytes from the daemon into a temporary file that has no name, so that nothing is
+ * left of it, and opens it for reading. Ends the shell if the file is not whole.
+ */
+function inputScript(descriptor: string, length: number): string {
+  const file = `/proc/self/fd/${descriptor}`;
+  const copy = `dd bs=${length} count=1 iflag=fullblock status=none <&3 >${file} && `;
+  return `GOSSIPCHECK_START=$(mktemp) && exec ${descriptor}<"$GOSSIPCHECK_START" && ` +
+    `rm "$GOSSIPCHECK_START" && ${length === 0 ? "" : copy}` +
+    `[ $(wc -c <${file}) = ${length} ] || exit; `;
 }
 
 const ACTION_SCRIPT = shellScript(false);
@@ -82,6 +95,7 @@ export interface ActionStart {
   readonly environment: Environment;
   /** If true, stderr is a pipe of its own, which the caller must read too. */
   readonly separateErrors?: boolean;
+  readonly inputs?: ShellOptions["inputs"];
 }
 
 /**
@@ -105,18 +119,23 @@ export class ActionShells {
   }
 
   /** Starts a command. Raises `HostError`. */
-  start(command: string, { mark, environment, separateErrors = false }: ActionStart): ActionShell {
+  start(command: string, start: ActionStart): ActionShell {
+    const { mark, environment, separateErrors = false } = start;
+    const inputs = Object.entries(start.inputs ?? {});
     const own = [...this.#linkerExports];
     const others: [string, string][] = [];
     for (const [name, value] of Object.entries(environment)) {
       if (OWN_VARIABLE.test(name)) own.push(exported(name, value));
       else others.push([name, value]);
     }
+    own.push(...inputs.map(([descriptor, { length }]) => inputScript(descriptor, length)));
     const line = `${own.join("")}set -- ${mark} "$1" ${quoted(command)}\n`;
     const shell = others.length === 0 && !separateErrors && this.#takeSpare() ||
       this.#spawn(Object.fromEntries(others), separateErrors);
     // If the shell has ended, its status says why.
-    shell.input.write(encodeUtf8(line)).catch(() => {});
+    for (const bytes of [encodeUtf8(line), ...inputs.map(([, input]) => input)]) {
+      if (bytes.length > 0) shell.input.write(bytes).catch(() => {});
+    }
     if (!separateErrors) void shell.child.status.then(() => this.#startSpareSoon());
     return shell;
   }

@@ -20,6 +20,8 @@ export interface BoundedOutputOptions {
    * are neither kept nor counted.
    */
   readonly endMark?: Uint8Array<ArrayBuffer>;
+  /** Gets all output before the end mark as it arrives. A chunk is valid only during the call. */
+  readonly onChunk?: (chunk: Uint8Array) => void;
 }
 
 /**
@@ -34,6 +36,7 @@ export class BoundedOutput {
   readonly #reader: ReadableStreamBYOBReader;
   readonly #limitBytes: number;
   readonly #endMark: Uint8Array<ArrayBuffer> | undefined;
+  readonly #onChunk: BoundedOutputOptions["onChunk"];
   /** Bytes that may be the start of the end mark, and are not counted yet. */
   #held: Uint8Array<ArrayBuffer> = new Uint8Array();
   readonly #chunks: Uint8Array<ArrayBuffer>[] = [];
@@ -46,6 +49,7 @@ export class BoundedOutput {
   constructor(stream: ReadableStream<Uint8Array<ArrayBuffer>>, options: BoundedOutputOptions) {
     this.#limitBytes = options.limitBytes;
     this.#endMark = options.endMark;
+    this.#onChunk = options.onChunk;
     this.#reader = stream.getReader({ mode: "byob" });
     this.ended = this.#read();
   }
@@ -95,16 +99,24 @@ export class BoundedOutput {
     if (mark === undefined) return this.#keep(chunk), false;
     const bytes = this.#held.length === 0 ? chunk : concat([this.#held, chunk]);
     const at = indexOfNeedle(bytes, mark);
-    const end = at === -1 ? Math.max(0, bytes.length - mark.length + 1) : at;
+    const end = at === -1 ? startOfCutMark(bytes, mark) : at;
     this.#keep(bytes.subarray(0, end));
     this.#held = at === -1 ? bytes.slice(end) : new Uint8Array();
     return at !== -1;
   }
 
   #keep(bytes: Uint8Array<ArrayBuffer>): void {
+    if (bytes.length > 0) this.#onChunk?.(bytes);
     const room = Math.min(bytes.length, this.#limitBytes - this.#keptBytes);
     if (room > 0) this.#chunks.push(bytes.slice(0, room));
     this.#keptBytes += room;
     this.#droppedBytes += bytes.length - room;
   }
+}
+
+/** Where the end of `bytes` is the beginning of `mark`; the length of `bytes` if it is not. */
+function startOfCutMark(bytes: Uint8Array, mark: Uint8Array): number {
+  let start = Math.max(0, bytes.length - mark.length + 1);
+  while (!bytes.subarray(start).every((byte, index) => byte === mark[index])) start++;
+  return start;
 }

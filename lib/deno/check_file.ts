@@ -1,5 +1,6 @@
 /**
- * Reads and extends the check files of `-file`, and lists directories of them.
+ * Reads and extends the check files of `-file`, lists directories of them, and reads the files
+ * that `run` and `copy` send.
  * @module
  */
 import { CheckFileError, errorText, HostError, UsageError } from "../errors.ts";
@@ -38,6 +39,27 @@ async function readStart(path: string): Promise<Uint8Array> {
     throw new UsageError(`cannot read the check file ${name}: ${reasonOf(error)}`, {
       cause: error,
     });
+  }
+}
+
+/**
+ * Reads a file of at most `maxBytes`, or stdin for `-`; `mode` is that of a regular file. Raises
+ * `UsageError` that names the file.
+ */
+export async function readInput(
+  path: string,
+  maxBytes: number,
+): Promise<{ readonly bytes: Uint8Array; readonly mode?: number }> {
+  try {
+    using file = path === "-" ? undefined : await Deno.open(path);
+    const bytes = await readBounded(file ?? Deno.stdin, maxBytes);
+    const status = await file?.stat();
+    if (bytes.length <= maxBytes) return { bytes, ...(status?.isFile && { mode: status.mode! }) };
+    const size = status?.isFile ? status.size : `over ${maxBytes}`;
+    throw new UsageError(`it is ${size} bytes long; maximum ${maxBytes}`);
+  } catch (cause) {
+    const name = path === "-" ? "stdin" : JSON.stringify(path);
+    throw new UsageError(`cannot send ${name}: ${reasonOf(cause)}`, { cause });
   }
 }
 
@@ -98,8 +120,8 @@ interface Source {
   read(buffer: Uint8Array): Promise<number | null>;
 }
 
-async function readBounded(source: Source): Promise<Uint8Array> {
-  const buffer = new Uint8Array(CHECK_FILE_MAX_BYTES + 1);
+async function readBounded(source: Source, maxBytes = CHECK_FILE_MAX_BYTES): Promise<Uint8Array> {
+  const buffer = new Uint8Array(maxBytes + 1);
   let length = 0;
   while (length < buffer.length) {
     const read = await readSome(source, buffer.subarray(length));

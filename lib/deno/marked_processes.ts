@@ -4,6 +4,9 @@
  * child inherits it, also in another session, under another user and with another environment, and
  * every process can read it under /proc. Setting it costs two system calls; to join a control group
  * takes milliseconds and needs privileges.
+ *
+ * PAM resets the limits in `su`, `runuser` and `sudo`. What they start is found as a descendant of a
+ * marked process, or by the mark in its environment.
  * @module
  */
 import { createHash } from "node:crypto";
@@ -24,7 +27,8 @@ const UNKNOWN = "perhaps some of its processes";
  * dash and BusyBox, `-x` in bash.
  */
 export function markScript(variable: string): string {
-  return `{ ulimit -S -w "${variable}" || ulimit -S -x "${variable}"; } 2>/dev/null`;
+  return `{ ulimit -S -w "${variable}" || ulimit -S -x "${variable}"; } 2>/dev/null; ` +
+    `export GOSSIPCHECK_MARK="${variable}"`;
 }
 
 /**
@@ -34,25 +38,63 @@ export function markScript(variable: string): string {
  * process group is signalled as a whole, so that no fork escapes; it holds nothing else, since the
  * shell of an action leads a session. If an action has started this very daemon, what has its mark
  * is not ended.
+ *
+ * `adopt` adds the processes that have lost the mark to `limits`, in the form of its lines. They are
+ * remembered in `adopted`, since their parents may end first. Reading an environment blocks if its
+ * process waits for a file system. A line of `stat` with few fields is a part of a process's name.
  */
 const END_SCRIPT = `
 ${END_GROUP}
-pattern="^Max file locks +($1) " group=$2 own= seen=
+pattern="^Max file locks +($1) " variable="GOSSIPCHECK_MARK=($1)" group=$2 own= seen= adopted= lf='
+'
 if line=$(grep -Es "$pattern" /proc/self/limits); then
   set -- $line
   own=$4
+elif line=$(grep -aEos "$variable" /proc/$PPID/environ); then
+  own=\${line#*=}
+fi
+if [ "$own" ]; then
   read -r stat </proc/$PPID/stat
   set -- \${stat##*) }
   [ "$3" != "$group" ] || group=
   echo "$PPID $own gossipcheckd"
 fi
+take() {
+  eval "[ -z \\"\\$mark_$1\\" ] && mark_$1=$2" && [ "$1" != "$PPID" ] || return 0
+  adopted="$adopted/proc/$1/limits:Max file locks $2$lf" more=1
+}
+adopt() {
+  IFS=$lf
+  for line in $limits; do
+    IFS=' '
+    set -- $line
+    pid=\${1#/proc/}
+    eval "mark_\${pid%%/*}=$4"
+  done
+  IFS=$lf
+  for line in $(timeout -s KILL 1 grep -aEHos "$variable" /proc/[0-9]*/environ); do
+    pid=\${line#/proc/}
+    take "\${pid%%/*}" "\${line##*=}"
+  done
+  stats=$(grep -aHos ') [A-Za-z] [0-9][-0-9 ]\\{40,\\}$' /proc/[0-9]*/stat) more=1
+  while [ "$more" ]; do
+    more= IFS=$lf
+    for line in $stats; do
+      IFS=' '
+      set -- $line
+      eval "mark=\\$mark_$3"
+      pid=\${1#/proc/}
+      [ -z "$mark" ] || take "\${pid%%/*}" "$mark"
+    done
+  done
+}
 send() {
   signal=$1 groups= left=
   limits=$(grep -Es "$pattern" /proc/[0-9]*/limits)
   [ $? -lt 126 ] || exit 1
-  IFS='
-'
-  for line in $limits; do
+  [ "$signal" = 0 ] || adopt
+  IFS=$lf
+  for line in $limits $adopted; do
     IFS=' '
     set -- $line
     mark=$4 process=\${1%/limits:Max} stat=

@@ -33,15 +33,29 @@ export async function runAction(
   command: string,
   options: ShellOptions & { readonly shells: ActionShells },
 ): Promise<ShellResult> {
-  const { signal, shells, environment, separateErrors = false } = options;
+  const { signal, shells, environment, separateErrors = false, inputs = {}, onOutput } = options;
   if (signal?.aborted) return { end: { type: "aborted" }, output: "", droppedBytes: 0 };
   const mark = markOf(options.id);
-  const { child, input: drain } = shells.start(command, { mark, environment, separateErrors });
-  const endMark = encodeUtf8(crypto.randomUUID());
+  const { child, input: drain } = shells.start(command, {
+    mark,
+    environment,
+    separateErrors,
+    inputs,
+  });
+  // Output that could begin the mark is held back, so the mark begins with a rare character.
+  const endMark = encodeUtf8(`\x1e${crypto.randomUUID()}`);
   const limitBytes = options.outputLimitBytes;
-  const output = new BoundedOutput(child.stdout, { limitBytes, endMark });
+  const output = new BoundedOutput(child.stdout, {
+    limitBytes,
+    endMark,
+    onChunk: (chunk) => onOutput?.(chunk, "stdout"),
+  });
   const errors = separateErrors
-    ? new BoundedOutput(child.stderr, { limitBytes, endMark })
+    ? new BoundedOutput(child.stderr, {
+      limitBytes,
+      endMark,
+      onChunk: (chunk) => onOutput?.(chunk, "stderr"),
+    })
     : undefined;
   const outputs = errors === undefined ? [output] : [output, errors];
   const close = () => Promise.all(outputs.map((each) => each.close()));

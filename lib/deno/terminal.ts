@@ -2,6 +2,7 @@
  * The terminal and the environment of `gcheck`.
  * @module
  */
+import process from "node:process";
 import { EXIT_STATUS } from "../errors.ts";
 
 /** The width of a terminal that reports none, such as a serial line. */
@@ -32,6 +33,17 @@ export function describeTerminal(): Terminal {
     color: stdout && !Deno.noColor && !isDumb,
     redraws: Deno.stderr.isTerminal() && !isDumb,
   };
+}
+
+/** Whether stdin is a regular file that is not empty. */
+export function stdinIsFile(): boolean {
+  try {
+    const status = process.getBuiltinModule("node:fs").fstatSync(0);
+    return status.isFile() && status.size > 0;
+  } catch {
+    // Stdin is closed.
+    return false;
+  }
 }
 
 /** Returns a signal that aborts at the first Control-C; a second one exits at once. */

@@ -108,6 +108,11 @@ export class ReportBuilder {
     return results;
   }
 
+  /** Whether a member has said that it runs the batch, and has not reported yet. */
+  get isRunning(): boolean {
+    return this.#states.running > 0;
+  }
+
   /** The current counts. */
   counts(): BatchCounts {
     return {

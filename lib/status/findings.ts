@@ -4,6 +4,7 @@
  * @module
  */
 import { type CheckResult, endText } from "../batch/check.ts";
+import { keptText } from "./text/command_output.ts";
 import type { BatchReport } from "./batch_report.ts";
 import { BATCH_LABEL, type NodeResults } from "./node_results.ts";
 import {
@@ -64,7 +65,7 @@ export function reasonText({ title, outcome: { reason } }: CheckResult): string 
 /** What the command and the action of a check wrote, and how the action ended; may be empty. */
 export function outputText({ output, action }: CheckResult): string {
   const parts = [
-    output?.text ?? "",
+    output === undefined ? "" : keptText(output),
     action === undefined ? "" : `action: ${endText(action.end)}`,
     action?.output ?? "",
   ];

@@ -2,8 +2,9 @@
  * Builds the JSON objects of `-output json` and `-output jsonl`; their types are in `json_types.ts`.
  * @module
  */
-import type { ActionResult, CheckResult } from "../batch/check.ts";
+import type { ActionResult, CheckResult, CommandOutput } from "../batch/check.ts";
 import { parsePerformance } from "../batch/performance.ts";
+import { utf8Length } from "../utf8.ts";
 import type { RolloutStanding } from "../batch/progress.ts";
 import type { BatchInfo, BatchState, MemberInfo, NameConflict } from "./read_model.ts";
 import type { Target } from "../batch/target.ts";
@@ -253,10 +254,23 @@ function outcomeRecord(result: CheckResult): Omit<ResultRecord, "batch" | "node"
       "performance",
       performance === undefined ? undefined : parsePerformance(performance),
     ),
-    ...optional("output", output?.text),
-    ...optional("dropped_bytes", output?.droppedBytes),
+    ...(output && outputRecord(output)),
     ...optional("duration_ms", round(durationMs)),
     ...optional("action", action === undefined ? undefined : actionRecord(action)),
+  };
+}
+
+function outputRecord(output: CommandOutput): Partial<ResultRecord> {
+  const { text, end = "", binary, digest, status } = output;
+  const { droppedBytes } = binary ?? output;
+  const droppedAt = binary ? binary.bytes.length / 2 : utf8Length(text);
+  return {
+    output: text + end,
+    ...optional("output_base64", binary?.bytes.toBase64()),
+    dropped_bytes: droppedBytes,
+    ...optional("dropped_at", droppedBytes === 0 ? undefined : droppedAt),
+    ...optional("output_digest", digest),
+    ...optional("exit_status", status),
   };
 }
 

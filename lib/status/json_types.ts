@@ -73,8 +73,16 @@ export interface ResultRecord {
   readonly performance?: readonly PerformanceRecord[];
   /** What the command of the check wrote: present after `gcheck run`, or if the check asks for it. */
   readonly output?: string;
-  /** Number of bytes that were cut from `output`. */
+  /** The exact bytes of stdout and then stderr, if they are not text; `output` then approximates them. */
+  readonly output_base64?: string;
+  /** Number of bytes that were cut from the middle of `output_base64`, or else of `output`. */
   readonly dropped_bytes?: number;
+  /** The offset of that cut, in bytes. */
+  readonly dropped_at?: number;
+  /** Equal for two commands only if all bytes of their stdout and of their stderr are. */
+  readonly output_digest?: string;
+  /** The exit status of the command; absent if it was killed. */
+  readonly exit_status?: number;
   /** The member state of an `unreached` node: `failed`, `left`, `suspect` or `alive`. */
   readonly member_state?: string;
   /**

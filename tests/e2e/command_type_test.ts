@@ -163,7 +163,7 @@ Deno.test("gcheck run shows what a command writes on each node, equal outputs on
   const other = await run("-nodes=n1,n2", `seq 9; mkdir ${cluster.path("one")} 2>&1 || exit 4`);
   assertEquals(other.code, 1);
   assertMatch(other.stdout, /n[12] +command +fail +"seq 9.*status is 4/);
-  assertMatch(other.stdout, /\nn[12]: as n[12], but\n +\| [+-] mkdir: /);
+  assertMatch(other.stdout, /\nn[12]( \(exit 4\))?: as n[12], but\n +\| [+-] mkdir: /);
   const late = await run("-timeout=4s", "sleep 50");
   assertEquals(late.code, 1);
   assertStringIncludes(late.stdout, "timed out after 2 s");

@@ -102,6 +102,7 @@ export const REQUESTS: {
       }))
     ),
   ],
+  put_input: [{ type: "put_input", sha256: "a".repeat(64), index: 7, part: Uint8Array.of(0, 255) }],
   members: [{ type: "members" }],
   batches: [{ type: "batches" }],
   results: [{ type: "results", batchId: ID }],
@@ -156,6 +157,7 @@ const SUMMARIES: { readonly [T in BodySummary["type"]]: readonly (BodySummary & 
 /** Replies by type. */
 export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type: T })[] } = {
   entry: [{ type: "entry", node: "a" }, { type: "entry", node: "a", entry: ENTRY }],
+  lines: [{ type: "lines", node: "a", skipped: 3, lines: ["", "größe"], complete: false }],
   schedule: [{
     type: "schedule",
     schedule: {

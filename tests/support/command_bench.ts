@@ -117,6 +117,8 @@ export class CommandBench {
         if (path in this.created) throw new UsageError(`${path} cannot be made`);
         this.created[path] = text;
       },
+      readInput: () => Promise.resolve({ bytes: new TextEncoder().encode(file) }),
+      stdinIsFile: () => false,
       user: () => "ada",
       random: this.#random,
       readSecret: () => Promise.resolve(this.#options.secret ?? ""),

@@ -6,10 +6,12 @@ import { truncatePerformance } from "../../batch/performance.ts";
 import { HostError } from "../../errors.ts";
 import { COMMAND_OUTPUT_MAX_BYTES, PERFORMANCE_MAX_BYTES } from "../../limits.ts";
 import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
-import type { ProbeOutcome } from "../check_type.ts";
+import type { FieldValues, ProbeOutcome } from "../check_type.ts";
 import { COMMAND_LINE, type CommandEnd, runCommand, VARIABLES } from "../command_line.ts";
 import { BOOLEAN, LINES_MATCHER, MATCHER, NAME, PATH } from "../kinds.ts";
 import { judge } from "../observed.ts";
+import { INPUT, SCRIPT, sha256Of } from "../probes/command_input.ts";
+import { OutputCapture, withoutLineEnds } from "../probes/output_capture.ts";
 import { quote } from "../quote.ts";
 
 /** The definition of `command`. */
@@ -45,21 +47,40 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
       default: false,
       summary: "Whether the results show what it writes, also if it passes.",
     }),
+    follow: withDefault(BOOLEAN, {
+      default: false,
+      summary: "Whether its lines go to a `gcheck -follow run` as they come.",
+    }),
+    script: optional(
+      SCRIPT,
+      "A script that runs in place of the first word of `command`, which only names it: with the " +
+        "interpreter of its #! line, or else /bin/sh. Variables in it are not quoted.",
+    ),
+    stdin: optional(INPUT, "Its standard input. Default: none."),
     directory: optional(PATH, "Its working directory."),
     user: optional(NAME, "Name of the user that it runs as; the daemon must run as root."),
   },
   needsProcesses: true,
-  commandOf: ({ command = null }) => COMMAND_LINE.read(command),
+  commandOf,
+  scriptOf: ({ script }) => script === undefined ? undefined : SCRIPT.read(script),
   addition: { fieldsOf: (command) => ({ command }), observed: ["status"] },
   example: { command: "nginx -t" },
   async probe(fields, context) {
     const { command, plugin } = fields;
-    const whole = await runCommand(fields, context);
-    const end = { ...whole, stdout: trimmed(whole.stdout), stderr: trimmed(whole.stderr) };
+    const capture = fields.output ? new OutputCapture() : undefined;
+    if (capture !== undefined) context.keepOutput?.(() => capture.output());
+    const follower = fields.follow ? context.origin?.follow?.() : undefined;
+    const whole = await runCommand(fields, context, (chunk, stream) => {
+      capture?.write(chunk, stream);
+      follower?.write(chunk, stream);
+    }).finally(() => follower?.end());
+    const end = {
+      ...whole,
+      stdout: withoutLineEnds(whole.stdout),
+      stderr: withoutLineEnds(whole.stderr),
+    };
     const compared = fields.trim ? end : whole;
-    const text = [end.stdout, end.stderr].filter((part) => part !== "").join("\n");
-    const droppedBytes = end.droppedBytes.stdout + end.droppedBytes.stderr;
-    const output = fields.output && { output: { text, droppedBytes } };
+    const output = capture && { output: { ...capture.output(), status: end.status } };
     const read = (name: "stdout" | "stderr") => {
       if (end.droppedBytes[name] === 0) return compared[name];
       throw new HostError(
@@ -83,11 +104,16 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
   },
 });
 
-/** Without the line ends at the end. A regular expression for them takes quadratic time. */
-function trimmed(text: string): string {
-  let end = text.length;
-  while (text[end - 1] === "\n" || text[end - 1] === "\r") end--;
-  return text.slice(0, end);
+/**
+ * The command for the node's policy and audit log. A script and an input decide what it does, so
+ * their digests are a part of it: `script:SHA256 stdin:SHA256 deploy.sh --now`.
+ */
+function commandOf({ command = null, script, stdin }: FieldValues): string {
+  return [
+    ...(script === undefined ? [] : [`script:${sha256Of(SCRIPT.read(script))}`]),
+    ...(stdin === undefined ? [] : [`stdin:${sha256Of(INPUT.read(stdin))}`]),
+    COMMAND_LINE.read(command),
+  ].join(" ");
 }
 
 const SUCCESS = MATCHER.read(0);

@@ -78,6 +78,16 @@ export interface CommandContext {
   /** The same files as the text of one, in YAML. Rejects as `loadChecks` does. */
   readonly convertChecks: (options: LoadOptions) => Promise<string>;
   readonly checkFile: ExtendedFile;
+  /**
+   * Reads a file of at most `maxBytes`, or stdin for `-`; `mode` is that of a regular file. Rejects
+   * with `UsageError`.
+   */
+  readonly readInput: (
+    path: string,
+    maxBytes: number,
+  ) => Promise<{ readonly bytes: Uint8Array; readonly mode?: number }>;
+  /** Whether stdin is redirected from a file that is not empty. */
+  readonly stdinIsFile: () => boolean;
   /** Reads a file with a secret, or stdin for `-`. Raises `UsageError`. */
   readonly readSecret: (path: string) => Promise<string>;
   /**

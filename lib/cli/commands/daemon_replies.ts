@@ -15,12 +15,14 @@ export type WaitEnd = "complete" | "timed_out" | "interrupted";
 
 /**
  * Sends a request and calls `onReply` with each reply. Raises the client's errors, and an `error`
- * reply as an error.
+ * reply as an error. With `patienceMs`, it gives up that long after the last reply, and not after
+ * `-timeout`.
  */
 export async function follow(
   context: CommandContext,
   request: RequestSource,
   onReply: (reply: Reply) => void,
+  patienceMs?: () => number,
 ): Promise<WaitEnd> {
   const ending = new AbortController();
   let end: WaitEnd = "complete";
@@ -32,11 +34,14 @@ export async function follow(
   const { interrupted, timers, settings, client } = context;
   if (interrupted.aborted) return "interrupted";
   interrupted.addEventListener("abort", interrupt);
-  const cancelTimer = timers.after(settings.timeoutMs, () => stop("timed_out"));
+  let cancelTimer = timers.after(settings.timeoutMs, () => stop("timed_out"));
   try {
     for await (const reply of client.request(request, { signal: ending.signal })) {
       if (reply.type === "error") throw errorOf(reply, context);
       onReply(reply);
+      if (patienceMs === undefined) continue;
+      cancelTimer();
+      cancelTimer = timers.after(patienceMs(), () => stop("timed_out"));
     }
   } catch (error) {
     if (!ending.signal.aborted) throw error;

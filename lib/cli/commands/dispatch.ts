@@ -11,12 +11,13 @@ import type { CommandContext } from "./context.ts";
 import { facts, listMembers } from "./list_members.ts";
 import { localCheck } from "./local_check.ts";
 import { results } from "./results.ts";
-import { check, run } from "./send_batch.ts";
+import { check } from "./send_batch.ts";
 
 /** Rare commands with much code of their own are loaded when they run. */
 const RUNS: Readonly<Record<WorkingCommand, (context: CommandContext) => Promise<number>>> = {
   check,
-  run,
+  run: async (context) => (await import("./run.ts")).run(context),
+  copy: async (context) => (await import("./run.ts")).copy(context),
   "local-check": localCheck,
   "list-members": listMembers,
   facts,

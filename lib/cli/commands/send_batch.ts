@@ -1,17 +1,13 @@
 /**
- * The commands `check` and `run`: send a batch and show its results.
+ * The command `check`, and how it, `run` and `copy` send a batch and show its results.
  * @module
  */
 import { encodeBody } from "../../batch/body.ts";
 import type { Check } from "../../batch/check.ts";
 import type { Target } from "../../batch/target.ts";
 import type { RequestSource } from "../../api/client.ts";
-import { EXIT_STATUS, UsageError } from "../../errors.ts";
-import {
-  ACTION_TIMEOUT_MAX_MS,
-  ACTIONS_EXPIRE_DEFAULT_MS,
-  BATCH_EXPIRES_DEFAULT_MS,
-} from "../../limits.ts";
+import { EXIT_STATUS } from "../../errors.ts";
+import { ACTIONS_EXPIRE_DEFAULT_MS, BATCH_EXPIRES_DEFAULT_MS } from "../../limits.ts";
 import { printable } from "../../printable.ts";
 import { owedNodes } from "../../status/batch_report.ts";
 import { missingRecords, sentRecord } from "../../status/json_records.ts";
@@ -26,7 +22,7 @@ import {
 import { lacksNodes } from "../../status/verdict.ts";
 import { type Output, printOutput } from "../output.ts";
 import { batchRequest, signerOf } from "../signed_submission.ts";
-import { misplacedFlags, mistypedCondition, refuseOrWarn } from "../slips.ts";
+import { mistypedCondition, refuseOrWarn } from "../slips.ts";
 import { invalidChecks, readChecks } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 import { ask, fetchMembers } from "./daemon_replies.ts";
@@ -34,36 +30,17 @@ import { failedTarget } from "./failed_of.ts";
 import { withPrecedence } from "./precedence.ts";
 import { interruptedEarly, showBatch } from "./show_batch.ts";
 
-/** A command of `run` is killed this long before `-timeout`, so that its nodes can report. */
-const REPORT_MS = 2_000;
-
 /** The command `check`: sends the checks of the files. Returns the exit status. */
 export async function check(context: CommandContext): Promise<number> {
   const checks = await readChecks(context);
   return checks === undefined ? invalidChecks(context) : await sendChecks(context, checks);
 }
 
-/** The command `run`: sends a check that runs the command and shows its output. */
-export async function run(context: CommandContext): Promise<number> {
-  const { words = [], isPlugin, timeoutMs, dryRun } = context.settings;
-  if (words.join("").trim() === "") throw new UsageError("the command of run is blank");
-  const misplaced = context.settings.wordsAreVerbatim ? undefined : misplacedFlags(words);
-  if (misplaced !== undefined) refuseOrWarn(context, misplaced);
-  const fields = {
-    command: words.length === 1 ? words[0]! : words,
-    ...(isPlugin && { plugin: true }),
-    output: true,
-  };
-  const skip = dryRun ? { skip: true } : {};
-  const beforeMs = Math.max(Math.ceil(timeoutMs / 2), timeoutMs - REPORT_MS);
-  const endMs = Math.min(beforeMs, ACTION_TIMEOUT_MAX_MS);
-  return await sendChecks(context, [
-    { name: "command", type: "command", fields, actionTimeoutMs: endMs, timeoutMs: endMs, ...skip },
-  ]);
-}
-
 /** Sends checks and, without `-no-wait`, waits for their results. Returns the exit status. */
-async function sendChecks(context: CommandContext, checks: readonly Check[]): Promise<number> {
+export async function sendChecks(
+  context: CommandContext,
+  checks: readonly Check[],
+): Promise<number> {
   const { settings } = context;
   const { failedOf, target: { where } } = settings;
   if (where !== undefined) {
@@ -76,7 +53,7 @@ async function sendChecks(context: CommandContext, checks: readonly Check[]): Pr
   if ("exitStatus" in chosen) return chosen.exitStatus;
   const request = await checkRequest(context, checks, chosen.target);
   if (!settings.wait) return await sendWithoutWaiting(context, request);
-  return await showBatch(context, request, checks.map(({ name }) => name));
+  return await showBatch(context, request, checks);
 }
 
 /**
@@ -132,7 +109,7 @@ async function checkRequest(
   const { limit, rollout, expiresInMs, wait, aliveOnly, command, dryRun } = context.settings;
   const body = encodeBody({ type: dryRun ? "dry_run" : "checks", checks });
   // A node that returns later should not repair or change anything unexpectedly.
-  const acts = command === "run" || checks.some(({ action }) => action !== undefined);
+  const acts = command !== "check" || checks.some(({ action }) => action !== undefined);
   const defaultMs = acts ? ACTIONS_EXPIRE_DEFAULT_MS : BATCH_EXPIRES_DEFAULT_MS;
   const signer = await signerOf(context);
   return batchRequest({
@@ -147,5 +124,6 @@ async function checkRequest(
     ...(rollout === undefined ? {} : { rollout }),
     ...(aliveOnly ? { aliveOnly } : {}),
     wait,
+    ...(context.settings.follows && { follow: true }),
   }, signer && acts && !dryRun ? await withPrecedence(context, signer) : signer);
 }

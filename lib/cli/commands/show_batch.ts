@@ -4,11 +4,16 @@
  */
 import { addReply, replyAbout } from "../../api/batch_replies.ts";
 import type { RequestSource } from "../../api/client.ts";
+import type { Check } from "../../batch/check.ts";
 import { isPattern } from "../../batch/node_patterns.ts";
 import type { Target } from "../../batch/target.ts";
 import { EXIT_STATUS, UnreachableError, UsageError } from "../../errors.ts";
 import { printable } from "../../printable.ts";
 import { type BatchReport, mayChange, ReportBuilder } from "../../status/batch_report.ts";
+import { foldNames } from "../../status/name_list.ts";
+import { batchLine } from "../../status/text/summary.ts";
+import { followedText, withoutShownOutput } from "../followed_output.ts";
+import { runLimitMs } from "../patience.ts";
 import { printReport, printResults } from "../output.ts";
 import { ProgressLine } from "../progress_line.ts";
 import type { CommandContext } from "./context.ts";
@@ -16,19 +21,19 @@ import { follow, silent, type WaitEnd } from "./daemon_replies.ts";
 import { cancelCommand, seeLater } from "./find_batch.ts";
 
 /**
- * Sends a `check` or `results` request and shows the batch. `sentChecks` are the names of its checks
- * if the request sends the batch. Returns the exit status.
+ * Sends a `check` or `results` request and shows the batch. `sentChecks` are its checks if
+ * the request sends the batch. Returns the exit status.
  */
 export async function showBatch(
   context: CommandContext,
   request: RequestSource,
-  sentChecks?: readonly string[],
+  sentChecks?: readonly Check[],
 ): Promise<number> {
-  const { clock, settings: { strict, dryRun, waitsForMissing } } = context;
+  const { clock, settings: { strict, dryRun } } = context;
   const sends = sentChecks !== undefined;
-  const builder = new ReportBuilder({ checks: sentChecks ?? [], strict });
+  const builder = new ReportBuilder({ checks: sentChecks?.map(({ name }) => name) ?? [], strict });
   const startMs = clock.nowMs();
-  const end = await streamResults(context, request, builder, { waits: sends || waitsForMissing });
+  const { end, batchShown, followed } = await streamResults(context, request, builder, sentChecks);
   const { batchId } = builder;
   if (batchId === undefined) {
     if (end === "interrupted") return interruptedEarly(context);
@@ -42,7 +47,31 @@ export async function showBatch(
   }
   const report = builder.report(sends ? { elapsedMs: clock.nowMs() - startMs, dryRun } : {});
   if (context.settings.command === "results") requireParts(context.settings.target, report);
-  return printReport(context, report, mayChange(report) ? { seeLater: see } : {});
+  if (sends && context.settings.command !== "check") explainOldMembers(context, report);
+  const later = mayChange(report) ? { seeLater: see } : {};
+  return printReport(context, withoutShownOutput(report, followed), { ...later, batchShown });
+}
+
+/** Says what to do about members whose release lacks a field that `run` or `copy` has sent. */
+function explainOldMembers({ printError }: CommandContext, { nodes }: BatchReport): void {
+  const old = nodes.filter((node) =>
+    node.state === "done" &&
+    /^field \w+ is unknown for type command/.test(node.results[0]?.outcome.reason ?? "")
+  );
+  if (old.length === 0) return;
+  const names = foldNames(old.map(({ node }) => printable(node))).join(", ");
+  printError(
+    `gcheck: nothing ran on ${names}: copy, -script, -stdin and -follow need gossipcheckd 0.2.0 ` +
+      "or later; upgrade it there\n",
+  );
+}
+
+/** How the wait ended, and what was printed during it. */
+interface Streamed {
+  readonly end: WaitEnd;
+  readonly batchShown: boolean;
+  /** The nodes whose output was printed whole. */
+  readonly followed: ReadonlySet<string>;
 }
 
 /** Raises `UsageError` if `-nodes` names a member that has no part in a stored batch. */
@@ -58,15 +87,22 @@ function requireParts({ nodes = [] }: Target, { batchId, state, nodes: parts }: 
   );
 }
 
-/** Adds the daemon's replies to `builder`; draws the progress line if the request `waits`. */
+/** Adds the daemon's replies to `builder`; prints what can be shown at once. */
 async function streamResults(
   context: CommandContext,
   request: RequestSource,
   builder: ReportBuilder,
-  { waits }: { readonly waits: boolean },
-): Promise<WaitEnd> {
+  sentChecks: readonly Check[] | undefined,
+): Promise<Streamed> {
   const { live, clock, timers, printError } = context;
-  const { command, target } = context.settings;
+  const { command, target, output, quiet, timeoutMs, waitsForMissing: hasTimeout } =
+    context.settings;
+  const sends = sentChecks !== undefined;
+  const isText = output === "text";
+  const limitMs = runLimitMs(sentChecks ?? []);
+  const patienceMs = () => timeoutMs + (builder.isRunning ? limitMs : 0);
+  const followed = new Set<string>();
+  let batchShown = false;
   const nodes = command === "results" ? target.nodes : undefined;
   const line = new ProgressLine({
     live: live && !context.settings.quiet,
@@ -77,10 +113,19 @@ async function streamResults(
     rollout: () => builder.state?.rollout,
   });
   try {
-    return await follow(context, request, (reply) => {
+    const end = await follow(context, request, (reply) => {
       printResults(context, addReply(builder, nodes ? replyAbout(nodes, reply) : reply));
-      if (reply.type === "accepted" && waits) line.start();
-    });
+      if (reply.type === "accepted" && (sends || hasTimeout)) line.start();
+      // The first state follows `accepted` at once, and names the signer.
+      if (reply.type === "state" && sends && isText && !quiet && !batchShown) {
+        batchShown = true;
+        line.above(() => context.print(`${batchLine(builder.report())}\n`));
+      }
+      if (reply.type !== "lines") return;
+      line.above(() => (isText ? context.print : printError)(followedText(reply)));
+      if (reply.complete && isText) followed.add(reply.node);
+    }, sends && !hasTimeout ? patienceMs : undefined);
+    return { end, batchShown, followed };
   } catch (error) {
     const { batchId } = builder;
     if (!(error instanceof UnreachableError) || batchId === undefined) throw error;

@@ -33,7 +33,7 @@ function reportText(report: BatchReport, options: ReportOptions): string {
   const { columns, rows } = outcomeTable(report, { ...options, showPassing });
   const word = paint(verdict.toUpperCase(), { style: VERDICT_STYLES[verdict], color });
   return [
-    linesText(batchLine(report)),
+    options.batchShown ? "" : linesText(batchLine(report)),
     options.terminal || options.verbose ? linesText(senderLine(report)) : "",
     rows.length === 0 ? "" : table(columns, { ...options, rows }),
     commandOutputs(nodes, options),

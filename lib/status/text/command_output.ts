@@ -21,18 +21,7 @@ export function commandOutputs(
   nodes: readonly NodeResults[],
   { verbose = false }: { readonly verbose?: boolean },
 ): string {
-  const groups = new Map<string, Group>();
-  for (const progress of nodes) {
-    if (progress.state !== "done") continue;
-    for (const { check, output } of progress.results) {
-      if (output === undefined) continue;
-      const key = JSON.stringify([check, output.text, output.droppedBytes]);
-      const group = groups.get(key) ?? { check, output, nodes: [] };
-      group.nodes.push(printable(progress.node));
-      groups.set(key, group);
-    }
-  }
-  const byCheck = Map.groupBy(groups.values(), ({ check }) => check);
+  const byCheck = Map.groupBy(groupsOf(nodes), ({ check }) => check);
   return Array.from(byCheck.values(), (same) => {
     const [most, ...others] = same.toSorted((a, b) => b.nodes.length - a.nodes.length);
     if (most === undefined) return "";
@@ -42,21 +31,68 @@ export function commandOutputs(
   }).join("");
 }
 
-function wholeText({ output: { text, droppedBytes }, nodes }: Group): string {
-  const rest = droppedBytes === 0 ? [] : [`(${droppedBytes} more bytes were not kept)`];
-  const lines = text === "" ? ["(no output)"] : linesOf(text);
-  return blockOf(`${foldNames(nodes).join(", ")}:`, [...lines, ...rest]);
+/** The text of an output, with a line in place of what was dropped. */
+export function keptText({ text, droppedBytes, end }: CommandOutput): string {
+  if (droppedBytes === 0) return text;
+  const gap = `${text.endsWith("\n") ? "" : "\n"}(${droppedBytes} more bytes were not kept)`;
+  return end === undefined ? text + gap : `${text}${gap}\n${end}`;
 }
 
-/** The lines that only one of the outputs has; `undefined` if that is not much shorter than the output. */
-function differences({ output, nodes }: Group, most: Group): string | undefined {
-  const usual = new Set(linesOf(most.output.text));
-  const lines = new Set(linesOf(output.text));
+function groupsOf(nodes: readonly NodeResults[]): Iterable<Group> {
+  const outputs = nodes.flatMap((progress) =>
+    progress.state !== "done"
+      ? []
+      : progress.results.flatMap(({ check, output }) =>
+        output === undefined ? [] : [{ check, output, node: printable(progress.node) }]
+      )
+  );
+  // Release 0.1.0 sends no digest: its whole text joins the equal one of a command that succeeded.
+  const digests = new Map<string, string | undefined>();
+  for (const { output: { text, droppedBytes, digest, status, binary } } of outputs) {
+    if (droppedBytes === 0 && status === 0 && !binary) digests.set(text, digest);
+  }
+  const groups = new Map<string, Group>();
+  for (const { check, output, node } of outputs) {
+    const { text, droppedBytes, status = 0, digest = digests.get(text) ?? text } = output;
+    const key = JSON.stringify([check, digest, status, output.digest ? 0 : droppedBytes]);
+    const group = groups.get(key) ?? { check, output, nodes: [] };
+    group.nodes.push(node);
+    groups.set(key, group);
+  }
+  return groups.values();
+}
+
+/** The nodes, and the exit status unless it is 0. */
+function headOf({ output: { status = 0 }, nodes }: Group): string {
+  return `${foldNames(nodes).join(", ")}${status === 0 ? "" : ` (exit ${status})`}:`;
+}
+
+function wholeText(group: Group): string {
+  const text = keptText(group.output);
+  const lines = text === "" ? ["(no output)"] : linesOf(text);
+  const note = group.output.binary ? ["(binary output: -output json has its bytes)"] : [];
+  return blockOf(headOf(group), [...lines, ...note]);
+}
+
+/** The output by its differences; `undefined` if that is not much shorter, or would hide some. */
+function differences(group: Group, most: Group): string | undefined {
+  const like = `${headOf(group)} as ${foldNames(most.nodes).join(", ")}`;
+  const [text, usualText] = [keptText(group.output), keptText(most.output)];
+  const isPartial = [group, most].some(({ output }) => output.droppedBytes > 0 || output.binary);
+  if (text === usualText && group.output.digest && most.output.digest) {
+    if (group.output.digest === most.output.digest) return `${like}\n`;
+    const where = isPartial
+      ? "bytes that are not shown"
+      : "the last line ends, or what is on stderr";
+    return `${like}, but differs in ${where}\n`;
+  }
+  if (isPartial) return undefined;
+  const usual = new Set(linesOf(usualText));
+  const lines = new Set(linesOf(text));
   const changes = [
     ...Array.from(usual.difference(lines), (line) => `- ${line}`),
     ...Array.from(lines.difference(usual), (line) => `+ ${line}`),
   ];
   if (changes.length === 0 || 2 * changes.length > lines.size) return undefined;
-  const names = foldNames(nodes).join(", ");
-  return blockOf(`${names}: as ${foldNames(most.nodes).join(", ")}, but`, changes);
+  return blockOf(`${like}, but`, changes);
 }

@@ -7,9 +7,11 @@ import {
   encodeReply,
   encodeRequest,
 } from "../../../lib/api/codec.ts";
+import { SEND_LINES } from "../../../lib/api/followed_lines.ts";
 import { encodeFrame, readFrame } from "../../../lib/api/frames.ts";
 import { RESULTS_COUNTS, RESULTS_PAGE } from "../../../lib/api/origin_results.ts";
 import type { Handshake, Reply, Request } from "../../../lib/api/protocol.ts";
+import { FETCH_INPUT } from "../../../lib/api/stored_inputs.ts";
 import { WireError } from "../../../lib/errors.ts";
 import { type Codec, decodeMessage, encodeMessage } from "../../../lib/msgpack_codec.ts";
 import type { ByteStream } from "../../../lib/runtime.ts";
@@ -87,6 +89,10 @@ export const CLIENT_DECODERS: readonly Subject[] = [
     },
   }),
   callPart("requests for counts", RESULTS_COUNTS.request, { batchIds: [batchId], nodes: ["a*"] }),
+  callPart("followed lines", SEND_LINES.request, { batchId, sequence: 1, skipped: 2, lines: ["a", ""], complete: true }),
+  callPart("answers to followed lines", SEND_LINES.response, "busy"),
+  callPart("requests for input", FETCH_INPUT.request, { sha256: "a".repeat(64), index: 1 }),
+  callPart("parts of input", FETCH_INPUT.response, Uint8Array.of(1, 2, 3)),
   callPart("counts of batches", RESULTS_COUNTS.response, [{ batchId }]),
   subject({
     ...messages("handshakes of gcheck", {

@@ -1,0 +1,88 @@
+/**
+ * What a command is given beside its words: a script, and its standard input.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { HostError, UsageError } from "../../errors.ts";
+import { INPUT_MAX_BYTES, SCRIPT_MAX_BYTES } from "../../limits.ts";
+import { encodeUtf8, utf8Length } from "../../utf8.ts";
+import type { FieldValues, ProbeContext, StoredInput } from "../check_type.ts";
+import { type Kind, TEXT } from "../kinds.ts";
+
+/** Standard input: its bytes, or a reference to those that the origin of the batch holds. */
+export type Input = Uint8Array | StoredInput;
+
+const SHA_256 = /^[0-9a-f]{64}$/;
+
+/** A text, `{"base64": …}`, or the `{"sha256": …, "size": …}` that `gcheck` writes for large input. */
+export const INPUT: Kind<Input> = {
+  name: "text, or an object with base64",
+  schema: {
+    anyOf: [{ type: "string" }, {
+      type: "object",
+      properties: { base64: { type: "string" } },
+      required: ["base64"],
+      additionalProperties: false,
+    }],
+  },
+  isSearched: true,
+  read(value) {
+    if (typeof value === "string") return encodeUtf8(value);
+    const fields = (typeof value === "object" && value || {}) as FieldValues;
+    const { base64, sha256, size } = fields;
+    const count = Object.keys(fields).length;
+    if (count === 1 && typeof base64 === "string") return fromBase64(base64);
+    const isStored = count === 2 && typeof sha256 === "string" && SHA_256.test(sha256) &&
+      typeof size === "number" && Number.isInteger(size) && size > 0 && size <= INPUT_MAX_BYTES;
+    if (isStored) return { sha256, size };
+    throw new UsageError('must be a text, or an object such as {"base64": "AAE="}');
+  },
+};
+
+function fromBase64(text: string): Uint8Array {
+  try {
+    return Uint8Array.fromBase64(text);
+  } catch (cause) {
+    throw new UsageError("has a base64 that is not valid", { cause });
+  }
+}
+
+/** The text of a script. */
+export const SCRIPT: Kind<string> = {
+  ...TEXT,
+  read(value) {
+    const text = TEXT.read(value);
+    const bytes = utf8Length(text);
+    if (bytes > SCRIPT_MAX_BYTES) {
+      throw new UsageError(`is ${bytes} bytes long; maximum ${SCRIPT_MAX_BYTES}`);
+    }
+    if (text.includes("\0")) throw new UsageError("contains a NUL character; expected text");
+    if (/^[^\n]*\r\n/.test(text)) {
+      throw new UsageError("has the line ends of Windows (CR LF); convert them to LF");
+    }
+    if (text.startsWith("\ufeff")) throw new UsageError("begins with a byte order mark; remove it");
+    return text;
+  },
+};
+
+/** The program that runs a script, with its argument: from a `#!` line as Linux reads it, or `/bin/sh`. */
+export function interpreterOf(script: string): readonly string[] {
+  const [, program = "/bin/sh", rest = ""] = /^#![ \t]*([^ \t\n]+)([^\n]*)/.exec(script) ?? [];
+  return rest.trim() === "" ? [program] : [program, rest.trim()];
+}
+
+/** SHA-256 in hexadecimal, as `sha256sum` prints it. */
+export function sha256Of(input: Input | string): string {
+  if (typeof input !== "string" && "sha256" in input) return input.sha256;
+  return createHash("sha256").update(input).digest("hex");
+}
+
+/** The bytes of an input, fetched from the origin if it holds them. Rejects with `HostError`. */
+export async function bytesOf(input: Input, { origin, signal }: ProbeContext): Promise<Uint8Array> {
+  if (!("sha256" in input)) return input;
+  if (origin?.fetchInput === undefined) throw new HostError("no node holds the command's input");
+  const bytes = await origin.fetchInput(input, signal);
+  // A signature covers the digest only.
+  if (sha256Of(bytes) === input.sha256) return bytes;
+  throw new HostError(`the input from ${origin.name} does not have the SHA-256 of the batch`);
+}

@@ -1,0 +1,157 @@
+/**
+ * The commands `run` and `copy`. Each sends one check of type `command` that keeps its output.
+ * @module
+ */
+import type { Check, FieldValue } from "../../batch/check.ts";
+import type { FieldValues } from "../../checks/check_type.ts";
+import { valueProblem } from "../../checks/fields.ts";
+import { SCRIPT, sha256Of } from "../../checks/probes/command_input.ts";
+import { COMMAND_LINE } from "../../checks/command_line.ts";
+import { fillIn } from "../../checks/variables/fill.ts";
+import { clientNames, NO_VARIABLES } from "../../checks/variables/names.ts";
+import { EXIT_STATUS, UsageError } from "../../errors.ts";
+import {
+  ACTION_TIMEOUT_DEFAULT_MS,
+  ACTION_TIMEOUT_MAX_MS,
+  INPUT_IN_BATCH_MAX_BYTES,
+  INPUT_MAX_BYTES,
+  INPUT_PART_BYTES,
+  SCRIPT_MAX_BYTES,
+} from "../../limits.ts";
+import { decodeUtf8 } from "../../utf8.ts";
+import type { ClientSettings } from "../client_settings.ts";
+import { COPY_SCRIPT, NEW_FILE_MODE } from "../copy_script.ts";
+import { misplacedFlags, refuseOrWarn, warn } from "../slips.ts";
+import type { CommandContext } from "./context.ts";
+import { ask } from "./daemon_replies.ts";
+import { sendChecks } from "./send_batch.ts";
+
+/** With `-timeout`, the command is killed this long before it, so that its nodes can report. */
+const REPORT_MS = 2_000;
+
+/** The command `run`: runs a command or a script, and shows its output. Returns the exit status. */
+export async function run(context: CommandContext): Promise<number> {
+  const { settings } = context;
+  const { words = [], scriptFile, sendsStdin, isPlugin, follows, dryRun } = settings;
+  if (scriptFile === undefined && words.join("").trim() === "") {
+    throw new UsageError("the command of run is blank");
+  }
+  const misplaced = settings.wordsAreVerbatim ? undefined : misplacedFlags(words);
+  if (misplaced !== undefined) refuseOrWarn(context, misplaced);
+  if (!sendsStdin && scriptFile !== "-" && settings.signKeyFile !== "-" && context.stdinIsFile()) {
+    warn(context, "stdin is a file, but the command does not get it: give -stdin, or -script FILE");
+  }
+  const program = scriptFile === undefined
+    ? { command: words.length === 1 ? words[0]! : words }
+    : { command: [nameOf(scriptFile), ...words], script: await readScript(context, scriptFile) };
+  const fields = {
+    ...program,
+    ...(isPlugin && { plugin: true }),
+    ...(follows && { follow: true }),
+  };
+  const input = sendsStdin ? (await context.readInput("-", INPUT_MAX_BYTES)).bytes : undefined;
+  return await sendCommand(context, { fields, ...(dryRun && { skip: true }) }, input);
+}
+
+/** The command `copy`: puts a local file on the members. Returns the exit status. */
+export async function copy(context: CommandContext): Promise<number> {
+  const { argument: source = "", secondArgument: destination = "", ...settings } = context.settings;
+  const { mode, owner, group, dryRun } = settings;
+  requireDestination(destination, source);
+  const { bytes, mode: sourceMode = NEW_FILE_MODE } = await context.readInput(
+    source,
+    INPUT_MAX_BYTES,
+  );
+  // As cp with the usual umask: a private file stays private.
+  const newMode = sourceMode & 0o755;
+  const words = [
+    "copy",
+    ...(dryRun ? ["-dry-run"] : []),
+    ...(mode === undefined ? [] : [`-mode=${mode}`]),
+    ...(mode !== undefined || newMode === NEW_FILE_MODE ? [] : [`-new=${newMode.toString(8)}`]),
+    ...(owner === undefined ? [] : [`-owner=${owner}`]),
+    ...(group === undefined ? [] : [`-group=${group}`]),
+    nameOf(source),
+    destination,
+  ];
+  const { value: command, later } = fillIn(words, { names: NODE_NAMES, kind: COMMAND_LINE });
+  const templates = later === undefined ? {} : { templates: ["command"] };
+  return await sendCommand(
+    context,
+    { fields: { command, script: COPY_SCRIPT }, ...templates },
+    bytes,
+  );
+}
+
+const NODE_NAMES = clientNames({ variables: NO_VARIABLES });
+
+/** Raises `UsageError` unless the destination is an absolute path whose names a node can fill in. */
+function requireDestination(destination: string, source: string): void {
+  if (destination === "") throw new UsageError("command copy needs SOURCE DESTINATION");
+  const what = `the destination ${JSON.stringify(destination)}`;
+  if (!destination.startsWith("/")) {
+    throw new UsageError(`${what} is not absolute: expected a path that begins with /`);
+  }
+  if (source === "-" && destination.endsWith("/")) {
+    throw new UsageError(`${what} is a directory, and stdin has no name: add the file's name`);
+  }
+  try {
+    fillIn(destination, { names: NODE_NAMES });
+  } catch (cause) {
+    if (!(cause instanceof UsageError)) throw cause;
+    throw new UsageError(`${what} ${cause.message}`, { cause });
+  }
+}
+
+async function readScript(context: CommandContext, path: string): Promise<string> {
+  const script = decodeUtf8((await context.readInput(path, SCRIPT_MAX_BYTES)).bytes);
+  const problem = script === undefined ? "is not text in UTF-8" : valueProblem(SCRIPT, script);
+  if (script !== undefined && problem === undefined) return script;
+  throw new UsageError(`flag -script: ${JSON.stringify(path)} ${problem}`);
+}
+
+/** Sends the check, with `input` as the stdin of its command. Returns the exit status. */
+async function sendCommand(
+  context: CommandContext,
+  check: Pick<Check, "fields" | "skip" | "templates">,
+  input: Uint8Array | undefined,
+): Promise<number> {
+  const fields: Record<string, FieldValue> = { ...check.fields, output: true };
+  if (input !== undefined) {
+    const stdin = await inputField(context, input);
+    if (stdin === undefined) return EXIT_STATUS.interrupted;
+    fields.stdin = stdin;
+  }
+  const timeoutMs = killAfterMs(context.settings);
+  return await sendChecks(context, [
+    { ...check, name: "command", type: "command", fields, actionTimeoutMs: timeoutMs, timeoutMs },
+  ]);
+}
+
+/** The field `stdin`. Stores a large input at the daemon first; undefined after Control-C. */
+async function inputField(
+  context: CommandContext,
+  input: Uint8Array,
+): Promise<FieldValues | undefined> {
+  if (input.length <= INPUT_IN_BATCH_MAX_BYTES) return { base64: input.toBase64() };
+  const sha256 = sha256Of(input);
+  for (let index = 0; index * INPUT_PART_BYTES < input.length; index++) {
+    const part = input.subarray(index * INPUT_PART_BYTES, (index + 1) * INPUT_PART_BYTES);
+    const done = await ask(context, { type: "put_input", sha256, index, part }, "done");
+    if (done === undefined) return undefined;
+  }
+  return { sha256, size: input.length };
+}
+
+function killAfterMs(
+  { killAfterMs, waitsForMissing: hasTimeout, timeoutMs }: ClientSettings,
+): number {
+  if (killAfterMs !== undefined) return killAfterMs;
+  if (!hasTimeout) return ACTION_TIMEOUT_DEFAULT_MS;
+  return Math.min(Math.max(Math.ceil(timeoutMs / 2), timeoutMs - REPORT_MS), ACTION_TIMEOUT_MAX_MS);
+}
+
+/** The last part of a path; `-` for stdin. */
+function nameOf(path: string): string {
+  return path.slice(path.lastIndexOf("/") + 1);
+}

@@ -1,0 +1,79 @@
+/**
+ * The script that members run for `gcheck copy`. A node's `-allow-commands` names a script by its
+ * SHA-256, so any change of this text belongs in the release notes.
+ * @module
+ */
+
+/** The mode of a new file if the script is given none. */
+export const NEW_FILE_MODE = 0o644;
+
+/**
+ * Installs its stdin as a file. Arguments: `[-dry-run] [-mode=M] [-new=M] [-owner=U] [-group=G] NAME
+ * DESTINATION`; `-new` is the mode of a file that does not exist yet. It builds the file in a private
+ * directory beside the destination, where no other user can replace it by a link, and renames it.
+ */
+export const COPY_SCRIPT: string = `set -eu
+export LC_ALL=C
+fail() { printf '%s\\n' "$1" >&2; exit 1; }
+dry= mode= new=${NEW_FILE_MODE.toString(8)} owner= group= changes= old= differs=
+while [ $# -gt 2 ]; do
+  case $1 in
+    -dry-run) dry=1 ;;
+    -mode=*) mode=\${1#*=} ;;
+    -new=*) new=\${1#*=} ;;
+    -owner=*) owner=\${1#*=} ;;
+    -group=*) group=\${1#*=} ;;
+  esac
+  shift
+done
+name=$1 to=$2
+if [ -d "$to" ]; then
+  [ "$name" != - ] || fail "$to is a directory"
+  to=\${to%/}/$name
+fi
+directory=\${to%/*}/
+[ -d "$directory" ] || fail "the directory $directory does not exist"
+[ ! -L "$to" ] || fail "$to is a symbolic link to $(readlink "$to"): name that file"
+[ ! -e "$to" ] || [ -f "$to" ] || fail "$to is not a regular file"
+uid=$owner gid=$group
+case $owner in *[!0-9]*) uid=$(id -u "$owner" 2>/dev/null) || fail "no such user: $owner" ;; esac
+case $group in *[!0-9]*)
+  gid=$(getent group "$group") || fail "no such group: $group"
+  gid=\${gid#*:*:} gid=\${gid%%:*} ;;
+esac
+if [ -e "$to" ]; then
+  old=$(stat -c '%a %u %g %U %G' "$to")
+  set -- $old
+  : "\${mode:=$1}" "\${uid:=$2}" "\${gid:=$3}"
+  cmp -s "$to" /dev/stdin || differs=1 changes=", content"
+  [ $((0$mode)) = $((0$1)) ] || changes="$changes, mode $1 to $mode"
+  [ "$uid" = "$2" ] || changes="$changes, owner $4 to $owner"
+  [ "$gid" = "$3" ] || changes="$changes, group $5 to $group"
+  [ "$changes" ] || { echo unchanged; exit; }
+  verb=change
+else
+  verb=create mode=\${mode:-$new}
+  changes=", mode $mode\${owner:+, owner $owner}\${group:+, group $group}"
+fi
+[ -w "$directory" ] || fail "the directory $directory is not writable"
+if [ "$dry" ]; then
+  echo "would $verb:\${changes#,}"
+  [ "$old" ] || to=/dev/null differs=1
+  [ -z "$differs" ] || diff -u -L old -L new "$to" /dev/stdin || :
+  exit
+fi
+work=$(mktemp -d "$directory.gcheck-copy.XXXXXX")
+trap 'rm -rf "$work"' EXIT
+trap 'exit 1' HUP INT TERM
+cd "$work"
+[ -O . ] || fail "$work was replaced"
+# GNU cp keeps the ACL, the SELinux label and other extended attributes.
+[ -z "$old" ] || cp --attributes-only --preserve=all "$to" file 2>/dev/null || :
+cat /dev/stdin >file
+[ -z "$uid$gid" ] || chown "$uid\${gid:+:$gid}" file
+chmod "$mode" file
+sync file
+mv -fT file "$to"
+sync "$directory" 2>/dev/null || :
+echo "\${verb}d:\${changes#,}"
+`;

@@ -1,0 +1,23 @@
+/**
+ * How long `gcheck` waits for a batch without `-timeout`.
+ * @module
+ */
+import type { Check } from "../batch/check.ts";
+import { CHECK_TIMEOUT_MS } from "../limits.ts";
+
+/** Timers take no more than about 24 days. */
+const RUN_MAX_MS = 7 * 24 * 3_600_000;
+
+/** The longest time that a member can need for the checks: one after another, each up to its limits. */
+export function runLimitMs(checks: readonly Check[]): number {
+  return Math.min(RUN_MAX_MS, checks.reduce((sum, check) => sum + limitOf(check), 0));
+}
+
+function limitOf(check: Check): number {
+  const { timeoutMs = CHECK_TIMEOUT_MS, retry, onlyIf, action, recheckMs = 0 } = check;
+  const lookMs = (retry?.attempts ?? 1) * (timeoutMs + (retry?.delayMs ?? 0));
+  const conditionMs = onlyIf?.type === "check" ? timeoutMs : 0;
+  // A repair that had to wait looks again before its action, and the last recheck may time out.
+  const repairMs = lookMs + check.actionTimeoutMs + recheckMs + timeoutMs;
+  return conditionMs + lookMs + (action === undefined ? 0 : repairMs);
+}
