@@ -40,7 +40,6 @@ const SIZES: Readonly<Record<string, string>> = {
   INPUT_MAX_BYTES: "4 MiB",
   INPUT_IN_BATCH_MAX_BYTES: "1 MiB",
   INPUT_PART_BYTES: "512 KiB",
-  INPUT_KEEP_MS: "1h",
   ACTION_OUTPUT_MAX_BYTES: "64 KiB",
   REASON_MAX_BYTES: "2 KiB",
   RESULTS_OUTPUT_MAX_BYTES: "2 MiB",
@@ -100,6 +99,7 @@ const TIMES: Readonly<Record<string, string>> = {
   // others
   ACTIONS_EXPIRE_DEFAULT_MS: "15m",
   ANNOUNCE_TIMEOUT_MS: "5s",
+  INPUT_KEEP_MS: "1h",
   AWAY_MAX_MS: "1442m",
   CLOCK_STEP_MIN_MS: "30s",
   RECHECK_FIRST_PAUSE_MS: "100ms",
