@@ -4,10 +4,11 @@
  */
 import { createHash } from "node:crypto";
 import { concat } from "@std/bytes";
-import type { CommandOutput } from "../../batch/check.ts";
+import type { BinaryOutput, CommandOutput } from "../../batch/check.ts";
 import { isContinuation, shortenOutput } from "../../batch/long_output.ts";
 import type { OutputStream } from "../../host.ts";
 import { ACTION_OUTPUT_MAX_BYTES } from "../../limits.ts";
+import { decodeUtf8 } from "../../utf8.ts";
 
 /**
  * Kept of each end of a stream. The result has half as much, so that its cut covers what the streams
@@ -27,16 +28,16 @@ export class OutputCapture {
   /** The output so far. */
   output(): CommandOutput {
     const { stdout, stderr } = this.#streams;
-    const parts = [stdout.bytes(), stderr.bytes()];
+    const [out, errors] = [stdout.kept(), stderr.kept()];
+    const parts = [out.bytes, errors.bytes];
     const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
     const texts = parts.map((part) => withoutLineEnds(decoder.decode(part)));
-    const droppedBytes = stdout.droppedBytes + stderr.droppedBytes;
-    const isText = stdout.isText() && stderr.isText();
+    const droppedBytes = out.droppedBytes + errors.droppedBytes;
     return shortenOutput({
       text: texts.filter((text) => text !== "").join("\n"),
       droppedBytes,
       digest: createHash("sha256").update(stdout.digest()).update(stderr.digest()).digest("hex"),
-      ...(!isText && { binary: { bytes: concat(parts), droppedBytes } }),
+      ...(!parts.every(isText) && { binary: { bytes: concat(parts), droppedBytes } }),
     }, ACTION_OUTPUT_MAX_BYTES);
   }
 }
@@ -55,7 +56,7 @@ class StreamCapture {
   #tail: Uint8Array[] = [];
   #headBytes = 0;
   #tailBytes = 0;
-  droppedBytes = 0;
+  #droppedBytes = 0;
 
   write(chunk: Uint8Array): void {
     this.#hash.update(chunk);
@@ -67,31 +68,27 @@ class StreamCapture {
     this.#tailBytes += chunk.length - room;
     if (this.#tailBytes < 4 * END_BYTES) return;
     this.#tail = [concat(this.#tail).subarray(-END_BYTES)];
-    this.droppedBytes += this.#tailBytes - END_BYTES;
+    this.#droppedBytes += this.#tailBytes - END_BYTES;
     this.#tailBytes = END_BYTES;
   }
 
-  bytes(): Uint8Array {
-    return concat([...this.#head, ...this.#tail]);
+  /** The kept bytes, in which the gap splits no character of UTF-8, and the size of the gap. */
+  kept(): BinaryOutput {
+    const [head, tail] = [concat(this.#head), concat(this.#tail)];
+    if (this.#droppedBytes === 0) return { bytes: concat([head, tail]), droppedBytes: 0 };
+    const before = [1, 2, 3].find((count) => !isContinuation(head.at(-count))) ?? 4;
+    const after = [0, 1, 2].find((count) => !isContinuation(tail[count])) ?? 3;
+    return {
+      bytes: concat([head.subarray(0, -before), tail.subarray(after)]),
+      droppedBytes: this.#droppedBytes + before + after,
+    };
   }
 
   digest(): Uint8Array {
     return this.#hash.copy().digest();
   }
-
-  /** Whether the kept bytes are UTF-8 without NUL. The dropped part may split a character. */
-  isText(): boolean {
-    if (this.droppedBytes === 0) return isText(this.bytes());
-    const tail = concat(this.#tail);
-    const start = [0, 1, 2].find((index) => !isContinuation(tail[index])) ?? 3;
-    return isText(concat(this.#head), { stream: true }) && isText(tail.subarray(start));
-  }
 }
 
-function isText(bytes: Uint8Array, options?: TextDecodeOptions): boolean {
-  try {
-    return !new TextDecoder("utf-8", { fatal: true }).decode(bytes, options).includes("\0");
-  } catch {
-    return false;
-  }
+function isText(bytes: Uint8Array): boolean {
+  return !bytes.includes(0) && decodeUtf8(bytes) !== undefined;
 }

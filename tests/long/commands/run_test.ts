@@ -140,7 +140,9 @@ Deno.test("run and copy", async (test) => {
       const stay = (name) => `trap "" TERM; echo $$ >${folder}/${name}; exec sleep 300`;
       const names = ["login", "orphan", "runuser", "user"];
       const action = `su - -s /bin/sh -c '${stay("login")}' nobody &\n` +
-        `su -s /bin/sh -c 'setsid sh ${write("orphan", stay("orphan"))} >/dev/null 2>&1 &' nobody\n` +
+        `su -s /bin/sh -c 'setsid sh ${
+          write("orphan", stay("orphan"))
+        } >/dev/null 2>&1 &' nobody\n` +
         `runuser -u nobody -- setsid sh -c '${stay("runuser")}' & wait`;
       const file = cluster.writeChecks("su.json", {
         action: { type: "file_exists", path: cluster.path("none"), action },
@@ -152,7 +154,10 @@ Deno.test("run and copy", async (test) => {
       );
       await gcheck("cancel", sent.stdout.trim());
       await eventually(async () => {
-        const { stdout } = await runCommand({ program: "ps", args: ["-o", "stat=,args=", ...pids] });
+        const { stdout } = await runCommand({
+          program: "ps",
+          args: ["-o", "stat=,args=", ...pids],
+        });
         assertEquals(stdout.split("\n").filter((each) => /^[^Z]/.test(each)), []);
       });
     },
@@ -170,7 +175,10 @@ Deno.test("run and copy", async (test) => {
     const made = cluster.path("made");
     const signed = ["-nodes=c", `-sign=${key}`];
     assertMatch((await gcheck("-nodes=c", `-script=${script}`, "run")).stdout, /1 refused/);
-    assertEquals((await json([...signed, `-script=${script}`, "run"])).results[0].output, "allowed");
+    assertEquals(
+      (await json([...signed, `-script=${script}`, "run"])).results[0].output,
+      "allowed",
+    );
     for (const args of [["-stdin", "run", "sh"], ["copy", script, made]]) {
       const { results } = await json([...signed, ...args], { input: `touch '${made}'` });
       assertEquals(results[0].reason, "the command is not in this node's -allow-commands file");
