@@ -4,6 +4,7 @@ import { withoutStackTraces } from "../support/stack_traces.ts";
 import { SeededRandom } from "../support/world_time.ts";
 import { CHECK_DECODERS } from "./decoders/checks.ts";
 import { CLIENT_DECODERS } from "./decoders/client.ts";
+import { ALERT_DECODERS } from "./decoders/alerts.ts";
 import { GOSSIP_DECODERS } from "./decoders/gossip.ts";
 import { SCHEDULE_DECODERS } from "./decoders/schedules.ts";
 import { SECRET_DECODERS } from "./decoders/secrets.ts";
@@ -22,6 +23,7 @@ const NOISE_PER_MILLE = 20;
 
 const SUBJECTS: readonly Subject[] = [
   ...WIRE_DECODERS,
+  ...ALERT_DECODERS,
   ...GOSSIP_DECODERS,
   ...CLIENT_DECODERS,
   ...CHECK_DECODERS,

@@ -1,0 +1,99 @@
+/**
+ * Alerts, and the notifications about them.
+ * @module
+ */
+import type { Severity } from "../batch/check.ts";
+
+/** What people are told of. `overflow` counts the alerts beyond `ALERTS_MAX`. */
+export const ALERT_KINDS = [
+  "check",
+  "repair",
+  "brake",
+  "member_failed",
+  "member_overdue",
+  "overflow",
+] as const;
+
+/** What an alert is about. The same problem on any number of members is one alert. */
+export interface Subject {
+  readonly kind: typeof ALERT_KINDS[number];
+  readonly schedule?: string;
+  readonly check?: string;
+}
+
+/** A problem on one member. */
+export interface Case {
+  readonly node: string;
+  readonly reason: string;
+  /** Tells apart the repairs on one member. */
+  readonly atMs?: number;
+}
+
+/** A problem that the status shows. */
+export interface Alert extends Subject {
+  readonly severity: Severity;
+  /** Those that no silence covers. Without any, the alert is neither sent nor resolved. */
+  readonly cases: readonly Case[];
+  readonly title?: string;
+  readonly flapping?: boolean;
+  /** For how long further members may find the same failure in their first run after it. */
+  readonly spreadMs?: number;
+}
+
+/** A member whose present results of a schedule are not known: it does not count as recovered. */
+export interface Unknown {
+  readonly node: string;
+  readonly schedule: string;
+  /** False if it has failed or left, so that its results may never come. */
+  readonly isUp: boolean;
+}
+
+/** What the notifier needs of the status of the fleet. */
+export interface Observation {
+  readonly alerts: readonly Alert[];
+  readonly unknown: readonly Unknown[];
+  /** Names of receivers that a node has failed to send to. */
+  readonly downReceivers: readonly string[];
+}
+
+/** One alert in a notification. `update`: it has further members, or has become critical. */
+export interface AlertNews extends Subject {
+  readonly state: "firing" | "update" | "flapping" | "reminder" | "resolved";
+  readonly severity: Severity;
+  readonly title?: string;
+  /** The number of members; for `resolved`, of those that had the problem last. */
+  readonly count: number;
+  /** The members by their reason, the most frequent first. Long lists are cut. */
+  readonly reasons: readonly {
+    readonly reason: string;
+    readonly count: number;
+    /** Folded, as `-nodes` takes them: `web-[1-500]`. */
+    readonly nodes: readonly string[];
+  }[];
+}
+
+/** One message to a receiver. A webhook and a command get it as JSON. */
+export interface Notification {
+  /** The same in each retry, and if another node takes over and sees the same. */
+  readonly id: string;
+  readonly receiver: string;
+  /** The node that sends it. */
+  readonly sender: string;
+  /** When it was made, in ISO 8601. */
+  readonly at: string;
+  /** For people: one line for each alert. */
+  readonly text: string;
+  readonly alerts: readonly AlertNews[];
+  /** Set by `gcheck notify test`. */
+  readonly test?: true;
+}
+
+/** Identifies an alert. */
+export function keyOf({ kind, schedule = "", check = "" }: Subject): string {
+  return `${kind}/${schedule}/${check}`;
+}
+
+/** The subject of an alert, without its other fields. */
+export function subjectOf({ kind, schedule, check }: Subject): Subject {
+  return { kind, ...(schedule && { schedule }), ...(check && { check }) };
+}

@@ -1,0 +1,95 @@
+/**
+ * The ledger of a receiver: what it has been told. The node that sends a notification replicates the
+ * ledger, so the others send only what it lacks. It holds no time: the clocks of nodes may differ.
+ * @module
+ */
+import type { Severity } from "../batch/check.ts";
+import { CHECK_NAME_MAX_BYTES } from "../limits.ts";
+import {
+  count,
+  decodeMessage,
+  encodeMessage,
+  list,
+  oneOf,
+  optional,
+  row,
+  text,
+} from "../msgpack_codec.ts";
+import { weightOf } from "../rendezvous.ts";
+import { ALERT_KINDS, type Case, keyOf, type Subject } from "./alert.ts";
+
+/** Maximum alerts of a ledger. */
+export const ALERTS_MAX = 500;
+/** Maximum cases that a ledger tells apart; it only counts those of a larger alert. */
+export const MARKS_MAX = 100;
+
+/** What a receiver knows of one alert. */
+export interface Told extends Subject {
+  /** `resolved` is kept for a while, to notice flapping. */
+  readonly state: "firing" | "flapping" | "resolved";
+  readonly severity: Severity;
+  /** The serial of the last notification about it. */
+  readonly serial: number;
+  /** How often it has begun, each time soon after the last recovery. */
+  readonly starts: number;
+  /** The number of its cases. */
+  readonly count: number;
+  /** The marks of its cases; empty if they are more than `MARKS_MAX`. */
+  readonly marks: readonly number[];
+}
+
+/** What a receiver knows. */
+export interface Ledger {
+  /** The number of notifications. */
+  readonly serial: number;
+  readonly told: readonly Told[];
+}
+
+const LEDGER = row<Ledger>({
+  serial: count(2 ** 48),
+  told: list(
+    row<Told>({
+      kind: oneOf(ALERT_KINDS),
+      schedule: optional(text({ min: 1, max: 64 })),
+      check: optional(text({ min: 1, max: CHECK_NAME_MAX_BYTES })),
+      state: oneOf(["firing", "flapping", "resolved"]),
+      severity: oneOf(["warning", "critical"]),
+      serial: count(2 ** 48),
+      starts: count(),
+      count: count(),
+      marks: list(count(2 ** 32), MARKS_MAX),
+    }),
+    ALERTS_MAX,
+  ),
+});
+
+/** A hash of 32 bits that identifies a case. */
+export function markOf({ node, atMs }: Omit<Case, "reason">): number {
+  return weightOf(String(atMs ?? ""), node) * 2 ** 32;
+}
+
+/**
+ * The ledger that has won, with what only this node's own one knows. After a partition, an alert of
+ * the other side still needs its recovery, and one that it has resolved must be sent again if it fires.
+ */
+export function reconciled(won: Ledger, own: Ledger): Ledger {
+  const records = new Map(won.told.map((told) => [keyOf(told), told]));
+  for (const told of own.told) {
+    const other = records.get(keyOf(told));
+    const isMissing = told.state === "resolved"
+      ? other !== undefined && other.state !== "resolved" && other.starts <= told.starts
+      : other === undefined && told.kind !== "repair";
+    if (isMissing) records.set(keyOf(told), told);
+  }
+  return { serial: won.serial, told: [...records.values()].slice(0, ALERTS_MAX) };
+}
+
+/** Encodes a ledger. */
+export function encodeLedger(ledger: Ledger): Uint8Array {
+  return encodeMessage(LEDGER, ledger);
+}
+
+/** Decodes a ledger. Raises `WireError`. */
+export function decodeLedger(value: Uint8Array): Ledger {
+  return decodeMessage(value, { codec: LEDGER, what: "the ledger of a receiver" });
+}

@@ -1,0 +1,32 @@
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { UsageError } from "../errors.ts";
+import { parseReceivers } from "./receiver_settings.ts";
+
+const HOOK = { name: "ops", webhook: "https://example.com/hidden" };
+
+Deno.test("a receiver gets all severities, and reminders every four hours", () => {
+  assertEquals(parseReceivers(JSON.stringify([HOOK])), [
+    { kind: "webhook", url: HOOK.webhook, name: "ops", severity: "warning", repeatMs: 14_400_000 },
+  ]);
+});
+
+Deno.test("a bad receiver is refused without its secrets", () => {
+  const cases: [unknown, string][] = [
+    [HOOK, "expected a list"],
+    [[null], "expected a list"],
+    [[{ name: "a" }], "receiver 1: expected exactly one of the keys webhook,"],
+    [[{ ...HOOK, command: "hidden" }], "exactly one"],
+    [[{ webhook: HOOK.webhook }], "name is missing"],
+    [[HOOK, HOOK], "two receivers have the name ops"],
+    [[{ ...HOOK, webhook: "example.com/hidden" }], "webhook: expected a URL"],
+    [[{ ...HOOK, severty: "critical" }], 'no key "severty": expected severity'],
+    [[{ ...HOOK, repeat: "often" }], "expected 1s or more, or never"],
+    [[{ ...HOOK, token: "hidden\r\n" }], "token: expected ASCII"],
+    [[{ name: "a", email: "a@b", from: "c@d" }], "smtp is missing"],
+    [[{ name: "a", email: ["a@b", "c"] }], 'bad address "c"'],
+  ];
+  for (const [value, expected] of cases) {
+    const error = assertThrows(() => parseReceivers(JSON.stringify(value)), UsageError, expected);
+    assert(!error.message.includes("hidden"));
+  }
+});

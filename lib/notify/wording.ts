@@ -1,0 +1,84 @@
+/**
+ * The text of notifications.
+ * @module
+ */
+import { printable } from "../printable.ts";
+import { foldNames } from "../status/name_list.ts";
+import { truncateUtf8 } from "../utf8.ts";
+import type { AlertNews, Case } from "./alert.ts";
+
+/** Chat services cut or refuse long messages. */
+const LINES_MAX = 30;
+const REASONS_MAX = 5;
+const REASON_BYTES = 300;
+const NAMES_MAX = 20;
+
+const PROBLEMS: Readonly<Record<AlertNews["kind"], string>> = {
+  check: "fails on",
+  repair: "ran its repair on",
+  brake: "has stopped repairs on",
+  member_failed: "lost contact with",
+  member_overdue: "is overdue on",
+  overflow: "has too many alerts to list, on",
+};
+
+const RECOVERIES: Readonly<Record<AlertNews["kind"], string>> = {
+  check: "no longer fails",
+  repair: "is no longer repaired",
+  brake: "no longer stops repairs",
+  member_failed: "has no failed members",
+  member_overdue: "is no longer overdue",
+  overflow: "lists all alerts again",
+};
+
+/** Groups members by their reason. */
+export function reasonsOf(cases: readonly Case[]): AlertNews["reasons"] {
+  return Array.from(Map.groupBy(cases, ({ reason }) => reason))
+    .sort(([a, some], [b, others]) => others.length - some.length || (a < b ? -1 : 1))
+    .slice(0, REASONS_MAX).map(([reason, group]) => {
+      const names = new Set(group.map(({ node }) => node));
+      return {
+        reason: truncateUtf8(reason, REASON_BYTES).text,
+        count: names.size,
+        nodes: foldNames(names).slice(0, NAMES_MAX),
+      };
+    });
+}
+
+/** What has happened, without the names of members: `base/motd fails on 2 members`. */
+export function summaryOf({ kind, schedule, check, title, state, count }: AlertNews): string {
+  const name = [schedule ?? "the cluster", check].filter(Boolean).join("/");
+  const verb = kind === "check" && state === "flapping" ? "is flapping on" : PROBLEMS[kind];
+  const what = state === "resolved"
+    ? RECOVERIES[kind]
+    : `${verb} ${count} member${count === 1 ? "" : "s"}`;
+  return printable(`${name}${title ? ` (${title})` : ""} ${what}`);
+}
+
+/** Which members have the problem, and why: `web-[1-9]: it does not exist`. */
+export function detailsOf({ reasons, count }: AlertNews): string {
+  const parts = reasons.map(({ nodes, reason }) =>
+    `${nodes.join(", ")}${nodes.length === NAMES_MAX ? ", …" : ""}: ${reason}`
+  );
+  const further = count - reasons.reduce((sum, each) => sum + each.count, 0);
+  if (parts.length > 0 && further > 0) parts.push(`${further} with other reasons`);
+  return printable(parts.join("; "));
+}
+
+/** The summary after a label, such as `[CRITICAL]` or `[RESOLVED]`. */
+export function headlineOf(news: AlertNews): string {
+  const { kind, state, severity } = news;
+  const label = kind === "repair"
+    ? "repair"
+    : { firing: severity, resolved: state }[state as string] ?? `${severity}, ${state}`;
+  return `[${label.toUpperCase()}] ${summaryOf(news)}`;
+}
+
+/** One line for each alert. */
+export function textOf(alerts: readonly AlertNews[]): string {
+  const lines = alerts.slice(0, LINES_MAX)
+    .map((news) => [headlineOf(news), detailsOf(news)].filter(Boolean).join(": "));
+  const further = alerts.length - lines.length;
+  if (further > 0) lines.push(`and ${further} more; "gcheck status" shows all`);
+  return lines.join("\n");
+}
