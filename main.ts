@@ -1,13 +1,19 @@
 /**
  * The program `gossipcheckd`, the daemon of each node: parses the arguments, runs the node, and
  * maps errors to the exit status. On the first SIGTERM or SIGINT the node leaves the cluster and
- * stops; a second signal ends the program at once with status 130.
+ * stops; a second signal ends the program at once with status 130. SIGHUP reloads the configuration.
  * @module
  */
-import { describeConfiguration, loadConfiguration } from "./lib/config/configuration.ts";
+import {
+  type Configuration,
+  describeConfiguration,
+  loadConfiguration,
+} from "./lib/config/configuration.ts";
 import type { DaemonSettings } from "./lib/config/daemon_settings.ts";
+import { Reloader } from "./lib/config/reloader.ts";
 import { Daemon } from "./lib/daemon/daemon.ts";
 import { type DaemonRuntime, needsInterfaces, needsProcesses } from "./lib/daemon/settings.ts";
+import { checkSettings } from "./lib/daemon/settings_check.ts";
 import { readActionEnvironment, readVariables } from "./lib/deno/action_environment.ts";
 import { RotatingFile } from "./lib/deno/append_file.ts";
 import { CONFIG_MACHINE } from "./lib/deno/config_machine.ts";
@@ -20,6 +26,8 @@ import { endActionsSync } from "./lib/deno/marked_processes.ts";
 import { StderrLog } from "./lib/deno/log.ts";
 import { LogOutput } from "./lib/deno/log_output.ts";
 import { DenoNetwork } from "./lib/deno/network.ts";
+import { listPeers } from "./lib/deno/peer_lists.ts";
+import { openServiceManager } from "./lib/deno/service_manager.ts";
 import { receiveBufferEnlarger } from "./lib/deno/receive_buffers.ts";
 import { replaceSecretFile } from "./lib/deno/replace_secret.ts";
 import { keepReaping, openWaitCalls, type WaitCalls } from "./lib/deno/reaper.ts";
@@ -139,6 +147,7 @@ function runtimeOf(
     timers,
     network: new DenoNetwork(),
     host: new DenoHost({ environment, spareTimers: timers }),
+    listPeers,
     readSecretFile,
     replaceSecretFile,
     createSecretFile,
@@ -191,26 +200,48 @@ async function main(args: readonly string[], output: LogOutput): Promise<void> {
   const openFilesMax = raiseFileLimit();
   keepReturningFreeMemory();
   const enlargeReceiveBuffers = receiveBufferEnlarger();
+  const serviceManager = openServiceManager();
   const waitCalls = openWaitCalls();
-  const configuration = await loadConfiguration(args, CONFIG_MACHINE);
+  // A reload needs the variables after the permission to read them is revoked.
+  const variables = Deno.env.toObject();
+  const machine = { ...CONFIG_MACHINE, variable: (name: string) => variables[name] };
+  const configuration = await loadConfiguration(args, machine);
   if ("help" in configuration) return printOut(configuration.help);
   const { settings } = configuration;
-  if (settings.checkConfig) return printOut(describeConfiguration(configuration));
   const failing = { output, showStack: settings.logLevel === "debug" };
   failOnUncaught(failing);
   const log = logTo(output, settings);
   reapAsFirstProcess(log, waitCalls);
   const runtime = runtimeOf(settings, { log, openFilesMax });
+  if (settings.checkConfig) {
+    checkSettings(settings, runtime);
+    return printOut(describeConfiguration(configuration));
+  }
   const stopping = stopSignal();
   // Absolute, because clients have another working directory.
   const { tokenFile } = settings;
   const resolved = tokenFile === undefined ? {} : { tokenFile: resolve(tokenFile) };
   const daemon = await Daemon.start({ settings: { ...settings, ...resolved }, runtime });
   enlargeReceiveBuffers();
-  onHangup(() => void daemon.reload());
-  revokePermissions(remainingNeeds(settings, daemon));
+  const needs = remainingNeeds(settings, daemon);
+  const reloader = new Reloader({
+    configuration,
+    // These arguments have not asked for help.
+    load: async () => await loadConfiguration(args, machine) as Configuration,
+    untilAnswered,
+    isPermitted: (wanted) => needs.processes || !needsProcesses(wanted),
+    apply: async (wanted) => {
+      await daemon.reconfigure(wanted);
+      log.level = wanted.logLevel;
+    },
+    log,
+  });
+  onHangup(() => void Promise.all([daemon.reload(), reloader.reload()]));
+  revokePermissions(needs);
+  serviceManager?.ready();
   try {
     await Promise.race([stopping, daemon.finished]);
+    serviceManager?.stopping();
     await daemon.stop({ graceMs: STOP_GRACE_MS });
   } catch (error) {
     await fail(error, failing);

@@ -3,7 +3,7 @@
  * lists batches and members.
  * @module
  */
-import { formatAddress, type HostPort } from "../address.ts";
+import { formatPeer, type Peer } from "../peers.ts";
 import { type Batch, decodeBatchContent } from "../batch/batch.ts";
 import { decodeBody } from "../batch/body.ts";
 import { type BatchId, issueTimeOf } from "../batch/id.ts";
@@ -69,7 +69,7 @@ export interface RequestHandlerOptions {
   /** Name of the trusted key that signed a batch. Default: always undefined. */
   readonly signerOf?: (batch: Pick<Batch, "signature">) => string | undefined;
   /** The peers of a cluster that this node has not joined. Default: always none. */
-  readonly unjoinedPeers?: () => readonly HostPort[];
+  readonly unjoinedPeers?: () => readonly Peer[];
 }
 
 /**
@@ -449,7 +449,7 @@ export class RequestHandler implements ClientService {
       ...state,
       ...(left.length === 0 ? {} : { left }),
       ...(conflicts.length === 0 ? {} : { conflicts }),
-      ...(unjoined.length === 0 ? {} : { unjoinedPeers: unjoined.map(formatAddress) }),
+      ...(unjoined.length === 0 ? {} : { unjoinedPeers: unjoined.map(formatPeer) }),
     };
   }
 }

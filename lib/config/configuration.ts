@@ -30,6 +30,8 @@ export interface Configuration {
   readonly settings: DaemonSettings;
   /** The settings that do not have their defaults. */
   readonly given: readonly Given[];
+  /** The configuration files that were read. */
+  readonly files: readonly string[];
 }
 
 /** Reads the configuration. Rejects with `UsageError` that names the flag, the variable or the line. */
@@ -42,9 +44,10 @@ export async function loadConfiguration(
   const direct = [flags, fromVariables(DAEMON_SETTINGS, machine.variable)];
   const named = direct.flat().find(({ name }) => name === "config");
   const files: Given[][] = [];
-  for (const path of configPaths(named, machine)) files.push(await readFile(path, machine));
+  const paths = configPaths(named, machine);
+  for (const path of paths) files.push(await readFile(path, machine));
   const given = effective(DAEMON_SETTINGS, [...direct, mergeFiles(DAEMON_SETTINGS, files)]);
-  return { settings: resolveDaemonSettings(given), given };
+  return { settings: resolveDaemonSettings(given), given, files: paths };
 }
 
 /** The files to read, in order: of a folder, `config.yaml` and then those in `config.d` by name. */

@@ -52,7 +52,8 @@ export const DAEMON_SETTINGS = {
     field: "checkConfig",
     on: true,
     only: "flag",
-    meaning: "Print each setting with its value and its source, without secrets, and exit.",
+    meaning: "Check the settings and the files that they name, print each setting with its value " +
+      "and its source, without secrets, and exit.",
   },
   bind: {
     field: "bind",
@@ -97,7 +98,9 @@ export const DAEMON_SETTINGS = {
     default: "",
     meaning: "Members to join through, separated by commas. One without a port uses the port of " +
       "-bind. Names are resolved, all their addresses are tried, and failures are retried. A name " +
-      "is looked up again until it was reached, and again if all other members are lost.",
+      "is looked up again until it was reached, and again if all other members are lost. " +
+      "srv:NAME stands for the SRV records of a name and file:/PATH for the lines of a file; both " +
+      "are read again as they change.",
   },
   name: {
     field: "name",

@@ -7,6 +7,7 @@
 import { type HostPort, isUnspecified, splitHostPort } from "../address.ts";
 import { formatDuration, parseDuration } from "../duration.ts";
 import { UsageError } from "../errors.ts";
+import { parsePeer, type Peer } from "../peers.ts";
 import { LABEL_MAX_BYTES, NAME_MAX_BYTES, PATH_MAX_BYTES } from "../limits.ts";
 import { literalPath, unexpandedPart } from "../paths.ts";
 import { utf8Length } from "../utf8.ts";
@@ -100,16 +101,10 @@ export const REMOTE_ADDRESS: ValueKind<HostPort> = {
 };
 
 /** Addresses of peers to join through; one without a port gets the port of `bind`. */
-export const PEER_LIST: ValueKind<readonly HostPort[]> = {
+export const PEER_LIST: ValueKind<readonly Peer[]> = {
   placeholder: "HOST[:PORT],…",
   parse: (text, { bind }: { readonly bind: HostPort }) =>
-    listEntries(text).map((peer) => {
-      const address = splitHostPort(peer, { defaultPort: bind.port });
-      const shown = JSON.stringify(peer);
-      if (address.hostname === "") throw new UsageError(`${shown} has no host: expected host:port`);
-      if (address.port !== 0) return address;
-      throw new UsageError(`${shown} has no port, and -bind has none to use: expected host:port`);
-    }),
+    listEntries(text).map((peer) => parsePeer(peer, bind.port)),
   join: (lists) => lists.flat(),
 };
 

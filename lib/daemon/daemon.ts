@@ -32,6 +32,8 @@ import { Node } from "../node/node.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 import { type NodeState, openState } from "../journal/node_state.ts";
 import type { Schedules } from "../schedules/schedules.ts";
+import { formatPeer } from "../peers.ts";
+import { nodePolicy } from "../trust/node_policy.ts";
 import { Trust } from "../trust/trust.ts";
 import { startSchedules } from "./watch.ts";
 
@@ -296,6 +298,15 @@ export class Daemon {
     this.schedules.refresh();
   }
 
+  /** Applies new tags, peers, policy and keys. Rejects with `UsageError`; nothing has changed then. */
+  async reconfigure(settings: DaemonOptions): Promise<void> {
+    const { trust, runtime: { readRulesFile } } = this.#options;
+    const policy = nodePolicy(settings, { readRulesFile, knownTypes: CHECK_TYPES });
+    await this.#node.reconfigure(settings);
+    trust.policy.replace(policy);
+    this.schedules.refresh();
+  }
+
   /** What check files may have of this node. */
   #values(): NodeValues {
     const { name, address: { host }, tags } = this.#node.peers.self;
@@ -331,7 +342,7 @@ export class Daemon {
       bind,
       advertise: advertise === bind ? undefined : advertise,
       clients: clients ? formatAddress(clients.local) : "none",
-      peers: settings.peers.length === 0 ? "none" : settings.peers.map(formatAddress).join(","),
+      peers: settings.peers.length === 0 ? "none" : settings.peers.map(formatPeer).join(","),
     });
     if (facts.facts.size === 0 || this.#node.peers.self.facts !== undefined) return;
     const message =

@@ -59,14 +59,17 @@ export class StderrLog implements Log {
   readonly #options: StderrLogOptions;
   readonly #rates = new Map<string, Rate>();
 
-  /** Writes nothing yet. */
+  /** Minimum level of the events that are written. */
+  level: LogLevel;
+
   constructor(options: StderrLogOptions) {
     this.#options = options;
+    this.level = options.level;
   }
 
   /** Writes one event, or counts it if it exceeds the rate limit. Never throws. */
   write(...[level, event, message, fields = {}]: Parameters<Log["write"]>): void {
-    if (LEVELS.indexOf(level) < LEVELS.indexOf(this.#options.level)) return;
+    if (LEVELS.indexOf(level) < LEVELS.indexOf(this.level)) return;
     const nowMs = this.#options.clock.nowMs();
     this.#closeWindows(nowMs);
     let rate = this.#rates.get(event);

@@ -88,6 +88,18 @@ export class KeyChanges {
     return report;
   }
 
+  /** Replaces the keys by those that `read` returns, after all earlier operations. Rejects as it raises. */
+  reload(read: () => Keyring | undefined): Promise<void> {
+    const reloaded = this.#last.then(() => {
+      const { keyring, file } = this.#options;
+      if (keyring === undefined || file === undefined) return;
+      const changed = read() ?? keyring;
+      if (namesOf(changed) !== namesOf(keyring)) this.#replace(keyring, changed);
+    });
+    this.#last = reloaded.catch(() => {});
+    return reloaded;
+  }
+
   async #report(operation: KeyOperation, batchId: BatchId): Promise<Report> {
     try {
       return await this.#carryOut(operation, batchId);
@@ -119,13 +131,17 @@ export class KeyChanges {
   }
 
   async #keep(keyring: Keyring, changed: Keyring): Promise<void> {
-    const { file, writeFile, log } = this.#options;
+    const { file, writeFile } = this.#options;
     if (file === undefined) {
       throw new UsageError("this node has its key from -encrypt: it needs a -keyring-file to keep");
     }
     await writeFile(file, formatKeyringFile(changed.keys()));
+    this.#replace(keyring, changed);
+  }
+
+  #replace(keyring: Keyring, changed: Keyring): void {
     keyring.replace(changed.keys());
-    log.write("info", "keys_changed", "the cluster's keys were changed here", {
+    this.#options.log.write("info", "keys_changed", "the cluster's keys were changed here", {
       encryptsWith: fingerprintOf(keyring.primary()),
       keys: namesOf(keyring),
     });

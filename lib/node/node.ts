@@ -3,7 +3,7 @@
  * @module
  */
 import type { Batch } from "../batch/batch.ts";
-import { formatAddress, type HostPort, isLoopback } from "../address.ts";
+import { formatAddress, isLoopback } from "../address.ts";
 import { shareFiles } from "../file_shares.ts";
 import { IdentityError } from "../errors.ts";
 import type { Facts } from "../facts.ts";
@@ -12,6 +12,7 @@ import { newSession, type Session } from "../link/header.ts";
 import type { PeerCalls } from "../link/peer_calls.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "../gossip/settings.ts";
 import type { GossipEvent, Refusal, RestoredState } from "../gossip/types.ts";
+import type { Peer } from "../peers.ts";
 import type { Address } from "../runtime.ts";
 import { LAN_SETTINGS, type SwimSettings } from "../swim/config.ts";
 import { Membership } from "../swim/membership.ts";
@@ -30,6 +31,7 @@ import type { NodeSockets } from "./bind.ts";
 import { Drops } from "./drops.ts";
 import { DisseminationHost } from "./dissemination_host.ts";
 import { KeyChanges } from "./key_changes.ts";
+import { clusterKeyring } from "./keyring_source.ts";
 import { logMemberEvent } from "./member_log.ts";
 import { PeerFinder } from "./peer_finder.ts";
 import { MembershipPeers } from "./membership_peers.ts";
@@ -85,6 +87,7 @@ export class Node {
   readonly #failed = Promise.withResolvers<never>();
   readonly #formerNames: FormerNames;
   #presence: Presence;
+  #tags: ReadonlyMap<string, string>;
 
   /** The members of the cluster. */
   readonly membership: Membership;
@@ -104,6 +107,7 @@ export class Node {
     const { runtime, settings, envelope } = options;
     const { clock, random, timers, log, network } = runtime;
     this.#options = options;
+    this.#tags = settings.tags;
     this.drops = new Drops({ log, timers });
     this.#swimHost = this.#makeSwimHost();
     const session = newSession(random);
@@ -148,6 +152,7 @@ export class Node {
       onMessage: (from, message) => this.#onStreamMessage(from, message),
     });
     this.#finder = new PeerFinder({
+      listPeers: runtime.listPeers,
       network,
       timers,
       random,
@@ -169,7 +174,7 @@ export class Node {
     this.membership.start();
     this.dissemination.start();
     this.#rejoin();
-    for (const peer of this.#options.settings.peers) this.#finder.find(peer);
+    this.#finder.find(...this.#options.settings.peers);
     const serving = Promise.all([this.#receivePackets(), this.#streams.run()]);
     await Promise.race([serving, this.#failed.promise]);
   }
@@ -178,9 +183,23 @@ export class Node {
    * The configured peers that this node has not reached, as long as it has never had another member:
    * there may be a cluster that it has not joined.
    */
-  unjoinedPeers(): HostPort[] {
+  unjoinedPeers(): Peer[] {
     const [, other] = this.membership.members();
     return other === undefined ? this.#finder.unreached() : [];
+  }
+
+  /**
+   * Applies new tags and peers, and reads the keyring file again. Rejects with `UsageError`; nothing
+   * has changed then.
+   */
+  async reconfigure({ tags, peers }: Pick<NodeSettings, "tags" | "peers">): Promise<void> {
+    const { settings, runtime } = this.#options;
+    encodeMeta(tags, this.#presence);
+    await this.keys.reload(() => clusterKeyring(settings, runtime));
+    this.#finder.find(...peers);
+    if (JSON.stringify([...tags]) === JSON.stringify([...this.#tags])) return;
+    this.#tags = tags;
+    this.#publish({});
   }
 
   /** Publishes new facts of this host. */
@@ -209,7 +228,7 @@ export class Node {
 
   #publish(changes: Partial<Presence>): void {
     this.#presence = { ...this.#presence, ...changes };
-    this.membership.updateMeta(encodeMeta(this.#options.settings.tags, this.#presence));
+    this.membership.updateMeta(encodeMeta(this.#tags, this.#presence));
   }
 
   /** Contacts members known before the restart; configured peers are looked for as well. */

@@ -16,6 +16,8 @@ function finderOn(names: Map<string, string[]>, random = () => 0.5) {
     seeks: true,
     /** Whether it has not reached a peer. */
     awaits: true,
+    /** The hosts of every list; absent if it cannot be read. */
+    listed: undefined as string[] | undefined,
   };
   const finder = new PeerFinder({
     network: {
@@ -25,6 +27,10 @@ function finderOn(names: Map<string, string[]>, random = () => 0.5) {
         return found ? Promise.resolve(found) : Promise.reject(new AddressError("no such name"));
       },
     },
+    listPeers: () =>
+      world.listed
+        ? Promise.resolve(world.listed.map((hostname) => ({ hostname, port: 7 })))
+        : Promise.reject(new Error("no answer")),
     timers: time,
     random: { next: random, bytes: (length) => new Uint8Array(length) },
     log: { write: (...[, , message]) => void world.warnings.push(message) },
@@ -127,4 +133,22 @@ Deno.test("once closed it tries no more and joins nothing", async () => {
   finder.allMembersLost();
   await time.pass(100_000);
   assertEquals([world.joined, time.pending], [[], 0]);
+});
+
+Deno.test("a list is followed as it changes, and keeps its peers while it cannot be read", async () => {
+  const { finder, time, world } = finderOn(new Map([["a", ["192.0.2.1"]], ["b", ["192.0.2.2"]]]));
+  const list = { list: "srv", name: "_gossipcheck._tcp.test", defaultPort: 7 } as const;
+  world.seeks = false;
+  finder.find(list);
+  await time.pass(60_000);
+  assertEquals([finder.unreached(), world.warnings.length], [[list], 1]);
+  for (const listed of [["a"], undefined, ["b"]]) {
+    assertEquals(world.forgotten, []);
+    world.listed = listed;
+    await time.pass(30_000);
+  }
+  assertEquals(world.joined, [["192.0.2.1:7"], ["192.0.2.2:7"]]);
+  finder.find();
+  await time.pass(30_000);
+  assertEquals([world.forgotten, time.pending], [world.joined, 0]);
 });

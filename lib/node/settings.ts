@@ -3,6 +3,7 @@
  * @module
  */
 import type { HostPort } from "../address.ts";
+import type { Peer, PeerList } from "../peers.ts";
 import type { Clock, Log, Network, Random, Timers } from "../runtime.ts";
 
 /** The operator's choices about a node among the others. */
@@ -16,7 +17,7 @@ export interface NodeSettings {
   /** Peers contacted in a round. */
   readonly gossipGroup: number;
   /** Members to join through, as typed: names are to be resolved. */
-  readonly peers: readonly HostPort[];
+  readonly peers: readonly Peer[];
   /** What is published to all members. */
   readonly tags: ReadonlyMap<string, string>;
   /** Period of anti-entropy. */
@@ -53,6 +54,8 @@ export interface NodeRuntime {
    * `HostError`.
    */
   readonly replaceSecretFile: (path: string, text: string) => Promise<void>;
+  /** Reads a list of `-peers`; rejects with the reason if it cannot. Default: lists are empty. */
+  readonly listPeers?: (list: PeerList) => Promise<readonly HostPort[]>;
   /** How many files the program may have open at once. Default: any number. */
   readonly openFilesMax?: number;
 }

@@ -100,7 +100,8 @@ export class SwimHost implements SwimEffects {
         const reply = await readMessage(stream, {
           reader: new StreamReader({ envelope, reply: true }),
         });
-        return reply ?? "the other end closed the connection without an answer";
+        return reply ?? "the other end closed the connection without an answer: it probably has " +
+            "another cluster key or label";
       });
     } catch (error) {
       if (error instanceof GossipcheckError) return error.message;

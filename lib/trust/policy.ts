@@ -19,11 +19,16 @@ export interface PolicyOptions {
 
 /** Decides what may run on the node. Results show each refusal. */
 export class Policy {
-  readonly #options: PolicyOptions;
+  #options: PolicyOptions;
 
   /** An empty `options` allows everything. */
   constructor(options: PolicyOptions) {
     this.#options = options;
+  }
+
+  /** Takes over the restrictions of another policy. */
+  replace(other: Policy): void {
+    this.#options = other.#options;
   }
 
   /** Why this command of an action may not run here; `undefined` if it may. */

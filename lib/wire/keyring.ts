@@ -154,7 +154,10 @@ export class Keyring {
       const plaintext = this.#openWith(key, { sealed, associatedData: options.associatedData });
       if (plaintext !== undefined) return version === 0 ? unpad(plaintext) : plaintext;
     }
-    throw new WireError("not_decryptable", "no key of the keyring decrypts the message");
+    throw new WireError(
+      "not_decryptable",
+      "no key of the keyring decrypts the message: the sender probably has another cluster key",
+    );
   }
 
   #openWith(

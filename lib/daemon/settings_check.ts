@@ -1,0 +1,24 @@
+/**
+ * Checks the settings of a daemon and the files that they name, without starting it.
+ * @module
+ */
+import { CHECK_TYPES } from "../checks/registry.ts";
+import { checkNodeSettings } from "../node/settings_check.ts";
+import { clientToken } from "../trust/client_token.ts";
+import { TrustGate } from "../trust/gate.ts";
+import { nodePolicy } from "../trust/node_policy.ts";
+import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
+
+/** Reads keys, token and policy as a start does, and writes nothing. Raises `UsageError`. */
+export function checkSettings(settings: DaemonOptions, runtime: DaemonRuntime): void {
+  const { readRulesFile, clock, random } = runtime;
+  checkNodeSettings(settings, runtime);
+  nodePolicy(settings, { readRulesFile, knownTypes: CHECK_TYPES });
+  new TrustGate({ file: settings.trustedKeysFile, readRulesFile, clock });
+  const files = {
+    read: runtime.readSecretFile,
+    create: runtime.createSecretFile,
+    removeUnfinished: runtime.removeUnfinishedSecretFile,
+  };
+  clientToken({ named: settings.tokenFile, own: undefined, files, random });
+}
