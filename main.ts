@@ -218,6 +218,9 @@ async function main(args: readonly string[], output: LogOutput): Promise<void> {
     return printOut(describeConfiguration(configuration));
   }
   const stopping = stopSignal();
+  // A SIGHUP during the start waits for its end.
+  const reload = Promise.withResolvers<() => unknown>();
+  onHangup(() => void reload.promise.then((run) => run()));
   // Absolute, because clients have another working directory.
   const { tokenFile } = settings;
   const resolved = tokenFile === undefined ? {} : { tokenFile: resolve(tokenFile) };
@@ -236,7 +239,7 @@ async function main(args: readonly string[], output: LogOutput): Promise<void> {
     },
     log,
   });
-  onHangup(() => void Promise.all([daemon.reload(), reloader.reload()]));
+  reload.resolve(() => Promise.all([daemon.reload(), reloader.reload()]));
   revokePermissions(needs);
   serviceManager?.ready();
   try {

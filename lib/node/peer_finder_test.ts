@@ -108,8 +108,7 @@ Deno.test("a peer is unreached until it has an address that was reached", async 
 Deno.test("while a lookup waits, another loss starts no second one; an IP address is never looked up", async () => {
   const names = new Map([["a", ["192.0.2.1"]], ["192.0.2.5", ["192.0.2.5"]]]);
   const { finder, time, world } = finderOn(names);
-  finder.find({ hostname: "a", port: 7 });
-  finder.find({ hostname: "192.0.2.5", port: 7 });
+  finder.find({ hostname: "a", port: 7 }, { hostname: "192.0.2.5", port: 7 });
   await time.pass(0);
   for (let loss = 0; loss < 5; loss++) finder.allMembersLost();
   await time.pass(0);
