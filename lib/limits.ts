@@ -283,6 +283,10 @@ export const RESULTS_TIMEOUT_DEFAULT_MS = 30_000;
 export const BATCH_EXPIRES_DEFAULT_MS = 3_600_000;
 /** The same for a batch with actions, which a node that returns late should not run unexpectedly. */
 export const ACTIONS_EXPIRE_DEFAULT_MS = 900_000;
+/** Default time until a roll-out expires. Its members start only when the origin says so. */
+export const ROLLOUT_EXPIRES_DEFAULT_MS = 30 * 24 * 3_600_000;
+/** Maximum of `-stage-delay`. */
+export const STAGE_DELAY_MAX_MS = 7 * 24 * 3_600_000;
 /** How long a batch that changes hosts waits for an earlier one that the node lacks. */
 export const MISSING_BATCH_WAIT_MS = 30_000;
 /** Notes in one report, each on an earlier batch that the node skipped. */

@@ -3,7 +3,7 @@
  * and reports of batches pass through undecoded.
  * @module
  */
-import { AMOUNT, type Amount } from "../batch/amount.ts";
+import { AMOUNT, type Amount, PERCENT } from "../batch/amount.ts";
 import { ADDRESS } from "../batch/batch.ts";
 import type { BodySummary } from "../batch/body.ts";
 import { BATCH_ID_TEXT } from "../batch/id.ts";
@@ -16,6 +16,7 @@ import {
   SKIP_REASONS,
 } from "../batch/progress.ts";
 import { SENDER } from "../batch/sender.ts";
+import { STAGE_SIZES_MAX } from "../batch/stage_sizes.ts";
 import { NODE_PATTERNS, TARGET } from "../batch/target.ts";
 import {
   AWAY_MAX_MS,
@@ -26,6 +27,7 @@ import {
   REFUSAL_REASON_MAX_BYTES,
   REPORT_BODY_MAX_BYTES,
   ROLLOUT_MAX_FAILURES_MAX,
+  STAGE_DELAY_MAX_MS,
 } from "../limits.ts";
 import {
   boolean,
@@ -95,6 +97,9 @@ const REQUEST: Codec<Request> = tagged<Request, "type">("type", {
     rollout: optional(record<RolloutOptions>({
       size: AMOUNT,
       maxFailures: count(ROLLOUT_MAX_FAILURES_MAX),
+      firstSizes: optional(list(AMOUNT, STAGE_SIZES_MAX)),
+      maxFailuresPercent: optional(PERCENT),
+      delayMs: optional(count(STAGE_DELAY_MAX_MS)),
     })),
     aliveOnly: optional(boolean),
     wait: boolean,
@@ -108,6 +113,8 @@ const REQUEST: Codec<Request> = tagged<Request, "type">("type", {
   ...ENTRY_REQUESTS,
   schedules: {},
   precedence: {},
+  pause: { batchId: BATCH_ID_TEXT },
+  resume: { batchId: BATCH_ID_TEXT },
 });
 
 /** The progress of one member. */
@@ -163,6 +170,7 @@ export const STATE_FIELDS: Fields<BatchState> = {
     failures: count(),
     maxFailures: count(),
     stopped: boolean,
+    paused: optional(boolean),
   })),
   left: optional(list(nodeName)),
   conflicts: optional(list(CONFLICT)),

@@ -8,6 +8,7 @@
  * or a new state only in answer to a request or a field that is as new.
  * @module
  */
+import type { RolloutOptions } from "../batch/progress.ts";
 import { compareValues } from "../batch/target_values.ts";
 import type { Request } from "./protocol.ts";
 
@@ -33,18 +34,35 @@ const SINCE: { readonly [R in Request as R["type"]]: Readonly<Record<keyof R, st
   put_entry: { type: "0.2.0", entry: "0.2.0", confirm: "0.2.0" },
   schedules: { type: "0.2.0" },
   precedence: { type: "0.2.0" },
+  pause: { type: "0.2.0", batchId: "0.2.0" },
+  resume: { type: "0.2.0", batchId: "0.2.0" },
   members: { type: "0.1.0" },
   batches: { type: "0.1.0", sinceMs: "0.2.0", nodes: "0.2.0" },
   results: { type: "0.1.0", batchId: "0.1.0", wait: "0.1.0" },
   cancel: { type: "0.1.0", batchId: "0.1.0" },
 };
 
+/** The same for the fields of a roll-out. */
+const ROLLOUT_SINCE: Readonly<Record<keyof RolloutOptions, string>> = {
+  size: "0.1.0",
+  maxFailures: "0.1.0",
+  firstSizes: "0.2.0",
+  maxFailuresPercent: "0.2.0",
+  delayMs: "0.2.0",
+};
+
 /** The oldest release whose daemon knows a request and all the fields that it sets. */
 export function releaseNeededBy(request: Request): string {
-  const fields: Readonly<Record<string, unknown>> = request;
-  return Object.entries(SINCE[request.type])
-    .filter(([field]) => fields[field] !== undefined)
-    .reduce((needed, [, since]) => isOlder(needed, since) ? since : needed, FIRST_RELEASE);
+  const rollout = request.type === "check" ? request.rollout : undefined;
+  return [...releasesOf(request, SINCE[request.type]), ...releasesOf(rollout ?? {}, ROLLOUT_SINCE)]
+    .reduce((needed, since) => isOlder(needed, since) ? since : needed, FIRST_RELEASE);
+}
+
+/** The releases of the fields that are set. */
+function releasesOf(fields: object, since: Readonly<Record<string, string>>): string[] {
+  return Object.entries(fields).flatMap(([name, value]) =>
+    value === undefined ? [] : since[name] ?? []
+  );
 }
 
 /** Whether `release` precedes `other`. A release that is no version number precedes all. */

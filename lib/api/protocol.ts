@@ -147,6 +147,18 @@ export type Request =
     /** Whether to follow the batch until it is settled. Default false. */
     readonly wait?: boolean;
   }
+  /** At the origin of a roll-out: starts no further stage; idempotent. Replies: `done`. */
+  | {
+    readonly type: "pause";
+    /** The whole id. */
+    readonly batchId: BatchId;
+  }
+  /** At the origin of a roll-out: continues it on the members that it skipped. Replies: `done`. */
+  | {
+    readonly type: "resume";
+    /** The whole id. */
+    readonly batchId: BatchId;
+  }
   /** Cancels a batch on every node; idempotent. Replies: `done`; or `error` with `unknown_batch`. */
   | {
     readonly type: "cancel";

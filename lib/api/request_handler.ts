@@ -40,7 +40,8 @@ import { ProgressFeed, progressReplies } from "./progress_feed.ts";
 /** The methods of dissemination that requests use. */
 export type BatchOperations =
   & BatchLookup
-  & Pick<Dissemination, "submit" | "cancel" | "progress" | "hasSeen">;
+  & Pick<Dissemination, "submit" | "cancel" | "progress" | "hasSeen">
+  & Partial<Pick<Dissemination, "steer">>;
 
 /** Options of a `RequestHandler`. */
 export interface RequestHandlerOptions {
@@ -165,6 +166,9 @@ export class RequestHandler implements ClientService {
         return yield await this.#batches(request);
       case "results":
         return yield* this.#results(request, signal);
+      case "pause":
+      case "resume":
+        return yield this.#steer(request.batchId, request.type);
       case "cancel":
         return yield this.#cancel(request.batchId);
       default:
@@ -396,6 +400,18 @@ export class RequestHandler implements ClientService {
       return new Map([[node, { state: "done", passed: hasPassed(report), report }]]);
     }
     return this.#options.batches.batch(batchId) && new Map();
+  }
+
+  #steer(batchId: BatchId, step: "pause" | "resume"): Reply {
+    const { batches } = this.#options;
+    if (batches.steer === undefined || !batches.hasSeen(batchId)) return unknownBatch(batchId);
+    try {
+      batches.steer(batchId, step);
+      return { type: "done" };
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      return { type: "error", code: "bad_request", message: error.message };
+    }
   }
 
   #cancel(batchId: BatchId): Reply {

@@ -38,6 +38,12 @@ export const AMOUNT: Codec<Amount> = tagged<Amount, "type">("type", {
   percent: { percent: checked(number, (value, at) => inRange(value, { at, max: 100 })) },
 });
 
+/** A share from 0 to 100. */
+export const PERCENT: Codec<number> = checked(
+  number,
+  (value, at) => value === 0 ? value : inRange(value, { at, max: 100 }),
+);
+
 function inRange(value: number, { at, max }: { at: string; max: number }): number {
   if (value > 0 && value <= max) return value;
   throw malformed(at, max === Infinity ? "above 0" : `above 0 and at most ${max}`);

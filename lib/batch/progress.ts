@@ -11,7 +11,7 @@ export type MemberState = typeof MEMBER_STATES[number];
 
 /**
  * Why a member does not run a batch (any more). `rollout_stopped`: too many members of the stages
- * before its own failed. `cancelled`: the batch was cancelled before its stage. `expired`: the batch
+ * before its own failed, or the roll-out was paused. `cancelled`: the batch was cancelled before its stage. `expired`: the batch
  * expired before the member answered, or before its stage. `not_targeted`: its tags changed, and the
  * target no longer names it. `not_alive`: it was failed or suspect at issue, and the operator left
  * such members out.
@@ -60,6 +60,12 @@ export interface DoneProgress {
 export interface RolloutOptions {
   /** Members in a stage. */
   readonly size: Amount;
+  /** The sizes of the first stages, if they differ from `size`. */
+  readonly firstSizes?: readonly Amount[];
+  /** Replaces `maxFailures` with a share of the members. */
+  readonly maxFailuresPercent?: number;
+  /** Time between the end of a stage and the start of the next. */
+  readonly delayMs?: number;
   /** The roll-out stops if more members than this failed or were unreached. */
   readonly maxFailures: number;
 }
@@ -68,6 +74,14 @@ export interface RolloutOptions {
 export interface Rollout {
   /** Members in a stage, in the order of the collection's members. */
   readonly stageSize: number;
+  /** The sizes of the first stages, if they differ from `stageSize`. */
+  readonly firstSizes?: readonly number[];
+  /** Time between the end of a stage and the start of the next. */
+  readonly delayMs?: number;
+  /** Whether an operator has paused it. */
+  readonly paused?: boolean;
+  /** The failures of this many members, from the first, do not count: it was resumed after them. */
+  readonly excused?: number;
   /** The roll-out stops if more members than this failed or were unreached. */
   readonly maxFailures: number;
 }
@@ -84,6 +98,8 @@ export interface RolloutStanding {
   readonly maxFailures: number;
   /** Whether it stopped, so that later stages did not start. */
   readonly stopped: boolean;
+  /** With `stopped`: whether it was paused, and has no more failures than it allows. */
+  readonly paused?: boolean;
 }
 
 /** What decides whether members may still start a batch. */

@@ -14,7 +14,8 @@ import {
   BATCH_LINES_MAX,
   DEFAULT_CLIENT_PORT,
   RESULTS_TIMEOUT_DEFAULT_MS,
-  ROLLOUT_MAX_FAILURES_MAX,
+  ROLLOUT_EXPIRES_DEFAULT_MS,
+  STAGE_DELAY_MAX_MS,
 } from "../limits.ts";
 import { FORMAT_NAMES } from "../checks/files/format_names.ts";
 import { COMMAND_FLAGS } from "./command_flags.ts";
@@ -24,7 +25,6 @@ import {
   durationOrNever,
   FILE,
   INPUT_FILE,
-  integerBetween,
   oneOf,
   OUTPUT_FILE,
   REMOTE_ADDRESS,
@@ -32,6 +32,7 @@ import {
   VARIABLES,
 } from "../config/value_kinds.ts";
 import type { Flag, FlagTable, ValueKind } from "../config/flag_table.ts";
+import { FAILURE_LIMIT, STAGE_SIZES } from "./rollout_flags.ts";
 import { SINCE } from "./since.ts";
 import { REPORT_FORMATS } from "../status/formats/registry.ts";
 import { SCHEDULE_FLAGS } from "./schedule_flags.ts";
@@ -58,6 +59,8 @@ const ASK_DAEMON = [
   ...SHOW_MEMBERS,
   "results",
   "cancel",
+  "pause",
+  "resume",
   "keys",
   "schedule",
 ] as const;
@@ -204,7 +207,7 @@ export const CLIENT_FLAGS = {
     off: true,
     meaning: "Print the id of the batch and do not wait for results. The exit status is 3 if a " +
       "member is failed or suspect.",
-    commands: SEND,
+    commands: [...SEND, "resume"],
   },
   target: {
     field: "where",
@@ -261,9 +264,11 @@ export const CLIENT_FLAGS = {
   },
   "batch-size": {
     field: "batchSize",
-    value: AMOUNT,
+    value: STAGE_SIZES,
     unset: "all members at once",
-    meaning: "Roll out in stages of N members, or N percent of all, in random order. A stage " +
+    meaning:
+      "Roll out in stages of N members, or N percent of all, in random order. Of a list such as " +
+      "1,10%,50% the last size repeats. A stage " +
       "starts when all members of the one before have reported, refused or failed.",
     tradeOff: "Larger stages finish sooner; smaller ones break fewer members before the roll-out " +
       "stops.",
@@ -271,12 +276,21 @@ export const CLIENT_FLAGS = {
   },
   "max-failures": {
     field: "maxFailures",
-    value: integerBetween({ least: 0, most: ROLLOUT_MAX_FAILURES_MAX }),
+    value: FAILURE_LIMIT,
     default: "0",
-    meaning: "With -batch-size: start no further stage if more members than this were " +
+    meaning:
+      "With -batch-size: start no further stage if more members than this, or than this share of all, " +
+      "were " +
       "unreached, refused the batch, or have a check that failed or was not decided; a warning does not count. " +
       "For a schedule: halt all repairs when repairs have failed on this many members; without the flag, never.",
     commands: [...SEND, "schedule"],
+  },
+  "stage-delay": {
+    field: "stageDelayMs",
+    value: durationBetween({ least: 0, most: STAGE_DELAY_MAX_MS }),
+    unset: "none",
+    meaning: "With -batch-size: the time between the end of a stage and the start of the next.",
+    commands: SEND,
   },
   strict: {
     field: "strict",
@@ -288,11 +302,9 @@ export const CLIENT_FLAGS = {
   expires: {
     field: "expiresInMs",
     value: durationOrNever({ least: 1_000, most: BATCH_EXPIRES_MAX_MS }),
-    unset:
-      `${
-        formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)
-      } for run, copy and if a check has an action, else ` +
-      formatDuration(BATCH_EXPIRES_DEFAULT_MS),
+    unset: `${formatDuration(ROLLOUT_EXPIRES_DEFAULT_MS)} with -batch-size, ` +
+      `${formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)} for run, copy and if a check has an action, ` +
+      `else ${formatDuration(BATCH_EXPIRES_DEFAULT_MS)}`,
     meaning: "How long after it was sent a member may still start the batch.",
     tradeOff: "A longer time reaches members that return late; a shorter one keeps a new member " +
       "from running old batches.",
@@ -337,14 +349,14 @@ export const CLIENT_FLAGS = {
     off: false,
     meaning: "For the format text: cut no names or reasons, and print the output of actions in " +
       "full.",
-    commands: [...SEND, "local-check", ...SHOW_MEMBERS, "results", "keys", "schedule"],
+    commands: [...SEND, "local-check", ...SHOW_MEMBERS, "results", "resume", "keys", "schedule"],
     ignoredElsewhere: true,
   },
   quiet: {
     field: "quiet",
     on: true,
     meaning: "Print no report if the exit status is 0, as for cron.",
-    commands: [...SEND, "local-check", "results"],
+    commands: [...SEND, "local-check", "results", "resume"],
   },
   output: {
     field: "output",

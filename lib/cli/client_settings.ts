@@ -14,6 +14,7 @@ import {
   KEYGEN_FLAGS,
   takesFlag,
 } from "./client_flags.ts";
+import { failureCount, rolloutOptions } from "./rollout_flags.ts";
 import { type CommandName, COMMANDS, type WorkingCommand } from "./command_table.ts";
 import {
   type CommandLine,
@@ -30,7 +31,7 @@ import { commandHelp, type HelpRequest, programHelp, versionText } from "../conf
 export type ClientFlagSettings = SettingsOf<typeof CLIENT_FLAGS>;
 
 /** The fields that are combined into `target` and `rollout`. */
-export type CombinedField = "where" | "targetNodes" | "batchSize" | "maxFailures";
+export type CombinedField = "where" | "targetNodes" | "batchSize" | "maxFailures" | "stageDelayMs";
 
 /** The settings of `gcheck`: its command, its arguments and the values of its flags. */
 export interface ClientSettings extends Omit<ClientFlagSettings, CombinedField> {
@@ -84,7 +85,7 @@ export function parseClientArguments(args: readonly string[]): ClientSettings | 
     ...(takesWords && { words: rest }),
     ...(takesWords && parsed.hasTerminator && { wordsAreVerbatim: true }),
     ...(command === "schedule" && parsed.given.has("max-failures") &&
-      { haltAfter: parsed.settings.maxFailures }),
+      { haltAfter: failureCount(parsed.settings.maxFailures) }),
     waitsForMissing: parsed.given.has("timeout"),
     ...combined(parsed.settings),
   };
@@ -117,6 +118,9 @@ function checkCombinations(
   if (command === "schedule") checkScheduleLine(positional.slice(1), given);
   else if (given.has("max-failures") && !given.has("batch-size")) {
     throw new UsageError("flag -max-failures needs -batch-size: give both, or leave it out");
+  }
+  if (given.has("stage-delay") && !given.has("batch-size")) {
+    throw new UsageError("flag -stage-delay needs -batch-size: give both, or leave it out");
   }
   if (given.has("sleep") && !given.has("retry-timeout")) {
     throw new UsageError("flag -sleep needs -retry-timeout: give both, or leave it out");
@@ -185,7 +189,7 @@ function checkOutput(
 
 /** Combines flags into `target` and `rollout`; the other fields are unchanged. */
 function combined(
-  { where, targetNodes, batchSize, maxFailures, ...others }: ClientFlagSettings,
+  { where, targetNodes, batchSize, maxFailures, stageDelayMs, ...others }: ClientFlagSettings,
 ): Omit<ClientFlagSettings, CombinedField> & Pick<ClientSettings, "target" | "rollout"> {
   return {
     ...others,
@@ -194,7 +198,8 @@ function combined(
       ...(targetNodes && { nodes: targetNodes }),
     },
     // A dry run changes nothing, and a stopped roll-out would hide the results of later stages.
-    ...(batchSize && !others.dryRun && { rollout: { size: batchSize, maxFailures } }),
+    ...(batchSize && !others.dryRun &&
+      { rollout: rolloutOptions(batchSize, maxFailures, stageDelayMs) }),
   };
 }
 

@@ -114,6 +114,16 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
   }],
   [["-file=f", "check", "-limit=10"], { ...CHECK, limit: { type: "count", count: 10 } }],
   [["-file=f", "check", "-limit=2.5%"], { ...CHECK, limit: { type: "percent", percent: 2.5 } }],
+  [["-file=f", "check", "-batch-size=1,10%", "-max-failures=5%", "-stage-delay=1m"], {
+    ...CHECK,
+    rollout: {
+      firstSizes: [{ type: "count", count: 1 }],
+      size: { type: "percent", percent: 10 },
+      maxFailures: 0,
+      maxFailuresPercent: 5,
+      delayMs: 60_000,
+    },
+  }],
   [["-file=f", "check", "-batch-size=10%"], {
     ...CHECK,
     rollout: { size: { type: "percent", percent: 10 }, maxFailures: 0 },
@@ -245,7 +255,8 @@ const REFUSED: readonly [string[], string][] = [
   [["check", "-file=f", "-limit", "101%"], 'flag -limit: "101%" is no amount'],
   [["check", "-file=f", "-batch-size", "half"], 'flag -batch-size: "half" is no amount'],
   [["check", "-file=f", "-max-failures", "1"], "-max-failures needs -batch-size: give both"],
-  [["check", "-file=f", "-batch-size=1", "-max-failures=1%"], "flag -max-failures: bad number"],
+  [["check", "-file=f", "-batch-size=1", "-max-failures=x%"], '"x%" is no share'],
+  [["check", "-file=f", "-stage-delay=1s"], "-stage-delay needs -batch-size"],
   [["check", "-file=f", "-expires", "0"], "flag -expires: 0 is out of range"],
   [["check", "-file=f", "-expires", "ever"], 'flag -expires: bad duration "ever"'],
   [["check", "-file=f", "-sign"], "flag -sign needs a value: -sign KEYFILE"],

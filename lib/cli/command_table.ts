@@ -14,6 +14,8 @@ export type CommandName =
   | "facts"
   | "results"
   | "cancel"
+  | "pause"
+  | "resume"
   | "schedule"
   | "keys"
   | "keygen"
@@ -103,6 +105,21 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
       "usage or file (nothing was sent), 3 a member is unreached or too old, 4 no daemon.",
     argument: "add|list|show|pause|resume|run|remove [NAME]",
     takesSecondArgument: true,
+  },
+  pause: {
+    summary: "start no further stage of a roll-out",
+    details: "Members that are running finish; the others are skipped until resume. The daemon " +
+      "must be the one that the batch was sent to. Exit status: 0 it is paused, 2 no such " +
+      "roll-out or no further stage, 4 no daemon.",
+    argument: "ID",
+  },
+  resume: {
+    summary: "continue a stopped or paused roll-out on the members that it skipped",
+    details: "Members that have run the batch do not run it again, and the failures that stopped " +
+      "the roll-out no longer count against -max-failures. Waits for the end of the roll-out and " +
+      "shows the results of all its members. The daemon must be the one that the batch was sent " +
+      "to. Exit status as for check.",
+    argument: "ID",
   },
   keys: {
     summary: "list the cluster keys, or change them on every node without losing a packet",

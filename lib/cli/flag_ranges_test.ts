@@ -67,5 +67,5 @@ Deno.test("-max-failures is from 0 to a million", () => {
   for (const [text, maxFailures] of [["0", 0], ["1000000", 1_000_000]] as const) {
     assertObjectMatch(parse(text), { rollout: { maxFailures } });
   }
-  for (const text of ["1000001", "-1", "1%"]) assertThrows(() => parse(text), UsageError);
+  for (const text of ["1000001", "-1", "101%", "%"]) assertThrows(() => parse(text), UsageError);
 });

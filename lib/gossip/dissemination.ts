@@ -11,7 +11,7 @@
 import type { Batch } from "../batch/batch.ts";
 import type { BatchId } from "../batch/id.ts";
 import type { MemberProgress } from "../batch/progress.ts";
-import { BusyError, RefusedError } from "../errors.ts";
+import { BusyError, RefusedError, UsageError } from "../errors.ts";
 import { REPORT_BODY_MAX_BYTES } from "../limits.ts";
 import type { OnAnswer } from "../link/requests.ts";
 import { Announcements } from "./announcements.ts";
@@ -236,6 +236,21 @@ export class Dissemination {
     if (!this.#history.hasSeen(batchId) || this.#intake.isCancelled(batchId)) return false;
     this.#intake.takeCancel({ batchId, from: selfReference(this.#context.peers), heads: [] });
     return true;
+  }
+
+  /** Pauses or resumes a roll-out of which this node is the origin. Raises `UsageError`. */
+  steer(batchId: BatchId, step: "pause" | "resume"): void {
+    const collected = this.#results.get(batchId);
+    const batch = this.batch(batchId);
+    const refuse = (why: string) => new UsageError(`cannot ${step} batch ${batchId}: ${why}`);
+    if (this.isCancelled(batchId)) throw refuse("it was cancelled");
+    if (batch === undefined) throw refuse("it has expired; send it again");
+    const { name: origin } = batch.origin;
+    if (batch.held && collected === undefined && origin !== this.#context.peers.self.name) {
+      throw refuse(`only ${origin} can: run the command there, or with its address in -server`);
+    }
+    if (collected?.rollout === undefined) throw refuse("it has no stages (-batch-size)");
+    this.#rollouts[step](collected, collected.rollout);
   }
 
   /** The batches that are remembered whole, newest first. */

@@ -4,9 +4,11 @@
  */
 import type { Order } from "../batch/order.ts";
 import { resolveAmount } from "../batch/amount.ts";
-import { type Batch, batchOf, encodeBatchContent } from "../batch/batch.ts";
+import { type Batch, batchOf, encodeBatchContent, lifetimeMs } from "../batch/batch.ts";
 import type { MemberProgress } from "../batch/progress.ts";
 import { sample } from "./sample.ts";
+import { resolveRollout, stageCount } from "../batch/stage_sizes.ts";
+import { formatDuration } from "../duration.ts";
 import { UsageError } from "../errors.ts";
 import { BATCH_BODY_MAX_BYTES } from "../limits.ts";
 import type { NodeState } from "../wire/messages.ts";
@@ -35,8 +37,16 @@ export function issueBatch(context: GossipContext, submission: Submission): Issu
   mustNameMembers(context, batch.target);
   const { members, leftOut } = chooseMembers(context, { target: batch.target, submission });
   if (rollout === undefined) return { batch, collection: { members, leftOut } };
-  const stageSize = resolveAmount(rollout.size, members.length);
-  const stages = { stageSize, maxFailures: rollout.maxFailures };
+  const stages = resolveRollout(rollout, members.length);
+  const delaysMs = (stageCount(stages, members.length) - 1) * (stages.delayMs ?? 0);
+  if (delaysMs >= lifetimeMs(batch)) {
+    throw new UsageError(
+      `the delays between the stages take ${
+        formatDuration(delaysMs)
+      }, and the batch expires after ` +
+        `${formatDuration(lifetimeMs(batch))}: raise -expires, or lower -stage-delay`,
+    );
+  }
   return { batch, collection: { members, leftOut, rollout: stages } };
 }
 

@@ -4,9 +4,9 @@
  */
 import type { NodeReport } from "./messages.ts";
 import type { BatchId } from "../batch/id.ts";
-import type { DoneProgress, MemberProgress, SkipReason } from "../batch/progress.ts";
+import type { DoneProgress, MemberProgress, Rollout, SkipReason } from "../batch/progress.ts";
 import type { RestoredCollection } from "./types.ts";
-import { type GossipContext, isGone } from "./context.ts";
+import { type GossipContext, isGone, mayJoinSoon } from "./context.ts";
 import { isSettled } from "./stages.ts";
 import { matchesTarget } from "../batch/target.ts";
 
@@ -17,6 +17,8 @@ const BUSY_WINDOW_MS = 60_000;
 export interface CollectedBatch extends RestoredCollection {
   /** Every member's progress. */
   readonly members: Map<string, MemberProgress>;
+  /** Replaced by a pause and a resumption. */
+  rollout?: Rollout;
   /** When it was opened, by the monotonic clock. */
   readonly openedAtMs: number;
   /** How many members are pending or running. */
@@ -232,14 +234,36 @@ export class Results {
     collected: CollectedBatch,
     options: { readonly nodes: readonly string[]; readonly reason: SkipReason },
   ): void {
-    const { batchId, members } = collected;
+    const { members } = collected;
     const progress = { state: "skipped", reason: options.reason } as const;
     const nodes = options.nodes.filter((node) =>
       members.has(node) && !isSettled(members.get(node)!)
     );
+    this.#setAll(collected, nodes, () => progress);
+  }
+
+  /** Waits again for members that were skipped; those that are down are unreached. */
+  reopen(collected: CollectedBatch, nodes: readonly string[]): void {
+    const { peers } = this.#context;
+    this.#setAll(collected, nodes, (node) => {
+      const peer = peers.peer(node);
+      if (isGone(peer) && !mayJoinSoon(this.#context, peer)) {
+        return { state: "unreached", memberState: peer?.state ?? "dead" };
+      }
+      const isTargeted = peer !== undefined && matchesTarget(collected.target, peer);
+      return isTargeted ? { state: "pending" } : { state: "skipped", reason: "not_targeted" };
+    });
+  }
+
+  #setAll(
+    collected: CollectedBatch,
+    nodes: readonly string[],
+    progressOf: (node: string) => MemberProgress,
+  ): void {
     if (nodes.length === 0) return;
+    const { batchId } = collected;
     for (const node of nodes) {
-      const change = { type: "progress", batchId, node, progress } as const;
+      const change = { type: "progress", batchId, node, progress: progressOf(node) } as const;
       this.#context.effects.persist(change);
       this.#apply(collected, change);
       this.#context.effects.emit(change);

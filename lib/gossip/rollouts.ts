@@ -1,16 +1,26 @@
 /**
  * Roll-outs at the origin: delivers `start` to the members of a held batch, stage by stage, until each
- * answers with a report.
+ * answers with a report. A roll-out that stops or is paused skips its other members; to resume it
+ * makes them pending again.
  * @module
  */
 import type { BatchId } from "../batch/id.ts";
+import type { Rollout } from "../batch/progress.ts";
+import { UsageError } from "../errors.ts";
 import { Delivery } from "../link/delivery.ts";
 import { encodeGossip } from "./codec.ts";
 import { deliveryRuntime, type GossipContext, selfReference, untilAnswered } from "./context.ts";
 import type { LocalRuns } from "./local_runs.ts";
 import type { Relays } from "./relays.ts";
 import type { CollectedBatch, Results } from "./results.ts";
-import { ALL_AT_ONCE, isFailure, isSettled, rolloutState } from "./stages.ts";
+import {
+  ALL_AT_ONCE,
+  isFailure,
+  isResumable,
+  isSettled,
+  rolloutStanding,
+  rolloutState,
+} from "./stages.ts";
 
 /** A roll-out that has unsettled members. */
 interface ActiveRollout {
@@ -20,6 +30,12 @@ interface ActiveRollout {
   open: Set<string>;
   /** Whether too many members have failed. */
   stopped: boolean;
+  /** Whether this node itself was started. */
+  startedSelf: boolean;
+  /** The last stage whose delay is over. */
+  dueStage: number;
+  /** Present while the delay before a stage runs. */
+  cancelDelay?: (() => void) | undefined;
 }
 
 /** The parts of the machine that `Rollouts` uses. */
@@ -48,9 +64,7 @@ export class Rollouts {
   advance(collected: CollectedBatch, changed?: string): void {
     if (!collected.held) return;
     const { batchId, members } = collected;
-    const rollout: ActiveRollout = this.#active.get(collected) ??
-      { starts: new Map(), open: new Set(), stopped: false };
-    this.#active.set(collected, rollout);
+    const rollout = this.#activeOf(collected);
     for (const name of changed === undefined ? rollout.starts.keys() : [changed]) {
       const progress = members.get(name)!;
       if (progress.state !== "pending") rollout.starts.get(name)?.stop();
@@ -68,14 +82,25 @@ export class Rollouts {
       // Calls this method again. A member that returns later is skipped here too.
       this.#parts.results.skip(collected, { nodes, reason: "rollout_stopped" });
     }
-    if (collected.unsettled === 0) return void this.#active.delete(collected);
+    const isPaused = collected.rollout?.paused === true;
+    if (isPaused) {
+      const nodes = this.#unstarted(collected, rollout);
+      this.#parts.results.skip(collected, { nodes, reason: "rollout_stopped" });
+    }
+    if (collected.unsettled === 0) {
+      rollout.cancelDelay?.();
+      return void this.#active.delete(collected);
+    }
+    if (isPaused || this.#isDelayed(collected, rollout)) return;
     const self = this.#context.peers.self.name;
     for (const name of state.open) {
       if (name === self || rollout.starts.has(name)) continue;
       rollout.starts.set(name, this.#start(collected, name));
     }
     // Last, because a run that is refused at once may start the next stage.
-    if (state.open.includes(self)) this.#parts.runs.release(batchId);
+    if (!state.open.includes(self)) return;
+    rollout.startedSelf = true;
+    this.#parts.runs.release(batchId);
   }
 
   /** Skips all members that have not started. */
@@ -84,7 +109,88 @@ export class Rollouts {
     const collected = results.get(batchId);
     if (collected === undefined) return;
     const { waiting } = rolloutState(collected.members, collected.rollout ?? ALL_AT_ONCE);
-    results.skip(collected, { nodes: waiting, reason: "cancelled" });
+    const rollout = this.#active.get(collected);
+    const nodes = rollout?.cancelDelay ? this.#unstarted(collected, rollout) : waiting;
+    results.skip(collected, { nodes, reason: "cancelled" });
+  }
+
+  /** Starts no further member. Raises `UsageError` if there is none. */
+  pause(collected: CollectedBatch, rollout: Rollout): void {
+    const hasSkipped = collected.members.values().some(isResumable);
+    if (!hasSkipped && this.#unstarted(collected, this.#activeOf(collected)).length === 0) {
+      throw new UsageError(`roll-out ${collected.batchId} has no further stage`);
+    }
+    this.#replace(collected, { ...rollout, paused: true });
+    this.advance(collected);
+  }
+
+  /**
+   * Continues with the members that a stop or a pause has skipped. After a stop, the failures so far
+   * no longer count. Raises `UsageError`.
+   */
+  resume(collected: CollectedBatch, rollout: Rollout): void {
+    const { batchId, members } = collected;
+    const names = [...members.keys()];
+    const skipped = names.filter((name) => isResumable(members.get(name)!));
+    if (skipped.length === 0) {
+      if (collected.unsettled > 0) return;
+      throw new UsageError(
+        `roll-out ${batchId} has skipped no member; to repeat it where it failed, use -failed-of`,
+      );
+    }
+    const hasFailed = rolloutState(members, rollout).failures > rollout.maxFailures;
+    if (hasFailed && collected.unsettled > 0) {
+      throw new UsageError(
+        `the stage that stopped roll-out ${batchId} is still running: resume it when that has ended`,
+      );
+    }
+    const excused = hasFailed && { excused: names.indexOf(skipped[0]!) };
+    // The operator has waited: the next stage starts without its delay.
+    const active = this.#activeOf(collected);
+    if (collected.unsettled === 0) active.dueStage = rolloutStanding(members, rollout).stage + 1;
+    active.stopped = false;
+    this.#replace(collected, { ...rollout, paused: false, ...excused });
+    this.#parts.results.reopen(collected, skipped);
+  }
+
+  #replace(collected: CollectedBatch, rollout: Rollout): void {
+    collected.rollout = rollout;
+    // A record with a callback is synced to the disk at once.
+    this.#context.effects.persist(
+      { type: "rollout", batchId: collected.batchId, rollout },
+      () => {},
+    );
+  }
+
+  #activeOf(collected: CollectedBatch): ActiveRollout {
+    const rollout = this.#active.get(collected) ??
+      { starts: new Map(), open: new Set(), stopped: false, startedSelf: false, dueStage: 1 };
+    this.#active.set(collected, rollout);
+    return rollout;
+  }
+
+  /** The pending members that were sent no `start`. */
+  #unstarted({ members }: CollectedBatch, { starts, startedSelf }: ActiveRollout): string[] {
+    const self = this.#context.peers.self.name;
+    return [...members].filter(([, { state }]) => state === "pending").map(([name]) => name)
+      .filter((name) => name === self ? !startedSelf : !starts.has(name));
+  }
+
+  /** Whether the open stage waits for its delay, which a restart of this node begins again. */
+  #isDelayed(collected: CollectedBatch, rollout: ActiveRollout): boolean {
+    if (!collected.rollout?.delayMs) return false;
+    const { stage } = rolloutStanding(collected.members, collected.rollout);
+    if (stage <= rollout.dueStage) return false;
+    rollout.cancelDelay ??= this.#context.effects.setTimer(
+      "stage",
+      collected.rollout.delayMs,
+      () => {
+        rollout.cancelDelay = undefined;
+        rollout.dueStage = stage;
+        this.advance(collected);
+      },
+    );
+    return true;
   }
 
   #start(collected: CollectedBatch, name: string): Delivery {

@@ -4,6 +4,7 @@
  * @module
  */
 import type { MemberProgress, Rollout, RolloutStanding } from "../batch/progress.ts";
+import { sizeOfStage, stageCount } from "../batch/stage_sizes.ts";
 import type { NodeState } from "../wire/messages.ts";
 
 /** The state of a roll-out. */
@@ -43,27 +44,34 @@ export function isFailure(progress: MemberProgress): boolean {
  */
 export function rolloutState(
   members: ReadonlyMap<string, MemberProgress>,
-  { stageSize, maxFailures }: Rollout,
+  rollout: Rollout,
 ): RolloutState {
+  const { maxFailures, excused = 0 } = rollout;
   const open: string[] = [];
   const waiting: string[] = [];
   let failures = 0;
-  let inStage = 0;
+  let stage = 1;
+  let stageEnd = sizeOfStage(rollout, stage);
+  let position = 0;
   // In one pass without copies: it runs for each report of each member.
   for (const [name, progress] of members) {
     if (isLeftOut(progress)) continue;
-    if (inStage === stageSize) {
+    if (position === stageEnd) {
       if (open.length > 0 || failures > maxFailures) {
         if (!isSettled(progress)) waiting.push(name);
         continue;
       }
-      inStage = 0;
+      stageEnd += sizeOfStage(rollout, ++stage);
     }
-    inStage++;
-    if (isFailure(progress)) failures++;
+    if (position++ >= excused && isFailure(progress)) failures++;
     else if (!isSettled(progress)) open.push(name);
   }
   return { open, waiting, failures, stopped: failures > maxFailures && waiting.length > 0 };
+}
+
+/** Whether the member was skipped because the roll-out stopped or was paused. */
+export function isResumable(progress: MemberProgress): boolean {
+  return progress.state === "skipped" && progress.reason === "rollout_stopped";
 }
 
 /** How far a roll-out is, for people. */
@@ -71,18 +79,22 @@ export function rolloutStanding(
   members: ReadonlyMap<string, MemberProgress>,
   rollout: Rollout,
 ): RolloutStanding {
-  const { stageSize, maxFailures } = rollout;
+  const { maxFailures, excused = 0 } = rollout;
   const parts = [...members.values()].filter((part) => !isLeftOut(part));
-  const stages = Math.max(1, Math.ceil(parts.length / stageSize));
-  const stopped = parts.some((part) =>
-    part.state === "skipped" && part.reason === "rollout_stopped"
-  );
+  const stages = stageCount(rollout, parts.length);
+  const firstSkipped = parts.findIndex(isResumable);
+  const stopped = firstSkipped !== -1;
   let failures = 0;
-  for (let stage = 1;; stage++) {
-    const ofStage = parts.slice((stage - 1) * stageSize, stage * stageSize);
-    failures += ofStage.filter(isFailure).length;
-    const isOpen = ofStage.some((part) => !isSettled(part)) || failures > maxFailures;
-    if (isOpen || stage >= stages) return { stage, stages, failures, maxFailures, stopped };
+  for (let stage = 1, start = 0;; stage++) {
+    const end = start + sizeOfStage(rollout, stage);
+    const ofStage = parts.slice(start, end);
+    failures += ofStage.slice(Math.max(0, excused - start)).filter(isFailure).length;
+    start = end;
+    const isLast = stage >= stages || failures > maxFailures ||
+      (stopped && firstSkipped < end + sizeOfStage(rollout, stage + 1));
+    if (!isLast && ofStage.every(isSettled)) continue;
+    const paused = stopped && rollout.paused === true && failures <= maxFailures;
+    return { stage, stages, failures, maxFailures, stopped, ...(paused && { paused }) };
   }
 }
 

@@ -123,6 +123,7 @@ export interface GossipEffects {
  * cancelled before it came. `released`: a held batch runs here. `progress`: a member's part changed,
  * at the origin. `cancelled`, `expired`: the batch was, or did. `results_forgotten`: the origin
  * did not issue the batch after all. `report_settled`: this node's report was confirmed or given up.
+ * `rollout`: a roll-out was paused or resumed.
  */
 export type DurableRecord =
   | {
@@ -134,6 +135,7 @@ export type DurableRecord =
     readonly collection?: Collection;
   }
   | { readonly type: "released"; readonly batch: Batch }
+  | { readonly type: "rollout"; readonly batchId: BatchId; readonly rollout: Rollout }
   | {
     readonly type: "progress";
     readonly batchId: BatchId;
@@ -148,7 +150,7 @@ export type DurableRecord =
 /**
  * What a timer is for, by which a test finds it. `advertise`: a round of anti-entropy. `expire`: looks
  * for what has expired. `announce`, `stragglers`: see `announcements.ts`. `pool`: sends pooled messages.
- * The others deliver a message again.
+ * `stage`: ends the delay before a stage. The others deliver a message again.
  */
 export type TimerPurpose =
   | "advertise"
@@ -156,6 +158,7 @@ export type TimerPurpose =
   | "announce"
   | "stragglers"
   | "pool"
+  | "stage"
   | "request"
   | "report_retry"
   | "start_retry"

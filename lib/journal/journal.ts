@@ -7,6 +7,7 @@
 import { BATCH, type Batch } from "../batch/batch.ts";
 import { type BatchDescription, describeBatch } from "../batch/description.ts";
 import type { BatchId } from "../batch/id.ts";
+import type { Rollout } from "../batch/progress.ts";
 import { decodeResult, encodeReport, encodeResult, reportPassed } from "../batch/report.ts";
 import { lifetimeMs } from "../batch/batch.ts";
 import type { StoreError } from "../errors.ts";
@@ -22,7 +23,13 @@ import {
   reportOfInterrupted,
   type ResumableRun,
 } from "./interrupted.ts";
-import { encodeHeader, headerOf, restoredState, storedCollection } from "./restore.ts";
+import {
+  encodeHeader,
+  headerOf,
+  headerWithStages,
+  restoredState,
+  storedCollection,
+} from "./restore.ts";
 import { RunningTime } from "./running_time.ts";
 import { JournalTrimmer } from "./trim.ts";
 
@@ -210,7 +217,7 @@ export class Journal implements BatchStore {
 
   /** Whether a record says how something ended that has started: it is written also to a full disk. */
   #isEssential({ record }: Waiting): boolean {
-    if (record.type === "cancelled") return true;
+    if (record.type === "cancelled" || record.type === "rollout") return true;
     if (record.type === "progress") return record.progress.state === "done";
     if (record.type === "check_ended") return this.#started.has(record.batchId);
     return record.type === "finished" && this.#started.has(record.batch.id);
@@ -235,6 +242,8 @@ export class Journal implements BatchStore {
         return this.#store.run("DELETE FROM batch WHERE id = ?", record.batchId);
       case "progress":
         return this.#progress(record);
+      case "rollout":
+        return this.#saveRollout(record.batchId, record.rollout);
       case "results_forgotten":
         this.#store.run("DELETE FROM collection WHERE id = ?", record.batchId);
         return this.#store.run("DELETE FROM collected WHERE id = ?", record.batchId);
@@ -394,6 +403,7 @@ export class Journal implements BatchStore {
       finiteOrNull(collection?.rollout?.maxFailures),
       this.runningTime.nowMs(),
     );
+    if (collection?.rollout !== undefined) this.#saveRollout(batch.id, collection.rollout);
     const { members = [], leftOut = [] } = collection ?? {};
     const skipped = memberColumns({ state: "skipped", reason: "not_alive" });
     for (const [position, node] of [...members, ...leftOut].entries()) {
@@ -404,6 +414,13 @@ export class Journal implements BatchStore {
         ...(position < members.length ? memberColumns({ state: "pending" }) : skipped),
       );
     }
+  }
+
+  #saveRollout(id: BatchId, rollout: Rollout): void {
+    const [row] = this.#store.query("SELECT header FROM collection WHERE id = ?", id);
+    if (row === undefined) return;
+    const header = headerWithStages(row.header, rollout);
+    this.#store.run("UPDATE collection SET header = ? WHERE id = ?", header, id);
   }
 
   /** A final result never changes. */

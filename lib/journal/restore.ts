@@ -3,18 +3,22 @@
  * @module
  */
 import type { BatchId } from "../batch/id.ts";
-import type { MemberProgress } from "../batch/progress.ts";
+import type { MemberProgress, Rollout } from "../batch/progress.ts";
 import type { NodeReference } from "../address.ts";
 import { BATCH, type Batch, lifetimeMs, NODE_REFERENCE } from "../batch/batch.ts";
 import { type BatchDescription, DESCRIPTION } from "../batch/description.ts";
+import { STAGE_SIZES_MAX } from "../batch/stage_sizes.ts";
 import { TARGET, type Target } from "../batch/target.ts";
 import { CLOCK_STEP_MIN_MS, RESULTS_IN_MEMORY_MAX } from "../limits.ts";
 import {
   boolean,
   type Codec,
+  count,
   decodeMessage,
   encodeMessage,
+  list,
   optional,
+  record,
   row,
 } from "../msgpack_codec.ts";
 import type {
@@ -33,13 +37,24 @@ export interface Header {
   readonly held: boolean;
   /** Only with a collection, and not from release 0.1.0. */
   readonly description?: BatchDescription;
+  /** The fields of a roll-out that have no column; not from release 0.1.0. */
+  readonly stages?: Stages;
 }
+
+/** The fields of a roll-out that are saved in its header. */
+export type Stages = Omit<Rollout, "stageSize" | "maxFailures">;
 
 const HEADER: Codec<Header> = row<Header>({
   origin: NODE_REFERENCE,
   target: TARGET,
   held: boolean,
   description: optional(DESCRIPTION),
+  stages: optional(record<Stages>({
+    firstSizes: optional(list(count(), STAGE_SIZES_MAX)),
+    delayMs: optional(count()),
+    paused: optional(boolean),
+    excused: optional(count()),
+  })),
 });
 
 /** Encodes the header of a batch. */
@@ -48,6 +63,11 @@ export function encodeHeader(
   description?: BatchDescription,
 ): Uint8Array {
   return encodeMessage(HEADER, { origin, target, held, ...(description && { description }) });
+}
+
+/** A header with the state of its roll-out. */
+export function headerWithStages(value: StoreValue | undefined, stages: Stages): Uint8Array {
+  return encodeMessage(HEADER, { ...headerOf(value), stages });
 }
 
 /** A header with another name of its origin; `undefined` if `from` is not its origin. */
@@ -147,9 +167,10 @@ export function storedCollection(store: Store, batchId: BatchId): RestoredCollec
 
 function restoredCollection(store: Store, row: Record<string, StoreValue>): RestoredCollection {
   const batchId = textOf(row.id);
-  const { target, held } = headerOf(row.header);
+  const { target, held, stages } = headerOf(row.header);
   const rollout = row.stage_size === null ? {} : {
     rollout: {
+      ...stages,
       stageSize: orInfinity(row.stage_size),
       maxFailures: orInfinity(row.max_failures),
     },

@@ -227,7 +227,14 @@ function conflictRecord({ name, member, other }: NameConflict): ConflictRecord {
 
 function rolloutRecord({ maxFailures, ...rollout }: RolloutStanding): RolloutRecord {
   const { stage, stages, failures, stopped } = rollout;
-  return { stage, stages, failures, max_failures: maxFailures, stopped };
+  return {
+    stage,
+    stages,
+    failures,
+    max_failures: maxFailures,
+    stopped,
+    ...(rollout.paused && { paused: true }),
+  };
 }
 
 /** The record of an error in a check file, with its properties in a fixed order. */

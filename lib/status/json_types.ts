@@ -135,6 +135,8 @@ export interface RolloutRecord {
   readonly max_failures: number;
   /** Whether the roll-out stopped before its last stage. */
   readonly stopped: boolean;
+  /** True if it stopped because it was paused. */
+  readonly paused?: true;
 }
 
 /** A name that two live nodes have. */

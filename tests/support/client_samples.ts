@@ -85,6 +85,8 @@ export const REQUESTS: {
   entry: [{ type: "entry", collection: "schedules", key: "base" }],
   schedules: [{ type: "schedules" }],
   precedence: [{ type: "precedence" }],
+  pause: [{ type: "pause", batchId: OTHER_ID }],
+  resume: [{ type: "resume", batchId: OTHER_ID }],
   put_entry: [{ type: "put_entry", entry: ENTRY, confirm: true }],
   check: [
     ...Object.values(ORDERS).flat().map((order) => ({

@@ -10,6 +10,8 @@ import { convert, validate } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 import { facts, listMembers } from "./list_members.ts";
 import { localCheck } from "./local_check.ts";
+import { pause } from "./pause.ts";
+import { resume } from "./resume.ts";
 import { results } from "./results.ts";
 import { check } from "./send_batch.ts";
 
@@ -23,6 +25,8 @@ const RUNS: Readonly<Record<WorkingCommand, (context: CommandContext) => Promise
   facts,
   results,
   cancel,
+  pause,
+  resume,
   keygen: async (context) => (await import("./keygen.ts")).keygen(context),
   keys: async (context) => (await import("./keys.ts")).keys(context),
   schedule: async (context) => (await import("./schedule.ts")).schedule(context),

@@ -15,7 +15,7 @@ import { foldNames } from "../../status/name_list.ts";
 import type { NodeResults } from "../../status/node_results.ts";
 import type { CommandContext } from "./context.ts";
 import { fetchMembers, follow, silent } from "./daemon_replies.ts";
-import { batchIdOf } from "./find_batch.ts";
+import { batchIdOf, resumeCommand } from "./find_batch.ts";
 import { isTargeted } from "./list_members.ts";
 
 /** How a member did in a batch, in the words of the messages. */
@@ -25,6 +25,7 @@ type MemberState =
   | "unreached"
   | "not reported yet"
   | "passed"
+  | "skipped"
   | "did not run it";
 
 /** The states that make a member a target of the next batch. */
@@ -33,7 +34,7 @@ const FAILED: readonly MemberState[] = ["failed", "refused", "unreached"];
 /**
  * Narrows the target to the members that failed in the batch whose id begins with `typed`, and names
  * them on stderr. Members that have not reported yet are named and left out, since their actions may
- * still run. Returns an exit status if no member is left. Raises `UsageError` if the daemon does not
+ * still run; so are those that a roll-out skipped. Returns an exit status if no member is left. Raises `UsageError` if the daemon does not
  * have the results of the batch.
  */
 export async function failedTarget(
@@ -67,8 +68,15 @@ export async function failedTarget(
   if (late.length > 0) {
     context.printError(`gcheck: left out, not reported yet (${late.length}): ${listed(late)}\n`);
   }
+  const skipped = namesOf("skipped");
+  if (skipped.length > 0) {
+    const how = `"${resumeCommand(context, batchId)}" continues a stopped roll-out`;
+    context.printError(
+      `gcheck: left out, skipped in ${batch} (${skipped.length}): ${listed(skipped)}; ${how}\n`,
+    );
+  }
   if (failed.length > 0) return { target: { ...target, nodes: limitedPatterns(failed) } };
-  return { exitStatus: late.length > 0 ? EXIT_STATUS.unanswered : EXIT_STATUS.ok };
+  return { exitStatus: late.length + skipped.length > 0 ? EXIT_STATUS.unanswered : EXIT_STATUS.ok };
 }
 
 function listed(names: readonly string[]): string {
@@ -83,7 +91,10 @@ function stateOf(progress: NodeResults): MemberState {
     case "running":
       return "not reported yet";
     case "skipped":
-      return progress.reason === "expired" ? "unreached" : "did not run it";
+      if (progress.reason === "expired") return "unreached";
+      return ["rollout_stopped", "cancelled"].includes(progress.reason)
+        ? "skipped"
+        : "did not run it";
     case "refused":
     case "unreached":
       return progress.state;

@@ -63,7 +63,8 @@ Deno.test("the members that failed in a batch are the target of the next one", a
   assertEquals(
     stderr,
     "gcheck: target (6): away, bad, late, refuses, unsure, warned: 3 failed, 1 refused, " +
-      `2 unreached in batch ${ID}\ngcheck: left out, not reported yet (1): busy\n`,
+      `2 unreached in batch ${ID}\ngcheck: left out, not reported yet (1): busy\n` +
+      `gcheck: left out, skipped in batch ${ID} (1): out; "gcheck resume ${ID}" continues a stopped roll-out\n`,
   );
   const db = await send(EARLIER, ["-target=role=db", "-nodes=*"]);
   assertEquals(db.order?.target, { where: "role=db", nodes: ["bad"] });

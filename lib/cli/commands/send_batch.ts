@@ -7,7 +7,11 @@ import type { Check } from "../../batch/check.ts";
 import type { Target } from "../../batch/target.ts";
 import type { RequestSource } from "../../api/client.ts";
 import { EXIT_STATUS } from "../../errors.ts";
-import { ACTIONS_EXPIRE_DEFAULT_MS, BATCH_EXPIRES_DEFAULT_MS } from "../../limits.ts";
+import {
+  ACTIONS_EXPIRE_DEFAULT_MS,
+  BATCH_EXPIRES_DEFAULT_MS,
+  ROLLOUT_EXPIRES_DEFAULT_MS,
+} from "../../limits.ts";
 import { printable } from "../../printable.ts";
 import { owedNodes } from "../../status/batch_report.ts";
 import { missingRecords, sentRecord } from "../../status/json_records.ts";
@@ -27,8 +31,9 @@ import { invalidChecks, readChecks } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 import { ask, fetchMembers } from "./daemon_replies.ts";
 import { failedTarget } from "./failed_of.ts";
+import { warnOfExpiry } from "./pause.ts";
 import { withPrecedence } from "./precedence.ts";
-import { interruptedEarly, showBatch } from "./show_batch.ts";
+import { interruptedEarly, showBatch, untilRolloutEnds } from "./show_batch.ts";
 
 /** The command `check`: sends the checks of the files. Returns the exit status. */
 export async function check(context: CommandContext): Promise<number> {
@@ -51,9 +56,14 @@ export async function sendChecks(
   }
   const chosen = failedOf === undefined ? settings : await failedTarget(context, failedOf);
   if ("exitStatus" in chosen) return chosen.exitStatus;
+  await warnOfExpiry(context, checks, chosen.target);
   const request = await checkRequest(context, checks, chosen.target);
   if (!settings.wait) return await sendWithoutWaiting(context, request);
-  return await showBatch(context, request, checks);
+  return await showBatch(
+    settings.rollout?.delayMs ? untilRolloutEnds(context) : context,
+    request,
+    checks,
+  );
 }
 
 /**
@@ -117,7 +127,7 @@ async function checkRequest(
       type: "unsigned",
       body,
       target,
-      expiresInMs: expiresInMs ?? defaultMs,
+      expiresInMs: expiresInMs ?? (rollout === undefined ? defaultMs : ROLLOUT_EXPIRES_DEFAULT_MS),
       sender: { user: context.user() },
     },
     ...(limit === undefined ? {} : { limit }),

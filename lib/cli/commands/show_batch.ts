@@ -8,6 +8,7 @@ import type { Check } from "../../batch/check.ts";
 import { isPattern } from "../../batch/node_patterns.ts";
 import type { Target } from "../../batch/target.ts";
 import { EXIT_STATUS, UnreachableError, UsageError } from "../../errors.ts";
+import { STAGE_DELAY_MAX_MS } from "../../limits.ts";
 import { printable } from "../../printable.ts";
 import { type BatchReport, mayChange, ReportBuilder } from "../../status/batch_report.ts";
 import { foldNames } from "../../status/name_list.ts";
@@ -19,6 +20,7 @@ import { ProgressLine } from "../progress_line.ts";
 import type { CommandContext } from "./context.ts";
 import { follow, silent, type WaitEnd } from "./daemon_replies.ts";
 import { cancelCommand, seeLater } from "./find_batch.ts";
+import { pauseAfterInterrupt } from "./pause.ts";
 
 /**
  * Sends a `check` or `results` request and shows the batch. `sentChecks` are its checks if
@@ -41,6 +43,7 @@ export async function showBatch(
   }
   const see = seeLater(context, batchId);
   if (end === "interrupted") {
+    if (await pauseAfterInterrupt(context, batchId, builder.state)) return EXIT_STATUS.interrupted;
     const how = `show it with "${see}", cancel it with "${cancelCommand(context, batchId)}"`;
     context.printError(`gcheck: interrupted; batch ${printable(batchId)} continues: ${how}\n`);
     return EXIT_STATUS.interrupted;
@@ -72,6 +75,14 @@ interface Streamed {
   readonly batchShown: boolean;
   /** The nodes whose output was printed whole. */
   readonly followed: ReadonlySet<string>;
+}
+
+/** The context of a command that waits for the end of a roll-out, unless `-timeout` is given. */
+export function untilRolloutEnds(context: CommandContext): CommandContext {
+  const { settings } = context;
+  if (settings.waitsForMissing) return context;
+  const timeoutMs = STAGE_DELAY_MAX_MS;
+  return { ...context, settings: { ...settings, timeoutMs, waitsForMissing: true } };
 }
 
 /** Raises `UsageError` if `-nodes` names a member that has no part in a stored batch. */

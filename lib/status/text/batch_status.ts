@@ -177,7 +177,9 @@ export function partialLines(
 export function stateText(batch: BatchInfo, { nowMs }: { nowMs: number }): string {
   const { cancelled, rollout, held = false, expiresAtMs, counts } = batch;
   if (cancelled) return "cancelled";
-  if (rollout?.stopped === true) return `stopped at stage ${rollout.stage}/${rollout.stages}`;
+  if (rollout?.stopped === true) {
+    return `${rollout.paused ? "paused" : "stopped"} at stage ${rollout.stage}/${rollout.stages}`;
+  }
   const leftMs = (expiresAtMs ?? 0) - nowMs;
   const expired = expiresAtMs !== 0 && leftMs <= 0;
   if (counts !== undefined && counts.owed === 0) {
@@ -211,6 +213,9 @@ export function standingLines(
     ...(cancelled ? ["cancelled: nothing more was started"] : []),
   ];
   if (rollout === undefined || cancelled) return lines;
+  if (rollout.paused) {
+    return [...lines, `roll-out paused at stage ${rollout.stage} of ${rollout.stages}`];
+  }
   if (rollout.stopped) return [...lines, `roll-out stopped at ${stageText(rollout)}`];
   return hasUnanswered ? [...lines, `roll-out at ${stageText(rollout)}`] : lines;
 }

@@ -1,0 +1,34 @@
+/**
+ * The stages of a roll-out: their sizes, once the number of members is known.
+ * @module
+ */
+import { resolveAmount } from "./amount.ts";
+import type { Rollout, RolloutOptions } from "./progress.ts";
+
+/** Maximum number of sizes in `-batch-size`. */
+export const STAGE_SIZES_MAX = 32;
+
+/** The stages for `total` members. A share of failures is rounded down. */
+export function resolveRollout(options: RolloutOptions, total: number): Rollout {
+  const { size, firstSizes, maxFailures, maxFailuresPercent: percent, delayMs } = options;
+  return {
+    stageSize: resolveAmount(size, total),
+    maxFailures: percent === undefined
+      ? maxFailures
+      : Math.floor(Number((total * percent / 100).toFixed(6))),
+    ...(firstSizes && { firstSizes: firstSizes.map((each) => resolveAmount(each, total)) }),
+    ...(delayMs !== undefined && { delayMs }),
+  };
+}
+
+/** The number of members in a stage; the first stage is 1. */
+export function sizeOfStage({ firstSizes, stageSize }: Rollout, stage: number): number {
+  return firstSizes?.[stage - 1] ?? stageSize;
+}
+
+/** The number of stages for `total` members; at least 1. */
+export function stageCount(rollout: Rollout, total: number): number {
+  let stages = 1;
+  for (let left = total; (left -= sizeOfStage(rollout, stages)) > 0;) stages++;
+  return stages;
+}

@@ -1,0 +1,27 @@
+/**
+ * The command `resume ID`: continues a roll-out that stopped or was paused.
+ * @module
+ */
+import { EXIT_STATUS } from "../../errors.ts";
+import { printable } from "../../printable.ts";
+import { printOutput } from "../output.ts";
+import type { CommandContext } from "./context.ts";
+import { ask } from "./daemon_replies.ts";
+import { batchIdOf } from "./find_batch.ts";
+import { showBatch, untilRolloutEnds } from "./show_batch.ts";
+
+/** Resumes the roll-out whose id begins with the argument, and shows it. Returns the exit status. */
+export async function resume(context: CommandContext): Promise<number> {
+  const batchId = await batchIdOf(context, context.settings.argument ?? "");
+  if (batchId === undefined) return EXIT_STATUS.interrupted;
+  const done = await ask(context, { type: "resume", batchId }, "done");
+  if (done === undefined) return EXIT_STATUS.interrupted;
+  if (context.settings.wait) {
+    return await showBatch(untilRolloutEnds(context), { type: "results", batchId, wait: true });
+  }
+  printOutput(context, {
+    text: () => `${printable(batchId)}\n`,
+    document: { batch: batchId, resumed: true },
+  });
+  return EXIT_STATUS.ok;
+}
