@@ -11,7 +11,7 @@ import { endMarked, markOf } from "./marked_processes.ts";
 import { startTimer } from "./runtime.ts";
 
 const LINE_FEED = 0x0a;
-/** Maximum wait for the end of a shell that was killed. */
+/** Maximum wait for the end of a shell that was killed, and of its output. */
 const KILL_GRACE_MS = 1_000;
 /**
  * How long output is read after the shell has ended, if a background process keeps the pipe open
@@ -109,8 +109,10 @@ async function endAll(
   const survivors = await endMarked({ mark, group: String(child.pid) });
   // If no helper could be started, at least the shell itself is killed.
   if (!await settledWithin(child.status, KILL_GRACE_MS)) killQuietly(child);
-  await endedWithin(outputs, LAST_OUTPUT_MS);
-  return survivors === undefined ? {} : { survivors };
+  const isClosed = await endedWithin(outputs, survivors ? LAST_OUTPUT_MS : KILL_GRACE_MS);
+  if (survivors !== undefined) return { survivors };
+  // Such a process has lost its mark, its environment and its parent, as after `su - -c 'x &'`.
+  return isClosed ? {} : { survivors: "an unidentified process that holds its output open" };
 }
 
 function endedWithin(outputs: readonly BoundedOutput[], timeoutMs: number): Promise<boolean> {

@@ -1,4 +1,4 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertObjectMatch, assertRejects } from "@std/assert";
 import { probeHere, problemOf } from "../../../tests/support/service_servers.ts";
 import type { FieldValues } from "../check_type.ts";
 
@@ -16,6 +16,9 @@ Deno.test("command refuses bad values", () => {
       { command, environment: { "A B": "1" } },
       'environment has the name "A B"; expected a name such as "LC_ALL"',
     ],
+    [{ command, stdin: { base64: "%" } }, "stdin has a base64 that is not valid"],
+    [{ command, stdin: 1 }, 'stdin must be a text, or an object such as {"base64": "AAE="}'],
+    [{ command, script: "a\0" }, "script contains a NUL character; expected text"],
     [{ command, plugin: 1 }, "plugin must be true or false, not a number"],
     [{ command, directory: 1 }, "directory must be a string, not a number"],
   ];
@@ -27,8 +30,10 @@ Deno.test("command refuses bad values", () => {
 Deno.test("command shows its output on demand", async () => {
   const command = "echo out; echo err >&2";
   assertEquals(await probeHere({ type: "command", command }), { status: "pass" });
-  const outcome: unknown = await probeHere({ type: "command", command, output: true });
-  assertEquals(outcome, { status: "pass", output: { text: "out\nerr", droppedBytes: 0 } });
+  assertObjectMatch(await probeHere({ type: "command", command, output: true }), {
+    status: "pass",
+    output: { text: "out\nerr", droppedBytes: 0, status: 0 },
+  });
 });
 
 Deno.test("command compares up to 1 MiB of each output, and may write more", async () => {

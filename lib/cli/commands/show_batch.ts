@@ -130,7 +130,7 @@ async function streamResults(
       // The first state follows `accepted` at once, and names the signer.
       if (reply.type === "state" && sends && isText && !quiet && !batchShown) {
         batchShown = true;
-        line.above(() => context.print(`${batchLine(builder.report())}\n`));
+        line.above(() => context.print(`${batchLine(builder.report()).join("")}\n`));
       }
       if (reply.type !== "lines") return;
       line.above(() => (isText ? context.print : printError)(followedText(reply)));

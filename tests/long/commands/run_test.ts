@@ -163,6 +163,28 @@ Deno.test("run and copy", async (test) => {
     },
   });
 
+  await test.step({
+    name: "an action names a process that it cannot find (needs root)",
+    ignore: Deno.uid() !== 0,
+    async fn() {
+      const stay = write("lost.sh", `echo $$ >${cluster.path("pids/lost")}; exec sleep 300`);
+      const action = `su - -s /bin/sh -c 'sh ${stay} &' nobody && touch ${stay}.started; sleep 300`;
+      const file = cluster.writeChecks("lost.json", {
+        lost: { type: "file_exists", path: cluster.path("none"), action },
+      });
+      const id = (await gcheck(`-file=${file}`, "-nodes=b", "-no-wait", "check")).stdout.trim();
+      const pid = await eventually(() => {
+        assert(exists(`${stay}.started`));
+        return Number(/\d+/.exec(Deno.readTextFileSync(cluster.path("pids/lost")))[0]);
+      });
+      using cleanup = new DisposableStack();
+      cleanup.defer(() => Deno.kill(pid, "SIGKILL"));
+      await gcheck("cancel", id);
+      const { results } = await json(["-timeout=1m", "results", id]);
+      assertStringIncludes(results[0].action.survivors, "holds its output open");
+    },
+  });
+
   await test.step("signatures and the node's policy apply", async () => {
     const key = cluster.path("alice.key");
     const trusted = await mustRun(commandOf("gcheck", ["keygen", "-sign", `-out=${key}`]));
