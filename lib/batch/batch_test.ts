@@ -57,7 +57,7 @@ function itemsOf(content: BatchContent, changes: Readonly<Record<number, ValueTy
   const target: ValueType = { where: "zone!=", nodes: ["web-*", "b"] };
   const items: ValueType[] = [
     ...["gossipcheck batch 3", idToBytes(id), originName, issuedAtMs, expiresAtMs],
-    ...[content.target === PLAIN.target ? {} : target, held, body, null],
+    ...[content.target === PLAIN.target ? {} : target, held, body, null, null],
   ];
   for (const [index, value] of Object.entries(changes)) items[Number(index)] = value;
   return items;

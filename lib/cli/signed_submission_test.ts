@@ -8,12 +8,14 @@ import { parseCheckFile } from "../checks/parse.ts";
 import { decodeRequest, encodeRequest } from "../api/codec.ts";
 import type { Reply, Request } from "../api/protocol.ts";
 import { UsageError } from "../errors.ts";
-import { KEY_OPERATION_EXPIRES_MS } from "../limits.ts";
+import { KEY_OPERATION_EXPIRES_MS, ROLLOUT_EXPIRES_DEFAULT_MS } from "../limits.ts";
 import { readBatchSignature } from "../trust/batch_signature.ts";
 import { generateSigningKey, parseSigningKey, verifySignature } from "../trust/signing.ts";
 
 const SECRET = generateSigningKey();
 const ACCEPTED: Reply = { type: "accepted", batchId: "01JA", nodes: ["a"] };
+const PRECEDENCE = { rank: 7, after: [], endedRank: 6 };
+const PLACE: Reply[] = [{ type: "precedence", precedence: PRECEDENCE }];
 const FILE = JSON.stringify({
   "größe": { type: "file_contains", path: "/etc/motd", check: "ü\u0000\u{1f600}" },
   "10": { type: "file_exists", path: "/b", action: "true", action_timeout: "1.5s" },
@@ -56,13 +58,18 @@ Deno.test("-sign signs every part of the batch", async () => {
       expiresInMs: 0,
     }],
     [["check", "-file=f", "-limit=1"], { ...plain, held: true }],
-    [["check", "-file=f", "-batch-size=10%", "-max-failures=1"], { ...plain, held: true }],
+    [["check", "-file=f", "-batch-size=10%", "-max-failures=1"], {
+      ...plain,
+      held: true,
+      expiresInMs: ROLLOUT_EXPIRES_DEFAULT_MS,
+    }],
     [["keys", "list"], { ...plain, expiresInMs: KEY_OPERATION_EXPIRES_MS, body: LIST }],
   ];
   for (const [args, { expiresInMs, body, ...expected }] of cases) {
     const members = expected.target.where === undefined ? [] : [[{ type: "settled" } as const]];
+    const acts = body === CHECKS;
     const bench = new CommandBench({
-      script: [...members, [ACCEPTED]],
+      script: [...members, ...acts ? [PLACE] : [], [ACCEPTED]],
       file: FILE,
       secret: SECRET,
     });
@@ -76,6 +83,7 @@ Deno.test("-sign signs every part of the batch", async () => {
       id: batch.id,
       originName: "desk",
       sender: { user: "ada" },
+      ...(acts && { precedence: PRECEDENCE }),
       issuedAtMs,
       expiresAtMs: expiresInMs === 0 ? 0 : issuedAtMs + expiresInMs,
       body: encodeBody(body),
@@ -89,6 +97,7 @@ Deno.test("-sign signs every part of the batch", async () => {
       expiresAtMs: batch.expiresAtMs + 1,
       target: { nodes: ["other"] },
       held: !batch.held,
+      precedence: { ...PRECEDENCE, rank: 8 },
       body: encodeBody({ type: "checks", checks: [] }),
     };
     assertEquals(encodeBatchContent(batch), order.content);
@@ -106,9 +115,9 @@ Deno.test("-limit and -batch-size are sent beside the signed content", async () 
     }],
   ];
   for (const [flags, expected] of cases) {
-    const bench = new CommandBench({ script: [[ACCEPTED]], file: FILE, secret: SECRET });
+    const bench = new CommandBench({ script: [PLACE, [ACCEPTED]], file: FILE, secret: SECRET });
     await bench.run("check", "-file=f", "-no-wait", "-sign=k", ...flags);
-    const [request] = bench.requests;
+    const [, request] = bench.requests;
     const order = signedOrderOf(request);
     assertEquals(request, { type: "check", order, wait: false, ...expected });
   }
@@ -117,12 +126,12 @@ Deno.test("-limit and -batch-size are sent beside the signed content", async () 
 Deno.test("each batch has its own id, made from the time of signing", async () => {
   const ids = new Set<string>();
   const bench = new CommandBench({
-    script: [[ACCEPTED], [ACCEPTED]],
+    script: [PLACE, [ACCEPTED], PLACE, [ACCEPTED]],
     file: FILE,
     secret: SECRET,
   });
   for (const _ of ["first", "second"]) await bench.run("check", "-file=f", "-no-wait", "-sign=k");
-  for (const request of bench.requests) {
+  for (const request of bench.requests.filter(({ type }) => type === "check")) {
     const { id, issuedAtMs } = decodeBatchContent(signedOrderOf(request).content);
     ids.add(id);
     assertEquals(issuedAtMs, bench.time.wallMs());
