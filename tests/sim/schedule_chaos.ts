@@ -1,6 +1,7 @@
 /**
  * Schedules under loss, partitions, crashes and wrong clocks, and their traffic at rest. As a program
- * it tries the seeds from the first argument to the second (default: 1 to 2,000), and then 10,000 nodes and ten days.
+ * it tries the seeds from the first argument to the second (default: 1 to 2,000); with `figures` it
+ * measures ten days, and 10,000 nodes.
  * @module
  */
 import { assert, assertEquals } from "@std/assert";
@@ -133,21 +134,33 @@ async function* days(count: number): AsyncGenerator<{ heapBytes: number; storedB
   }
 }
 
-if (import.meta.main) {
-  const print = (line: string) => Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));
-  const [first = 1, last = Deno.args.length === 0 ? 2_000 : first] = Deno.args.map(Number);
+function print(line: string): void {
+  Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`));
+}
+
+async function trySeeds(first: number, last: number = first): Promise<void> {
   let repairs = 0;
   for (let seed = first; seed <= last; seed++) repairs += await scheduleChaos(seed);
   print(`seeds ${first} to ${last}: all nodes agree, and ${repairs} repairs kept their brakes`);
-  for (const size of Deno.args.length === 0 ? [100, 1_000, 10_000] : []) {
+}
+
+async function measure(): Promise<void> {
+  for await (const { heapBytes, storedBytes } of days(10)) {
+    print(
+      `another day: heap ${(heapBytes / 1e6).toFixed(2)} MB, ${storedBytes} bytes stored a node`,
+    );
+  }
+  for (const size of [100, 1_000, 10_000]) {
     const { messages, bytes } = await trafficAtRest(size);
     print(
       `${size} nodes: ${messages.toFixed(1)} messages, ${bytes.toFixed(0)} bytes a node and minute`,
     );
   }
-  for await (const { heapBytes, storedBytes } of days(Deno.args.length === 0 ? 10 : 0)) {
-    print(
-      `another day: heap ${(heapBytes / 1e6).toFixed(2)} MB, ${storedBytes} bytes stored a node`,
-    );
-  }
+}
+
+if (import.meta.main) {
+  const [first, last] = Deno.args;
+  if (first === "figures") await measure();
+  else if (first === undefined) await trySeeds(1, 2_000);
+  else await trySeeds(Number(first), Number(last ?? first));
 }

@@ -57,6 +57,7 @@ export class ScheduleWorld {
   readonly time = new Schedule();
   readonly random: SeededRandom;
   readonly nodes: ScheduleNode[] = [];
+  readonly names: string[] = [];
   readonly byName = new Map<string, ScheduleNode>();
   /** All actions that were started, in their order. */
   readonly actions: Action[] = [];
@@ -77,6 +78,7 @@ export class ScheduleWorld {
   join(): ScheduleNode {
     const node = new ScheduleNode(this, `n${this.nodes.length}`);
     this.nodes.push(node);
+    this.names.push(node.name);
     this.byName.set(node.name, node);
     node.start();
     return node;
@@ -195,7 +197,8 @@ export class ScheduleNode {
   /** Starts a new session; a running one crashes. */
   start(): void {
     this.crash();
-    const { time, random, nodes, actions } = this.#world;
+    const { time, random, nodes, names, actions } = this.#world;
+    const index = nodes.indexOf(this);
     const life = { ended: false };
     const startMs = time.nowMs;
     const clock = {
@@ -211,8 +214,15 @@ export class ScheduleNode {
     const calls = this.#calls(handlers, timers, life);
     const records = this.#records(timers, life);
     const shared = { calls, records, timers, clock, random, log: { write() {} } };
-    const up = () => nodes.filter(({ name }) => !this.distrusted.has(name));
-    const alive = () => up().filter((node) => node !== this).map(({ name }) => name);
+    // Without a filter if possible: 10,000 nodes read all members in each round.
+    const up = () =>
+      this.distrusted.size === 0 ? nodes : nodes.filter(({ name }) => !this.distrusted.has(name));
+    const alive = () => {
+      const others = names.toSpliced(index, 1);
+      return this.distrusted.size === 0
+        ? others
+        : others.filter((name) => !this.distrusted.has(name));
+    };
     const replication = new Replication({ ...shared, self: this.name, alive });
     const host: FakeHost = Object.assign(Object.create(this.machine), {
       runShell: async (command: string, options: ShellOptions) => {
