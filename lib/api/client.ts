@@ -326,6 +326,9 @@ function isLast(request: Request, reply: Reply): boolean {
     case "progress":
     case "lines":
     case "state":
+    case "status":
+    case "run":
+    case "history":
     case "schedule":
     case "members":
       return false;

@@ -48,6 +48,7 @@ import {
 } from "../msgpack_codec.ts";
 import type { Address } from "../runtime.ts";
 import { ENTRY_REPLIES, ENTRY_REQUESTS } from "./entries.ts";
+import { FLEET_REPLIES, FLEET_REQUESTS } from "./fleet.ts";
 import { LINES_FIELDS } from "./followed_lines.ts";
 import { PUT_INPUT_FIELDS } from "./stored_inputs.ts";
 import {
@@ -110,6 +111,7 @@ const REQUEST: Codec<Request> = tagged<Request, "type">("type", {
   results: { batchId: BATCH_ID_TEXT, wait: optional(boolean) },
   cancel: { batchId: BATCH_ID_TEXT },
   put_input: PUT_INPUT_FIELDS,
+  ...FLEET_REQUESTS,
   ...ENTRY_REQUESTS,
   schedules: {},
   precedence: {},
@@ -237,6 +239,7 @@ const REPLY: Codec<Reply> = tagged<Reply, "type">("type", {
     origin: optional(nodeName),
   },
   error: { code: ERROR_CODE, message: freeText },
+  ...FLEET_REPLIES,
   ...ENTRY_REPLIES,
   schedule: { schedule: SCHEDULE_INFO },
 });

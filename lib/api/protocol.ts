@@ -31,6 +31,7 @@ import type {
 } from "../status/read_model.ts";
 import type { ScheduleInfo } from "../status/schedule_model.ts";
 import type { EntryReply, EntryRequest } from "./entries.ts";
+import type { FleetReply, FleetRequest } from "./fleet.ts";
 import type { LinesReply } from "./followed_lines.ts";
 
 /**
@@ -87,6 +88,7 @@ export type Handshake =
 /** A request to a daemon. */
 export type Request =
   | EntryRequest
+  | FleetRequest
   /**
    * Sends a batch. Replies: `accepted`, then (unless `wait` is false) `state`, `progress`… with
    * `state` again each time that it changed, and `settled`.
@@ -188,6 +190,7 @@ export type ReplyErrorCode = typeof REPLY_ERROR_CODES[number];
 /** A reply of the daemon. */
 export type Reply =
   | EntryReply
+  | FleetReply
   | LinesReply
   /** The batch is known to the daemon; in reply to `check`, it was issued. */
   | {

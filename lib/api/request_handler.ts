@@ -14,6 +14,7 @@ import { matchesTarget, namesAll, type Target } from "../batch/target.ts";
 import type { Order } from "../batch/order.ts";
 import type { Reply, Request } from "./protocol.ts";
 import type { BatchEnd, BatchState, NameConflict, NodeProgress } from "../status/read_model.ts";
+import type { FleetView } from "../status/fleet_model.ts";
 import type { ScheduleView } from "../status/schedule_model.ts";
 import type { ClientService } from "./server.ts";
 import { BusyError, RefusedError, StoreError, UsageError, WireError } from "../errors.ts";
@@ -26,6 +27,7 @@ import type { Members, MembershipPeers } from "../node/membership_peers.ts";
 import type { KeyChanges } from "../node/key_changes.ts";
 import { BatchCatalog, type BatchLookup } from "./batch_catalog.ts";
 import { answerEntryRequest, type EntryService } from "./entry_requests.ts";
+import { fleetReplies } from "./fleet.ts";
 import type { Followers, LinesSubscription } from "./followed_lines.ts";
 import type { StoredInputs } from "./stored_inputs.ts";
 import { memberReplies } from "./member_replies.ts";
@@ -53,6 +55,8 @@ export interface RequestHandlerOptions {
   readonly precedence?: () => Precedence;
   /** Default: there are none. */
   readonly schedules?: Pick<ScheduleView, "list">;
+  /** Default: requests for the status are answered with an error. */
+  readonly fleet?: FleetView;
   /** The replicated maps. Default: there are none. */
   readonly entries?: EntryService;
   /** For `-follow`. Default: no lines arrive. */
@@ -160,6 +164,10 @@ export class RequestHandler implements ClientService {
       case "put_input":
         this.#options.inputs?.put(request, request.part);
         return yield { type: "done" };
+      case "status":
+      case "member_status":
+      case "history":
+        return yield* fleetReplies(request, this.#options.fleet, signal);
       case "members":
         return yield* memberReplies(this.#options);
       case "batches":

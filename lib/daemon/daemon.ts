@@ -27,6 +27,8 @@ import { OriginClocks } from "./origin_clocks.ts";
 import { RequestHandler } from "../api/request_handler.ts";
 import { type DaemonEvents, logEvents } from "./events.ts";
 import { FactWatch } from "./fact_watch.ts";
+import { startFleet } from "./fleet.ts";
+import type { Fleet } from "../fleet/fleet.ts";
 import { clusterEnvelope } from "../node/keyring_source.ts";
 import { Node } from "../node/node.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
@@ -68,6 +70,8 @@ export class Daemon {
   readonly events: DaemonEvents = new EventBus();
   /** The schedules that this node holds and runs. */
   readonly schedules: Schedules;
+  /** The status and the history of the fleet. */
+  readonly fleet: Fleet;
   /** The replicated maps; open them in the constructor. */
   readonly replication: Replication;
   /** Unique in the cluster. */
@@ -130,6 +134,7 @@ export class Daemon {
         if (refusal?.toOrigin !== undefined) this.#order.queue.refused(batch.id);
         return refusal;
       },
+      onMemberChange: (name) => events.publish({ type: "member_changed", name }),
       onGossipEvent: (event) =>
         events.publish(
           event.type === "batch_accepted" ? { ...event, body: readBody(event.batch.body) } : event,
@@ -211,7 +216,16 @@ export class Daemon {
       fill: (checks) => fillChecks(checks, this.#values()),
       holdsRepairs: () => false,
     });
+    this.fleet = startFleet({
+      node: this.#node,
+      self,
+      events,
+      runtime,
+      records: state.records,
+      schedules: this.schedules,
+    });
     this.#requests = new RequestHandler({
+      fleet: this.fleet,
       schedules: this.schedules,
       members,
       peers,
@@ -280,6 +294,7 @@ export class Daemon {
       running: this.#runs.running,
     });
     await Promise.all([this.#runs.drain(graceMs), this.schedules.stop(graceMs)]);
+    this.fleet.close();
     await this.#runs.reportsSettled(REPORT_GRACE_MS);
     this.#requests.close();
     await this.#node.leave(LEAVE_TIMEOUT_MS);

@@ -32,6 +32,7 @@ export type DaemonEvent =
   | Exclude<GossipEvent, BatchAccepted>
   | BatchAccepted & { readonly body: ReadBody }
   | RunEvent
+  | { readonly type: "member_changed"; readonly name: string }
   | ScheduleEvent;
 
 /** Where the modules of a daemon publish and subscribe. */

@@ -73,6 +73,8 @@ export interface NodeOptions {
   readonly admit: (batch: Batch) => Refusal | undefined;
   /** Handles the events of dissemination. */
   readonly onGossipEvent: (event: GossipEvent) => void;
+  /** Called after a member has changed in any way, or was removed. */
+  readonly onMemberChange?: (name: string) => void;
 }
 
 /** Membership and dissemination of one node, from `run` to `close`. */
@@ -349,8 +351,10 @@ export class Node {
       case "member_failed":
       case "member_left":
       case "member_degraded":
+        this.#options.onMemberChange?.(event.member.name);
         return this.dissemination.memberChanged(event.member.name);
       case "member_forgotten":
+        this.#options.onMemberChange?.(event.name);
         return this.dissemination.memberChanged(event.name);
       case "dropped":
         return this.drops.add({ ...event, from: formatAddress(event.from) });

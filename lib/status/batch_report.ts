@@ -29,6 +29,22 @@ export interface BatchReport {
   readonly elapsedMs?: number;
   /** True for a dry run, which starts no action. */
   readonly dryRun?: boolean;
+  /** Present if it is the report of `gcheck status`, which has no batch. */
+  readonly fleet?: FleetDetails;
+}
+
+/** What the report on the fleet has beyond that on a batch. */
+export interface FleetDetails {
+  /** The results to show: also the last known ones of members that are unreached. */
+  readonly shown: readonly AnsweredNode[];
+  /** Since when a result has been a success or none, in Unix milliseconds. */
+  readonly since: ReadonlyMap<CheckResult, number>;
+  /** The members whose results are missing or old. */
+  readonly gaps: ReadonlyMap<string, { readonly standing: string; readonly why: string }>;
+  /** Why the report as a whole is incomplete. */
+  readonly problems: readonly string[];
+  /** The lines under the table. */
+  readonly notes: readonly string[];
 }
 
 /**

@@ -17,6 +17,8 @@ import {
 
 /** Shown in place of a node's name for a problem of the batch as a whole. */
 const CLUSTER_LABEL = "(cluster)";
+/** Shown in place of a check's name for the standing of a member in the status. */
+const MEMBER_LABEL = "(member)";
 
 /** How a finding counts. `unknown`: the check was not decided, or a result is missing. */
 export type Grade = "ok" | "skipped" | "warning" | "failed" | "unknown";
@@ -39,9 +41,18 @@ export interface Finding {
 export function findingsOf(report: BatchReport): Finding[] {
   const { nodes, state, verdict, batchId = "", strict = false } = report;
   const findings = [
-    ...nodes.flatMap((node) => nodeFindings(node, strict)),
+    ...nodes.flatMap((node) => {
+      const gap = report.fleet?.gaps.get(node.node);
+      if (gap === undefined) return nodeFindings(node, strict);
+      const missing = wholeNode(node.node, "unknown", gap.standing, gap.why);
+      return [
+        ...(node.state === "done" ? nodeFindings(node, strict) : []),
+        { ...missing, check: MEMBER_LABEL },
+      ];
+    }),
     ...(state?.left ?? []).map((node) => wholeNode(node, "skipped", "left", LEFT_HEAD)),
     ...[
+      ...(report.fleet?.problems ?? []),
       ...unjoinedLines(state?.unjoinedPeers),
       ...(state?.conflicts ?? []).map(conflictText),
       ...(state === undefined ? [] : partialLines(state, batchId)),

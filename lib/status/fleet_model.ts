@@ -7,6 +7,7 @@ import type { CheckResult, Outcome } from "../batch/check.ts";
 import type { Target } from "../batch/target.ts";
 import type { MemberInfo } from "./read_model.ts";
 import type { HoldReason, ScheduleInfo, ScheduleVersion } from "./schedule_model.ts";
+import type { ReceiverState } from "./silence_model.ts";
 
 /** One check of a schedule on one member. */
 export interface CheckState {
@@ -51,16 +52,6 @@ export interface Repair {
   readonly atMs: number;
   /** While it runs, what the check found. */
   readonly result: CheckResult;
-}
-
-/** A receiver of notifications, as one member that has it sees it. */
-export interface ReceiverState {
-  readonly name: string;
-  readonly kind: string;
-  /** Notifications that wait for a retry. */
-  readonly queued: number;
-  /** Why the last attempt failed; absent if it succeeded. */
-  readonly error?: string;
 }
 
 /** What a member knows of itself. */

@@ -249,7 +249,8 @@ export function problemRecord({ file, line, column, check, field, message }: Pro
   };
 }
 
-function outcomeRecord(result: CheckResult): Omit<ResultRecord, "batch" | "node"> {
+/** The record of one outcome, without its batch and node. */
+export function outcomeRecord(result: CheckResult): Omit<ResultRecord, "batch" | "node"> {
   const { check, outcome, durationMs, action, title, description, performance, output } = result;
   return {
     check,

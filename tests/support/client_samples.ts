@@ -2,6 +2,7 @@
  * Samples of every message of the client protocol. A variant without a sample does not compile.
  * @module
  */
+import { EVENT_SAMPLES, MEMBER_SAMPLE, QUERY_SAMPLE, RUN_SAMPLE } from "./fleet_samples.ts";
 import { encodeContent, entryOf } from "../../lib/cluster/replication/entry.ts";
 import type { Amount } from "../../lib/batch/amount.ts";
 import { encodeBatchContent } from "../../lib/batch/batch.ts";
@@ -82,6 +83,9 @@ const ENTRY = entryOf(encodeContent({
 export const REQUESTS: {
   readonly [T in Request["type"]]: readonly (Request & { type: T })[];
 } = {
+  status: [{ type: "status" }, { type: "status", target: { where: "role=web" } }],
+  member_status: [{ type: "member_status", node: "a" }],
+  history: [{ type: "history", query: QUERY_SAMPLE }],
   entry: [{ type: "entry", collection: "schedules", key: "base" }],
   schedules: [{ type: "schedules" }],
   precedence: [{ type: "precedence" }],
@@ -158,6 +162,9 @@ const SUMMARIES: { readonly [T in BodySummary["type"]]: readonly (BodySummary & 
 
 /** Replies by type. */
 export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type: T })[] } = {
+  status: [{ type: "status", members: [MEMBER_SAMPLE], collectors: ["a"] }],
+  run: [{ type: "run", run: RUN_SAMPLE }],
+  history: [{ type: "history", events: EVENT_SAMPLES, unanswered: ["b"], more: false }],
   entry: [{ type: "entry", node: "a" }, { type: "entry", node: "a", entry: ENTRY }],
   lines: [{ type: "lines", node: "a", skipped: 3, lines: ["", "größe"], complete: false }],
   schedule: [{

@@ -65,10 +65,12 @@ function detailLines(findings: readonly Finding[], verbose: boolean): string[] {
 }
 
 /** The counts, and then the values of the checks as `node/check/label`. */
-function performanceText({ batchId, counts }: BatchReport, findings: readonly Finding[]): string {
+function performanceText(report: BatchReport, findings: readonly Finding[]): string {
+  const { batchId, fleet, counts } = report;
+  const isLocal = batchId === undefined && fleet === undefined;
   const { nodes, answered, passed, repaired, warnings, failed, errors, skipped } = counts;
   const totals = Object.entries({
-    ...(batchId !== undefined && { nodes, answered }),
+    ...(!isLocal && { nodes, answered }),
     passed,
     repaired,
     warnings,
@@ -78,7 +80,7 @@ function performanceText({ batchId, counts }: BatchReport, findings: readonly Fi
   }).map(([label, value]) => ({ label, value, minimum: 0 }));
   const measured = findings.flatMap(({ node, check, result }) =>
     parsePerformance(result?.performance ?? "").map((value) => {
-      const path = [...(batchId === undefined ? [] : [node]), check, value.label].join("/");
+      const path = [...(isLocal ? [] : [node]), check, value.label].join("/");
       // The guidelines forbid these characters in a label.
       return { ...value, label: path.replace(/['=]/g, "_") };
     })

@@ -12,6 +12,7 @@ import type { BatchReport } from "../batch_report.ts";
 import { reasonText } from "../findings.ts";
 import type { Column } from "./columns.ts";
 import type { Cell, Style } from "./table.ts";
+import { timeText } from "./times.ts";
 
 /** Maximum number of rows per check; the last one counts the rest. */
 export const ROWS_PER_CHECK_MAX = 20;
@@ -26,6 +27,8 @@ export interface OutcomeRowsOptions {
   readonly terminal?: boolean;
   /** Whether to cut nothing. */
   readonly verbose?: boolean;
+  /** Since when results have lasted, for a column with the earliest time of each row. */
+  readonly since?: ReadonlyMap<CheckResult, number>;
 }
 
 /** Nodes with the same outcome of a check and the same action result. */
@@ -33,6 +36,7 @@ interface Group {
   readonly result: CheckResult;
   readonly nodes: string[];
   readonly lastLines: Set<string>;
+  sinceMs: number;
 }
 
 const COLUMNS: readonly Column[] = [
@@ -54,9 +58,13 @@ const STYLES: Readonly<Record<CheckResult["outcome"]["status"], Style>> = {
 
 /** The columns and rows of a report; that of `local-check` needs no column for the node. */
 export function outcomeTable(
-  { batchId, nodes }: BatchReport,
+  { batchId, nodes, fleet }: BatchReport,
   options: OutcomeRowsOptions,
 ): { readonly columns: readonly Column[]; readonly rows: readonly Cell[][] } {
+  if (fleet !== undefined) {
+    const rows = outcomeRows(fleet.shown, { ...options, since: fleet.since });
+    return { columns: [...COLUMNS, { head: "SINCE", fixed: true }], rows };
+  }
   const first = batchId === undefined ? 1 : 0;
   const rows = outcomeRows(nodes, options).map((row) => row.slice(first));
   return { columns: COLUMNS.slice(first), rows };
@@ -74,7 +82,7 @@ export function outcomeRows(
       const groups = byCheck.get(result.check) ?? new Map<string, Group>();
       byCheck.set(result.check, groups);
       if (isAsPlanned(result) && !options.showPassing) continue;
-      addTo(groups, progress.node, result);
+      addTo(groups, progress.node, result, options.since?.get(result));
     }
   }
   return [...byCheck.values()].flatMap((groups) => rowsOf([...groups.values()], options));
@@ -92,9 +100,11 @@ function addTo(
   groups: Map<string, Group>,
   node: string,
   result: CheckResult,
+  sinceMs = Infinity,
 ): void {
   const key = JSON.stringify([result.outcome, result.action?.end]);
-  const group = groups.get(key) ?? { result, nodes: [], lastLines: new Set<string>() };
+  const group = groups.get(key) ?? { result, nodes: [], lastLines: new Set<string>(), sinceMs };
+  group.sinceMs = Math.min(group.sinceMs, sinceMs);
   group.nodes.push(node);
   if (result.action !== undefined) group.lastLines.add(lastLine(result.action.output));
   groups.set(key, group);
@@ -116,14 +126,15 @@ function rowsOf(groups: readonly Group[], options: OutcomeRowsOptions): Cell[][]
       { text: "…" },
       { text: `${rest.length} more reasons: -v shows all` },
       { text: "" },
+      ...(options.since ? [{ text: "" }] : []),
     ]);
   }
   return rows;
 }
 
 function rowOf(
-  { result, nodes, lastLines }: Group,
-  { terminal = false, verbose = false }: OutcomeRowsOptions,
+  { result, nodes, lastLines, sinceMs }: Group,
+  { terminal = false, verbose = false, since }: OutcomeRowsOptions,
 ): Cell[] {
   const { check, outcome, action } = result;
   const names = nodes.map(printable);
@@ -138,6 +149,7 @@ function rowOf(
     { text: outcome.status, style: STYLES[outcome.status] },
     { text: printableCell(reasonText(result), whole) },
     { text: action === undefined ? "" : printableCell(actionText(action.end, lastLines), whole) },
+    ...(since ? [{ text: sinceMs === Infinity ? "" : timeText(sinceMs) }] : []),
   ];
 }
 

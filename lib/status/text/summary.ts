@@ -38,6 +38,7 @@ export function noteLines(
   report: BatchReport,
   options: { readonly verbose?: boolean },
 ): string[] {
+  if (report.fleet !== undefined) return [...report.fleet.notes];
   const { nodes, state, counts, batchId = "" } = report;
   return [
     ...missingLines(nodes),
@@ -60,7 +61,7 @@ function dryRunLine({ nodes }: BatchReport): string {
 }
 
 /** The counts of a report, such as `3 nodes answered: 5 passed, 1 failed in 0.04s`. */
-export function summaryText({ batchId, counts, elapsedMs }: BatchReport): string {
+export function summaryText({ batchId, counts, elapsedMs, fleet }: BatchReport): string {
   const answered = counts.nodes === 0
     ? "no node's outcomes are known here"
     : counts.answered === counts.nodes
@@ -82,5 +83,5 @@ export function summaryText({ batchId, counts, elapsedMs }: BatchReport): string
     ...countIfAny(counts.skipped, "skipped"),
   ].join(", ");
   const time = elapsedMs === undefined ? "" : ` in ${(elapsedMs / 1_000).toFixed(2)}s`;
-  return `${batchId === undefined ? "" : `${nodes}: `}${outcomes}${time}`;
+  return `${(batchId ?? fleet) === undefined ? "" : `${nodes}: `}${outcomes}${time}`;
 }

@@ -1,0 +1,163 @@
+/**
+ * The encoding of states, summaries and events: between nodes, on the disk and to clients.
+ * @module
+ */
+import { CHECK_RESULT, type CheckResult } from "../batch/check.ts";
+import { NODE_PATTERNS } from "../batch/target.ts";
+import { WireError } from "../errors.ts";
+import { CHECKS_MAX, REASON_MAX_BYTES } from "../limits.ts";
+import {
+  boolean,
+  type Codec,
+  count,
+  decodeMessage,
+  encodeMessage,
+  type Fields,
+  list,
+  oneOf,
+  optional,
+  record,
+  row,
+  taggedRow,
+  text,
+} from "../msgpack_codec.ts";
+import { MEMBER, SCHEDULE_NAME, TOKEN } from "../schedules/definition.ts";
+import {
+  type CheckState,
+  type HistoryEvent,
+  type HistoryQuery,
+  MEMBER_CHANGES,
+  type OwnState,
+  type Repair,
+  type RunState,
+} from "../status/fleet_model.ts";
+import { HOLD_REASONS, type ScheduleVersion } from "../status/schedule_model.ts";
+import { RECEIVER_KINDS, type ReceiverState } from "../status/silence_model.ts";
+import { truncateUtf8 } from "../utf8.ts";
+
+/** Maximum length of the filter of a history query. */
+export const CHECK_FILTER_MAX_BYTES = 512;
+
+/** Unix milliseconds within the range of `Date`. */
+export const TIME: Codec<number> = count(8.64e15);
+const line = text({ max: REASON_MAX_BYTES });
+
+/** The state of one check. */
+export const CHECK_STATE: Codec<CheckState> = row<CheckState>({
+  result: CHECK_RESULT,
+  sinceMs: TIME,
+  runs: count(),
+  recent: count(),
+  flapping: boolean,
+  held: optional(oneOf(HOLD_REASONS)),
+  repairs: count(),
+  failedRepairs: count(),
+  lastRepairAtMs: optional(TIME),
+});
+
+/** The last run of one schedule. */
+export const RUN_STATE: Codec<RunState> = row<RunState>({
+  schedule: SCHEDULE_NAME,
+  version: row<ScheduleVersion>({ counter: count(), hash: TOKEN }),
+  atMs: TIME,
+  durationMs: count(),
+  counts: row<RunState["counts"]>({
+    pass: count(CHECKS_MAX),
+    repaired: count(CHECKS_MAX),
+    warning: count(CHECKS_MAX),
+    fail: count(CHECKS_MAX),
+    error: count(CHECKS_MAX),
+    skipped: count(CHECKS_MAX),
+  }),
+  checks: list(CHECK_STATE, CHECKS_MAX),
+  omitted: optional(count(CHECKS_MAX)),
+});
+
+/** One repair. */
+export const REPAIR: Codec<Repair> = row<Repair>({
+  schedule: SCHEDULE_NAME,
+  atMs: TIME,
+  result: CHECK_RESULT,
+});
+
+/** One receiver. */
+export const RECEIVER: Codec<ReceiverState> = record<ReceiverState>({
+  name: line,
+  kind: oneOf(RECEIVER_KINDS),
+  queued: count(),
+  sent: count(),
+  failed: count(),
+  error: optional(line),
+});
+
+/** The fields of a summary. */
+export const SUMMARY_FIELDS: Fields<OwnState> = {
+  runs: list(RUN_STATE),
+  overdue: list(SCHEDULE_NAME),
+  waiting: list(SCHEDULE_NAME),
+  repairing: list(REPAIR),
+  repairs: list(REPAIR),
+  receivers: list(RECEIVER),
+};
+
+/** A summary. */
+export const SUMMARY: Codec<OwnState> = row<OwnState>(SUMMARY_FIELDS);
+
+const CHECK_EVENT = { atMs: TIME, node: MEMBER, schedule: SCHEDULE_NAME, result: CHECK_RESULT };
+
+/** One event of the history. */
+export const EVENT: Codec<HistoryEvent> = taggedRow<HistoryEvent, "type">("type", {
+  change: CHECK_EVENT,
+  flapping: CHECK_EVENT,
+  held: CHECK_EVENT,
+  repair: CHECK_EVENT,
+  member: { atMs: TIME, node: MEMBER, change: oneOf(MEMBER_CHANGES), seenBy: list(MEMBER) },
+});
+
+/** A query of the history. */
+export const QUERY: Codec<HistoryQuery> = record<HistoryQuery>({
+  sinceMs: TIME,
+  nodes: optional(NODE_PATTERNS),
+  check: optional(text({ min: 1, max: CHECK_FILTER_MAX_BYTES })),
+});
+
+/** Decodes bytes; undefined if they are invalid, as those of a later release may be. */
+export function tryDecode<T>(codec: Codec<T>, bytes: Uint8Array): T | undefined {
+  try {
+    return decodeMessage(bytes, { codec, what: "a record" });
+  } catch (error) {
+    if (error instanceof WireError) return undefined;
+    throw error;
+  }
+}
+
+/** The first items that together take at most `maxBytes`. */
+export function fitting<T>(items: Iterable<T>, codec: Codec<T>, maxBytes: number): T[] {
+  const kept: T[] = [];
+  let bytes = 0;
+  for (const item of items) {
+    bytes += encodeMessage(codec, item).length;
+    if (bytes > maxBytes) break;
+    kept.push(item);
+  }
+  return kept;
+}
+
+/** A result without `meta` and `description`, and with each output cut to `maxBytes`. */
+export function cutResult(whole: CheckResult, maxBytes: number): CheckResult {
+  const { meta: _meta, description: _description, output, action, ...result } = whole;
+  const { outcome } = result;
+  const short = (reason: string) => truncateUtf8(reason, REASON_MAX_BYTES).text;
+  const cut = (text: string, before: number) => {
+    const kept = truncateUtf8(text, maxBytes);
+    return { text: kept.text, droppedBytes: before + kept.droppedBytes };
+  };
+  if (outcome.reason !== undefined) result.outcome = { ...outcome, reason: short(outcome.reason) };
+  const checked = { ...result, ...(output && { output: cut(output.text, output.droppedBytes) }) };
+  if (action === undefined) return checked;
+  const { text, droppedBytes } = cut(action.output, action.droppedBytes);
+  const end = action.end.type === "refused"
+    ? { ...action.end, reason: short(action.end.reason) }
+    : action.end;
+  return { ...checked, action: { ...action, end, output: text, droppedBytes } };
+}

@@ -1,0 +1,90 @@
+/**
+ * The summaries that this node holds as a collector. They are stored, since a member that is down
+ * cannot send its last state again.
+ * @module
+ */
+import { encodeMessage } from "../msgpack_codec.ts";
+import type { Records } from "../records.ts";
+import type { Clock } from "../runtime.ts";
+import { fitting, tryDecode } from "./codec.ts";
+import {
+  COLLECTED,
+  type Collected,
+  type CollectedPage,
+  type Cursor,
+  PAGE_MAX_BYTES,
+  type Publication,
+} from "./methods.ts";
+
+/** A summary, and the end of its validity by the monotonic clock of this node. */
+export interface Held extends Omit<Collected, "validMs"> {
+  readonly untilMs: number;
+}
+
+/** Holds the latest summary of each member that sends one. */
+export class Collector {
+  readonly #session: string;
+  readonly #records: Records;
+  readonly #clock: Clock;
+  /** In the order of their revisions. */
+  readonly #held = new Map<string, Held & { readonly revision: number }>();
+  #revision = 0;
+
+  /** Stored summaries count as last known states only. Raises `StoreError`. */
+  constructor(session: string, records: Records, clock: Clock) {
+    this.#session = session;
+    this.#records = records;
+    this.#clock = clock;
+    for (const [, bytes] of records.list()) {
+      const stored = tryDecode(COLLECTED, bytes);
+      if (stored !== undefined) this.#hold(heldOf(stored, -Infinity));
+    }
+  }
+
+  /** Takes the summary of a member, unless a later one of its session has overtaken it. */
+  receive(name: string, publication: Publication): void {
+    const before = this.#held.get(name);
+    if (before?.session === publication.session && before.sequence >= publication.sequence) return;
+    const heardAtMs = Math.floor(this.#clock.wallMs());
+    this.keep(heldOf({ ...publication, name, heardAtMs }, this.#clock.nowMs()));
+  }
+
+  /** Holds and stores a summary. */
+  keep(held: Held): void {
+    this.#hold(held);
+    const bytes = encodeMessage(COLLECTED, { ...held, validMs: 0 });
+    void this.#records.put(held.name, bytes, { lazy: true });
+  }
+
+  /** The summaries that have arrived after a cursor, as many as fit in a response. */
+  read({ session, revision }: Cursor): CollectedPage {
+    const after = session === this.#session ? revision : 0;
+    const nowMs = this.#clock.nowMs();
+    const unread = this.#held.values().filter((held) => held.revision > after)
+      .map((held) => ({ ...held, validMs: Math.max(0, Math.floor(held.untilMs - nowMs)) }))
+      .toArray();
+    const collected = fitting<Collected>(unread, COLLECTED, PAGE_MAX_BYTES);
+    const last = unread[collected.length - 1]?.revision ?? after;
+    const cursor = { session: this.#session, revision: last };
+    return { collected, cursor, more: collected.length < unread.length };
+  }
+
+  /** Evicts the summaries for which `isNeeded` is false. */
+  prune(isNeeded: (held: Held) => boolean): void {
+    for (const [name, held] of this.#held) {
+      if (isNeeded(held)) continue;
+      this.#held.delete(name);
+      void this.#records.put(name, undefined, { lazy: true });
+    }
+  }
+
+  #hold(held: Held): void {
+    this.#held.delete(held.name);
+    this.#held.set(held.name, { ...held, revision: ++this.#revision });
+  }
+}
+
+/** A summary that was received at `nowMs`. Its bytes are copied, so that the message can be freed. */
+export function heldOf({ validMs, summary, ...rest }: Collected, nowMs: number): Held {
+  return { ...rest, summary: summary.slice(), untilMs: nowMs + validMs };
+}

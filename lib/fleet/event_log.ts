@@ -1,0 +1,92 @@
+/**
+ * The events that this node has recorded, on its disk.
+ * @module
+ */
+import { matchesNames } from "../batch/target.ts";
+import { encodeMessage } from "../msgpack_codec.ts";
+import type { Records } from "../records.ts";
+import type { Clock } from "../runtime.ts";
+import type { HistoryEvent, HistoryQuery } from "../status/fleet_model.ts";
+import { cutResult, EVENT, tryDecode } from "./codec.ts";
+import { type EventsPage, type EventsRequest, PAGE_MAX_BYTES } from "./methods.ts";
+
+/** How long an event is kept. */
+export const HISTORY_KEPT_MS: number = 30 * 24 * 3_600_000;
+/** Maximum events of one node; the oldest are evicted. */
+export const HISTORY_MAX_EVENTS = 10_000;
+/** Bytes of an output in an event. */
+const OUTPUT_MAX_BYTES = 4 * 1024;
+/** Events that are read from the disk at once. */
+const SCAN_EVENTS = 500;
+
+/** A log of numbered events, bounded by age and by number. */
+export class EventLog {
+  readonly #records: Records;
+  readonly #clock: Clock;
+  #next: number;
+
+  /** Raises `StoreError`. */
+  constructor(records: Records, clock: Clock) {
+    this.#records = records;
+    this.#clock = clock;
+    const [last] = records.list({ reverse: true, limit: 1 });
+    this.#next = last === undefined ? 0 : Number(last[0]) + 1;
+  }
+
+  /** Adds an event, without waiting for the disk. */
+  append(event: HistoryEvent): void {
+    const number = this.#next++;
+    void this.#records.put(keyOf(number), encodeMessage(EVENT, cutEvent(event)), { lazy: true });
+    if (number < HISTORY_MAX_EVENTS) return;
+    void this.#records.deleteRange({ before: keyOf(this.#next - HISTORY_MAX_EVENTS) });
+  }
+
+  /** Evicts up to `SCAN_EVENTS` events that are too old. Raises `StoreError`. */
+  prune(): void {
+    const oldestMs = this.#clock.wallMs() - HISTORY_KEPT_MS;
+    const oldest = this.#records.list({ limit: SCAN_EVENTS });
+    const kept = oldest.findIndex(([, bytes]) => (tryDecode(EVENT, bytes)?.atMs ?? 0) >= oldestMs);
+    const last = kept < 0 ? oldest.at(-1) : oldest[kept - 1];
+    if (last !== undefined) void this.#records.deleteRange({ before: keyOf(Number(last[0]) + 1) });
+  }
+
+  /** One page of the events that a query selects, the newest first. Raises `StoreError`. */
+  page({ query, before = this.#next }: EventsRequest): EventsPage {
+    const sinceMs = Math.max(query.sinceMs, this.#clock.wallMs() - HISTORY_KEPT_MS);
+    const scanned = this.#records.list({
+      before: keyOf(before),
+      reverse: true,
+      limit: SCAN_EVENTS,
+    });
+    const events: HistoryEvent[] = [];
+    let size = 0;
+    for (const [index, [key, bytes]] of scanned.entries()) {
+      // The clock may have been set back, so an event that is too old does not end the search.
+      const event = tryDecode(EVENT, bytes);
+      if (event !== undefined && event.atMs >= sinceMs && isSelected(event, query)) {
+        events.push(event);
+        size += bytes.length;
+      }
+      if (size >= PAGE_MAX_BYTES || index + 1 === SCAN_EVENTS) return { events, next: Number(key) };
+    }
+    return { events };
+  }
+}
+
+function keyOf(number: number): string {
+  return String(number).padStart(16, "0");
+}
+
+function cutEvent(event: HistoryEvent): HistoryEvent {
+  if (event.type === "member") return event;
+  const { performance: _performance, ...result } = cutResult(event.result, OUTPUT_MAX_BYTES);
+  return { ...event, result };
+}
+
+function isSelected(event: HistoryEvent, { nodes, check }: HistoryQuery): boolean {
+  if (nodes !== undefined && !matchesNames(nodes, event.node)) return false;
+  if (check === undefined) return true;
+  if (event.type === "member") return false;
+  const { schedule, result } = event;
+  return [result.check, schedule, `${schedule}/${result.check}`].includes(check);
+}

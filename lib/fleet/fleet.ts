@@ -1,0 +1,282 @@
+/**
+ * The part of one node in the status of the fleet. Each node owns its state and its history, and sends
+ * a summary to three collectors; any node reads these, and asks the members for details.
+ * @module
+ */
+import { matchesTarget, type Target, type TargetedMember } from "../batch/target.ts";
+import { StoreError } from "../errors.ts";
+import type { PeerCalls } from "../link/peer_calls.ts";
+import { encodeMessage } from "../msgpack_codec.ts";
+import type { OpenRecords } from "../records.ts";
+import type { Clock, Random, Timers } from "../runtime.ts";
+import type {
+  FleetStatus,
+  FleetView,
+  History,
+  HistoryEvent,
+  HistoryQuery,
+  OwnState,
+  RunState,
+} from "../status/fleet_model.ts";
+import { compareNames } from "../status/name_list.ts";
+import type { ScheduleEvent, ScheduleView } from "../status/schedule_model.ts";
+import type { ReceiverState } from "../status/silence_model.ts";
+import { TimerSet } from "../timer_set.ts";
+import { SUMMARY, tryDecode } from "./codec.ts";
+import { Collector, type Held } from "./collector.ts";
+import { checksPage, fetchChecks } from "./details.ts";
+import { EventLog } from "./event_log.ts";
+import { gatherHistory } from "./history.ts";
+import { COLLECTORS, fleetMembers, type FleetPeers, isUp, rankCollectors } from "./members.ts";
+import { CHECKS, EVENTS, PUBLISH, READ } from "./methods.ts";
+import { OwnChecks } from "./own_state.ts";
+import { Publisher } from "./publisher.ts";
+import { Reader } from "./reader.ts";
+import { type Evidence, memberStatus } from "./standing.ts";
+import { fingerprintOf, summaryOf } from "./summary.ts";
+
+/** Changes of the membership are gathered for this long before the collectors are chosen again. */
+const REGROUP_MS = 100;
+/** How often a node tests whether it is overdue. */
+const TICK_MS = 15_000;
+/** How often old events and summaries are evicted. */
+const PRUNE_MS = 3_600_000;
+
+/** Options of `Fleet`. */
+export interface FleetOptions {
+  readonly peers: FleetPeers;
+  /** This node as targets see it. */
+  readonly self: () => TargetedMember;
+  /** The peers of a cluster that this node has not joined. */
+  readonly unjoinedPeers: () => readonly string[];
+  readonly schedules: ScheduleView;
+  readonly calls: PeerCalls;
+  readonly records: OpenRecords;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+}
+
+type MemberEvent = HistoryEvent & { readonly type: "member" };
+
+/** The fleet, from its construction to `close`. A node without schedules and receivers sends nothing. */
+export class Fleet implements FleetView {
+  readonly #options: FleetOptions;
+  readonly #name: string;
+  readonly #timers: TimerSet;
+  readonly #log: EventLog;
+  readonly #own: OwnChecks;
+  readonly #publisher: Publisher;
+  readonly #collector: Collector;
+  readonly #reader: Reader;
+  readonly #decoded = new WeakMap<Held, OwnState | undefined>();
+  /** The members that this session has seen fail or leave. */
+  readonly #down = new Set<string>();
+  #receivers: readonly ReceiverState[] = [];
+  /** By schedule. */
+  #alertAfter = new Map<string, number>();
+  #fingerprint = "";
+  #isActive = false;
+  #collectors: readonly string[] = [];
+  /** The changes of members since the collectors were chosen; undefined if there is no change. */
+  #unseen: MemberEvent[] | undefined;
+
+  /** Raises `StoreError`. */
+  constructor(options: FleetOptions) {
+    const { peers, calls, records, clock, schedules } = options;
+    const { name, session = "" } = peers.self;
+    this.#options = options;
+    this.#name = name;
+    const timers = this.#timers = new TimerSet(options.timers);
+    this.#log = new EventLog(records("fleet.history"), clock);
+    this.#own = new OwnChecks({
+      self: name,
+      records: records("fleet.runs"),
+      clock,
+      overdueAfterMs: (schedule) => schedules.overdueAfterMs(schedule),
+      record: (event) => this.#log.append(event),
+    });
+    this.#publisher = new Publisher({
+      ...options,
+      session,
+      timers,
+      summary: () => encodeMessage(SUMMARY, summaryOf(this.own())),
+      size: () => peers.peers().length + 1,
+    });
+    this.#collector = new Collector(session, records("fleet.summaries"), clock);
+    this.#reader = new Reader({ ...options, timers });
+    calls.serve(PUBLISH, (publication, from) => {
+      this.#collector.receive(from, publication);
+      return true;
+    });
+    calls.serve(READ, (cursor) => this.#collector.read(cursor));
+    calls.serve(CHECKS, (request) => checksPage(this.own().runs, request));
+    calls.serve(EVENTS, (request) => this.#log.page(request));
+    this.notice({ type: "schedules_changed" });
+    if (this.#isActive) this.#log.append(this.#memberEvent(name, "started"));
+    this.#pruneLater();
+  }
+
+  /** To be called with every event of the schedules. */
+  notice(event: ScheduleEvent): void {
+    if (event.type === "schedule_ran") this.#own.ran(event);
+    else if (event.type !== "schedules_changed") this.#own.repair(event);
+    else {
+      const { schedules, self } = this.#options;
+      const all = schedules.list();
+      this.#alertAfter = new Map(all.map(({ name, alertAfter }) => [name, alertAfter]));
+      this.#own.setSchedules(all.filter(({ name }) => schedules.applies(name, self())));
+    }
+    this.#publishChanges();
+  }
+
+  /** To be called when a member has changed in any way. */
+  memberChanged(name: string): void {
+    if (!this.#isActive) return;
+    if (this.#unseen === undefined) this.#timers.after(REGROUP_MS, () => this.#regroup());
+    this.#unseen ??= [];
+    const peer = this.#options.peers.peer(name);
+    if (peer === undefined) return void this.#down.delete(name);
+    if (name === this.#name || !peer.runsGossipcheck || isUp(peer) !== this.#down.has(name)) return;
+    if (!this.#down.delete(name)) this.#down.add(name);
+    const change = isUp(peer) ? "returned" : peer.state === "left" ? "left" : "failed";
+    this.#unseen.push(this.#memberEvent(name, change));
+  }
+
+  /** Sets the state of this node's receivers, which its summary carries. */
+  setReceivers(receivers: readonly ReceiverState[]): void {
+    this.#receivers = receivers;
+    this.#publishChanges();
+  }
+
+  /** See `FleetView`. */
+  own(): OwnState {
+    return { ...this.#own.state(), receivers: this.#receivers };
+  }
+
+  /** See `FleetView`. */
+  async status(target: Target = {}): Promise<FleetStatus> {
+    const { peers, calls, clock, schedules } = this.#options;
+    const { summaries, answered } = await this.#reader.read(
+      this.#isActive ? this.#collectors : rankCollectors(peers, calls, COLLECTORS),
+    );
+    const all = schedules.list();
+    const own = {
+      summary: summaryOf(this.own()),
+      atMs: Math.floor(clock.wallMs()),
+      isOfSession: true,
+      isExpired: false,
+    };
+    const members = fleetMembers(peers).flatMap((peer) => {
+      const isSelf = peer.name === this.#name;
+      const member = isSelf ? this.#options.self() : peer;
+      if (!matchesTarget(target, member)) return [];
+      const heard = isSelf ? own : this.#heard(summaries.get(peer.name), peer.session);
+      return memberStatus({
+        peer,
+        isSupported: calls.supports(peer.name),
+        schedules: all.filter(({ name }) => schedules.applies(name, member)),
+        isCollected: isSelf || answered.length > 0,
+        ...(heard && { heard }),
+      });
+    }).sort((a, b) => compareNames(a.name, b.name));
+    const unjoinedPeers = this.#options.unjoinedPeers();
+    const unjoined = unjoinedPeers.length > 0 && { unjoinedPeers };
+    return { members, schedules: all, collectors: answered, ...unjoined };
+  }
+
+  /** See `FleetView`. */
+  async member(name: string): Promise<readonly RunState[] | undefined> {
+    const { peers, calls } = this.#options;
+    return isUp(peers.peer(name)) ? await fetchChecks(calls, name) : undefined;
+  }
+
+  /** See `FleetView`. */
+  history(query: HistoryQuery, signal?: AbortSignal): Promise<History> {
+    return gatherHistory(query, this.#options, signal);
+  }
+
+  /** Stores the state, and sends nothing more. */
+  close(): void {
+    this.#timers.close();
+    this.#own.flush();
+    if (this.#isActive) this.#log.append(this.#memberEvent(this.#name, "stopped"));
+  }
+
+  #heard(held: Held | undefined, session: string | undefined): Evidence["heard"] {
+    if (held === undefined) return undefined;
+    if (!this.#decoded.has(held)) this.#decoded.set(held, tryDecode(SUMMARY, held.summary));
+    const summary = this.#decoded.get(held);
+    return summary && {
+      summary,
+      atMs: held.heardAtMs,
+      isOfSession: held.session === session,
+      isExpired: held.untilMs <= this.#options.clock.nowMs(),
+    };
+  }
+
+  #publishChanges(): void {
+    if (!this.#isActive) {
+      if (this.#alertAfter.size + this.#receivers.length === 0) return;
+      this.#isActive = true;
+      this.#regroup();
+      this.#tickLater();
+    }
+    const alertAfter = (schedule: string) => this.#alertAfter.get(schedule) ?? 1;
+    const fingerprint = fingerprintOf(summaryOf(this.own()), alertAfter);
+    if (fingerprint !== this.#fingerprint) this.#publisher.changed();
+    this.#fingerprint = fingerprint;
+  }
+
+  #regroup(): void {
+    const { peers, calls } = this.#options;
+    const before = this.#collectors;
+    this.#collectors = rankCollectors(peers, calls, COLLECTORS);
+    this.#publisher.setCollectors(this.#collectors.map((name) => peers.peer(name)!));
+    const [was, is] = [before, this.#collectors].map((names) => names.includes(this.#name));
+    if (was || is) { for (const event of this.#unseen ?? []) this.#log.append(event); }
+    this.#unseen = undefined;
+    if (is && !was) void this.#takeOver(before);
+  }
+
+  /** Copies the last states of members that are down from the other collectors, present and former. */
+  async #takeOver(former: readonly string[]): Promise<void> {
+    const { peers } = this.#options;
+    if (peers.peers().every(isUp)) return;
+    const sources = new Set([...this.#collectors, ...former.filter((c) => isUp(peers.peer(c)))]);
+    const { summaries } = await this.#reader.read([...sources]);
+    for (const [name, held] of summaries) {
+      if (!isUp(peers.peer(name)) && !this.#timers.closed) this.#collector.keep(held);
+    }
+  }
+
+  #memberEvent(node: string, change: MemberEvent["change"]): MemberEvent {
+    const atMs = Math.floor(this.#options.clock.wallMs());
+    return { type: "member", atMs, node, change, seenBy: [this.#name] };
+  }
+
+  #tickLater(): void {
+    this.#timers.after(TICK_MS, () => {
+      this.#publishChanges();
+      this.#tickLater();
+    });
+  }
+
+  #pruneLater(): void {
+    const { peers, clock } = this.#options;
+    this.#timers.after(PRUNE_MS, () => {
+      this.#pruneLater();
+      const isCollector = this.#collectors.includes(this.#name);
+      this.#collector.prune(({ name, untilMs }) =>
+        peers.peer(name) !== undefined &&
+        (isCollector || untilMs > clock.nowMs() || !isUp(peers.peer(name)))
+      );
+      try {
+        this.#log.prune();
+      } catch (error) {
+        // The next attempt is in an hour, and queries leave out what is too old.
+        if (!(error instanceof StoreError)) throw error;
+      }
+    });
+  }
+}

@@ -1,0 +1,81 @@
+/**
+ * Gathers the history from the members that have recorded it.
+ * @module
+ */
+import { matchesNames } from "../batch/target.ts";
+import type { PeerCalls } from "../link/peer_calls.ts";
+import type { History, HistoryEvent, HistoryQuery } from "../status/fleet_model.ts";
+import { sortNames } from "../status/name_list.ts";
+import { HISTORY_MAX_EVENTS } from "./event_log.ts";
+import { fleetMembers, type FleetPeers, isUp, rankCollectors } from "./members.ts";
+import { EVENTS, type EventsRequest } from "./methods.ts";
+
+/** Members that are asked at once. */
+const PARALLEL_CALLS = 32;
+/** The members that may have been collectors, and so know when others failed. */
+const WITNESSES = 16;
+/** Two members that record the same change of a third within this time have seen one event. */
+const SAME_EVENT_MS = 120_000;
+/** A member that has still more pages counts as not answering. */
+const PAGES_MAX = 1_000;
+
+/** The newest `HISTORY_MAX_EVENTS` events that a query selects. */
+export async function gatherHistory(
+  query: HistoryQuery,
+  { peers, calls }: { readonly peers: FleetPeers; readonly calls: PeerCalls },
+  signal?: AbortSignal,
+): Promise<History> {
+  const { nodes } = query;
+  const selected = fleetMembers(peers).filter(({ name }) => !nodes || matchesNames(nodes, name));
+  const unanswered = new Set(selected.map(({ name }) => name));
+  const asked = new Set([
+    ...selected.filter(isUp).map(({ name }) => name),
+    ...(query.check === undefined ? rankCollectors(peers, calls, WITNESSES) : []),
+  ]);
+  let events: HistoryEvent[] = [];
+  let { sinceMs } = query;
+  let more = false;
+  const keepNewest = () => {
+    events.sort((a, b) => a.atMs - b.atMs);
+    if (events.length <= HISTORY_MAX_EVENTS) return;
+    events = events.slice(-HISTORY_MAX_EVENTS);
+    sinceMs = events[0]!.atMs;
+    more = true;
+  };
+  const ask = async (name: string) => {
+    let position: Pick<EventsRequest, "before"> = {};
+    for (let page = 0; page < PAGES_MAX && !signal?.aborted; page++) {
+      const result = await calls.call(name, EVENTS, { query: { ...query, sinceMs }, ...position });
+      if (!result.ok) return;
+      for (const event of result.response.events) events.push(event);
+      if (events.length > 2 * HISTORY_MAX_EVENTS) keepNewest();
+      if (result.response.next === undefined) return void unanswered.delete(name);
+      position = { before: result.response.next };
+    }
+  };
+  const queue = asked.values();
+  await Promise.all(Array.from({ length: PARALLEL_CALLS }, async () => {
+    for (const name of queue) await ask(name);
+  }));
+  // Pages come newest first, and the sort keeps the order of events with the same time.
+  events.reverse();
+  keepNewest();
+  return { events: mergeWitnesses(events), unanswered: sortNames(unanswered), more };
+}
+
+/** Makes one event of a member's change that several collectors have recorded. */
+function mergeWitnesses(events: readonly HistoryEvent[]): HistoryEvent[] {
+  const latest = new Map<string, { readonly atMs: number; readonly seenBy: string[] }>();
+  return events.flatMap((event): HistoryEvent[] => {
+    if (event.type !== "member") return [event];
+    const key = `${event.change} ${event.node}`;
+    const same = latest.get(key);
+    const isSame = same !== undefined && event.atMs - same.atMs <= SAME_EVENT_MS &&
+      !event.seenBy.some((name) => same.seenBy.includes(name));
+    if (isSame) same.seenBy.push(...event.seenBy);
+    if (isSame) return [];
+    const first = { ...event, seenBy: [...event.seenBy] };
+    latest.set(key, first);
+    return [first];
+  });
+}

@@ -1,0 +1,41 @@
+/**
+ * The membership as the fleet needs it, and the choice of collectors.
+ * @module
+ */
+import type { Peer } from "../gossip/types.ts";
+import type { PeerCalls } from "../link/peer_calls.ts";
+import { rendezvous } from "../rendezvous.ts";
+
+/** The number of collectors. */
+export const COLLECTORS = 3;
+
+/** One member. */
+export type FleetPeer = Pick<
+  Peer,
+  "name" | "state" | "tags" | "facts" | "version" | "session" | "runsGossipcheck" | "unsupported"
+>;
+
+/** The members. */
+export interface FleetPeers {
+  readonly self: FleetPeer;
+  /** All but this node. */
+  peers(): readonly FleetPeer[];
+  peer(name: string): FleetPeer | undefined;
+}
+
+/** Whether a member is alive or suspect. */
+export function isUp(peer: FleetPeer | undefined): boolean {
+  return peer?.state === "alive" || peer?.state === "suspect";
+}
+
+/** This node, and the members that run any release of gossipcheck. */
+export function fleetMembers(peers: FleetPeers): FleetPeer[] {
+  const others = peers.peers().filter((peer) => peer.runsGossipcheck || peer.unsupported);
+  return [peers.self, ...others];
+}
+
+/** The first `count` candidates for collector. A suspect one keeps its rank, so that loss moves nothing. */
+export function rankCollectors(peers: FleetPeers, calls: PeerCalls, count: number): string[] {
+  const others = peers.peers().filter((peer) => isUp(peer) && calls.supports(peer.name));
+  return rendezvous("collectors", [peers.self, ...others].map(({ name }) => name), count);
+}

@@ -1,0 +1,119 @@
+/**
+ * The calls between members and collectors, and for details and history.
+ * @module
+ */
+import type { Method } from "../link/peer_calls.ts";
+import { boolean, bytes, type Codec, count, list, optional, row, text } from "../msgpack_codec.ts";
+import { MEMBER, SCHEDULE_NAME } from "../schedules/definition.ts";
+import type { HistoryEvent, HistoryQuery, RunState } from "../status/fleet_model.ts";
+import { EVENT, QUERY, RUN_STATE, TIME } from "./codec.ts";
+
+/** Maximum size of an encoded summary. */
+export const SUMMARY_MAX_BYTES: number = 64 * 1024;
+/** Maximum size of the items in one response. */
+export const PAGE_MAX_BYTES: number = 256 * 1024;
+
+/** The summary of a member, on its way to a collector. */
+export interface Publication {
+  /** The session of the member. */
+  readonly session: string;
+  /** Rises within a session. */
+  readonly sequence: number;
+  /** How long it stays current, from its receipt. */
+  readonly validMs: number;
+  /** An encoded `SUMMARY`; collectors pass it on as it is. */
+  readonly summary: Uint8Array;
+}
+
+/** A publication as a collector passes it on; `validMs` is what is left of it. */
+export interface Collected extends Publication {
+  readonly name: string;
+  readonly heardAtMs: number;
+}
+
+/** How far a reader has read a collector. */
+export interface Cursor {
+  /** The session of the collector; with another one, the reader gets everything. */
+  readonly session: string;
+  readonly revision: number;
+}
+
+/** What a collector has received after a cursor. */
+export interface CollectedPage {
+  readonly collected: readonly Collected[];
+  readonly cursor: Cursor;
+  readonly more: boolean;
+}
+
+/** Selects a page of the checks of a member. */
+export interface ChecksRequest {
+  /** The first schedule by name from this one on. Default: the first. */
+  readonly schedule?: string;
+  /** The number of its checks to skip. */
+  readonly skip: number;
+}
+
+/** A run with some of its checks. */
+export interface ChecksPage {
+  readonly run?: RunState;
+  readonly next?: ChecksRequest;
+}
+
+/** Selects a page of the events that a member has recorded. */
+export interface EventsRequest {
+  readonly query: HistoryQuery;
+  /** Only events with a lower number. */
+  readonly before?: number;
+}
+
+/** Events, the newest first. */
+export interface EventsPage {
+  readonly events: readonly HistoryEvent[];
+  /** `before` of the next page; absent on the last one. */
+  readonly next?: number;
+}
+
+const SESSION = text({ max: 128 });
+const PUBLICATION = {
+  session: SESSION,
+  sequence: count(),
+  validMs: count(),
+  summary: bytes({ max: SUMMARY_MAX_BYTES }),
+};
+const CURSOR = row<Cursor>({ session: SESSION, revision: count() });
+const CHECKS_REQUEST = row<ChecksRequest>({ schedule: optional(SCHEDULE_NAME), skip: count() });
+
+/** A collected summary, in a response and on a collector's disk. */
+export const COLLECTED: Codec<Collected> = row<Collected>({
+  name: MEMBER,
+  heardAtMs: TIME,
+  ...PUBLICATION,
+});
+
+/** Gives a collector the summary of the caller. */
+export const PUBLISH: Method<Publication, boolean> = {
+  name: "fleet.publish",
+  request: row<Publication>(PUBLICATION),
+  response: boolean,
+};
+
+/** Reads a collector. */
+export const READ: Method<Cursor, CollectedPage> = {
+  name: "fleet.read",
+  request: CURSOR,
+  response: row<CollectedPage>({ collected: list(COLLECTED), cursor: CURSOR, more: boolean }),
+};
+
+/** Reads all checks of a member. */
+export const CHECKS: Method<ChecksRequest, ChecksPage> = {
+  name: "fleet.checks",
+  request: CHECKS_REQUEST,
+  response: row<ChecksPage>({ run: optional(RUN_STATE), next: optional(CHECKS_REQUEST) }),
+};
+
+/** Reads the events that a member has recorded. */
+export const EVENTS: Method<EventsRequest, EventsPage> = {
+  name: "fleet.events",
+  request: row<EventsRequest>({ query: QUERY, before: optional(count()) }),
+  response: row<EventsPage>({ events: list(EVENT), next: optional(count()) }),
+};

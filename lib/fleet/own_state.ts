@@ -1,0 +1,211 @@
+/**
+ * What the schedules have found on this node, and which of it goes into the history.
+ * @module
+ */
+import { type CheckResult, isSuccess } from "../batch/check.ts";
+import { encodeMessage } from "../msgpack_codec.ts";
+import type { Records } from "../records.ts";
+import type { Clock } from "../runtime.ts";
+import type {
+  CheckState,
+  HistoryEvent,
+  OwnState,
+  Repair,
+  RunState,
+} from "../status/fleet_model.ts";
+import type {
+  HoldReason,
+  RepairEvent,
+  ScheduleInfo,
+  ScheduleRan,
+} from "../status/schedule_model.ts";
+import { cutResult, RUN_STATE, tryDecode } from "./codec.ts";
+
+/** The runs that decide whether a check flaps. */
+const RECENT_RUNS = 20;
+/** A check flaps from this many changes in the recent runs, until there are at most `STEADY_CHANGES`. */
+const FLAPPING_CHANGES = 6;
+const STEADY_CHANGES = 1;
+/** The repairs that a node lists as its latest. */
+const REPAIRS_KEPT = 10;
+/** Bytes of an output in the state; the history keeps more. */
+const OUTPUT_MAX_BYTES = 512;
+/** A run that changes no outcome is stored if the stored one is older than this. */
+const STORE_EVERY_MS = 10 * 60_000;
+/** The holds that last until somebody acts or a long time has passed. */
+const RECORDED_HOLDS: readonly (HoldReason | undefined)[] = ["silence", "max_repairs", "halted"];
+
+/** Options of `OwnChecks`. */
+export interface OwnChecksOptions {
+  readonly self: string;
+  readonly records: Records;
+  readonly clock: Clock;
+  readonly overdueAfterMs: (schedule: string) => number;
+  readonly record: (event: HistoryEvent) => void;
+}
+
+/** A schedule that applies here. */
+interface Duty {
+  readonly info: ScheduleInfo;
+  /** Since when this session has had to run this version, by the monotonic clock. */
+  readonly sinceMs: number;
+}
+
+/** The state of this node's checks. It survives restarts, except for the lists of repairs. */
+export class OwnChecks {
+  readonly #options: OwnChecksOptions;
+  readonly #runs = new Map<string, RunState>();
+  readonly #stored = new Map<string, RunState>();
+  #duties = new Map<string, Duty>();
+  #repairing: readonly Repair[] = [];
+  #repairs: readonly Repair[] = [];
+  /** The repairs of each schedule that have ended since its last run ended. */
+  readonly #uncounted = new Map<string, Repair[]>();
+
+  /** Raises `StoreError`. */
+  constructor(options: OwnChecksOptions) {
+    this.#options = options;
+    for (const [name, bytes] of options.records.list()) {
+      const run = tryDecode(RUN_STATE, bytes);
+      if (run === undefined) continue;
+      this.#runs.set(name, run);
+      this.#stored.set(name, run);
+    }
+  }
+
+  /** Sets the schedules that apply to this node, and drops the state of all others. */
+  setSchedules(schedules: readonly ScheduleInfo[]): void {
+    const nowMs = this.#options.clock.nowMs();
+    this.#duties = new Map(schedules.map((info) => {
+      const before = this.#duties.get(info.name);
+      const isSame = before?.info.version.hash === info.version.hash && !before.info.paused;
+      return [info.name, { info, sinceMs: isSame ? before.sinceMs : nowMs }];
+    }));
+    for (const name of [...this.#runs.keys(), ...this.#uncounted.keys()]) {
+      if (this.#duties.has(name)) continue;
+      for (const map of [this.#runs, this.#stored, this.#uncounted]) map.delete(name);
+      void this.#options.records.put(name, undefined, { lazy: true });
+    }
+  }
+
+  /** The state now, with the runs in the order of their schedules. */
+  state(): Omit<OwnState, "receivers"> {
+    const { clock, overdueAfterMs } = this.#options;
+    const late = { overdue: [] as string[], waiting: [] as string[] };
+    for (const [name, { info, sinceMs }] of this.#duties) {
+      const run = this.#runs.get(name);
+      const limitMs = overdueAfterMs(name);
+      const isRecent = run?.version.hash === info.version.hash &&
+        clock.wallMs() - run.atMs <= limitMs;
+      if (isRecent || info.paused) continue;
+      late[clock.nowMs() - sinceMs > limitMs ? "overdue" : "waiting"].push(name);
+    }
+    const runs = [...this.#duties.keys()].flatMap((name) => this.#runs.get(name) ?? []);
+    return { runs, ...late, repairing: this.#repairing, repairs: this.#repairs };
+  }
+
+  /** Notes the start or the end of a repair. */
+  repair({ type, schedule, check, result }: RepairEvent): void {
+    const { self: node, clock, record } = this.#options;
+    const atMs = Math.floor(clock.wallMs());
+    const repair = { schedule, atMs, result: cutResult(result, OUTPUT_MAX_BYTES) };
+    this.#repairing = this.#repairing
+      .filter((each) => each.schedule !== schedule || each.result.check !== check);
+    if (type === "repair_started") return void (this.#repairing = [...this.#repairing, repair]);
+    if (result.action?.end.type === "refused") return;
+    this.#repairs = [...this.#repairs, repair].slice(-REPAIRS_KEPT);
+    this.#uncounted.set(schedule, [...this.#uncounted.get(schedule) ?? [], repair]);
+    record({ type: "repair", atMs, node, schedule, result });
+  }
+
+  /** Takes the results of a run. */
+  ran({ schedule, version, atMs, durationMs, results, held }: ScheduleRan): void {
+    const { self: node, record } = this.#options;
+    const earlier = new Map(
+      this.#runs.get(schedule)?.checks.map((state) => [state.result.check, state]),
+    );
+    const holds = new Map(held.map(({ check, why }) => [check, why]));
+    const repairs = Map.groupBy(this.#uncounted.get(schedule) ?? [], ({ result }) => result.check);
+    const counts = { pass: 0, repaired: 0, warning: 0, fail: 0, error: 0, skipped: 0 };
+    let isChanged = repairs.size > 0 || this.#stored.get(schedule)?.version.hash !== version.hash;
+    const checks = results.map((result) => {
+      const before = earlier.get(result.check);
+      const run = { atMs, held: holds.get(result.check), repairs: repairs.get(result.check) ?? [] };
+      const state = nextState(before, result, run);
+      const type = eventType(before, state);
+      if (type !== undefined) {
+        record({ type, atMs, node, schedule, result: withoutRepair(result) });
+      }
+      counts[result.outcome.status]++;
+      isChanged ||= type !== undefined || state.runs === 1;
+      return state;
+    });
+    this.#uncounted.delete(schedule);
+    this.#repairing = this.#repairing.filter((each) => each.schedule !== schedule);
+    const run = { schedule, version, atMs, durationMs, counts, checks };
+    this.#runs.set(schedule, run);
+    const storedAgeMs = Math.abs(atMs - (this.#stored.get(schedule)?.atMs ?? 0));
+    if (isChanged || storedAgeMs >= STORE_EVERY_MS) this.#store(run);
+  }
+
+  /** Stores the runs that are not stored yet. */
+  flush(): void {
+    for (const [name, run] of this.#runs) if (this.#stored.get(name) !== run) this.#store(run);
+  }
+
+  #store(run: RunState): void {
+    this.#stored.set(run.schedule, run);
+    void this.#options.records.put(run.schedule, encodeMessage(RUN_STATE, run), { lazy: true });
+  }
+}
+
+function nextState(
+  before: CheckState | undefined,
+  result: CheckResult,
+  { atMs, held, repairs }: { atMs: number; held: HoldReason | undefined; repairs: Repair[] },
+): CheckState {
+  const failing = !isSuccess(result.outcome);
+  const lasts = before !== undefined && failing !== isSuccess(before.result.outcome);
+  // The first run counts as if all earlier ones had had its outcome.
+  const earlier = before?.recent ?? (failing ? -1 : 0);
+  const recent = (earlier << 1 | Number(failing)) & (2 ** RECENT_RUNS - 1);
+  const changes = changesIn(recent);
+  const helped = repairs.filter(({ result }) => isSuccess(result.outcome)).length;
+  const lastRepairAtMs = repairs.at(-1)?.atMs ?? before?.lastRepairAtMs;
+  return {
+    result: cutResult(result, OUTPUT_MAX_BYTES),
+    sinceMs: lasts ? before.sinceMs : atMs,
+    runs: lasts ? before.runs + 1 : 1,
+    recent,
+    flapping: before?.flapping ? changes > STEADY_CHANGES : changes >= FLAPPING_CHANGES,
+    ...(held && { held }),
+    repairs: (before?.repairs ?? 0) + helped,
+    failedRepairs: (before?.failedRepairs ?? 0) + repairs.length - helped,
+    ...(lastRepairAtMs !== undefined && { lastRepairAtMs }),
+  };
+}
+
+function changesIn(recent: number): number {
+  let changes = 0;
+  for (let run = 1; run < RECENT_RUNS; run++) changes += (recent >> run ^ recent >> run - 1) & 1;
+  return changes;
+}
+
+/** What a run adds to the history of a check. A repair that helped has its own event. */
+function eventType(
+  before: CheckState | undefined,
+  { result: { outcome }, flapping, held }: CheckState,
+): "change" | "flapping" | "held" | undefined {
+  if (flapping) return before?.flapping ? undefined : "flapping";
+  if (before?.flapping) return "change";
+  if (outcome.status === "repaired") return undefined;
+  const last = before?.result.outcome;
+  const lastStatus = last === undefined || isSuccess(last) ? "pass" : last.status;
+  if (lastStatus !== (isSuccess(outcome) ? "pass" : outcome.status)) return "change";
+  return held !== before?.held && RECORDED_HOLDS.includes(held) ? "held" : undefined;
+}
+
+/** Leaves out an action that ran, since the event of the repair has it. */
+function withoutRepair({ action, ...result }: CheckResult): CheckResult {
+  return action?.end.type === "refused" ? { ...result, action } : result;
+}

@@ -1,0 +1,98 @@
+/**
+ * Reads the collectors, and merges what they hold. It keeps a copy while it is in use, and then asks
+ * only for what is new.
+ * @module
+ */
+import type { PeerCalls } from "../link/peer_calls.ts";
+import type { Clock, Timers } from "../runtime.ts";
+import { type Held, heldOf } from "./collector.ts";
+import type { FleetPeers } from "./members.ts";
+import { type Cursor, READ } from "./methods.ts";
+
+/** After one collector has answered, the others have this long. */
+const GRACE_MS = 200;
+/** The copy is dropped if nobody reads it for this long. */
+const IDLE_MS = 5 * 60_000;
+/** A collector that has still more pages counts as not answering. */
+const PAGES_MAX = 4_000;
+
+/** Options of `Reader`. */
+export interface ReaderOptions {
+  readonly peers: FleetPeers;
+  readonly calls: PeerCalls;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+/** The newest summary of each member, and the collectors that have answered. */
+export interface Reading {
+  readonly summaries: ReadonlyMap<string, Held>;
+  readonly answered: readonly string[];
+}
+
+/** The copy of one node. */
+export class Reader {
+  readonly #options: ReaderOptions;
+  #summaries = new Map<string, Held>();
+  readonly #cursors = new Map<string, Cursor>();
+  readonly #pulls = new Map<string, Promise<boolean>>();
+  #cancelDrop = () => {};
+
+  constructor(options: ReaderOptions) {
+    this.#options = options;
+  }
+
+  /** Brings the copy up to date. A collector that is down delays that only by `GRACE_MS`. */
+  async read(collectors: readonly string[]): Promise<Reading> {
+    const { peers, timers } = this.#options;
+    this.#cancelDrop();
+    this.#cancelDrop = timers.after(IDLE_MS, () => {
+      this.#summaries = new Map();
+      this.#cursors.clear();
+    });
+    const answered = new Set<string>();
+    const enough = Promise.withResolvers<void>();
+    const pulls = collectors.map(async (name) => {
+      const pull = this.#pulls.get(name) ??
+        this.#pull(name).finally(() => this.#pulls.delete(name));
+      this.#pulls.set(name, pull);
+      if (!await pull) return;
+      answered.add(name);
+      // This node always answers itself, also if it is cut off or has only just become a collector.
+      if (name !== peers.self.name) timers.after(GRACE_MS, enough.resolve);
+    });
+    await Promise.race([Promise.all(pulls), enough.promise]);
+    for (const known of [this.#summaries, this.#cursors]) {
+      for (const name of known.keys()) if (peers.peer(name) === undefined) known.delete(name);
+    }
+    return { summaries: this.#summaries, answered: collectors.filter((c) => answered.has(c)) };
+  }
+
+  async #pull(collector: string): Promise<boolean> {
+    const { calls, clock } = this.#options;
+    for (let page = 0; page < PAGES_MAX; page++) {
+      const from = this.#cursors.get(collector) ?? { session: "", revision: 0 };
+      const result = await calls.call(collector, READ, from);
+      if (!result.ok) return false;
+      const { collected, cursor, more } = result.response;
+      for (const each of collected) this.#merge(heldOf(each, clock.nowMs()));
+      this.#cursors.set(collector, cursor);
+      if (!more) return true;
+    }
+    return false;
+  }
+
+  #merge(held: Held): void {
+    const before = this.#summaries.get(held.name);
+    if (before === undefined || this.#isNewer(held, before)) this.#summaries.set(held.name, held);
+  }
+
+  /** Of two sessions the present one wins, unless a later one has not reached the membership here. */
+  #isNewer(held: Held, before: Held): boolean {
+    if (held.session === before.session) return held.sequence > before.sequence;
+    const peer = this.#options.peers.peer(held.name);
+    if (held.session === peer?.session) return true;
+    if (before.session === peer?.session && held.untilMs <= before.untilMs) return false;
+    return held.heardAtMs > before.heardAtMs;
+  }
+}

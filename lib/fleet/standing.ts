@@ -1,0 +1,106 @@
+/**
+ * The standing of a member. It is `ok` only on a current summary that shows a good run of every
+ * schedule that applies to it.
+ * @module
+ */
+import { isSuccess } from "../batch/check.ts";
+import type { MemberStatus, OwnState, RunState, Standing } from "../status/fleet_model.ts";
+import type { ScheduleInfo } from "../status/schedule_model.ts";
+import type { FleetPeer } from "./members.ts";
+
+const NO_SUMMARY: OwnState = {
+  runs: [],
+  overdue: [],
+  waiting: [],
+  repairing: [],
+  repairs: [],
+  receivers: [],
+};
+
+/** What is known of one member. */
+export interface Evidence {
+  readonly peer: FleetPeer;
+  /** Whether its release has schedules. */
+  readonly isSupported: boolean;
+  /** The schedules that apply to it. */
+  readonly schedules: readonly ScheduleInfo[];
+  /** Whether any collector has answered. */
+  readonly isCollected: boolean;
+  readonly heard?: {
+    readonly summary: OwnState;
+    readonly atMs: number;
+    /** Whether it is of the member's present session. */
+    readonly isOfSession: boolean;
+    /** Whether heartbeats are missing since. */
+    readonly isExpired: boolean;
+  };
+}
+
+/** The status of a member. */
+export function memberStatus(evidence: Evidence): MemberStatus {
+  const { peer: { name, state, tags, version }, heard } = evidence;
+  const schedules = evidence.schedules.map(({ name }) => name);
+  const summary = heard?.summary ?? NO_SUMMARY;
+  const silence = silenceOf(evidence);
+  // A current summary may have a schedule that this node lacks; an old one may have a removed one.
+  const runs = summary.runs.filter(({ schedule }) => !silence || schedules.includes(schedule));
+  return {
+    name,
+    state: state === "dead" ? "failed" : state,
+    tags: Object.fromEntries(tags),
+    ...(version !== undefined && { version }),
+    ...summary,
+    runs,
+    ...(silence ? { ...silence, repairing: [] } : standingOf(summary, evidence.schedules)),
+    stale: silence !== undefined,
+    ...(heard && { heardAtMs: heard.atMs }),
+    schedules,
+  };
+}
+
+interface Judgement {
+  readonly standing: Standing;
+  readonly why?: string;
+}
+
+/** Why the summary of a member is not current; undefined if it is. */
+function silenceOf(evidence: Evidence): Judgement | undefined {
+  const { peer, isSupported, isCollected, heard, schedules } = evidence;
+  if (peer.state === "dead") return { standing: "failed", why: "it does not answer" };
+  if (peer.state === "left") return { standing: "left", why: "it has left the cluster" };
+  if (!isSupported) {
+    return { standing: "too_old", why: peer.unsupported ?? "its release has no schedules" };
+  }
+  if (peer.state === "suspect") return { standing: "unknown", why: "it is suspect" };
+  if (!isCollected) return { standing: "unknown", why: "no collector answers" };
+  if (heard?.isOfSession && !heard.isExpired) return undefined;
+  // A member without schedules need not report.
+  if (schedules.length === 0) return { standing: "ok" };
+  return heard?.isOfSession
+    ? { standing: "overdue", why: "it has stopped reporting" }
+    : { standing: "unknown", why: "it has not reported since its start" };
+}
+
+function standingOf(summary: OwnState, schedules: readonly ScheduleInfo[]): Judgement {
+  const { runs, overdue, waiting } = summary;
+  if (overdue.length > 0) {
+    return { standing: "overdue", why: `it has not run ${overdue.join(", ")} in time` };
+  }
+  const active = schedules.filter(({ paused }) => !paused);
+  const missing = active.filter(({ name, version }) =>
+    waiting.includes(name) ||
+    !runs.some((run) => run.schedule === name && run.version.hash === version.hash)
+  ).map(({ name }) => name);
+  const why = missing.length > 0
+    ? `it has no recent run of the present version of ${missing.join(", ")}`
+    : active.length === 0 && schedules.length > 0
+    ? "all its schedules are paused"
+    : undefined;
+  const standing = runs.some(isFailing) ? "failing" : why === undefined ? "ok" : "unknown";
+  return { standing, ...(why !== undefined && { why }) };
+}
+
+function isFailing({ counts, checks }: RunState): boolean {
+  return counts.fail + counts.warning + counts.error > 0 ||
+    checks.some(({ result }) => !isSuccess(result.outcome));
+}

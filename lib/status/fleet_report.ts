@@ -1,0 +1,202 @@
+/**
+ * The status of the fleet as a report, so that it has the formats and exit statuses of a batch.
+ * @module
+ */
+import type { CheckResult } from "../batch/check.ts";
+import { printable } from "../printable.ts";
+import { type BatchReport, ReportBuilder } from "./batch_report.ts";
+import type { CheckState, FleetStatus, MemberStatus, RunState } from "./fleet_model.ts";
+import { foldNames } from "./name_list.ts";
+import type { AnsweredNode } from "./node_results.ts";
+import type { ScheduleInfo } from "./schedule_model.ts";
+import { unjoinedLines } from "./text/batch_status.ts";
+import { countIfAny } from "./text/counts.ts";
+import { timeText } from "./text/times.ts";
+import { EXIT_STATUS_OF } from "./verdict.ts";
+
+/** Shown in place of a check's name for the checks that a summary had no room for. */
+const MORE_LABEL = "(more)";
+
+/** One check of a member. */
+export interface StatusResult {
+  readonly schedule: string;
+  readonly result: CheckResult;
+  /** Absent if the summary only counts the check. */
+  readonly state?: CheckState;
+}
+
+/**
+ * The report on a status. Checks are named `SCHEDULE/CHECK`. A member whose results are missing or
+ * old makes it incomplete, unless no schedule applies to it.
+ */
+export function fleetReport(status: FleetStatus): BatchReport {
+  const builder = new ReportBuilder();
+  const watched = status.members.filter(isWatched);
+  const since = new Map<CheckResult, number>();
+  const shown = watched.map((member): AnsweredNode => {
+    const { name: node, stale, state } = member;
+    const results = resultsOf(member, status.schedules).map((each) => {
+      const result = shownResult(each, stale);
+      if (each.state !== undefined) since.set(result, each.state.sinceMs);
+      return result;
+    });
+    const answered = { node, state: "done", about: "checks", results } as const;
+    const memberState = state === "failed" ? "dead" : state;
+    builder.update(stale ? { node, state: "unreached", memberState } : answered);
+    return answered;
+  });
+  const gaps = new Map(
+    watched.flatMap(({ name, standing, why }) =>
+      why === undefined ? [] : [[name, { standing, why }] as const]
+    ),
+  );
+  const problems = problemsOf(status);
+  const report = builder.report();
+  const verdict = gaps.size + problems.length > 0 ? "incomplete" : report.verdict;
+  const notes = [...notesOf(status), ...problems].map(printable);
+  return {
+    ...report,
+    counts: { ...report.counts, ...outcomeCounts(watched) },
+    verdict,
+    exitStatus: EXIT_STATUS_OF[verdict],
+    fleet: { shown, since, gaps, problems, notes },
+  };
+}
+
+/** Whether a schedule applies to a member, in its own view or in that of the node that answers. */
+export function isWatched({ schedules, runs }: MemberStatus): boolean {
+  return schedules.length + runs.length > 0;
+}
+
+/** The checks of a member: those of its summary, and the rest of its schedules' checks as passed. */
+export function resultsOf(
+  { runs }: MemberStatus,
+  schedules: readonly ScheduleInfo[],
+): StatusResult[] {
+  return runs.flatMap((run): StatusResult[] => {
+    const { schedule, version, checks, omitted } = run;
+    const listed = new Map(
+      checks.map((state) => [state.result.check, { schedule, result: state.result, state }]),
+    );
+    if (omitted) return [...listed.values(), { schedule, result: omittedResult(run) }];
+    const info = schedules.find(({ name }) => name === schedule);
+    const passed = info?.version.hash === version.hash ? info.checks : [];
+    const all = new Map<string, StatusResult>(passed.map(({ name: check, title }) => {
+      const result = { check, outcome: { status: "pass" }, durationMs: 0 } as const;
+      return [check, { schedule, result: { ...result, ...(title !== undefined && { title }) } }];
+    }));
+    for (const [check, each] of listed) all.set(check, each);
+    return [...all.values()];
+  });
+}
+
+/** Stands for the omitted checks of a run, with the worst of their outcomes. */
+function omittedResult({ counts, checks, omitted }: RunState): CheckResult {
+  const status =
+    (["fail", "error", "warning"] as const).find((status) =>
+      counts[status] > checks.filter(({ result }) => result.outcome.status === status).length
+    ) ?? "pass";
+  const reason = `${omitted} more checks are not listed: -nodes with this member shows all`;
+  return { check: MORE_LABEL, outcome: { status, reason }, durationMs: 0 };
+}
+
+function shownResult({ schedule, result, state }: StatusResult, stale: boolean): CheckResult {
+  const { outcome } = result;
+  const marks = [...(stale ? ["last known"] : []), ...(state?.flapping ? ["flapping"] : [])];
+  const reason = [...marks, ...(outcome.reason === undefined ? [] : [outcome.reason])].join(": ");
+  return {
+    ...result,
+    check: `${schedule}/${result.check}`,
+    ...(marks.length > 0 && { outcome: { ...outcome, reason } }),
+  };
+}
+
+/** The outcomes of the current runs. */
+function outcomeCounts(members: readonly MemberStatus[]): Partial<BatchReport["counts"]> {
+  const runs = members.flatMap(({ stale, runs }) => stale ? [] : runs);
+  return {
+    passed: sum(runs, "pass"),
+    repaired: sum(runs, "repaired"),
+    warnings: sum(runs, "warning"),
+    failed: sum(runs, "fail"),
+    errors: sum(runs, "error"),
+    skipped: sum(runs, "skipped"),
+  };
+}
+
+function sum(runs: readonly RunState[], status: keyof RunState["counts"]): number {
+  return runs.reduce((total, { counts }) => total + counts[status], 0);
+}
+
+/** Why the status as a whole is incomplete. */
+function problemsOf({ members, schedules, unjoinedPeers }: FleetStatus): string[] {
+  const nothing = schedules.length === 0
+    ? 'there is no schedule: "gcheck schedule add" makes one'
+    : members.length === 0
+    ? "no member is selected"
+    : "no schedule applies to these members";
+  return [...unjoinedLines(unjoinedPeers), ...(members.some(isWatched) ? [] : [nothing])];
+}
+
+/** The lines under the table. */
+function notesOf({ members, schedules }: FleetStatus): string[] {
+  const lines = (head: (member: MemberStatus) => readonly string[]) => {
+    const heads = members.flatMap((member) => head(member).map((text) => ({ text, member })));
+    return Array.from(Map.groupBy(heads, ({ text }) => text), ([text, same]) => {
+      const group = same.map(({ member }) => member);
+      const names = foldNames(group.map(({ name }) => name)).join(", ");
+      return { group, line: `${text} (${group.length}): ${names}` };
+    });
+  };
+  const gaps = lines((member) =>
+    member.why !== undefined && isWatched(member) ? [gapText(member)] : []
+  ).map(({ group, line }) => line + lastKnownText(group));
+  const others = [
+    lines(({ repairing }) => repairing.map((r) => `repairing ${r.schedule}/${r.result.check}`)),
+    lines(({ runs, stale }) =>
+      stale ? [] : runs.flatMap(({ schedule, checks }) =>
+        checks.filter(({ flapping }) => flapping)
+          .map(({ result }) => `flapping ${schedule}/${result.check}`)
+      )
+    ),
+    lines(({ receivers, stale }) =>
+      receivers.filter(({ error }) => !stale && error !== undefined)
+        .map(({ name, error }) => `receiver ${name} is down: ${error}`)
+    ),
+    lines((member) =>
+      schedules.length === 0 || isWatched(member)
+        ? []
+        : [member.standing === "ok" ? "no schedule" : `no schedule, ${standingText(member)}`]
+    ),
+  ].flat().map(({ line }) => line);
+  return [...gaps, ...others, ...schedules.flatMap(scheduleNotes)];
+}
+
+function standingText({ standing }: MemberStatus): string {
+  return standing.replace("_", " ");
+}
+
+function gapText(member: MemberStatus): string {
+  return `${member.standing === "failing" ? "incomplete" : standingText(member)}, ${member.why}`;
+}
+
+/** The counts of the members' last runs, and the latest time at which one of them was heard. */
+function lastKnownText(group: readonly MemberStatus[]): string {
+  const known = group.filter(({ stale, runs }) => stale && runs.length > 0);
+  if (known.length === 0) return "";
+  const runs = known.flatMap(({ runs }) => runs);
+  const heardAtMs = known.reduce((most, { heardAtMs = 0 }) => Math.max(most, heardAtMs), 0);
+  const counts = [
+    `${sum(runs, "pass") + sum(runs, "repaired")} passed`,
+    ...countIfAny(sum(runs, "fail") + sum(runs, "warning") + sum(runs, "error"), "did not"),
+  ];
+  return `; last known at ${timeText(heardAtMs)}: ${counts.join(", ")}`;
+}
+
+function scheduleNotes({ name, paused, haltedBy }: ScheduleInfo): string[] {
+  const resume = `"gcheck schedule resume ${name}"`;
+  if (paused) return [`schedule ${name} is paused until ${resume}: its results may be old`];
+  if (haltedBy === undefined) return [];
+  const names = foldNames(haltedBy).join(", ");
+  return [`repairs of ${name} are halted until ${resume}: they failed on ${names}`];
+}

@@ -1,0 +1,111 @@
+/**
+ * The table of `gcheck history`.
+ * @module
+ */
+import { type CheckResult, endText, isSuccess } from "../../batch/check.ts";
+import { printable } from "../../printable.ts";
+import { reasonText } from "../findings.ts";
+import type { HistoryEvent } from "../fleet_model.ts";
+import { describeNames, foldNames } from "../name_list.ts";
+import { blockOf, linesOf } from "./action_output.ts";
+import { lastLine, printableCell } from "./cell_text.ts";
+import type { Column } from "./columns.ts";
+import { type Cell, table, type TextOptions } from "./table.ts";
+import { timeText } from "./times.ts";
+
+/** Members with the same event within this time share a row. */
+const SAME_ROW_MS = 60_000;
+
+const COLUMNS: readonly Column[] = [
+  { head: "TIME", fixed: true },
+  { head: "NODE", weight: 1.5 },
+  { head: "CHECK" },
+  { head: "EVENT", fixed: true },
+  { head: "REASON", weight: 2.5 },
+  { head: "ACTION", weight: 1.5 },
+];
+
+interface Row {
+  readonly first: HistoryEvent;
+  readonly nodes: string[];
+  readonly cells: readonly Cell[];
+}
+
+/** A row for each event, the oldest first; with `verbose`, then the output of the repairs. */
+export function historyText(events: readonly HistoryEvent[], options: TextOptions): string {
+  if (events.length === 0) return "no events\n";
+  const { verbose = false, terminal = false } = options;
+  const rows = rowsOf(events, verbose);
+  const width = terminal && !verbose ? { maxColumns: 60 } : {};
+  const cells = rows.map(({ first, nodes, cells }) => [
+    { text: timeText(first.atMs) },
+    { text: describeNames(nodes, width) },
+    ...cells,
+  ]);
+  return table(COLUMNS, { ...options, rows: cells }) +
+    (verbose ? rows.map(outputBlock).join("") : "");
+}
+
+/** An event joins an earlier row only if that keeps the events of its member in order. */
+function rowsOf(events: readonly HistoryEvent[], verbose: boolean): Row[] {
+  const rows: Row[] = [];
+  const latest = new Map<string, number>();
+  const lastOfNode = new Map<string, number>();
+  for (const event of events) {
+    const cells = cellsOf(event, { whole: verbose });
+    const key = JSON.stringify([cells, verbose && outputOf(event)]);
+    let index = latest.get(key) ?? -1;
+    const isOpen = index > (lastOfNode.get(event.node) ?? -1) &&
+      event.atMs - rows[index]!.first.atMs <= SAME_ROW_MS;
+    if (!isOpen) index = rows.push({ first: event, nodes: [], cells }) - 1;
+    rows[index]!.nodes.push(printable(event.node));
+    latest.set(key, index);
+    lastOfNode.set(event.node, index);
+  }
+  return rows;
+}
+
+function cellsOf(event: HistoryEvent, whole: { readonly whole: boolean }): Cell[] {
+  if (event.type === "member") {
+    const { change, seenBy, node } = event;
+    const seen = seenBy.includes(node) ? "" : `seen by ${foldNames(seenBy).join(", ")}`;
+    return [
+      { text: "" },
+      { text: `member ${change}`, style: change === "failed" ? "red" : "plain" },
+      { text: printableCell(seen, whole) },
+    ];
+  }
+  const { type, schedule, result } = event;
+  const style = type === "flapping" ? "yellow" : isSuccess(result.outcome) ? "green" : "red";
+  return [
+    { text: printableCell(`${schedule}/${result.check}`, whole) },
+    { text: eventText(type, result), style },
+    { text: printableCell(reasonText(result), whole) },
+    { text: printableCell(actionText(result), whole) },
+  ];
+}
+
+function eventText(type: HistoryEvent["type"], { outcome, action }: CheckResult): string {
+  if (type === "flapping") return "flapping";
+  if (type === "held") return "repair held";
+  if (type !== "repair" || isSuccess(outcome)) return outcome.status;
+  return action?.end.type === "exited" && action.end.code === 0 ? "repair ran" : "repair failed";
+}
+
+function actionText({ action }: CheckResult): string {
+  if (action === undefined) return "";
+  return [endText(action.end), lastLine(action.output)].filter((part) => part !== "").join(": ");
+}
+
+function outputOf(event: HistoryEvent): string {
+  return event.type === "repair" ? event.result.action?.output ?? "" : "";
+}
+
+function outputBlock({ first, nodes }: Row): string {
+  if (first.type === "member" || outputOf(first) === "") return "";
+  const { schedule, atMs, result: { check, action } } = first;
+  const head = `repair of ${printable(`${schedule}/${check}`)} on ${foldNames(nodes).join(", ")} ` +
+    `at ${timeText(atMs)}, output:`;
+  const rest = action?.droppedBytes ? [`(${action.droppedBytes} more bytes were not kept)`] : [];
+  return blockOf(head, [...linesOf(outputOf(first)), ...rest]);
+}
