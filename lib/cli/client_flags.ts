@@ -36,6 +36,7 @@ import { FAILURE_LIMIT, STAGE_SIZES } from "./rollout_flags.ts";
 import { SINCE } from "./since.ts";
 import { REPORT_FORMATS } from "../status/formats/registry.ts";
 import { SCHEDULE_FLAGS } from "./schedule_flags.ts";
+import { SETUP_COMMAND_NAMES, SETUP_FLAGS } from "./setup_flags.ts";
 
 /** One entry of the table: a flag and the commands that use it. */
 export type ClientFlag = Flag & {
@@ -169,7 +170,7 @@ export const CLIENT_FLAGS = {
     value: REMOTE_ADDRESS,
     default: `127.0.0.1:${DEFAULT_CLIENT_PORT}`,
     meaning: "Address of the daemon (its -cli-bind).",
-    commands: ASK_DAEMON,
+    commands: [...ASK_DAEMON, ...SETUP_COMMAND_NAMES],
     ignoredElsewhere: true,
   },
   "token-file": {
@@ -178,7 +179,7 @@ export const CLIENT_FLAGS = {
     unset: "the file in the environment variable GOSSIPCHECK_TOKEN, or else the file that the " +
       "daemon names",
     meaning: "File with the daemon's token.",
-    commands: ASK_DAEMON,
+    commands: [...ASK_DAEMON, ...SETUP_COMMAND_NAMES],
     ignoredElsewhere: true,
   },
   timeout: {
@@ -189,7 +190,7 @@ export const CLIENT_FLAGS = {
       "daemon's answer. Unless it is given, check, run and copy wait on while members run the " +
       "batch, as long as its own limits allow. If it is given, results ID waits that long for missing results. The batch " +
       "continues after that.",
-    commands: ASK_DAEMON,
+    commands: [...ASK_DAEMON, ...SETUP_COMMAND_NAMES],
     ignoredElsewhere: true,
   },
   "dry-run": {
@@ -311,6 +312,7 @@ export const CLIENT_FLAGS = {
     commands: SEND,
   },
   ...SCHEDULE_FLAGS,
+  ...SETUP_FLAGS,
   "key-file": {
     field: "keyFile",
     value: INPUT_FILE,

@@ -208,6 +208,13 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
   }],
   [["-file=f", "check", "-expires=never"], { ...CHECK, expiresInMs: 0 }],
   [["-file=f", "check", "-expires=1m30s"], { ...CHECK, expiresInMs: 90_000 }],
+  [["init", "-node-name=a", "-tags=b=c", "-advertise=h:1", "-label=d"], {
+    command: "init",
+    nodeName: "a",
+    nodeTags: new Map([["b", "c"]]),
+    advertise: { hostname: "h", port: 1 },
+    label: "d",
+  }],
 ];
 
 Deno.test("flags of gcheck are accepted before and after the command", () => {

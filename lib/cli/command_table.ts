@@ -3,6 +3,7 @@
  * @module
  */
 import type { CommandDefinition } from "../config/help.ts";
+import { SETUP_COMMANDS, type SetupCommand } from "./setup_flags.ts";
 
 /** The name of a command. */
 export type CommandName =
@@ -22,6 +23,7 @@ export type CommandName =
   | "validate"
   | "convert"
   | "add"
+  | SetupCommand
   | "help"
   | "version";
 
@@ -162,6 +164,7 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
     argument: "TYPE NAME…",
     takesWords: true,
   },
+  ...SETUP_COMMANDS,
   help: {
     summary: "show this help, or that of a command",
     details: "The same as -help.",

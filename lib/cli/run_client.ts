@@ -13,6 +13,7 @@ import { takesFlag } from "./client_flags.ts";
 import type { ClientSettings } from "./client_settings.ts";
 import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./find_token.ts";
 import { GossFiles } from "./goss_files.ts";
+import { SETUP_COMMAND_NAMES } from "./setup_flags.ts";
 import { passedVariables } from "../deno/action_environment.ts";
 import { exists } from "../deno/exists.ts";
 import { extendCheckFile, listCheckFiles, readCheckFile, readInput } from "../deno/check_file.ts";
@@ -92,7 +93,8 @@ function contextOf(settings: ClientSettings): CommandContext {
   const writesFile = settings.outFile !== undefined || command === "add";
   const runsChecks = command === "local-check" || command === "add";
   const readsKey = command !== "keygen" && (settings.signKeyFile ?? settings.keyFile) !== undefined;
-  revokePermissions({ processes: runsChecks || readsKey, files: writesFile });
+  const setsUp = SETUP_COMMAND_NAMES.some((name) => name === command);
+  revokePermissions({ processes: runsChecks || readsKey || setsUp, files: writesFile || setsUp });
   return {
     settings,
     print: printOut,

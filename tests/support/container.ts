@@ -97,6 +97,11 @@ export class Container implements AsyncDisposable {
     if (boot) await this.sh("systemctl is-system-running --wait | grep -x -e running -e degraded");
   }
 
+  /** The id of its first process, on this machine. */
+  get pid(): string {
+    return this.#firstPid;
+  }
+
   /** The command line that runs another one in the container, with an environment of its own. */
   inside({ program, args, environment, directory = "/" }: CommandLine): CommandLine {
     const variables = Object.entries({

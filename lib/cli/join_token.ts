@@ -1,0 +1,48 @@
+/**
+ * The join token: one secret line with all that a host needs to join a cluster.
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { formatAddress } from "../address.ts";
+import { LABEL } from "../config/value_kinds.ts";
+import { UsageError } from "../errors.ts";
+import { parsePeerAddress } from "../peers.ts";
+import { formatKeyringFile, parseKeyringFile } from "../wire/keyring.ts";
+
+const PREFIX = "gossipcheck-join-1.";
+
+/** What a join token holds. */
+export interface JoinToken {
+  /** `HOST:PORT` of members. */
+  readonly peers: readonly string[];
+  readonly label: string;
+  /** The cluster keys, the primary one first. */
+  readonly keys: readonly Uint8Array[];
+}
+
+/** The line of a token, without a line feed. */
+export function formatJoinToken({ peers, label, keys }: JoinToken): string {
+  const json = JSON.stringify({ peers, label, keys: JSON.parse(formatKeyringFile(keys)) });
+  return PREFIX + Buffer.from(json).toString("base64url");
+}
+
+/** Finds the token among lines, such as those of a login. Raises `UsageError` that repeats none of them. */
+export function parseJoinToken(text: string): JoinToken {
+  const expected = "expected the line that gcheck join-token prints on a member";
+  const line = text.split("\n").map((each) => each.trim()).find((each) => each.startsWith(PREFIX));
+  if (line === undefined) throw new UsageError(`stdin holds no join token: ${expected}`);
+  try {
+    const json = Buffer.from(line.slice(PREFIX.length), "base64url").toString();
+    const { peers, label, keys } = JSON.parse(json);
+    if (peers.length > 0 && typeof label === "string") {
+      return {
+        peers: peers.map((peer: string) => formatAddress(parsePeerAddress(peer, 0))),
+        label: LABEL.parse(label, undefined as never),
+        keys: parseKeyringFile(JSON.stringify(keys)),
+      };
+    }
+  } catch {
+    // The error may repeat a part of a key.
+  }
+  throw new UsageError(`the join token is damaged or incomplete: ${expected}`);
+}
