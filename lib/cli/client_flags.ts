@@ -64,6 +64,8 @@ const ASK_DAEMON = [
   "resume",
   "keys",
   "schedule",
+  "status",
+  "history",
 ] as const;
 const SEND = ["check", "run", "copy"] as const;
 const READ_CHECKS = ["check", "local-check", "validate", "convert", "schedule"] as const;
@@ -217,7 +219,7 @@ export const CLIENT_FLAGS = {
     meaning: "Only members whose tags and facts meet the conditions, such as role=web, " +
       "zone!=b or 'os=debian, memory>=4G, not (zone=a or zone=b)'. The other members forward the " +
       "batch and do not run it. gcheck facts shows the facts.",
-    commands: [...SEND, ...SHOW_MEMBERS, "schedule"],
+    commands: [...SEND, ...SHOW_MEMBERS, "schedule", "status"],
   },
   nodes: {
     field: "targetNodes",
@@ -228,15 +230,21 @@ export const CLIENT_FLAGS = {
       "name without wildcards must be that of a member; one that left counts as unreached, as each " +
       "failed or suspect member does. With -target, both must match. For results: only the " +
       "batches and the results of these members.",
-    commands: [...SEND, ...SHOW_MEMBERS, "results", "schedule"],
+    commands: [...SEND, ...SHOW_MEMBERS, "results", "schedule", "status", "history"],
   },
   since: {
     field: "since",
     value: SINCE,
-    unset: `the newest ${BATCH_LINES_MAX} batches`,
-    meaning: "List the batches that were sent since then: an age such as 90m or 7d, or a time " +
+    unset: `the newest ${BATCH_LINES_MAX} batches, or for history 24h`,
+    meaning: "List the batches or the events since then: an age such as 90m or 7d, or a time " +
       "such as 2025-01-31 or 2025-01-31T14:00, which is local unless it ends in Z or an offset.",
-    commands: ["results"],
+    commands: ["results", "history"],
+  },
+  watch: {
+    field: "watch",
+    on: true,
+    meaning: "Show the status again whenever it changes, until Control-C; a terminal is redrawn.",
+    commands: ["status"],
   },
   "failed-of": {
     field: "failedOf",
@@ -351,14 +359,24 @@ export const CLIENT_FLAGS = {
     off: false,
     meaning: "For the format text: cut no names or reasons, and print the output of actions in " +
       "full.",
-    commands: [...SEND, "local-check", ...SHOW_MEMBERS, "results", "resume", "keys", "schedule"],
+    commands: [
+      ...SEND,
+      "local-check",
+      ...SHOW_MEMBERS,
+      "results",
+      "resume",
+      "keys",
+      "schedule",
+      "status",
+      "history",
+    ],
     ignoredElsewhere: true,
   },
   quiet: {
     field: "quiet",
     on: true,
     meaning: "Print no report if the exit status is 0, as for cron.",
-    commands: [...SEND, "local-check", "results", "resume"],
+    commands: [...SEND, "local-check", "results", "resume", "status"],
   },
   output: {
     field: "output",

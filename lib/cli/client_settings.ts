@@ -122,6 +122,9 @@ function checkCombinations(
   if (given.has("stage-delay") && !given.has("batch-size")) {
     throw new UsageError("flag -stage-delay needs -batch-size: give both, or leave it out");
   }
+  if (given.has("watch") && given.has("quiet")) {
+    throw new UsageError("flag -watch shows every change: leave out -quiet");
+  }
   if (given.has("sleep") && !given.has("retry-timeout")) {
     throw new UsageError("flag -sleep needs -retry-timeout: give both, or leave it out");
   }

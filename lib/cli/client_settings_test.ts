@@ -186,6 +186,7 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     retryTimeoutMs: 60_000,
     sleepMs: 2_000,
   }],
+  [["status", "-watch"], { command: "status", watch: true }],
   [[...SCHEDULE_ADD, "-every=1m", "-max-repairs=1", "-repair-window=2h", "-max-failures=2"], {
     ...SCHEDULE,
     everyMs: 60_000,
@@ -296,6 +297,7 @@ const REFUSED: readonly [string[], string][] = [
   [["check", "-file=f", "-strict", "-no-wait"], "flag -strict needs results: leave out -no-wait"],
   [["results", "-strict"], "flag -strict needs the results of one batch: give its id"],
   [["local-check", "-file=f", "-strict"], "flag -strict does not apply to local-check"],
+  [["status", "-watch", "-quiet"], "flag -watch shows every change: leave out -quiet"],
   [["schedule"], "command schedule needs a step: expected add, list,"],
   [["schedule", "pause"], "schedule pause needs the NAME of a schedule"],
   [["schedule", "remove", "base", "-nodes=a"], "flag -nodes does not apply to schedule remove"],

@@ -18,6 +18,8 @@ export type CommandName =
   | "pause"
   | "resume"
   | "schedule"
+  | "status"
+  | "history"
   | "keys"
   | "keygen"
   | "validate"
@@ -122,6 +124,21 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
       "shows the results of all its members. The daemon must be the one that the batch was sent " +
       "to. Exit status as for check.",
     argument: "ID",
+  },
+  status: {
+    summary: "show what the schedules find failing: where, since when and why",
+    details: "Any daemon answers for the whole cluster. A member that is failed, has left, is " +
+      "overdue or is too old for schedules is named, with its last known state. -v shows passing " +
+      "checks too. Exit status: 0 all checks pass on all members, 1 a check does not, 2 bad usage, " +
+      "3 results of a member are missing or old, or there is no schedule, 4 no daemon.",
+  },
+  history: {
+    summary: "show what has happened: changes of checks, repairs, members that failed or returned",
+    details:
+      "NAME is a check, a schedule, or SCHEDULE/CHECK. Each member keeps its own events for " +
+      "30 days. -v shows the output of repairs. Exit status: 0 the events are shown, 2 bad usage, " +
+      "3 those of a member are missing because it does not answer, 4 no daemon.",
+    argument: "[NAME]",
   },
   keys: {
     summary: "list the cluster keys, or change them on every node without losing a packet",

@@ -28,7 +28,12 @@ const BASE: ScheduleInfo = {
 
 /** A cluster with the schedule `base`, whose checks are `motd` and `disk`. */
 export class FleetWorld {
-  readonly time = new VirtualTime();
+  readonly time = new VirtualTime({
+    // No chain of promises between two timers of a fleet is longer.
+    settle: async () => {
+      for (let turn = 0; turn < 20; turn++) await undefined;
+    },
+  });
   readonly calls = new MemoryCalls(this.time);
   /** The members whose release has no calls. */
   readonly old = new Set<string>();

@@ -17,10 +17,13 @@ interface Due {
 export class VirtualTime implements Clock, Timers {
   readonly #due = new Set<Due>();
   readonly #wallStartMs: number;
+  readonly #settle: () => Promise<void>;
   #nowMs = 0;
   #order = 0;
 
-  constructor(options: { wallStartMs?: number } = {}) {
+  /** `settle` replaces the wait for promises after each timer, which takes a real millisecond. */
+  constructor(options: { wallStartMs?: number; settle?: () => Promise<void> } = {}) {
+    this.#settle = options.settle ?? settle;
     this.#wallStartMs = options.wallStartMs ?? Date.UTC(2025, 0, 1);
   }
 
@@ -55,12 +58,12 @@ export class VirtualTime implements Clock, Timers {
   /** Advances the time: fires due timers in order, and lets promises settle after each. */
   async pass(ms: number): Promise<void> {
     const untilMs = this.#nowMs + ms;
-    await settle();
+    await this.#settle();
     for (let due; (due = this.#next()) !== undefined && due.atMs <= untilMs;) {
       this.#nowMs = Math.max(this.#nowMs, due.atMs);
       this.#due.delete(due);
       due.callback();
-      await settle();
+      await this.#settle();
     }
     this.#nowMs = untilMs;
   }

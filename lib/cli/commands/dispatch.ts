@@ -33,6 +33,8 @@ const RUNS: Readonly<Record<WorkingCommand, (context: CommandContext) => Promise
   init: async (context) => (await import("./setup.ts")).init(context),
   "join-token": async (context) => (await import("./setup.ts")).joinToken(context),
   join: async (context) => (await import("./setup.ts")).join(context),
+  status: async (context) => (await import("./status.ts")).status(context),
+  history: async (context) => (await import("./status.ts")).history(context),
   validate,
   convert,
   add: async (context) => (await import("./add.ts")).add(context),

@@ -1,4 +1,4 @@
-/** Decoders of replicated entries, schedules and repair leases. @module */
+/** Decoders of replicated entries, schedules, repair leases and the status of the fleet. @module */
 import { encodeContent, entryOf } from "../../../lib/cluster/replication/entry.ts";
 import {
   COMPARE,
@@ -8,6 +8,8 @@ import {
   VERSIONS,
 } from "../../../lib/cluster/replication/methods.ts";
 import { UsageError, WireError } from "../../../lib/errors.ts";
+import { SUMMARY } from "../../../lib/fleet/codec.ts";
+import { CHECKS, EVENTS, PUBLISH, READ } from "../../../lib/fleet/methods.ts";
 import type { Method } from "../../../lib/link/peer_calls.ts";
 import { decodeMessage, encodeMessage, row } from "../../../lib/msgpack_codec.ts";
 import {
@@ -20,6 +22,12 @@ import {
 } from "../../../lib/schedules/definition.ts";
 import { LEASE, RELEASE } from "../../../lib/schedules/lease_calls.ts";
 import { timetableOf } from "../../../lib/schedules/timing.ts";
+import {
+  EVENT_SAMPLES,
+  MEMBER_SAMPLE,
+  QUERY_SAMPLE,
+  RUN_SAMPLE,
+} from "../../support/fleet_samples.ts";
 import { type Subject, subject } from "../subject.ts";
 
 function values<T>(
@@ -77,6 +85,8 @@ const entry = entryOf(encodeContent({
   value: Uint8Array.of(1),
 }));
 const lease = { schedule: "base", epoch: "0.0", id: "1f" };
+const cursor = { session: "1f", revision: 2 };
+const publication = { session: "1f", sequence: 1, validMs: 9, summary: Uint8Array.of(1) };
 
 /** All of them. */
 export const SCHEDULE_DECODERS: readonly Subject[] = [
@@ -91,6 +101,20 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     failed: ["a"],
   }),
   call(RELEASE, { ...lease, failed: true }, ["a"]),
+  call(PUBLISH, publication, true),
+  call(READ, cursor, {
+    collected: [{ ...publication, name: "a", heardAtMs: 1 }],
+    cursor,
+    more: false,
+  }),
+  call(CHECKS, { skip: 0 }, { run: RUN_SAMPLE, next: { schedule: "base", skip: 1 } }),
+  call(EVENTS, { query: QUERY_SAMPLE, before: 9 }, { events: EVENT_SAMPLES, next: 7 }),
+  values(
+    "summaries of members",
+    [encodeMessage(SUMMARY, MEMBER_SAMPLE)],
+    (bytes) => decodeMessage(bytes, { codec: SUMMARY, what: "a summary" }),
+    (summary) => encodeMessage(SUMMARY, summary),
+  ),
   values("definitions of schedules", DEFINITIONS, (bytes) => {
     const definition = decodeDefinition(bytes);
     timetableOf(definition.timing).next(Date.UTC(2025, 0, 1), 0);

@@ -1,0 +1,170 @@
+/**
+ * The commands `status` and `history`: what the schedules have found, now and in the past.
+ * @module
+ */
+import { type FleetRequest, readHistory, readRuns, readStatus } from "../../api/fleet.ts";
+import type { Reply } from "../../api/protocol.ts";
+import { EXIT_STATUS, UnreachableError, UsageError } from "../../errors.ts";
+import { CHECK_FILTER_MAX_BYTES } from "../../fleet/codec.ts";
+import { printable } from "../../printable.ts";
+import type { FleetStatus, MemberStatus } from "../../status/fleet_model.ts";
+import { historyRecord, statusLines, statusRecord } from "../../status/fleet_records.ts";
+import { fleetReport } from "../../status/fleet_report.ts";
+import { reportFormat } from "../../status/formats/registry.ts";
+import { foldNames } from "../../status/name_list.ts";
+import { historyText } from "../../status/text/history.ts";
+import { timeText } from "../../status/text/times.ts";
+import { utf8Length } from "../../utf8.ts";
+import { formatOutput, printOutput } from "../output.ts";
+import { sinceTimeMs } from "../since.ts";
+import { mistypedCondition, warn } from "../slips.ts";
+import type { CommandContext } from "./context.ts";
+import { fetchMembers, follow, silent } from "./daemon_replies.ts";
+import { requireKnownNames } from "./list_members.ts";
+
+/** The pause between two requests of `-watch`. */
+const WATCH_MS = 1_000;
+/** If `-nodes` selects at most this many members, they are asked for all their checks. */
+const DETAILS_MAX_MEMBERS = 10;
+/** The default of `history -since`. */
+const HISTORY_DEFAULT = { ageMs: 24 * 3_600_000 };
+/** Moves the cursor home, and erases the screen. */
+const CLEAR_SCREEN = "\x1b[H\x1b[2J";
+
+/** A status as it is printed. */
+interface Screen {
+  readonly text: string;
+  /** Differs if the status has changed in more than its times. */
+  readonly content: string;
+  readonly exitStatus: number;
+}
+
+/** Shows the status, once or until Control-C. Returns the exit status. */
+export async function status(context: CommandContext): Promise<number> {
+  if (!await checkTarget(context)) return EXIT_STATUS.interrupted;
+  const screen = await fetchScreen(context);
+  if (screen === undefined) return EXIT_STATUS.interrupted;
+  if (context.settings.watch) return await watch(context, screen);
+  if (!context.settings.quiet || screen.exitStatus !== EXIT_STATUS.ok) context.print(screen.text);
+  return screen.exitStatus;
+}
+
+/** Shows the events. Returns the exit status: 3 if those of a member are missing. */
+export async function history(context: CommandContext): Promise<number> {
+  const { argument: check, since = HISTORY_DEFAULT, target: { nodes } } = context.settings;
+  if (utf8Length(check ?? "") > CHECK_FILTER_MAX_BYTES) {
+    const length = utf8Length(check!);
+    throw new UsageError(`the name is ${length} bytes long; maximum ${CHECK_FILTER_MAX_BYTES}`);
+  }
+  const sinceMs = sinceTimeMs(since, context.clock.wallMs());
+  const query = { sinceMs, ...(nodes && { nodes }), ...(check && { check }) };
+  const replies = await repliesTo(context, { type: "history", query });
+  if (replies === undefined) return EXIT_STATUS.interrupted;
+  const found = readHistory(replies);
+  const { events, unanswered, more } = found;
+  // A member that is no longer known may have events.
+  if (events.length === 0 && !await checkTarget(context)) return EXIT_STATUS.interrupted;
+  const document = historyRecord(found);
+  const text = historyText.bind(undefined, events);
+  printOutput(context, { text, document, lines: document.events });
+  if (more) warn(context, "only the newest events are shown: -nodes or a check can select others");
+  if (unanswered.length === 0) return EXIT_STATUS.ok;
+  const names = foldNames(unanswered.map(printable)).join(", ");
+  warn(context, `the events of members that do not answer are missing: ${names}`);
+  return EXIT_STATUS.unanswered;
+}
+
+/** Prints the status again when it changes. While the daemon does not answer, it says so. */
+async function watch(context: CommandContext, first: Screen): Promise<number> {
+  const { print, terminal, settings, clock } = context;
+  const redraws = terminal && settings.output === "text";
+  let shown: string | undefined;
+  for (let screen: Screen | undefined = first; screen !== undefined;) {
+    if (screen.content !== shown) {
+      const head = `status since ${timeText(clock.wallMs())}; Control-C ends it\n`;
+      const clear = redraws ? CLEAR_SCREEN + head : "";
+      if (screen.exitStatus !== EXIT_STATUS.unreachable || redraws) print(clear + screen.text);
+      else context.printError(screen.text);
+    }
+    shown = screen.content;
+    await pause(context, WATCH_MS);
+    screen = await fetchScreen(context).catch((error) => {
+      if (!(error instanceof UnreachableError)) throw error;
+      const text = `gcheck: ${printable(error.message)}\n`;
+      return { text, content: text, exitStatus: EXIT_STATUS.unreachable };
+    });
+  }
+  return EXIT_STATUS.interrupted;
+}
+
+function pause({ timers, interrupted }: CommandContext, delayMs: number): Promise<void> {
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const end = () => {
+    cancel();
+    interrupted.removeEventListener("abort", end);
+    resolve();
+  };
+  const cancel = timers.after(delayMs, end);
+  interrupted.addEventListener("abort", end);
+  return promise;
+}
+
+/** Undefined after Control-C. */
+async function fetchScreen(context: CommandContext): Promise<Screen | undefined> {
+  const { settings: { output, target, watch }, color, terminal, columns, verbose } = context;
+  const replies = await repliesTo(context, { type: "status", target });
+  if (replies === undefined) return undefined;
+  const status = await withDetails(context, readStatus(replies));
+  const report = fleetReport(status);
+  const format = reportFormat(output);
+  const options = { color, terminal, columns, verbose, showPassing: verbose };
+  const exitStatus = format.exitStatus?.(report) ?? report.exitStatus;
+  const content = watch ? reportFormat("text").write(report, options) : "";
+  if (output !== "json" && output !== "jsonl") {
+    return { text: format.write(report, options), content, exitStatus };
+  }
+  const document = statusRecord(status);
+  const records = { text: () => "", document, lines: statusLines(document) };
+  return { text: formatOutput(output, records, options), content, exitStatus };
+}
+
+/** Adds the values of passing checks, and what a summary omits, for a few members of `-nodes`. */
+async function withDetails(context: CommandContext, status: FleetStatus): Promise<FleetStatus> {
+  const { target: { nodes }, verbose, output } = context.settings;
+  if (nodes === undefined || status.members.length > DETAILS_MAX_MEMBERS) return status;
+  const members = status.members.map(async (member): Promise<MemberStatus> => {
+    const isWanted = verbose || output !== "text" || member.runs.some(({ omitted }) => omitted);
+    if (member.stale || !isWanted) return member;
+    try {
+      const replies = await repliesTo(context, { type: "member_status", node: member.name });
+      return replies === undefined ? member : { ...member, runs: readRuns(replies) };
+    } catch (error) {
+      if (!(error instanceof UnreachableError)) throw error;
+      return { ...member, standing: "unknown", why: "it does not answer", stale: true };
+    }
+  });
+  return { ...status, members: await Promise.all(members) };
+}
+
+/** Raises `UsageError` for a name of `-nodes` that no member has. False after Control-C. */
+async function checkTarget(context: CommandContext): Promise<boolean> {
+  const { target } = context.settings;
+  if (target.nodes === undefined && target.where === undefined) return true;
+  const members = await fetchMembers(context);
+  if (members === undefined) return false;
+  requireKnownNames(target, members);
+  const mistyped = target.where && mistypedCondition(target.where, members);
+  if (mistyped) warn(context, mistyped);
+  return true;
+}
+
+/** Undefined after Control-C. */
+async function repliesTo(
+  context: CommandContext,
+  request: FleetRequest,
+): Promise<Reply[] | undefined> {
+  const replies: Reply[] = [];
+  const end = await follow(context, request, (reply) => replies.push(reply));
+  if (end === "timed_out") throw silent(context);
+  return end === "interrupted" ? undefined : replies;
+}
