@@ -330,10 +330,12 @@ function isLast(request: Request, reply: Reply): boolean {
     case "run":
     case "history":
     case "schedule":
+    case "silence":
     case "members":
       return false;
     case "entry":
     case "entry_put":
+    case "notify_tested":
     case "precedence":
     case "settled":
     case "batches":

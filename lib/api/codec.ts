@@ -59,6 +59,7 @@ import {
   type Request,
   TOKEN_PATH_MAX_BYTES,
 } from "./protocol.ts";
+import { ALERT_REPLIES, ALERT_REQUESTS } from "./alerts.ts";
 import { SCHEDULE_INFO } from "./schedules.ts";
 import type {
   BatchEnd,
@@ -112,6 +113,7 @@ const REQUEST: Codec<Request> = tagged<Request, "type">("type", {
   cancel: { batchId: BATCH_ID_TEXT },
   put_input: PUT_INPUT_FIELDS,
   ...FLEET_REQUESTS,
+  ...ALERT_REQUESTS,
   ...ENTRY_REQUESTS,
   schedules: {},
   precedence: {},
@@ -240,6 +242,7 @@ const REPLY: Codec<Reply> = tagged<Reply, "type">("type", {
   },
   error: { code: ERROR_CODE, message: freeText },
   ...FLEET_REPLIES,
+  ...ALERT_REPLIES,
   ...ENTRY_REPLIES,
   schedule: { schedule: SCHEDULE_INFO },
 });

@@ -30,6 +30,7 @@ import type {
   NodeProgress,
 } from "../status/read_model.ts";
 import type { ScheduleInfo } from "../status/schedule_model.ts";
+import type { AlertReply, AlertRequest } from "./alerts.ts";
 import type { EntryReply, EntryRequest } from "./entries.ts";
 import type { FleetReply, FleetRequest } from "./fleet.ts";
 import type { LinesReply } from "./followed_lines.ts";
@@ -87,6 +88,7 @@ export type Handshake =
 
 /** A request to a daemon. */
 export type Request =
+  | AlertRequest
   | EntryRequest
   | FleetRequest
   /**
@@ -189,6 +191,7 @@ export type ReplyErrorCode = typeof REPLY_ERROR_CODES[number];
 
 /** A reply of the daemon. */
 export type Reply =
+  | AlertReply
   | EntryReply
   | FleetReply
   | LinesReply

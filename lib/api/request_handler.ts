@@ -16,6 +16,7 @@ import type { Reply, Request } from "./protocol.ts";
 import type { BatchEnd, BatchState, NameConflict, NodeProgress } from "../status/read_model.ts";
 import type { FleetView } from "../status/fleet_model.ts";
 import type { ScheduleView } from "../status/schedule_model.ts";
+import { alertReplies, type AlertService } from "./alerts.ts";
 import type { ClientService } from "./server.ts";
 import { BusyError, RefusedError, StoreError, UsageError, WireError } from "../errors.ts";
 import type { Dissemination } from "../gossip/dissemination.ts";
@@ -57,6 +58,8 @@ export interface RequestHandlerOptions {
   readonly schedules?: Pick<ScheduleView, "list">;
   /** Default: requests for the status are answered with an error. */
   readonly fleet?: FleetView;
+  /** Silences and receivers. Default: there are none. */
+  readonly alerts?: AlertService;
   /** The replicated maps. Default: there are none. */
   readonly entries?: EntryService;
   /** For `-follow`. Default: no lines arrive. */
@@ -154,6 +157,9 @@ export class RequestHandler implements ClientService {
       case "entry":
       case "put_entry":
         return yield await answerEntryRequest(request, this.#options.entries, signal);
+      case "silences":
+      case "notify_test":
+        return yield* await alertReplies(request, this.#options.alerts);
       case "schedules":
         for (const schedule of this.#options.schedules?.list() ?? []) {
           yield { type: "schedule", schedule };

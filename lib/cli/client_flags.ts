@@ -36,6 +36,7 @@ import { FAILURE_LIMIT, STAGE_SIZES } from "./rollout_flags.ts";
 import { SINCE } from "./since.ts";
 import { REPORT_FORMATS } from "../status/formats/registry.ts";
 import { SCHEDULE_FLAGS } from "./schedule_flags.ts";
+import { SILENCE_FLAGS } from "./silence_flags.ts";
 import { SETUP_COMMAND_NAMES, SETUP_FLAGS } from "./setup_flags.ts";
 
 /** One entry of the table: a flag and the commands that use it. */
@@ -64,6 +65,8 @@ const ASK_DAEMON = [
   "resume",
   "keys",
   "schedule",
+  "silence",
+  "notify",
   "status",
   "history",
 ] as const;
@@ -230,7 +233,7 @@ export const CLIENT_FLAGS = {
       "name without wildcards must be that of a member; one that left counts as unreached, as each " +
       "failed or suspect member does. With -target, both must match. For results: only the " +
       "batches and the results of these members.",
-    commands: [...SEND, ...SHOW_MEMBERS, "results", "schedule", "status", "history"],
+    commands: [...SEND, ...SHOW_MEMBERS, "results", "silence", "schedule", "status", "history"],
   },
   since: {
     field: "since",
@@ -320,6 +323,7 @@ export const CLIENT_FLAGS = {
     commands: SEND,
   },
   ...SCHEDULE_FLAGS,
+  ...SILENCE_FLAGS,
   ...SETUP_FLAGS,
   "key-file": {
     field: "keyFile",
@@ -336,7 +340,7 @@ export const CLIENT_FLAGS = {
     meaning: "File with a private key from keygen -sign, which signs the batch: nodes with " +
       "-trusted-keys run only batches signed by one of these keys. The file must be readable by " +
       "its owner only, unless it is on a read-only mount.",
-    commands: [...SEND, "keys", "keygen", "schedule"],
+    commands: [...SEND, "keys", "keygen", "silence", "schedule"],
   },
   out: {
     field: "outFile",
@@ -367,6 +371,7 @@ export const CLIENT_FLAGS = {
       "resume",
       "keys",
       "schedule",
+      "silence",
       "status",
       "history",
     ],

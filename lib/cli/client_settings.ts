@@ -24,6 +24,7 @@ import {
 } from "../config/command_line.ts";
 import { reportFormat } from "../status/formats/registry.ts";
 import { checkScheduleLine } from "./schedule_flags.ts";
+import { checkSilenceLine } from "./silence_flags.ts";
 import type { SettingsOf } from "../config/flag_table.ts";
 import { commandHelp, type HelpRequest, programHelp, versionText } from "../config/help.ts";
 
@@ -115,6 +116,7 @@ function checkCombinations(
   command: WorkingCommand,
   { settings, given, positional }: CommandLine<typeof CLIENT_FLAGS>,
 ): void {
+  if (command === "silence") checkSilenceLine(positional.slice(1), given);
   if (command === "schedule") checkScheduleLine(positional.slice(1), given);
   else if (given.has("max-failures") && !given.has("batch-size")) {
     throw new UsageError("flag -max-failures needs -batch-size: give both, or leave it out");

@@ -186,6 +186,14 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     retryTimeoutMs: 60_000,
     sleepMs: 2_000,
   }],
+  [["silence", "add", "-schedule=a", "-check=b", "-for=1h", "-comment=c"], {
+    command: "silence",
+    argument: "add",
+    silencedSchedule: "a",
+    silencedCheck: "b",
+    silenceMs: 3_600_000,
+    comment: "c",
+  }],
   [["status", "-watch"], { command: "status", watch: true }],
   [[...SCHEDULE_ADD, "-every=1m", "-max-repairs=1", "-repair-window=2h", "-max-failures=2"], {
     ...SCHEDULE,
@@ -298,6 +306,8 @@ const REFUSED: readonly [string[], string][] = [
   [["results", "-strict"], "flag -strict needs the results of one batch: give its id"],
   [["local-check", "-file=f", "-strict"], "flag -strict does not apply to local-check"],
   [["status", "-watch", "-quiet"], "flag -watch shows every change: leave out -quiet"],
+  [["silence", "add", "-nodes=a"], "silence add needs -for"],
+  [["silence", "list", "-check=a"], "flag -check does not apply to silence list"],
   [["schedule"], "command schedule needs a step: expected add, list,"],
   [["schedule", "pause"], "schedule pause needs the NAME of a schedule"],
   [["schedule", "remove", "base", "-nodes=a"], "flag -nodes does not apply to schedule remove"],

@@ -20,6 +20,8 @@ export type CommandName =
   | "schedule"
   | "status"
   | "history"
+  | "silence"
+  | "notify"
   | "keys"
   | "keygen"
   | "validate"
@@ -139,6 +141,22 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
       "30 days. -v shows the output of repairs. Exit status: 0 the events are shown, 2 bad usage, " +
       "3 those of a member are missing because it does not answer, 4 no daemon.",
     argument: "[NAME]",
+  },
+  silence: {
+    summary: "hold alerts and repairs for a time, as for maintenance",
+    details: "add needs -for, and at least one of -nodes, -schedule and -check; it covers what " +
+      "matches all of them. The checks go on. list shows the silences in effect; remove ends one " +
+      "by its id, or the first characters of that. Exit status: as for schedule.",
+    argument: "add|list|remove [ID]",
+    takesSecondArgument: true,
+  },
+  notify: {
+    summary: "send a test to the receivers of the daemon",
+    details: "The daemon sends one test to each receiver in its configuration and calls its " +
+      "heartbeat, or only the one with the NAME. Exit status: 0 all have accepted it, 1 one has " +
+      "not, 2 bad usage or no such receiver, 4 no daemon.",
+    argument: "test [NAME]",
+    takesSecondArgument: true,
   },
   keys: {
     summary: "list the cluster keys, or change them on every node without losing a packet",

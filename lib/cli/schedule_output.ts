@@ -110,6 +110,11 @@ export function printChange(context: CommandContext, change: ScheduleChange): nu
     text: (options) => differenceText(change, options) + summaryText(change, options),
     document: { ...fields, ...(change.receipts && { members }) },
   });
+  return receiptsStatus(receipts);
+}
+
+/** The exit status after a replicated change. */
+export function receiptsStatus(receipts: readonly MemberReceipt[]): number {
   const states = new Set(receipts.map(({ state }) => state));
   if (states.has("refused") || states.has("replaced")) return EXIT_STATUS.failed;
   return states.has("unreached") || states.has("too_old") ? EXIT_STATUS.unanswered : EXIT_STATUS.ok;
@@ -133,22 +138,31 @@ function differenceText(change: ScheduleChange, { color }: TextOptions): string 
 
 function summaryText(
   { schedule, version, change, dryRun, receipts = [] }: ScheduleChange,
-  { columns, verbose }: TextOptions,
+  options: TextOptions,
 ): string {
   if (dryRun) {
     const effect = change === "unchanged" ? "is unchanged" : `would be ${change}`;
     return `schedule ${schedule} ${effect}; nothing was sent\n`;
   }
+  const what = change === "removed" ? change : `${change}, version ${version}`;
+  return receiptsText(`schedule ${schedule} ${what}`, receipts, options);
+}
+
+/** Says how many members have a replicated change, and why the others lack it. */
+export function receiptsText(
+  change: string,
+  receipts: readonly MemberReceipt[],
+  { columns, verbose }: TextOptions,
+): string {
   const lacking = Map.groupBy(
     receipts.filter(({ state }) => state !== "held"),
     ({ state, reason }) =>
       LACKING[state as keyof typeof LACKING] + (reason === undefined ? "" : `: ${reason}`),
   );
   const holders = receipts.filter(({ state }) => state === "held").length;
-  const what = change === "removed" ? change : `${change}, version ${version}`;
   const width = verbose || columns === undefined ? {} : { maxColumns: columns / 2 };
   const lines = [
-    `schedule ${schedule} ${what}: on ${holders} of ${plural(receipts.length, "member")}`,
+    `${change}: on ${holders} of ${plural(receipts.length, "member")}`,
     ...Array.from(
       lacking,
       ([why, members]) => `  ${describeNames(members.map(({ node }) => node), width)}: ${why}`,

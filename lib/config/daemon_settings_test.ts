@@ -15,6 +15,7 @@ const DAEMON_DEFAULTS: DaemonSettings = {
   label: "",
   tags: new Map(),
   advertiseIntervalMs: 20_000,
+  notifyWaitMs: 10_000,
   logLevel: "info",
   logFormat: "text",
 };
@@ -39,6 +40,8 @@ const ACCEPTED: readonly [string[], Partial<DaemonSettings>][] = [
   [["-advertise-interval", "1m30s"], { advertiseIntervalMs: 90_000 }],
   [["-state-dir", "none"], { stateDirectory: "none" }],
   [["-state-dir=/srv/x"], { stateDirectory: "/srv/x" }],
+  [["-notify", "[]", "-notify-wait", "1s"], { receivers: [], notifyWaitMs: 1_000 }],
+  [["-heartbeat", "https://example.com/a"], { heartbeat: "https://example.com/a" }],
   [["-state-moved"], { stateMoved: true }],
   [["-max-parallel", "7"], { maxParallel: 7 }],
   [["-label", "blue"], { label: "blue" }],

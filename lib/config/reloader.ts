@@ -17,9 +17,12 @@ const RELOADABLE: readonly string[] = [
   "allow-actions",
   "allow-commands",
   "log-level",
+  "notify",
+  "notify-wait",
+  "heartbeat",
 ];
 /** The settings that decide whether the daemon keeps the permission to start processes. */
-const OF_PROCESSES: readonly string[] = ["no-actions", "checks"];
+const OF_PROCESSES: readonly string[] = ["no-actions", "checks", "notify"];
 
 /** Options of a `Reloader`. */
 export interface ReloaderOptions {

@@ -31,6 +31,7 @@ import {
   wordList,
 } from "./value_kinds.ts";
 import type { FlagTable } from "./flag_table.ts";
+import { NOTIFY_SETTINGS } from "./notify_settings.ts";
 
 /** Where the configuration is, unless `-config` says otherwise. */
 export const DEFAULT_CONFIG_FOLDER = "/etc/gossipcheck";
@@ -245,6 +246,7 @@ export const DAEMON_SETTINGS = {
     unset: "all",
     meaning: "Check types that this node runs, separated by commas.",
   },
+  ...NOTIFY_SETTINGS,
   "log-level": {
     field: "logLevel",
     value: oneOf(LOG_LEVELS, { placeholder: "LEVEL" }),

@@ -20,6 +20,7 @@ import {
 } from "../limits.ts";
 import { bindAll, type Bound } from "../node/bind.ts";
 import { type BatchOrder, startBatchOrder } from "./batch_order.ts";
+import { Alerts } from "./alerts.ts";
 import { BatchRuns } from "./batch_runs.ts";
 import { Followers, LineSender } from "../api/followed_lines.ts";
 import { StoredInputs } from "../api/stored_inputs.ts";
@@ -72,6 +73,8 @@ export class Daemon {
   readonly schedules: Schedules;
   /** The status and the history of the fleet. */
   readonly fleet: Fleet;
+  /** The silences, and the receivers of this node. */
+  readonly alerts: Alerts;
   /** The replicated maps; open them in the constructor. */
   readonly replication: Replication;
   /** Unique in the cluster. */
@@ -152,6 +155,9 @@ export class Daemon {
       random,
       log,
     });
+    // Before the schedules, so that a node learns of a silence before it has the checks.
+    const { replication } = this;
+    this.alerts = new Alerts({ replication, peers, calls, runtime, fleet: () => this.fleet });
     const { checks } = shareFiles(runtime.openFilesMax);
     const maxParallel = settings.maxParallel ?? Math.min(PARALLEL_PER_CORE * runtime.cores, checks);
     const detached = runtime.detachedActions({ name: this.name });
@@ -214,7 +220,8 @@ export class Daemon {
       runner: this.#runner,
       detached,
       fill: (checks) => fillChecks(checks, this.#values()),
-      holdsRepairs: () => false,
+      holdsRepairs: (schedule, check) =>
+        this.alerts.silences.matches({ node: this.name, schedule, check }),
     });
     this.fleet = startFleet({
       node: this.#node,
@@ -225,6 +232,7 @@ export class Daemon {
       schedules: this.schedules,
     });
     this.#requests = new RequestHandler({
+      alerts: this.alerts,
       fleet: this.fleet,
       schedules: this.schedules,
       members,
@@ -261,6 +269,7 @@ export class Daemon {
       this.#node.updateFacts(changed);
       this.schedules.refresh();
     });
+    this.alerts.configure(settings);
     trust.logStart();
     this.#logStart();
     this.#runs.resume(
@@ -286,6 +295,7 @@ export class Daemon {
     const { runtime: { log }, trust, facts } = this.#options;
     this.#stopping = true;
     facts.close();
+    this.alerts.close();
     this.replication.close();
     this.#requests.stop();
     this.#order.queue.close();
@@ -313,12 +323,13 @@ export class Daemon {
     this.schedules.refresh();
   }
 
-  /** Applies new tags, peers, policy and keys. Rejects with `UsageError`; nothing has changed then. */
+  /** Applies new tags, peers, policy, keys and receivers. Rejects with `UsageError`; nothing has changed then. */
   async reconfigure(settings: DaemonOptions): Promise<void> {
     const { trust, runtime: { readRulesFile } } = this.#options;
     const policy = nodePolicy(settings, { readRulesFile, knownTypes: CHECK_TYPES });
     await this.#node.reconfigure(settings);
     trust.policy.replace(policy);
+    this.alerts.configure(settings);
     this.schedules.refresh();
   }
 

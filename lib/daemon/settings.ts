@@ -35,7 +35,8 @@ export function needsInterfaces({ advertise, bind: { hostname } }: DaemonOptions
   return advertise === undefined && (hostname === "" || isUnspecified(hostname));
 }
 
-/** Whether a node may start processes: for actions, or for a check type that needs them. */
+/** Whether a node may start processes: for actions, a check type or a receiver. */
 export function needsProcesses(options: DaemonOptions): boolean {
-  return needsProcessesFor(options, CHECK_TYPES);
+  return needsProcessesFor(options, CHECK_TYPES) ||
+    (options.receivers ?? []).some(({ kind }) => kind === "command");
 }

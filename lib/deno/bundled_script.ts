@@ -27,6 +27,7 @@ export const LAZY_LIBRARIES: readonly string[] = [
   "chacha",
   "curves",
   "croner",
+  "nodemailer",
   "re2",
   "rsa",
   "string_width",

@@ -30,6 +30,8 @@ export interface Change {
 
 /** The times that decide what is due, by this node's monotonic clock. */
 export interface Pace {
+  /** The name of this node. */
+  readonly self: string;
   /** Between reminders; 0 if there are none. */
   readonly repeatMs: number;
   /** Least time between a notification about an alert and one about further members. */
@@ -104,8 +106,8 @@ function whilePresent(
   if (before === undefined || before.state === "resolved") {
     const starts = (before?.starts ?? 0) + 1;
     const state = alert.flapping || starts >= FLAP_STARTS ? "flapping" : "firing";
-    const { severity } = alert;
-    return tell(state, { ...subjectOf(alert), ...members, state, severity, starts, serial });
+    const known = { severity: alert.severity, recovery: before?.recovery ?? 0, starts, serial };
+    return tell(state, { ...subjectOf(alert), ...members, ...known, state });
   }
   if (alert.severity === "critical" && before.severity === "warning") {
     return tell("update", { ...before, severity: "critical" });
@@ -144,8 +146,9 @@ function whileAbsent(
   // The halt of a schedule is no state of a member.
   const isHalt = kind === "brake" && told.check === undefined;
   if (!isHalt && unknown.some(mayHaveIt)) return undefined;
+  const recovery = markOf({ node: pace.self, atMs: serial });
   return {
-    told: { ...told, state: "resolved", serial, marks: [] },
+    told: { ...told, state: "resolved", serial, recovery, marks: [] },
     news: () => ({ ...subjectOf(told), state: "resolved", severity, count, reasons: [] }),
   };
 }

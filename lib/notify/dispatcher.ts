@@ -146,6 +146,7 @@ export class Dispatcher {
       severity === "warning" || alert.severity === severity
     );
     return changesOf({ ...observed, alerts }, ledger, {
+      self: this.#host.self,
       // A receiver that is down gets no pile of reminders.
       repeatMs: this.#queue.length === 0 ? repeatMs : 0,
       updateMs: UPDATE_WAITS * waitMs,

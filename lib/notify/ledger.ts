@@ -32,6 +32,8 @@ export interface Told extends Subject {
   readonly serial: number;
   /** How often it has begun, each time soon after the last recovery. */
   readonly starts: number;
+  /** Identifies the last recovery that was sent, by its sender and serial; 0 if there was none. */
+  readonly recovery: number;
   /** The number of its cases. */
   readonly count: number;
   /** The marks of its cases; empty if they are more than `MARKS_MAX`. */
@@ -56,6 +58,7 @@ const LEDGER = row<Ledger>({
       severity: oneOf(["warning", "critical"]),
       serial: count(2 ** 48),
       starts: count(),
+      recovery: count(2 ** 32),
       count: count(),
       marks: list(count(2 ** 32), MARKS_MAX),
     }),
@@ -77,7 +80,7 @@ export function reconciled(won: Ledger, own: Ledger): Ledger {
   for (const told of own.told) {
     const other = records.get(keyOf(told));
     const isMissing = told.state === "resolved"
-      ? other !== undefined && other.state !== "resolved" && other.starts <= told.starts
+      ? other !== undefined && other.state !== "resolved" && other.recovery !== told.recovery
       : other === undefined && told.kind !== "repair";
     if (isMissing) records.set(keyOf(told), told);
   }

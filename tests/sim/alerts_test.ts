@@ -1,10 +1,15 @@
-/** Notifiers under faults. `ALERT_SEEDS=2000` runs more seeds. */
+/** Notifiers under faults. `ALERT_SEEDS=2000` runs more seeds, from `ALERT_FIRST_SEED` on. */
 import { assert, assertEquals } from "@std/assert";
 import { AlertFleet, failing } from "../support/alert_fleet.ts";
 
+const FIRST = Number(Deno.env.get("ALERT_FIRST_SEED") ?? 1);
 const SEEDS = Number(Deno.env.get("ALERT_SEEDS") ?? 20);
-/** In 1347 the side of a partition that loses its ledger has sent a recovery. */
-const ALL_SEEDS = new Set([...Array.from({ length: SEEDS }, (_, index) => index + 1), 1347]);
+/** In 1347 and 1952 the side of a partition that loses its ledger has sent a recovery. */
+const ALL_SEEDS = new Set([
+  ...Array.from({ length: SEEDS }, (_, index) => index + FIRST),
+  1347,
+  1952,
+]);
 const CHECKS = ["c0", "c1", "c2"];
 
 /** Breaks and mends checks at random, calls `fault` in between, and returns those that stay broken. */

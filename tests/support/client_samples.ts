@@ -88,6 +88,8 @@ export const REQUESTS: {
   history: [{ type: "history", query: QUERY_SAMPLE }],
   entry: [{ type: "entry", collection: "schedules", key: "base" }],
   schedules: [{ type: "schedules" }],
+  silences: [{ type: "silences" }],
+  notify_test: [{ type: "notify_test" }, { type: "notify_test", name: "ops" }],
   precedence: [{ type: "precedence" }],
   pause: [{ type: "pause", batchId: OTHER_ID }],
   resume: [{ type: "resume", batchId: OTHER_ID }],
@@ -182,6 +184,18 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
       haltedBy: ["b"],
     },
   }],
+  silence: [{
+    type: "silence",
+    silence: {
+      id: "0a1b2c3d",
+      nodes: ["web-*"],
+      createdAtMs: 1,
+      endsAtMs: 2,
+      author: "ada",
+      comment: "",
+    },
+  }],
+  notify_tested: [{ type: "notify_tested", tests: [{ name: "ops", kind: "email", error: "why" }] }],
   entry_put: [{
     type: "entry_put",
     receipts: [{ node: "a", state: "held" }, { node: "b", state: "refused", reason: "why" }],

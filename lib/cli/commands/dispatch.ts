@@ -35,6 +35,8 @@ const RUNS: Readonly<Record<WorkingCommand, (context: CommandContext) => Promise
   join: async (context) => (await import("./setup.ts")).join(context),
   status: async (context) => (await import("./status.ts")).status(context),
   history: async (context) => (await import("./status.ts")).history(context),
+  silence: async (context) => (await import("./silence.ts")).silence(context),
+  notify: async (context) => (await import("./notify.ts")).notify(context),
   validate,
   convert,
   add: async (context) => (await import("./add.ts")).add(context),

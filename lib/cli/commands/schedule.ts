@@ -97,7 +97,7 @@ async function control(
 }
 
 /** The schedules that the daemon holds; undefined after Control-C. */
-async function fetchSchedules(context: CommandContext): Promise<ScheduleInfo[] | undefined> {
+export async function fetchSchedules(context: CommandContext): Promise<ScheduleInfo[] | undefined> {
   const schedules: ScheduleInfo[] = [];
   const end = await follow(context, { type: "schedules" }, (reply) => {
     if (reply.type === "schedule") schedules.push(reply.schedule);

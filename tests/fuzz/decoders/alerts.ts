@@ -32,7 +32,10 @@ export const ALERT_DECODERS: readonly Subject[] = [
     ...common,
     name: "ledgers of receivers",
     samples: [
-      encodeLedger({ serial: 1, told: [{ ...TOLD, serial: 1, starts: 1, count: 1, marks: [7] }] }),
+      encodeLedger({
+        serial: 1,
+        told: [{ ...TOLD, serial: 1, starts: 1, recovery: 0, count: 1, marks: [7] }],
+      }),
     ],
     decode: decodeLedger,
     again: (ledger) => decodeLedger(encodeLedger(ledger)),

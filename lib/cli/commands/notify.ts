@@ -1,0 +1,33 @@
+/**
+ * The command `notify test`: the daemon sends a test to its receivers.
+ * @module
+ */
+import { EXIT_STATUS, UsageError } from "../../errors.ts";
+import { NAME_MAX_BYTES } from "../../limits.ts";
+import { printable } from "../../printable.ts";
+import { truncateUtf8 } from "../../utf8.ts";
+import { printOutput } from "../output.ts";
+import type { CommandContext } from "./context.ts";
+import { ask } from "./daemon_replies.ts";
+
+/** Tests the receivers. Returns the exit status. */
+export async function notify(context: CommandContext): Promise<number> {
+  const { argument: step, secondArgument = "" } = context.settings;
+  if (step !== "test") throw new UsageError(`unknown step ${JSON.stringify(step)}: expected test`);
+  const name = truncateUtf8(secondArgument, NAME_MAX_BYTES).text;
+  const reply = await ask(context, { type: "notify_test", ...(name && { name }) }, "notify_tested");
+  if (reply === undefined) return EXIT_STATUS.interrupted;
+  const { tests } = reply;
+  if (tests.length === 0) {
+    const which = name ? `receiver ${JSON.stringify(name)}` : "receivers";
+    throw new UsageError(`the daemon has no ${which}: see notify in its configuration file`);
+  }
+  const line = ({ name, kind, error }: typeof tests[number]) =>
+    printable(`${name} (${kind}): ${error === undefined ? "sent" : `failed: ${error}`}`) + "\n";
+  printOutput(context, {
+    text: () => tests.map(line).join(""),
+    document: { receivers: tests },
+    lines: tests,
+  });
+  return tests.some(({ error }) => error !== undefined) ? EXIT_STATUS.failed : EXIT_STATUS.ok;
+}

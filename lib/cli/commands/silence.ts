@@ -1,0 +1,133 @@
+/**
+ * The command `silence`: adds, lists and removes silences.
+ * @module
+ */
+import { matchesPattern } from "../../batch/node_patterns.ts";
+import { formatDuration } from "../../duration.ts";
+import { EXIT_STATUS, UsageError } from "../../errors.ts";
+import { encodeSilence, newSilenceId, removalOf, SILENCES } from "../../notify/silences.ts";
+import { printable } from "../../printable.ts";
+import { foldNames } from "../../status/name_list.ts";
+import type { ScheduleInfo } from "../../status/schedule_model.ts";
+import { type SilenceInfo, silenceRecord, type SilenceScope } from "../../status/silence_model.ts";
+import { table } from "../../status/text/table.ts";
+import { printOutput } from "../output.ts";
+import { receiptsStatus, receiptsText } from "../schedule_output.ts";
+import { signerOf } from "../signed_submission.ts";
+import type { CommandContext } from "./context.ts";
+import { fetchMembers, follow, silent } from "./daemon_replies.ts";
+import { type CurrentEntry, readEntry, writeEntry } from "./entries.ts";
+import { fetchSchedules } from "./schedule.ts";
+
+/** Carries out the step that the argument names. Returns the exit status. */
+export function silence(context: CommandContext): Promise<number> {
+  const { argument: step, secondArgument: id = "" } = context.settings;
+  return step === "add" ? add(context) : step === "list" ? list(context) : remove(context, id);
+}
+
+async function add(context: CommandContext): Promise<number> {
+  const { target: { nodes }, silencedSchedule: schedule, silencedCheck: check } = context.settings;
+  const { silenceMs = 0, comment = "" } = context.settings;
+  const scope = { ...(nodes && { nodes }), ...(schedule && { schedule }), ...(check && { check }) };
+  const members = nodes ? await fetchMembers(context) : [];
+  const schedules = schedule || check ? await fetchSchedules(context) : [];
+  const id = newSilenceId(context.random);
+  const current = await readEntry(context, SILENCES, id);
+  if (!members || !schedules || !current) return EXIT_STATUS.interrupted;
+  for (const name of unmatched(scope, members.map(({ name }) => name), schedules)) {
+    context.printError(printable(`gcheck: warning: there is no ${name} now`) + "\n");
+  }
+  const createdAtMs = Math.floor(context.clock.wallMs());
+  const times = { createdAtMs, endsAtMs: createdAtMs + silenceMs };
+  const added = { ...scope, ...times, author: context.user(), comment };
+  const value = encodeSilence(added);
+  return await write(context, current, { id, value, silence: added, change: "added" });
+}
+
+/** What a silence names in vain. It is added all the same: the member or schedule may follow. */
+function unmatched(
+  { nodes = [], schedule, check }: SilenceScope,
+  members: readonly string[],
+  schedules: readonly ScheduleInfo[],
+): string[] {
+  const named = schedules.filter(({ name }) => matchesPattern(schedule ?? "*", name));
+  const lacking = (kind: string, pattern: string | undefined, names: readonly string[]) =>
+    pattern === undefined || names.some((name) => matchesPattern(pattern, name))
+      ? []
+      : [`${kind} ${JSON.stringify(pattern)}`];
+  return [
+    ...nodes.flatMap((pattern) => lacking("member", pattern, members)),
+    ...lacking("schedule", schedule, named.map(({ name }) => name)),
+    ...lacking("check", check, named.flatMap(({ checks }) => checks.map(({ name }) => name))),
+  ];
+}
+
+async function list(context: CommandContext): Promise<number> {
+  const silences = await fetchSilences(context);
+  if (silences === undefined) return EXIT_STATUS.interrupted;
+  const rows = silences.map(({ id, endsAtMs, nodes, schedule, check, author, comment }) => {
+    const leftMs = Math.max(0, Math.round((endsAtMs - context.clock.wallMs()) / 1_000)) * 1_000;
+    const names = foldNames(nodes ?? ["*"]).join(",");
+    return [id, formatDuration(leftMs), names, schedule ?? "*", check ?? "*", author, comment]
+      .map((text) => ({ text: printable(text) }));
+  });
+  const heads = ["ID", "ENDS IN", "NODES", "SCHEDULE", "CHECK", "BY", "COMMENT"];
+  const lines = silences.map(silenceRecord);
+  printOutput(context, {
+    text: (options) => rows.length === 0 ? "no silences\n" : table(heads, { ...options, rows }),
+    document: { silences: lines },
+    lines,
+  });
+  return EXIT_STATUS.ok;
+}
+
+async function remove(context: CommandContext, start: string): Promise<number> {
+  const silences = await fetchSilences(context);
+  if (silences === undefined) return EXIT_STATUS.interrupted;
+  const [found, other] = silences.filter(({ id }) => id.startsWith(start));
+  if (found === undefined || other !== undefined) {
+    const what = found ? "several silences begin with" : "there is no silence";
+    throw new UsageError(`${what} ${JSON.stringify(start)}: "gcheck silence list" shows all`);
+  }
+  const { id } = found;
+  const current = await readEntry(context, SILENCES, id);
+  if (current === undefined) return EXIT_STATUS.interrupted;
+  const value = removalOf(current.entry?.value ?? encodeSilence(found));
+  return await write(context, current, { id, value, silence: found, change: "removed" });
+}
+
+/** A new version of a silence. */
+interface SilenceChange {
+  readonly id: string;
+  readonly value: Uint8Array;
+  readonly silence: Omit<SilenceInfo, "id">;
+  readonly change: "added" | "removed";
+}
+
+async function write(
+  context: CommandContext,
+  current: CurrentEntry,
+  { id, value, silence, change }: SilenceChange,
+): Promise<number> {
+  const entry = { collection: SILENCES, key: id, value, signer: await signerOf(context) };
+  const written = await writeEntry(context, current, entry);
+  if (written === undefined) return EXIT_STATUS.interrupted;
+  const { receipts } = written;
+  const record = silenceRecord({ ...silence, id });
+  const until = change === "added" ? `, until ${record.endsAt.replace(/\.\d+/, "")}` : "";
+  printOutput(context, {
+    text: (options) => receiptsText(`silence ${id} ${change}${until}`, receipts, options),
+    document: { ...record, change, members: receipts },
+  });
+  return receiptsStatus(receipts);
+}
+
+/** The silences in effect; undefined after Control-C. */
+async function fetchSilences(context: CommandContext): Promise<SilenceInfo[] | undefined> {
+  const silences: SilenceInfo[] = [];
+  const end = await follow(context, { type: "silences" }, (reply) => {
+    if (reply.type === "silence") silences.push(reply.silence);
+  });
+  if (end === "timed_out") throw silent(context);
+  return end === "interrupted" ? undefined : silences;
+}

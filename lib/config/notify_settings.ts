@@ -1,0 +1,52 @@
+/**
+ * The settings of `gossipcheckd` for notifications.
+ * @module
+ */
+import {
+  limitedReceivers,
+  parseReceivers,
+  parseUrl,
+  type Receiver,
+} from "../notify/receiver_settings.ts";
+import type { ValueKind } from "./flag_table.ts";
+import { durationBetween } from "./value_kinds.ts";
+
+const RECEIVERS: ValueKind<readonly Receiver[]> = {
+  placeholder: "JSON",
+  parse: parseReceivers,
+  join: (lists) => limitedReceivers(lists.flat()),
+  isSecret: true,
+  inFile: "json",
+};
+const SECRET_URL: ValueKind<string> = {
+  placeholder: "URL",
+  parse: (text) => parseUrl(text),
+  isSecret: true,
+};
+const WAIT: ValueKind<number> = durationBetween({ least: 1_000, most: 600_000 });
+
+/** Part of `DAEMON_SETTINGS`. */
+export const NOTIFY_SETTINGS = {
+  notify: {
+    field: "receivers",
+    value: RECEIVERS,
+    unset: "none",
+    meaning: "Receivers of notifications: a list of maps, each with a name and one of webhook, " +
+      "alertmanager, email and command. They hold secrets: prefer the configuration file. Of the " +
+      "nodes that have a receiver with the same name, one sends.",
+  },
+  "notify-wait": {
+    field: "notifyWaitMs",
+    value: WAIT,
+    default: "10s",
+    meaning: "How long a change waits for others that go into the same notification.",
+    tradeOff: "A longer time makes fewer messages; with a shorter one they come sooner.",
+  },
+  heartbeat: {
+    field: "heartbeat",
+    value: SECRET_URL,
+    unset: "none",
+    meaning: "URL that one node calls every minute while the cluster is able to alert, for a " +
+      "dead man's switch.",
+  },
+} as const;

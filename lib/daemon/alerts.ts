@@ -1,0 +1,80 @@
+/**
+ * Assembles the silences and the notifier of a daemon.
+ * @module
+ */
+import type { Replication } from "../cluster/replication/replication.ts";
+import type { Peer, PeerView } from "../gossip/types.ts";
+import type { PeerCalls } from "../link/peer_calls.ts";
+import { Notifier, type NotifySettings, type ReceiverTest } from "../notify/notifier.ts";
+import { observe } from "../notify/observation.ts";
+import { outletOf } from "../notify/receivers/deliver.ts";
+import { Silences } from "../notify/silences.ts";
+import type { FleetView } from "../status/fleet_model.ts";
+import type { ReceiverState } from "../status/silence_model.ts";
+import type { DaemonRuntime } from "./settings.ts";
+
+/** What the alerts of a daemon are made of. */
+export interface AlertParts {
+  readonly replication: Replication;
+  readonly peers: PeerView;
+  readonly calls: PeerCalls;
+  readonly runtime: DaemonRuntime;
+  /** Not called before the constructor of the daemon has returned. */
+  readonly fleet: () => Pick<FleetView, "status"> & {
+    setReceivers(receivers: readonly ReceiverState[]): void;
+  };
+}
+
+/** The silences and the receivers of a daemon. */
+export class Alerts {
+  readonly #notifier: Notifier;
+  readonly #stopping = new AbortController();
+
+  /** All silences of the cluster. */
+  readonly silences: Silences;
+
+  /** Opens the replicated maps. Raises `StoreError` and `WireError`. */
+  constructor({ replication, peers, calls, runtime, fleet }: AlertParts) {
+    const { clock, timers, random, log, host } = runtime;
+    const self = peers.self.name;
+    const isUp = (peer: Peer | undefined) => peer?.state === "alive" || peer?.state === "suspect";
+    this.silences = new Silences(replication, clock, log);
+    this.#notifier = new Notifier({
+      members: {
+        self,
+        isUp: (name) => name === self || isUp(peers.peer(name)),
+        up: () => [...peers.peers()].filter(isUp).map(({ name }) => name),
+      },
+      replication,
+      calls,
+      observe: async () => observe(await fleet().status(), this.silences.list()),
+      outlet: outletOf(host, this.#stopping.signal),
+      onChange: () => fleet().setReceivers(this.receivers().filter(({ error }) => error)),
+      clock,
+      timers,
+      random,
+      log,
+    });
+  }
+
+  /** Starts with settings, or changes them. */
+  configure(settings: NotifySettings): void {
+    this.#notifier.configure(settings);
+  }
+
+  /** The receivers of this node. */
+  receivers(): ReceiverState[] {
+    return this.#notifier.receivers();
+  }
+
+  /** Sends a test to each receiver, or to the one with a name. */
+  test(name?: string): Promise<ReceiverTest[]> {
+    return this.#notifier.test(name);
+  }
+
+  /** Ends the attempts that are under way; another node takes over. */
+  close(): void {
+    this.#notifier.close();
+    this.#stopping.abort();
+  }
+}

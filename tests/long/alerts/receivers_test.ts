@@ -1,0 +1,87 @@
+/** `gcheck notify test` and `gcheck silence` on a real daemon, with servers on loopback. */
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { TextLineStream } from "@std/streams/text-line-stream";
+import { createHmac } from "node:crypto";
+import { TestCluster } from "../../support/cluster.ts";
+
+/** Accepts one mail, and returns all lines of the client. */
+async function receiveMail(listener: Deno.Listener): Promise<string> {
+  const connection = await listener.accept();
+  const say = (line: string) => connection.write(new TextEncoder().encode(`${line}\r\n`));
+  const lines: string[] = [];
+  await say("220 ready");
+  const input = connection.readable.pipeThrough(new TextDecoderStream());
+  for await (const line of input.pipeThrough(new TextLineStream())) {
+    if (line === "DATA") await say("354 go on");
+    else if (line === "." || !lines.includes("DATA")) await say("250 ok");
+    lines.push(line);
+  }
+  return lines.join("\n");
+}
+
+Deno.test("a daemon tests its receivers, and keeps silences", async (t) => {
+  const requests = new Map<string, { headers: Headers; body: string }>();
+  const loopback = { hostname: "127.0.0.1", port: 0 };
+  await using server = Deno.serve({ ...loopback, onListen() {} }, async (request) => {
+    const { pathname } = new URL(request.url);
+    requests.set(pathname, { headers: new Headers(request.headers), body: await request.text() });
+    return new Response(null, { status: pathname === "/hidden" ? 404 : 200 });
+  });
+  using smtp = Deno.listen(loopback);
+  await using cluster = new TestCluster();
+  const base = `http://127.0.0.1:${server.addr.port}`;
+  const config = cluster.writeChecks("config.json", {
+    heartbeat: `${base}/beat`,
+    notify: [
+      { name: "hook", webhook: `${base}/hook`, secret: "key", token: "abc" },
+      { name: "wrong", webhook: `${base}/hidden` },
+      {
+        name: "mail",
+        email: "ops@example.com",
+        from: "a@example.com",
+        smtp: `smtp://127.0.0.1:${smtp.addr.port}`,
+      },
+      { name: "script", command: `cat > ${cluster.path("stdin")}` },
+      { name: "broken", command: "echo no; exit 3" },
+    ],
+  });
+  Deno.chmodSync(config, 0o600);
+  const node = await cluster.add("n00", { flags: [`-config=${config}`, "-no-actions"] });
+  const gcheck = async (line: string, status = 0) => {
+    const { code, stdout, stderr } = await node.gcheck(line.split(" "));
+    assertEquals(code, status, `${line}: ${stdout}${stderr}`);
+    return stderr + stdout;
+  };
+
+  await t.step("each kind gets the test", async () => {
+    const mail = receiveMail(smtp);
+    mail.catch(() => {});
+    assertEquals((await gcheck("notify test", 1)).split("\n"), [
+      "hook (webhook): sent",
+      `wrong (webhook): failed: 127.0.0.1:${server.addr.port}: it answered with status 404`,
+      "mail (email): sent",
+      "script (command): sent",
+      "broken (command): failed: the command failed (exit 3): no",
+      "heartbeat (heartbeat): sent",
+      "",
+    ]);
+    const { headers, body } = requests.get("/hook")!;
+    const signature = createHmac("sha256", "key").update(body).digest("hex");
+    assertEquals(headers.get("x-gossipcheck-signature"), `sha256=${signature}`);
+    assertEquals(headers.get("authorization"), "Bearer abc");
+    assertMatch(JSON.parse(body).text, /^\[TEST] n00: /);
+    assertEquals(JSON.parse(Deno.readTextFileSync(cluster.path("stdin"))).receiver, "script");
+    assertMatch(await mail, /RCPT TO:<ops@example.com>[^]*Subject: \[TEST][^]*\n\[TEST] n00: /);
+    assert(requests.has("/beat"));
+    assertStringIncludes(await gcheck("notify test other", 2), 'no receiver "other"');
+  });
+
+  await t.step("a silence warns of an unknown name, and survives a restart", async () => {
+    assertStringIncludes(await gcheck("silence add -for 1h", 2), "needs -nodes, -schedule or");
+    assertStringIncludes(await gcheck("silence add -nodes n0 -for 1h"), 'no member "n0" now');
+    assertStringIncludes(await gcheck("silence remove x", 2), 'there is no silence "x"');
+    await node.kill();
+    const { stdout } = await (await cluster.restart(0)).gcheck(["silence", "list", "-output=json"]);
+    assertEquals(JSON.parse(stdout).silences[0].nodes, ["n0"]);
+  });
+});
