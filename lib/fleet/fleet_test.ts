@@ -46,6 +46,22 @@ Deno.test("a failure is in the status of every node within a second, in every fo
   assertStringIncludes(await printed(world, "n0", "nagios"), "CRITICAL - 6 nodes answered");
 });
 
+Deno.test("a check fails in the status while its repair runs", async () => {
+  const world = await FleetWorld.running(2);
+  const outcome = { status: "fail", reason: "broken" } as const;
+  const result = { check: "motd", outcome, durationMs: 1 };
+  world.fleet("n1").notice({ type: "repair_started", schedule: "base", check: "motd", result });
+  await world.time.pass(20);
+  assertEquals(await standings(world, "n0"), { n1: "failing" });
+  assertStringIncludes(
+    await printed(world, "n0"),
+    "repairing base/motd (1): n1\nFAIL  2 nodes answered: 3 passed, 1 failed",
+  );
+  world.run("n1", { motd: "repaired" });
+  await world.time.pass(20);
+  assertEquals(await standings(world, "n0"), {});
+});
+
 Deno.test("silence is never green", async (t) => {
   const world = await FleetWorld.running(8);
   const [a, b, c] = world.others as [string, string, string];

@@ -96,7 +96,8 @@ function standingOf(summary: OwnState, schedules: readonly ScheduleInfo[]): Judg
     : active.length === 0 && schedules.length > 0
     ? "all its schedules are paused"
     : undefined;
-  const standing = runs.some(isFailing) ? "failing" : why === undefined ? "ok" : "unknown";
+  const fails = runs.some(isFailing) || summary.repairing.length > 0;
+  const standing = fails ? "failing" : why === undefined ? "ok" : "unknown";
   return { standing, ...(why !== undefined && { why }) };
 }
 

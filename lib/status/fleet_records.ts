@@ -13,7 +13,7 @@ import type {
   RunState,
   Standing,
 } from "./fleet_model.ts";
-import { fleetReport, resultsOf, type StatusResult } from "./fleet_report.ts";
+import { fleetReport, resultsOf, type StatusResult, withRepairs } from "./fleet_report.ts";
 import { outcomeRecord, reportRecord } from "./json_records.ts";
 import type { ResultRecord } from "./json_types.ts";
 import type { ScheduleInfo } from "./schedule_model.ts";
@@ -110,7 +110,9 @@ export function statusRecord(status: FleetStatus): StatusRecord {
     problems: report.fleet?.problems ?? [],
     collectors: status.collectors,
     schedules: status.schedules.map(scheduleRecord),
-    nodes: status.members.map((member) => memberStatusRecord(member, status.schedules)),
+    nodes: status.members.map((member) =>
+      memberStatusRecord(withRepairs(member), status.schedules)
+    ),
   };
 }
 

@@ -2,10 +2,10 @@
  * The status of the fleet as a report, so that it has the formats and exit statuses of a batch.
  * @module
  */
-import type { CheckResult } from "../batch/check.ts";
+import { type CheckResult, isSuccess } from "../batch/check.ts";
 import { printable } from "../printable.ts";
 import { type BatchReport, ReportBuilder } from "./batch_report.ts";
-import type { CheckState, FleetStatus, MemberStatus, RunState } from "./fleet_model.ts";
+import type { CheckState, FleetStatus, MemberStatus, Repair, RunState } from "./fleet_model.ts";
 import { foldNames } from "./name_list.ts";
 import type { AnsweredNode } from "./node_results.ts";
 import type { ScheduleInfo } from "./schedule_model.ts";
@@ -31,7 +31,7 @@ export interface StatusResult {
  */
 export function fleetReport(status: FleetStatus): BatchReport {
   const builder = new ReportBuilder();
-  const watched = status.members.filter(isWatched);
+  const watched = status.members.filter(isWatched).map(withRepairs);
   const since = new Map<CheckResult, number>();
   const shown = watched.map((member): AnsweredNode => {
     const { name: node, stale, state } = member;
@@ -66,6 +66,26 @@ export function fleetReport(status: FleetStatus): BatchReport {
 /** Whether a schedule applies to a member, in its own view or in that of the node that answers. */
 export function isWatched({ schedules, runs }: MemberStatus): boolean {
   return schedules.length + runs.length > 0;
+}
+
+/** A member whose runs show each check that is being repaired as the present run has found it. */
+export function withRepairs(member: MemberStatus): MemberStatus {
+  const runs = member.runs.map((run) =>
+    member.repairing.filter(({ schedule }) => schedule === run.schedule).reduce(withRepair, run)
+  );
+  return { ...member, runs };
+}
+
+function withRepair(run: RunState, { result, atMs }: Repair): RunState {
+  const before = run.checks.find((state) => state.result.check === result.check);
+  if (before !== undefined && !isSuccess(before.result.outcome)) return run;
+  const counts = { ...run.counts };
+  const status = before?.result.outcome.status ?? "pass";
+  counts[status] = Math.max(0, counts[status] - 1);
+  counts[result.outcome.status]++;
+  const earlier = before ?? { recent: 0, flapping: false, repairs: 0, failedRepairs: 0 };
+  const state = { ...earlier, result, sinceMs: atMs, runs: 1 };
+  return { ...run, counts, checks: [...run.checks.filter((each) => each !== before), state] };
 }
 
 /** The checks of a member: those of its summary, and the rest of its schedules' checks as passed. */

@@ -21,6 +21,7 @@ import { PROGRAMS } from "./programs.ts";
 import { burstsBeside } from "./release.ts";
 import { REPAIR } from "./repair.ts";
 import { SCHEDULES } from "./schedules.ts";
+import { STATUS } from "./status.ts";
 
 const { release, nodes, _: names } = parseArgs(Deno.args, { string: ["release", "nodes"] });
 const clusters = CLUSTERS.filter(({ size }) => nodes === undefined || `${size}` === nodes);
@@ -30,7 +31,7 @@ if (clusters.length === 0) {
   Deno.exit(2);
 }
 const BURSTS = typeof release === "string" ? burstsBeside(release, clusters) : bursts(clusters);
-const SECTIONS = [PROGRAMS, BURSTS, NETWORKS, REPAIR, FILES, CHECKS, SCHEDULES];
+const SECTIONS = [PROGRAMS, BURSTS, NETWORKS, REPAIR, FILES, CHECKS, SCHEDULES, STATUS];
 
 const wanted = names.length === 0 ? SECTIONS.map(({ name }) => name) : names.map(String);
 for (const name of wanted) {

@@ -2,8 +2,8 @@
  * The commands `status` and `history`: what the schedules have found, now and in the past.
  * @module
  */
-import { type FleetRequest, readHistory, readRuns, readStatus } from "../../api/fleet.ts";
-import type { Reply } from "../../api/protocol.ts";
+import { readHistory, readRuns, readStatus } from "../../api/fleet.ts";
+import type { Reply, Request } from "../../api/protocol.ts";
 import { EXIT_STATUS, UnreachableError, UsageError } from "../../errors.ts";
 import { CHECK_FILTER_MAX_BYTES } from "../../fleet/codec.ts";
 import { printable } from "../../printable.ts";
@@ -64,6 +64,7 @@ export async function history(context: CommandContext): Promise<number> {
   const { events, unanswered, more } = found;
   // A member that is no longer known may have events.
   if (events.length === 0 && !await checkTarget(context)) return EXIT_STATUS.interrupted;
+  if (events.length === 0 && check) await warnOfUnknownName(context, check);
   const document = historyRecord(found);
   const text = historyText.bind(undefined, events);
   printOutput(context, { text, document, lines: document.events });
@@ -72,6 +73,17 @@ export async function history(context: CommandContext): Promise<number> {
   const names = foldNames(unanswered.map(printable)).join(", ");
   warn(context, `the events of members that do not answer are missing: ${names}`);
   return EXIT_STATUS.unanswered;
+}
+
+/** A mistyped name must not look like a quiet night. */
+async function warnOfUnknownName(context: CommandContext, name: string): Promise<void> {
+  const { schedules } = readStatus(await repliesTo(context, { type: "schedules" }) ?? []);
+  const names = schedules.flatMap(({ name: schedule, checks }) => [
+    schedule,
+    ...checks.flatMap((check) => [check.name, `${schedule}/${check.name}`]),
+  ]);
+  if (names.includes(name)) return;
+  warn(context, `no present schedule or check is named ${JSON.stringify(name)}`);
 }
 
 /** Prints the status again when it changes. While the daemon does not answer, it says so. */
@@ -161,7 +173,7 @@ async function checkTarget(context: CommandContext): Promise<boolean> {
 /** Undefined after Control-C. */
 async function repliesTo(
   context: CommandContext,
-  request: FleetRequest,
+  request: Request,
 ): Promise<Reply[] | undefined> {
   const replies: Reply[] = [];
   const end = await follow(context, request, (reply) => replies.push(reply));

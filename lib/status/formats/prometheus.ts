@@ -36,7 +36,7 @@ export const PROMETHEUS_FORMAT: ReportFormat = {
   summary: "for the textfile collector",
   write(report) {
     const results = findingsOf(report).flatMap(({ node, check, result }) =>
-      result === undefined ? [] : [{ labels: { node, check }, ...result }]
+      result === undefined ? [] : [{ labels: { node, check }, ...result, result }]
     );
     return [
       gauge("success", "Whether every member answered and all checks succeeded.", [
@@ -65,7 +65,9 @@ export const PROMETHEUS_FORMAT: ReportFormat = {
       gauge(
         "check_duration_seconds",
         "How long a check took, without its action.",
-        results.map(({ labels, durationMs }) => [labels, durationMs / 1_000]),
+        // The summary of a member only counts the checks that pass.
+        results.filter(({ result }) => report.fleet?.since.has(result) ?? true)
+          .map(({ labels, durationMs }) => [labels, durationMs / 1_000]),
       ),
       gauge(
         "check_value",

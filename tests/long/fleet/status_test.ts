@@ -4,6 +4,8 @@ import type { StatusRecord } from "../../../lib/status/fleet_records.ts";
 import { withCluster } from "../../support/cluster.ts";
 import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";
 import { eventually } from "../../support/process.ts";
+import { commandOf } from "../../support/programs.ts";
+import { CONTROL_C, TerminalSession } from "../../support/terminal.ts";
 
 async function gcheck(node: GossipcheckNode, line: string, status = 0): Promise<string> {
   const { code, stdout, stderr } = await node.gcheck(line.split(" "));
@@ -42,14 +44,24 @@ Deno.test("status and history survive a killed collector, a restart of all, and 
     const victim = collectors[0]!;
     const reader = cluster.names.findLast((name) => name !== victim)!;
 
-    await t.step("a failure shows on another node, and -nodes selects", async () => {
-      Deno.removeSync(cluster.path(`data-${victim}`));
-      await until(at(reader), { [victim]: "failing" });
-      assertMatch(await gcheck(at(reader), "status", 1), RegExp(`\n${victim} +base/data +fail `));
-      assertMatch(await gcheck(at(victim), `status -v -nodes ${reader}`), /base\/data +pass/);
-      assertStringIncludes(await gcheck(at(reader), "status -output nagios", 2), "CRITICAL");
-      assertStringIncludes(await gcheck(at(reader), "status -nodes n9", 2), "no member is named");
-    });
+    await t.step(
+      "a failure shows on another node, also with -watch, and -nodes selects",
+      async () => {
+        await using watch = new TerminalSession(
+          commandOf("gcheck", ["-server", at(reader).clientAddress, "status", "-watch"]),
+        );
+        await watch.waitFor(/PASS/);
+        Deno.removeSync(cluster.path(`data-${victim}`));
+        await watch.waitFor(/PASS[^]*\[2J[^]*FAIL {2}4 nodes answered/);
+        await watch.type(CONTROL_C);
+        assertEquals((await watch.ended()).code, 130);
+        await until(at(reader), { [victim]: "failing" });
+        assertMatch(await gcheck(at(reader), "status", 1), RegExp(`\n${victim} +base/data +fail `));
+        assertMatch(await gcheck(at(victim), `status -v -nodes ${reader}`), /base\/data +pass/);
+        assertStringIncludes(await gcheck(at(reader), "status -output nagios", 2), "CRITICAL");
+        assertStringIncludes(await gcheck(at(reader), "status -nodes n9", 2), "no member is named");
+      },
+    );
 
     await t.step("a killed collector is failed, with its last known state", async () => {
       await at(victim).kill();
@@ -69,6 +81,7 @@ Deno.test("status and history survive a killed collector, a restart of all, and 
       const history = await gcheck(at(reader), "history -v -since 1h base");
       assertMatch(history, /base\/motd +repaired .*exit 0: written/);
       assertEquals(history.match(/base\/data +fail/g)?.length, 1);
+      assertStringIncludes(await gcheck(at(reader), "history mtod"), 'check is named "mtod"');
     });
 
     await t.step("a new node is in the status, and has that of the others", async () => {
