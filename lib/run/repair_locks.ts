@@ -8,8 +8,6 @@ import { onAbort } from "../on_abort.ts";
 
 /** The interest of one check in its repair, from before it first runs until it is decided. */
 export interface RepairClaim extends Disposable {
-  /** Whether the same repair is running, or waits to. */
-  readonly isBlocked: boolean;
   /** Whether the same repair has ended since the claim was made: the check must run again. */
   readonly isStale: boolean;
   /** Waits until the same repair does not run; false if `signal` aborts first. */
@@ -34,16 +32,12 @@ export class RepairLocks {
     const claim: Claim = { run, check, isStale: false };
     this.#byCommand.set(check.action, claims.add(claim));
     const rivals = () => [...claims].filter((other) => other !== claim && isSame(claim, other));
-    const ahead = () => rivals().flatMap(({ released }) => released?.promise ?? []);
     return {
-      get isBlocked() {
-        return ahead().length > 0;
-      },
       get isStale() {
         return claim.isStale;
       },
       async acquire(signal) {
-        const earlier = ahead();
+        const earlier = rivals().flatMap(({ released }) => released?.promise ?? []);
         claim.released = Promise.withResolvers();
         if (earlier.length === 0) return true;
         if (signal.aborted) return false;

@@ -226,7 +226,6 @@ export class Runner {
       run.journal?.keep({ ...first, action: notStarted("the node went down") });
       if (!await place.turn(stopping)) return stopped();
     }
-    if (claim.isBlocked) run.journal?.keep({ ...first, action: notStarted("the node went down") });
     if (!await claim.acquire(stopping)) return stopped();
     using slot = this.#actionSlots.slot();
     const waits = queued || claim.isStale || !this.#actionSlots.free;
