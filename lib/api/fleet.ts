@@ -25,6 +25,7 @@ import {
   STANDINGS,
 } from "../status/fleet_model.ts";
 import type { ScheduleInfo } from "../status/schedule_model.ts";
+import type { SilenceInfo } from "../status/silence_model.ts";
 
 /** Members or events in one reply; the largest of them fit in a frame. */
 const ITEMS_PER_REPLY = 200;
@@ -40,11 +41,12 @@ export type FleetRequest =
 
 /** A reply to a `FleetRequest`. `status` and `history` are pages, whose lists add up. */
 export type FleetReply =
-  | { readonly type: "status" } & Omit<FleetStatus, "schedules">
+  | { readonly type: "status" } & Omit<FleetStatus, "schedules" | "silences">
   | { readonly type: "run"; readonly run: RunState }
   | { readonly type: "history" } & History;
 
 type OtherReply =
+  | { readonly type: "silence"; readonly silence: SilenceInfo }
   | { readonly type: "schedule"; readonly schedule: ScheduleInfo }
   | { readonly type: "error"; readonly code: "busy"; readonly message: string }
   | { readonly type: "settled" };
@@ -113,11 +115,13 @@ export async function* fleetReplies(
 export function readStatus(replies: readonly { readonly type: string }[]): FleetStatus {
   const status = ofType(replies, "status");
   const { collectors = [], unjoinedPeers } = status[0] ?? {};
+  const silences = ofType(replies, "silence").map(({ silence }) => silence);
   return {
     members: status.flatMap(({ members }) => members),
     schedules: ofType(replies, "schedule").map(({ schedule }) => schedule),
     collectors,
     ...(unjoinedPeers && { unjoinedPeers }),
+    ...(silences.length > 0 && { silences }),
   };
 }
 

@@ -171,6 +171,10 @@ export class RequestHandler implements ClientService {
         this.#options.inputs?.put(request, request.part);
         return yield { type: "done" };
       case "status":
+        for (const silence of this.#options.alerts?.silences.list() ?? []) {
+          yield { type: "silence", silence };
+        }
+        return yield* fleetReplies(request, this.#options.fleet, signal);
       case "member_status":
       case "history":
         return yield* fleetReplies(request, this.#options.fleet, signal);

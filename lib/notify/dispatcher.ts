@@ -21,7 +21,6 @@ export const QUEUE_MAX = 100;
 export const TAKEOVER_MS: number = 2 * SEND_TIMEOUT_MS;
 /** The least time between notifications about one alert, as a multiple of the wait. */
 const UPDATE_WAITS = 6;
-const NOTHING_TOLD: Ledger = { serial: 0, told: [] };
 const RETRY = { firstMs: 2_000, maxMs: 60_000 };
 
 /** What a dispatcher needs of its node. */
@@ -56,7 +55,7 @@ export class Dispatcher {
   readonly #host: DispatcherHost;
   /** The hash of the entry that `#ledger` comes from. */
   #hash: string | undefined;
-  #ledger: Ledger = NOTHING_TOLD;
+  #ledger: Ledger = { serial: 0, told: [] };
   #queue: Step[] = [];
   /** Since when each change has been due. */
   #dueSinceMs = new Map<string, number>();
@@ -105,9 +104,9 @@ export class Dispatcher {
   standDown(): void {
     this.#dueSinceMs.clear();
     if (this.#isSending) return;
-    this.#hash = undefined;
-    this.#ledger = NOTHING_TOLD;
-    this.#drop();
+    if (this.#queue.some(({ notification }) => notification)) this.#drop();
+    // A former sender may hold what the ledger of the other side of a partition lacks.
+    if (this.#hash !== undefined) this.#readLedger();
   }
 
   /** Sends what is queued, unless a retry is not due yet. Never rejects. */
@@ -204,8 +203,10 @@ export class Dispatcher {
     const entry = this.#host.ledgers.get(this.receiver.name);
     if (entry?.value === undefined || entry.hash === this.#hash) return;
     this.#hash = entry.hash;
-    this.#ledger = reconciled(decodeLedger(entry.value), this.#ledger);
+    const won = decodeLedger(entry.value);
+    const ledger = this.#ledger = reconciled(won, this.#ledger);
     this.#drop();
+    if (ledger !== won) this.#queue.push({ notification: undefined, ledger });
   }
 
   #drop(): void {

@@ -72,8 +72,9 @@ export function markOf({ node, atMs }: Omit<Case, "reason">): number {
 }
 
 /**
- * The ledger that has won, with what only this node's own one knows. After a partition, an alert of
- * the other side still needs its recovery, and one that it has resolved must be sent again if it fires.
+ * The ledger that has won, with what only this node's own one knows; `won` itself if that is nothing.
+ * After a partition, an alert of the other side still needs its recovery, and one that the other side
+ * has resolved must be sent again if it fires.
  */
 export function reconciled(won: Ledger, own: Ledger): Ledger {
   const records = new Map(won.told.map((told) => [keyOf(told), told]));
@@ -84,7 +85,8 @@ export function reconciled(won: Ledger, own: Ledger): Ledger {
       : other === undefined && told.kind !== "repair";
     if (isMissing) records.set(keyOf(told), told);
   }
-  return { serial: won.serial, told: [...records.values()].slice(0, ALERTS_MAX) };
+  const told = [...records.values()].slice(0, ALERTS_MAX);
+  return told.every((each, index) => each === won.told[index]) ? won : { ...won, told };
 }
 
 /** Encodes a ledger. */

@@ -7,7 +7,7 @@ import type { CheckResult, Outcome } from "../batch/check.ts";
 import type { Target } from "../batch/target.ts";
 import type { MemberInfo } from "./read_model.ts";
 import type { HoldReason, ScheduleInfo, ScheduleVersion } from "./schedule_model.ts";
-import type { ReceiverState } from "./silence_model.ts";
+import type { ReceiverState, SilenceInfo } from "./silence_model.ts";
 
 /** One check of a schedule on one member. */
 export interface CheckState {
@@ -106,6 +106,8 @@ export interface FleetStatus {
   /** The members that run gossipcheck, in the order of their names. */
   readonly members: readonly MemberStatus[];
   readonly schedules: readonly ScheduleInfo[];
+  /** The silences in effect; the API adds them if there are any. */
+  readonly silences?: readonly SilenceInfo[];
   /** The collectors that answered. */
   readonly collectors: readonly string[];
   /** The peers of `-peers` that the node has not reached, if it is not in its cluster. */

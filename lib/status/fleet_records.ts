@@ -17,7 +17,7 @@ import { fleetReport, resultsOf, type StatusResult, withRepairs } from "./fleet_
 import { outcomeRecord, reportRecord } from "./json_records.ts";
 import type { ResultRecord } from "./json_types.ts";
 import type { ScheduleInfo } from "./schedule_model.ts";
-import type { ReceiverState } from "./silence_model.ts";
+import { type ReceiverState, type SilenceRecord, silenceRecord } from "./silence_model.ts";
 import { type ScheduleRecord, scheduleRecord } from "./schedule_records.ts";
 
 /** The outcome of one check of a schedule. */
@@ -84,6 +84,8 @@ export interface StatusRecord {
   /** The collectors that answered. */
   readonly collectors: readonly string[];
   readonly schedules: readonly ScheduleRecord[];
+  /** Absent if none is in effect. */
+  readonly silences?: readonly SilenceRecord[];
   readonly nodes: readonly MemberStatusRecord[];
 }
 
@@ -110,6 +112,7 @@ export function statusRecord(status: FleetStatus): StatusRecord {
     problems: report.fleet?.problems ?? [],
     collectors: status.collectors,
     schedules: status.schedules.map(scheduleRecord),
+    ...(status.silences && { silences: status.silences.map(silenceRecord) }),
     nodes: status.members.map((member) =>
       memberStatusRecord(withRepairs(member), status.schedules)
     ),

@@ -9,6 +9,7 @@ import type { CheckState, FleetStatus, MemberStatus, Repair, RunState } from "./
 import { foldNames } from "./name_list.ts";
 import type { AnsweredNode } from "./node_results.ts";
 import type { ScheduleInfo } from "./schedule_model.ts";
+import type { SilenceInfo } from "./silence_model.ts";
 import { unjoinedLines } from "./text/batch_status.ts";
 import { countIfAny } from "./text/counts.ts";
 import { timeText } from "./text/times.ts";
@@ -159,7 +160,7 @@ function problemsOf({ members, schedules, unjoinedPeers }: FleetStatus): string[
 }
 
 /** The lines under the table. */
-function notesOf({ members, schedules }: FleetStatus): string[] {
+function notesOf({ members, schedules, silences = [] }: FleetStatus): string[] {
   const lines = (head: (member: MemberStatus) => readonly string[]) => {
     const heads = members.flatMap((member) => head(member).map((text) => ({ text, member })));
     return Array.from(Map.groupBy(heads, ({ text }) => text), ([text, same]) => {
@@ -189,7 +190,7 @@ function notesOf({ members, schedules }: FleetStatus): string[] {
         : [member.standing === "ok" ? "no schedule" : `no schedule, ${standingText(member)}`]
     ),
   ].flat().map(({ line }) => line);
-  return [...gaps, ...others, ...schedules.flatMap(scheduleNotes)];
+  return [...gaps, ...others, ...schedules.flatMap(scheduleNotes), ...silences.map(silenceNote)];
 }
 
 function standingText({ standing }: MemberStatus): string {
@@ -211,6 +212,13 @@ function lastKnownText(group: readonly MemberStatus[]): string {
     ...countIfAny(sum(runs, "fail") + sum(runs, "warning") + sum(runs, "error"), "did not"),
   ];
   return `; last known at ${timeText(heardAtMs)}: ${counts.join(", ")}`;
+}
+
+function silenceNote({ id, nodes, schedule, check, endsAtMs, comment }: SilenceInfo): string {
+  const members = nodes ? foldNames(nodes).join(", ") : "all members";
+  const scope = `${schedule ?? "*"}/${check ?? "*"} on ${members}`;
+  const why = comment && `: ${comment}`;
+  return `silence ${id} holds alerts and repairs of ${scope} until ${timeText(endsAtMs)}${why}`;
 }
 
 function scheduleNotes({ name, paused, haltedBy }: ScheduleInfo): string[] {

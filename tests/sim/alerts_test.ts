@@ -4,9 +4,10 @@ import { AlertFleet, failing } from "../support/alert_fleet.ts";
 
 const FIRST = Number(Deno.env.get("ALERT_FIRST_SEED") ?? 1);
 const SEEDS = Number(Deno.env.get("ALERT_SEEDS") ?? 20);
-/** In 1347 and 1952 the side of a partition that loses its ledger has sent a recovery. */
+/** In the last three, the side of a partition that loses its ledger has sent a recovery. */
 const ALL_SEEDS = new Set([
   ...Array.from({ length: SEEDS }, (_, index) => index + FIRST),
+  1226,
   1347,
   1952,
 ]);

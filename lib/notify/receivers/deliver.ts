@@ -9,7 +9,6 @@ import { printable } from "../../printable.ts";
 import { truncateUtf8 } from "../../utf8.ts";
 import type { Notification } from "../alert.ts";
 import type { Receiver } from "../receiver_settings.ts";
-import { sendMail } from "./email.ts";
 import { type Attempt, postAlerts, postWebhook, request } from "./http.ts";
 
 /** How long one attempt may take. */
@@ -29,14 +28,14 @@ type Machine = Pick<Host, "services" | "runShell">;
 /** The outlet of a host; `signal` ends the attempts. */
 export function outletOf(host: Machine, signal: AbortSignal): Outlet {
   const attempt = (): Attempt => ({ services: host.services, timeoutMs: SEND_TIMEOUT_MS, signal });
-  const send = (receiver: Receiver, notification: Notification): Promise<void> => {
+  const send = async (receiver: Receiver, notification: Notification): Promise<void> => {
     switch (receiver.kind) {
       case "webhook":
         return postWebhook(receiver, notification, attempt());
       case "alertmanager":
         return postAlerts(receiver, notification, attempt());
       case "email":
-        return sendMail(receiver, notification, attempt());
+        return (await import("./email.ts")).sendMail(receiver, notification, attempt());
       case "command":
         return pipe(receiver.command, notification, host, signal);
     }

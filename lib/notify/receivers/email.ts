@@ -4,6 +4,7 @@
  */
 import { unescape } from "node:querystring";
 import { errorText, HostError } from "../../errors.ts";
+import { createTransport } from "../../std/nodemailer.ts";
 import type { Notification } from "../alert.ts";
 import type { Destination } from "../receiver_settings.ts";
 import { headlineOf } from "../wording.ts";
@@ -21,7 +22,6 @@ export async function sendMail(
   const { services, timeoutMs } = attempt;
   const { protocol, host, hostname, port, username, password } = new URL(smtp);
   const secure = protocol === "smtps:";
-  const { createTransport } = await import("../../std/nodemailer.ts");
   const transport = createTransport({
     host: hostname.replace(/^\[(.*)\]$/, "$1"),
     port: Number(port) || (secure ? 465 : username ? 587 : 25),

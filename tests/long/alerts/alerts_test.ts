@@ -67,6 +67,7 @@ Deno.test(
 notify:
   - { name: ops, webhook: "${base}/ops" }
   - { name: pager, alertmanager: "${alertmanager.url}" }
+  - { name: broken, command: "exit 1" }
 `;
     Deno.writeTextFileSync(config, settings, { mode: 0o600 });
     const motd = (name: string) => cluster.path(`motd-${name}`);
@@ -103,6 +104,9 @@ notify:
       Deno.removeSync(motd("n03"));
       await expect("check", ["firing"]);
       assertMatch(notifications[0]!.text, /^\[CRITICAL] base\/motd fails on 1 member: n03: /);
+      await eventually(async () =>
+        assertMatch((await cluster.origin.gcheck(["status"])).stdout, /receiver broken is down: /)
+      );
     });
 
     await t.step(

@@ -76,10 +76,19 @@ Deno.test("a daemon tests its receivers, and keeps silences", async (t) => {
     assertStringIncludes(await gcheck("notify test other", 2), 'no receiver "other"');
   });
 
+  await t.step("SIGHUP replaces the receivers", async () => {
+    cluster.writeChecks("config.json", { notify: [{ name: "new", command: "true" }] });
+    node.signal("SIGHUP");
+    await node.events.wait(({ event }) => event === "reloaded", { what: "the reload" });
+    assertEquals(await gcheck("notify test"), "new (command): sent\n");
+  });
+
   await t.step("a silence warns of an unknown name, and survives a restart", async () => {
     assertStringIncludes(await gcheck("silence add -for 1h", 2), "needs -nodes, -schedule or");
     assertStringIncludes(await gcheck("silence add -nodes n0 -for 1h"), 'no member "n0" now');
     assertStringIncludes(await gcheck("silence remove x", 2), 'there is no silence "x"');
+    const { stdout: status } = await node.gcheck(["status"]);
+    assertStringIncludes(status, "holds alerts and repairs of */* on n0 until");
     await node.kill();
     const { stdout } = await (await cluster.restart(0)).gcheck(["silence", "list", "-output=json"]);
     assertEquals(JSON.parse(stdout).silences[0].nodes, ["n0"]);
