@@ -26,6 +26,7 @@ export type AlertReply =
 /** What the answers need of a node. */
 export interface AlertService {
   readonly silences: { list(): SilenceInfo[] };
+  /** Sends a test to each receiver, or to the one with a name. */
   test(name?: string): Promise<ReceiverTest[]>;
 }
 

@@ -20,7 +20,9 @@ const NAMES = list(text({ min: 1, max: NAME_MAX_BYTES }), SENDERS_MAX);
 /** The members as one node sees them. Alive and suspect ones are up, and so is the node itself. */
 export interface UpMembers {
   readonly self: string;
+  /** Whether a member is up. */
   isUp(name: string): boolean;
+  /** The names of the other members that are up. */
   up(): readonly string[];
 }
 

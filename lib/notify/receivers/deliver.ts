@@ -18,12 +18,14 @@ export const ERROR_MAX_BYTES = 300;
 
 /** The way out of a node. Each method resolves with the reason if it fails, and never rejects. */
 export interface Outlet {
+  /** Makes one attempt to send a notification. */
   deliver(receiver: Receiver, notification: Notification): Promise<string | undefined>;
   /** Calls the URL of the heartbeat. */
   beat(url: string): Promise<string | undefined>;
 }
 
-type Machine = Pick<Host, "services" | "runShell">;
+/** What the receivers need of a host. */
+export type Machine = Pick<Host, "services" | "runShell">;
 
 /** The outlet of a host; `signal` ends the attempts. */
 export function outletOf(host: Machine, signal: AbortSignal): Outlet {

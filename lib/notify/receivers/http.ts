@@ -18,7 +18,7 @@ export interface Attempt extends ServiceCall {
 }
 
 /** A JSON body with its further headers. */
-interface Content {
+export interface Content {
   readonly body: string;
   readonly headers?: Readonly<Record<string, string>>;
 }
