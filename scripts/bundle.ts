@@ -31,8 +31,8 @@ const NAMES = ["main", "cli", ...LAZY_LIBRARIES];
 const SCRIPTS = NAMES.map((name) => `${name}.js`);
 const CACHES = NAMES.map((name) => `${name}.cache`);
 
-/** The files of a bundle that the executable needs beside its modules. */
-export const EXECUTABLE_FILES = [...SCRIPTS, ...CACHES, "worker.js"];
+/** The scripts of a bundle and their code caches. */
+export const SCRIPT_FILES = [...SCRIPTS, ...CACHES];
 
 /** Modules that run a script and export its program, and modules that run a program. */
 function modulesOf(commit: string | undefined): Record<string, string> {

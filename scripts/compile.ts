@@ -5,7 +5,8 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { bundlePrograms, EXECUTABLE_FILES } from "./bundle.ts";
+import { gzipSync } from "node:zlib";
+import { bundlePrograms, SCRIPT_FILES } from "./bundle.ts";
 import { engineFlags } from "./engine_flags.ts";
 import { print, printError } from "./print.ts";
 
@@ -56,7 +57,8 @@ function denoCompile(): Promise<Finished> {
     // That cache would be a file in the temporary folder, which any user of the machine can write.
     "--no-code-cache",
     ...engineFlags(),
-    ...EXECUTABLE_FILES.map((name) => `--include=${BUNDLE}/${name}`),
+    ...SCRIPT_FILES.map((name) => `--include=${BUNDLE}/${name}.gz`),
+    `--include=${BUNDLE}/worker.js`,
     ...[`--output=${EXECUTABLE}`, `${BUNDLE}/gossipcheck.js`],
   ]);
 }
@@ -67,6 +69,10 @@ async function compile(): Promise<string | undefined> {
     await Deno.remove(path, { recursive: true }).catch(() => {});
   }
   await bundlePrograms(BUNDLE);
+  // Each process holds all files of the executable in its own memory.
+  for (const path of SCRIPT_FILES.map((name) => `${BUNDLE}/${name}`)) {
+    await Deno.writeFile(`${path}.gz`, gzipSync(await Deno.readFile(path), { level: 9 }));
+  }
   const compiled = await denoCompile();
   if (!compiled.ok) return explain(compiled.output);
   for (const path of PROGRAMS) {

@@ -78,7 +78,7 @@ export function runBundledScript(url: URL): BundledScript {
 }
 
 function compile(url: URL): vm.Script {
-  const source = Deno.readFileSync(new URL(`${url}.js`));
+  const source = read(new URL(`${url}.js`));
   const cachedData = readOptional(new URL(`${url}.cache`));
   const script = new vm.Script(new TextDecoder().decode(source), {
     filename: `${url}.js`,
@@ -98,10 +98,18 @@ function run(script: vm.Script, require: (path: string) => unknown): BundledScri
   return module.exports;
 }
 
-/** Reads a file of the bundle; `undefined` if it is missing. */
+/** Reads a file of the bundle. The executable holds it compressed. */
+function read(url: URL): Bytes {
+  if (!Deno.build.standalone) return Deno.readFileSync(url);
+  const compressed = Deno.readFileSync(new URL(`${url}.gz`));
+  // A copy, since a small buffer of Node shares its memory with others.
+  return new Uint8Array(process.getBuiltinModule("node:zlib").gunzipSync(compressed));
+}
+
+/** As `read`; `undefined` if it is missing. */
 function readOptional(url: URL): Bytes | undefined {
   try {
-    return Deno.readFileSync(url);
+    return read(url);
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return undefined;
     throw error;

@@ -6,7 +6,7 @@ import { inTemporaryFolder } from "../support/temporary_folder.ts";
 
 const executable = Deno.env.get("GCHECK") ?? "";
 /** What the programs look for beside their modules; the executable does not hold all of them. */
-const FILES = ["main.js", "main.cache", "cli.js", "cli.cache"];
+const FILES = ["main.js.gz", "main.cache.gz", "cli.js.gz", "cli.cache.gz"];
 
 Deno.test({
   name: "the executable is the program that a link to it names, and reads no code from elsewhere",
