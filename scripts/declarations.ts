@@ -54,7 +54,9 @@ export function variantsOf(source: string, union: string): Declaration[] {
 
 function propertiesOf(body: string): DeclaredProperty[] {
   return Array.from(body.matchAll(PROPERTY), ([, comment, name = "", mark, type = ""]) => ({
-    ...{ name, type: type.replace(/\s+/g, " "), isOptional: mark !== undefined },
+    name,
+    type: type.replace(/\s+/g, " "),
+    isOptional: mark !== undefined,
     comment: lineOf(comment),
   }));
 }
@@ -73,7 +75,8 @@ export interface DeclaredConstant {
 /** The constants of a source file that have a comment. */
 export function constantsOf(source: string): DeclaredConstant[] {
   return Array.from(source.matchAll(CONSTANT), ([, comment, name = "", value = ""]) => ({
-    ...{ name, value },
+    name,
+    value,
     comment: lineOf(comment),
   }));
 }

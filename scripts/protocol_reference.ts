@@ -115,16 +115,28 @@ export function settingsReference(): string {
 
 /** Where what comes from a socket is decoded. */
 const DECODERS = [
-  ...["wire/codec", "wire/envelope", "wire/fields", "wire/stream_reader", "link/fragments"],
-  ...["gossip/codec", "batch/batch", "batch/body", "batch/check", "batch/report", "batch/target"],
-  ...["api/codec", "api/server", "connection_limit", "msgpack_scanner"],
+  "lib/wire/codec.ts",
+  "lib/wire/envelope.ts",
+  "lib/wire/fields.ts",
+  "lib/wire/stream_reader.ts",
+  "lib/link/fragments.ts",
+  "lib/gossip/codec.ts",
+  "lib/batch/batch.ts",
+  "lib/batch/body.ts",
+  "lib/batch/check.ts",
+  "lib/batch/report.ts",
+  "lib/batch/target.ts",
+  "lib/api/codec.ts",
+  "lib/api/server.ts",
+  "lib/connection_limit.ts",
+  "lib/msgpack_scanner.ts",
 ];
 
 /** The bounds that decoders apply. */
 export function boundsReference(): string {
   const used = new Set(DECODERS.flatMap((path) => {
-    const source = sourceOf(`lib/${path}.ts`);
-    const [, names = ""] = /import \{([^}]*)\} from "(?:\.\.?\/)+limits\.ts"/.exec(source) ?? [];
+    const source = sourceOf(path);
+    const [, names = ""] = /import \{([^}]*)\} from "[^"]*\/limits\.ts"/.exec(source) ?? [];
     return names.split(",").map((name) => name.trim());
   }));
   const rows = constantsOf(sourceOf("lib/limits.ts")).filter(({ name }) => used.has(name))

@@ -13,7 +13,11 @@ Deno.test("the link header has the documented parts, and its kinds their numbers
   const lengths = Array.from(header.matchAll(/^\| (\d+) /gm), ([, bytes]) => Number(bytes));
   assertEquals(lengths.reduce((sum, bytes) => sum + bytes, 0), linkHeaderBytes(""));
   const every: Record<LinkKind, true> = {
-    ...{ message: true, message_ack: true, fragment: true, fragment_ack: true, notice: true },
+    message: true,
+    message_ack: true,
+    fragment: true,
+    fragment_ack: true,
+    notice: true,
     datagram: true,
   };
   const session = "00".repeat(8);
@@ -26,8 +30,13 @@ Deno.test("the link header has the documented parts, and its kinds their numbers
 
 Deno.test("the content of a batch has its fields in the documented order", () => {
   const content = {
-    ...{ id: testId(1), originName: "a", issuedAtMs: 1, expiresAtMs: 2 },
-    ...{ target: {}, held: true, body: new Uint8Array(1) },
+    id: testId(1),
+    originName: "a",
+    issuedAtMs: 1,
+    expiresAtMs: 2,
+    target: {},
+    held: true,
+    body: new Uint8Array(1),
   };
   const [context, id, ...others] = decode(encodeBatchContent(content)) as readonly unknown[];
   const declared = interfacesIn("lib/batch/batch.ts").find(({ name }) => name === "BatchContent");

@@ -36,7 +36,10 @@ Deno.test("a newer version may append to a body and to each check of it", () => 
   assertEquals(body, {
     type: "checks",
     checks: [{
-      ...{ name: "a", type: "file_exists", fields: { path: "/x" }, actionTimeoutMs: 5 },
+      name: "a",
+      type: "file_exists",
+      fields: { path: "/x" },
+      actionTimeoutMs: 5,
       problem: "unsupported: the check has a setting that this node's version does not know",
     }],
   });

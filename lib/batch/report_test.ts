@@ -145,11 +145,15 @@ Deno.test("reasons that are too long are cut, wherever they stand", () => {
   const cut = `a${"é".repeat(REASON_MAX_BYTES / 2 - 1)}`;
   const outcome = { status: "error", reason } as const;
   const refused: CheckResult = {
-    ...{ check: "a", outcome, durationMs: 0 },
+    check: "a",
+    outcome,
+    durationMs: 0,
     action: { end: { type: "refused", reason }, output: "", droppedBytes: 0, durationMs: 0 },
   };
   const expected: CheckResult = {
-    ...{ check: "a", outcome: { status: "error", reason: cut }, durationMs: 0 },
+    check: "a",
+    outcome: { status: "error", reason: cut },
+    durationMs: 0,
     action: { end: { type: "refused", reason: cut }, output: "", droppedBytes: 0, durationMs: 0 },
   };
   assertEquals(decodeResult(encodeResult(refused)), expected);

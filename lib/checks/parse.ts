@@ -244,7 +244,10 @@ class CheckFileReader {
       return undefined;
     }
     const found = this.#fill({
-      ...{ name, keyOffset: key.offset, fields: this.#readFields(body, name), templates: [] },
+      name,
+      keyOffset: key.offset,
+      fields: this.#readFields(body, name),
+      templates: [],
       source: this.#source,
     }, names);
     this.#found.push(found);

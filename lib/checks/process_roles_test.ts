@@ -35,8 +35,14 @@ Deno.test("a command under sudo in a job of cron: cron is a service, the rest ca
       program(56, { command: "gcheck -file nginx.json check", parentPid: 55, sessionId: 55 }),
     ]),
     {
-      ...{ 1: "other", 50: "other", 51: "other" },
-      ...{ 52: "own", 53: "own", 54: "own", 55: "own", 56: "own" },
+      1: "other",
+      50: "other",
+      51: "other",
+      52: "own",
+      53: "own",
+      54: "own",
+      55: "own",
+      56: "own",
     },
   );
 });

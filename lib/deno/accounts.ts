@@ -20,7 +20,8 @@ const NOT_INSTALLED = 127;
 /** Sources of nsswitch.conf without which the files are a good answer. */
 const LOCAL_SOURCE = /^(?:files|compat|systemd|\[.*)$/;
 
-type Key = string | number;
+/** The name or the id of a user or group. */
+export type Key = string | number;
 type Account = Pick<User, "name" | "id">;
 
 /** A database of accounts, and how its lines are parsed. */

@@ -20,7 +20,9 @@ Deno.test("a lost request is sent again, and only the answer from that service c
   })();
   let sent = 0;
   const answer = await firstAnswer(["127.0.0.1"], {
-    ...{ port, pauseMs: 10, signal: NEVER },
+    port,
+    pauseMs: 10,
+    signal: NEVER,
     request: () => new TextEncoder().encode(String(++sent)),
     isAnswer: ([first]) => first === 1,
   });

@@ -101,7 +101,10 @@ Deno.test("the line about dropped lines has the format of the log, at every leve
   assertEquals(text, `2025-01-02T00:00:00.000Z warn  ${message} dropped=7\n`);
   const json = JSON.parse(logAt({ format: "json" }).log.lossLine(7));
   assertEquals(json, {
-    ...{ time: "2025-01-02T00:00:00.000Z", level: "warn", event: "log_lines_dropped" },
-    ...{ message, dropped: 7 },
+    time: "2025-01-02T00:00:00.000Z",
+    level: "warn",
+    event: "log_lines_dropped",
+    message,
+    dropped: 7,
   });
 });

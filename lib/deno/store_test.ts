@@ -229,7 +229,10 @@ Deno.test("the lock of the database is held after the log was emptied, by a help
         emptied.resolve();
       });
       const store = new SqliteStore({
-        ...{ path: `${path}-${name}`, schema: SCHEMA, emptyAfterMs: 0, openFiles },
+        path: `${path}-${name}`,
+        schema: SCHEMA,
+        emptyAfterMs: 0,
+        openFiles,
       });
       await store.commit([thing(store, { id: "large", bytes: new Uint8Array(5 * 1024 * 1024) })]);
       await emptied.promise;

@@ -135,7 +135,7 @@ export class Rollouts {
     if (skipped.length === 0) {
       if (collected.unsettled > 0) return;
       throw new UsageError(
-        `roll-out ${batchId} has skipped no member; to repeat it where it failed, use -failed-of`,
+        `roll-out ${batchId} has skipped no member; to repeat it on those that failed, use -failed-of`,
       );
     }
     const hasFailed = rolloutState(members, rollout).failures > rollout.maxFailures;

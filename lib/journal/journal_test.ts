@@ -208,7 +208,9 @@ Deno.test("after a crash, an action that waited for its turn was not started, an
     durationMs: 3,
     action: {
       end: { type: "refused", reason: "not started" },
-      ...{ output: "", droppedBytes: 0, durationMs: 0 },
+      output: "",
+      droppedBytes: 0,
+      durationMs: 0,
     },
   });
   const batchId = batch.id;
@@ -237,7 +239,8 @@ Deno.test("a run with detached actions that had started can be resumed, again an
   const batch = hourBatch(1, checks);
   const batchId = batch.id;
   const found: CheckResult = {
-    ...{ check: "detached", durationMs: 3 },
+    check: "detached",
+    durationMs: 3,
     outcome: { status: "fail", reason: "why" },
   };
   const over: CheckResult = { ...RESULT, check: "over" };

@@ -179,8 +179,10 @@ Deno.test("the collected progress of an origin is restored, in the order of its 
     accepted(1, { batch, targeted: false, collection: { members, rollout } }),
   );
   const progress = (node: string, progress: MemberProgress): JournalRecord => ({
-    ...{ type: "progress", batchId: batch.id },
-    ...{ node, progress },
+    type: "progress",
+    batchId: batch.id,
+    node,
+    progress,
   });
   const changes = [
     progress("a", { state: "running" }),

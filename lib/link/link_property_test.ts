@@ -213,8 +213,11 @@ class Run {
         bytes,
       });
       node.receivePacket(withLinkHeader({
-        ...{ kind: "fragment", toSession: node.link.session, from: sender.name },
-        ...{ fromSession: sender.session, sequence: 2 ** 40 + this.random.below(2 ** 30) },
+        kind: "fragment",
+        toSession: node.link.session,
+        from: sender.name,
+        fromSession: sender.session,
+        sequence: 2 ** 40 + this.random.below(2 ** 30),
       }, body));
     }
     const { messages, bytes } = node.link.held;

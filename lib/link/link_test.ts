@@ -20,7 +20,11 @@ const OTHER = "ffffffffffffffff";
 const AT = { host: "10.9.9.9", port: 9 };
 /** The header of the ack of the first message to `b`. */
 const ACK: LinkHeader = {
-  ...{ kind: "message_ack", toSession: OWN, from: "b", fromSession: PEER, sequence: 1 },
+  kind: "message_ack",
+  toSession: OWN,
+  from: "b",
+  fromSession: PEER,
+  sequence: 1,
 };
 
 /** The machine of a node that has one peer, `b`, with a record of its effects. */
@@ -112,7 +116,9 @@ Deno.test("fragments have the header of the message, and fit a packet", () => {
   bench.link.streamEnded(1, { type: "failed" });
   bench.peer = { state: "alive", session: PEER, degraded: "udp" };
   bench.link.send({
-    ...{ id: 2, to: { name: "b", address: AT }, timeoutMs: 1 },
+    id: 2,
+    to: { name: "b", address: AT },
+    timeoutMs: 1,
     message: new Uint8Array(5_000),
   });
   const headers = bench.packets.map((packet) => decodeLinkHeader(packet).header);
@@ -180,7 +186,10 @@ Deno.test("input that does not belong on its transport, or not here, is dropped 
   const header: LinkHeader = { ...ACK, kind: "message", sequence: 5 };
   const kinds = ["message", "message_ack", "fragment", "fragment_ack"] as const;
   const fragment = encodeFragment({
-    ...{ totalBytes: 600, fragmentBytes: 600, index: 0, ackNow: false },
+    totalBytes: 600,
+    fragmentBytes: 600,
+    index: 0,
+    ackNow: false,
     bytes: new Uint8Array(600),
   });
   const bodies = [

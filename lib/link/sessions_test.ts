@@ -33,7 +33,11 @@ function sessionsOf(options: { readonly maxSessions?: number; readonly renewed?:
 /** The header of a message that a peer sends this node. */
 function headerOf(from: string, sequence = 1): LinkHeader {
   return {
-    ...{ kind: "message", toSession: OWN_SESSION, from, fromSession: PEER_SESSION, sequence },
+    kind: "message",
+    toSession: OWN_SESSION,
+    from,
+    fromSession: PEER_SESSION,
+    sequence,
   };
 }
 

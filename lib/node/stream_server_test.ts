@@ -78,7 +78,11 @@ const SESSIONS = new Map(
 
 function peersOf(self: string): PeerView {
   const peerOf = (name: string): Peer => ({
-    ...{ name, address: AT, state: "alive", runsGossipcheck: true, tags: new Map() },
+    name,
+    address: AT,
+    state: "alive",
+    runsGossipcheck: true,
+    tags: new Map(),
     ...(SESSIONS.has(name) ? { session: SESSIONS.get(name)! } : {}),
   });
   return { self: peerOf(self), peers: () => [], peer: peerOf };

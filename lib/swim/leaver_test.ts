@@ -46,7 +46,10 @@ Deno.test("a node that leaves while it joins tells those who replied", () => {
   me.pass(2_000);
   me.expectEvent("left");
   assertEquals(me.sent("dead")[0]?.message, {
-    ...{ type: "dead", name: "me", incarnation: 1, from: "me" },
+    type: "dead",
+    name: "me",
+    incarnation: 1,
+    from: "me",
   });
 });
 

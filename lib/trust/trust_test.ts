@@ -35,7 +35,8 @@ function bench(options: BenchOptions = {}) {
     close: () => void audit.push("closed"),
   };
   const runtime: TrustRuntime = {
-    ...{ clock: time, timers: time },
+    clock: time,
+    timers: time,
     random: { next: () => 0, bytes: (length: number) => new Uint8Array(length).fill(7) },
     log: {
       write: (...[level, event, message]: readonly [LogLevel, string, string]) =>

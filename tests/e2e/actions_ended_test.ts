@@ -40,7 +40,10 @@ function checksOf(options: { program: string; path: string; timeout: string }) {
   const { program, path, timeout } = options;
   return Object.fromEntries(
     Object.entries(WAYS).map(([name, way]) => [name, {
-      ...{ type: "file_exists", path, recheck: "0", action_timeout: timeout },
+      type: "file_exists",
+      path,
+      recheck: "0",
+      action_timeout: timeout,
       action: way(program),
     }]),
   );

@@ -6,8 +6,13 @@ import type { CommandLine } from "../support/process.ts";
 Deno.test("an action has a small, defined environment, whatever that of its daemon is", async () => {
   await using cluster = new TestCluster();
   const environment = {
-    ...{ PATH: "/usr/bin:/bin", HOME: "/root", LANG: "C.UTF-8", TZ: "UTC", SECRET: "x" },
-    ...{ LD_LIBRARY_PATH: "/nonexistent", DYLD_INSERT_LIBRARIES: "/nonexistent" },
+    PATH: "/usr/bin:/bin",
+    HOME: "/root",
+    LANG: "C.UTF-8",
+    TZ: "UTC",
+    SECRET: "x",
+    LD_LIBRARY_PATH: "/nonexistent",
+    DYLD_INSERT_LIBRARIES: "/nonexistent",
   };
   const wrap = (line: CommandLine) => ({ ...line, environment });
   const node = await cluster.add("one", { wrap, flags: ["-action-env=TZ,NOT_SET"] });

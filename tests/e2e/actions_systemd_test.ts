@@ -18,7 +18,9 @@ async function begin(cluster: TestCluster): Promise<string> {
     restart: {
       type: "file_exists",
       path: cluster.path("never-there"),
-      ...{ action: action(cluster), detach: true, recheck: "0" },
+      action: action(cluster),
+      detach: true,
+      recheck: "0",
     },
   });
   const args = [`-file=${file}`, "-no-wait", "-output=json", "check"];

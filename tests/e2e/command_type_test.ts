@@ -63,7 +63,8 @@ Deno.test("a command is decided by its exit status, stdout and stderr", () =>
 
 Deno.test("a plugin decides by its exit status, and its performance data is kept", async () => {
   const says = (text: string, code: number) => ({
-    ...{ plugin: true, command: ["sh", "-c", 'printf "$0"; exit "$1"', text, `${code}`] },
+    plugin: true,
+    command: ["sh", "-c", 'printf "$0"; exit "$1"', text, `${code}`],
   });
   assertEquals(
     await outcomesOf(

@@ -51,8 +51,12 @@ Deno.test("a stranger's pings make a daemon send at most three times their bytes
   const packets = [
     all((sequence) => ({ type: "ping", sequence, targetName: "", source })),
     all((sequence) => ({
-      ...{ type: "indirectPing", sequence, targetName: "victim", wantsNack: true },
-      ...{ target: victim.address, source },
+      type: "indirectPing",
+      sequence,
+      targetName: "victim",
+      wantsNack: true,
+      target: victim.address,
+      source,
     })),
     all((index) => ({
       type: "suspect",

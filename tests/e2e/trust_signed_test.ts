@@ -127,8 +127,11 @@ Deno.test("no field of a signed batch can be changed on its way", async () => {
   const evil = encodeBody({
     type: "checks",
     checks: [{
-      ...{ name: "forged", type: "file_exists", fields: { path: "/nowhere/at/all" } },
-      ...{ action: `${cluster.stamp}; true`, actionTimeoutMs: 60_000 },
+      name: "forged",
+      type: "file_exists",
+      fields: { path: "/nowhere/at/all" },
+      action: `${cluster.stamp}; true`,
+      actionTimeoutMs: 60_000,
     }],
   });
   type Changes = Readonly<Record<keyof BatchChanges, (batch: Batch) => BatchChanges>>;
@@ -208,7 +211,8 @@ Deno.test("a stolen node cannot confirm a result that its origin has not got", a
   await origin.kill();
   Deno.writeTextFileSync(cluster.path("down"), "");
   await runner.events.wait(({ event }) => event === "batch_done", {
-    ...{ what: "end of the batch", timeoutMs: PATIENCE_MS },
+    what: "end of the batch",
+    timeoutMs: PATIENCE_MS,
   });
   const confirm = { type: "confirm", from: referenceOf(origin), batchId, node: "runner" } as const;
   thief.sendFor({ ...confirm, nonce: new Uint8Array(16), state: "done" }, runner);

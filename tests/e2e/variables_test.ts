@@ -14,7 +14,9 @@ Deno.test("nodes fill in their own values, and their policy judges the result", 
   Deno.writeTextFileSync(allowed, `echo shop on 'b;id' at ${place} by ann\n`);
   await cluster.add("a", { tags: { app: "web", odd: "a b" }, wrap, flags: ["-check-env=STAGE"] });
   await cluster.add("b", {
-    ...{ tags: { app: "shop", odd: "b;id" }, wrap, flags: [`-allow-actions=${allowed}`] },
+    tags: { app: "shop", odd: "b;id" },
+    wrap,
+    flags: [`-allow-actions=${allowed}`],
   });
   await cluster.together();
   Deno.mkdirSync(cluster.path("web"));

@@ -50,10 +50,14 @@ Deno.test({ name: `Serf agents join three of ours and stay${because}`, ignore },
   const { serf: program } = await foreignPrograms();
   await withCluster({ size: 3, flags: [] }, async (cluster) => {
     await using first = await SerfAgent.start({
-      ...{ program, name: "serf-1", join: [cluster.node(1).address] },
+      program,
+      name: "serf-1",
+      join: [cluster.node(1).address],
     });
     await using second = await SerfAgent.start({
-      ...{ program, name: "serf-2", join: [cluster.node(2).address] },
+      program,
+      name: "serf-2",
+      join: [cluster.node(2).address],
     });
     const names = [...cluster.names, "serf-1", "serf-2"];
     const nodes = [...cluster.nodes, first, second];
@@ -80,14 +84,18 @@ Deno.test({
   const { serf, peer } = await foreignPrograms();
   await withCluster({ size: 3, flags: [] }, async (cluster) => {
     const serfAgent = await SerfAgent.start({
-      ...{ program: serf, name: "serf-1", join: [cluster.origin.address] },
+      program: serf,
+      name: "serf-1",
+      join: [cluster.origin.address],
     });
     await using _ = serfAgent;
     await allSee([...cluster.nodes, serfAgent], [...cluster.names, "serf-1"]);
     await serfAgent.leave();
     await allSee(cluster.nodes, cluster.names);
     await using bare = await GoPeer.start({
-      ...{ program: peer, name: "bare", join: [cluster.node(2).address] },
+      program: peer,
+      name: "bare",
+      join: [cluster.node(2).address],
     });
     const nodes = [...cluster.nodes, bare];
     await allSee(nodes, [...cluster.names, "bare"]);

@@ -96,7 +96,8 @@ async function corpusVariables(root: string): Promise<Readonly<Record<string, un
 async function assertLoads(files: readonly LoadedWith[]): Promise<void> {
   const access = { read: readCheckFile, list: listCheckFiles };
   const requests = files.map(({ path: spec, data: { vars, env } }) => ({
-    ...{ spec, env },
+    spec,
+    env,
     vars: Object.entries(vars).map((entry) => entry.map((each) => JSON.stringify(each)).join(": "))
       .join("\n"),
   }));

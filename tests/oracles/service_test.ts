@@ -134,10 +134,19 @@ containerTest("service and failed_units agree with a running systemd", async (co
     rm deleted.service && systemctl daemon-reload
     until systemctl -q is-failed broken && systemctl show looping | grep -q =auto-restart; do sleep 0.1; done`);
   const states = {
-    ...{ on: "active", "on-alias": "active", remains: "active", deleted: "active" },
-    ...{ off: "inactive", done: "inactive", invalid: "inactive", masked: "inactive" },
-    ...{ broken: "failed", starting: "activating", looping: "activating" },
-    ...{ stopping: "deactivating", reloading: "reloading" },
+    on: "active",
+    "on-alias": "active",
+    remains: "active",
+    deleted: "active",
+    off: "inactive",
+    done: "inactive",
+    invalid: "inactive",
+    masked: "inactive",
+    broken: "failed",
+    starting: "activating",
+    looping: "activating",
+    stopping: "deactivating",
+    reloading: "reloading",
   };
   const rows: Row[] = [];
   for (const [name, state] of Object.entries(states)) {

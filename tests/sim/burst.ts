@@ -62,7 +62,8 @@ export async function measureBurst(options: BurstOptions): Promise<BurstFigures>
   let copies = 0;
   let issuedAtMs = 0;
   const cluster = new ConvergedCluster({
-    ...{ nodes, seed },
+    nodes,
+    seed,
     onMessage: (_, type) => type === "batch" && copies++,
     onEvent: (node, event) => {
       const afterMs = cluster.nowMs - issuedAtMs;

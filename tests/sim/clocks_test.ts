@@ -17,8 +17,11 @@ const BATCH: Request = {
     body: encodeBody({
       type: "checks",
       checks: [{
-        ...{ name: "absent", type: "file_exists", fields: { path: "/absent" } },
-        ...{ action: "mend", actionTimeoutMs: 60_000 },
+        name: "absent",
+        type: "file_exists",
+        fields: { path: "/absent" },
+        action: "mend",
+        actionTimeoutMs: 60_000,
       }],
     }),
     target: {},

@@ -142,7 +142,9 @@ Deno.test("a member that cannot store its results runs the batch after a crash, 
   await world.pass(5_000);
   assertEquals(origin.states(id), { n0: "ran", n1: "refused" });
   assertEquals(origin.machine?.progress(id)?.get("n1"), {
-    ...{ state: "done", passed: true, provisional: true },
+    state: "done",
+    passed: true,
+    provisional: true,
     report: new TextEncoder().encode("n1 refused"),
   });
   other.disk.failure = undefined;

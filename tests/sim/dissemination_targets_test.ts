@@ -81,7 +81,11 @@ Deno.test("failed members count by pattern and by tag, last in the stages, and a
     Object.entries(origin.states((await origin.submit(submission)).id));
   const gone = "unreached:dead";
   assertEquals(Object.fromEntries(await states({})), {
-    ...{ n0: "pending", n1: gone, n2: "pending", n3: "pending", n4: gone },
+    n0: "pending",
+    n1: gone,
+    n2: "pending",
+    n3: "pending",
+    n4: gone,
   });
   assertEquals(await states({ target: { nodes: ["n4"] } }), [["n4", gone]]);
   assertEquals(await states({ target: { where: "role!=web" } }), [["n4", gone]]);

@@ -67,7 +67,9 @@ Deno.test("nodes that refuse a batch keep it from nobody else", async () => {
   for (const seed of seeds(5)) {
     const refuses = (node: string) => Number(node.slice(1)) % 3 === 1;
     using world = new GossipWorld({
-      ...{ seed, nodes: 50, settings: { gossipGroup: 4 } },
+      seed,
+      nodes: 50,
+      settings: { gossipGroup: 4 },
       admit: (_, node) => refuses(node) ? { reason: "not here" } : undefined,
     });
     const { id } = await world.node(0).submit();

@@ -65,7 +65,8 @@ async function clusterRow(
   const figures: ClusterFigures = await measureCluster({
     nodes,
     killed: Math.min(10, nodes >> 2),
-    ...{ seed: 1, losses },
+    seed: 1,
+    losses,
   });
   const wall = seconds(performance.now() - startMs);
   const cells = [

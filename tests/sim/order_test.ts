@@ -116,7 +116,12 @@ Deno.test("a node waits a bounded time for a batch that it cannot get, says so, 
   const issuedAtMs = Math.floor(b.host.clock.wallMs());
   const id = newBatchId({ wallMs: issuedAtMs, random: new SeededRandom("id") });
   const content = encodeBatchContent({
-    ...{ id, originName: "b", issuedAtMs, expiresAtMs: 0, target: {}, held: false },
+    id,
+    originName: "b",
+    issuedAtMs,
+    expiresAtMs: 0,
+    target: {},
+    held: false,
     body: order.body,
     precedence: reply.precedence,
   });

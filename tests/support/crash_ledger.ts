@@ -48,7 +48,9 @@ export class CrashLedger {
     const common = { type: "file_exists", actionTimeoutMs: 60_000 };
     const action = `${stamp("start")}; sleep ${actionMs / 1_000}; ${stamp("end")}`;
     const stamping = Array.from({ length: actions }, (_, index): Check => ({
-      ...{ ...common, name: `stamp-${index}`, action },
+      ...common,
+      name: `stamp-${index}`,
+      action,
       fields: { path: join(this.#directory, "never-there") },
     }));
     return [{ ...common, name: PASSING, fields: { path: "/" } }, ...stamping];

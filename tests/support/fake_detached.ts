@@ -50,8 +50,12 @@ export class FakeDetached implements DetachedActions {
   /** Ends an action, by default with exit status 0. */
   end(id: string, result: Partial<DetachedResult & { type: "ended" }> = {}): void {
     this.#end(id).resolve({
-      ...{ type: "ended", end: { type: "exited", code: 0 }, output: "" },
-      ...{ droppedBytes: 0, durationMs: 5, ...result },
+      type: "ended",
+      end: { type: "exited", code: 0 },
+      output: "",
+      droppedBytes: 0,
+      durationMs: 5,
+      ...result,
     });
   }
 

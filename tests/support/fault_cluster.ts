@@ -102,7 +102,10 @@ export class FaultCluster implements AsyncDisposable {
     const seeds = [this.#bare, ...this.nodes].slice(0, 2).filter((seed) => seed !== undefined);
     const node = await GossipcheckNode.start({
       stateDirectory: join(this.#directory, "state"),
-      ...{ name, wrap, bind: `${host.address}:7946`, join: seeds.map(({ address }) => address) },
+      name,
+      wrap,
+      bind: `${host.address}:7946`,
+      join: seeds.map(({ address }) => address),
       flags: [
         "-advertise-interval=5s",
         "-log-level=info",

@@ -79,7 +79,9 @@ export async function resourcesIn(text: string, data: TemplateData): Promise<Gos
   const sections = Object.entries(file ?? {}).filter(([type]) => type !== "gossfile");
   return sections.flatMap(([type, section]) =>
     Object.entries(section ?? {}).map(([key, attributes]) => ({
-      ...{ type, key, attributes: attributes as GossResource["attributes"] },
+      type,
+      key,
+      attributes: attributes as GossResource["attributes"],
     }))
   );
 }

@@ -38,7 +38,10 @@ export const GOSSIP_SAMPLES: {
       copies: [{ batch: BATCH, ageMs: 0 }],
     },
     {
-      ...{ type: "batch", from: FROM, asked: true, heads: [] },
+      type: "batch",
+      from: FROM,
+      asked: true,
+      heads: [],
       copies: [{ batch: BATCH, ageMs: 2 ** 40 }, { batch: PLAIN, ageMs: 7 }],
     },
   ],
@@ -50,7 +53,9 @@ export const GOSSIP_SAMPLES: {
   want: [{ type: "want", from: FROM, ids: IDS }],
   report: [
     {
-      ...{ type: "report", from: FROM, nonce: NONCE },
+      type: "report",
+      from: FROM,
+      nonce: NONCE,
       report: {
         batchId: ID,
         node: "x",
@@ -60,7 +65,9 @@ export const GOSSIP_SAMPLES: {
       },
     },
     {
-      ...{ type: "report", from: FROM, nonce: NONCE },
+      type: "report",
+      from: FROM,
+      nonce: NONCE,
       report: {
         batchId: ID,
         node: "x",
@@ -70,22 +77,35 @@ export const GOSSIP_SAMPLES: {
       },
     },
     {
-      ...{ type: "report", from: FROM, nonce: NONCE },
+      type: "report",
+      from: FROM,
+      nonce: NONCE,
       report: {
-        ...{ batchId: ID, node: "x", state: "detached" },
-        ...{ passed: false, report: new Uint8Array(0), awayMs: 420_000 },
+        batchId: ID,
+        node: "x",
+        state: "detached",
+        passed: false,
+        report: new Uint8Array(0),
+        awayMs: 420_000,
       },
     },
   ],
   confirm: [
     {
-      ...{ type: "confirm", from: FROM, batchId: ID, node: "x", nonce: NONCE, state: "done" },
+      type: "confirm",
+      from: FROM,
+      batchId: ID,
+      node: "x",
+      nonce: NONCE,
+      state: "done",
       originMs: 1_735_689_600_123,
     },
   ],
   start: [{ type: "start", from: FROM, batchId: ID }],
   relay: [{
-    ...{ type: "relay", from: FROM, pooled: true },
+    type: "relay",
+    from: FROM,
+    pooled: true,
     carried: [{ to: BATCH.origin, message: Uint8Array.of(1) }, { to: FROM, message: NONCE }],
   }],
   relayed: [{ type: "relayed", from: FROM, pooled: false, messages: [Uint8Array.of(1), NONCE] }],

@@ -53,7 +53,10 @@ const GOSSIP = Object.values(GOSSIP_SAMPLES).flat().map((message) => encodeGossi
     withLinkHeader(
       { ...HEADER, kind: "fragment" },
       encodeFragment({
-        ...{ totalBytes: bytes.length, fragmentBytes: 1000, index: 0, ackNow: true },
+        totalBytes: bytes.length,
+        fragmentBytes: 1000,
+        index: 0,
+        ackNow: true,
         bytes,
       }),
     ),

@@ -88,7 +88,9 @@ export function hasPrograms(...names: readonly string[]): boolean {
 export async function serveOpenssl(flags: readonly string[]): Promise<LoopbackServer> {
   const server = new Deno.Command("/bin/sh", {
     args: ["-c", 'exec openssl s_server -accept 127.0.0.1:0 -www "$@"', "openssl", ...flags],
-    ...{ stdin: "null", stdout: "piped", stderr: "null" },
+    stdin: "null",
+    stdout: "piped",
+    stderr: "null",
   }).spawn();
   let text = "";
   let port: string | undefined;

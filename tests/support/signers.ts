@@ -42,8 +42,11 @@ export type BatchFields = Omit<BatchChanges, "signature"> & { readonly origin: B
 export function batchRunning(command: string, fields: BatchFields): Batch {
   const issuedAtMs = fields.issuedAtMs ?? Date.now();
   const check = {
-    ...{ name: "forged", type: "file_exists", fields: { path: "/nowhere/at/all" } },
-    ...{ action: command, actionTimeoutMs: 60_000 },
+    name: "forged",
+    type: "file_exists",
+    fields: { path: "/nowhere/at/all" },
+    action: command,
+    actionTimeoutMs: 60_000,
   };
   return makeBatch({
     id: newBatchId({ wallMs: issuedAtMs, random: new DenoRandom() }),

@@ -55,7 +55,9 @@ export class SmallDisk implements AsyncDisposable {
     const line = { program: "sh", args: ["-c", "echo mounted; exec cat"] };
     const { program, args } = onSmallDisk(folder, bytes)(line);
     const holder = new Deno.Command(program, {
-      ...{ args: [...args], stdin: "piped", stdout: "piped" },
+      args: [...args],
+      stdin: "piped",
+      stdout: "piped",
     }).spawn();
     const reader = holder.stdout.getReader();
     if ((await reader.read()).done) throw new Error(`cannot mount a small disk over ${folder}`);

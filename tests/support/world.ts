@@ -293,7 +293,10 @@ function runtimeOf(process: VirtualProcess, random: SeededRandom): NodeRuntime {
     throw new Error("the simulated nodes have neither keys nor files");
   };
   return {
-    ...{ network: process, timers: process, clock: process.host.clock, random },
+    network: process,
+    timers: process,
+    clock: process.host.clock,
+    random,
     log: { write() {} },
     readSecretFile: absent,
     replaceSecretFile: absent,

@@ -182,7 +182,10 @@ export class WorldDaemon {
       throw new UsageError("these daemons have no such file");
     };
     return {
-      ...{ network: process, timers: process, clock: process.host.clock, random },
+      network: process,
+      timers: process,
+      clock: process.host.clock,
+      random,
       host: this.machine,
       hostname: this.name,
       cores: 1,

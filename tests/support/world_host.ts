@@ -143,7 +143,9 @@ export class VirtualProcess implements Network, Timers {
       if (signal?.aborted) return abort();
       signal?.addEventListener("abort", abort, { once: true });
       this.network.dial(this, {
-        ...{ to, timeoutMs, failed },
+        to,
+        timeoutMs,
+        failed,
         opened: (stream) => {
           signal?.removeEventListener("abort", abort);
           if (aborted) stream.close();

@@ -16,7 +16,22 @@ import {
   sha384,
   sha512,
 } from "../../std/rsa.ts";
-import type { PublicKey, SignatureAlgorithm } from "./signatures.ts";
+
+/** The public key of a certificate. */
+export type PublicKey =
+  | { readonly type: "rsa"; readonly bits: number; readonly n: bigint; readonly e: bigint }
+  | { readonly type: "p256" | "p384"; readonly spki: Uint8Array }
+  | { readonly type: "p521" | "ed25519" | "ed448"; readonly point: Uint8Array }
+  | { readonly type: "unknown" };
+
+/** The hash functions that are strong enough for a signature. */
+export type Hash = "sha256" | "sha384" | "sha512";
+
+/** How a signature was made; `weak` is with MD5 or SHA-1. */
+export type SignatureAlgorithm =
+  | { readonly type: "pkcs1" | "ecdsa"; readonly hash: Hash }
+  | { readonly type: "pss"; readonly hash: Hash; readonly saltBytes: number }
+  | { readonly type: "eddsa" | "weak" };
 
 /** Whether a signature is valid. Rejects with the error of the library if it or the key is malformed. */
 export async function verifySignature(

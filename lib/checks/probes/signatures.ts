@@ -4,22 +4,9 @@
  */
 import { HostError } from "../../errors.ts";
 import { DerReader, type DerValue, TAG, unsigned } from "./der.ts";
+import type { Hash, PublicKey, SignatureAlgorithm } from "./signature_libraries.ts";
 
-/** The public key of a certificate. */
-export type PublicKey =
-  | { readonly type: "rsa"; readonly bits: number; readonly n: bigint; readonly e: bigint }
-  | { readonly type: "p256" | "p384"; readonly spki: Uint8Array }
-  | { readonly type: "p521" | "ed25519" | "ed448"; readonly point: Uint8Array }
-  | { readonly type: "unknown" };
-
-/** The hash functions that are strong enough for a signature. */
-export type Hash = "sha256" | "sha384" | "sha512";
-
-/** How a signature was made; `weak` is with MD5 or SHA-1. */
-export type SignatureAlgorithm =
-  | { readonly type: "pkcs1" | "ecdsa"; readonly hash: Hash }
-  | { readonly type: "pss"; readonly hash: Hash; readonly saltBytes: number }
-  | { readonly type: "eddsa" | "weak" };
+export type { Hash, PublicKey, SignatureAlgorithm };
 
 /** A signature, with what it signs. */
 export interface Signed {

@@ -80,7 +80,7 @@ const ALERTS = new Map([
 ]);
 
 /** The server has ended the handshake. */
-class Refusal extends Error {}
+class HandshakeRefused extends Error {}
 
 /**
  * Shakes hands with a server: with the offer of the runtime, and if the server refuses that, with
@@ -91,11 +91,11 @@ export async function inspectTls(server: TlsServer): Promise<TlsPeer> {
     new ServiceError(`${server.subject}: ${what}`, { failure: "broken", cause });
   try {
     return await shakeHands(server, false).catch((error) => {
-      if (error instanceof Refusal) return shakeHands(server, true);
+      if (error instanceof HandshakeRefused) return shakeHands(server, true);
       throw error;
     });
   } catch (error) {
-    if (error instanceof Refusal) throw broken(error.message, error);
+    if (error instanceof HandshakeRefused) throw broken(error.message, error);
     if (!(error instanceof WireError)) throw error;
     throw broken(`its TLS handshake is malformed: ${error.message}`, error);
   }
@@ -250,7 +250,9 @@ class ServerMessages {
     }
     const [level, alert = 0] = content;
     if (type === RECORD.alert && (level !== WARNING || alert === CLOSE_NOTIFY)) {
-      throw new Refusal(`it refuses the TLS handshake (${ALERTS.get(alert) ?? `alert ${alert}`})`);
+      throw new HandshakeRefused(
+        `it refuses the TLS handshake (${ALERTS.get(alert) ?? `alert ${alert}`})`,
+      );
     }
     return type === RECORD.handshake ? content : new Uint8Array();
   }
@@ -266,6 +268,6 @@ class ServerMessages {
       throw error;
     });
     if (bytes?.length === count) return bytes;
-    throw new Refusal("it closed the connection during the TLS handshake");
+    throw new HandshakeRefused("it closed the connection during the TLS handshake");
   }
 }

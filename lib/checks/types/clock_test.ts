@@ -69,7 +69,8 @@ Deno.test("clock is an error if the time server has no time", async () => {
 
 Deno.test("clock compares with the node that sent the batch, as exactly as that could be measured", async () => {
   const origin = (offsetMs: number, marginMs: number) => ({
-    ...{ host: new FakeHost(), signal: new AbortController().signal },
+    host: new FakeHost(),
+    signal: new AbortController().signal,
     origin: { name: "web-1", clockOffset: () => Promise.resolve({ offsetMs, marginMs }) },
   });
   const clock = checkType("clock")!;

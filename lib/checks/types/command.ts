@@ -53,7 +53,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     }),
     script: optional(
       SCRIPT,
-      "A script that runs in place of the first word of `command`, which only names it: with the " +
+      "A script that runs in place of the program in `command`, which only names it: with the " +
         "interpreter of its #! line, or else /bin/sh. Variables in it are not quoted.",
     ),
     stdin: optional(INPUT, "Its standard input. Default: none."),

@@ -28,7 +28,8 @@ export const MATCHING: CheckType = defineCheckType({
   example: { content: ["10.0.0.1", "10.0.0.2"], matches: { "have-len": 2 } },
   probe: ({ content, matches }) =>
     judge({
-      ...{ subject: "the check", exists: true },
+      subject: "the check",
+      exists: true,
       attributes: [{ name: "content", expected: matches, read: () => content }],
     }),
 });

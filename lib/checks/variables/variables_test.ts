@@ -50,16 +50,22 @@ a:
     },
   });
   assertEquals(check, {
-    ...{ name: "a", type: "port", fields: { port: 80, host: "web.example.com" } },
-    ...{ action: "echo 'it'\\''s $HOME'", actionTimeoutMs: 300_000, recheckMs: 10_000 },
-    ...{ timeoutMs: 5_000, skip: true },
+    name: "a",
+    type: "port",
+    fields: { port: 80, host: "web.example.com" },
+    action: "echo 'it'\\''s $HOME'",
+    actionTimeoutMs: 300_000,
+    recheckMs: 10_000,
+    timeoutMs: 5_000,
+    skip: true,
   });
 });
 
 Deno.test("a text becomes a number only where its field takes no text", async () => {
   const variables = { x: "1.20" };
   assertEquals(await fieldsOf('{type: package, name: n, version: "{{vars.x}}"}', variables), {
-    ...{ name: "n", version: "1.20" },
+    name: "n",
+    version: "1.20",
   });
   assertEquals(await fieldsOf('{type: port, port: "{{vars.x}}"}', { x: "22" }), { port: 22 });
   assertEquals(await problems('a: {type: port, port: "{{vars.x}}"}', { variables }), [

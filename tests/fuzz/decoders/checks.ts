@@ -211,7 +211,8 @@ export const CHECK_DECODERS: readonly Subject[] = [
       const action = new TextDecoder().decode(content);
       const check = { name: "a", type: "file_exists", fields: { path: "/x" }, actionTimeoutMs: 1 };
       const [filled] = fillChecks([{ ...check, action, templates: ["action"] }], {
-        ...{ node: new Map([["name", "n"]]), env: new Map([["X", "x"]]) },
+        node: new Map([["name", "n"]]),
+        env: new Map([["X", "x"]]),
         tags: new Map([["a", "$(id)"]]),
       });
       if (filled?.problem !== undefined) throw new UsageError(filled.problem);

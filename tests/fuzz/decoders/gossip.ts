@@ -90,7 +90,10 @@ export const GOSSIP_DECODERS: readonly Subject[] = [
     form: "bytes",
     samples: [0, 1].map((index) =>
       encodeFragment({
-        ...{ totalBytes: 1000, fragmentBytes: 600, index, ackNow: index === 1 },
+        totalBytes: 1000,
+        fragmentBytes: 600,
+        index,
+        ackNow: index === 1,
         bytes: new Uint8Array(index === 0 ? 600 : 400),
       })
     ),

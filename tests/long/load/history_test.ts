@@ -24,8 +24,11 @@ Deno.test(`of ${BATCHES} batches a node that was down runs all, and all results 
   await cluster.together();
   await away.kill();
   const client = new Client({
-    ...{ network: new DenoNetwork(), timers: new DenoTimers(), random: new DenoRandom() },
-    ...{ server: splitHostPort(node.clientAddress), timeoutMs: 30_000 },
+    network: new DenoNetwork(),
+    timers: new DenoTimers(),
+    random: new DenoRandom(),
+    server: splitHostPort(node.clientAddress),
+    timeoutMs: 30_000,
     token: parseToken(Deno.readTextFileSync(join(cluster.path("state"), "n1", "token")), {
       source: "n1",
     }),

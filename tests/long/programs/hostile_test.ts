@@ -89,7 +89,9 @@ async function besiege({ cluster, file, node, client }: Siege) {
     const connections = CONNECTIONS;
     await using onNode = new Attack({ to: victim.address, connections, behaviour: node });
     await using onClient = new Attack({
-      ...{ to: victim.clientAddress, connections, behaviour: client },
+      to: victim.clientAddress,
+      connections,
+      behaviour: client,
     });
     using _watch = every(100, () => most = Math.max(most, residentBytes(victim.pid)));
     const end = performance.now() + ATTACK_MS;

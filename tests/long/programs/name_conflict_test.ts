@@ -125,7 +125,9 @@ Deno.test({
     const program = await buildGoTool("peer");
     // A memberlist node does not end if its name is in use.
     await using intruder = await GoPeer.start({
-      ...{ program, name: cluster.node(1).name, join: [cluster.origin.address] },
+      program,
+      name: cluster.node(1).name,
+      join: [cluster.origin.address],
     });
     await eventually(async () => {
       const { stdout } = await cluster.origin.gcheck(["list-members"]);

@@ -23,7 +23,10 @@ const MEMORY_MAX_BYTES = 150 * 2 ** 20;
 function invented(index: number): Alive {
   const host = `127.${1 + (index >> 16)}.${(index >> 8) & 255}.${index & 255}`;
   return {
-    ...{ type: "alive", name: `ghost-${index}`, address: { host, port: 9 }, incarnation: 1 },
+    type: "alive",
+    name: `ghost-${index}`,
+    address: { host, port: 9 },
+    incarnation: 1,
     ...{
       meta: encodeMeta(new Map(), { session: newSession(random), protocol: NODE_PROTOCOL }),
       versions: [1, 5, 5, 0, 5, 0],
@@ -73,7 +76,9 @@ Deno.test(
 
     await test.step("messages of 30 KB that are 38 MB decompressed", async () => {
       const message: StreamMessage = {
-        ...{ type: "pushPull", join: false, nodes: [] },
+        type: "pushPull",
+        join: false,
+        nodes: [],
         userState: new Uint8Array(38_000_000),
       };
       const bytes = envelope.sealStream(message, { compress: true });

@@ -81,7 +81,9 @@ Deno.test("nodes of neighbouring versions exchange batches, and say at once what
 
   const never = { type: "file_exists", path: cluster.path("never"), action: "true", recheck: "0" };
   const file = cluster.writeChecks("later.json", {
-    ...{ plain: there, later_outcome: there, later_end: never },
+    plain: there,
+    later_outcome: there,
+    later_end: never,
   });
   const asked = await old.gcheck([`-file=${file}`, "-nodes=next", "-output=json", "check"]);
   const results = JSON.parse(asked.stdout).nodes[0].results;
@@ -96,7 +98,8 @@ Deno.test("nodes of neighbouring versions exchange batches, and say at once what
   // What an old node does not know of a batch it hands on nevertheless.
   await origin.kill();
   const late = await cluster.add("late", {
-    ...{ wrap: next.wrap, join: [old.address] },
+    wrap: next.wrap,
+    join: [old.address],
     // In the common one it would find what the other node of this machine ran.
     stateDirectory: cluster.path("state-of-late"),
   });

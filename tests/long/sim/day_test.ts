@@ -14,7 +14,10 @@ Deno.test("an hour of 100 nodes that crash, restart, leave and join: each batch 
 Deno.test("the same seed gives the same hour, another one another", async () => {
   const run = async (seed: number): Promise<string> => {
     const { peakBytes: _, hours: __, ...figures } = await runDay({
-      ...{ seed, nodes: 20, minutes: 5, expiresMinutes: 5 },
+      seed,
+      nodes: 20,
+      minutes: 5,
+      expiresMinutes: 5,
     });
     return JSON.stringify(figures);
   };

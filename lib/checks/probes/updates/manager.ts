@@ -17,6 +17,7 @@ export interface Repository {
 /** A program that installs updates. All methods reject with `HostError`. */
 export interface UpdateManager {
   readonly name: string;
+  /** The repositories that the manager uses. */
   repositories(context: ProbeContext): Promise<readonly Repository[]>;
   /** The packages that an upgrade from these repositories, which have lists, would replace. */
   pending(repositories: readonly Repository[], context: ProbeContext): Promise<readonly string[]>;
