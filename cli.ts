@@ -6,8 +6,8 @@
 import { parseClientArguments } from "./lib/cli/client_settings.ts";
 import { formatFailure } from "./lib/cli/output.ts";
 import { printMessage, printOut } from "./lib/deno/write_all.ts";
-import { errorText, EXIT_STATUS, GossipcheckError } from "./lib/errors.ts";
-import { printable } from "./lib/printable.ts";
+import { errorText, EXIT_STATUS, GossipcheckError } from "./lib/base/errors.ts";
+import { printable } from "./lib/base/printable.ts";
 
 /**
  * Prints an error as one line and exits with its status, or as the format of `-output` demands. An

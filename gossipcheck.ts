@@ -6,8 +6,8 @@
  */
 import process from "node:process";
 import configuration from "./deno.json" with { type: "json" };
-import { calledProgram } from "./lib/called_program.ts";
-import { keepPermissions } from "./lib/deno/permissions.ts";
+import { calledProgram } from "./lib/base/called_program.ts";
+import { keepPermissions } from "./lib/deno/startup/permissions.ts";
 
 const { program, args } = calledProgram(process.argv0, Deno.args);
 const { [program]: needed, gossipcheck: granted } = configuration.permissions;

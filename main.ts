@@ -14,41 +14,41 @@ import { Reloader } from "./lib/config/reloader.ts";
 import { Daemon } from "./lib/daemon/daemon.ts";
 import { type DaemonRuntime, needsInterfaces, needsProcesses } from "./lib/daemon/settings.ts";
 import { checkSettings } from "./lib/daemon/settings_check.ts";
-import { readActionEnvironment, readVariables } from "./lib/deno/action_environment.ts";
-import { RotatingFile } from "./lib/deno/append_file.ts";
-import { CONFIG_MACHINE } from "./lib/deno/config_machine.ts";
-import { DenoDetachedActions } from "./lib/deno/detached.ts";
-import { raiseFileLimit } from "./lib/deno/file_limit.ts";
-import { keepReturningFreeMemory } from "./lib/deno/free_memory.ts";
-import { DenoHost } from "./lib/deno/host.ts";
-import { readMachine } from "./lib/deno/machine.ts";
-import { endActionsSync } from "./lib/deno/marked_processes.ts";
+import { readActionEnvironment, readVariables } from "./lib/deno/process/action_environment.ts";
+import { RotatingFile } from "./lib/deno/storage/append_file.ts";
+import { CONFIG_MACHINE } from "./lib/deno/startup/config_machine.ts";
+import { DenoDetachedActions } from "./lib/deno/process/detached.ts";
+import { raiseFileLimit } from "./lib/deno/startup/file_limit.ts";
+import { keepReturningFreeMemory } from "./lib/deno/startup/free_memory.ts";
+import { DenoHost } from "./lib/deno/host/host.ts";
+import { readMachine } from "./lib/deno/host/machine.ts";
+import { endActionsSync } from "./lib/deno/process/marked_processes.ts";
 import { StderrLog } from "./lib/deno/log.ts";
 import { LogOutput } from "./lib/deno/log_output.ts";
-import { DenoNetwork } from "./lib/deno/network.ts";
-import { listPeers } from "./lib/deno/peer_lists.ts";
-import { openServiceManager } from "./lib/deno/service_manager.ts";
-import { receiveBufferEnlarger } from "./lib/deno/receive_buffers.ts";
-import { replaceSecretFile } from "./lib/deno/replace_secret.ts";
-import { keepReaping, openWaitCalls, type WaitCalls } from "./lib/deno/reaper.ts";
-import { type RemainingNeeds, revokePermissions } from "./lib/deno/permissions.ts";
+import { DenoNetwork } from "./lib/deno/net/network.ts";
+import { listPeers } from "./lib/deno/net/peer_lists.ts";
+import { openServiceManager } from "./lib/deno/host/service_manager.ts";
+import { receiveBufferEnlarger } from "./lib/deno/net/receive_buffers.ts";
+import { replaceSecretFile } from "./lib/deno/storage/replace_secret.ts";
+import { keepReaping, openWaitCalls, type WaitCalls } from "./lib/deno/process/reaper.ts";
+import { type RemainingNeeds, revokePermissions } from "./lib/deno/startup/permissions.ts";
 import {
   createSecretFile,
   readRulesFile,
   readSecretFile,
   removeUnfinishedSecretFile,
   untilAnswered,
-} from "./lib/deno/secret_file.ts";
+} from "./lib/deno/storage/secret_file.ts";
 import { DenoClock, DenoRandom, DenoTimers } from "./lib/deno/runtime.ts";
 import {
   defaultStateDirectory,
   DenoNodeDirectories,
   nodeDirectory,
   openNodeStore,
-} from "./lib/deno/state_directory.ts";
+} from "./lib/deno/storage/state_directory.ts";
 import { printOut } from "./lib/deno/write_all.ts";
-import { errorText, EXIT_STATUS, GossipcheckError } from "./lib/errors.ts";
-import { AUDIT_FILES_KEPT, LOG_GRACE_MS, STOP_GRACE_MS } from "./lib/limits.ts";
+import { errorText, EXIT_STATUS, GossipcheckError } from "./lib/base/errors.ts";
+import { AUDIT_FILES_KEPT, LOG_GRACE_MS, STOP_GRACE_MS } from "./lib/base/limits.ts";
 import { join, resolve } from "@std/path";
 
 /** How the program says why it ends. */

@@ -1,8 +1,8 @@
 /** What ARCHITECTURE.md says, compared with the tree. */
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { dirname, fromFileUrl, globToRegExp, join, relative, resolve } from "@std/path";
-import { EXIT_STATUS } from "../lib/errors.ts";
-import { readDocuments, schemaTexts, withGeneratedParts } from "../scripts/docs.ts";
+import { EXIT_STATUS } from "../lib/base/errors.ts";
+import { readDocuments, schemaTexts, withGeneratedParts } from "../scripts/docs/main.ts";
 import { additionRows, quoted, table } from "./support/architecture_tables.ts";
 
 const ROOT = fromFileUrl(new URL("..", import.meta.url));
@@ -124,9 +124,9 @@ Deno.test("only deno-std, which ships no types, and xpath, whose types need a DO
 
 /** The interface through which each machine acts. */
 const EFFECTS = {
-  "lib/swim": "SwimEffects",
-  "lib/link": "LinkEffects",
-  "lib/gossip": "GossipEffects",
+  "lib/cluster/swim": "SwimEffects",
+  "lib/cluster/transport": "LinkEffects",
+  "lib/batches": "GossipEffects",
 };
 
 Deno.test("the machines name no clock, no random source, no promise and no platform", () => {

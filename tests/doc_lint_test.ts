@@ -1,10 +1,10 @@
-/** What `scripts/doc_lint.ts` reports of the documentation of a file, and what it lets pass. */
+/** What `scripts/lint/doc_lint.ts` reports of the documentation of a file, and what it lets pass. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { fromFileUrl } from "@std/path";
 import { inTemporaryFolder } from "./support/temporary_folder.ts";
 import { type CommandResult, runCommand } from "./support/process.ts";
 
-const SCRIPT = fromFileUrl(new URL("../scripts/doc_lint.ts", import.meta.url));
+const SCRIPT = fromFileUrl(new URL("../scripts/lint/doc_lint.ts", import.meta.url));
 
 interface Case {
   readonly source: string;

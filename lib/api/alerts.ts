@@ -4,7 +4,7 @@
  * @module
  */
 import { NAME } from "../cluster/replication/entry.ts";
-import { list, oneOf, optional, record, text, type Variants } from "../msgpack_codec.ts";
+import { list, oneOf, optional, record, text, type Variants } from "../base/msgpack_codec.ts";
 import type { ReceiverTest } from "../notify/notifier.ts";
 import { SILENCE_FIELDS } from "../notify/silences.ts";
 import { RECEIVER_KINDS, type SilenceInfo } from "../status/silence_model.ts";

@@ -3,21 +3,21 @@
  * @module
  */
 import { indexOfNeedle } from "@std/bytes";
-import type { Batch } from "../batch/batch.ts";
-import { type BodySummary, readBody, summaryOf } from "../batch/body.ts";
-import { type BatchDescription, describeBatch } from "../batch/description.ts";
-import { type BatchId, issueTimeOf } from "../batch/id.ts";
-import { type MemberProgress, owedMembers } from "../batch/progress.ts";
-import { decodeReport } from "../batch/report.ts";
-import { matchesNames, matchesTarget } from "../batch/target.ts";
+import type { Batch } from "../model/batch.ts";
+import { type BodySummary, readBody, summaryOf } from "../model/body.ts";
+import { type BatchDescription, describeBatch } from "../model/description.ts";
+import { type BatchId, issueTimeOf } from "../model/id.ts";
+import { type MemberProgress, owedMembers } from "../model/progress.ts";
+import { decodeReport } from "../model/report.ts";
+import { matchesNames, matchesTarget } from "../model/target.ts";
 import { nodeResults } from "../status/node_results.ts";
 import type { BatchInfo, BatchState } from "../status/read_model.ts";
-import { WireError } from "../errors.ts";
-import type { Dissemination } from "../gossip/dissemination.ts";
-import { rolloutStanding, shownProgress } from "../gossip/stages.ts";
-import type { PeerView } from "../gossip/types.ts";
+import { WireError } from "../base/errors.ts";
+import type { Dissemination } from "../batches/dissemination.ts";
+import { rolloutStanding, shownProgress } from "../batches/stages.ts";
+import type { PeerView } from "../batches/types.ts";
 import type { BatchStore } from "../journal/batch_store.ts";
-import { BATCH_LINES_MAX, BATCH_LINES_MAX_CHECKS, RESULTS_IN_MEMORY_MAX } from "../limits.ts";
+import { BATCH_LINES_MAX, BATCH_LINES_MAX_CHECKS, RESULTS_IN_MEMORY_MAX } from "../base/limits.ts";
 import type { OriginCounts } from "./origin_results.ts";
 import type { Request } from "./protocol.ts";
 

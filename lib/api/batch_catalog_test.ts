@@ -10,11 +10,11 @@ import {
   PASS,
   STATE,
 } from "../../tests/support/handler_bench.ts";
-import { type BodySummary, encodeBody } from "../batch/body.ts";
-import type { MemberProgress } from "../batch/progress.ts";
-import { encodeReport, type Report } from "../batch/report.ts";
+import { type BodySummary, encodeBody } from "../model/body.ts";
+import type { MemberProgress } from "../model/progress.ts";
+import { encodeReport, type Report } from "../model/report.ts";
 import type { BatchInfo } from "../status/read_model.ts";
-import { BATCH_LINES_MAX_CHECKS, CHECKS_MAX } from "../limits.ts";
+import { BATCH_LINES_MAX_CHECKS, CHECKS_MAX } from "../base/limits.ts";
 
 const CHECKS: BodySummary = { type: "checks", names: ["a"] };
 const COUNTS = { unreached: 0, owed: 0, skipped: 0, refused: 0, repaired: 0 };

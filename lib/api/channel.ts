@@ -5,8 +5,8 @@
  * @module
  */
 import { createHmac } from "node:crypto";
-import type { ByteStream } from "../runtime.ts";
-import { WireError } from "../errors.ts";
+import type { ByteStream } from "../runtime/runtime.ts";
+import { WireError } from "../base/errors.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
 import { areEqual, type ClientEnd, type SessionSecrets } from "./proof.ts";
 

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { MemoryNetwork } from "../../tests/support/memory_network.ts";
-import { WireError } from "../errors.ts";
-import type { ByteStream } from "../runtime.ts";
+import { WireError } from "../base/errors.ts";
+import type { ByteStream } from "../runtime/runtime.ts";
 import { Channel } from "./channel.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
 import type { SessionSecrets } from "./proof.ts";

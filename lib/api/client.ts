@@ -2,16 +2,16 @@
  * The client's end of the client protocol: one connection for each request.
  * @module
  */
-import type { Address, ByteStream, Network, Random, Timers } from "../runtime.ts";
-import { formatAddress, type HostPort } from "../address.ts";
+import type { Address, ByteStream, Network, Random, Timers } from "../runtime/runtime.ts";
+import { formatAddress, type HostPort } from "../base/address.ts";
 import {
   AddressError,
   GossipcheckError,
   UnreachableError,
   UsageError,
   WireError,
-} from "../errors.ts";
-import { CLIENT_FRAME_MAX_BYTES, CLIENT_HANDSHAKE_MAX_BYTES } from "../limits.ts";
+} from "../base/errors.ts";
+import { CLIENT_FRAME_MAX_BYTES, CLIENT_HANDSHAKE_MAX_BYTES } from "../base/limits.ts";
 import { Channel } from "./channel.ts";
 import { decodeHandshake, decodeReply, encodeHandshake, encodeRequest } from "./codec.ts";
 import { FIRST_RELEASE, isOlder, releaseNeededBy } from "./compatibility.ts";

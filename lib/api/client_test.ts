@@ -2,8 +2,8 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { collect, Counter, MEMBERS } from "../../tests/support/api_server.ts";
 import { MemoryNetwork } from "../../tests/support/memory_network.ts";
 import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
-import { AddressError, UnreachableError } from "../errors.ts";
-import type { Network } from "../runtime.ts";
+import { AddressError, UnreachableError } from "../base/errors.ts";
+import type { Network } from "../runtime/runtime.ts";
 import { Client } from "./client.ts";
 
 /** A client of a daemon at `web-1:5924`, with that resolver. */

@@ -3,21 +3,21 @@
  * and reports of batches pass through undecoded.
  * @module
  */
-import { AMOUNT, type Amount, PERCENT } from "../batch/amount.ts";
-import { ADDRESS } from "../batch/batch.ts";
-import type { BodySummary } from "../batch/body.ts";
-import { BATCH_ID_TEXT } from "../batch/id.ts";
-import { ORDER } from "../batch/order.ts";
-import { PRECEDENCE } from "../batch/precedence.ts";
+import { AMOUNT, type Amount, PERCENT } from "../model/amount.ts";
+import { ADDRESS } from "../model/batch.ts";
+import type { BodySummary } from "../model/body.ts";
+import { BATCH_ID_TEXT } from "../model/id.ts";
+import { ORDER } from "../model/order.ts";
+import { PRECEDENCE } from "../model/precedence.ts";
 import {
   MEMBER_STATES,
   type RolloutOptions,
   type RolloutStanding,
   SKIP_REASONS,
-} from "../batch/progress.ts";
-import { SENDER } from "../batch/sender.ts";
-import { STAGE_SIZES_MAX } from "../batch/stage_sizes.ts";
-import { NODE_PATTERNS, TARGET } from "../batch/target.ts";
+} from "../model/progress.ts";
+import { SENDER } from "../model/sender.ts";
+import { STAGE_SIZES_MAX } from "../model/stage_sizes.ts";
+import { NODE_PATTERNS, TARGET } from "../model/target.ts";
 import {
   AWAY_MAX_MS,
   CHECK_NAME_MAX_BYTES,
@@ -28,7 +28,7 @@ import {
   REPORT_BODY_MAX_BYTES,
   ROLLOUT_MAX_FAILURES_MAX,
   STAGE_DELAY_MAX_MS,
-} from "../limits.ts";
+} from "../base/limits.ts";
 import {
   boolean,
   bytes,
@@ -45,8 +45,8 @@ import {
   record,
   tagged,
   text,
-} from "../msgpack_codec.ts";
-import type { Address } from "../runtime.ts";
+} from "../base/msgpack_codec.ts";
+import type { Address } from "../runtime/runtime.ts";
 import { ENTRY_REPLIES, ENTRY_REQUESTS } from "./entries.ts";
 import { FLEET_REPLIES, FLEET_REQUESTS } from "./fleet.ts";
 import { LINES_FIELDS } from "./followed_lines.ts";

@@ -2,7 +2,7 @@ import { assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import { concat } from "@std/bytes";
 import { encode, type ValueType } from "@std/msgpack";
 import { HANDSHAKES, REPLIES, REQUESTS } from "../../tests/support/client_samples.ts";
-import { type DropReason, WireError } from "../errors.ts";
+import { type DropReason, WireError } from "../base/errors.ts";
 import {
   BATCH_BODY_MAX_BYTES,
   BATCH_CONTENT_MAX_BYTES,
@@ -11,7 +11,7 @@ import {
   REPORT_BODY_MAX_BYTES,
   ROLLOUT_MAX_FAILURES_MAX,
   TARGET_MAX_BYTES,
-} from "../limits.ts";
+} from "../base/limits.ts";
 import {
   decodeHandshake,
   decodeReply,

@@ -8,8 +8,8 @@
  * or a new state only in answer to a request or a field that is as new.
  * @module
  */
-import type { RolloutOptions } from "../batch/progress.ts";
-import { compareValues } from "../batch/target_values.ts";
+import type { RolloutOptions } from "../model/progress.ts";
+import { compareValues } from "../model/target_values.ts";
 import type { Request } from "./protocol.ts";
 
 /** The release of a daemon that names none. */

@@ -13,8 +13,8 @@ import {
 } from "../../tests/support/api_server.ts";
 import { MemoryNetwork } from "../../tests/support/memory_network.ts";
 import { VirtualTime } from "../../tests/support/virtual_time.ts";
-import { UnreachableError } from "../errors.ts";
-import { VERSION } from "../version.ts";
+import { UnreachableError } from "../base/errors.ts";
+import { VERSION } from "../base/version.ts";
 import { Client } from "./client.ts";
 import { decodeReply, encodeReply } from "./codec.ts";
 import { isOlder } from "./compatibility.ts";

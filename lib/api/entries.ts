@@ -14,8 +14,16 @@ import {
   NAME,
   nextContent,
 } from "../cluster/replication/entry.ts";
-import { REASON_MAX_BYTES } from "../limits.ts";
-import { boolean, list, oneOf, optional, record, text, type Variants } from "../msgpack_codec.ts";
+import { REASON_MAX_BYTES } from "../base/limits.ts";
+import {
+  boolean,
+  list,
+  oneOf,
+  optional,
+  record,
+  text,
+  type Variants,
+} from "../base/msgpack_codec.ts";
 
 /** Requests about entries. Both reply `error` for a collection that operators do not write. */
 export type EntryRequest =

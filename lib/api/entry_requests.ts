@@ -4,9 +4,9 @@
  */
 import type { Entry } from "../cluster/replication/entry.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
-import { StoreError, UsageError } from "../errors.ts";
-import type { Peer, PeerView } from "../gossip/types.ts";
-import type { PeerCalls } from "../link/peer_calls.ts";
+import { StoreError, UsageError } from "../base/errors.ts";
+import type { Peer, PeerView } from "../batches/types.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { EntryRequest, MemberReceipt } from "./entries.ts";
 import type { Reply } from "./protocol.ts";
 

@@ -2,7 +2,7 @@
  * The requests for the status and the history of the fleet, with their replies and codecs.
  * @module
  */
-import { TARGET, type Target } from "../batch/target.ts";
+import { TARGET, type Target } from "../model/target.ts";
 import { EVENT, QUERY, RUN_STATE, SUMMARY_FIELDS, TIME } from "../fleet/codec.ts";
 import {
   boolean,
@@ -13,7 +13,7 @@ import {
   record,
   text,
   type Variants,
-} from "../msgpack_codec.ts";
+} from "../base/msgpack_codec.ts";
 import { MEMBER, SCHEDULE_NAME } from "../schedules/definition.ts";
 import {
   type FleetStatus,

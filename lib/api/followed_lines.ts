@@ -3,12 +3,12 @@
  * client that sent the batch. Both limit the rate, and count the lines that they leave out.
  * @module
  */
-import { BATCH_ID_TEXT, type BatchId } from "../batch/id.ts";
+import { BATCH_ID_TEXT, type BatchId } from "../model/id.ts";
 import type { OutputFollower } from "../checks/check_type.ts";
-import type { OutputStream } from "../host.ts";
-import type { Method, PeerCalls } from "../link/peer_calls.ts";
-import { boolean, count, type Fields, list, oneOf, row, text } from "../msgpack_codec.ts";
-import type { Clock, Timers } from "../runtime.ts";
+import type { OutputStream } from "../runtime/host.ts";
+import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { boolean, count, type Fields, list, oneOf, row, text } from "../base/msgpack_codec.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
 
 /** Minimum time between two messages of a member, except its last one. */
 const INTERVAL_MS = 250;

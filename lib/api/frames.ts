@@ -2,8 +2,8 @@
  * Frames of a 4-byte big-endian length and that many bytes, on a `ByteStream`.
  * @module
  */
-import type { ByteStream } from "../runtime.ts";
-import { WireError } from "../errors.ts";
+import type { ByteStream } from "../runtime/runtime.ts";
+import { WireError } from "../base/errors.ts";
 
 const HEADER_BYTES = 4;
 /** Memory grows with what has arrived, not with what was declared. */

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { WireError } from "../errors.ts";
-import type { ByteStream } from "../runtime.ts";
+import { WireError } from "../base/errors.ts";
+import type { ByteStream } from "../runtime/runtime.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
 
 /** A stream that hands over `chunks`, one a read, and then ends. */

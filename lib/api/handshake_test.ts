@@ -20,9 +20,9 @@ import {
 } from "../../tests/support/api_server.ts";
 import { MemoryNetwork } from "../../tests/support/memory_network.ts";
 import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
-import { UnreachableError, type UnreachableReason, UsageError } from "../errors.ts";
-import type { ByteStream } from "../runtime.ts";
-import { VERSION } from "../version.ts";
+import { UnreachableError, type UnreachableReason, UsageError } from "../base/errors.ts";
+import type { ByteStream } from "../runtime/runtime.ts";
+import { VERSION } from "../base/version.ts";
 import { Client } from "./client.ts";
 import { encodeHandshake } from "./codec.ts";
 import { encodeFrame } from "./frames.ts";

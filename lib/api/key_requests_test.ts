@@ -9,13 +9,13 @@ import {
 } from "../../tests/support/handler_bench.ts";
 import { settle } from "../../tests/support/virtual_time.ts";
 import { SeededRandom } from "../../tests/support/world_time.ts";
-import { decodeBody, encodeBody } from "../batch/body.ts";
-import { newBatchId } from "../batch/id.ts";
-import type { KeyOperation } from "../batch/key_operation.ts";
-import type { Order } from "../batch/order.ts";
-import { encodeReport } from "../batch/report.ts";
+import { decodeBody, encodeBody } from "../model/body.ts";
+import { newBatchId } from "../model/id.ts";
+import type { KeyOperation } from "../model/key_operation.ts";
+import type { Order } from "../model/order.ts";
+import { encodeReport } from "../model/report.ts";
 import type { Request } from "./protocol.ts";
-import { KEY_OPERATION_EXPIRES_MS } from "../limits.ts";
+import { KEY_OPERATION_EXPIRES_MS } from "../base/limits.ts";
 
 const KEY = new Uint8Array(16).fill(7);
 const MAY_CHANGE = { refusal: () => undefined, latest: undefined };

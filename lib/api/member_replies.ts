@@ -4,7 +4,7 @@
  */
 import type { Reply } from "./protocol.ts";
 import type { MemberInfo } from "../status/read_model.ts";
-import type { Members, MembershipPeers } from "../node/membership_peers.ts";
+import type { Members, MembershipPeers } from "../cluster/node/membership_peers.ts";
 
 /** Members in one reply: with the longest names and tags it takes about a megabyte. */
 const MEMBERS_PER_REPLY = 1_000;

@@ -4,14 +4,14 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import { BATCH_ID_TEXT, type BatchId } from "../batch/id.ts";
-import { NODE_PATTERNS } from "../batch/target.ts";
-import type { Peer, PeerView } from "../gossip/types.ts";
-import { REPORT_BODY_MAX_BYTES, RESULTS_IN_MEMORY_MAX } from "../limits.ts";
-import type { CallFailure, Method, PeerCalls } from "../link/peer_calls.ts";
-import { boolean, bytes, count, list, optional, record } from "../msgpack_codec.ts";
-import { pause } from "../on_abort.ts";
-import type { Timers } from "../runtime.ts";
+import { BATCH_ID_TEXT, type BatchId } from "../model/id.ts";
+import { NODE_PATTERNS } from "../model/target.ts";
+import type { Peer, PeerView } from "../batches/types.ts";
+import { REPORT_BODY_MAX_BYTES, RESULTS_IN_MEMORY_MAX } from "../base/limits.ts";
+import type { CallFailure, Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { boolean, bytes, count, list, optional, record } from "../base/msgpack_codec.ts";
+import { pause } from "../runtime/on_abort.ts";
+import type { Timers } from "../runtime/runtime.ts";
 import type { BatchInfo, BatchState, NodeProgress } from "../status/read_model.ts";
 import { BATCH_COUNTS, PROGRESS, STATE_FIELDS } from "./codec.ts";
 import type { Reply } from "./protocol.ts";

@@ -17,11 +17,11 @@
  * the request ends. The body of a batch and its reports are passed on without being encoded again.
  * @module
  */
-import type { Amount } from "../batch/amount.ts";
-import type { BatchId } from "../batch/id.ts";
-import type { Order } from "../batch/order.ts";
-import type { Precedence } from "../batch/precedence.ts";
-import type { RolloutOptions } from "../batch/progress.ts";
+import type { Amount } from "../model/amount.ts";
+import type { BatchId } from "../model/id.ts";
+import type { Order } from "../model/order.ts";
+import type { Precedence } from "../model/precedence.ts";
+import type { RolloutOptions } from "../model/progress.ts";
 import type {
   BatchEnd,
   BatchInfo,

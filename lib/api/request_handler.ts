@@ -3,29 +3,29 @@
  * lists batches and members.
  * @module
  */
-import { formatPeer, type Peer } from "../peers.ts";
-import { type Batch, decodeBatchContent } from "../batch/batch.ts";
-import { decodeBody } from "../batch/body.ts";
-import { type BatchId, issueTimeOf } from "../batch/id.ts";
-import { changesHost, type Precedence } from "../batch/precedence.ts";
-import type { DoneProgress, MemberProgress } from "../batch/progress.ts";
-import { decodeReport, reportPassed } from "../batch/report.ts";
-import { matchesTarget, namesAll, type Target } from "../batch/target.ts";
-import type { Order } from "../batch/order.ts";
+import { formatPeer, type Peer } from "../base/peers.ts";
+import { type Batch, decodeBatchContent } from "../model/batch.ts";
+import { decodeBody } from "../model/body.ts";
+import { type BatchId, issueTimeOf } from "../model/id.ts";
+import { changesHost, type Precedence } from "../model/precedence.ts";
+import type { DoneProgress, MemberProgress } from "../model/progress.ts";
+import { decodeReport, reportPassed } from "../model/report.ts";
+import { matchesTarget, namesAll, type Target } from "../model/target.ts";
+import type { Order } from "../model/order.ts";
 import type { Reply, Request } from "./protocol.ts";
 import type { BatchEnd, BatchState, NameConflict, NodeProgress } from "../status/read_model.ts";
 import type { FleetView } from "../status/fleet_model.ts";
 import type { ScheduleView } from "../status/schedule_model.ts";
 import { alertReplies, type AlertService } from "./alerts.ts";
 import type { ClientService } from "./server.ts";
-import { BusyError, RefusedError, StoreError, UsageError, WireError } from "../errors.ts";
-import type { Dissemination } from "../gossip/dissemination.ts";
-import { isSettled, shownProgress } from "../gossip/stages.ts";
-import type { GossipEvent, Submission } from "../gossip/types.ts";
+import { BusyError, RefusedError, StoreError, UsageError, WireError } from "../base/errors.ts";
+import type { Dissemination } from "../batches/dissemination.ts";
+import { isSettled, shownProgress } from "../batches/stages.ts";
+import type { GossipEvent, Submission } from "../batches/types.ts";
 import type { BatchStore } from "../journal/batch_store.ts";
-import { KEY_OPERATION_EXPIRES_MS } from "../limits.ts";
-import type { Members, MembershipPeers } from "../node/membership_peers.ts";
-import type { KeyChanges } from "../node/key_changes.ts";
+import { KEY_OPERATION_EXPIRES_MS } from "../base/limits.ts";
+import type { Members, MembershipPeers } from "../cluster/node/membership_peers.ts";
+import type { KeyChanges } from "../cluster/node/key_changes.ts";
 import { BatchCatalog, type BatchLookup } from "./batch_catalog.ts";
 import { answerEntryRequest, type EntryService } from "./entry_requests.ts";
 import { fleetReplies } from "./fleet.ts";

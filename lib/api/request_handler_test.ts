@@ -15,14 +15,14 @@ import {
   STATE,
 } from "../../tests/support/handler_bench.ts";
 import { settle } from "../../tests/support/virtual_time.ts";
-import type { Batch } from "../batch/batch.ts";
-import type { MemberProgress } from "../batch/progress.ts";
+import type { Batch } from "../model/batch.ts";
+import type { MemberProgress } from "../model/progress.ts";
 import { encodeReply } from "./codec.ts";
 import type { Reply } from "./protocol.ts";
-import { BusyError, RefusedError, UsageError } from "../errors.ts";
-import type { GossipEvent } from "../gossip/types.ts";
-import { CLIENT_FRAME_MAX_BYTES, REPORT_BODY_MAX_BYTES } from "../limits.ts";
-import { encodeMeta } from "../swim/meta.ts";
+import { BusyError, RefusedError, UsageError } from "../base/errors.ts";
+import type { GossipEvent } from "../batches/types.ts";
+import { CLIENT_FRAME_MAX_BYTES, REPORT_BODY_MAX_BYTES } from "../base/limits.ts";
+import { encodeMeta } from "../cluster/swim/meta.ts";
 
 const ID = testId(0);
 const RESULTS = { type: "results", batchId: ID } as const;

@@ -2,7 +2,7 @@
  * The codec of the schedules in the replies of the API.
  * @module
  */
-import { CHECK_NAME_MAX_BYTES, CHECK_TYPE_MAX_BYTES, TITLE_MAX_BYTES } from "../limits.ts";
+import { CHECK_NAME_MAX_BYTES, CHECK_TYPE_MAX_BYTES, TITLE_MAX_BYTES } from "../base/limits.ts";
 import {
   boolean,
   type Codec,
@@ -13,7 +13,7 @@ import {
   record,
   row,
   text,
-} from "../msgpack_codec.ts";
+} from "../base/msgpack_codec.ts";
 import { MEMBER, SCHEDULE_NAME, SETTINGS_FIELDS, TOKEN } from "../schedules/definition.ts";
 import type { ScheduledCheck, ScheduleInfo, ScheduleVersion } from "../status/schedule_model.ts";
 

@@ -3,9 +3,9 @@
  * deadline, so that a client that sends or reads nothing holds one slot for a short time.
  * @module
  */
-import type { ByteStream, Log, Random, StreamListener, Timers } from "../runtime.ts";
-import { formatAddress } from "../address.ts";
-import { ConnectionLimit, EvictionPause } from "../connection_limit.ts";
+import type { ByteStream, Log, Random, StreamListener, Timers } from "../runtime/runtime.ts";
+import { formatAddress } from "../base/address.ts";
+import { ConnectionLimit, EvictionPause } from "../runtime/connection_limit.ts";
 import {
   type DropReason,
   errorText,
@@ -13,7 +13,7 @@ import {
   StreamError,
   UsageError,
   WireError,
-} from "../errors.ts";
+} from "../base/errors.ts";
 import {
   CLIENT_FRAME_MAX_BYTES,
   CLIENT_FRAME_TIMEOUT_MS,
@@ -22,10 +22,10 @@ import {
   CLIENT_PROMPT_MAX,
   CLIENT_REQUEST_MAX_BYTES,
   CLIENT_WAITING_MAX,
-} from "../limits.ts";
-import { shareFiles } from "../file_shares.ts";
-import { utf8Length } from "../utf8.ts";
-import { VERSION } from "../version.ts";
+} from "../base/limits.ts";
+import { shareFiles } from "../runtime/file_shares.ts";
+import { utf8Length } from "../base/utf8.ts";
+import { VERSION } from "../base/version.ts";
 import { Channel } from "./channel.ts";
 import { decodeHandshake, decodeRequest, encodeHandshake, encodeReply } from "./codec.ts";
 import { encodeFrame, readFrame } from "./frames.ts";

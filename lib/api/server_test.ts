@@ -11,7 +11,7 @@ import {
   TestServer,
 } from "../../tests/support/api_server.ts";
 import { settle } from "../../tests/support/virtual_time.ts";
-import { UnreachableError, UsageError } from "../errors.ts";
+import { UnreachableError, UsageError } from "../base/errors.ts";
 import {
   CLIENT_FRAME_MAX_BYTES,
   CLIENT_FRAME_TIMEOUT_MS,
@@ -22,9 +22,9 @@ import {
   CLIENT_WAITING_MAX,
   EVICTION_PAUSE_MS,
   LISTEN_BACKLOG,
-} from "../limits.ts";
-import type { ByteStream } from "../runtime.ts";
-import { VERSION } from "../version.ts";
+} from "../base/limits.ts";
+import type { ByteStream } from "../runtime/runtime.ts";
+import { VERSION } from "../base/version.ts";
 import { decodeReply, encodeReply } from "./codec.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
 import type { Reply, Request } from "./protocol.ts";

@@ -4,13 +4,13 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import { BoundedMap } from "../bounded_map.ts";
+import { BoundedMap } from "../base/bounded_map.ts";
 import type { StoredInput } from "../checks/check_type.ts";
-import { HostError } from "../errors.ts";
-import { INPUT_KEEP_MS, INPUT_MAX_BYTES, INPUT_PART_BYTES } from "../limits.ts";
-import type { Method, PeerCalls } from "../link/peer_calls.ts";
-import { bytes, count, type Fields, optional, row, text } from "../msgpack_codec.ts";
-import type { Timers } from "../runtime.ts";
+import { HostError } from "../base/errors.ts";
+import { INPUT_KEEP_MS, INPUT_MAX_BYTES, INPUT_PART_BYTES } from "../base/limits.ts";
+import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { bytes, count, type Fields, optional, row, text } from "../base/msgpack_codec.ts";
+import type { Timers } from "../runtime/runtime.ts";
 
 /** One part of an input. */
 export interface InputPartId {

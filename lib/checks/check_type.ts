@@ -4,9 +4,9 @@
  * @module
  */
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { CheckResult, CommandOutput, FieldValue, Outcome } from "../batch/check.ts";
-import type { ClockOffset } from "../clock_offset.ts";
-import type { Host, OutputStream } from "../host.ts";
+import type { CheckResult, CommandOutput, FieldValue, Outcome } from "../model/check.ts";
+import type { ClockOffset } from "../runtime/clock_offset.ts";
+import type { Host, OutputStream } from "../runtime/host.ts";
 import type { Kind } from "./kinds.ts";
 import type { Matcher } from "./matcher.ts";
 

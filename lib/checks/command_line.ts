@@ -3,10 +3,10 @@
  * @module
  */
 import { concat, indexOfNeedle } from "@std/bytes";
-import { HostError, UsageError } from "../errors.ts";
-import type { ShellOptions } from "../host.ts";
-import { ACTION_TIMEOUT_MAX_MS, COMMAND_OUTPUT_MAX_BYTES } from "../limits.ts";
-import { encodeUtf8 } from "../utf8.ts";
+import { HostError, UsageError } from "../base/errors.ts";
+import type { ShellOptions } from "../runtime/host.ts";
+import { ACTION_TIMEOUT_MAX_MS, COMMAND_OUTPUT_MAX_BYTES } from "../base/limits.ts";
+import { encodeUtf8 } from "../base/utf8.ts";
 import type { ProbeContext } from "./check_type.ts";
 import { COMMAND, type Kind, listOf, mapOf } from "./kinds.ts";
 import { bytesOf, type Input, interpreterOf } from "./probes/command_input.ts";

@@ -2,10 +2,10 @@
  * Reads the fields that every check may have, and what checks of one file depend on.
  * @module
  */
-import type { Check, FieldValue } from "../batch/check.ts";
-import { dependencyOrder, unknownDependencies } from "../batch/dependencies.ts";
-import { CHECK_PROBLEMS_MAX } from "../limits.ts";
-import { nearWord } from "../near_word.ts";
+import type { Check, FieldValue } from "../model/check.ts";
+import { dependencyOrder, unknownDependencies } from "../model/dependencies.ts";
+import { CHECK_PROBLEMS_MAX } from "../base/limits.ts";
+import { nearWord } from "../base/near_word.ts";
 import { type FieldValues, readFields } from "./check_type.ts";
 import { COMMON_FIELDS, valueProblem } from "./fields.ts";
 import { quote } from "./quote.ts";

@@ -2,18 +2,18 @@
  * Compares values with matchers, and validates regular expressions, without holding up the event loop.
  * @module
  */
-import type { Check, FieldValue } from "../batch/check.ts";
-import { HostError } from "../errors.ts";
-import type { Computation, Host } from "../host.ts";
+import type { Check, FieldValue } from "../model/check.ts";
+import { HostError } from "../base/errors.ts";
+import type { Computation, Host } from "../runtime/host.ts";
 import {
   isValidated,
   recordValidity,
   searchSteps,
   type Validity,
   validityOf,
-} from "../regular_expression.ts";
+} from "../base/regular_expression.ts";
 import { currentProbe, type FieldValues } from "./check_type.ts";
-import { expressionIn } from "./line_patterns.ts";
+import { expressionIn } from "./content/line_patterns.ts";
 import { type Matcher, NOTATIONS, toText } from "./matcher.ts";
 import { compileMatcher } from "./matchers/registry.ts";
 

@@ -2,10 +2,10 @@
  * The registry of the computations that a worker thread can run.
  * @module
  */
-import type { Computation } from "../host.ts";
+import type { Computation } from "../runtime/host.ts";
 import { MATCH, VALIDATE_EXPRESSION } from "./comparison.ts";
-import { JUDGE_DATA } from "./data_values.ts";
-import { FIND_LINES } from "./text_search.ts";
+import { JUDGE_DATA } from "./content/data_values.ts";
+import { FIND_LINES } from "./content/text_search.ts";
 
 /** All computations that are passed to `Host.compute`. */
 export const COMPUTATIONS: readonly Computation<never, unknown>[] = [

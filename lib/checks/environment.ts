@@ -2,7 +2,7 @@
  * The environment of actions, and of the commands of checks.
  * @module
  */
-import type { Check } from "../batch/check.ts";
+import type { Check } from "../model/check.ts";
 
 /** What a command is for. */
 export interface Purpose {

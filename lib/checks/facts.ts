@@ -2,10 +2,10 @@
  * Finds out the facts of this host.
  * @module
  */
-import { bytesText } from "../byte_size.ts";
-import { FACT_NAMES, type FactName, type Facts, isFactValue } from "../facts.ts";
-import type { Host, HostCall } from "../host.ts";
-import { FIND_MANAGER } from "./package_managers.ts";
+import { bytesText } from "../base/byte_size.ts";
+import { FACT_NAMES, type FactName, type Facts, isFactValue } from "../model/facts.ts";
+import type { Host, HostCall } from "../runtime/host.ts";
+import { FIND_MANAGER } from "./probes/package_managers.ts";
 
 /**
  * Prints the facts, each after its name on a line of its own, and starts few processes: each daemon

@@ -2,18 +2,18 @@
  * Validates the fields of checks, from a check file or from another node.
  * @module
  */
-import type { Condition, FieldValue } from "../batch/check.ts";
-import { mustCompile } from "../batch/target.ts";
-import { withPlainSizes } from "../batch/target_expression.ts";
-import { formatDuration } from "../duration.ts";
-import { UsageError } from "../errors.ts";
+import type { Condition, FieldValue } from "../model/check.ts";
+import { mustCompile } from "../model/target.ts";
+import { withPlainSizes } from "../model/target_expression.ts";
+import { formatDuration } from "../base/duration.ts";
+import { UsageError } from "../base/errors.ts";
 import {
   ACTION_TIMEOUT_DEFAULT_MS,
   CHECK_TIMEOUT_MS,
   FIELD_VALUE_MAX_DEPTH,
   FIELD_VALUE_MAX_VALUES,
   RECHECK_DEFAULT_MS,
-} from "../limits.ts";
+} from "../base/limits.ts";
 import { type CheckType, type FieldValues, optional, required, withDefault } from "./check_type.ts";
 import {
   BOOLEAN,

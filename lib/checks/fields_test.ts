@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import type { FieldValue } from "../batch/check.ts";
-import { ACTION_MAX_BYTES } from "../limits.ts";
+import type { FieldValue } from "../model/check.ts";
+import { ACTION_MAX_BYTES } from "../base/limits.ts";
 import { defineCheckType, optional, required } from "./check_type.ts";
 import { COMMON_FIELDS, fieldProblems, valueProblem } from "./fields.ts";
 import { COMMAND, duration, type Kind, MATCHER, PATH, TEXT } from "./kinds.ts";

@@ -3,9 +3,9 @@
  * Schema.
  * @module
  */
-import type { FieldValue, Retry } from "../batch/check.ts";
-import { DURATION_PATTERN, formatDuration, parseDuration } from "../duration.ts";
-import { UsageError } from "../errors.ts";
+import type { FieldValue, Retry } from "../model/check.ts";
+import { DURATION_PATTERN, formatDuration, parseDuration } from "../base/duration.ts";
+import { UsageError } from "../base/errors.ts";
 import {
   ACTION_MAX_BYTES,
   ACTION_TIMEOUT_MAX_MS,
@@ -14,9 +14,9 @@ import {
   RETRY_DELAY_DEFAULT_MS,
   SERIAL_MAX_BYTES,
   TITLE_MAX_BYTES,
-} from "../limits.ts";
-import { literalPath } from "../paths.ts";
-import { utf8Length } from "../utf8.ts";
+} from "../base/limits.ts";
+import { literalPath } from "../base/paths.ts";
+import { utf8Length } from "../base/utf8.ts";
 import { invisibleIn } from "./files/pasted.ts";
 import type { Matcher } from "./matcher.ts";
 import { compileMatcher } from "./matchers/registry.ts";

@@ -3,8 +3,8 @@
  * apply, and how values are shown. The matchers and their conversions are those of Goss.
  * @module
  */
-import type { FieldValue } from "../batch/check.ts";
-import { HostError } from "../errors.ts";
+import type { FieldValue } from "../model/check.ts";
+import { HostError } from "../base/errors.ts";
 
 /** Characters of a value that a message shows. */
 const SHOWN_MAX_LENGTH = 200;

@@ -2,11 +2,11 @@
  * Reads the values of matchers from a check file.
  * @module
  */
-import type { FieldValue } from "../batch/check.ts";
-import { UsageError } from "../errors.ts";
+import type { FieldValue } from "../model/check.ts";
+import { UsageError } from "../base/errors.ts";
 import { kindOf } from "./matcher.ts";
 
-export { expressionOf } from "../regular_expression.ts";
+export { expressionOf } from "../base/regular_expression.ts";
 
 /** The text that a matcher needs. Raises `UsageError`. */
 export function textOf(value: FieldValue, what: string): string {

@@ -3,8 +3,8 @@
  * `2001:DB8:0::A` is `2001:db8::a`. Both sides of a comparison are brought into one form.
  * @module
  */
-import { ipFromBytes, ipToBytes, isIp } from "../address.ts";
-import type { FieldValue } from "../batch/check.ts";
+import { ipFromBytes, ipToBytes, isIp } from "../base/address.ts";
+import type { FieldValue } from "../model/check.ts";
 import { type Kind, MATCHER } from "./kinds.ts";
 import type { Matcher } from "./matcher.ts";
 

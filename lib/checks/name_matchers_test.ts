@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import type { FieldValue } from "../batch/check.ts";
+import type { FieldValue } from "../model/check.ts";
 import { canonicalName, NAMES_MATCHER } from "./name_matchers.ts";
 
 Deno.test("names and addresses match in every spelling", async () => {

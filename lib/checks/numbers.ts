@@ -3,7 +3,7 @@
  * texts because a double would round them.
  * @module
  */
-import type { FieldValue } from "../batch/check.ts";
+import type { FieldValue } from "../model/check.ts";
 
 /** The matchers whose value is a bound, which is a number however it is written. */
 export const BOUND_NAMES: readonly string[] = ["gt", "ge", "lt", "le"];

@@ -2,10 +2,10 @@
  * Compares what a check observed of one thing (a file, a user, a mount) with what the check expects.
  * @module
  */
-import type { CheckResult, FieldValue, Outcome } from "../batch/check.ts";
-import { formatPerformance, type PerformanceValue } from "../batch/performance.ts";
-import { bytesText } from "../byte_size.ts";
-import { HostError } from "../errors.ts";
+import type { CheckResult, FieldValue, Outcome } from "../model/check.ts";
+import { formatPerformance, type PerformanceValue } from "../model/performance.ts";
+import { bytesText } from "../base/byte_size.ts";
+import { HostError } from "../base/errors.ts";
 import { compare } from "./comparison.ts";
 import { type Matcher, shown } from "./matcher.ts";
 import type { Measured, Quantity } from "./quantity.ts";

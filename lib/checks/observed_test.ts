@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { HostError } from "../errors.ts";
+import { HostError } from "../base/errors.ts";
 import { compileMatcher } from "./matchers/registry.ts";
 import { judge } from "./observed.ts";
 

@@ -2,10 +2,10 @@
  * Outcomes and action results with reasons of limited length.
  * @module
  */
-import type { ActionResult, Outcome } from "../batch/check.ts";
-import { GossipcheckError, HostError } from "../errors.ts";
-import { REASON_MAX_BYTES } from "../limits.ts";
-import { truncateUtf8 } from "../utf8.ts";
+import type { ActionResult, Outcome } from "../model/check.ts";
+import { GossipcheckError, HostError } from "../base/errors.ts";
+import { REASON_MAX_BYTES } from "../base/limits.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
 
 const NOT_STARTED = { output: "", droppedBytes: 0, durationMs: 0 } as const;
 

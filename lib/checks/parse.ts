@@ -2,16 +2,16 @@
  * Parses check files. A file with any error is refused as a whole.
  * @module
  */
-import { CheckFileError, type Problem, UsageError } from "../errors.ts";
+import { CheckFileError, type Problem, UsageError } from "../base/errors.ts";
 import {
   CHECK_NAME_MAX_BYTES,
   CHECK_PROBLEMS_MAX,
   CHECKS_MAX,
   CHECKS_MAX_LENGTH,
-} from "../limits.ts";
-import { nearWord } from "../near_word.ts";
-import { utf8Length } from "../utf8.ts";
-import type { Check, Condition, FieldValue } from "../batch/check.ts";
+} from "../base/limits.ts";
+import { nearWord } from "../base/near_word.ts";
+import { utf8Length } from "../base/utf8.ts";
+import type { Check, Condition, FieldValue } from "../model/check.ts";
 import type { CheckType } from "./check_type.ts";
 import { commonOf, dependencyProblems } from "./common.ts";
 import { COMMON_FIELDS, type FieldProblem, fieldProblems, valueProblem } from "./fields.ts";

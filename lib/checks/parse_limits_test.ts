@@ -1,7 +1,7 @@
 /** Check files at their limits, cut off, and with changed bytes. */
 import { assertEquals, assertThrows } from "@std/assert";
-import { CheckFileError } from "../errors.ts";
-import { CHECKS_MAX } from "../limits.ts";
+import { CheckFileError } from "../base/errors.ts";
+import { CHECKS_MAX } from "../base/limits.ts";
 import { formatProblem, parseCheckFile } from "./parse.ts";
 
 function parse(text: string): ReturnType<typeof parseCheckFile> {

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { CheckFileError } from "../errors.ts";
-import { CHECK_FILE_MAX_BYTES } from "../limits.ts";
+import { CheckFileError } from "../base/errors.ts";
+import { CHECK_FILE_MAX_BYTES } from "../base/limits.ts";
 import { formatProblem, parseCheckFile } from "./parse.ts";
 import { CHECK_TYPES } from "./registry.ts";
 

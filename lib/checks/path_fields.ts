@@ -2,9 +2,9 @@
  * Validates paths in the fields of checks.
  * @module
  */
-import { PATH_MAX_BYTES } from "../limits.ts";
-import { unexpandedPart } from "../paths.ts";
-import { utf8Length } from "../utf8.ts";
+import { PATH_MAX_BYTES } from "../base/limits.ts";
+import { unexpandedPart } from "../base/paths.ts";
+import { utf8Length } from "../base/utf8.ts";
 
 /** Why a text is not the path of a file on every node; `undefined` if it is. */
 export function pathProblem(value: string): string | undefined {

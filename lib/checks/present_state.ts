@@ -3,9 +3,9 @@
  * machine as always; matchers that accept and keep each value stand in for what they would compare.
  * @module
  */
-import type { FieldValue } from "../batch/check.ts";
-import { AddressError, HostError, UsageError } from "../errors.ts";
-import { nearWord } from "../near_word.ts";
+import type { FieldValue } from "../model/check.ts";
+import { AddressError, HostError, UsageError } from "../base/errors.ts";
+import { nearWord } from "../base/near_word.ts";
 import type { Addition, CheckType, FieldValues } from "./check_type.ts";
 import { fieldProblems } from "./fields.ts";
 import type { Matcher } from "./matcher.ts";

@@ -9,12 +9,12 @@ import {
   isSuccess,
   type Outcome,
   resultOf,
-} from "../batch/check.ts";
-import { HostError } from "../errors.ts";
-import { CHECK_TIMEOUT_MS } from "../limits.ts";
-import type { Host } from "../host.ts";
-import { abortReason, onAbort, pause } from "../on_abort.ts";
-import type { Clock, Timers } from "../runtime.ts";
+} from "../model/check.ts";
+import { HostError } from "../base/errors.ts";
+import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
+import type { Host } from "../runtime/host.ts";
+import { abortReason, onAbort, pause } from "../runtime/on_abort.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
 import type { CheckType, OriginView, ProbeOutcome } from "./check_type.ts";
 import { environmentOf } from "./environment.ts";
 import { errorOutcome, withShortReason } from "./outcomes.ts";

@@ -2,9 +2,9 @@
  * Comparisons with numbers that have a unit: `">10%"`, `"<= 2G"`, `">1h,<7d"`, `5`.
  * @module
  */
-import { parseSize } from "../byte_size.ts";
-import { formatDuration, parseExactDuration } from "../duration.ts";
-import { UsageError } from "../errors.ts";
+import { parseSize } from "../base/byte_size.ts";
+import { formatDuration, parseExactDuration } from "../base/duration.ts";
+import { UsageError } from "../base/errors.ts";
 import { quote } from "./quote.ts";
 
 /** What a number counts. `bytes` and `ms` are the base units of sizes and durations. */

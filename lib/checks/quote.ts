@@ -2,9 +2,9 @@
  * Values of a check file in messages about them.
  * @module
  */
-import type { FieldValue } from "../batch/check.ts";
+import type { FieldValue } from "../model/check.ts";
 
-export { quote, QUOTED_MAX_LENGTH } from "../quote.ts";
+export { quote, QUOTED_MAX_LENGTH } from "../base/quote.ts";
 
 /** What kind of JSON value it is: `a number`, `an array`. */
 export function describe(value: FieldValue): string {

@@ -2,7 +2,7 @@
  * A counting semaphore: limits how many callers hold a slot at once, first come first served.
  * @module
  */
-import { onAbort } from "../on_abort.ts";
+import { onAbort } from "../runtime/on_abort.ts";
 
 /** A counting semaphore whose waiting callers can give up. */
 export class Slots {

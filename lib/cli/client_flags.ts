@@ -3,10 +3,10 @@
  * accept it, help and the reference in docs/ come from it.
  * @module
  */
-import { formatDuration } from "../duration.ts";
-import { limitedPatterns, parseNodePatterns } from "../batch/node_patterns.ts";
-import { parseExpression, withPlainSizes } from "../batch/target_expression.ts";
-import { type Amount, parseAmount } from "../batch/amount.ts";
+import { formatDuration } from "../base/duration.ts";
+import { limitedPatterns, parseNodePatterns } from "../model/node_patterns.ts";
+import { parseExpression, withPlainSizes } from "../model/target_expression.ts";
+import { type Amount, parseAmount } from "../model/amount.ts";
 import {
   ACTIONS_EXPIRE_DEFAULT_MS,
   BATCH_EXPIRES_DEFAULT_MS,
@@ -16,7 +16,7 @@ import {
   RESULTS_TIMEOUT_DEFAULT_MS,
   ROLLOUT_EXPIRES_DEFAULT_MS,
   STAGE_DELAY_MAX_MS,
-} from "../limits.ts";
+} from "../base/limits.ts";
 import { FORMAT_NAMES } from "../checks/files/format_names.ts";
 import { COMMAND_FLAGS } from "./command_flags.ts";
 import type { WorkingCommand } from "./command_table.ts";

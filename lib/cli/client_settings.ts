@@ -3,10 +3,10 @@
  * help.
  * @module
  */
-import { UsageError } from "../errors.ts";
-import { nearWord } from "../near_word.ts";
-import type { RolloutOptions } from "../batch/progress.ts";
-import type { Target } from "../batch/target.ts";
+import { UsageError } from "../base/errors.ts";
+import { nearWord } from "../base/near_word.ts";
+import type { RolloutOptions } from "../model/progress.ts";
+import type { Target } from "../model/target.ts";
 import {
   CLIENT_FLAGS,
   type ClientFlagTable,

@@ -1,5 +1,5 @@
 import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 import { CLIENT_FLAGS } from "./client_flags.ts";
 import { type ClientSettings, parseClientArguments } from "./client_settings.ts";
 

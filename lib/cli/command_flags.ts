@@ -4,9 +4,9 @@
  */
 import type { ValueKind } from "../config/flag_table.ts";
 import { durationBetween, INPUT_FILE } from "../config/value_kinds.ts";
-import { formatDuration } from "../duration.ts";
-import { UsageError } from "../errors.ts";
-import { ACTION_TIMEOUT_DEFAULT_MS, ACTION_TIMEOUT_MAX_MS } from "../limits.ts";
+import { formatDuration } from "../base/duration.ts";
+import { UsageError } from "../base/errors.ts";
+import { ACTION_TIMEOUT_DEFAULT_MS, ACTION_TIMEOUT_MAX_MS } from "../base/limits.ts";
 
 function matching(placeholder: string, pattern: RegExp, expected: string): ValueKind<string> {
   return {

@@ -3,11 +3,11 @@
  * environment variable `GOSSIPCHECK_TOKEN`, else in the file that the daemon names.
  * @module
  */
-import { UsageError } from "../errors.ts";
-import { inFlag, withSource } from "../flag_errors.ts";
+import { UsageError } from "../base/errors.ts";
+import { inFlag, withSource } from "../base/flag_errors.ts";
 import { parsePathVariable } from "../config/value_kinds.ts";
 import { parseToken } from "../trust/token.ts";
-import { hasInvisible } from "../printable.ts";
+import { hasInvisible } from "../base/printable.ts";
 
 /**
  * Reads a file with a secret; undefined if it does not exist. Raises `UsageError` that names it.

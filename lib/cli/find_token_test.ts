@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 import { configuredToken, tokenNamedByDaemon } from "./find_token.ts";
 
 const FILES: Readonly<Record<string, string>> = {

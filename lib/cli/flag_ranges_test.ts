@@ -1,6 +1,6 @@
 /** Every flag with a range, at its bounds and one past them, as the documents give them. */
 import { assertEquals, assertObjectMatch, assertThrows } from "@std/assert";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 import { parseClientArguments } from "./client_settings.ts";
 import { parseDaemonArguments } from "../../tests/support/daemon_arguments.ts";
 

@@ -3,7 +3,7 @@
  * @module
  */
 import type { LinesReply } from "../api/followed_lines.ts";
-import { printable } from "../printable.ts";
+import { printable } from "../base/printable.ts";
 import type { BatchReport } from "../status/batch_report.ts";
 import { linesOf } from "../status/text/action_output.ts";
 import { plural } from "../status/text/counts.ts";

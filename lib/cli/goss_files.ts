@@ -4,8 +4,8 @@
  */
 import type { ReadFile, Translator, TranslatorContext } from "../checks/files/load.ts";
 import type { CheckSource } from "../checks/parse.ts";
-import { readTemplateFile } from "../deno/check_file.ts";
-import { isGossFile } from "../goss/recognize.ts";
+import { readTemplateFile } from "../deno/storage/check_file.ts";
+import { isGossFile } from "../checks/goss/recognize.ts";
 import type { ClientSettings } from "./client_settings.ts";
 
 /** Values of `-var` that mean false to their author, and true to a template. */
@@ -45,9 +45,9 @@ export class GossFiles implements Translator {
       warn({ message });
     }
     this.#isUsed = true;
-    const { loadGossFile } = await import("../goss/load.ts");
+    const { loadGossFile } = await import("../checks/goss/load.ts");
     const local = command === "local-check" && {
-      directory: (await import("../deno/helper.ts")).workingDirectory(),
+      directory: (await import("../deno/host/helper.ts")).workingDirectory(),
       readFile: readTemplateFile,
     };
     return await loadGossFile(file, { access, vars, warn, env: this.#environment, ...local });

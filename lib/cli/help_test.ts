@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { VERSION } from "../version.ts";
+import { VERSION } from "../base/version.ts";
 import { CLIENT_FLAGS } from "./client_flags.ts";
 import { parseClientArguments } from "./client_settings.ts";
 import { COMMANDS } from "./command_table.ts";

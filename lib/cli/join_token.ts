@@ -3,11 +3,11 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { formatAddress } from "../address.ts";
+import { formatAddress } from "../base/address.ts";
 import { LABEL } from "../config/value_kinds.ts";
-import { UsageError } from "../errors.ts";
-import { parsePeerAddress } from "../peers.ts";
-import { formatKeyringFile, parseKeyringFile } from "../wire/keyring.ts";
+import { UsageError } from "../base/errors.ts";
+import { parsePeerAddress } from "../base/peers.ts";
+import { formatKeyringFile, parseKeyringFile } from "../cluster/wire/keyring.ts";
 
 const PREFIX = "gossipcheck-join-1.";
 

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 import { formatJoinToken, parseJoinToken } from "./join_token.ts";
 
 const TOKEN = { peers: ["192.0.2.1:3505", "[::1]:7"], label: "prö", keys: [new Uint8Array(32)] };

@@ -2,8 +2,8 @@
  * How long `gcheck` waits for a batch without `-timeout`.
  * @module
  */
-import type { Check } from "../batch/check.ts";
-import { CHECK_TIMEOUT_MS } from "../limits.ts";
+import type { Check } from "../model/check.ts";
+import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
 
 /** Timers take no more than about 24 days. */
 const RUN_MAX_MS = 7 * 24 * 3_600_000;

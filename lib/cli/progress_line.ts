@@ -2,8 +2,8 @@
  * The progress line of a batch on stderr, redrawn in place.
  * @module
  */
-import type { Clock, Timers } from "../runtime.ts";
-import type { RolloutStanding } from "../batch/progress.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
+import type { RolloutStanding } from "../model/progress.ts";
 import { type BatchCounts, skippedCount } from "../status/verdict.ts";
 
 /** Moves to the start of the line and erases it: ECMA-48, sections 8.3.15 (CR) and 8.3.41 (EL). */

@@ -2,13 +2,13 @@
  * The values of the flags of a roll-out.
  * @module
  */
-import { type Amount, parseAmount } from "../batch/amount.ts";
-import type { RolloutOptions } from "../batch/progress.ts";
-import { STAGE_SIZES_MAX } from "../batch/stage_sizes.ts";
+import { type Amount, parseAmount } from "../model/amount.ts";
+import type { RolloutOptions } from "../model/progress.ts";
+import { STAGE_SIZES_MAX } from "../model/stage_sizes.ts";
 import type { ValueKind } from "../config/flag_table.ts";
 import { integerBetween } from "../config/value_kinds.ts";
-import { UsageError } from "../errors.ts";
-import { ROLLOUT_MAX_FAILURES_MAX } from "../limits.ts";
+import { UsageError } from "../base/errors.ts";
+import { ROLLOUT_MAX_FAILURES_MAX } from "../base/limits.ts";
 
 /** A number of members, or a share of them. */
 export type FailureLimit = number | { readonly percent: number };

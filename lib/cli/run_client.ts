@@ -14,13 +14,18 @@ import type { ClientSettings } from "./client_settings.ts";
 import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./find_token.ts";
 import { GossFiles } from "./goss_files.ts";
 import { SETUP_COMMAND_NAMES } from "./setup_flags.ts";
-import { passedVariables } from "../deno/action_environment.ts";
-import { exists } from "../deno/exists.ts";
-import { extendCheckFile, listCheckFiles, readCheckFile, readInput } from "../deno/check_file.ts";
-import { localUser } from "../deno/local_user.ts";
-import { DenoNetwork } from "../deno/network.ts";
-import { revokePermissions } from "../deno/permissions.ts";
-import { createSecretFile, readSecretFile } from "../deno/secret_file.ts";
+import { passedVariables } from "../deno/process/action_environment.ts";
+import { exists } from "../deno/storage/exists.ts";
+import {
+  extendCheckFile,
+  listCheckFiles,
+  readCheckFile,
+  readInput,
+} from "../deno/storage/check_file.ts";
+import { localUser } from "../deno/host/local_user.ts";
+import { DenoNetwork } from "../deno/net/network.ts";
+import { revokePermissions } from "../deno/startup/permissions.ts";
+import { createSecretFile, readSecretFile } from "../deno/storage/secret_file.ts";
 import { DenoClock, DenoRandom, DenoTimers } from "../deno/runtime.ts";
 import {
   describeTerminal,
@@ -29,9 +34,9 @@ import {
   stdinIsFile,
 } from "../deno/terminal.ts";
 import { printMessage, printOut } from "../deno/write_all.ts";
-import { UsageError } from "../errors.ts";
-import { CLIENT_HANDSHAKE_TIMEOUT_MS, PARALLEL_PER_CORE } from "../limits.ts";
-import { decodeText } from "../text_encoding.ts";
+import { UsageError } from "../base/errors.ts";
+import { CLIENT_HANDSHAKE_TIMEOUT_MS, PARALLEL_PER_CORE } from "../base/limits.ts";
+import { decodeText } from "../base/text_encoding.ts";
 
 /** Access to check files. */
 const FILES = { read: readCheckFile, list: listCheckFiles };
@@ -43,7 +48,7 @@ function localRunner(
   environment: () => Readonly<Record<string, string>>,
 ): LocalRunner {
   const on = async () => {
-    const { DenoHost } = await import("../deno/host.ts");
+    const { DenoHost } = await import("../deno/host/host.ts");
     return { host: new DenoHost({ environment: environment() }), clock, timers };
   };
   return {

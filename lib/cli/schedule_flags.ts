@@ -2,11 +2,11 @@
  * The flags of `gcheck schedule`, and the rules between them and its steps.
  * @module
  */
-import { type Amount, parseAmount } from "../batch/amount.ts";
+import { type Amount, parseAmount } from "../model/amount.ts";
 import type { ValueKind } from "../config/flag_table.ts";
 import { durationBetween, integerBetween, wordList } from "../config/value_kinds.ts";
-import { formatDuration } from "../duration.ts";
-import { UsageError } from "../errors.ts";
+import { formatDuration } from "../base/duration.ts";
+import { UsageError } from "../base/errors.ts";
 import { COUNT_MAX, EVERY_MAX_MS, EVERY_MIN_MS } from "../schedules/definition.ts";
 
 /** What `gcheck schedule` does. */

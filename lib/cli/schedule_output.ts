@@ -3,10 +3,10 @@
  * @module
  */
 import type { MemberReceipt } from "../api/entries.ts";
-import type { Check } from "../batch/check.ts";
-import { formatDuration } from "../duration.ts";
-import { EXIT_STATUS } from "../errors.ts";
-import { printable } from "../printable.ts";
+import type { Check } from "../model/check.ts";
+import { formatDuration } from "../base/duration.ts";
+import { EXIT_STATUS } from "../base/errors.ts";
+import { printable } from "../base/printable.ts";
 import { checkValues, type Difference, settingValues } from "../schedules/difference.ts";
 import { compareNames, describeNames } from "../status/name_list.ts";
 import type { ScheduleInfo } from "../status/schedule_model.ts";

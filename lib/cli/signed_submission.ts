@@ -3,14 +3,14 @@
  * the private key.
  * @module
  */
-import { encodeBatchContent } from "../batch/batch.ts";
-import { newBatchId } from "../batch/id.ts";
+import { encodeBatchContent } from "../model/batch.ts";
+import { newBatchId } from "../model/id.ts";
 import type { RequestSource } from "../api/client.ts";
-import type { Order } from "../batch/order.ts";
-import type { Precedence } from "../batch/precedence.ts";
+import type { Order } from "../model/order.ts";
+import type { Precedence } from "../model/precedence.ts";
 import type { Request } from "../api/protocol.ts";
-import { inFlag } from "../flag_errors.ts";
-import type { Clock, Random } from "../runtime.ts";
+import { inFlag } from "../base/flag_errors.ts";
+import type { Clock, Random } from "../runtime/runtime.ts";
 import { signBatch } from "../trust/batch_signature.ts";
 import { parseSigningKey, type SigningKey } from "../trust/signing.ts";
 

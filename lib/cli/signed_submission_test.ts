@@ -1,14 +1,14 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { CommandBench } from "../../tests/support/command_bench.ts";
-import { type BatchContent, decodeBatchContent, encodeBatchContent } from "../batch/batch.ts";
-import { type BatchBody, decodeBody, encodeBody } from "../batch/body.ts";
-import { issueTimeOf } from "../batch/id.ts";
-import type { Order } from "../batch/order.ts";
+import { type BatchContent, decodeBatchContent, encodeBatchContent } from "../model/batch.ts";
+import { type BatchBody, decodeBody, encodeBody } from "../model/body.ts";
+import { issueTimeOf } from "../model/id.ts";
+import type { Order } from "../model/order.ts";
 import { parseCheckFile } from "../checks/parse.ts";
 import { decodeRequest, encodeRequest } from "../api/codec.ts";
 import type { Reply, Request } from "../api/protocol.ts";
-import { UsageError } from "../errors.ts";
-import { KEY_OPERATION_EXPIRES_MS, ROLLOUT_EXPIRES_DEFAULT_MS } from "../limits.ts";
+import { UsageError } from "../base/errors.ts";
+import { KEY_OPERATION_EXPIRES_MS, ROLLOUT_EXPIRES_DEFAULT_MS } from "../base/limits.ts";
 import { readBatchSignature } from "../trust/batch_signature.ts";
 import { generateSigningKey, parseSigningKey, verifySignature } from "../trust/signing.ts";
 

@@ -4,10 +4,10 @@
  */
 import type { ValueKind } from "../config/flag_table.ts";
 import { durationBetween } from "../config/value_kinds.ts";
-import { UsageError } from "../errors.ts";
-import { NAME_MAX_BYTES } from "../limits.ts";
+import { UsageError } from "../base/errors.ts";
+import { NAME_MAX_BYTES } from "../base/limits.ts";
 import { COMMENT_MAX_BYTES, SILENCE_MAX_MS } from "../notify/silences.ts";
-import { utf8Length } from "../utf8.ts";
+import { utf8Length } from "../base/utf8.ts";
 
 function textUpTo(maxBytes: number, placeholder: string): ValueKind<string> {
   return {

@@ -3,8 +3,8 @@
  * @module
  */
 import type { ValueKind } from "../config/flag_table.ts";
-import { parseDuration } from "../duration.ts";
-import { UsageError } from "../errors.ts";
+import { parseDuration } from "../base/duration.ts";
+import { UsageError } from "../base/errors.ts";
 
 const DAY_MS = 86_400_000;
 const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d:\d\d)?)?$/;

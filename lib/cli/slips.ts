@@ -7,10 +7,10 @@ import {
   parseExpression,
   type TargetCondition,
   type TargetExpression,
-} from "../batch/target_expression.ts";
-import { UsageError } from "../errors.ts";
-import { nearWord } from "../near_word.ts";
-import { printable } from "../printable.ts";
+} from "../model/target_expression.ts";
+import { UsageError } from "../base/errors.ts";
+import { nearWord } from "../base/near_word.ts";
+import { printable } from "../base/printable.ts";
 import type { MemberInfo } from "../status/read_model.ts";
 import type { CommandContext } from "./commands/context.ts";
 

@@ -9,9 +9,9 @@
  * `--no-cli=true` as a value of `cli`.
  * @module
  */
-import { UsageError } from "../errors.ts";
-import { inFlag } from "../flag_errors.ts";
-import { nearWord } from "../near_word.ts";
+import { UsageError } from "../base/errors.ts";
+import { inFlag } from "../base/flag_errors.ts";
+import { nearWord } from "../base/near_word.ts";
 import {
   type FlagTable,
   type FlagTexts,

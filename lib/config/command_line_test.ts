@@ -1,5 +1,5 @@
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 import { CLIENT_FLAGS, flagsOf } from "../cli/client_flags.ts";
 import { checkFlagsOf, type ClientFlagSettings } from "../cli/client_settings.ts";
 import { COMMANDS } from "../cli/command_table.ts";

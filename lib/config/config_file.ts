@@ -5,9 +5,9 @@
 import { dirname, isAbsolute, join } from "@std/path";
 import { formatOfPath, formatOfText, parseSource } from "../checks/files/formats.ts";
 import { type SourceNode, SourceText, valueOf } from "../checks/files/source.ts";
-import { CheckFileError, UsageError } from "../errors.ts";
-import { nearWord } from "../near_word.ts";
-import { contentLines } from "../text_encoding.ts";
+import { CheckFileError, UsageError } from "../base/errors.ts";
+import { nearWord } from "../base/near_word.ts";
+import { contentLines } from "../base/text_encoding.ts";
 import type { Flag, FlagTable } from "./flag_table.ts";
 import { type Given, takesList } from "./sources.ts";
 

@@ -2,9 +2,9 @@
  * The whole configuration of a daemon: its flags, its environment and its files.
  * @module
  */
-import { UsageError } from "../errors.ts";
-import { withSource } from "../flag_errors.ts";
-import { printable } from "../printable.ts";
+import { UsageError } from "../base/errors.ts";
+import { withSource } from "../base/flag_errors.ts";
+import { printable } from "../base/printable.ts";
 import { type DaemonSettings, readDaemonFlags, resolveDaemonSettings } from "./daemon_settings.ts";
 import type { Flag } from "./flag_table.ts";
 import type { HelpRequest } from "./help.ts";

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { environmentOf } from "../checks/environment.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 import { describeConfiguration, loadConfiguration } from "./configuration.ts";
 
 const MAIN = "/etc/gossipcheck/config.yaml";

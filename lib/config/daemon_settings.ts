@@ -2,7 +2,7 @@
  * The settings of `gossipcheckd`, the rules between them, and its help.
  * @module
  */
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 import { DAEMON_SETTINGS } from "./settings_table.ts";
 import { resolveSettings, type SettingsOf } from "./flag_table.ts";
 import { parseFlags } from "./command_line.ts";

@@ -1,5 +1,5 @@
 import { assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 import { DAEMON_SETTINGS } from "./settings_table.ts";
 import { parseDaemonArguments } from "../../tests/support/daemon_arguments.ts";
 import type { DaemonSettings } from "./daemon_settings.ts";

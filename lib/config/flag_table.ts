@@ -20,8 +20,8 @@
  * ```
  * @module
  */
-import { UsageError } from "../errors.ts";
-import { withSource } from "../flag_errors.ts";
+import { UsageError } from "../base/errors.ts";
+import { withSource } from "../base/flag_errors.ts";
 
 /** A kind of value that a flag takes: how it is typed and how it is parsed. */
 export interface ValueKind<T> {

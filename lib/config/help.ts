@@ -2,7 +2,7 @@
  * Formats help texts and the reference in docs from the tables of flags and commands.
  * @module
  */
-import { COMMIT, VERSION } from "../version.ts";
+import { COMMIT, VERSION } from "../base/version.ts";
 import type { Flag, FlagTable } from "./flag_table.ts";
 
 /** The user asked for help or the version: print the text and exit with status 0. */

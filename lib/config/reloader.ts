@@ -2,8 +2,8 @@
  * Applies a changed configuration to a running daemon, on SIGHUP.
  * @module
  */
-import { errorText } from "../errors.ts";
-import type { Log } from "../runtime.ts";
+import { errorText } from "../base/errors.ts";
+import type { Log } from "../runtime/runtime.ts";
 import type { Configuration } from "./configuration.ts";
 import { type DaemonSettings, resolveDaemonSettings } from "./daemon_settings.ts";
 import type { Given } from "./sources.ts";

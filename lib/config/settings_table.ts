@@ -3,7 +3,7 @@
  * its variable, its key in files, its help and its reference in docs/ come from the entry.
  * @module
  */
-import { formatDuration } from "../duration.ts";
+import { formatDuration } from "../base/duration.ts";
 import {
   ADVERTISE_INTERVAL_DEFAULT_MS,
   DEFAULT_CLIENT_PORT,
@@ -12,8 +12,8 @@ import {
   GOSSIP_GROUP_MAX,
   META_MAX_BYTES,
   PARALLEL_PER_CORE,
-} from "../limits.ts";
-import type { LogLevel } from "../runtime.ts";
+} from "../base/limits.ts";
+import type { LogLevel } from "../runtime/runtime.ts";
 import {
   DIRECTORY_OR_NONE,
   durationBetween,

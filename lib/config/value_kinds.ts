@@ -4,15 +4,15 @@
  * front.
  * @module
  */
-import { type HostPort, isUnspecified, splitHostPort } from "../address.ts";
-import { formatDuration, parseDuration } from "../duration.ts";
-import { UsageError } from "../errors.ts";
-import { parsePeer, type Peer } from "../peers.ts";
-import { LABEL_MAX_BYTES, NAME_MAX_BYTES, PATH_MAX_BYTES } from "../limits.ts";
-import { literalPath, unexpandedPart } from "../paths.ts";
-import { utf8Length } from "../utf8.ts";
+import { type HostPort, isUnspecified, splitHostPort } from "../base/address.ts";
+import { formatDuration, parseDuration } from "../base/duration.ts";
+import { UsageError } from "../base/errors.ts";
+import { parsePeer, type Peer } from "../base/peers.ts";
+import { LABEL_MAX_BYTES, NAME_MAX_BYTES, PATH_MAX_BYTES } from "../base/limits.ts";
+import { literalPath, unexpandedPart } from "../base/paths.ts";
+import { utf8Length } from "../base/utf8.ts";
 import type { ValueKind } from "./flag_table.ts";
-import { hasInvisible } from "../printable.ts";
+import { hasInvisible } from "../base/printable.ts";
 
 /** The bounds of a number, in its unit. */
 export interface Range {

@@ -3,8 +3,8 @@
  * @module
  */
 import type { Replication } from "../cluster/replication/replication.ts";
-import type { Peer, PeerView } from "../gossip/types.ts";
-import type { PeerCalls } from "../link/peer_calls.ts";
+import type { Peer, PeerView } from "../batches/types.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { Notifier, type NotifySettings, type ReceiverTest } from "../notify/notifier.ts";
 import { observe } from "../notify/observation.ts";
 import { outletOf } from "../notify/receivers/deliver.ts";

@@ -2,19 +2,19 @@
  * Assembles the ordering of batches that change hosts: their precedence at issue, and their queue.
  * @module
  */
-import type { Batch } from "../batch/batch.ts";
-import { type ReadBody, readBody } from "../batch/body.ts";
-import { BATCH_ID, type BatchId } from "../batch/id.ts";
-import { changesHost, compareRanks } from "../batch/precedence.ts";
-import type { Dissemination } from "../gossip/dissemination.ts";
-import { isSettled } from "../gossip/stages.ts";
-import type { PeerView } from "../gossip/types.ts";
-import type { Method, PeerCalls } from "../link/peer_calls.ts";
-import { boolean, count, decodeMessage, encodeMessage, row } from "../msgpack_codec.ts";
-import type { OpenRecords } from "../records.ts";
+import type { Batch } from "../model/batch.ts";
+import { type ReadBody, readBody } from "../model/body.ts";
+import { BATCH_ID, type BatchId } from "../model/id.ts";
+import { changesHost, compareRanks } from "../model/precedence.ts";
+import type { Dissemination } from "../batches/dissemination.ts";
+import { isSettled } from "../batches/stages.ts";
+import type { PeerView } from "../batches/types.ts";
+import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { boolean, count, decodeMessage, encodeMessage, row } from "../base/msgpack_codec.ts";
+import type { OpenRecords } from "../runtime/records.ts";
 import { BatchQueue, type Cutoff } from "../run/batch_queue.ts";
 import { Predecessors } from "../run/predecessors.ts";
-import type { Clock, Timers } from "../runtime.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
 import type { DaemonEvents } from "./events.ts";
 
 /** Asks the origin of a batch whether it has yet to end on the alive members. */

@@ -2,27 +2,27 @@
  * Runs the batches of this node, from acceptance to report.
  * @module
  */
-import type { Batch } from "../batch/batch.ts";
-import { type ReadBody, readBody } from "../batch/body.ts";
-import { type Check, type CheckResult, type Outcome, resultOf } from "../batch/check.ts";
-import type { BatchId } from "../batch/id.ts";
-import type { KeyOperation } from "../batch/key_operation.ts";
-import { changesHost, compareRanks } from "../batch/precedence.ts";
-import type { DoneProgress } from "../batch/progress.ts";
-import { encodeReport, type Report, reportPassed } from "../batch/report.ts";
+import type { Batch } from "../model/batch.ts";
+import { type ReadBody, readBody } from "../model/body.ts";
+import { type Check, type CheckResult, type Outcome, resultOf } from "../model/check.ts";
+import type { BatchId } from "../model/id.ts";
+import type { KeyOperation } from "../model/key_operation.ts";
+import { changesHost, compareRanks } from "../model/precedence.ts";
+import type { DoneProgress } from "../model/progress.ts";
+import { encodeReport, type Report, reportPassed } from "../model/report.ts";
 import type { OriginView } from "../checks/check_type.ts";
 import { fillChecks, type NodeValues } from "../checks/variables/node.ts";
-import { HostError, StoreError } from "../errors.ts";
-import type { LocalReport } from "../gossip/types.ts";
-import type { DetachedActions } from "../host.ts";
+import { HostError, StoreError } from "../base/errors.ts";
+import type { LocalReport } from "../batches/types.ts";
+import type { DetachedActions } from "../runtime/host.ts";
 import type { BatchStore, JournalRecord } from "../journal/batch_store.ts";
 import type { ResumableRun } from "../journal/interrupted.ts";
-import { ANNOUNCE_TIMEOUT_MS, RETURN_GRACE_MS, STATE_GRACE_MS } from "../limits.ts";
+import { ANNOUNCE_TIMEOUT_MS, RETURN_GRACE_MS, STATE_GRACE_MS } from "../base/limits.ts";
 import type { BatchQueue } from "../run/batch_queue.ts";
 import { detachedId } from "../run/detached.ts";
 import type { Runner } from "../run/runner.ts";
 import type { RunContext } from "../run/types.ts";
-import type { Clock, Timers } from "../runtime.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
 import type { Trust } from "../trust/trust.ts";
 import type { DaemonEvents } from "./events.ts";
 import { UnstoredReports } from "./unstored_reports.ts";

@@ -2,23 +2,23 @@
  * The daemon: assembles a node from its parts, and starts, stops and reloads it.
  * @module
  */
-import { formatAddress } from "../address.ts";
+import { formatAddress } from "../base/address.ts";
 import { CHECK_TYPES } from "../checks/registry.ts";
 import { Replication } from "../cluster/replication/replication.ts";
 import { Runner } from "../run/runner.ts";
-import { EventBus } from "../event_bus.ts";
+import { EventBus } from "../base/event_bus.ts";
 import { fillChecks, type NodeValues } from "../checks/variables/node.ts";
 import { ClientServer } from "../api/server.ts";
-import { readBody, summaryOf } from "../batch/body.ts";
-import { shareFiles } from "../file_shares.ts";
+import { readBody, summaryOf } from "../model/body.ts";
+import { shareFiles } from "../runtime/file_shares.ts";
 import {
   DEFAULT_NODE_PORT,
   LEAVE_TIMEOUT_MS,
   PARALLEL_PER_CORE,
   REPORT_GRACE_MS,
   STATE_GRACE_MS,
-} from "../limits.ts";
-import { bindAll, type Bound } from "../node/bind.ts";
+} from "../base/limits.ts";
+import { bindAll, type Bound } from "../cluster/node/bind.ts";
 import { type BatchOrder, startBatchOrder } from "./batch_order.ts";
 import { Alerts } from "./alerts.ts";
 import { BatchRuns } from "./batch_runs.ts";
@@ -30,12 +30,12 @@ import { type DaemonEvents, logEvents } from "./events.ts";
 import { FactWatch } from "./fact_watch.ts";
 import { startFleet } from "./fleet.ts";
 import type { Fleet } from "../fleet/fleet.ts";
-import { clusterEnvelope } from "../node/keyring_source.ts";
-import { Node } from "../node/node.ts";
+import { clusterEnvelope } from "../cluster/node/keyring_source.ts";
+import { Node } from "../cluster/node/node.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 import { type NodeState, openState } from "../journal/node_state.ts";
 import type { Schedules } from "../schedules/schedules.ts";
-import { formatPeer } from "../peers.ts";
+import { formatPeer } from "../base/peers.ts";
 import { nodePolicy } from "../trust/node_policy.ts";
 import { Trust } from "../trust/trust.ts";
 import { startSchedules } from "./watch.ts";

@@ -3,9 +3,9 @@ import { assert, assertEquals } from "@std/assert";
 import { progressIn } from "../../tests/support/handler_bench.ts";
 import { checkNamed } from "../../tests/support/batches.ts";
 import { DaemonWorld, type WorldDaemon } from "../../tests/support/world_daemons.ts";
-import { encodeBody } from "../batch/body.ts";
-import type { CheckResult } from "../batch/check.ts";
-import { decodeReport } from "../batch/report.ts";
+import { encodeBody } from "../model/body.ts";
+import type { CheckResult } from "../model/check.ts";
+import { decodeReport } from "../model/report.ts";
 import type { Reply, Request } from "../api/protocol.ts";
 
 const CHECKS = [checkNamed("a", { action: "mend" })];

@@ -5,13 +5,13 @@ import { FakeDetached } from "../../tests/support/fake_detached.ts";
 import { FakeHost } from "../../tests/support/fake_host.ts";
 import { Disk, hourBatch } from "../../tests/support/journal_disk.ts";
 import { settle } from "../../tests/support/virtual_time.ts";
-import { readBody } from "../batch/body.ts";
-import { decodeReport } from "../batch/report.ts";
+import { readBody } from "../model/body.ts";
+import { decodeReport } from "../model/report.ts";
 import type { RunAuditEntry } from "../run/types.ts";
 import { Runner } from "../run/runner.ts";
-import type { BatchAccepted, LocalReport } from "../gossip/types.ts";
-import { ANNOUNCE_TIMEOUT_MS, RETURN_GRACE_MS } from "../limits.ts";
-import { EventBus } from "../event_bus.ts";
+import type { BatchAccepted, LocalReport } from "../batches/types.ts";
+import { ANNOUNCE_TIMEOUT_MS, RETURN_GRACE_MS } from "../base/limits.ts";
+import { EventBus } from "../base/event_bus.ts";
 import type { DaemonEvents } from "./events.ts";
 import { BatchRuns } from "./batch_runs.ts";
 

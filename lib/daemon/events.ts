@@ -2,13 +2,13 @@
  * The events that a daemon publishes, and the subscriber that logs them.
  * @module
  */
-import type { ReadBody } from "../batch/body.ts";
-import { isSuccess } from "../batch/check.ts";
-import type { BatchId } from "../batch/id.ts";
-import type { Report } from "../batch/report.ts";
-import type { EventBus } from "../event_bus.ts";
-import type { BatchAccepted, GossipEvent } from "../gossip/types.ts";
-import type { Log } from "../runtime.ts";
+import type { ReadBody } from "../model/body.ts";
+import { isSuccess } from "../model/check.ts";
+import type { BatchId } from "../model/id.ts";
+import type { Report } from "../model/report.ts";
+import type { EventBus } from "../base/event_bus.ts";
+import type { BatchAccepted, GossipEvent } from "../batches/types.ts";
+import type { Log } from "../runtime/runtime.ts";
 import type { ScheduleEvent } from "../status/schedule_model.ts";
 
 /** What happened to the run of a batch on this node. */

@@ -4,11 +4,11 @@
  * @module
  */
 import { gatherFacts } from "../checks/facts.ts";
-import { errorText, HostError } from "../errors.ts";
-import type { Facts } from "../facts.ts";
-import type { Host } from "../host.ts";
-import type { Log, Timers } from "../runtime.ts";
-import { TimerSet } from "../timer_set.ts";
+import { errorText, HostError } from "../base/errors.ts";
+import type { Facts } from "../model/facts.ts";
+import type { Host } from "../runtime/host.ts";
+import type { Log, Timers } from "../runtime/runtime.ts";
+import { TimerSet } from "../runtime/timer_set.ts";
 
 /** Time between two looks at the host. */
 const INTERVAL_MS = 3_600_000;

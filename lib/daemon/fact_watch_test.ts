@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { FakeHost } from "../../tests/support/fake_host.ts";
 import { VirtualTime } from "../../tests/support/virtual_time.ts";
-import { HostError } from "../errors.ts";
-import type { Inspection } from "../host.ts";
+import { HostError } from "../base/errors.ts";
+import type { Inspection } from "../runtime/host.ts";
 import { FactWatch } from "./fact_watch.ts";
 
 /** A watch on a host that prints what the test says. */

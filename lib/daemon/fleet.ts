@@ -2,7 +2,7 @@
  * Assembles a daemon's part in the status of the fleet.
  * @module
  */
-import { formatPeer } from "../peers.ts";
+import { formatPeer } from "../base/peers.ts";
 import { Fleet } from "../fleet/fleet.ts";
 import type { ScheduleView } from "../status/schedule_model.ts";
 import type { WatchParts } from "./watch.ts";

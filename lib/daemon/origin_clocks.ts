@@ -2,16 +2,16 @@
  * Asks the origins of running batches for their clocks, for the `clock` check.
  * @module
  */
-import type { Batch } from "../batch/batch.ts";
-import type { BatchId } from "../batch/id.ts";
+import type { Batch } from "../model/batch.ts";
+import type { BatchId } from "../model/id.ts";
 import type { OriginView } from "../checks/check_type.ts";
-import { type ClockOffset, clockOffset } from "../clock_offset.ts";
-import { formatDuration } from "../duration.ts";
-import { HostError } from "../errors.ts";
-import type { Dissemination } from "../gossip/dissemination.ts";
-import { SERVICE_TIMEOUT_MS } from "../limits.ts";
-import type { Answered } from "../link/requests.ts";
-import type { Clock } from "../runtime.ts";
+import { type ClockOffset, clockOffset } from "../runtime/clock_offset.ts";
+import { formatDuration } from "../base/duration.ts";
+import { HostError } from "../base/errors.ts";
+import type { Dissemination } from "../batches/dissemination.ts";
+import { SERVICE_TIMEOUT_MS } from "../base/limits.ts";
+import type { Answered } from "../cluster/transport/requests.ts";
+import type { Clock } from "../runtime/runtime.ts";
 
 /** Options of `OriginClocks`. */
 export interface OriginClocksOptions {

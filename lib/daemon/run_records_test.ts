@@ -4,12 +4,12 @@ import { checkBatch, checkNamed, testId } from "../../tests/support/batches.ts";
 import { FakeHost } from "../../tests/support/fake_host.ts";
 import { HeldJournal } from "../../tests/support/held_journal.ts";
 import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
-import { encodeBody, readBody } from "../batch/body.ts";
-import type { ActionEnd } from "../batch/check.ts";
-import { decodeReport } from "../batch/report.ts";
+import { encodeBody, readBody } from "../model/body.ts";
+import type { ActionEnd } from "../model/check.ts";
+import { decodeReport } from "../model/report.ts";
 import { Runner } from "../run/runner.ts";
-import type { BatchAccepted, LocalReport } from "../gossip/types.ts";
-import { EventBus } from "../event_bus.ts";
+import type { BatchAccepted, LocalReport } from "../batches/types.ts";
+import { EventBus } from "../base/event_bus.ts";
 import type { DaemonEvents } from "./events.ts";
 import { BatchRuns } from "./batch_runs.ts";
 

@@ -2,12 +2,12 @@
  * The settings of a daemon and the runtime interfaces that it needs.
  * @module
  */
-import { isUnspecified } from "../address.ts";
+import { isUnspecified } from "../base/address.ts";
 import type { DaemonSettings } from "../config/daemon_settings.ts";
 import type { StateRuntime } from "../journal/node_state.ts";
-import type { NodeRuntime } from "../node/settings.ts";
+import type { NodeRuntime } from "../cluster/node/settings.ts";
 import { CHECK_TYPES } from "../checks/registry.ts";
-import type { DetachedActions, Host } from "../host.ts";
+import type { DetachedActions, Host } from "../runtime/host.ts";
 import { needsProcesses as needsProcessesFor } from "../trust/node_policy.ts";
 import type { TrustRuntime } from "../trust/trust.ts";
 

@@ -3,12 +3,12 @@
  * provisional until it can.
  * @module
  */
-import type { BatchId } from "../batch/id.ts";
-import type { DoneProgress } from "../batch/progress.ts";
+import type { BatchId } from "../model/id.ts";
+import type { DoneProgress } from "../model/progress.ts";
 import type { BatchStore, RunRecord } from "../journal/batch_store.ts";
-import { OWN_REPORTS_MAX_BYTES } from "../limits.ts";
-import type { Timers } from "../runtime.ts";
-import { TimerSet } from "../timer_set.ts";
+import { OWN_REPORTS_MAX_BYTES } from "../base/limits.ts";
+import type { Timers } from "../runtime/runtime.ts";
+import { TimerSet } from "../runtime/timer_set.ts";
 
 /** Pause before the journal is asked again. */
 const PAUSE_MS = 2_000;

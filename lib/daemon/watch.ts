@@ -2,12 +2,12 @@
  * Assembles the schedules of a daemon, and logs their repairs.
  * @module
  */
-import { endText } from "../batch/check.ts";
-import type { Peer } from "../gossip/types.ts";
-import type { Node } from "../node/node.ts";
-import type { Log } from "../runtime.ts";
+import { endText } from "../model/check.ts";
+import type { Peer } from "../batches/types.ts";
+import type { Node } from "../cluster/node/node.ts";
+import type { Log } from "../runtime/runtime.ts";
 import { Schedules, type SchedulesOptions } from "../schedules/schedules.ts";
-import type { TargetedMember } from "../batch/target.ts";
+import type { TargetedMember } from "../model/target.ts";
 import type { DaemonEvents } from "./events.ts";
 import type { DaemonRuntime } from "./settings.ts";
 

@@ -2,8 +2,8 @@
  * Writes log events to a stream as lines, in text or JSON, and limits their rate.
  * @module
  */
-import { jsonText, printable } from "../printable.ts";
-import type { Clock, Log, LogFields, LogLevel } from "../runtime.ts";
+import { jsonText, printable } from "../base/printable.ts";
+import type { Clock, Log, LogFields, LogLevel } from "../runtime/runtime.ts";
 
 /** In rising severity. */
 const LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"];

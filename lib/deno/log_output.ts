@@ -3,8 +3,8 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import { LOG_BUFFER_MAX_BYTES } from "../limits.ts";
-import type { Timers } from "../runtime.ts";
+import { LOG_BUFFER_MAX_BYTES } from "../base/limits.ts";
+import type { Timers } from "../runtime/runtime.ts";
 
 /**
  * Maximum bytes of one write. A write to a pipe of up to 4096 bytes is not split by the writes of

@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
-import { LOG_BUFFER_MAX_BYTES } from "../limits.ts";
+import { LOG_BUFFER_MAX_BYTES } from "../base/limits.ts";
 import { LogOutput } from "./log_output.ts";
 
 /** A stream whose reader the test stops. */

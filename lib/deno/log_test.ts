@@ -1,5 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import type { LogFields, LogLevel } from "../runtime.ts";
+import type { LogFields, LogLevel } from "../runtime/runtime.ts";
 import { type LogFormat, StderrLog } from "./log.ts";
 
 /** A log whose clock the test sets. */

@@ -2,7 +2,7 @@
  * Clocks, random numbers and timers on Deno.
  * @module
  */
-import type { Clock, Random, Timers } from "../runtime.ts";
+import type { Clock, Random, Timers } from "../runtime/runtime.ts";
 
 /** Maximum delay of `setTimeout`: 2^31 - 1 ms; a longer one fires at once. */
 const LONGEST_DELAY_MS = 2 ** 31 - 1;

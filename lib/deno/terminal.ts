@@ -3,7 +3,7 @@
  * @module
  */
 import process from "node:process";
-import { EXIT_STATUS } from "../errors.ts";
+import { EXIT_STATUS } from "../base/errors.ts";
 
 /** The width of a terminal that reports none, such as a serial line. */
 const DEFAULT_COLUMNS = 80;

@@ -2,7 +2,7 @@
  * Writes whole texts; one call of `writeSync` may write only a part.
  * @module
  */
-import { errorText, HostError } from "../errors.ts";
+import { errorText, HostError } from "../base/errors.ts";
 
 /** Exit status that a shell reports for a program that SIGPIPE ended: the reader closed the pipe. */
 const BROKEN_PIPE_STATUS = 141;

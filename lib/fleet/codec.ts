@@ -2,10 +2,10 @@
  * The encoding of states, summaries and events: between nodes, on the disk and to clients.
  * @module
  */
-import { CHECK_RESULT, type CheckResult } from "../batch/check.ts";
-import { NODE_PATTERNS } from "../batch/target.ts";
-import { WireError } from "../errors.ts";
-import { CHECKS_MAX, REASON_MAX_BYTES } from "../limits.ts";
+import { CHECK_RESULT, type CheckResult } from "../model/check.ts";
+import { NODE_PATTERNS } from "../model/target.ts";
+import { WireError } from "../base/errors.ts";
+import { CHECKS_MAX, REASON_MAX_BYTES } from "../base/limits.ts";
 import {
   boolean,
   type Codec,
@@ -20,7 +20,7 @@ import {
   row,
   taggedRow,
   text,
-} from "../msgpack_codec.ts";
+} from "../base/msgpack_codec.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../schedules/definition.ts";
 import {
   type CheckState,
@@ -33,7 +33,7 @@ import {
 } from "../status/fleet_model.ts";
 import { HOLD_REASONS, type ScheduleVersion } from "../status/schedule_model.ts";
 import { RECEIVER_KINDS, type ReceiverState } from "../status/silence_model.ts";
-import { truncateUtf8 } from "../utf8.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
 
 /** Maximum length of the filter of a history query. */
 export const CHECK_FILTER_MAX_BYTES = 512;

@@ -3,9 +3,9 @@
  * cannot send its last state again.
  * @module
  */
-import { encodeMessage } from "../msgpack_codec.ts";
-import type { Records } from "../records.ts";
-import type { Clock } from "../runtime.ts";
+import { encodeMessage } from "../base/msgpack_codec.ts";
+import type { Records } from "../runtime/records.ts";
+import type { Clock } from "../runtime/runtime.ts";
 import { fitting, tryDecode } from "./codec.ts";
 import {
   COLLECTED,

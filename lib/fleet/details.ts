@@ -2,8 +2,8 @@
  * All checks of one member, in pages: both ends of the call.
  * @module
  */
-import { CHECKS_MAX } from "../limits.ts";
-import type { PeerCalls } from "../link/peer_calls.ts";
+import { CHECKS_MAX } from "../base/limits.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { RunState } from "../status/fleet_model.ts";
 import { CHECK_STATE, fitting } from "./codec.ts";
 import { CHECKS, type ChecksPage, type ChecksRequest, PAGE_MAX_BYTES } from "./methods.ts";

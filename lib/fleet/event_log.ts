@@ -2,10 +2,10 @@
  * The events that this node has recorded, on its disk.
  * @module
  */
-import { matchesNames } from "../batch/target.ts";
-import { encodeMessage } from "../msgpack_codec.ts";
-import type { Records } from "../records.ts";
-import type { Clock } from "../runtime.ts";
+import { matchesNames } from "../model/target.ts";
+import { encodeMessage } from "../base/msgpack_codec.ts";
+import type { Records } from "../runtime/records.ts";
+import type { Clock } from "../runtime/runtime.ts";
 import type { HistoryEvent, HistoryQuery } from "../status/fleet_model.ts";
 import { cutResult, EVENT, tryDecode } from "./codec.ts";
 import { type EventsPage, type EventsRequest, PAGE_MAX_BYTES } from "./methods.ts";

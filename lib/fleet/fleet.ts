@@ -3,12 +3,12 @@
  * a summary to three collectors; any node reads these, and asks the members for details.
  * @module
  */
-import { matchesTarget, type Target, type TargetedMember } from "../batch/target.ts";
-import { StoreError } from "../errors.ts";
-import type { PeerCalls } from "../link/peer_calls.ts";
-import { encodeMessage } from "../msgpack_codec.ts";
-import type { OpenRecords } from "../records.ts";
-import type { Clock, Random, Timers } from "../runtime.ts";
+import { matchesTarget, type Target, type TargetedMember } from "../model/target.ts";
+import { StoreError } from "../base/errors.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { encodeMessage } from "../base/msgpack_codec.ts";
+import type { OpenRecords } from "../runtime/records.ts";
+import type { Clock, Random, Timers } from "../runtime/runtime.ts";
 import type {
   FleetStatus,
   FleetView,
@@ -21,7 +21,7 @@ import type {
 import { compareNames } from "../status/name_list.ts";
 import type { ScheduleEvent, ScheduleView } from "../status/schedule_model.ts";
 import type { ReceiverState } from "../status/silence_model.ts";
-import { TimerSet } from "../timer_set.ts";
+import { TimerSet } from "../runtime/timer_set.ts";
 import { SUMMARY, tryDecode } from "./codec.ts";
 import { Collector, type Held } from "./collector.ts";
 import { checksPage, fetchChecks } from "./details.ts";

@@ -2,8 +2,8 @@
  * Gathers the history from the members that have recorded it.
  * @module
  */
-import { matchesNames } from "../batch/target.ts";
-import type { PeerCalls } from "../link/peer_calls.ts";
+import { matchesNames } from "../model/target.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { History, HistoryEvent, HistoryQuery } from "../status/fleet_model.ts";
 import { sortNames } from "../status/name_list.ts";
 import { HISTORY_MAX_EVENTS } from "./event_log.ts";

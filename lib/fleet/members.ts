@@ -2,9 +2,9 @@
  * The membership as the fleet needs it, and the choice of collectors.
  * @module
  */
-import type { Peer } from "../gossip/types.ts";
-import type { PeerCalls } from "../link/peer_calls.ts";
-import { rendezvous } from "../rendezvous.ts";
+import type { Peer } from "../batches/types.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { rendezvous } from "../base/rendezvous.ts";
 
 /** The number of collectors. */
 export const COLLECTORS = 3;

@@ -2,8 +2,17 @@
  * The calls between members and collectors, and for details and history.
  * @module
  */
-import type { Method } from "../link/peer_calls.ts";
-import { boolean, bytes, type Codec, count, list, optional, row, text } from "../msgpack_codec.ts";
+import type { Method } from "../cluster/transport/peer_calls.ts";
+import {
+  boolean,
+  bytes,
+  type Codec,
+  count,
+  list,
+  optional,
+  row,
+  text,
+} from "../base/msgpack_codec.ts";
 import { MEMBER, SCHEDULE_NAME } from "../schedules/definition.ts";
 import type { HistoryEvent, HistoryQuery, RunState } from "../status/fleet_model.ts";
 import { EVENT, QUERY, RUN_STATE, TIME } from "./codec.ts";

@@ -2,10 +2,10 @@
  * What the schedules have found on this node, and which of it goes into the history.
  * @module
  */
-import { type CheckResult, isSuccess } from "../batch/check.ts";
-import { encodeMessage } from "../msgpack_codec.ts";
-import type { Records } from "../records.ts";
-import type { Clock } from "../runtime.ts";
+import { type CheckResult, isSuccess } from "../model/check.ts";
+import { encodeMessage } from "../base/msgpack_codec.ts";
+import type { Records } from "../runtime/records.ts";
+import type { Clock } from "../runtime/runtime.ts";
 import type {
   CheckState,
   HistoryEvent,

@@ -3,9 +3,9 @@
  * heartbeat.
  * @module
  */
-import { backoffMs } from "../backoff.ts";
-import type { PeerCalls } from "../link/peer_calls.ts";
-import type { Random, Timers } from "../runtime.ts";
+import { backoffMs } from "../runtime/backoff.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import type { Random, Timers } from "../runtime/runtime.ts";
 import type { FleetPeer } from "./members.ts";
 import { type Publication, PUBLISH } from "./methods.ts";
 

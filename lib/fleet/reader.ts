@@ -3,8 +3,8 @@
  * only for what is new.
  * @module
  */
-import type { PeerCalls } from "../link/peer_calls.ts";
-import type { Clock, Timers } from "../runtime.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
 import { type Held, heldOf } from "./collector.ts";
 import type { FleetPeers } from "./members.ts";
 import { type Cursor, READ } from "./methods.ts";

@@ -3,7 +3,7 @@
  * schedule that applies to it.
  * @module
  */
-import { isSuccess } from "../batch/check.ts";
+import { isSuccess } from "../model/check.ts";
 import type { MemberStatus, OwnState, RunState, Standing } from "../status/fleet_model.ts";
 import type { ScheduleInfo } from "../status/schedule_model.ts";
 import type { FleetPeer } from "./members.ts";

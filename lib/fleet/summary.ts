@@ -2,7 +2,7 @@
  * The summary of a node's state: what does not pass, in a bounded size.
  * @module
  */
-import { isSuccess } from "../batch/check.ts";
+import { isSuccess } from "../model/check.ts";
 import type { CheckState, OwnState } from "../status/fleet_model.ts";
 import { CHECK_STATE, fitting, RECEIVER, REPAIR } from "./codec.ts";
 

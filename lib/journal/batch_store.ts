@@ -3,16 +3,16 @@
  * nodes without a state directory.
  * @module
  */
-import type { Batch } from "../batch/batch.ts";
-import type { CheckResult } from "../batch/check.ts";
-import { type BatchDescription, describeBatch } from "../batch/description.ts";
-import type { BatchId } from "../batch/id.ts";
-import { BoundedMap } from "../bounded_map.ts";
-import type { StoreError } from "../errors.ts";
-import type { DurableRecord, RestoredCollection } from "../gossip/types.ts";
-import { OWN_REPORTS_MAX_BYTES, RESULTS_IN_MEMORY_MAX } from "../limits.ts";
-import type { Timers } from "../runtime.ts";
-import { TimerSet } from "../timer_set.ts";
+import type { Batch } from "../model/batch.ts";
+import type { CheckResult } from "../model/check.ts";
+import { type BatchDescription, describeBatch } from "../model/description.ts";
+import type { BatchId } from "../model/id.ts";
+import { BoundedMap } from "../base/bounded_map.ts";
+import type { StoreError } from "../base/errors.ts";
+import type { DurableRecord, RestoredCollection } from "../batches/types.ts";
+import { OWN_REPORTS_MAX_BYTES, RESULTS_IN_MEMORY_MAX } from "../base/limits.ts";
+import type { Timers } from "../runtime/runtime.ts";
+import { TimerSet } from "../runtime/timer_set.ts";
 
 /**
  * A record of a batch's run on this node. `action_starting`: an action is about to start; once it is

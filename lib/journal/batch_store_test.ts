@@ -2,8 +2,8 @@ import { assertEquals } from "@std/assert";
 import { checkBatch, testId } from "../../tests/support/batches.ts";
 import { finished } from "../../tests/support/journal_disk.ts";
 import { VirtualTime } from "../../tests/support/virtual_time.ts";
-import type { StoreError } from "../errors.ts";
-import { OWN_REPORTS_MAX_BYTES, RESULTS_IN_MEMORY_MAX } from "../limits.ts";
+import type { StoreError } from "../base/errors.ts";
+import { OWN_REPORTS_MAX_BYTES, RESULTS_IN_MEMORY_MAX } from "../base/limits.ts";
 import { type JournalRecord, MemoryBatchStore } from "./batch_store.ts";
 
 const REPORT = new Uint8Array([1]);

@@ -3,9 +3,16 @@
  * state that was written on another machine.
  * @module
  */
-import { formatAddress } from "../address.ts";
-import { IdentityError, StoreError } from "../errors.ts";
-import type { Address, Log, Machine, NodeDirectories, NodeDirectory, Store } from "../runtime.ts";
+import { formatAddress } from "../base/address.ts";
+import { IdentityError, StoreError } from "../base/errors.ts";
+import type {
+  Address,
+  Log,
+  Machine,
+  NodeDirectories,
+  NodeDirectory,
+  Store,
+} from "../runtime/runtime.ts";
 import {
   formatIdentity,
   type FormerName,

@@ -1,8 +1,8 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { VirtualTime } from "../../tests/support/virtual_time.ts";
 import { MemoryDisk } from "../../tests/support/memory_disk.ts";
-import { IdentityError, StoreError } from "../errors.ts";
-import type { Machine, NodeDirectories, NodeDirectory } from "../runtime.ts";
+import { IdentityError, StoreError } from "../base/errors.ts";
+import type { Machine, NodeDirectories, NodeDirectory } from "../runtime/runtime.ts";
 import { StateClaim } from "./claim_state.ts";
 import { formatIdentity, type NodeIdentity, parseIdentity } from "./node_identity.ts";
 import { JOURNAL_SCHEMA } from "./schema.ts";

@@ -2,9 +2,9 @@
  * Converts values to columns of the journal and back.
  * @module
  */
-import type { MemberProgress, SkipReason } from "../batch/progress.ts";
-import type { StoreValue } from "../runtime.ts";
-import type { NodeState } from "../wire/messages.ts";
+import type { MemberProgress, SkipReason } from "../model/progress.ts";
+import type { StoreValue } from "../runtime/runtime.ts";
+import type { NodeState } from "../cluster/wire/messages.ts";
 
 /** The column `detail` of a provisional report. */
 const PROVISIONAL = "provisional";

@@ -2,10 +2,10 @@
  * Builds the report on a batch that was running when the node went down.
  * @module
  */
-import { readBody } from "../batch/body.ts";
-import type { Batch } from "../batch/batch.ts";
-import { type Check, type CheckResult, type Outcome, resultOf } from "../batch/check.ts";
-import type { Report } from "../batch/report.ts";
+import { readBody } from "../model/body.ts";
+import type { Batch } from "../model/batch.ts";
+import { type Check, type CheckResult, type Outcome, resultOf } from "../model/check.ts";
+import type { Report } from "../model/report.ts";
 
 /** A run whose detached actions may still run: this session of the daemon waits for them. */
 export interface ResumableRun {

@@ -4,17 +4,17 @@
  * and the reports that it has collected as an origin.
  * @module
  */
-import { BATCH, type Batch } from "../batch/batch.ts";
-import { type BatchDescription, describeBatch } from "../batch/description.ts";
-import type { BatchId } from "../batch/id.ts";
-import type { Rollout } from "../batch/progress.ts";
-import { decodeResult, encodeReport, encodeResult, reportPassed } from "../batch/report.ts";
-import { lifetimeMs } from "../batch/batch.ts";
-import type { StoreError } from "../errors.ts";
-import type { DurableRecord, RestoredCollection, RestoredState } from "../gossip/types.ts";
-import { decodeMessage, encodeMessage } from "../msgpack_codec.ts";
-import type { Clock, Log, Store, Timers } from "../runtime.ts";
-import { TimerSet } from "../timer_set.ts";
+import { BATCH, type Batch } from "../model/batch.ts";
+import { type BatchDescription, describeBatch } from "../model/description.ts";
+import type { BatchId } from "../model/id.ts";
+import type { Rollout } from "../model/progress.ts";
+import { decodeResult, encodeReport, encodeResult, reportPassed } from "../model/report.ts";
+import { lifetimeMs } from "../model/batch.ts";
+import type { StoreError } from "../base/errors.ts";
+import type { DurableRecord, RestoredCollection, RestoredState } from "../batches/types.ts";
+import { decodeMessage, encodeMessage } from "../base/msgpack_codec.ts";
+import type { Clock, Log, Store, Timers } from "../runtime/runtime.ts";
+import { TimerSet } from "../runtime/timer_set.ts";
 import type { BatchStore, JournalRecord, Recorded, RunRecord } from "./batch_store.ts";
 import { bytesOf, memberColumns, textOf } from "./columns.ts";
 import {

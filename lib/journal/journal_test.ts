@@ -8,10 +8,10 @@ import {
   hourBatch,
   settled,
 } from "../../tests/support/journal_disk.ts";
-import { encodeBody } from "../batch/body.ts";
-import type { CheckResult } from "../batch/check.ts";
+import { encodeBody } from "../model/body.ts";
+import type { CheckResult } from "../model/check.ts";
 import type { JournalRecord } from "./batch_store.ts";
-import { decodeReport, encodeReport, type Report } from "../batch/report.ts";
+import { decodeReport, encodeReport, type Report } from "../model/report.ts";
 
 const RESULT: CheckResult = { check: "a", outcome: { status: "pass" }, durationMs: 3 };
 const REPORT = encodeReport({ type: "checks", results: [RESULT] });

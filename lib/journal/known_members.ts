@@ -3,12 +3,12 @@
  * (as Serf's snapshot), and counts those that it does not find again as failed.
  * @module
  */
-import { sameAddress } from "../address.ts";
-import { KNOWN_MEMBERS_KEEP_MS, KNOWN_MEMBERS_MAX } from "../limits.ts";
-import type { Address, Log, Store, Timers } from "../runtime.ts";
-import type { FormerMember, Member, SwimEvent } from "../swim/types.ts";
+import { sameAddress } from "../base/address.ts";
+import { KNOWN_MEMBERS_KEEP_MS, KNOWN_MEMBERS_MAX } from "../base/limits.ts";
+import type { Address, Log, Store, Timers } from "../runtime/runtime.ts";
+import type { FormerMember, Member, SwimEvent } from "../cluster/swim/types.ts";
 import { bytesOf, numberOf, textOf } from "./columns.ts";
-import { TimerSet } from "../timer_set.ts";
+import { TimerSet } from "../runtime/timer_set.ts";
 import type { RunningTime } from "./running_time.ts";
 
 /** Changes within this time are written together: when a large cluster starts there are many. */

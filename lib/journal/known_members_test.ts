@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
 import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
-import { SqliteStore } from "../deno/store.ts";
-import { KNOWN_MEMBERS_KEEP_MS, KNOWN_MEMBERS_MAX } from "../limits.ts";
-import type { Member } from "../swim/types.ts";
+import { SqliteStore } from "../deno/storage/store.ts";
+import { KNOWN_MEMBERS_KEEP_MS, KNOWN_MEMBERS_MAX } from "../base/limits.ts";
+import type { Member } from "../cluster/swim/types.ts";
 import { KnownMembers } from "./known_members.ts";
 import { JOURNAL_SCHEMA } from "./schema.ts";
 

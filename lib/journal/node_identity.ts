@@ -4,9 +4,9 @@
  * that was copied to another machine.
  * @module
  */
-import { isIp, isLoopback, splitHostPort } from "../address.ts";
-import { AddressError, StoreError } from "../errors.ts";
-import type { Machine } from "../runtime.ts";
+import { isIp, isLoopback, splitHostPort } from "../base/address.ts";
+import { AddressError, StoreError } from "../base/errors.ts";
+import type { Machine } from "../runtime/runtime.ts";
 
 /** A name that the node had before. */
 export interface FormerName {

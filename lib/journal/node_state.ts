@@ -2,13 +2,13 @@
  * Opens the durable state of a node: its journal and its known members.
  * @module
  */
-import { actionId } from "../batch/check.ts";
-import { StoreError, WireError } from "../errors.ts";
-import type { RestoredState } from "../gossip/types.ts";
-import type { OpenRecords } from "../records.ts";
-import type { Clock, Log, Machine, NodeDirectories, Store, Timers } from "../runtime.ts";
+import { actionId } from "../model/check.ts";
+import { StoreError, WireError } from "../base/errors.ts";
+import type { RestoredState } from "../batches/types.ts";
+import type { OpenRecords } from "../runtime/records.ts";
+import type { Clock, Log, Machine, NodeDirectories, Store, Timers } from "../runtime/runtime.ts";
 import { type NodePlace, StateClaim } from "./claim_state.ts";
-import type { Batch } from "../batch/batch.ts";
+import type { Batch } from "../model/batch.ts";
 import type { FormerName } from "./node_identity.ts";
 import { type BatchStore, MemoryBatchStore } from "./batch_store.ts";
 import type { ResumableRun } from "./interrupted.ts";

@@ -2,9 +2,9 @@
  * Collections of records, in the table `record` of the store or, without a state directory, in memory.
  * @module
  */
-import { StoreError } from "../errors.ts";
-import type { KeyRange, OpenRecords, Records, WriteOptions } from "../records.ts";
-import type { Store } from "../runtime.ts";
+import { StoreError } from "../base/errors.ts";
+import type { KeyRange, OpenRecords, Records, WriteOptions } from "../runtime/records.ts";
+import type { Store } from "../runtime/runtime.ts";
 import { bytesOf, textOf } from "./columns.ts";
 
 /** Sorts after every key. */

@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { inTemporaryFolder } from "../../tests/support/temporary_folder.ts";
-import { openNodeStore } from "../deno/state_directory.ts";
-import type { OpenRecords } from "../records.ts";
+import { openNodeStore } from "../deno/storage/state_directory.ts";
+import type { OpenRecords } from "../runtime/records.ts";
 import { memoryRecords, storedRecords } from "./records.ts";
 import { JOURNAL_SCHEMA } from "./schema.ts";
 

@@ -3,7 +3,7 @@
  * concerns it under its present one.
  * @module
  */
-import type { Store } from "../runtime.ts";
+import type { Store } from "../runtime/runtime.ts";
 import { textOf } from "./columns.ts";
 import { renamedHeader } from "./restore.ts";
 

@@ -2,14 +2,14 @@
  * Reads the initial state of dissemination from the tables of the journal.
  * @module
  */
-import type { BatchId } from "../batch/id.ts";
-import type { MemberProgress, Rollout } from "../batch/progress.ts";
-import type { NodeReference } from "../address.ts";
-import { BATCH, type Batch, lifetimeMs, NODE_REFERENCE } from "../batch/batch.ts";
-import { type BatchDescription, DESCRIPTION } from "../batch/description.ts";
-import { STAGE_SIZES_MAX } from "../batch/stage_sizes.ts";
-import { TARGET, type Target } from "../batch/target.ts";
-import { CLOCK_STEP_MIN_MS, RESULTS_IN_MEMORY_MAX } from "../limits.ts";
+import type { BatchId } from "../model/id.ts";
+import type { MemberProgress, Rollout } from "../model/progress.ts";
+import type { NodeReference } from "../base/address.ts";
+import { BATCH, type Batch, lifetimeMs, NODE_REFERENCE } from "../model/batch.ts";
+import { type BatchDescription, DESCRIPTION } from "../model/description.ts";
+import { STAGE_SIZES_MAX } from "../model/stage_sizes.ts";
+import { TARGET, type Target } from "../model/target.ts";
+import { CLOCK_STEP_MIN_MS, RESULTS_IN_MEMORY_MAX } from "../base/limits.ts";
 import {
   boolean,
   type Codec,
@@ -20,14 +20,14 @@ import {
   optional,
   record,
   row,
-} from "../msgpack_codec.ts";
+} from "../base/msgpack_codec.ts";
 import type {
   RestoredBatch,
   RestoredCollection,
   RestoredReport,
   RestoredState,
-} from "../gossip/types.ts";
-import type { Store, StoreValue } from "../runtime.ts";
+} from "../batches/types.ts";
+import type { Store, StoreValue } from "../runtime/runtime.ts";
 import { bytesOf, numberOf, progressOf, textOf } from "./columns.ts";
 
 /** The fields of a batch that are saved with its run, its report and its collection. */

@@ -8,8 +8,8 @@ import {
   hourBatch,
   settled,
 } from "../../tests/support/journal_disk.ts";
-import { newBatchId } from "../batch/id.ts";
-import type { MemberProgress } from "../batch/progress.ts";
+import { newBatchId } from "../model/id.ts";
+import type { MemberProgress } from "../model/progress.ts";
 import type { JournalRecord } from "./batch_store.ts";
 
 const NO_RANDOM = { next: () => 0, bytes: (length: number) => new Uint8Array(length) };

@@ -4,7 +4,7 @@
  * was off for a year.
  * @module
  */
-import type { Clock, Store } from "../runtime.ts";
+import type { Clock, Store } from "../runtime/runtime.ts";
 import { numberOf } from "./columns.ts";
 
 /** The running time of one node. */

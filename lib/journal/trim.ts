@@ -10,8 +10,8 @@ import {
   JOURNAL_REPORTS_MAX_BYTES,
   RESULTS_KEEP_MS,
   RESULTS_MAX_BATCHES,
-} from "../limits.ts";
-import type { Store } from "../runtime.ts";
+} from "../base/limits.ts";
+import type { Store } from "../runtime/runtime.ts";
 import { numberOf } from "./columns.ts";
 import type { RunningTime } from "./running_time.ts";
 

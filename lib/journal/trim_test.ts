@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
-import { SqliteStore } from "../deno/store.ts";
-import { StoreError } from "../errors.ts";
-import type { Store } from "../runtime.ts";
+import { SqliteStore } from "../deno/storage/store.ts";
+import { StoreError } from "../base/errors.ts";
+import type { Store } from "../runtime/runtime.ts";
 import { JOURNAL_SCHEMA } from "./schema.ts";
 import { JournalTrimmer } from "./trim.ts";
 

@@ -2,7 +2,7 @@
  * Alerts, and the notifications about them.
  * @module
  */
-import type { Severity } from "../batch/check.ts";
+import type { Severity } from "../model/check.ts";
 
 /** What people are told of. `overflow` counts the alerts beyond `ALERTS_MAX`. */
 export const ALERT_KINDS = [

@@ -3,9 +3,9 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { backoffMs } from "../backoff.ts";
+import { backoffMs } from "../runtime/backoff.ts";
 import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
-import type { Clock, Log, Random } from "../runtime.ts";
+import type { Clock, Log, Random } from "../runtime/runtime.ts";
 import type { ReceiverState } from "../status/silence_model.ts";
 import { keyOf, type Notification, type Observation } from "./alert.ts";
 import { applied, type Change, changesOf } from "./changes.ts";

@@ -3,8 +3,8 @@
  * ledger, so the others send only what it lacks. It holds no time: the clocks of nodes may differ.
  * @module
  */
-import type { Severity } from "../batch/check.ts";
-import { CHECK_NAME_MAX_BYTES } from "../limits.ts";
+import type { Severity } from "../model/check.ts";
+import { CHECK_NAME_MAX_BYTES } from "../base/limits.ts";
 import {
   count,
   decodeMessage,
@@ -14,8 +14,8 @@ import {
   optional,
   row,
   text,
-} from "../msgpack_codec.ts";
-import { weightOf } from "../rendezvous.ts";
+} from "../base/msgpack_codec.ts";
+import { weightOf } from "../base/rendezvous.ts";
 import { ALERT_KINDS, type Case, keyOf, type Subject } from "./alert.ts";
 
 /** Maximum alerts of a ledger. */

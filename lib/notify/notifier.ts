@@ -4,10 +4,10 @@
  * @module
  */
 import type { Replication } from "../cluster/replication/replication.ts";
-import type { PeerCalls } from "../link/peer_calls.ts";
-import type { Timers } from "../runtime.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import type { Timers } from "../runtime/runtime.ts";
 import type { ReceiverKind, ReceiverState } from "../status/silence_model.ts";
-import { TimerSet } from "../timer_set.ts";
+import { TimerSet } from "../runtime/timer_set.ts";
 import type { AlertNews, Observation } from "./alert.ts";
 import { Dispatcher, type DispatcherHost } from "./dispatcher.ts";
 import { decodeLedger } from "./ledger.ts";

@@ -2,8 +2,8 @@
  * Finds the alerts in the status of the fleet. A pure function.
  * @module
  */
-import { resolveAmount } from "../batch/amount.ts";
-import { endText, isSuccess, type Severity } from "../batch/check.ts";
+import { resolveAmount } from "../model/amount.ts";
+import { endText, isSuccess, type Severity } from "../model/check.ts";
 import type { CheckState, FleetStatus, MemberStatus, Repair } from "../status/fleet_model.ts";
 import type { HoldReason, ScheduleInfo } from "../status/schedule_model.ts";
 import { covers, type SilenceScope } from "../status/silence_model.ts";

@@ -3,11 +3,11 @@
  * secrets.
  * @module
  */
-import type { Severity } from "../batch/check.ts";
-import { parseDuration } from "../duration.ts";
-import { UsageError } from "../errors.ts";
-import { withSource } from "../flag_errors.ts";
-import { nearWord } from "../near_word.ts";
+import type { Severity } from "../model/check.ts";
+import { parseDuration } from "../base/duration.ts";
+import { UsageError } from "../base/errors.ts";
+import { withSource } from "../base/flag_errors.ts";
+import { nearWord } from "../base/near_word.ts";
 import { RECEIVER_KINDS, type ReceiverKind } from "../status/silence_model.ts";
 
 /** Maximum receivers of a node. */

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 import { parseReceivers } from "./receiver_settings.ts";
 
 const HOOK = { name: "ops", webhook: "https://example.com/hidden" };

@@ -5,11 +5,11 @@
  */
 import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
-import { WireError } from "../errors.ts";
-import { NAME_MAX_BYTES } from "../limits.ts";
-import { decodeMessage, encodeMessage, list, text } from "../msgpack_codec.ts";
-import { rendezvous, weightOf } from "../rendezvous.ts";
-import type { Clock } from "../runtime.ts";
+import { WireError } from "../base/errors.ts";
+import { NAME_MAX_BYTES } from "../base/limits.ts";
+import { decodeMessage, encodeMessage, list, text } from "../base/msgpack_codec.ts";
+import { rendezvous, weightOf } from "../base/rendezvous.ts";
+import type { Clock } from "../runtime/runtime.ts";
 
 /** Maximum senders of one receiver. */
 const SENDERS_MAX = 3;

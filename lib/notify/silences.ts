@@ -3,12 +3,12 @@
  * entry until its time is over, so that it does not come back and the map does not fill up.
  * @module
  */
-import { NODE_PATTERNS } from "../batch/target.ts";
+import { NODE_PATTERNS } from "../model/target.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
 import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
-import { UsageError, WireError } from "../errors.ts";
-import { CHECK_NAME_MAX_BYTES, NAME_MAX_BYTES } from "../limits.ts";
+import { UsageError, WireError } from "../base/errors.ts";
+import { CHECK_NAME_MAX_BYTES, NAME_MAX_BYTES } from "../base/limits.ts";
 import {
   boolean,
   count,
@@ -18,8 +18,8 @@ import {
   optional,
   row,
   text,
-} from "../msgpack_codec.ts";
-import type { Clock, Log, Random } from "../runtime.ts";
+} from "../base/msgpack_codec.ts";
+import type { Clock, Log, Random } from "../runtime/runtime.ts";
 import { covers, type Silence, type Silenced, type SilenceInfo } from "../status/silence_model.ts";
 
 /** The collection of silences. */

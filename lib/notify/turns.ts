@@ -6,9 +6,9 @@
  */
 import { ENTRY, type Entry, NAME } from "../cluster/replication/entry.ts";
 import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
-import type { Method, PeerCalls } from "../link/peer_calls.ts";
-import { boolean, optional, row } from "../msgpack_codec.ts";
-import type { Clock } from "../runtime.ts";
+import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { boolean, optional, row } from "../base/msgpack_codec.ts";
+import type { Clock } from "../runtime/runtime.ts";
 import { SEND_TIMEOUT_MS } from "./receivers/deliver.ts";
 
 /** A turn ends after this time if its holder does not renew or return it. */

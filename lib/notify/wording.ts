@@ -2,9 +2,9 @@
  * The text of notifications.
  * @module
  */
-import { printable } from "../printable.ts";
+import { printable } from "../base/printable.ts";
 import { foldNames } from "../status/name_list.ts";
-import { truncateUtf8 } from "../utf8.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
 import type { AlertNews, Case } from "./alert.ts";
 
 /** Chat services cut or refuse long messages. */

@@ -2,9 +2,9 @@
  * What may run on a node: its policy, and the validity of checks from other nodes.
  * @module
  */
-import type { Check } from "../batch/check.ts";
-import { REASON_MAX_BYTES } from "../limits.ts";
-import { truncateUtf8 } from "../utf8.ts";
+import type { Check } from "../model/check.ts";
+import { REASON_MAX_BYTES } from "../base/limits.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
 import { fieldProblems } from "../checks/fields.ts";
 import { checkType } from "../checks/registry.ts";
 import { conditionCheck } from "./preconditions.ts";

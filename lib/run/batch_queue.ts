@@ -1,19 +1,19 @@
 /**
- * Starts the batches that change this host in the order of their ranks (`lib/batch/precedence.ts`).
+ * Starts the batches that change this host in the order of their ranks (`lib/model/precedence.ts`).
  *
  * A batch waits for its predecessors that this node lacks, for those with a lower rank that wait, and
  * for those that run. It starts beside a running one only if that started on time and had not ended
  * on the other members either.
  * @module
  */
-import type { Batch } from "../batch/batch.ts";
-import type { BatchId } from "../batch/id.ts";
-import { compareRanks, rankOf } from "../batch/precedence.ts";
-import { BoundedMap } from "../bounded_map.ts";
-import { formatDuration } from "../duration.ts";
-import { MISSING_BATCH_WAIT_MS, REPORT_NOTES_MAX } from "../limits.ts";
-import { onAbort } from "../on_abort.ts";
-import type { Clock, Timers } from "../runtime.ts";
+import type { Batch } from "../model/batch.ts";
+import type { BatchId } from "../model/id.ts";
+import { compareRanks, rankOf } from "../model/precedence.ts";
+import { BoundedMap } from "../base/bounded_map.ts";
+import { formatDuration } from "../base/duration.ts";
+import { MISSING_BATCH_WAIT_MS, REPORT_NOTES_MAX } from "../base/limits.ts";
+import { onAbort } from "../runtime/on_abort.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
 
 /** A batch that starts this long after its issue may have ended on the other members. */
 const LATE_MS = 2_000;

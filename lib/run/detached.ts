@@ -3,10 +3,10 @@
  * for its end.
  * @module
  */
-import type { ActionResult, Check, CheckResult } from "../batch/check.ts";
+import type { ActionResult, Check, CheckResult } from "../model/check.ts";
 import { refusedAction } from "../checks/outcomes.ts";
-import type { DetachedActions } from "../host.ts";
-import { ACTION_OUTPUT_MAX_BYTES } from "../limits.ts";
+import type { DetachedActions } from "../runtime/host.ts";
+import { ACTION_OUTPUT_MAX_BYTES } from "../base/limits.ts";
 
 /** A check whose action is detached. */
 export interface DetachedCheck {

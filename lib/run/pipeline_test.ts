@@ -3,7 +3,7 @@ import { assertEquals } from "@std/assert";
 import { checkNamed } from "../../tests/support/batches.ts";
 import { runnerBench } from "../../tests/support/runner_bench.ts";
 import { settle } from "../../tests/support/virtual_time.ts";
-import { HostError } from "../errors.ts";
+import { HostError } from "../base/errors.ts";
 import type { RunAuditEntry, RunContext } from "./types.ts";
 
 const REPAIR = checkNamed("a", { action: "mend", recheckMs: 1 });

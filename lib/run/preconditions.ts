@@ -2,8 +2,8 @@
  * What decides whether a check of a run executes at all: `skip`, `depends_on` and `only_if`.
  * @module
  */
-import { type Check, type Condition, isSuccess, type Outcome } from "../batch/check.ts";
-import { matchesTarget, type TargetedMember } from "../batch/target.ts";
+import { type Check, type Condition, isSuccess, type Outcome } from "../model/check.ts";
+import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import type { Probe, Prober } from "../checks/probe.ts";
 import { checkType } from "../checks/registry.ts";
 

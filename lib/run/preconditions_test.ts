@@ -2,8 +2,8 @@
 import { assertEquals } from "@std/assert";
 import { runnerBench } from "../../tests/support/runner_bench.ts";
 import { settle } from "../../tests/support/virtual_time.ts";
-import { encodeBody, readBody } from "../batch/body.ts";
-import type { Check, CheckResult } from "../batch/check.ts";
+import { encodeBody, readBody } from "../model/body.ts";
+import type { Check, CheckResult } from "../model/check.ts";
 import { parseCheckFile } from "../checks/parse.ts";
 
 /** The checks of a file; each is `file_exists` of `/NAME` if it does not say otherwise. */

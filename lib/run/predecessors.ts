@@ -2,11 +2,11 @@
  * At an origin: the precedence of the next batch that changes hosts.
  * @module
  */
-import { type Batch, lifetimeMs } from "../batch/batch.ts";
-import type { BatchId } from "../batch/id.ts";
-import { type Precedence, PREDECESSORS_MAX, RANK_MAX, rankOf } from "../batch/precedence.ts";
-import { BoundedMap } from "../bounded_map.ts";
-import type { Clock } from "../runtime.ts";
+import { type Batch, lifetimeMs } from "../model/batch.ts";
+import type { BatchId } from "../model/id.ts";
+import { type Precedence, PREDECESSORS_MAX, RANK_MAX, rankOf } from "../model/precedence.ts";
+import { BoundedMap } from "../base/bounded_map.ts";
+import type { Clock } from "../runtime/runtime.ts";
 
 /** Times of expiry that differ by less count as equal: ages are estimates. */
 const EXPIRY_TOLERANCE_MS = 1_000;

@@ -2,11 +2,11 @@
  * Runs a check again after its action, until it passes or its time is over.
  * @module
  */
-import type { Failure, Outcome } from "../batch/check.ts";
-import { formatDuration } from "../duration.ts";
-import { RECHECK_FIRST_PAUSE_MS, RECHECK_PAUSE_MAX_MS } from "../limits.ts";
-import { abortReason, pause } from "../on_abort.ts";
-import type { Clock, Timers } from "../runtime.ts";
+import type { Failure, Outcome } from "../model/check.ts";
+import { formatDuration } from "../base/duration.ts";
+import { RECHECK_FIRST_PAUSE_MS, RECHECK_PAUSE_MAX_MS } from "../base/limits.ts";
+import { abortReason, pause } from "../runtime/on_abort.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
 
 /** Options of `recheck`. */
 export interface RecheckOptions {

@@ -2,9 +2,9 @@ import { assertEquals } from "@std/assert";
 import { journalWith } from "../../tests/support/runner_bench.ts";
 import { FakeHost } from "../../tests/support/fake_host.ts";
 import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
-import type { Check, CheckResult, Outcome } from "../batch/check.ts";
-import { CHECK_TIMEOUT_MS, REASON_MAX_BYTES, RECHECK_PAUSE_MAX_MS } from "../limits.ts";
-import type { ShellResult } from "../host.ts";
+import type { Check, CheckResult, Outcome } from "../model/check.ts";
+import { CHECK_TIMEOUT_MS, REASON_MAX_BYTES, RECHECK_PAUSE_MAX_MS } from "../base/limits.ts";
+import type { ShellResult } from "../runtime/host.ts";
 import type { Run } from "./types.ts";
 import { Runner } from "./runner.ts";
 

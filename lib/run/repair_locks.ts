@@ -3,8 +3,8 @@
  * commands are equal and they are of different runs, or of equal checks of one run.
  * @module
  */
-import type { Check } from "../batch/check.ts";
-import { onAbort } from "../on_abort.ts";
+import type { Check } from "../model/check.ts";
+import { onAbort } from "../runtime/on_abort.ts";
 
 /** The interest of one check in its repair, from before it first runs until it is decided. */
 export interface RepairClaim extends Disposable {

@@ -23,20 +23,20 @@ import {
   isRechecked,
   type Outcome,
   resultOf,
-} from "../batch/check.ts";
-import { dependencyOrder } from "../batch/dependencies.ts";
-import type { TargetedMember } from "../batch/target.ts";
+} from "../model/check.ts";
+import { dependencyOrder } from "../model/dependencies.ts";
+import type { TargetedMember } from "../model/target.ts";
 import { validateExpressions } from "../checks/comparison.ts";
 import { environmentOf } from "../checks/environment.ts";
 import { messageOf, plannedAction, refusedAction, withShortReason } from "../checks/outcomes.ts";
 import { type Probe, Prober } from "../checks/probe.ts";
 import { checkType } from "../checks/registry.ts";
 import { Slots } from "../checks/slots.ts";
-import { HostError } from "../errors.ts";
-import type { DetachedActions, Host } from "../host.ts";
-import { ACTION_OUTPUT_MAX_BYTES } from "../limits.ts";
-import { abortReason, LinkedAbort } from "../on_abort.ts";
-import type { Clock, Timers } from "../runtime.ts";
+import { HostError } from "../base/errors.ts";
+import type { DetachedActions, Host } from "../runtime/host.ts";
+import { ACTION_OUTPUT_MAX_BYTES } from "../base/limits.ts";
+import { abortReason, LinkedAbort } from "../runtime/on_abort.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
 import { type ActionPolicy, checkProblem } from "./authorize.ts";
 import { type DetachedCheck, DetachedRunner } from "./detached.ts";
 import { Dependencies, unmetCondition } from "./preconditions.ts";

@@ -4,7 +4,7 @@ import { FakeDetached } from "../../tests/support/fake_detached.ts";
 import { journalWith, nodeNamed } from "../../tests/support/runner_bench.ts";
 import { FakeHost } from "../../tests/support/fake_host.ts";
 import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
-import type { Check, CheckResult } from "../batch/check.ts";
+import type { Check, CheckResult } from "../model/check.ts";
 import type { Run } from "./types.ts";
 import { Runner } from "./runner.ts";
 

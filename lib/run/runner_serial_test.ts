@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { journalWith, runnerBench as bench } from "../../tests/support/runner_bench.ts";
 import { settle } from "../../tests/support/virtual_time.ts";
-import type { Check, CheckResult } from "../batch/check.ts";
+import type { Check, CheckResult } from "../model/check.ts";
 import type { Runner } from "./runner.ts";
 
 /** A check that fails, with an action of its name. */

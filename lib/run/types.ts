@@ -2,7 +2,7 @@
  * A run: checks that a node executes together, and what the pipeline records them in.
  * @module
  */
-import type { Check, CheckResult } from "../batch/check.ts";
+import type { Check, CheckResult } from "../model/check.ts";
 import type { OriginView } from "../checks/check_type.ts";
 
 /** What the audit log records of one check of a run. */

@@ -2,11 +2,11 @@
  * The arbiter's side of repair leases (`lease_calls.ts`): it leases slots and counts failed repairs.
  * @module
  */
-import { BoundedMap } from "../bounded_map.ts";
-import type { PeerCalls } from "../link/peer_calls.ts";
-import { boolean, decodeMessage, encodeMessage, row } from "../msgpack_codec.ts";
-import type { OpenRecords, Records } from "../records.ts";
-import type { Timers } from "../runtime.ts";
+import { BoundedMap } from "../base/bounded_map.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { boolean, decodeMessage, encodeMessage, row } from "../base/msgpack_codec.ts";
+import type { OpenRecords, Records } from "../runtime/records.ts";
+import type { Timers } from "../runtime/runtime.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
 import { COUNT_MAX, MEMBER, SCHEDULE_NAME, TOKEN } from "./definition.ts";
 import {

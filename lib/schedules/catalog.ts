@@ -5,8 +5,8 @@
 import type { Entry } from "../cluster/replication/entry.ts";
 import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
-import { GossipcheckError } from "../errors.ts";
-import type { Log } from "../runtime.ts";
+import { GossipcheckError } from "../base/errors.ts";
+import type { Log } from "../runtime/runtime.ts";
 import {
   type Control,
   controlOf,

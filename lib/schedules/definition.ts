@@ -5,13 +5,13 @@
  * it is paused, and is apart so that `pause` signs no commands. Its halt is written by the nodes.
  * @module
  */
-import { AMOUNT } from "../batch/amount.ts";
-import { decodeBody, encodeBody } from "../batch/body.ts";
-import type { Check } from "../batch/check.ts";
-import { TARGET } from "../batch/target.ts";
+import { AMOUNT } from "../model/amount.ts";
+import { decodeBody, encodeBody } from "../model/body.ts";
+import type { Check } from "../model/check.ts";
+import { TARGET } from "../model/target.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
-import { UsageError, WireError } from "../errors.ts";
-import { NAME_MAX_BYTES } from "../limits.ts";
+import { UsageError, WireError } from "../base/errors.ts";
+import { NAME_MAX_BYTES } from "../base/limits.ts";
 import {
   boolean,
   bytes,
@@ -28,7 +28,7 @@ import {
   row,
   taggedRow,
   text,
-} from "../msgpack_codec.ts";
+} from "../base/msgpack_codec.ts";
 import type { Brakes, ScheduleSettings, Timing } from "../status/schedule_model.ts";
 
 /** The collection of definitions. */

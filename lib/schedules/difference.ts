@@ -2,9 +2,9 @@
  * A definition as named values for people, and the difference between two definitions.
  * @module
  */
-import type { Amount } from "../batch/amount.ts";
-import type { Check } from "../batch/check.ts";
-import { formatDuration } from "../duration.ts";
+import type { Amount } from "../model/amount.ts";
+import type { Check } from "../model/check.ts";
+import { formatDuration } from "../base/duration.ts";
 import type { ScheduleSettings } from "../status/schedule_model.ts";
 import { amountText } from "../status/schedule_records.ts";
 import type { Definition } from "./definition.ts";

@@ -7,9 +7,9 @@
  * repairs are counted before the next one starts.
  * @module
  */
-import type { Amount } from "../batch/amount.ts";
-import type { Method } from "../link/peer_calls.ts";
-import { boolean, type Codec, count, list, optional, row } from "../msgpack_codec.ts";
+import type { Amount } from "../model/amount.ts";
+import type { Method } from "../cluster/transport/peer_calls.ts";
+import { boolean, type Codec, count, list, optional, row } from "../base/msgpack_codec.ts";
 import { COUNT_MAX, MEMBER, SCHEDULE_NAME, TOKEN } from "./definition.ts";
 
 /** Maximum slots of a schedule. */

@@ -2,11 +2,11 @@
  * The member's side of repair leases (`lease_calls.ts`): it gets, extends and releases them.
  * @module
  */
-import { backoffMs } from "../backoff.ts";
-import type { PeerCalls } from "../link/peer_calls.ts";
-import { boolean, decodeMessage, encodeMessage, list, row } from "../msgpack_codec.ts";
-import type { OpenRecords, Records } from "../records.ts";
-import type { Clock, Random, Timers } from "../runtime.ts";
+import { backoffMs } from "../runtime/backoff.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { boolean, decodeMessage, encodeMessage, list, row } from "../base/msgpack_codec.ts";
+import type { OpenRecords, Records } from "../runtime/records.ts";
+import type { Clock, Random, Timers } from "../runtime/runtime.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
 import { ARBITERS_MAX, MEMBER, SCHEDULE_NAME, TOKEN } from "./definition.ts";
 import { LEASE, LEASE_MAX_MS, RELEASE, type Release, slotsOf } from "./lease_calls.ts";

@@ -4,9 +4,9 @@
  * count, so neither a restart nor a wrong clock releases a brake.
  * @module
  */
-import { CHECK, CHECK_RESULT, type CheckResult, isSuccess } from "../batch/check.ts";
-import { formatDuration } from "../duration.ts";
-import { CHECK_NAME_MAX_BYTES } from "../limits.ts";
+import { CHECK, CHECK_RESULT, type CheckResult, isSuccess } from "../model/check.ts";
+import { formatDuration } from "../base/duration.ts";
+import { CHECK_NAME_MAX_BYTES } from "../base/limits.ts";
 import {
   count,
   decodeMessage,
@@ -15,10 +15,10 @@ import {
   optional,
   row,
   text,
-} from "../msgpack_codec.ts";
-import type { OpenRecords, Records } from "../records.ts";
+} from "../base/msgpack_codec.ts";
+import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { DetachedCheck } from "../run/detached.ts";
-import type { Clock } from "../runtime.ts";
+import type { Clock } from "../runtime/runtime.ts";
 import type { HoldReason } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "./definition.ts";

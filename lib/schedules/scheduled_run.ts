@@ -3,15 +3,15 @@
  * passes the brakes first.
  * @module
  */
-import { actionId, type Check, type CheckResult, isSuccess, resultOf } from "../batch/check.ts";
-import { newBatchId } from "../batch/id.ts";
+import { actionId, type Check, type CheckResult, isSuccess, resultOf } from "../model/check.ts";
+import { newBatchId } from "../model/id.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
-import { HostError } from "../errors.ts";
-import type { DetachedActions } from "../host.ts";
+import { HostError } from "../base/errors.ts";
+import type { DetachedActions } from "../runtime/host.ts";
 import { detachedId } from "../run/detached.ts";
 import type { Runner } from "../run/runner.ts";
 import type { RunContext } from "../run/types.ts";
-import type { Clock, Random } from "../runtime.ts";
+import type { Clock, Random } from "../runtime/runtime.ts";
 import type { HeldRepair, ScheduleEvent } from "../status/schedule_model.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
 import type { Lease, Leases } from "./leases.ts";

@@ -3,18 +3,18 @@
  * those that name it.
  * @module
  */
-import { matchesTarget, type TargetedMember } from "../batch/target.ts";
+import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
-import { formatDuration } from "../duration.ts";
-import { STATE_GRACE_MS } from "../limits.ts";
-import type { PeerCalls } from "../link/peer_calls.ts";
-import type { OpenRecords, Records } from "../records.ts";
+import { formatDuration } from "../base/duration.ts";
+import { STATE_GRACE_MS } from "../base/limits.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import type { OpenRecords, Records } from "../runtime/records.ts";
 import { detachedId } from "../run/detached.ts";
 import type { RunContext } from "../run/types.ts";
-import type { Log, Timers } from "../runtime.ts";
+import type { Log, Timers } from "../runtime/runtime.ts";
 import type { ScheduleInfo, ScheduleView } from "../status/schedule_model.ts";
-import { TimerSet } from "../timer_set.ts";
+import { TimerSet } from "../runtime/timer_set.ts";
 import type { AuditedBatch, AuditedSchedule } from "../trust/audit.ts";
 import type { Trust } from "../trust/trust.ts";
 import { Arbiter } from "./arbiter.ts";

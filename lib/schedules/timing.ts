@@ -2,9 +2,9 @@
  * When the runs of a schedule are due, and how long they may take.
  * @module
  */
-import type { Check } from "../batch/check.ts";
-import { errorText, UsageError } from "../errors.ts";
-import { CHECK_TIMEOUT_MS } from "../limits.ts";
+import type { Check } from "../model/check.ts";
+import { errorText, UsageError } from "../base/errors.ts";
+import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
 import type { Timing } from "../status/schedule_model.ts";
 import { Cron } from "../std/croner.ts";
 

@@ -2,9 +2,9 @@
  * Starts the runs of one schedule on this node: at their times, one at a time, and none that was missed.
  * @module
  */
-import { backoffMs } from "../backoff.ts";
-import { weightOf } from "../rendezvous.ts";
-import type { Timers } from "../runtime.ts";
+import { backoffMs } from "../runtime/backoff.ts";
+import { weightOf } from "../base/rendezvous.ts";
+import type { Timers } from "../runtime/runtime.ts";
 import type { HeldRepair } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
 import type { Lease } from "./leases.ts";

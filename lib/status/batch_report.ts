@@ -2,8 +2,8 @@
  * The report on a batch: the results of each member, their counts, and the verdict.
  * @module
  */
-import { allPassed, type CheckResult, isSuccess } from "../batch/check.ts";
-import { owedMembers, type SkipReason } from "../batch/progress.ts";
+import { allPassed, type CheckResult, isSuccess } from "../model/check.ts";
+import { owedMembers, type SkipReason } from "../model/progress.ts";
 import type { BatchState } from "./read_model.ts";
 import { compareNames } from "./name_list.ts";
 import type { AnsweredNode, NodeResults } from "./node_results.ts";

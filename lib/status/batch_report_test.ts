@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import type { CheckResult } from "../batch/check.ts";
-import type { SkipReason } from "../batch/progress.ts";
+import type { CheckResult } from "../model/check.ts";
+import type { SkipReason } from "../model/progress.ts";
 import { ReportBuilder } from "./batch_report.ts";
 import { lacksNodes } from "./verdict.ts";
 import type { AnsweredNode, NodeResults } from "./node_results.ts";

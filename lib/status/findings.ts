@@ -3,7 +3,7 @@
  * a report, and each problem of the batch as a whole.
  * @module
  */
-import { type CheckResult, endText } from "../batch/check.ts";
+import { type CheckResult, endText } from "../model/check.ts";
 import { keptText } from "./text/command_output.ts";
 import type { BatchReport } from "./batch_report.ts";
 import { BATCH_LABEL, type NodeResults } from "./node_results.ts";

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import type { Outcome } from "../batch/check.ts";
-import { SKIP_REASONS } from "../batch/progress.ts";
+import type { Outcome } from "../model/check.ts";
+import { SKIP_REASONS } from "../model/progress.ts";
 import { ReportBuilder } from "./batch_report.ts";
 import { findingsOf, isProblem } from "./findings.ts";
 import { NAGIOS_FORMAT } from "./formats/nagios.ts";

@@ -3,8 +3,8 @@
  * Unix milliseconds, by the clock of the member that they are about unless they say otherwise.
  * @module
  */
-import type { CheckResult, Outcome } from "../batch/check.ts";
-import type { Target } from "../batch/target.ts";
+import type { CheckResult, Outcome } from "../model/check.ts";
+import type { Target } from "../model/target.ts";
 import type { MemberInfo } from "./read_model.ts";
 import type { HoldReason, ScheduleInfo, ScheduleVersion } from "./schedule_model.ts";
 import type { ReceiverState, SilenceInfo } from "./silence_model.ts";

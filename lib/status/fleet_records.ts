@@ -3,7 +3,7 @@
  * 8601, UTC.
  * @module
  */
-import type { CheckResult } from "../batch/check.ts";
+import type { CheckResult } from "../model/check.ts";
 import type {
   FleetStatus,
   History,

@@ -2,8 +2,8 @@
  * The status of the fleet as a report, so that it has the formats and exit statuses of a batch.
  * @module
  */
-import { type CheckResult, isSuccess } from "../batch/check.ts";
-import { printable } from "../printable.ts";
+import { type CheckResult, isSuccess } from "../model/check.ts";
+import { printable } from "../base/printable.ts";
 import { type BatchReport, ReportBuilder } from "./batch_report.ts";
 import type { CheckState, FleetStatus, MemberStatus, Repair, RunState } from "./fleet_model.ts";
 import { foldNames } from "./name_list.ts";

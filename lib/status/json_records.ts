@@ -2,18 +2,18 @@
  * Builds the JSON objects of `-output json` and `-output jsonl`; their types are in `json_types.ts`.
  * @module
  */
-import type { ActionResult, CheckResult, CommandOutput } from "../batch/check.ts";
-import { parsePerformance } from "../batch/performance.ts";
-import { utf8Length } from "../utf8.ts";
-import type { RolloutStanding } from "../batch/progress.ts";
+import type { ActionResult, CheckResult, CommandOutput } from "../model/check.ts";
+import { parsePerformance } from "../model/performance.ts";
+import { utf8Length } from "../base/utf8.ts";
+import type { RolloutStanding } from "../model/progress.ts";
 import type { BatchInfo, BatchState, MemberInfo, NameConflict } from "./read_model.ts";
-import type { Target } from "../batch/target.ts";
-import { parseExpression, type TargetExpression } from "../batch/target_expression.ts";
-import { formatAddress } from "../address.ts";
-import type { Problem } from "../errors.ts";
+import type { Target } from "../model/target.ts";
+import { parseExpression, type TargetExpression } from "../model/target_expression.ts";
+import { formatAddress } from "../base/address.ts";
+import type { Problem } from "../base/errors.ts";
 import { conflictText, memberStateName } from "./text/batch_status.ts";
 import type { ArrivedResults } from "./report_format.ts";
-import { jsonText } from "../printable.ts";
+import { jsonText } from "../base/printable.ts";
 import type { BatchReport } from "./batch_report.ts";
 import { skippedCount } from "./verdict.ts";
 import type {

@@ -3,7 +3,7 @@
  * later versions may add properties, and rename none. Durations are in milliseconds.
  * @module
  */
-import type { Problem } from "../errors.ts";
+import type { Problem } from "../base/errors.ts";
 
 /** The result of an action. */
 export interface ActionRecord {

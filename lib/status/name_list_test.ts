@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { parseNodePatterns } from "../batch/node_patterns.ts";
+import { parseNodePatterns } from "../model/node_patterns.ts";
 import { describeNames, foldNames, sortNames } from "./name_list.ts";
 
 function numbered(prefix: string, count: number): string[] {

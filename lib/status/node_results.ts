@@ -3,12 +3,12 @@
  * member could not read, becomes a row beside those of checks.
  * @module
  */
-import type { BodySummary } from "../batch/body.ts";
-import type { CheckResult } from "../batch/check.ts";
-import type { KeyListing } from "../batch/key_operation.ts";
-import { decodeReport, type Report } from "../batch/report.ts";
+import type { BodySummary } from "../model/body.ts";
+import type { CheckResult } from "../model/check.ts";
+import type { KeyListing } from "../model/key_operation.ts";
+import { decodeReport, type Report } from "../model/report.ts";
 import type { NodeProgress } from "./read_model.ts";
-import { WireError } from "../errors.ts";
+import { WireError } from "../base/errors.ts";
 
 /** Shown in place of a check's name for the outcome of a key operation. */
 export const KEYS_LABEL = "(keys)";

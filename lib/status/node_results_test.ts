@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { FINGERPRINT, REPORTS, RESULTS } from "../../tests/support/check_samples.ts";
-import type { BodySummary } from "../batch/body.ts";
-import { encodeReport, type Report, reportPassed } from "../batch/report.ts";
+import type { BodySummary } from "../model/body.ts";
+import { encodeReport, type Report, reportPassed } from "../model/report.ts";
 import type { NodeProgress } from "./read_model.ts";
 import { heldKeyLabel, nodeResults, summaryNames } from "./node_results.ts";
 

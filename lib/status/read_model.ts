@@ -2,12 +2,12 @@
  * The read model: what a daemon knows of members and batches, as every client gets it.
  * @module
  */
-import type { BodySummary } from "../batch/body.ts";
-import type { BatchId } from "../batch/id.ts";
-import type { MemberProgress, RolloutStanding } from "../batch/progress.ts";
-import type { Sender } from "../batch/sender.ts";
-import type { Target } from "../batch/target.ts";
-import type { Address } from "../runtime.ts";
+import type { BodySummary } from "../model/body.ts";
+import type { BatchId } from "../model/id.ts";
+import type { MemberProgress, RolloutStanding } from "../model/progress.ts";
+import type { Sender } from "../model/sender.ts";
+import type { Target } from "../model/target.ts";
+import type { Address } from "../runtime/runtime.ts";
 
 /** A member of the cluster, as a daemon sees it. */
 export interface MemberInfo {

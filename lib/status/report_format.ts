@@ -3,7 +3,7 @@
  * `formats/registry.ts`.
  * @module
  */
-import type { CheckResult } from "../batch/check.ts";
+import type { CheckResult } from "../model/check.ts";
 import type { BatchReport } from "./batch_report.ts";
 import type { TextOptions } from "./text/table.ts";
 

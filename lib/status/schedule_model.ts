@@ -2,9 +2,9 @@
  * Schedules as clients, the status of the fleet and notifications see them.
  * @module
  */
-import type { Amount } from "../batch/amount.ts";
-import type { CheckResult, Severity } from "../batch/check.ts";
-import type { Target, TargetedMember } from "../batch/target.ts";
+import type { Amount } from "../model/amount.ts";
+import type { CheckResult, Severity } from "../model/check.ts";
+import type { Target, TargetedMember } from "../model/target.ts";
 
 /** When a schedule runs. `zone` is a name of the IANA database. */
 export type Timing =

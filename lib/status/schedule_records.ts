@@ -2,8 +2,8 @@
  * Schedules in JSON, for `gcheck schedule` and the HTTP API.
  * @module
  */
-import type { Amount } from "../batch/amount.ts";
-import type { Target } from "../batch/target.ts";
+import type { Amount } from "../model/amount.ts";
+import type { Target } from "../model/target.ts";
 import type { ScheduledCheck, ScheduleInfo } from "./schedule_model.ts";
 
 /** One schedule. It has `everyMs`, or `cron` and `timeZone`. */

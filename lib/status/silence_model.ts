@@ -2,7 +2,7 @@
  * Silences and the state of receivers, as clients and the status of the fleet see them.
  * @module
  */
-import { matchesPattern } from "../batch/node_patterns.ts";
+import { matchesPattern } from "../model/node_patterns.ts";
 
 /** What a silence covers: all that it names must match. Names may have `*` and `?`. */
 export interface SilenceScope {

@@ -2,8 +2,8 @@
  * The counts of a batch, and the verdict and exit status that follow from them.
  * @module
  */
-import type { SkipReason } from "../batch/progress.ts";
-import { EXIT_STATUS } from "../errors.ts";
+import type { SkipReason } from "../model/progress.ts";
+import { EXIT_STATUS } from "../base/errors.ts";
 import type { BatchState } from "./read_model.ts";
 
 /** Numbers of members by state, and of outcomes over all members. */

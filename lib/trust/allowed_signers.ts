@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 import { PUBLIC_KEY_BYTES } from "./signing.ts";
 
 const KEY_TYPE = "ssh-ed25519";

@@ -2,9 +2,9 @@
  * The audit log: one JSON line for every batch that a node accepts or refuses and for every command.
  * @module
  */
-import { jsonText } from "../printable.ts";
+import { jsonText } from "../base/printable.ts";
 import type { RunAuditEntry } from "../run/types.ts";
-import type { AppendFile, Clock } from "../runtime.ts";
+import type { AppendFile, Clock } from "../runtime/runtime.ts";
 
 /** Which batch a record is about. */
 export interface AuditedBatch {

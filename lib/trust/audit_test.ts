@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { printable } from "../printable.ts";
-import type { AppendFile } from "../runtime.ts";
+import { printable } from "../base/printable.ts";
+import type { AppendFile } from "../runtime/runtime.ts";
 import { AuditLog } from "./audit.ts";
 
 class MemoryFile implements AppendFile {

@@ -2,15 +2,15 @@
  * Writes a node's audit log, and keeps what could not be recorded from running.
  * @module
  */
-import type { Batch } from "../batch/batch.ts";
-import type { BodySummary } from "../batch/body.ts";
-import type { BatchId } from "../batch/id.ts";
-import { BoundedMap } from "../bounded_map.ts";
-import { HostError } from "../errors.ts";
-import type { BatchRefused } from "../gossip/types.ts";
-import { AUDIT_REFUSALS_PER_MINUTE } from "../limits.ts";
+import type { Batch } from "../model/batch.ts";
+import type { BodySummary } from "../model/body.ts";
+import type { BatchId } from "../model/id.ts";
+import { BoundedMap } from "../base/bounded_map.ts";
+import { HostError } from "../base/errors.ts";
+import type { BatchRefused } from "../batches/types.ts";
+import { AUDIT_REFUSALS_PER_MINUTE } from "../base/limits.ts";
 import type { RunAudit, RunAuditEntry } from "../run/types.ts";
-import type { Clock, Log, Timers } from "../runtime.ts";
+import type { Clock, Log, Timers } from "../runtime/runtime.ts";
 import type { AuditedBatch, AuditedSchedule, AuditLog, AuditRecord } from "./audit.ts";
 
 /** Window over which refusals are counted. */

@@ -1,11 +1,11 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { checkBatch, testId } from "../../tests/support/batches.ts";
 import { VirtualTime } from "../../tests/support/virtual_time.ts";
-import { type BatchBody, encodeBody, readBody, summaryOf } from "../batch/body.ts";
-import type { Check } from "../batch/check.ts";
-import type { KeyOperation } from "../batch/key_operation.ts";
-import { HostError } from "../errors.ts";
-import { AUDIT_REFUSALS_PER_MINUTE } from "../limits.ts";
+import { type BatchBody, encodeBody, readBody, summaryOf } from "../model/body.ts";
+import type { Check } from "../model/check.ts";
+import type { KeyOperation } from "../model/key_operation.ts";
+import { HostError } from "../base/errors.ts";
+import { AUDIT_REFUSALS_PER_MINUTE } from "../base/limits.ts";
 import type { AuditRecord } from "./audit.ts";
 import { AuditTrail } from "./audit_trail.ts";
 

@@ -3,9 +3,9 @@
  * machine reaches it.
  * @module
  */
-import { UsageError } from "../errors.ts";
-import { inFlag } from "../flag_errors.ts";
-import type { Random } from "../runtime.ts";
+import { UsageError } from "../base/errors.ts";
+import { inFlag } from "../base/flag_errors.ts";
+import type { Random } from "../runtime/runtime.ts";
 import { newTokenText, parseToken } from "./token.ts";
 
 /** Files that hold secrets. All methods raise `UsageError` that names the file and never its content. */

@@ -1,5 +1,5 @@
 import { assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 import { clientToken } from "./client_token.ts";
 
 const TEXT = `${"0123456789abcdef".repeat(4)}\n`;

@@ -4,12 +4,12 @@
  * @module
  */
 import { equals } from "@std/bytes";
-import { formatDuration } from "../duration.ts";
-import type { Batch } from "../batch/batch.ts";
-import { SIGNED_CLOCK_TOLERANCE_MS } from "../limits.ts";
-import { inFlag } from "../flag_errors.ts";
-import type { Refusal } from "../gossip/types.ts";
-import type { Clock } from "../runtime.ts";
+import { formatDuration } from "../base/duration.ts";
+import type { Batch } from "../model/batch.ts";
+import { SIGNED_CLOCK_TOLERANCE_MS } from "../base/limits.ts";
+import { inFlag } from "../base/flag_errors.ts";
+import type { Refusal } from "../batches/types.ts";
+import type { Clock } from "../runtime/runtime.ts";
 import { type AllowedSigner, fingerprint, parseAllowedSigners } from "./allowed_signers.ts";
 import { readBatchSignature } from "./batch_signature.ts";
 import { verifySignature } from "./signing.ts";

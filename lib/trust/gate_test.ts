@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { encode, type ValueType } from "@std/msgpack";
 import { makeBatch } from "../../tests/support/batches.ts";
-import { type Batch, batchOf } from "../batch/batch.ts";
-import { UsageError } from "../errors.ts";
+import { type Batch, batchOf } from "../model/batch.ts";
+import { UsageError } from "../base/errors.ts";
 import { decode } from "../std/msgpack_decode.ts";
 import { formatAllowedSigner } from "./allowed_signers.ts";
 import { signBatch } from "./batch_signature.ts";

@@ -2,11 +2,11 @@
  * The policy of a node: what batches may do on it, by its flags and its address.
  * @module
  */
-import { formatAddress, isLoopback } from "../address.ts";
-import { UsageError } from "../errors.ts";
-import { inFlag } from "../flag_errors.ts";
-import { nearWord } from "../near_word.ts";
-import type { Address } from "../runtime.ts";
+import { formatAddress, isLoopback } from "../base/address.ts";
+import { UsageError } from "../base/errors.ts";
+import { inFlag } from "../base/flag_errors.ts";
+import { nearWord } from "../base/near_word.ts";
+import type { Address } from "../runtime/runtime.ts";
 import { parseAllowedCommands, Policy } from "./policy.ts";
 
 /** The flags that restrict what may run. */

@@ -3,7 +3,7 @@
  * `-allow-commands` and `-checks`.
  * @module
  */
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 
 /** The restrictions; absent fields do not restrict. */
 export interface PolicyOptions {

@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 import { parseAllowedCommands, Policy } from "./policy.ts";
 
 Deno.test("a policy allows what no flag restricts", () => {

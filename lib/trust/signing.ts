@@ -11,8 +11,8 @@ import {
   sign,
   verify,
 } from "node:crypto";
-import { UsageError } from "../errors.ts";
-import { contentLines } from "../text_encoding.ts";
+import { UsageError } from "../base/errors.ts";
+import { contentLines } from "../base/text_encoding.ts";
 
 /** Bytes of a public key on the wire (RFC 8032 section 5.1.5). */
 export const PUBLIC_KEY_BYTES = 32;

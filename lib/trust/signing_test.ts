@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 import { fingerprint, formatAllowedSigner, parseAllowedSigners } from "./allowed_signers.ts";
 import { generateSigningKey, parseSigningKey, verifySignature } from "./signing.ts";
 

@@ -3,9 +3,9 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { UsageError } from "../errors.ts";
-import type { Random } from "../runtime.ts";
-import { contentLines } from "../text_encoding.ts";
+import { UsageError } from "../base/errors.ts";
+import type { Random } from "../runtime/runtime.ts";
+import { contentLines } from "../base/text_encoding.ts";
 
 /** Length of a token: as many bytes as a key of HMAC-SHA256 makes use of. */
 export const TOKEN_BYTES = 32;

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../base/errors.ts";
 import { newTokenText, parseToken, TOKEN_BYTES } from "./token.ts";
 
 const RANDOM = {

@@ -3,13 +3,13 @@
  * the node accepts anything.
  * @module
  */
-import type { Batch } from "../batch/batch.ts";
-import { formatAddress, isLoopback } from "../address.ts";
-import { GossipcheckError, HostError, UsageError } from "../errors.ts";
-import type { BatchRefused, Refusal } from "../gossip/types.ts";
-import { AUDIT_FILE_MAX_BYTES } from "../limits.ts";
+import type { Batch } from "../model/batch.ts";
+import { formatAddress, isLoopback } from "../base/address.ts";
+import { GossipcheckError, HostError, UsageError } from "../base/errors.ts";
+import type { BatchRefused, Refusal } from "../batches/types.ts";
+import { AUDIT_FILE_MAX_BYTES } from "../base/limits.ts";
 import type { RunContext } from "../run/types.ts";
-import type { Address, AppendFile, Clock, Log, Random, Timers } from "../runtime.ts";
+import type { Address, AppendFile, Clock, Log, Random, Timers } from "../runtime/runtime.ts";
 import { type AuditedBatch, type AuditedSchedule, AuditLog } from "./audit.ts";
 import type { Policy } from "./policy.ts";
 import { type AcceptedBatch, AuditTrail } from "./audit_trail.ts";

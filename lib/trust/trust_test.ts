@@ -1,8 +1,8 @@
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
 import { checkBatch } from "../../tests/support/batches.ts";
 import { VirtualTime } from "../../tests/support/virtual_time.ts";
-import { HostError, UsageError } from "../errors.ts";
-import type { Address, LogLevel } from "../runtime.ts";
+import { HostError, UsageError } from "../base/errors.ts";
+import type { Address, LogLevel } from "../runtime/runtime.ts";
 import { Trust, type TrustRuntime, type TrustSettings } from "./trust.ts";
 
 const LOOPBACK: Address = { host: "127.0.0.1", port: 3505 };

@@ -33,13 +33,15 @@ Deno.test("another source more exchanges no mutant for another of the same sourc
 });
 
 Deno.test("product code is mutated; tests, declarations and the doors to libraries are not", () => {
-  for (const path of ["lib/utf8.ts", "lib/wire/lzw.ts", "lib/cli/commands/dispatch.ts"]) {
+  for (
+    const path of ["lib/base/utf8.ts", "lib/cluster/wire/lzw.ts", "lib/cli/commands/dispatch.ts"]
+  ) {
     assert(isMutated(path), path);
   }
   for (
     const path of [
-      "lib/utf8_test.ts",
-      "lib/wire/wire_bench.ts",
+      "lib/base/utf8_test.ts",
+      "lib/cluster/wire/wire_bench.ts",
       "lib/std/path.ts",
       "lib/std/path.d.ts",
       "main.ts",

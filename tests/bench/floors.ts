@@ -4,7 +4,7 @@
  * @module
  */
 import { join } from "@std/path";
-import { engineFlags } from "../../scripts/engine_flags.ts";
+import { engineFlags } from "../../scripts/build/engine_flags.ts";
 import { PATIENCE_MS } from "../support/process_events.ts";
 import { type CommandLine, mustRun, TestProcess } from "../support/process.ts";
 import { commandOf } from "../support/programs.ts";

@@ -2,7 +2,7 @@
  * The traffic of anti-entropy at rest, counted in the simulator.
  * @module
  */
-import { ID_SUMS_BYTES } from "../../lib/gossip/digests.ts";
+import { ID_SUMS_BYTES } from "../../lib/batches/digests.ts";
 import { idleRepairBytes } from "../sim/idle_repair.ts";
 import type { Section } from "./figure.ts";
 

@@ -9,12 +9,12 @@ import { startCluster } from "../support/cluster.ts";
 import { pause } from "../support/soak_batches.ts";
 import { median, type Section } from "./figure.ts";
 import { Client } from "../../lib/api/client.ts";
-import { DenoNetwork } from "../../lib/deno/network.ts";
+import { DenoNetwork } from "../../lib/deno/net/network.ts";
 import { DenoTimers } from "../../lib/deno/runtime.ts";
 import { DenoRandom } from "../../lib/deno/runtime.ts";
-import { splitHostPort } from "../../lib/address.ts";
+import { splitHostPort } from "../../lib/base/address.ts";
 import { tokenNamedByDaemon } from "../../lib/cli/find_token.ts";
-import { readSecretFile } from "../../lib/deno/secret_file.ts";
+import { readSecretFile } from "../../lib/deno/storage/secret_file.ts";
 
 const ROUNDS = 8;
 const POLL_MS = 20;

@@ -1,12 +1,12 @@
 /** Dry runs, and batches for the members that failed in an earlier one, with real programs. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { exists } from "../../lib/deno/exists.ts";
+import { exists } from "../../lib/deno/storage/exists.ts";
 import { TestCluster } from "../support/cluster.ts";
 import { TestBuild } from "../support/test_build.ts";
 
 /** A node of a version from before dry runs. */
 const BEFORE = [{
-  file: "lib/batch/body.ts",
+  file: "lib/model/body.ts",
   find: "    dry_run: WITH_CHECKS,\n",
   replace: "",
 }];

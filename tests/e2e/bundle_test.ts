@@ -2,8 +2,12 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { join, resolve } from "@std/path";
 import { pathToFileURL } from "node:url";
-import { LAZY_LIBRARIES, runBundledScript, WRAPPER } from "../../lib/deno/bundled_script.ts";
-import { engineFlags } from "../../scripts/engine_flags.ts";
+import {
+  LAZY_LIBRARIES,
+  runBundledScript,
+  WRAPPER,
+} from "../../lib/deno/startup/bundled_script.ts";
+import { engineFlags } from "../../scripts/build/engine_flags.ts";
 import { mustRun } from "../support/process.ts";
 import { PROJECT } from "../support/programs.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";

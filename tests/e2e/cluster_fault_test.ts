@@ -1,7 +1,7 @@
 /** Faults while a batch runs: a node that dies, one that does not read, one that stands still. */
 import { assertEquals, assertGreater, assertStringIncludes } from "@std/assert";
 import { dirname } from "@std/path";
-import { splitHostPort } from "../../lib/address.ts";
+import { splitHostPort } from "../../lib/base/address.ts";
 import { PATIENCE_MS, type TestCluster, withCluster } from "../support/cluster.ts";
 import { DeafNode } from "../support/deaf_node.ts";
 import { eventually } from "../support/process.ts";

@@ -1,7 +1,7 @@
 /** How real daemons find each other, lose each other and say so. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import type { MemberRecord } from "../../lib/status/json_types.ts";
-import { VERSION } from "../../lib/version.ts";
+import { VERSION } from "../../lib/base/version.ts";
 import { PATIENCE_MS, TestCluster, withCluster } from "../support/cluster.ts";
 import { freePort } from "../support/free_port.ts";
 import type { GossipcheckNode } from "../support/gossipcheck_node.ts";

@@ -15,13 +15,13 @@ const CHECKS = JSON.stringify({
   never: { type: "file_exists", path: "/never/there", action: "true", recheck: "0" },
 });
 
-/** Has a function of `lib/batch/body.ts` write a line to stderr each time that it is called. */
+/** Has a function of `lib/model/body.ts` write a line to stderr each time that it is called. */
 function counting(name: "encodeBody" | "decodeBody"): Patch {
   const parameter = name === "encodeBody" ? "body: BatchBody" : "bytes: Uint8Array";
   const result = name === "encodeBody" ? "Uint8Array<ArrayBuffer>" : "BatchBody";
   const find = `export function ${name}(${parameter}): ${result} {\n`;
   return {
-    file: "lib/batch/body.ts",
+    file: "lib/model/body.ts",
     find,
     replace: `${find}  console.error("${name} called");\n`,
   };
@@ -63,7 +63,7 @@ Deno.test("a body is encoded by gcheck, validated by the origin, and decoded whe
 
 /** Writes every whole number as a float of eight bytes, which means the same and is another encoding. */
 const OTHER_ENCODER: readonly Patch[] = [{
-  file: "lib/msgpack_codec.ts",
+  file: "lib/base/msgpack_codec.ts",
   find: "new Encoder({ initialBufferSize: 256 })",
   replace: "new Encoder({ forceIntegerToFloat: true })",
 }];
@@ -91,7 +91,7 @@ Deno.test("a signed batch is verified by a daemon whose encoder is another one",
 /** How the programs in a folder encode a batch, in hexadecimal digits. */
 async function encodedIn(directory: string): Promise<string> {
   const script = `
-    const { encodeBatchContent } = await import("./lib/batch/batch.ts");
+    const { encodeBatchContent } = await import("./lib/model/batch.ts");
     const batch = { id: "01ARZ3NDEKTSV4RRFFQ69G5FAV", originName: "n1", issuedAtMs: 1,
       expiresAtMs: 2, target: {}, held: false, body: new Uint8Array(1) };
     console.log(encodeBatchContent(batch).toHex());`;

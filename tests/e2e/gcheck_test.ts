@@ -3,7 +3,7 @@
  * @module
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { encodeReport } from "../../lib/batch/report.ts";
+import { encodeReport } from "../../lib/model/report.ts";
 import type { Reply } from "../../lib/api/protocol.ts";
 import { DenoRandom } from "../../lib/deno/runtime.ts";
 import { newTokenText, parseToken } from "../../lib/trust/token.ts";

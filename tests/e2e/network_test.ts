@@ -6,8 +6,8 @@ import {
   assertStringIncludes,
   assertThrows,
 } from "@std/assert";
-import { DenoNetwork } from "../../lib/deno/network.ts";
-import { AddressError, StreamError } from "../../lib/errors.ts";
+import { DenoNetwork } from "../../lib/deno/net/network.ts";
+import { AddressError, StreamError } from "../../lib/base/errors.ts";
 
 const LOOPBACK = { host: "127.0.0.1", port: 0 };
 

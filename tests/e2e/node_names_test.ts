@@ -3,7 +3,7 @@
  * @module
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { encodeReport } from "../../lib/batch/report.ts";
+import { encodeReport } from "../../lib/model/report.ts";
 import type { Reply, Request } from "../../lib/api/protocol.ts";
 import type { MemberInfo } from "../../lib/status/read_model.ts";
 import { stringWidth } from "../../lib/std/string_width.ts";

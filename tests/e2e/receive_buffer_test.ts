@@ -1,6 +1,6 @@
 /** Packets that arrive while a daemon is busy. */
 import { assertEquals } from "@std/assert";
-import { splitHostPort } from "../../lib/address.ts";
+import { splitHostPort } from "../../lib/base/address.ts";
 import { TestCluster } from "../support/cluster.ts";
 
 /** Linux's default buffer holds 256 of them, and with its default `rmem_max` a daemon's twice as many. */

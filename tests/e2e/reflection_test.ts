@@ -1,9 +1,9 @@
 /** What a stranger's packets make a daemon send to somebody else. */
 import { assert, assertEquals, assertGreater } from "@std/assert";
-import type { Address } from "../../lib/runtime.ts";
-import { encodeMessage } from "../../lib/wire/codec.ts";
-import { Envelope } from "../../lib/wire/envelope.ts";
-import type { PacketMessage } from "../../lib/wire/messages.ts";
+import type { Address } from "../../lib/runtime/runtime.ts";
+import { encodeMessage } from "../../lib/cluster/wire/codec.ts";
+import { Envelope } from "../../lib/cluster/wire/envelope.ts";
+import type { PacketMessage } from "../../lib/cluster/wire/messages.ts";
 import { startCluster } from "../support/cluster.ts";
 import { SeededRandom } from "../support/world_time.ts";
 

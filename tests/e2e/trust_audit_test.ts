@@ -4,7 +4,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
 import { TestCluster } from "../support/cluster.ts";
-import { printable } from "../../lib/printable.ts";
+import { printable } from "../../lib/base/printable.ts";
 import { newSigner } from "../support/signers.ts";
 import { eventually } from "../support/process.ts";
 

@@ -3,8 +3,8 @@
  * has taken over.
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import type { Batch } from "../../lib/batch/batch.ts";
-import { encodeBody } from "../../lib/batch/body.ts";
+import type { Batch } from "../../lib/model/batch.ts";
+import { encodeBody } from "../../lib/model/body.ts";
 import { type BatchChanges, makeBatch } from "../support/batches.ts";
 import { PATIENCE_MS, TestCluster } from "../support/cluster.ts";
 import type { GossipcheckNode, LogLine } from "../support/gossipcheck_node.ts";

@@ -1,10 +1,10 @@
 /** Templates and matchers mean what they mean for the real Goss. */
 import { assertEquals, assertGreater } from "@std/assert";
 import { join } from "@std/path";
-import type { FieldValue } from "../../lib/batch/check.ts";
+import type { FieldValue } from "../../lib/model/check.ts";
 import { compileMatcher } from "../../lib/checks/matchers/registry.ts";
-import { CheckFileError, HostError, UsageError } from "../../lib/errors.ts";
-import { renderTemplate } from "../../lib/goss/template.ts";
+import { CheckFileError, HostError, UsageError } from "../../lib/base/errors.ts";
+import { renderTemplate } from "../../lib/checks/goss/template.ts";
 import { missingForGo } from "../support/go_tools.ts";
 import { randomMatcher, randomValue } from "../support/goss_matchers.ts";
 import { randomTemplate, TEMPLATE_VARS } from "../support/goss_templates.ts";

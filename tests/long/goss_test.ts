@@ -1,10 +1,10 @@
 /** Goss files have the verdicts of the real Goss, of which one process looks at all resources. */
 import { assertEquals, assertGreater } from "@std/assert";
 import { join } from "@std/path";
-import { listCheckFiles, readCheckFile } from "../../lib/deno/check_file.ts";
-import { CheckFileError } from "../../lib/errors.ts";
-import { GOSS_TYPES } from "../../lib/goss/registry.ts";
-import type { TemplateData } from "../../lib/goss/template.ts";
+import { listCheckFiles, readCheckFile } from "../../lib/deno/storage/check_file.ts";
+import { CheckFileError } from "../../lib/base/errors.ts";
+import { GOSS_TYPES } from "../../lib/checks/goss/registry.ts";
+import type { TemplateData } from "../../lib/checks/goss/template.ts";
 import { missingForGo } from "../support/go_tools.ts";
 import {
   type CorpusFile,

@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import type { FieldValues } from "../../lib/checks/check_type.ts";
-import { encodeMessage, MESSAGE, vector } from "../../lib/checks/probes/tls_messages.ts";
+import { encodeMessage, MESSAGE, vector } from "../../lib/checks/probes/tls/tls_messages.ts";
 import { oracleTest, type Row } from "../support/network_oracle.ts";
 
 const hex = (digits: string) => Uint8Array.fromHex(digits);

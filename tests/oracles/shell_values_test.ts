@@ -2,8 +2,8 @@
 import { assert, assertEquals } from "@std/assert";
 import { COMMAND } from "../../lib/checks/kinds.ts";
 import { fillIn, type Names } from "../../lib/checks/variables/fill.ts";
-import { exists } from "../../lib/deno/exists.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { exists } from "../../lib/deno/storage/exists.ts";
+import { UsageError } from "../../lib/base/errors.ts";
 import { seeds } from "../support/seeds.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
 import { SeededRandom } from "../support/world_time.ts";

@@ -1,7 +1,7 @@
 /** Request and response between whole nodes. */
 import { assert, assertEquals, assertLess } from "@std/assert";
-import { CALL_MAX_BYTES, type Method } from "../../lib/link/peer_calls.ts";
-import { bytes, count, text } from "../../lib/msgpack_codec.ts";
+import { CALL_MAX_BYTES, type Method } from "../../lib/cluster/transport/peer_calls.ts";
+import { bytes, count, text } from "../../lib/base/msgpack_codec.ts";
 import { GossipWorld } from "../support/gossip_world.ts";
 import { World } from "../support/world.ts";
 

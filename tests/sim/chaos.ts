@@ -3,7 +3,7 @@
  * the faults and after them.
  * @module
  */
-import { PACKET_MAX_BYTES } from "../../lib/limits.ts";
+import { PACKET_MAX_BYTES } from "../../lib/base/limits.ts";
 import { World, type WorldEvent, type WorldNode } from "../support/world.ts";
 
 /** The result of a run. */

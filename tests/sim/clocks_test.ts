@@ -1,8 +1,8 @@
 /** What jumps of the clocks do to whole daemons in virtual time: no result is lost, and nothing runs twice. */
 import { assertEquals } from "@std/assert";
-import { encodeBody } from "../../lib/batch/body.ts";
-import type { BatchId } from "../../lib/batch/id.ts";
-import { formatDuration } from "../../lib/duration.ts";
+import { encodeBody } from "../../lib/model/body.ts";
+import type { BatchId } from "../../lib/model/id.ts";
+import { formatDuration } from "../../lib/base/duration.ts";
 import type { Reply, Request } from "../../lib/api/protocol.ts";
 import { DaemonWorld, type WorldDaemon } from "../support/world_daemons.ts";
 

@@ -3,8 +3,8 @@
  * batch is sent each minute, with checks of what must hold.
  * @module
  */
-import type { BatchId } from "../../lib/batch/id.ts";
-import type { GossipEvent } from "../../lib/gossip/types.ts";
+import type { BatchId } from "../../lib/model/id.ts";
+import type { GossipEvent } from "../../lib/batches/types.ts";
 import { type GossipNode, GossipWorld } from "../support/gossip_world.ts";
 import { memoryInUseBytes } from "../support/heap.ts";
 import { SeededRandom } from "../support/world_time.ts";

@@ -1,6 +1,6 @@
 /** Batches on nodes that only UDP reaches, only TCP, or only in one direction. */
 import { assert, assertEquals, assertLess } from "@std/assert";
-import { BATCH_BODY_MAX_BYTES } from "../../lib/limits.ts";
+import { BATCH_BODY_MAX_BYTES } from "../../lib/base/limits.ts";
 import { GossipWorld } from "../support/gossip_world.ts";
 import { seeds } from "../support/seeds.ts";
 

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { UsageError } from "../../lib/errors.ts";
-import { parseNodePatterns } from "../../lib/batch/node_patterns.ts";
+import { UsageError } from "../../lib/base/errors.ts";
+import { parseNodePatterns } from "../../lib/model/node_patterns.ts";
 import { GossipWorld } from "../support/gossip_world.ts";
 import { seeds } from "../support/seeds.ts";
 

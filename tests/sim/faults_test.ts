@@ -1,7 +1,7 @@
 /** One fault at a time, on clusters of the daemon's own classes in virtual time. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { IdentityError } from "../../lib/errors.ts";
-import type { SwimEvent } from "../../lib/swim/types.ts";
+import { IdentityError } from "../../lib/base/errors.ts";
+import type { SwimEvent } from "../../lib/cluster/swim/types.ts";
 import { seeds } from "../support/seeds.ts";
 import { World, type WorldEvent } from "../support/world.ts";
 

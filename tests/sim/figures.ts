@@ -3,16 +3,16 @@
  * @module
  */
 import process from "node:process";
-import type { DatagramSocket } from "../../lib/runtime.ts";
-import { LAN_SETTINGS, type SwimSettings } from "../../lib/swim/config.ts";
-import { encodeMessage } from "../../lib/wire/codec.ts";
-import { Envelope } from "../../lib/wire/envelope.ts";
+import type { DatagramSocket } from "../../lib/runtime/runtime.ts";
+import { LAN_SETTINGS, type SwimSettings } from "../../lib/cluster/swim/config.ts";
+import { encodeMessage } from "../../lib/cluster/wire/codec.ts";
+import { Envelope } from "../../lib/cluster/wire/envelope.ts";
 import {
   type Alive,
   MESSAGE_TYPE,
   type NodeState,
   type PacketMessage,
-} from "../../lib/wire/messages.ts";
+} from "../../lib/cluster/wire/messages.ts";
 import { World, type WorldNode } from "../support/world.ts";
 import { aliveOf } from "../support/world_recorder.ts";
 import { SeededRandom } from "../support/world_time.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/gossip/settings.ts";
+import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/batches/settings.ts";
 import { makeBatch, testId } from "../support/batches.ts";
 import { GossipWorld } from "../support/gossip_world.ts";
 

@@ -1,8 +1,8 @@
 /** Whole daemons end batches in the order in which they were sent, and run no repair twice at once. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { encodeBatchContent } from "../../lib/batch/batch.ts";
-import { newBatchId } from "../../lib/batch/id.ts";
-import { MISSING_BATCH_WAIT_MS } from "../../lib/limits.ts";
+import { encodeBatchContent } from "../../lib/model/batch.ts";
+import { newBatchId } from "../../lib/model/id.ts";
+import { MISSING_BATCH_WAIT_MS } from "../../lib/base/limits.ts";
 import { change, idIn, OrderWorld, partsIn } from "../support/order_world.ts";
 import type { WorldDaemon } from "../support/world_daemons.ts";
 import { SeededRandom } from "../support/world_time.ts";

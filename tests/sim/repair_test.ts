@@ -1,9 +1,9 @@
 /** How soon nodes that the burst has missed get a batch, and what it costs to find out that none has. */
 import { assertEquals, assertLess } from "@std/assert";
-import type { BatchId } from "../../lib/batch/id.ts";
-import { decodeGossip } from "../../lib/gossip/codec.ts";
-import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/gossip/settings.ts";
-import { LAN_SETTINGS } from "../../lib/swim/config.ts";
+import type { BatchId } from "../../lib/model/id.ts";
+import { decodeGossip } from "../../lib/batches/codec.ts";
+import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/batches/settings.ts";
+import { LAN_SETTINGS } from "../../lib/cluster/swim/config.ts";
 import { submissionOf } from "../support/batches.ts";
 import { GossipWorld } from "../support/gossip_world.ts";
 import { seeds } from "../support/seeds.ts";

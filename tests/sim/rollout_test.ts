@@ -1,7 +1,7 @@
 /** Roll-outs of whole daemons: growing stages, delays, pause and resume. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import type { Reply } from "../../lib/api/protocol.ts";
-import type { RolloutOptions } from "../../lib/batch/progress.ts";
+import type { RolloutOptions } from "../../lib/model/progress.ts";
 import { change, idIn, OrderWorld } from "../support/order_world.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"];

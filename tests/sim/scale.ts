@@ -2,7 +2,7 @@
  * The figures and charts of one batch in clusters of up to 10,000 nodes, for `docs/simulation.md`.
  * @module
  */
-import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/gossip/settings.ts";
+import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/batches/settings.ts";
 import { CHOICE_MS, COMMIT_MS } from "../support/converged_cluster.ts";
 import { type BurstFigures, type BurstOptions, HOST, measureBurst, quantile } from "./burst.ts";
 import { type Chart, drawChart, formatNumber } from "./chart.ts";

@@ -1,6 +1,6 @@
 /** Nodes and daemons whose disk takes two seconds for each commit: only what must wait for it waits. */
 import { assert, assertEquals } from "@std/assert";
-import { encodeBody } from "../../lib/batch/body.ts";
+import { encodeBody } from "../../lib/model/body.ts";
 import type { Request } from "../../lib/api/protocol.ts";
 import { type GossipNode, GossipWorld } from "../support/gossip_world.ts";
 import { seeds } from "../support/seeds.ts";

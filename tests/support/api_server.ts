@@ -12,7 +12,7 @@ import {
   type Request,
 } from "../../lib/api/protocol.ts";
 import { ClientServer, type ClientService } from "../../lib/api/server.ts";
-import type { ByteStream, Log, Random } from "../../lib/runtime.ts";
+import type { ByteStream, Log, Random } from "../../lib/runtime/runtime.ts";
 import { MemoryNetwork } from "./memory_network.ts";
 import { VirtualTime } from "./virtual_time.ts";
 

@@ -2,17 +2,17 @@
  * Batches for tests, encoded as the origin encodes them.
  * @module
  */
-import type { NodeReference } from "../../lib/address.ts";
+import type { NodeReference } from "../../lib/base/address.ts";
 import {
   type Batch,
   type BatchContent,
   batchOf,
   encodeBatchContent,
-} from "../../lib/batch/batch.ts";
-import { type BatchBody, encodeBody } from "../../lib/batch/body.ts";
-import type { Check } from "../../lib/batch/check.ts";
-import type { BatchId } from "../../lib/batch/id.ts";
-import type { Submission } from "../../lib/gossip/types.ts";
+} from "../../lib/model/batch.ts";
+import { type BatchBody, encodeBody } from "../../lib/model/body.ts";
+import type { Check } from "../../lib/model/check.ts";
+import type { BatchId } from "../../lib/model/id.ts";
+import type { Submission } from "../../lib/batches/types.ts";
 
 /** Fields that replace those of the default batch. */
 export interface BatchChanges extends Partial<Omit<BatchContent, "originName">> {

@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { generateKeyPairSync, type KeyObject, randomBytes, sign } from "node:crypto";
-import { ipToBytes, isIp } from "../../lib/address.ts";
+import { ipToBytes, isIp } from "../../lib/base/address.ts";
 
 const DAY_MS = 86_400_000;
 const OIDS = {

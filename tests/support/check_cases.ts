@@ -3,11 +3,11 @@
  * @module
  */
 import { assertEquals, assertThrows } from "@std/assert";
-import type { FieldValue } from "../../lib/batch/check.ts";
+import type { FieldValue } from "../../lib/model/check.ts";
 import type { FieldValues } from "../../lib/checks/check_type.ts";
 import { parseCheckFile } from "../../lib/checks/parse.ts";
 import { checkType } from "../../lib/checks/registry.ts";
-import { CheckFileError, HostError } from "../../lib/errors.ts";
+import { CheckFileError, HostError } from "../../lib/base/errors.ts";
 import { FakeHost } from "./fake_host.ts";
 
 /** Fields of a check, and its outcome: `pass`, the reason of a failure, or an error. */

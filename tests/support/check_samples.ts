@@ -3,10 +3,10 @@
  * and mutation. A variant without a sample does not compile.
  * @module
  */
-import type { BatchBody } from "../../lib/batch/body.ts";
-import type { ActionEnd, Check, CheckResult, Outcome } from "../../lib/batch/check.ts";
-import type { KeyOperation } from "../../lib/batch/key_operation.ts";
-import type { Report } from "../../lib/batch/report.ts";
+import type { BatchBody } from "../../lib/model/body.ts";
+import type { ActionEnd, Check, CheckResult, Outcome } from "../../lib/model/check.ts";
+import type { KeyOperation } from "../../lib/model/key_operation.ts";
+import type { Report } from "../../lib/model/report.ts";
 
 /** Checks; one has a type and fields that this version does not know. */
 export const CHECKS: readonly Check[] = [

@@ -4,16 +4,16 @@
  */
 import { EVENT_SAMPLES, MEMBER_SAMPLE, QUERY_SAMPLE, RUN_SAMPLE } from "./fleet_samples.ts";
 import { encodeContent, entryOf } from "../../lib/cluster/replication/entry.ts";
-import type { Amount } from "../../lib/batch/amount.ts";
-import { encodeBatchContent } from "../../lib/batch/batch.ts";
-import { type BodySummary, encodeBody } from "../../lib/batch/body.ts";
-import type { Order } from "../../lib/batch/order.ts";
-import type { SkipReason } from "../../lib/batch/progress.ts";
-import { encodeReport, reportPassed } from "../../lib/batch/report.ts";
+import type { Amount } from "../../lib/model/amount.ts";
+import { encodeBatchContent } from "../../lib/model/batch.ts";
+import { type BodySummary, encodeBody } from "../../lib/model/body.ts";
+import type { Order } from "../../lib/model/order.ts";
+import type { SkipReason } from "../../lib/model/progress.ts";
+import { encodeReport, reportPassed } from "../../lib/model/report.ts";
 import type { Handshake, Reply, Request } from "../../lib/api/protocol.ts";
 import type { NodeProgress } from "../../lib/status/read_model.ts";
 import { REPLY_ERROR_CODES } from "../../lib/api/protocol.ts";
-import type { NodeState } from "../../lib/wire/messages.ts";
+import type { NodeState } from "../../lib/cluster/wire/messages.ts";
 import { BODIES, REPORTS } from "./check_samples.ts";
 
 const NONCE = new Uint8Array(32).fill(7);

@@ -3,14 +3,14 @@
  * recorded output.
  * @module
  */
-import type { Check, CheckResult } from "../../lib/batch/check.ts";
-import { encodeReport, type Report, reportPassed } from "../../lib/batch/report.ts";
+import type { Check, CheckResult } from "../../lib/model/check.ts";
+import { encodeReport, type Report, reportPassed } from "../../lib/model/report.ts";
 import { yamlOf } from "../../lib/checks/files/extend.ts";
 import { loadChecks, loadWritten } from "../../lib/checks/files/load.ts";
 import { formatProblem } from "../../lib/checks/parse.ts";
 import { presentCheck } from "../../lib/checks/present_state.ts";
 import { Prober } from "../../lib/checks/probe.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { UsageError } from "../../lib/base/errors.ts";
 import type { CommandContext } from "../../lib/cli/commands/context.ts";
 import { runCommand } from "../../lib/cli/commands/dispatch.ts";
 import { parseClientArguments } from "../../lib/cli/client_settings.ts";

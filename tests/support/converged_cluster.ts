@@ -4,16 +4,16 @@
  * the membership had converged, so that memory grows with the nodes and not with their square.
  * @module
  */
-import { encodeBody } from "../../lib/batch/body.ts";
-import { encodeReport } from "../../lib/batch/report.ts";
-import { decodeGossip } from "../../lib/gossip/codec.ts";
-import type { GossipMessage } from "../../lib/gossip/messages.ts";
-import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/gossip/settings.ts";
-import type { GossipEvent, Peer } from "../../lib/gossip/types.ts";
-import { newSession } from "../../lib/link/header.ts";
-import { DisseminationHost } from "../../lib/node/dissemination_host.ts";
-import { StreamServer } from "../../lib/node/stream_server.ts";
-import { Envelope } from "../../lib/wire/envelope.ts";
+import { encodeBody } from "../../lib/model/body.ts";
+import { encodeReport } from "../../lib/model/report.ts";
+import { decodeGossip } from "../../lib/batches/codec.ts";
+import type { GossipMessage } from "../../lib/batches/messages.ts";
+import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/batches/settings.ts";
+import type { GossipEvent, Peer } from "../../lib/batches/types.ts";
+import { newSession } from "../../lib/cluster/transport/header.ts";
+import { DisseminationHost } from "../../lib/cluster/node/dissemination_host.ts";
+import { StreamServer } from "../../lib/cluster/node/stream_server.ts";
+import { Envelope } from "../../lib/cluster/wire/envelope.ts";
 import { CHECK_A, submissionOf } from "./batches.ts";
 import type { VirtualHost } from "./world_host.ts";
 import { VirtualNetwork } from "./world_network.ts";

@@ -4,8 +4,8 @@
  */
 import { join } from "@std/path";
 import { DatabaseSync, type SQLOutputValue } from "node:sqlite";
-import type { CheckResult } from "../../lib/batch/check.ts";
-import { decodeReport } from "../../lib/batch/report.ts";
+import type { CheckResult } from "../../lib/model/check.ts";
+import { decodeReport } from "../../lib/model/report.ts";
 
 /** A node's own results of a batch. */
 export interface JournalOutcome {

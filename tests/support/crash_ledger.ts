@@ -3,7 +3,7 @@
  * @module
  */
 import { join } from "@std/path";
-import type { ActionResult, Check, CheckResult } from "../../lib/batch/check.ts";
+import type { ActionResult, Check, CheckResult } from "../../lib/model/check.ts";
 import { nodeResults } from "../../lib/status/node_results.ts";
 import type { NodeProgress } from "../../lib/status/read_model.ts";
 

@@ -3,7 +3,7 @@
  * @module
  */
 import { nodeResults } from "../../lib/status/node_results.ts";
-import { UnreachableError } from "../../lib/errors.ts";
+import { UnreachableError } from "../../lib/base/errors.ts";
 import type { CrashCluster } from "./crash_cluster.ts";
 import { journalMembers, journalOutcomes } from "./crash_journal.ts";
 import type { CrashNode } from "./crash_node.ts";

@@ -3,16 +3,21 @@
  * whose disk or processor hangs.
  * @module
  */
-import { SwimHost } from "../../lib/node/swim_host.ts";
-import { DenoNetwork } from "../../lib/deno/network.ts";
+import { SwimHost } from "../../lib/cluster/node/swim_host.ts";
+import { DenoNetwork } from "../../lib/deno/net/network.ts";
 import { DenoClock, DenoRandom, DenoTimers } from "../../lib/deno/runtime.ts";
-import type { Address, ByteStream, DatagramSocket, StreamListener } from "../../lib/runtime.ts";
-import { NODE_PROTOCOL } from "../../lib/version.ts";
-import { newSession } from "../../lib/link/header.ts";
-import { LAN_SETTINGS } from "../../lib/swim/config.ts";
-import { Membership } from "../../lib/swim/membership.ts";
-import { encodeMeta } from "../../lib/swim/meta.ts";
-import { Envelope } from "../../lib/wire/envelope.ts";
+import type {
+  Address,
+  ByteStream,
+  DatagramSocket,
+  StreamListener,
+} from "../../lib/runtime/runtime.ts";
+import { NODE_PROTOCOL } from "../../lib/base/version.ts";
+import { newSession } from "../../lib/cluster/transport/header.ts";
+import { LAN_SETTINGS } from "../../lib/cluster/swim/config.ts";
+import { Membership } from "../../lib/cluster/swim/membership.ts";
+import { encodeMeta } from "../../lib/cluster/swim/meta.ts";
+import { Envelope } from "../../lib/cluster/wire/envelope.ts";
 
 /** The member; runs until it is disposed of. */
 export class DeafNode implements AsyncDisposable {

@@ -4,7 +4,7 @@
  */
 import { ClientServer } from "../../lib/api/server.ts";
 import type { Reply, Request } from "../../lib/api/protocol.ts";
-import { DenoNetwork } from "../../lib/deno/network.ts";
+import { DenoNetwork } from "../../lib/deno/net/network.ts";
 import { DenoRandom, DenoTimers } from "../../lib/deno/runtime.ts";
 import { commandOf } from "./programs.ts";
 import type { CommandLine } from "./process.ts";

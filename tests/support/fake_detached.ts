@@ -2,13 +2,13 @@
  * Fake detached actions, which the test ends.
  * @module
  */
-import { HostError } from "../../lib/errors.ts";
+import { HostError } from "../../lib/base/errors.ts";
 import type {
   DetachedActions,
   DetachedResult,
   DetachedStart,
   DetachedWait,
-} from "../../lib/host.ts";
+} from "../../lib/runtime/host.ts";
 
 /** Detached actions for unit tests: they outlive every runner that is given them. */
 export class FakeDetached implements DetachedActions {

@@ -2,9 +2,9 @@
  * A fake host, whose files, processes and shell commands the test defines.
  * @module
  */
-import { parseGroups, parseUsers } from "../../lib/accounts.ts";
-import { HostError } from "../../lib/errors.ts";
-import type { Services, ServiceStream } from "../../lib/services.ts";
+import { parseGroups, parseUsers } from "../../lib/runtime/accounts.ts";
+import { HostError } from "../../lib/base/errors.ts";
+import type { Services, ServiceStream } from "../../lib/runtime/services.ts";
 import type {
   Accounts,
   Computation,
@@ -19,7 +19,7 @@ import type {
   ProcessList,
   ShellOptions,
   ShellResult,
-} from "../../lib/host.ts";
+} from "../../lib/runtime/host.ts";
 
 /** A file at a path; a `denied` one can be examined but not opened. */
 export type FakeFile = string | Uint8Array | { readonly kind: "directory" | "other" | "denied" };

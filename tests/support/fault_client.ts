@@ -3,17 +3,17 @@
  * with so many requests that most of their time would go into starting `gcheck`.
  * @module
  */
-import { splitHostPort } from "../../lib/address.ts";
-import { encodeBody } from "../../lib/batch/body.ts";
-import type { Check } from "../../lib/batch/check.ts";
-import type { Target } from "../../lib/batch/target.ts";
+import { splitHostPort } from "../../lib/base/address.ts";
+import { encodeBody } from "../../lib/model/body.ts";
+import type { Check } from "../../lib/model/check.ts";
+import type { Target } from "../../lib/model/target.ts";
 import { tokenNamedByDaemon } from "../../lib/cli/find_token.ts";
 import { Client } from "../../lib/api/client.ts";
 import type { Reply, ReplyErrorCode } from "../../lib/api/protocol.ts";
 import type { MemberInfo, NodeProgress } from "../../lib/status/read_model.ts";
-import { DenoNetwork } from "../../lib/deno/network.ts";
+import { DenoNetwork } from "../../lib/deno/net/network.ts";
 import { DenoRandom, DenoTimers } from "../../lib/deno/runtime.ts";
-import { readSecretFile } from "../../lib/deno/secret_file.ts";
+import { readSecretFile } from "../../lib/deno/storage/secret_file.ts";
 
 /** The daemon refused the request. */
 export class RefusedError extends Error {

@@ -1,5 +1,5 @@
 /** Samples of the status and the history of the fleet. @module */
-import type { CheckResult } from "../../lib/batch/check.ts";
+import type { CheckResult } from "../../lib/model/check.ts";
 import type {
   HistoryEvent,
   HistoryQuery,

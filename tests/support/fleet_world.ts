@@ -2,12 +2,12 @@
  * Nodes of `Fleet` in virtual time, with one membership for all and runs that the test makes up.
  * @module
  */
-import type { CheckResult, Outcome } from "../../lib/batch/check.ts";
+import type { CheckResult, Outcome } from "../../lib/model/check.ts";
 import { Fleet } from "../../lib/fleet/fleet.ts";
 import type { FleetPeer } from "../../lib/fleet/members.ts";
 import { memoryRecords } from "../../lib/journal/records.ts";
-import type { OpenRecords } from "../../lib/records.ts";
-import { rendezvous } from "../../lib/rendezvous.ts";
+import type { OpenRecords } from "../../lib/runtime/records.ts";
+import { rendezvous } from "../../lib/base/rendezvous.ts";
 import type { FleetStatus } from "../../lib/status/fleet_model.ts";
 import type { ScheduleInfo } from "../../lib/status/schedule_model.ts";
 import { MemoryCalls } from "./memory_calls.ts";

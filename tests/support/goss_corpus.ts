@@ -4,11 +4,11 @@
  * @module
  */
 import { join, relative } from "@std/path";
-import type { FieldValue } from "../../lib/batch/check.ts";
+import type { FieldValue } from "../../lib/model/check.ts";
 import { parseSource } from "../../lib/checks/files/formats.ts";
 import { SourceText, valueOf } from "../../lib/checks/files/source.ts";
-import { isGossFile } from "../../lib/goss/recognize.ts";
-import { renderTemplate, type TemplateData } from "../../lib/goss/template.ts";
+import { isGossFile } from "../../lib/checks/goss/recognize.ts";
+import { renderTemplate, type TemplateData } from "../../lib/checks/goss/template.ts";
 import type { GossResource } from "./goss_resources.ts";
 import { mustRun } from "./process.ts";
 import { PROJECT } from "./programs.ts";

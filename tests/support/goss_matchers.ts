@@ -2,7 +2,7 @@
  * Random values and matchers of Goss, of which about half match.
  * @module
  */
-import type { FieldValue } from "../../lib/batch/check.ts";
+import type { FieldValue } from "../../lib/model/check.ts";
 import type { SeededRandom } from "./world_time.ts";
 
 type Fields = Readonly<Record<string, FieldValue>>;

@@ -2,7 +2,7 @@
  * Random resources of Goss about this machine, each with one attribute beside the one that it needs.
  * @module
  */
-import type { FieldValue } from "../../lib/batch/check.ts";
+import type { FieldValue } from "../../lib/model/check.ts";
 import { randomMatcher } from "./goss_matchers.ts";
 import type { SeededRandom } from "./world_time.ts";
 

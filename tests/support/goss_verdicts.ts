@@ -3,15 +3,15 @@
  * @module
  */
 import { join } from "@std/path";
-import type { Check } from "../../lib/batch/check.ts";
+import type { Check } from "../../lib/model/check.ts";
 import { loadChecks, type LoadOptions } from "../../lib/checks/files/load.ts";
 import type { FileAccess } from "../../lib/checks/files/paths.ts";
 import { Runner } from "../../lib/run/runner.ts";
-import { DenoHost } from "../../lib/deno/host.ts";
+import { DenoHost } from "../../lib/deno/host/host.ts";
 import { DenoClock, DenoTimers } from "../../lib/deno/runtime.ts";
-import { CheckFileError, type Problem } from "../../lib/errors.ts";
-import { loadGossFile } from "../../lib/goss/load.ts";
-import type { TemplateData } from "../../lib/goss/template.ts";
+import { CheckFileError, type Problem } from "../../lib/base/errors.ts";
+import { loadGossFile } from "../../lib/checks/goss/load.ts";
+import type { TemplateData } from "../../lib/checks/goss/template.ts";
 import type { GossResource } from "./goss_resources.ts";
 import { askGoss, type GossResult } from "./real_goss.ts";
 import { inTemporaryFolder } from "./temporary_folder.ts";

@@ -3,11 +3,11 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import type { DropReason } from "../../lib/errors.ts";
-import type { Session } from "../../lib/link/header.ts";
-import { Link } from "../../lib/link/link.ts";
-import type { LinkPeer, LinkPeers, StreamSend } from "../../lib/link/types.ts";
-import type { Address, Random } from "../../lib/runtime.ts";
+import type { DropReason } from "../../lib/base/errors.ts";
+import type { Session } from "../../lib/cluster/transport/header.ts";
+import { Link } from "../../lib/cluster/transport/link.ts";
+import type { LinkPeer, LinkPeers, StreamSend } from "../../lib/cluster/transport/types.ts";
+import type { Address, Random } from "../../lib/runtime/runtime.ts";
 import type { VirtualHost, VirtualProcess } from "./world_host.ts";
 import type { VirtualStream } from "./world_streams.ts";
 

@@ -8,16 +8,16 @@ import type {
   ConfirmMessage,
   GossipMessage,
   RelayedMessage,
-} from "../../lib/gossip/messages.ts";
-import type { NodeReference } from "../../lib/address.ts";
-import type { Batch } from "../../lib/batch/batch.ts";
+} from "../../lib/batches/messages.ts";
+import type { NodeReference } from "../../lib/base/address.ts";
+import type { Batch } from "../../lib/model/batch.ts";
 import { assertEquals } from "@std/assert";
-import { decodeGossip, encodeGossip } from "../../lib/gossip/codec.ts";
-import type { DisseminationOptions } from "../../lib/gossip/context.ts";
-import { Dissemination } from "../../lib/gossip/dissemination.ts";
-import { DEFAULT_GOSSIP_SETTINGS, type GossipSettings } from "../../lib/gossip/settings.ts";
-import type { DurableRecord, GossipEvent, Peer, TimerPurpose } from "../../lib/gossip/types.ts";
-import { type OutgoingMessage, SendQueue } from "../../lib/link/send_queue.ts";
+import { decodeGossip, encodeGossip } from "../../lib/batches/codec.ts";
+import type { DisseminationOptions } from "../../lib/batches/context.ts";
+import { Dissemination } from "../../lib/batches/dissemination.ts";
+import { DEFAULT_GOSSIP_SETTINGS, type GossipSettings } from "../../lib/batches/settings.ts";
+import type { DurableRecord, GossipEvent, Peer, TimerPurpose } from "../../lib/batches/types.ts";
+import { type OutgoingMessage, SendQueue } from "../../lib/cluster/transport/send_queue.ts";
 import { type BatchChanges, makeBatch, submissionOf } from "./batches.ts";
 import { SeededRandom } from "./world_time.ts";
 

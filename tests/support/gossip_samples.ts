@@ -2,9 +2,9 @@
  * One or more of every message between nodes, for round trips, truncation and mutation.
  * @module
  */
-import type { Batch } from "../../lib/batch/batch.ts";
-import { ALL_BUCKETS, ID_SUMS_BYTES } from "../../lib/gossip/digests.ts";
-import type { GossipMessage } from "../../lib/gossip/messages.ts";
+import type { Batch } from "../../lib/model/batch.ts";
+import { ALL_BUCKETS, ID_SUMS_BYTES } from "../../lib/batches/digests.ts";
+import type { GossipMessage } from "../../lib/batches/messages.ts";
 import { makeBatch } from "./batches.ts";
 import { NONCE } from "./gossip_recorder.ts";
 

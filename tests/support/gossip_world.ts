@@ -3,23 +3,23 @@
  * network run the classes that the daemon runs, with a journal that survives restarts.
  * @module
  */
-import type { Batch } from "../../lib/batch/batch.ts";
-import type { BatchId } from "../../lib/batch/id.ts";
-import { encodeGossip } from "../../lib/gossip/codec.ts";
-import type { Dissemination } from "../../lib/gossip/dissemination.ts";
-import type { GossipMessage } from "../../lib/gossip/messages.ts";
-import { DEFAULT_GOSSIP_SETTINGS, type GossipSettings } from "../../lib/gossip/settings.ts";
-import type { GossipEvent, Peer, PeerView, Refusal } from "../../lib/gossip/types.ts";
+import type { Batch } from "../../lib/model/batch.ts";
+import type { BatchId } from "../../lib/model/id.ts";
+import { encodeGossip } from "../../lib/batches/codec.ts";
+import type { Dissemination } from "../../lib/batches/dissemination.ts";
+import type { GossipMessage } from "../../lib/batches/messages.ts";
+import { DEFAULT_GOSSIP_SETTINGS, type GossipSettings } from "../../lib/batches/settings.ts";
+import type { GossipEvent, Peer, PeerView, Refusal } from "../../lib/batches/types.ts";
 import type { BatchStore } from "../../lib/journal/batch_store.ts";
 import { openState } from "../../lib/journal/node_state.ts";
-import { newSession, type Session } from "../../lib/link/header.ts";
-import type { PeerCalls } from "../../lib/link/peer_calls.ts";
-import type { Drop } from "../../lib/node/drops.ts";
-import { DisseminationHost } from "../../lib/node/dissemination_host.ts";
-import { StreamServer } from "../../lib/node/stream_server.ts";
-import { NODE_PROTOCOL } from "../../lib/version.ts";
-import type { NodeState } from "../../lib/wire/messages.ts";
-import { Envelope } from "../../lib/wire/envelope.ts";
+import { newSession, type Session } from "../../lib/cluster/transport/header.ts";
+import type { PeerCalls } from "../../lib/cluster/transport/peer_calls.ts";
+import type { Drop } from "../../lib/cluster/node/drops.ts";
+import { DisseminationHost } from "../../lib/cluster/node/dissemination_host.ts";
+import { StreamServer } from "../../lib/cluster/node/stream_server.ts";
+import { NODE_PROTOCOL } from "../../lib/base/version.ts";
+import type { NodeState } from "../../lib/cluster/wire/messages.ts";
+import { Envelope } from "../../lib/cluster/wire/envelope.ts";
 import { submissionOf } from "./batches.ts";
 import { MemoryDisk } from "./memory_disk.ts";
 import { progressText } from "./progress_text.ts";

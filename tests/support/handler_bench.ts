@@ -2,22 +2,22 @@
  * The handler of a daemon with fake members and batches, whose progress the test sets.
  * @module
  */
-import { type Batch, batchOf } from "../../lib/batch/batch.ts";
-import { encodeBody } from "../../lib/batch/body.ts";
-import type { CheckResult } from "../../lib/batch/check.ts";
-import type { BatchId } from "../../lib/batch/id.ts";
-import type { Order } from "../../lib/batch/order.ts";
-import type { DoneProgress, MemberProgress } from "../../lib/batch/progress.ts";
-import { encodeReport } from "../../lib/batch/report.ts";
+import { type Batch, batchOf } from "../../lib/model/batch.ts";
+import { encodeBody } from "../../lib/model/body.ts";
+import type { CheckResult } from "../../lib/model/check.ts";
+import type { BatchId } from "../../lib/model/id.ts";
+import type { Order } from "../../lib/model/order.ts";
+import type { DoneProgress, MemberProgress } from "../../lib/model/progress.ts";
+import { encodeReport } from "../../lib/model/report.ts";
 import type { Reply, Request } from "../../lib/api/protocol.ts";
 import type { BatchState, NodeProgress } from "../../lib/status/read_model.ts";
 import { RequestHandler, type RequestHandlerOptions } from "../../lib/api/request_handler.ts";
-import type { RestoredCollection, Submission } from "../../lib/gossip/types.ts";
+import type { RestoredCollection, Submission } from "../../lib/batches/types.ts";
 import { MemoryBatchStore } from "../../lib/journal/batch_store.ts";
-import { type Members, MembershipPeers } from "../../lib/node/membership_peers.ts";
-import { NODE_PROTOCOL } from "../../lib/version.ts";
-import { encodeMeta, type Presence } from "../../lib/swim/meta.ts";
-import type { Member } from "../../lib/swim/types.ts";
+import { type Members, MembershipPeers } from "../../lib/cluster/node/membership_peers.ts";
+import { NODE_PROTOCOL } from "../../lib/base/version.ts";
+import { encodeMeta, type Presence } from "../../lib/cluster/swim/meta.ts";
+import type { Member } from "../../lib/cluster/swim/types.ts";
 import { CHECK_A, checkBatch, testId } from "./batches.ts";
 import { VirtualTime } from "./virtual_time.ts";
 

@@ -2,7 +2,7 @@
  * A journal that holds back its answers, for tests of code that waits until a record is durable.
  * @module
  */
-import { StoreError } from "../../lib/errors.ts";
+import { StoreError } from "../../lib/base/errors.ts";
 import type { BatchStore, JournalRecord, Recorded } from "../../lib/journal/batch_store.ts";
 
 /** A journal in memory that answers in a later microtask, or when the test calls `answer`. */

@@ -3,15 +3,15 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import type { Batch } from "../../lib/batch/batch.ts";
-import { encodeBody } from "../../lib/batch/body.ts";
-import type { Check } from "../../lib/batch/check.ts";
-import { SqliteStore } from "../../lib/deno/store.ts";
-import { StoreError } from "../../lib/errors.ts";
+import type { Batch } from "../../lib/model/batch.ts";
+import { encodeBody } from "../../lib/model/body.ts";
+import type { Check } from "../../lib/model/check.ts";
+import { SqliteStore } from "../../lib/deno/storage/store.ts";
+import { StoreError } from "../../lib/base/errors.ts";
 import type { JournalRecord } from "../../lib/journal/batch_store.ts";
 import { Journal } from "../../lib/journal/journal.ts";
 import { JOURNAL_SCHEMA } from "../../lib/journal/schema.ts";
-import type { Store, StoreValue } from "../../lib/runtime.ts";
+import type { Store, StoreValue } from "../../lib/runtime/runtime.ts";
 import { checkBatch, checkNamed, testId } from "./batches.ts";
 import { VirtualTime } from "./virtual_time.ts";
 

@@ -4,10 +4,10 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import type { DropReason } from "../../lib/errors.ts";
-import { newSession, type Session } from "../../lib/link/header.ts";
-import type { Link } from "../../lib/link/link.ts";
-import type { LinkPeer, StreamEnd } from "../../lib/link/types.ts";
+import type { DropReason } from "../../lib/base/errors.ts";
+import { newSession, type Session } from "../../lib/cluster/transport/header.ts";
+import type { Link } from "../../lib/cluster/transport/link.ts";
+import type { LinkPeer, StreamEnd } from "../../lib/cluster/transport/types.ts";
 import { type AddressedPeers, linkHost } from "./gossip_links.ts";
 import type { VirtualHost } from "./world_host.ts";
 import { VirtualNetwork } from "./world_network.ts";

@@ -4,9 +4,9 @@
  */
 import { assert, assertEquals, assertLess } from "@std/assert";
 import { print } from "../../scripts/print.ts";
-import { DROP_REASONS, type DropReason } from "../../lib/errors.ts";
-import { Envelope } from "../../lib/wire/envelope.ts";
-import { Keyring } from "../../lib/wire/keyring.ts";
+import { DROP_REASONS, type DropReason } from "../../lib/base/errors.ts";
+import { Envelope } from "../../lib/cluster/wire/envelope.ts";
+import { Keyring } from "../../lib/cluster/wire/keyring.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
 import type { GossipcheckNode } from "./gossipcheck_node.ts";
 import { eventually } from "./process.ts";

@@ -3,15 +3,15 @@
  * readers. `world_network.ts` has UDP as well, delays and losses.
  * @module
  */
-import { formatAddress } from "../../lib/address.ts";
-import { AddressError, StreamError } from "../../lib/errors.ts";
+import { formatAddress } from "../../lib/base/address.ts";
+import { AddressError, StreamError } from "../../lib/base/errors.ts";
 import type {
   Address,
   ByteStream,
   DatagramSocket,
   Network,
   StreamListener,
-} from "../../lib/runtime.ts";
+} from "../../lib/runtime/runtime.ts";
 
 /** Default size of the buffer of each direction of a stream; a writer waits while it is full. */
 const BUFFER_BYTES = 256 * 1024;

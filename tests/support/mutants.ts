@@ -5,17 +5,21 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import { type DropReason, WireError } from "../../lib/errors.ts";
-import { encodeGossip } from "../../lib/gossip/codec.ts";
-import { decodeFragment, decodeFragmentAck, encodeFragment } from "../../lib/link/fragments.ts";
-import { decodeLinkHeader, withLinkHeader } from "../../lib/link/header.ts";
-import { DECOMPRESSED_MAX_BYTES } from "../../lib/limits.ts";
-import { encodeCompressed, encodeMessage, encodeStreamUser } from "../../lib/wire/codec.ts";
-import type { Envelope } from "../../lib/wire/envelope.ts";
-import { StreamReader } from "../../lib/wire/stream_reader.ts";
-import { isSerfMessage } from "../../lib/swim/serf.ts";
-import { compressLzw } from "../../lib/wire/lzw.ts";
-import { MESSAGE_TYPE, type PushPullNode } from "../../lib/wire/messages.ts";
+import { type DropReason, WireError } from "../../lib/base/errors.ts";
+import { encodeGossip } from "../../lib/batches/codec.ts";
+import {
+  decodeFragment,
+  decodeFragmentAck,
+  encodeFragment,
+} from "../../lib/cluster/transport/fragments.ts";
+import { decodeLinkHeader, withLinkHeader } from "../../lib/cluster/transport/header.ts";
+import { DECOMPRESSED_MAX_BYTES } from "../../lib/base/limits.ts";
+import { encodeCompressed, encodeMessage, encodeStreamUser } from "../../lib/cluster/wire/codec.ts";
+import type { Envelope } from "../../lib/cluster/wire/envelope.ts";
+import { StreamReader } from "../../lib/cluster/wire/stream_reader.ts";
+import { isSerfMessage } from "../../lib/cluster/swim/serf.ts";
+import { compressLzw } from "../../lib/cluster/wire/lzw.ts";
+import { MESSAGE_TYPE, type PushPullNode } from "../../lib/cluster/wire/messages.ts";
 import { msgpackMutations } from "../fuzz/msgpack_mutations.ts";
 import { BLIND, type Mutation, noise } from "../fuzz/mutations.ts";
 import { GOSSIP_SAMPLES } from "./gossip_samples.ts";

@@ -3,8 +3,8 @@
  * @module
  */
 import type { Reply, Request } from "../../lib/api/protocol.ts";
-import { encodeBody } from "../../lib/batch/body.ts";
-import type { Target } from "../../lib/batch/target.ts";
+import { encodeBody } from "../../lib/model/body.ts";
+import type { Target } from "../../lib/model/target.ts";
 import { nodeResults } from "../../lib/status/node_results.ts";
 import { progressIn } from "./handler_bench.ts";
 import { DaemonWorld, type WorldDaemon } from "./world_daemons.ts";

@@ -2,7 +2,7 @@
  * The cases of the golden files: `tests/golden/` has the output of each case in each format.
  * @module
  */
-import type { CheckResult } from "../../lib/batch/check.ts";
+import type { CheckResult } from "../../lib/model/check.ts";
 import type { BatchState } from "../../lib/status/read_model.ts";
 import { type BatchReport, ReportBuilder } from "../../lib/status/batch_report.ts";
 import type { NodeResults } from "../../lib/status/node_results.ts";
@@ -19,7 +19,7 @@ import { factsOutput, membersOutput } from "../../lib/cli/commands/list_members.
 import { batchesOutput } from "../../lib/cli/commands/results.ts";
 import { sentOutput } from "../../lib/cli/commands/send_batch.ts";
 import { formatOutput, type Output } from "../../lib/cli/output.ts";
-import type { Problem } from "../../lib/errors.ts";
+import type { Problem } from "../../lib/base/errors.ts";
 import {
   conditions,
   done,

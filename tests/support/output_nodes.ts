@@ -2,7 +2,7 @@
  * Results of nodes for the golden files.
  * @module
  */
-import type { CheckResult } from "../../lib/batch/check.ts";
+import type { CheckResult } from "../../lib/model/check.ts";
 import type { MemberInfo } from "../../lib/status/read_model.ts";
 import type { NodeResults } from "../../lib/status/node_results.ts";
 

@@ -3,9 +3,9 @@
  * delivers packets and streams to it, and observes what it sends and its callbacks.
  * @module
  */
-import type { Envelope } from "../../lib/wire/envelope.ts";
-import { StreamReader } from "../../lib/wire/stream_reader.ts";
-import type { PacketMessage, StreamMessage } from "../../lib/wire/messages.ts";
+import type { Envelope } from "../../lib/cluster/wire/envelope.ts";
+import { StreamReader } from "../../lib/cluster/wire/stream_reader.ts";
+import type { PacketMessage, StreamMessage } from "../../lib/cluster/wire/messages.ts";
 import { EventLog } from "./process_events.ts";
 import { TestProcess } from "./process.ts";
 import { envelopeOf, type Layers } from "./vectors.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { fromFileUrl, join } from "@std/path";
-import { engineFlags } from "../../scripts/engine_flags.ts";
+import { engineFlags } from "../../scripts/build/engine_flags.ts";
 import type { CommandLine } from "./process.ts";
 
 /** The folder of the project. */

@@ -2,8 +2,8 @@
  * The progress of a simulated member as a short text, which tests compare.
  * @module
  */
-import type { MemberProgress } from "../../lib/batch/progress.ts";
-import { decodeReport } from "../../lib/batch/report.ts";
+import type { MemberProgress } from "../../lib/model/progress.ts";
+import { decodeReport } from "../../lib/model/report.ts";
 
 /** `state`, `state:reason`, or how the run ended. */
 export function progressText(progress: MemberProgress): string {

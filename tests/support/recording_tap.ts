@@ -3,7 +3,7 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import { splitHostPort } from "../../lib/address.ts";
+import { splitHostPort } from "../../lib/base/address.ts";
 
 /** Addresses of the proxy and the node, as host:port. */
 export interface RecordingTapOptions {

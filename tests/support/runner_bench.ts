@@ -2,7 +2,7 @@
  * A runner of checks on a fake host in virtual time.
  * @module
  */
-import type { Check, CheckResult } from "../../lib/batch/check.ts";
+import type { Check, CheckResult } from "../../lib/model/check.ts";
 import { Runner, type RunnerOptions } from "../../lib/run/runner.ts";
 import type { Run, RunJournal } from "../../lib/run/types.ts";
 import { FakeHost } from "./fake_host.ts";

@@ -3,16 +3,16 @@
  * lost, delayed and repeated; clocks are wrong and drift; a crash loses all that was not durable.
  * @module
  */
-import type { Check } from "../../lib/batch/check.ts";
+import type { Check } from "../../lib/model/check.ts";
 import { Replication } from "../../lib/cluster/replication/replication.ts";
-import { StoreError } from "../../lib/errors.ts";
-import type { ShellOptions, ShellResult } from "../../lib/host.ts";
+import { StoreError } from "../../lib/base/errors.ts";
+import type { ShellOptions, ShellResult } from "../../lib/runtime/host.ts";
 import { memoryRecords } from "../../lib/journal/records.ts";
-import type { CallResult, Method, PeerCalls } from "../../lib/link/peer_calls.ts";
-import { type Codec, decodeMessage, encodeMessage } from "../../lib/msgpack_codec.ts";
-import type { OpenRecords } from "../../lib/records.ts";
+import type { CallResult, Method, PeerCalls } from "../../lib/cluster/transport/peer_calls.ts";
+import { type Codec, decodeMessage, encodeMessage } from "../../lib/base/msgpack_codec.ts";
+import type { OpenRecords } from "../../lib/runtime/records.ts";
 import { Runner } from "../../lib/run/runner.ts";
-import type { Timers } from "../../lib/runtime.ts";
+import type { Timers } from "../../lib/runtime/runtime.ts";
 import {
   controlOf,
   CONTROLS,

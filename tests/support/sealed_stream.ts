@@ -3,11 +3,11 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import { encodeCompressed } from "../../lib/wire/codec.ts";
-import type { Envelope } from "../../lib/wire/envelope.ts";
-import { NONCE_BYTES, sealedBytes } from "../../lib/wire/keyring.ts";
-import { compressLzw } from "../../lib/wire/lzw.ts";
-import { MESSAGE_TYPE } from "../../lib/wire/messages.ts";
+import { encodeCompressed } from "../../lib/cluster/wire/codec.ts";
+import type { Envelope } from "../../lib/cluster/wire/envelope.ts";
+import { NONCE_BYTES, sealedBytes } from "../../lib/cluster/wire/keyring.ts";
+import { compressLzw } from "../../lib/cluster/wire/lzw.ts";
+import { MESSAGE_TYPE } from "../../lib/cluster/wire/messages.ts";
 
 /** Encodes `bytes` in place of a message, with the label, key and compression of `envelope`. */
 export function sealStreamBytes(bytes: Uint8Array, envelope: Envelope): Uint8Array {

@@ -2,11 +2,11 @@
  * Servers on loopback, for the checks of network services.
  * @module
  */
-import { DenoHost } from "../../lib/deno/host.ts";
+import { DenoHost } from "../../lib/deno/host/host.ts";
 import type { FieldValues } from "../../lib/checks/check_type.ts";
 import { fieldProblems } from "../../lib/checks/fields.ts";
 import { checkType } from "../../lib/checks/registry.ts";
-import type { FieldValue, Outcome } from "../../lib/batch/check.ts";
+import type { FieldValue, Outcome } from "../../lib/model/check.ts";
 import type { TestCertificate } from "./certificates.ts";
 
 /** A server on a free port of loopback. */

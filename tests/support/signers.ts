@@ -3,11 +3,11 @@
  * @module
  */
 import { join } from "@std/path";
-import { encodeBody } from "../../lib/batch/body.ts";
+import { encodeBody } from "../../lib/model/body.ts";
 import { DenoRandom } from "../../lib/deno/runtime.ts";
-import { createSecretFile } from "../../lib/deno/secret_file.ts";
-import { newBatchId } from "../../lib/batch/id.ts";
-import type { Batch } from "../../lib/batch/batch.ts";
+import { createSecretFile } from "../../lib/deno/storage/secret_file.ts";
+import { newBatchId } from "../../lib/model/id.ts";
+import type { Batch } from "../../lib/model/batch.ts";
 import { formatAllowedSigner } from "../../lib/trust/allowed_signers.ts";
 import { signBatch } from "../../lib/trust/batch_signature.ts";
 import { type BatchChanges, makeBatch } from "./batches.ts";

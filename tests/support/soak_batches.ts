@@ -3,7 +3,7 @@
  * @module
  */
 import { assertEquals, assertLess } from "@std/assert";
-import type { Check } from "../../lib/batch/check.ts";
+import type { Check } from "../../lib/model/check.ts";
 import type { TestCluster } from "./cluster.ts";
 import { FaultClient } from "./fault_client.ts";
 import { PATIENCE_MS } from "./process_events.ts";

@@ -3,21 +3,21 @@
  * any batch that the test wants. It runs in the test process.
  * @module
  */
-import type { NodeReference } from "../../lib/address.ts";
-import type { Batch } from "../../lib/batch/batch.ts";
-import type { BatchId } from "../../lib/batch/id.ts";
+import type { NodeReference } from "../../lib/base/address.ts";
+import type { Batch } from "../../lib/model/batch.ts";
+import type { BatchId } from "../../lib/model/id.ts";
 import { parseDaemonArguments } from "./daemon_arguments.ts";
 import { MemoryBatchStore } from "../../lib/journal/batch_store.ts";
-import { bindAll } from "../../lib/node/bind.ts";
-import { clusterEnvelope } from "../../lib/node/keyring_source.ts";
-import { Node } from "../../lib/node/node.ts";
-import { DenoHost } from "../../lib/deno/host.ts";
-import { DenoNetwork } from "../../lib/deno/network.ts";
+import { bindAll } from "../../lib/cluster/node/bind.ts";
+import { clusterEnvelope } from "../../lib/cluster/node/keyring_source.ts";
+import { Node } from "../../lib/cluster/node/node.ts";
+import { DenoHost } from "../../lib/deno/host/host.ts";
+import { DenoNetwork } from "../../lib/deno/net/network.ts";
 import { DenoClock, DenoRandom, DenoTimers } from "../../lib/deno/runtime.ts";
-import { readSecretFile } from "../../lib/deno/secret_file.ts";
-import { encodeGossip } from "../../lib/gossip/codec.ts";
-import type { GossipMessage } from "../../lib/gossip/messages.ts";
-import type { GossipEvent } from "../../lib/gossip/types.ts";
+import { readSecretFile } from "../../lib/deno/storage/secret_file.ts";
+import { encodeGossip } from "../../lib/batches/codec.ts";
+import type { GossipMessage } from "../../lib/batches/messages.ts";
+import type { GossipEvent } from "../../lib/batches/types.ts";
 import { eventually } from "./process.ts";
 
 /** A node as messages name it. */

@@ -2,9 +2,9 @@
  * Sends malformed input to a daemon as fast as it receives it.
  * @module
  */
-import type { DropReason } from "../../lib/errors.ts";
-import type { Envelope } from "../../lib/wire/envelope.ts";
-import { encodeMessage } from "../../lib/wire/codec.ts";
+import type { DropReason } from "../../lib/base/errors.ts";
+import type { Envelope } from "../../lib/cluster/wire/envelope.ts";
+import { encodeMessage } from "../../lib/cluster/wire/codec.ts";
 import type { GossipcheckNode } from "./gossipcheck_node.ts";
 import { type Carrier, Mutants } from "./mutants.ts";
 import { PATIENCE_MS } from "./process_events.ts";

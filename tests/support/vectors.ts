@@ -4,11 +4,11 @@
  * @module
  */
 import { fromFileUrl } from "@std/path";
-import { ipToBytes } from "../../lib/address.ts";
-import type { Random } from "../../lib/runtime.ts";
-import { Envelope, type EnvelopeOptions } from "../../lib/wire/envelope.ts";
-import { Keyring } from "../../lib/wire/keyring.ts";
-import { NODE_STATE, type WireMessage } from "../../lib/wire/messages.ts";
+import { ipToBytes } from "../../lib/base/address.ts";
+import type { Random } from "../../lib/runtime/runtime.ts";
+import { Envelope, type EnvelopeOptions } from "../../lib/cluster/wire/envelope.ts";
+import { Keyring } from "../../lib/cluster/wire/keyring.ts";
+import { NODE_STATE, type WireMessage } from "../../lib/cluster/wire/messages.ts";
 
 /** Label, keys and compression of a cluster. */
 export interface Layers {

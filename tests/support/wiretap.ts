@@ -2,8 +2,8 @@
  * A proxy in front of a node that counts compressed packets and streams.
  * @module
  */
-import { type HostPort, splitHostPort } from "../../lib/address.ts";
-import { MESSAGE_TYPE } from "../../lib/wire/messages.ts";
+import { type HostPort, splitHostPort } from "../../lib/base/address.ts";
+import { MESSAGE_TYPE } from "../../lib/cluster/wire/messages.ts";
 
 /** Numbers of packets or streams. */
 export interface TapCounts {

@@ -3,16 +3,16 @@
  * among them recorded.
  * @module
  */
-import type { Dissemination } from "../../lib/gossip/dissemination.ts";
-import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/gossip/settings.ts";
+import type { Dissemination } from "../../lib/batches/dissemination.ts";
+import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/batches/settings.ts";
 import { MemoryBatchStore } from "../../lib/journal/batch_store.ts";
-import { Node } from "../../lib/node/node.ts";
-import type { NodeRuntime, NodeSettings } from "../../lib/node/settings.ts";
-import type { Address } from "../../lib/runtime.ts";
-import { LAN_SETTINGS, type SwimSettings } from "../../lib/swim/config.ts";
-import type { Membership } from "../../lib/swim/membership.ts";
-import type { Member, SwimEvent } from "../../lib/swim/types.ts";
-import { Keyring } from "../../lib/wire/keyring.ts";
+import { Node } from "../../lib/cluster/node/node.ts";
+import type { NodeRuntime, NodeSettings } from "../../lib/cluster/node/settings.ts";
+import type { Address } from "../../lib/runtime/runtime.ts";
+import { LAN_SETTINGS, type SwimSettings } from "../../lib/cluster/swim/config.ts";
+import type { Membership } from "../../lib/cluster/swim/membership.ts";
+import type { Member, SwimEvent } from "../../lib/cluster/swim/types.ts";
+import { Keyring } from "../../lib/cluster/wire/keyring.ts";
 import type { VirtualHost, VirtualProcess } from "./world_host.ts";
 import { VirtualNetwork } from "./world_network.ts";
 import { Sharing, SharingEnvelope } from "./world_sharing.ts";

@@ -3,9 +3,9 @@
  * stopped, continued and killed, and which gets its network and its timers from here.
  * @module
  */
-import { formatAddress, isUnspecified } from "../../lib/address.ts";
-import { AddressError, StreamError } from "../../lib/errors.ts";
-import type { Address, ByteStream, Clock, Network, Timers } from "../../lib/runtime.ts";
+import { formatAddress, isUnspecified } from "../../lib/base/address.ts";
+import { AddressError, StreamError } from "../../lib/base/errors.ts";
+import type { Address, ByteStream, Clock, Network, Timers } from "../../lib/runtime/runtime.ts";
 import { HostQueues } from "./world_capacity.ts";
 import type { VirtualNetwork } from "./world_network.ts";
 import { VirtualDatagramSocket, VirtualListener, type VirtualStream } from "./world_streams.ts";

@@ -3,8 +3,8 @@
  * reorders them, and cuts links. It knows no protocol.
  * @module
  */
-import { isLoopback } from "../../lib/address.ts";
-import type { Address, Datagram } from "../../lib/runtime.ts";
+import { isLoopback } from "../../lib/base/address.ts";
+import type { Address, Datagram } from "../../lib/runtime/runtime.ts";
 import type { Capacity } from "./world_capacity.ts";
 import { VirtualHost, type VirtualProcess } from "./world_host.ts";
 import { RETRANSMIT_MS, RETRANSMITS_MAX, VirtualStream } from "./world_streams.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { AddressError, StreamError } from "../../lib/errors.ts";
-import type { ByteStream } from "../../lib/runtime.ts";
+import { AddressError, StreamError } from "../../lib/base/errors.ts";
+import type { ByteStream } from "../../lib/runtime/runtime.ts";
 import { VirtualNetwork } from "./world_network.ts";
 
 const PORT = 3505;

@@ -1,18 +1,18 @@
 /**
  * Sockets of a virtual network: UDP sockets, TCP listeners and TCP connections between two processes.
- * Each can be used by promises, as `lib/runtime.ts` has it, or by a callback, for code without
+ * Each can be used by promises, as `lib/runtime/runtime.ts` has it, or by a callback, for code without
  * promises.
  * @module
  */
-import { formatAddress } from "../../lib/address.ts";
-import { StreamError } from "../../lib/errors.ts";
+import { formatAddress } from "../../lib/base/address.ts";
+import { StreamError } from "../../lib/base/errors.ts";
 import type {
   Address,
   ByteStream,
   Datagram,
   DatagramSocket,
   StreamListener,
-} from "../../lib/runtime.ts";
+} from "../../lib/runtime/runtime.ts";
 import type { VirtualProcess } from "./world_host.ts";
 import type { VirtualNetwork } from "./world_network.ts";
 

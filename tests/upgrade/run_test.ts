@@ -1,6 +1,6 @@
 /** A member of the last release runs a plain command, and refuses whole what it does not know. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { exists } from "../../lib/deno/exists.ts";
+import { exists } from "../../lib/deno/storage/exists.ts";
 import { Fleet } from "./fleet.ts";
 import { CURRENT, testLastRelease } from "./programs.ts";
 

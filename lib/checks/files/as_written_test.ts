@@ -1,7 +1,7 @@
 /** What is written in a check file is what is meant, and limits hold before the work. */
 import { assertEquals, assertMatch, assertRejects, assertThrows } from "@std/assert";
-import { CheckFileError, HostError } from "../../errors.ts";
-import { compileJsonPath } from "../json_path.ts";
+import { CheckFileError, HostError } from "../../base/errors.ts";
+import { compileJsonPath } from "../content/json_path.ts";
 import { compileMatcher } from "../matchers/registry.ts";
 import { findInDocuments, parseData } from "./data.ts";
 import { loadChecks, type LoadOptions, loadWritten } from "./load.ts";

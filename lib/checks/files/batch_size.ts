@@ -2,9 +2,9 @@
  * Finds out before anything is sent whether checks fit in a batch.
  * @module
  */
-import { encodeBody, readBody } from "../../batch/body.ts";
-import { CHECK, type Check } from "../../batch/check.ts";
-import { BATCH_BODY_MAX_BYTES, MESSAGE_MAX_VALUES } from "../../limits.ts";
+import { encodeBody, readBody } from "../../model/body.ts";
+import { CHECK, type Check } from "../../model/check.ts";
+import { BATCH_BODY_MAX_BYTES, MESSAGE_MAX_VALUES } from "../../base/limits.ts";
 
 /** Values of a body beside its checks: its row, its type and their list. */
 const BODY_VALUES = 3;

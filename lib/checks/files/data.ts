@@ -2,9 +2,9 @@
  * Reads the files of other programs, for the check types `json`, `yaml` and `toml`.
  * @module
  */
-import type { FieldValue } from "../../batch/check.ts";
-import { HostError } from "../../errors.ts";
-import type { JsonPath } from "../json_path.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { HostError } from "../../base/errors.ts";
+import type { JsonPath } from "../content/json_path.ts";
 import { parseSource } from "./formats.ts";
 import { SourceText, valueOf } from "./source.ts";
 

@@ -3,8 +3,8 @@
  * kept as it is.
  * @module
  */
-import { UsageError } from "../../errors.ts";
-import { wideEncodingOf } from "../../text_encoding.ts";
+import { UsageError } from "../../base/errors.ts";
+import { wideEncodingOf } from "../../base/text_encoding.ts";
 import type { FieldValues } from "../check_type.ts";
 import { readCheckSources } from "../parse.ts";
 import { quote } from "../quote.ts";

@@ -2,7 +2,7 @@
  * Reads the value of a field of a check, with each number as its author meant it.
  * @module
  */
-import type { FieldValue } from "../../batch/check.ts";
+import type { FieldValue } from "../../model/check.ts";
 import { BOUND_NAMES, isLongInteger, trailingZeroWarning } from "../numbers.ts";
 import { mapNode, type SourceNode } from "./source.ts";
 

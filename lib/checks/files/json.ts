@@ -2,7 +2,7 @@
  * Parses files in JSON, and in JSON with comments (`.jsonc`).
  * @module
  */
-import { CHECK_FILE_MAX_DEPTH } from "../../limits.ts";
+import { CHECK_FILE_MAX_DEPTH } from "../../base/limits.ts";
 import {
   createScanner,
   type Node,

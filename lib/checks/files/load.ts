@@ -2,9 +2,9 @@
  * Loads check files: several ones, those of a directory, and those that they include, as one.
  * @module
  */
-import type { Check } from "../../batch/check.ts";
-import { CheckFileError, type Problem, UsageError } from "../../errors.ts";
-import { CHECK_FILES_MAX, CHECK_PROBLEMS_MAX, CHECKS_MAX_LENGTH } from "../../limits.ts";
+import type { Check } from "../../model/check.ts";
+import { CheckFileError, type Problem, UsageError } from "../../base/errors.ts";
+import { CHECK_FILES_MAX, CHECK_PROBLEMS_MAX, CHECKS_MAX_LENGTH } from "../../base/limits.ts";
 import type { FieldValues } from "../check_type.ts";
 import { type CheckSource, readCheckSources, type Warn } from "../parse.ts";
 import { Expansion } from "../variables/expansion.ts";
@@ -13,7 +13,7 @@ import { loadVariables, type VariableSources } from "../variables/load.ts";
 import type { Variables } from "../variables/names.ts";
 import { batchProblem } from "./batch_size.ts";
 import type { WrittenCheck } from "./extend.ts";
-import { shownPath } from "../../paths.ts";
+import { shownPath } from "../../base/paths.ts";
 import { fieldValueOf } from "./field_value.ts";
 import type { FormatName } from "./format_names.ts";
 import { formatOfPath, formatOfText, parseSource } from "./formats.ts";

@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { CheckFileError, UsageError } from "../../errors.ts";
+import { CheckFileError, UsageError } from "../../base/errors.ts";
 import { formatProblem } from "../parse.ts";
 import { loadChecks, type LoadOptions, loadWritten } from "./load.ts";
 

@@ -3,11 +3,11 @@
  * and rewrites spellings that nodes of 0.1.0 would refuse or misread.
  * @module
  */
-import type { FieldValue } from "../../batch/check.ts";
+import type { FieldValue } from "../../model/check.ts";
 import type { CheckType, FieldValues } from "../check_type.ts";
 import type { FieldProblem } from "../fields.ts";
 import { COMMAND } from "../kinds.ts";
-import { patternWarning, withInlineFlags } from "../line_patterns.ts";
+import { patternWarning, withInlineFlags } from "../content/line_patterns.ts";
 
 /** The kinds of fields that say how a thing must be, and not which thing is meant. */
 const ATTRIBUTE_KINDS = ["matcher", "list", "lines", "comparison", "mode", "boolean"];

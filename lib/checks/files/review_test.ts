@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { CheckFileError } from "../../errors.ts";
+import { CheckFileError } from "../../base/errors.ts";
 import { compileMatcher } from "../matchers/registry.ts";
 import { loadChecks } from "./load.ts";
 

@@ -3,10 +3,10 @@
  * so that an error has its line and column in every format.
  * @module
  */
-import type { FieldValue } from "../../batch/check.ts";
-import { CheckFileError } from "../../errors.ts";
-import { CHECK_FILE_MAX_BYTES, CHECK_FILE_MAX_DEPTH } from "../../limits.ts";
-import { decodeText, firstLineNotUtf8 } from "../../text_encoding.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { CheckFileError } from "../../base/errors.ts";
+import { CHECK_FILE_MAX_BYTES, CHECK_FILE_MAX_DEPTH } from "../../base/limits.ts";
+import { decodeText, firstLineNotUtf8 } from "../../base/text_encoding.ts";
 import { isLongInteger } from "../numbers.ts";
 import { pastedCause } from "./pasted.ts";
 

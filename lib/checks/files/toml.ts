@@ -2,7 +2,7 @@
  * Parses files in TOML 1.0.
  * @module
  */
-import { CHECK_FILE_MAX_DEPTH } from "../../limits.ts";
+import { CHECK_FILE_MAX_DEPTH } from "../../base/limits.ts";
 import { type AST, ParseError, parseTOML } from "../../std/toml.ts";
 import { numberNode, type SourceNode, type SourceText } from "./source.ts";
 

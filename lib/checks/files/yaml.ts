@@ -2,7 +2,11 @@
  * Parses files in YAML 1.2, with anchors, aliases and merge keys (`<<`).
  * @module
  */
-import { CHECK_FILE_MAX_DEPTH, CHECK_FILE_MAX_VALUES, CHECKS_MAX_LENGTH } from "../../limits.ts";
+import {
+  CHECK_FILE_MAX_DEPTH,
+  CHECK_FILE_MAX_VALUES,
+  CHECKS_MAX_LENGTH,
+} from "../../base/limits.ts";
 import {
   boolCoreTag,
   dump,

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import type { FieldValue } from "../../batch/check.ts";
-import { CheckFileError } from "../../errors.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { CheckFileError } from "../../base/errors.ts";
 import { SourceText, valueOf } from "./source.ts";
 import { parseYaml } from "./yaml.ts";
 

@@ -1,5 +1,5 @@
 /** Matcher `equal`: the same value, of the same type. @module */
-import type { FieldValue } from "../../batch/check.ts";
+import type { FieldValue } from "../../model/check.ts";
 import { type MatcherType, shown } from "../matcher.ts";
 
 /** The definition of `equal`. */

@@ -1,7 +1,7 @@
 /** Matcher `gjson`: values in a JSON text. @module */
-import type { FieldValue } from "../../batch/check.ts";
-import { HostError, UsageError } from "../../errors.ts";
-import { compileJsonPath } from "../json_path.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { HostError, UsageError } from "../../base/errors.ts";
+import { compileJsonPath } from "../content/json_path.ts";
 import { kindOf, type MatcherType, shown } from "../matcher.ts";
 import { parseExactJson } from "../numbers.ts";
 

@@ -1,5 +1,5 @@
 /** Matcher `have-key`: an object with a key. @module */
-import { HostError } from "../../errors.ts";
+import { HostError } from "../../base/errors.ts";
 import { elementMatches, type MatcherType, shown } from "../matcher.ts";
 
 /** The definition of `have-key`. */

@@ -1,6 +1,6 @@
 /** Matcher `have-len`: a list, text or object of a length. @module */
-import { HostError } from "../../errors.ts";
-import { utf8Length } from "../../utf8.ts";
+import { HostError } from "../../base/errors.ts";
+import { utf8Length } from "../../base/utf8.ts";
 import { type MatcherType, shown } from "../matcher.ts";
 import { numberOf } from "../matcher_values.ts";
 

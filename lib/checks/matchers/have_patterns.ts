@@ -1,5 +1,5 @@
 /** Matcher `have-patterns`: a text whose lines contain texts and match regular expressions. @module */
-import { linePatterns } from "../line_patterns.ts";
+import { linePatterns } from "../content/line_patterns.ts";
 import { type MatcherType, shown, toText } from "../matcher.ts";
 
 /** The definition of `have-patterns`. */

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import type { FieldValue } from "../../batch/check.ts";
-import { HostError, UsageError } from "../../errors.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { HostError, UsageError } from "../../base/errors.ts";
 import { compileMatcher, MATCHERS } from "./registry.ts";
 
 const JSON_TEXT = JSON.stringify({

@@ -2,8 +2,8 @@
  * The registry of matchers. To add one: a file in this folder and a line here.
  * @module
  */
-import type { FieldValue } from "../../batch/check.ts";
-import { UsageError } from "../../errors.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { UsageError } from "../../base/errors.ts";
 import {
   kindOf,
   type Matcher,

@@ -1,7 +1,7 @@
 /** Matcher `semver-constraint`: versions within a range. @module */
 import { compare, tryParse } from "@std/semver";
-import type { FieldValue } from "../../batch/check.ts";
-import { HostError, UsageError } from "../../errors.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { HostError, UsageError } from "../../base/errors.ts";
 import { type MatcherType, shown } from "../matcher.ts";
 import { textOf } from "../matcher_values.ts";
 

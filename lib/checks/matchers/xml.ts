@@ -1,11 +1,11 @@
 /** Matcher `xml`: the value of an XPath expression in an XML text. @module */
-import type { FieldValue } from "../../batch/check.ts";
-import { HostError, UsageError } from "../../errors.ts";
-import { XPATH_MAX_MS } from "../../limits.ts";
-import { expressionOf } from "../../regular_expression.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { HostError, UsageError } from "../../base/errors.ts";
+import { XPATH_MAX_MS } from "../../base/limits.ts";
+import { expressionOf } from "../../base/regular_expression.ts";
 import { parseXPath, type XPathFunction } from "../../std/xpath.ts";
 import { kindOf, type MatcherType, shown } from "../matcher.ts";
-import { parseXmlTree, type XmlNode } from "../xml_tree.ts";
+import { parseXmlTree, type XmlNode } from "../content/xml_tree.ts";
 
 /** The definition of `xml`. */
 export const XML: MatcherType = {

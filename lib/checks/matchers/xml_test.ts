@@ -1,6 +1,6 @@
 /** `tests/oracles/goss_xml_test.ts` compares many more expressions with the libraries of Goss. */
 import { assertEquals, assertThrows } from "@std/assert";
-import { HostError, UsageError } from "../../errors.ts";
+import { HostError, UsageError } from "../../base/errors.ts";
 import { compileMatcher } from "./registry.ts";
 
 function matches(xpath, result, xml = '<a><b id="1">x</b><b/></a>') {

@@ -3,9 +3,9 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { HostError, UsageError } from "../../errors.ts";
-import { INPUT_MAX_BYTES, SCRIPT_MAX_BYTES } from "../../limits.ts";
-import { encodeUtf8, utf8Length } from "../../utf8.ts";
+import { HostError, UsageError } from "../../base/errors.ts";
+import { INPUT_MAX_BYTES, SCRIPT_MAX_BYTES } from "../../base/limits.ts";
+import { encodeUtf8, utf8Length } from "../../base/utf8.ts";
 import type { FieldValues, ProbeContext, StoredInput } from "../check_type.ts";
 import { type Kind, TEXT } from "../kinds.ts";
 

@@ -2,7 +2,7 @@
  * Compares the running kernel with the installed ones.
  * @module
  */
-import { HostError } from "../../errors.ts";
+import { HostError } from "../../base/errors.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { linesOf, programError, runScript } from "./programs.ts";
 

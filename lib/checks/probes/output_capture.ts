@@ -4,11 +4,11 @@
  */
 import { createHash } from "node:crypto";
 import { concat } from "@std/bytes";
-import type { BinaryOutput, CommandOutput } from "../../batch/check.ts";
-import { isContinuation, shortenOutput } from "../../batch/long_output.ts";
-import type { OutputStream } from "../../host.ts";
-import { ACTION_OUTPUT_MAX_BYTES } from "../../limits.ts";
-import { decodeUtf8 } from "../../utf8.ts";
+import type { BinaryOutput, CommandOutput } from "../../model/check.ts";
+import { isContinuation, shortenOutput } from "../../model/long_output.ts";
+import type { OutputStream } from "../../runtime/host.ts";
+import { ACTION_OUTPUT_MAX_BYTES } from "../../base/limits.ts";
+import { decodeUtf8 } from "../../base/utf8.ts";
 
 /**
  * Kept of each end of a stream. The result has half as much, so that its cut covers what the streams

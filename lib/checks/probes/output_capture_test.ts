@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertNotEquals } from "@std/assert";
-import { shortenOutput } from "../../batch/long_output.ts";
-import { encodeUtf8, utf8Length } from "../../utf8.ts";
+import { shortenOutput } from "../../model/long_output.ts";
+import { encodeUtf8, utf8Length } from "../../base/utf8.ts";
 import { OutputCapture } from "./output_capture.ts";
 
 function captured(stdout, stderr = "") {

@@ -2,9 +2,9 @@
  * The ways to name packages: with an architecture, with wildcards, and as rpm does.
  * @module
  */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../base/errors.ts";
 import { type Kind, NAME } from "../kinds.ts";
-import type { InstalledPackage } from "../package_managers.ts";
+import type { InstalledPackage } from "./package_managers.ts";
 import { quote } from "../quote.ts";
 
 /** A name of a check file, which may match several packages. */

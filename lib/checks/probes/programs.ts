@@ -2,7 +2,7 @@
  * Runs the programs of the host that check types ask: package managers, service managers.
  * @module
  */
-import { HostError } from "../../errors.ts";
+import { HostError } from "../../base/errors.ts";
 import type { ProbeContext } from "../check_type.ts";
 
 /** What a program or script printed, and its exit status. */

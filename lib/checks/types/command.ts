@@ -2,9 +2,9 @@
  * Check type `command`: runs a command, or a plugin of Nagios.
  * @module
  */
-import { truncatePerformance } from "../../batch/performance.ts";
-import { HostError } from "../../errors.ts";
-import { COMMAND_OUTPUT_MAX_BYTES, PERFORMANCE_MAX_BYTES } from "../../limits.ts";
+import { truncatePerformance } from "../../model/performance.ts";
+import { HostError } from "../../base/errors.ts";
+import { COMMAND_OUTPUT_MAX_BYTES, PERFORMANCE_MAX_BYTES } from "../../base/limits.ts";
 import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
 import type { FieldValues, ProbeOutcome } from "../check_type.ts";
 import { COMMAND_LINE, type CommandEnd, runCommand, VARIABLES } from "../command_line.ts";

@@ -2,10 +2,10 @@
  * Check types `json`, `yaml` and `toml`: values in a file, found by their paths.
  * @module
  */
-import type { FieldValue } from "../../batch/check.ts";
-import { bytesText } from "../../byte_size.ts";
-import { UsageError } from "../../errors.ts";
-import { JSON_FILE_MAX_BYTES, YAML_FILE_MAX_BYTES } from "../../limits.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { bytesText } from "../../base/byte_size.ts";
+import { UsageError } from "../../base/errors.ts";
+import { JSON_FILE_MAX_BYTES, YAML_FILE_MAX_BYTES } from "../../base/limits.ts";
 import {
   type CheckType,
   defineCheckType,
@@ -15,10 +15,10 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { comparisonSteps } from "../comparison.ts";
-import { JUDGE_DATA } from "../data_values.ts";
-import { compileJsonPath } from "../json_path.ts";
+import { JUDGE_DATA } from "../content/data_values.ts";
+import { compileJsonPath } from "../content/json_path.ts";
 import { BOOLEAN, type Kind, listOf, mapOf, MATCHER, PATH, TEXT } from "../kinds.ts";
-import { readText } from "../read_text.ts";
+import { readText } from "../content/read_text.ts";
 
 const LOCATION: Kind<string> = {
   name: "path in the file",

@@ -2,8 +2,8 @@
  * Check type `disk`: the free space and inodes of a file system.
  * @module
  */
-import { HostError } from "../../errors.ts";
-import { mountHolding, parseMounts } from "../../mount_table.ts";
+import { HostError } from "../../base/errors.ts";
+import { mountHolding, parseMounts } from "../../base/mount_table.ts";
 import {
   type CheckType,
   defineCheckType,

@@ -4,7 +4,7 @@
  */
 import { type CheckType, defineCheckType, optional } from "../check_type.ts";
 import { listOf } from "../kinds.ts";
-import { failedUnits, SERVICE_NAME } from "../service_managers.ts";
+import { failedUnits, SERVICE_NAME } from "../probes/service_managers.ts";
 
 /** The definition of `failed_units`. */
 export const FAILED_UNITS: CheckType = defineCheckType({

@@ -2,10 +2,10 @@
  * Check type `file_contains`: searches a file for texts and regular expressions.
  * @module
  */
-import type { Outcome } from "../../batch/check.ts";
+import type { Outcome } from "../../model/check.ts";
 import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
 import { BOOLEAN, EXPRESSION, type Kind, listOf, PATH, TEXT } from "../kinds.ts";
-import { searchFile, type Sought } from "../text_search.ts";
+import { searchFile, type Sought } from "../content/text_search.ts";
 
 interface Expression {
   readonly expression: string;

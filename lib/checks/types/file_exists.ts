@@ -3,9 +3,9 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import type { FieldValue } from "../../batch/check.ts";
-import { HostError, UsageError } from "../../errors.ts";
-import type { FileStatus } from "../../host.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { HostError, UsageError } from "../../base/errors.ts";
+import type { FileStatus } from "../../runtime/host.ts";
 import {
   type CheckType,
   defineCheckType,
@@ -14,8 +14,8 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { CONTENT } from "../content.ts";
-import { contentOf } from "../file_content.ts";
+import { CONTENT } from "../content/content.ts";
+import { contentOf } from "../content/file_content.ts";
 import { BOOLEAN, type Kind, MATCHER, PATH, quantity } from "../kinds.ts";
 import type { Matcher } from "../matcher.ts";
 import { type Attribute, judge, sized } from "../observed.ts";

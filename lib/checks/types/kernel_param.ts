@@ -2,9 +2,9 @@
  * Check type `kernel_param`: a kernel parameter, as sysctl(8) shows it.
  * @module
  */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../base/errors.ts";
 import { type CheckType, defineCheckType, required } from "../check_type.ts";
-import { kernelText } from "../kernel_text.ts";
+import { kernelText } from "../probes/kernel_text.ts";
 import { type Kind, MATCHER, NAME } from "../kinds.ts";
 import type { Matcher } from "../matcher.ts";
 import { judge } from "../observed.ts";

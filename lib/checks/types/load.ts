@@ -2,9 +2,9 @@
  * Check type `load`: the load average of the machine.
  * @module
  */
-import { HostError } from "../../errors.ts";
+import { HostError } from "../../base/errors.ts";
 import { type CheckType, defineCheckType, optional, withDefault } from "../check_type.ts";
-import { kernelText } from "../kernel_text.ts";
+import { kernelText } from "../probes/kernel_text.ts";
 import { BOOLEAN, quantity } from "../kinds.ts";
 import { judge, measured } from "../observed.ts";
 

@@ -2,8 +2,8 @@
  * Check type `matching`: compares a value of the check itself.
  * @module
  */
-import type { FieldValue } from "../../batch/check.ts";
-import { UsageError } from "../../errors.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { UsageError } from "../../base/errors.ts";
 import { type CheckType, defineCheckType, required } from "../check_type.ts";
 import { type Kind, MATCHER } from "../kinds.ts";
 import { judge } from "../observed.ts";

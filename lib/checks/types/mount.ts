@@ -3,8 +3,8 @@
  * @module
  */
 import { resolve } from "@std/path";
-import { HostError } from "../../errors.ts";
-import { mountHolding, optionsInForce, parseMounts } from "../../mount_table.ts";
+import { HostError } from "../../base/errors.ts";
+import { mountHolding, optionsInForce, parseMounts } from "../../base/mount_table.ts";
 import {
   type CheckType,
   defineCheckType,
@@ -13,7 +13,7 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { kernelText } from "../kernel_text.ts";
+import { kernelText } from "../probes/kernel_text.ts";
 import { BOOLEAN, LIST_MATCHER, MATCHER, PATH } from "../kinds.ts";
 import { judge, percentOf } from "../observed.ts";
 

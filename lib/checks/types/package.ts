@@ -2,8 +2,8 @@
  * Check type `package`: an installed package and its version.
  * @module
  */
-import type { FieldValue, Outcome } from "../../batch/check.ts";
-import { AddressError, UsageError } from "../../errors.ts";
+import type { FieldValue, Outcome } from "../../model/check.ts";
+import { AddressError, UsageError } from "../../base/errors.ts";
 import {
   type CheckType,
   defineCheckType,
@@ -22,7 +22,7 @@ import {
   installedPackages,
   semanticVersion,
   VERSION_PATTERN,
-} from "../package_managers.ts";
+} from "../probes/package_managers.ts";
 import { hasWildcards, PACKAGE_NAME } from "../probes/package_names.ts";
 import { quote } from "../quote.ts";
 

@@ -2,9 +2,9 @@
  * Check type `process_running`: searches for a process by its executable, its command line or both.
  * @module
  */
-import { HostError } from "../../errors.ts";
-import type { ProcessEntry, ProcessList } from "../../host.ts";
-import { truncateUtf8 } from "../../utf8.ts";
+import { HostError } from "../../base/errors.ts";
+import type { ProcessEntry, ProcessList } from "../../runtime/host.ts";
+import { truncateUtf8 } from "../../base/utf8.ts";
 import {
   type CheckType,
   defineCheckType,
@@ -12,9 +12,9 @@ import {
   type ProbeContext,
   withDefault,
 } from "../check_type.ts";
-import { fileName, isMultiCall, programName, scriptOf } from "../interpreters.ts";
+import { fileName, isMultiCall, programName, scriptOf } from "../probes/interpreters.ts";
 import { BOOLEAN, choice, NAME, PATH_PART, quantity, TEXT } from "../kinds.ts";
-import { ownProgram, type ProcessRole, ProcessRoles } from "../process_roles.ts";
+import { ownProgram, type ProcessRole, ProcessRoles } from "../probes/process_roles.ts";
 import { parseQuantity, type Quantity } from "../quantity.ts";
 
 /** Process ids that a message lists. */

@@ -4,7 +4,7 @@
  */
 import { type CheckType, defineCheckType, type ProbeContext, withDefault } from "../check_type.ts";
 import { BOOLEAN } from "../kinds.ts";
-import { FIND_MANAGER } from "../package_managers.ts";
+import { FIND_MANAGER } from "../probes/package_managers.ts";
 import { pendingKernel } from "../probes/kernels.ts";
 import { linesOf, programError, runScript } from "../probes/programs.ts";
 

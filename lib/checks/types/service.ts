@@ -2,7 +2,7 @@
  * Check type `service`: a service of the machine.
  * @module
  */
-import { HostError } from "../../errors.ts";
+import { HostError } from "../../base/errors.ts";
 import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
 import { BOOLEAN, BOOLEAN_MATCHER, LIST_MATCHER } from "../kinds.ts";
 import { judge } from "../observed.ts";
@@ -12,7 +12,7 @@ import {
   SERVICE_NAME,
   type ServiceStatus,
   serviceStatus,
-} from "../service_managers.ts";
+} from "../probes/service_managers.ts";
 
 const NO_SERVICE: ServiceStatus = { state: "does not exist", isEnabled: false, runlevels: [] };
 const RUNNING = BOOLEAN_MATCHER.read(true);

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { FakeHost, processEntry } from "../../../tests/support/fake_host.ts";
-import { HostError } from "../../errors.ts";
-import type { Outcome } from "../../batch/check.ts";
+import { HostError } from "../../base/errors.ts";
+import type { Outcome } from "../../model/check.ts";
 import type { FieldValues } from "../check_type.ts";
 import { fieldProblems } from "../fields.ts";
 import { CHECK_TYPES, checkType } from "../registry.ts";

@@ -2,11 +2,11 @@
  * Check type `updates`: the updates of packages that are not installed yet.
  * @module
  */
-import { HostError } from "../../errors.ts";
+import { HostError } from "../../base/errors.ts";
 import { type CheckType, defineCheckType, optional } from "../check_type.ts";
 import { quantity } from "../kinds.ts";
 import { type Attribute, judge, measured } from "../observed.ts";
-import { updateManager } from "../pending_updates.ts";
+import { updateManager } from "../probes/pending_updates.ts";
 import { type Quantity, timeText } from "../quantity.ts";
 
 /** Older lists do not show that nothing is pending. */

@@ -3,7 +3,7 @@
  * @module
  */
 import { type CheckType, defineCheckType, required } from "../check_type.ts";
-import { kernelText } from "../kernel_text.ts";
+import { kernelText } from "../probes/kernel_text.ts";
 import { quantity } from "../kinds.ts";
 import { judge, measured } from "../observed.ts";
 import { timeText } from "../quantity.ts";

@@ -2,7 +2,7 @@
  * Check type `user`: a user account.
  * @module
  */
-import type { User } from "../../accounts.ts";
+import type { User } from "../../runtime/accounts.ts";
 import {
   type CheckType,
   defineCheckType,

@@ -3,9 +3,9 @@
  * made: a small file can describe millions of checks, or gigabytes of text.
  * @module
  */
-import type { FieldValue } from "../../batch/check.ts";
-import { UsageError } from "../../errors.ts";
-import { CHECKS_MAX_LENGTH } from "../../limits.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { UsageError } from "../../base/errors.ts";
+import { CHECKS_MAX_LENGTH } from "../../base/limits.ts";
 import { asWritten, type SourceNode, type Written } from "../files/source.ts";
 import { ITEMS } from "../kinds.ts";
 import { fillIn } from "./fill.ts";

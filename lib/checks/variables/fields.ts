@@ -2,8 +2,8 @@
  * Fills in the fields of a check of a file with what the client knows.
  * @module
  */
-import type { FieldValue } from "../../batch/check.ts";
-import { UsageError } from "../../errors.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { UsageError } from "../../base/errors.ts";
 import type { CheckType } from "../check_type.ts";
 import { COMMON_FIELDS, type FieldProblem } from "../fields.ts";
 import { checkType } from "../registry.ts";

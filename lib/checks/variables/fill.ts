@@ -3,8 +3,8 @@
  * with the rest.
  * @module
  */
-import type { FieldValue } from "../../batch/check.ts";
-import { UsageError } from "../../errors.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { UsageError } from "../../base/errors.ts";
 import { valueProblem } from "../fields.ts";
 import type { Kind } from "../kinds.ts";
 import { BOUND_NAMES, numberIn, trailingZeroWarning } from "../numbers.ts";

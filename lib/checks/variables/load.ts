@@ -2,9 +2,9 @@
  * Loads the variables of check files: those of files, and those of the command line.
  * @module
  */
-import { CheckFileError, type Problem } from "../../errors.ts";
-import { CHECK_PROBLEMS_MAX } from "../../limits.ts";
-import { shownPath } from "../../paths.ts";
+import { CheckFileError, type Problem } from "../../base/errors.ts";
+import { CHECK_PROBLEMS_MAX } from "../../base/limits.ts";
+import { shownPath } from "../../base/paths.ts";
 import type { Language } from "../files/format_names.ts";
 import { formatOfPath, formatOfText, parseSource } from "../files/formats.ts";
 import { mistakesIn } from "../files/mistakes.ts";

@@ -3,10 +3,10 @@
  * those that only each node knows.
  * @module
  */
-import type { FieldValue } from "../../batch/check.ts";
-import { UsageError } from "../../errors.ts";
-import { FACT_NAMES } from "../../facts.ts";
-import { nearWord } from "../../near_word.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { UsageError } from "../../base/errors.ts";
+import { FACT_NAMES } from "../../model/facts.ts";
+import { nearWord } from "../../base/near_word.ts";
 import type { Written } from "../files/source.ts";
 import { quote } from "../quote.ts";
 import type { Meaning, Names } from "./fill.ts";

@@ -2,14 +2,14 @@
  * Fills in the checks of a batch on a node, with what only the node knows.
  * @module
  */
-import type { Check, Condition, FieldValue } from "../../batch/check.ts";
-import { UsageError } from "../../errors.ts";
+import type { Check, Condition, FieldValue } from "../../model/check.ts";
+import { UsageError } from "../../base/errors.ts";
 import {
   REASON_MAX_BYTES,
   TEMPLATE_EXPRESSIONS_MAX,
   TEMPLATE_VALUES_MAX_LENGTH,
-} from "../../limits.ts";
-import { truncateUtf8 } from "../../utf8.ts";
+} from "../../base/limits.ts";
+import { truncateUtf8 } from "../../base/utf8.ts";
 import type { CheckType, FieldValues } from "../check_type.ts";
 import { COMMON_FIELDS, valueProblem } from "../fields.ts";
 import { quote } from "../quote.ts";

@@ -4,7 +4,7 @@
  * that needs no quotes gets none, because `-allow-actions` compares the final text.
  * @module
  */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../base/errors.ts";
 import { quoteWord } from "../command_line.ts";
 import { quote } from "../quote.ts";
 import type { Piece } from "./pieces.ts";

@@ -1,6 +1,6 @@
 /** Values in shell commands, which a real shell reads. */
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../base/errors.ts";
 import { COMMAND } from "../kinds.ts";
 import { fillIn } from "./fill.ts";
 

@@ -3,8 +3,8 @@
  * values replace.
  * @module
  */
-import { UsageError } from "../../errors.ts";
-import { nearWord } from "../../near_word.ts";
+import { UsageError } from "../../base/errors.ts";
+import { nearWord } from "../../base/near_word.ts";
 import { quote, QUOTED_MAX_LENGTH } from "../quote.ts";
 
 /** A name such as `tags.role`, or a value that the template itself holds. */

@@ -3,7 +3,7 @@
  * that the server gets each as the text that it is.
  * @module
  */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../base/errors.ts";
 import { quote } from "../quote.ts";
 import type { Piece } from "./pieces.ts";
 

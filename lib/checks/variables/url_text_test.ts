@@ -1,7 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { SeededRandom } from "../../../tests/support/world_time.ts";
-import { UsageError } from "../../errors.ts";
-import { HTTP_URL } from "../http_fields.ts";
+import { UsageError } from "../../base/errors.ts";
+import { HTTP_URL } from "../probes/http/http_fields.ts";
 import { fillIn } from "./fill.ts";
 
 function fill(url: string, value: string, warn?: (message: string) => void): string {

@@ -1,8 +1,8 @@
 /** Variables of check files: what the client fills in, and what each node does. */
 import { assertEquals, assertRejects, fail } from "@std/assert";
-import { decodeBody, encodeBody } from "../../batch/body.ts";
-import type { Check, FieldValue } from "../../batch/check.ts";
-import { CheckFileError, UsageError } from "../../errors.ts";
+import { decodeBody, encodeBody } from "../../model/body.ts";
+import type { Check, FieldValue } from "../../model/check.ts";
+import { CheckFileError, UsageError } from "../../base/errors.ts";
 import { loadChecks, type LoadOptions } from "../files/load.ts";
 import { formatProblem } from "../parse.ts";
 import { fillChecks, type NodeValues } from "./node.ts";

@@ -6,9 +6,9 @@ import { extendedText, textToExtend } from "../../checks/files/extend.ts";
 import { type Language, LANGUAGES } from "../../checks/files/format_names.ts";
 import { formatOfPath } from "../../checks/files/formats.ts";
 import type { PresentCheck } from "../../checks/present_state.ts";
-import { CheckFileError, EXIT_STATUS, UsageError } from "../../errors.ts";
-import { printable } from "../../printable.ts";
-import { utf8Length } from "../../utf8.ts";
+import { CheckFileError, EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { printable } from "../../base/printable.ts";
+import { utf8Length } from "../../base/utf8.ts";
 import { printProblems } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { CommandBench } from "../../../tests/support/command_bench.ts";
 import { ADDED_TYPES } from "../../checks/present_state.ts";
-import { HostError, UsageError } from "../../errors.ts";
+import { HostError, UsageError } from "../../base/errors.ts";
 import { COMMANDS } from "../command_table.ts";
 
 /** Runs `add` on a machine with some files and users, and an existing check file if it is given. */

@@ -2,8 +2,8 @@
  * The command `cancel ID`: stops a batch on every node.
  * @module
  */
-import { EXIT_STATUS } from "../../errors.ts";
-import { printable } from "../../printable.ts";
+import { EXIT_STATUS } from "../../base/errors.ts";
+import { printable } from "../../base/printable.ts";
 import type { CancelRecord } from "../../status/json_types.ts";
 import type { BatchEnd } from "../../status/read_model.ts";
 import { type Output, printOutput } from "../output.ts";

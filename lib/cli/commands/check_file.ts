@@ -3,11 +3,11 @@
  * refused with all errors.
  * @module
  */
-import type { Check } from "../../batch/check.ts";
+import type { Check } from "../../model/check.ts";
 import type { LoadOptions } from "../../checks/files/load.ts";
-import { CheckFileError, EXIT_STATUS, type Problem, UsageError } from "../../errors.ts";
-import { printable } from "../../printable.ts";
-import { shownPath } from "../../paths.ts";
+import { CheckFileError, EXIT_STATUS, type Problem, UsageError } from "../../base/errors.ts";
+import { printable } from "../../base/printable.ts";
+import { shownPath } from "../../base/paths.ts";
 import { problemRecord } from "../../status/json_records.ts";
 import type { ValidationRecord } from "../../status/json_types.ts";
 import { plural } from "../../status/text/counts.ts";

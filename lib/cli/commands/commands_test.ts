@@ -7,13 +7,13 @@ import {
 } from "@std/assert";
 import { answered, CommandBench, type ScriptStep } from "../../../tests/support/command_bench.ts";
 import { settle } from "../../../tests/support/virtual_time.ts";
-import type { CheckResult } from "../../batch/check.ts";
-import { decodeBody } from "../../batch/body.ts";
+import type { CheckResult } from "../../model/check.ts";
+import { decodeBody } from "../../model/body.ts";
 import { parseCheckFile } from "../../checks/parse.ts";
-import type { Order } from "../../batch/order.ts";
+import type { Order } from "../../model/order.ts";
 import type { Reply, Request } from "../../api/protocol.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
-import { GossipcheckError, UnreachableError, UsageError } from "../../errors.ts";
+import { GossipcheckError, UnreachableError, UsageError } from "../../base/errors.ts";
 
 const FILE = JSON.stringify({
   hosts: { type: "file_exists", path: "/etc/hosts" },

@@ -2,13 +2,13 @@
  * The dependencies of the commands of `gcheck`. `run_client.ts` passes real ones, tests pass fakes.
  * @module
  */
-import type { Check, CheckResult } from "../../batch/check.ts";
+import type { Check, CheckResult } from "../../model/check.ts";
 import type { LoadOptions } from "../../checks/files/load.ts";
 import type { NamedThing, PresentCheck } from "../../checks/present_state.ts";
 import type { RequestSource } from "../../api/client.ts";
 import type { Reply } from "../../api/protocol.ts";
-import type { Problem } from "../../errors.ts";
-import type { Clock, Random, Timers } from "../../runtime.ts";
+import type { Problem } from "../../base/errors.ts";
+import type { Clock, Random, Timers } from "../../runtime/runtime.ts";
 import type { ClientSettings } from "../client_settings.ts";
 
 /** Sends requests to a daemon; `Client` of `lib/api` implements it. */

@@ -4,9 +4,9 @@
  */
 import type { RequestSource } from "../../api/client.ts";
 import type { Reply } from "../../api/protocol.ts";
-import { formatAddress } from "../../address.ts";
-import { formatDuration } from "../../duration.ts";
-import { UnreachableError, UsageError } from "../../errors.ts";
+import { formatAddress } from "../../base/address.ts";
+import { formatDuration } from "../../base/duration.ts";
+import { UnreachableError, UsageError } from "../../base/errors.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
 import type { CommandContext } from "./context.ts";
 

@@ -2,8 +2,8 @@
  * Runs the command that the settings name.
  * @module
  */
-import { mustCompile } from "../../batch/target.ts";
-import { inFlag } from "../../flag_errors.ts";
+import { mustCompile } from "../../model/target.ts";
+import { inFlag } from "../../base/flag_errors.ts";
 import type { WorkingCommand } from "../command_table.ts";
 import { cancel } from "./cancel.ts";
 import { convert, validate } from "./check_file.ts";

@@ -3,13 +3,13 @@
  * @module
  */
 import { addReply } from "../../api/batch_replies.ts";
-import { allPassed } from "../../batch/check.ts";
-import type { BatchId } from "../../batch/id.ts";
-import { limitedPatterns } from "../../batch/node_patterns.ts";
-import type { Target } from "../../batch/target.ts";
+import { allPassed } from "../../model/check.ts";
+import type { BatchId } from "../../model/id.ts";
+import { limitedPatterns } from "../../model/node_patterns.ts";
+import type { Target } from "../../model/target.ts";
 import type { BatchState } from "../../status/read_model.ts";
-import { EXIT_STATUS, UsageError } from "../../errors.ts";
-import { printable } from "../../printable.ts";
+import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { printable } from "../../base/printable.ts";
 import { ReportBuilder } from "../../status/batch_report.ts";
 import { foldNames } from "../../status/name_list.ts";
 import type { NodeResults } from "../../status/node_results.ts";

@@ -1,11 +1,11 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { answered, CommandBench } from "../../../tests/support/command_bench.ts";
 import { settle } from "../../../tests/support/virtual_time.ts";
-import { decodeBody } from "../../batch/body.ts";
-import type { Outcome } from "../../batch/check.ts";
+import { decodeBody } from "../../model/body.ts";
+import type { Outcome } from "../../model/check.ts";
 import type { Reply } from "../../api/protocol.ts";
 import type { BatchState, MemberInfo, NodeProgress } from "../../status/read_model.ts";
-import { UnreachableError, UsageError } from "../../errors.ts";
+import { UnreachableError, UsageError } from "../../base/errors.ts";
 
 const ID = "01JA0000000000000000000000";
 const STATE: BatchState = { origin: "a", target: {}, cancelled: false };

@@ -3,12 +3,12 @@
  * batch.
  * @module
  */
-import { type BatchId, ID_CHARACTERS, isBatchId, issueTimeOf } from "../../batch/id.ts";
+import { type BatchId, ID_CHARACTERS, isBatchId, issueTimeOf } from "../../model/id.ts";
 import type { BatchInfo } from "../../status/read_model.ts";
-import { formatAddress } from "../../address.ts";
-import { UsageError } from "../../errors.ts";
+import { formatAddress } from "../../base/address.ts";
+import { UsageError } from "../../base/errors.ts";
 import { CLIENT_FLAGS } from "../client_flags.ts";
-import { printable } from "../../printable.ts";
+import { printable } from "../../base/printable.ts";
 import type { CommandContext } from "./context.ts";
 import { ask } from "./daemon_replies.ts";
 

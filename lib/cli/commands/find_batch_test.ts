@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { answered, CommandBench } from "../../../tests/support/command_bench.ts";
-import type { CheckResult } from "../../batch/check.ts";
+import type { CheckResult } from "../../model/check.ts";
 import type { Reply } from "../../api/protocol.ts";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../base/errors.ts";
 
 /** Ids of batches that the daemon lists; `UNLISTED` is not in its list. */
 const ID = "01JA0000000000000000000000";

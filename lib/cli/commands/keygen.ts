@@ -3,11 +3,11 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { fingerprintOf } from "../../encryption_key.ts";
-import { EXIT_STATUS } from "../../errors.ts";
+import { fingerprintOf } from "../../model/encryption_key.ts";
+import { EXIT_STATUS } from "../../base/errors.ts";
 import { formatAllowedSigner } from "../../trust/allowed_signers.ts";
 import { generateSigningKey, parseSigningKey } from "../../trust/signing.ts";
-import { printable } from "../../printable.ts";
+import { printable } from "../../base/printable.ts";
 import type { KeyRecord } from "../../status/json_types.ts";
 import { type Output, printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";

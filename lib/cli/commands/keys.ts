@@ -6,20 +6,20 @@
  * @module
  */
 import { addReply } from "../../api/batch_replies.ts";
-import { encodeBody } from "../../batch/body.ts";
-import type { CheckResult, Outcome } from "../../batch/check.ts";
-import type { KeyListing, KeyOperation } from "../../batch/key_operation.ts";
-import { fingerprintOf, parseKey } from "../../encryption_key.ts";
-import { isFingerprint } from "../../key_format.ts";
-import { EXIT_STATUS, UsageError } from "../../errors.ts";
-import { inFlag, withSource } from "../../flag_errors.ts";
-import { KEY_OPERATION_EXPIRES_MS } from "../../limits.ts";
+import { encodeBody } from "../../model/body.ts";
+import type { CheckResult, Outcome } from "../../model/check.ts";
+import type { KeyListing, KeyOperation } from "../../model/key_operation.ts";
+import { fingerprintOf, parseKey } from "../../model/encryption_key.ts";
+import { isFingerprint } from "../../model/key_format.ts";
+import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { inFlag, withSource } from "../../base/flag_errors.ts";
+import { KEY_OPERATION_EXPIRES_MS } from "../../base/limits.ts";
 import { type BatchReport, ReportBuilder, withResults } from "../../status/batch_report.ts";
 import { heldKeyLabel, KEYS_LABEL, type NodeResults } from "../../status/node_results.ts";
 import { reportFormat } from "../../status/formats/registry.ts";
 import { formatReport } from "../../status/report_format.ts";
 import { batchRequest, signerOf } from "../signed_submission.ts";
-import { shownPath } from "../../paths.ts";
+import { shownPath } from "../../base/paths.ts";
 import type { CommandContext } from "./context.ts";
 import { follow, silent } from "./daemon_replies.ts";
 

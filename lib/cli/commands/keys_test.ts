@@ -1,12 +1,12 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { answered, CommandBench, type ScriptStep } from "../../../tests/support/command_bench.ts";
-import { encodeBody } from "../../batch/body.ts";
-import type { Outcome } from "../../batch/check.ts";
-import type { KeyOperation } from "../../batch/key_operation.ts";
+import { encodeBody } from "../../model/body.ts";
+import type { Outcome } from "../../model/check.ts";
+import type { KeyOperation } from "../../model/key_operation.ts";
 import type { Reply, Request } from "../../api/protocol.ts";
-import { fingerprintOf } from "../../encryption_key.ts";
-import { UsageError } from "../../errors.ts";
-import { KEY_OPERATION_EXPIRES_MS } from "../../limits.ts";
+import { fingerprintOf } from "../../model/encryption_key.ts";
+import { UsageError } from "../../base/errors.ts";
+import { KEY_OPERATION_EXPIRES_MS } from "../../base/limits.ts";
 
 const KEY = new Uint8Array(32).fill(5);
 const SECRET = KEY.toBase64();

@@ -2,10 +2,10 @@
  * The commands `list-members` and `facts`: show the members of the cluster as the daemon sees them.
  * @module
  */
-import { isPattern } from "../../batch/node_patterns.ts";
-import { matchesTarget, type Target } from "../../batch/target.ts";
+import { isPattern } from "../../model/node_patterns.ts";
+import { matchesTarget, type Target } from "../../model/target.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
-import { EXIT_STATUS, UsageError } from "../../errors.ts";
+import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
 import { memberRecord } from "../../status/json_records.ts";
 import { compareNames } from "../../status/name_list.ts";
 import { factsText } from "../../status/text/facts.ts";

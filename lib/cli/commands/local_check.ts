@@ -2,11 +2,11 @@
  * The command `local-check`: runs checks on this host, without a daemon.
  * @module
  */
-import { type Check, type CheckResult, isSuccess } from "../../batch/check.ts";
-import { formatDuration } from "../../duration.ts";
-import { EXIT_STATUS } from "../../errors.ts";
-import { pause } from "../../on_abort.ts";
-import { printable } from "../../printable.ts";
+import { type Check, type CheckResult, isSuccess } from "../../model/check.ts";
+import { formatDuration } from "../../base/duration.ts";
+import { EXIT_STATUS } from "../../base/errors.ts";
+import { pause } from "../../runtime/on_abort.ts";
+import { printable } from "../../base/printable.ts";
 import { type BatchReport, ReportBuilder } from "../../status/batch_report.ts";
 import { printReport, printResults } from "../output.ts";
 import { invalidChecks, readChecks } from "./check_file.ts";

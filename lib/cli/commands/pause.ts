@@ -2,14 +2,14 @@
  * The command `pause ID`, Control-C during a roll-out, and the warning about a short `-expires`.
  * @module
  */
-import { resolveAmount } from "../../batch/amount.ts";
-import type { Check } from "../../batch/check.ts";
-import { resolveRollout, stageCount } from "../../batch/stage_sizes.ts";
-import type { Target } from "../../batch/target.ts";
-import { formatDuration } from "../../duration.ts";
-import { EXIT_STATUS, GossipcheckError } from "../../errors.ts";
-import { CHECK_TIMEOUT_MS } from "../../limits.ts";
-import { printable } from "../../printable.ts";
+import { resolveAmount } from "../../model/amount.ts";
+import type { Check } from "../../model/check.ts";
+import { resolveRollout, stageCount } from "../../model/stage_sizes.ts";
+import type { Target } from "../../model/target.ts";
+import { formatDuration } from "../../base/duration.ts";
+import { EXIT_STATUS, GossipcheckError } from "../../base/errors.ts";
+import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
+import { printable } from "../../base/printable.ts";
 import type { BatchState } from "../../status/read_model.ts";
 import { printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";

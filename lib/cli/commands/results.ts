@@ -2,7 +2,7 @@
  * The command `results`: lists batches, or shows the results of one.
  * @module
  */
-import { EXIT_STATUS } from "../../errors.ts";
+import { EXIT_STATUS } from "../../base/errors.ts";
 import { batchRecord } from "../../status/json_records.ts";
 import type { BatchInfo } from "../../status/read_model.ts";
 import { batchesText } from "../../status/text/batches.ts";

@@ -2,8 +2,8 @@
  * The command `resume ID`: continues a roll-out that stopped or was paused.
  * @module
  */
-import { EXIT_STATUS } from "../../errors.ts";
-import { printable } from "../../printable.ts";
+import { EXIT_STATUS } from "../../base/errors.ts";
+import { printable } from "../../base/printable.ts";
 import { printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";
 import { ask } from "./daemon_replies.ts";

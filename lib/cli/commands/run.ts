@@ -2,14 +2,14 @@
  * The commands `run` and `copy`. Each sends one check of type `command` that keeps its output.
  * @module
  */
-import type { Check, FieldValue } from "../../batch/check.ts";
+import type { Check, FieldValue } from "../../model/check.ts";
 import type { FieldValues } from "../../checks/check_type.ts";
 import { valueProblem } from "../../checks/fields.ts";
 import { SCRIPT, sha256Of } from "../../checks/probes/command_input.ts";
 import { COMMAND_LINE } from "../../checks/command_line.ts";
 import { fillIn } from "../../checks/variables/fill.ts";
 import { clientNames, NO_VARIABLES } from "../../checks/variables/names.ts";
-import { EXIT_STATUS, UsageError } from "../../errors.ts";
+import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
 import {
   ACTION_TIMEOUT_DEFAULT_MS,
   ACTION_TIMEOUT_MAX_MS,
@@ -17,8 +17,8 @@ import {
   INPUT_MAX_BYTES,
   INPUT_PART_BYTES,
   SCRIPT_MAX_BYTES,
-} from "../../limits.ts";
-import { decodeUtf8 } from "../../utf8.ts";
+} from "../../base/limits.ts";
+import { decodeUtf8 } from "../../base/utf8.ts";
 import type { ClientSettings } from "../client_settings.ts";
 import { COPY_SCRIPT, NEW_FILE_MODE } from "../copy_script.ts";
 import { misplacedFlags, refuseOrWarn, warn } from "../slips.ts";

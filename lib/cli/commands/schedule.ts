@@ -3,8 +3,8 @@
  * @module
  */
 import type { Entry } from "../../cluster/replication/entry.ts";
-import { EXIT_STATUS, UsageError } from "../../errors.ts";
-import { nearWord } from "../../near_word.ts";
+import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { nearWord } from "../../base/near_word.ts";
 import {
   controlOf,
   CONTROLS,

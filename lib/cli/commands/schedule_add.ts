@@ -2,10 +2,10 @@
  * The command `schedule add`: adds a schedule or replaces it, and shows the difference.
  * @module
  */
-import type { Check } from "../../batch/check.ts";
-import { EXIT_STATUS, UsageError } from "../../errors.ts";
-import { inFlag } from "../../flag_errors.ts";
-import { rendezvous } from "../../rendezvous.ts";
+import type { Check } from "../../model/check.ts";
+import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { inFlag } from "../../base/flag_errors.ts";
+import { rendezvous } from "../../base/rendezvous.ts";
 import {
   ARBITERS_MAX,
   COUNT_MAX,

@@ -2,17 +2,17 @@
  * The command `check`, and how it, `run` and `copy` send a batch and show its results.
  * @module
  */
-import { encodeBody } from "../../batch/body.ts";
-import type { Check } from "../../batch/check.ts";
-import type { Target } from "../../batch/target.ts";
+import { encodeBody } from "../../model/body.ts";
+import type { Check } from "../../model/check.ts";
+import type { Target } from "../../model/target.ts";
 import type { RequestSource } from "../../api/client.ts";
-import { EXIT_STATUS } from "../../errors.ts";
+import { EXIT_STATUS } from "../../base/errors.ts";
 import {
   ACTIONS_EXPIRE_DEFAULT_MS,
   BATCH_EXPIRES_DEFAULT_MS,
   ROLLOUT_EXPIRES_DEFAULT_MS,
-} from "../../limits.ts";
-import { printable } from "../../printable.ts";
+} from "../../base/limits.ts";
+import { printable } from "../../base/printable.ts";
 import { owedNodes } from "../../status/batch_report.ts";
 import { missingRecords, sentRecord } from "../../status/json_records.ts";
 import { type NodeResults, nodeResults } from "../../status/node_results.ts";

@@ -6,8 +6,8 @@ import {
   assertStringIncludes,
 } from "@std/assert";
 import { answered, CommandBench } from "../../../tests/support/command_bench.ts";
-import { decodeBody } from "../../batch/body.ts";
-import { UsageError } from "../../errors.ts";
+import { decodeBody } from "../../model/body.ts";
+import { UsageError } from "../../base/errors.ts";
 
 Deno.test("run sends a command with its flags, and shows what it wrote", async () => {
   const results = [{

@@ -2,21 +2,27 @@
  * The commands `init`, `join-token` and `join`: configure and start the service of this host.
  * @module
  */
-import { formatAddress, isLoopback } from "../../address.ts";
+import { formatAddress, isLoopback } from "../../base/address.ts";
 import { type Configuration, loadConfiguration } from "../../config/configuration.ts";
 import { DEFAULT_CONFIG_FOLDER } from "../../config/settings_table.ts";
-import { readCheckFile } from "../../deno/check_file.ts";
-import { CONFIG_MACHINE } from "../../deno/config_machine.ts";
-import { exists } from "../../deno/exists.ts";
-import { readSecretFile } from "../../deno/secret_file.ts";
-import { SETUP_MACHINE } from "../../deno/setup_machine.ts";
-import { daemonLog, systemctl, UNIT, unitProperty } from "../../deno/systemd_unit.ts";
-import { formatDuration } from "../../duration.ts";
-import { errorText, EXIT_STATUS, HostError, UnreachableError, UsageError } from "../../errors.ts";
-import { printable } from "../../printable.ts";
+import { readCheckFile } from "../../deno/storage/check_file.ts";
+import { CONFIG_MACHINE } from "../../deno/startup/config_machine.ts";
+import { exists } from "../../deno/storage/exists.ts";
+import { readSecretFile } from "../../deno/storage/secret_file.ts";
+import { SETUP_MACHINE } from "../../deno/host/setup_machine.ts";
+import { daemonLog, systemctl, UNIT, unitProperty } from "../../deno/host/systemd_unit.ts";
+import { formatDuration } from "../../base/duration.ts";
+import {
+  errorText,
+  EXIT_STATUS,
+  HostError,
+  UnreachableError,
+  UsageError,
+} from "../../base/errors.ts";
+import { printable } from "../../base/printable.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
-import { decodeText } from "../../text_encoding.ts";
-import { formatKeyringFile, parseKeyringFile } from "../../wire/keyring.ts";
+import { decodeText } from "../../base/text_encoding.ts";
+import { formatKeyringFile, parseKeyringFile } from "../../cluster/wire/keyring.ts";
 import { formatJoinToken, type JoinToken, parseJoinToken } from "../join_token.ts";
 import { warn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";

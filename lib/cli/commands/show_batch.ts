@@ -4,12 +4,12 @@
  */
 import { addReply, replyAbout } from "../../api/batch_replies.ts";
 import type { RequestSource } from "../../api/client.ts";
-import type { Check } from "../../batch/check.ts";
-import { isPattern } from "../../batch/node_patterns.ts";
-import type { Target } from "../../batch/target.ts";
-import { EXIT_STATUS, UnreachableError, UsageError } from "../../errors.ts";
-import { STAGE_DELAY_MAX_MS } from "../../limits.ts";
-import { printable } from "../../printable.ts";
+import type { Check } from "../../model/check.ts";
+import { isPattern } from "../../model/node_patterns.ts";
+import type { Target } from "../../model/target.ts";
+import { EXIT_STATUS, UnreachableError, UsageError } from "../../base/errors.ts";
+import { STAGE_DELAY_MAX_MS } from "../../base/limits.ts";
+import { printable } from "../../base/printable.ts";
 import { type BatchReport, mayChange, ReportBuilder } from "../../status/batch_report.ts";
 import { foldNames } from "../../status/name_list.ts";
 import { batchLine } from "../../status/text/summary.ts";

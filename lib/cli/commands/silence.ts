@@ -2,11 +2,11 @@
  * The command `silence`: adds, lists and removes silences.
  * @module
  */
-import { matchesPattern } from "../../batch/node_patterns.ts";
-import { formatDuration } from "../../duration.ts";
-import { EXIT_STATUS, UsageError } from "../../errors.ts";
+import { matchesPattern } from "../../model/node_patterns.ts";
+import { formatDuration } from "../../base/duration.ts";
+import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
 import { encodeSilence, newSilenceId, removalOf, SILENCES } from "../../notify/silences.ts";
-import { printable } from "../../printable.ts";
+import { printable } from "../../base/printable.ts";
 import { foldNames } from "../../status/name_list.ts";
 import type { ScheduleInfo } from "../../status/schedule_model.ts";
 import { type SilenceInfo, silenceRecord, type SilenceScope } from "../../status/silence_model.ts";

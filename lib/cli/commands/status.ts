@@ -4,9 +4,9 @@
  */
 import { readHistory, readRuns, readStatus } from "../../api/fleet.ts";
 import type { Reply, Request } from "../../api/protocol.ts";
-import { EXIT_STATUS, UnreachableError, UsageError } from "../../errors.ts";
+import { EXIT_STATUS, UnreachableError, UsageError } from "../../base/errors.ts";
 import { CHECK_FILTER_MAX_BYTES } from "../../fleet/codec.ts";
-import { printable } from "../../printable.ts";
+import { printable } from "../../base/printable.ts";
 import type { FleetStatus, MemberStatus } from "../../status/fleet_model.ts";
 import { historyRecord, statusLines, statusRecord } from "../../status/fleet_records.ts";
 import { fleetReport } from "../../status/fleet_report.ts";
@@ -14,7 +14,7 @@ import { reportFormat } from "../../status/formats/registry.ts";
 import { foldNames } from "../../status/name_list.ts";
 import { historyText } from "../../status/text/history.ts";
 import { timeText } from "../../status/text/times.ts";
-import { utf8Length } from "../../utf8.ts";
+import { utf8Length } from "../../base/utf8.ts";
 import { formatOutput, printOutput } from "../output.ts";
 import { sinceTimeMs } from "../since.ts";
 import { mistypedCondition, warn } from "../slips.ts";

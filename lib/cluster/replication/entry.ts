@@ -14,7 +14,7 @@ import {
   optional,
   row,
   text,
-} from "../../msgpack_codec.ts";
+} from "../../base/msgpack_codec.ts";
 
 /** Maximum size of a value. */
 export const VALUE_MAX_BYTES: number = 512 * 1024;

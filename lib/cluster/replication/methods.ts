@@ -2,9 +2,9 @@
  * The calls of replication.
  * @module
  */
-import { REASON_MAX_BYTES } from "../../limits.ts";
-import type { Method } from "../../link/peer_calls.ts";
-import { boolean, count, list, oneOf, optional, row, text } from "../../msgpack_codec.ts";
+import { REASON_MAX_BYTES } from "../../base/limits.ts";
+import type { Method } from "../transport/peer_calls.ts";
+import { boolean, count, list, oneOf, optional, row, text } from "../../base/msgpack_codec.ts";
 import { ENTRY, type Entry, HASH_BYTES, NAME, type Version } from "./entry.ts";
 import { KEYS_MAX, type Receipt } from "./replicated_map.ts";
 

@@ -3,13 +3,13 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { BoundedMap } from "../../bounded_map.ts";
-import { UsageError } from "../../errors.ts";
-import { REASON_MAX_BYTES } from "../../limits.ts";
-import { decodeMessage, encodeMessage } from "../../msgpack_codec.ts";
-import type { Records } from "../../records.ts";
-import type { Log } from "../../runtime.ts";
-import { truncateUtf8 } from "../../utf8.ts";
+import { BoundedMap } from "../../base/bounded_map.ts";
+import { UsageError } from "../../base/errors.ts";
+import { REASON_MAX_BYTES } from "../../base/limits.ts";
+import { decodeMessage, encodeMessage } from "../../base/msgpack_codec.ts";
+import type { Records } from "../../runtime/records.ts";
+import type { Log } from "../../runtime/runtime.ts";
+import { truncateUtf8 } from "../../base/utf8.ts";
 import {
   encodeContent,
   ENTRY,

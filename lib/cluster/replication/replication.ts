@@ -6,11 +6,11 @@
  * each round if it holds any entry. A cluster without entries sends nothing after its start.
  * @module
  */
-import { withJitter } from "../../backoff.ts";
-import type { PeerCalls } from "../../link/peer_calls.ts";
-import type { OpenRecords } from "../../records.ts";
-import type { Log, Random, Timers } from "../../runtime.ts";
-import { TimerSet } from "../../timer_set.ts";
+import { withJitter } from "../../runtime/backoff.ts";
+import type { PeerCalls } from "../transport/peer_calls.ts";
+import type { OpenRecords } from "../../runtime/records.ts";
+import type { Log, Random, Timers } from "../../runtime/runtime.ts";
+import { TimerSet } from "../../runtime/timer_set.ts";
 import { type Entry, isNewer } from "./entry.ts";
 import { COMPARE, FETCH, PUSH, RECEIPT, VERSIONS } from "./methods.ts";
 import { type MapRules, type Receipt, ReplicatedMap } from "./replicated_map.ts";

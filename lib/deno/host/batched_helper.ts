@@ -8,9 +8,9 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { HostError } from "../../errors.ts";
-import { Batcher } from "../batcher.ts";
-import { type HelperOptions, runHelper } from "../helper.ts";
+import { HostError } from "../../base/errors.ts";
+import { Batcher } from "./batcher.ts";
+import { type HelperOptions, runHelper } from "./helper.ts";
 
 /** Shell command that ends a frame with the exit status of the last command. */
 export const END_FRAME = `printf '%s=%s\\0' "$GOSSIPCHECK_MARK" $?`;

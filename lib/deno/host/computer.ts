@@ -3,9 +3,9 @@
  * costly ones in worker threads.
  * @module
  */
-import { HostError } from "../../errors.ts";
-import type { Computation, HostCall } from "../../host.ts";
-import { CHECK_TIMEOUT_MS } from "../../limits.ts";
+import { HostError } from "../../base/errors.ts";
+import type { Computation, HostCall } from "../../runtime/host.ts";
+import { CHECK_TIMEOUT_MS } from "../../base/limits.ts";
 import { startTimer } from "../runtime.ts";
 import { WorkerQueue } from "./worker_queue.ts";
 

@@ -4,10 +4,10 @@
  * process can be killed and a thread cannot. A path through /proc/self refers to the helper.
  * @module
  */
-import { HostError } from "../../errors.ts";
-import type { FileStatus, FileSystem } from "../../host.ts";
-import { fileStatusOf } from "../file_status.ts";
-import { type HelperOptions, runHelper } from "../helper.ts";
+import { HostError } from "../../base/errors.ts";
+import type { FileStatus, FileSystem } from "../../runtime/host.ts";
+import { fileStatusOf } from "./file_status.ts";
+import { type HelperOptions, runHelper } from "./helper.ts";
 
 /** Maximum length of a path that a helper prints; Linux has a maximum of 4 KiB (`PATH_MAX`). */
 const PRINTED_PATH_MAX_BYTES = 64 * 1024;

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { fileSystemThroughHelper, isGuardedPath, isNoText } from "./file_metadata.ts";
-import { runHelper } from "../helper.ts";
+import { runHelper } from "./helper.ts";
 
 Deno.test("files of the kernel that are no text are known by their real paths", () => {
   for (const path of ["/proc/kmsg", "/proc/kcore", "/proc/7/mem", "/proc/7/task/8/pagemap"]) {

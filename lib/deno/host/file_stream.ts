@@ -4,10 +4,10 @@
  */
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
-import { HostError } from "../../errors.ts";
-import type { OpenFile } from "../../host.ts";
-import { killQuietly, missingProgram, spawnHelper } from "../helper.ts";
-import { KeyedLimiter } from "../keyed_limiter.ts";
+import { HostError } from "../../base/errors.ts";
+import type { OpenFile } from "../../runtime/host.ts";
+import { killQuietly, missingProgram, spawnHelper } from "./helper.ts";
+import { KeyedLimiter } from "./keyed_limiter.ts";
 
 /** Maximum number of processes that read files, including those that could not be killed. */
 const READERS_MAX = 64;

@@ -4,11 +4,17 @@
  * @module
  */
 import { resolve } from "@std/path";
-import { HostError } from "../../errors.ts";
-import type { FileStatus, FileStatusCall, FileSystem, HostCall, OpenFile } from "../../host.ts";
-import { fileStatusOf } from "../file_status.ts";
-import { mayStart, SHELL } from "../helper.ts";
-import { isLockedFile } from "../locked_files.ts";
+import { HostError } from "../../base/errors.ts";
+import type {
+  FileStatus,
+  FileStatusCall,
+  FileSystem,
+  HostCall,
+  OpenFile,
+} from "../../runtime/host.ts";
+import { fileStatusOf } from "./file_status.ts";
+import { mayStart, SHELL } from "./helper.ts";
+import { isLockedFile } from "./locked_files.ts";
 import { DenoTimers } from "../runtime.ts";
 import { BatchedHelper, type BatchScript, CAT_FRAMES, FRAME_END_FILE } from "./batched_helper.ts";
 import {

@@ -5,11 +5,11 @@
  * gets no thread, is made by a helper process, which can be killed.
  * @module
  */
-import { BoundedMap } from "../../bounded_map.ts";
-import { HostError } from "../../errors.ts";
-import type { HostCall } from "../../host.ts";
-import type { Timers } from "../../runtime.ts";
-import { KeyedLimiter } from "../keyed_limiter.ts";
+import { BoundedMap } from "../../base/bounded_map.ts";
+import { HostError } from "../../base/errors.ts";
+import type { HostCall } from "../../runtime/host.ts";
+import type { Timers } from "../../runtime/runtime.ts";
+import { KeyedLimiter } from "./keyed_limiter.ts";
 
 /** Threads that calls may hold. */
 const THREADS = { active: 8, total: 8 };

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { settle, VirtualTime } from "../../../tests/support/virtual_time.ts";
-import { HostError } from "../../errors.ts";
+import { HostError } from "../../base/errors.ts";
 import { type FileCall, StallGuard } from "./stall_guard.ts";
 
 /** A call that a test answers, in a thread and through a helper. */

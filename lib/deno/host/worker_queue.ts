@@ -2,8 +2,8 @@
  * A queue of computations for one worker thread, whose other end is `worker_thread.ts`.
  * @module
  */
-import { HostError } from "../../errors.ts";
-import { onAbort } from "../../on_abort.ts";
+import { HostError } from "../../base/errors.ts";
+import { onAbort } from "../../runtime/on_abort.ts";
 import { startTimer } from "../runtime.ts";
 import type { WorkerReply, WorkerRequest } from "./worker_thread.ts";
 
@@ -80,7 +80,7 @@ export class WorkerQueue {
   }
 }
 
-/** The worker's module: that of the bundle, which `scripts/bundle.ts` sets, or else the source. */
+/** The worker's module: that of the bundle, which `scripts/build/bundle.ts` sets, or else the source. */
 function workerUrl(): string {
   return (globalThis as { gossipcheckWorker?: string }).gossipcheckWorker ??
     new URL("../../../worker.ts", import.meta.url).href;

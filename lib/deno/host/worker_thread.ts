@@ -4,8 +4,8 @@
  */
 import process from "node:process";
 import vm from "node:vm";
-import { errorText, HostError } from "../../errors.ts";
-import type { Computation } from "../../host.ts";
+import { errorText, HostError } from "../../base/errors.ts";
+import type { Computation } from "../../runtime/host.ts";
 
 /** A computation for a worker. */
 export interface WorkerRequest {

@@ -6,9 +6,9 @@
  * bytes: a node with trusted keys refuses to start such a batch.
  * @module
  */
-import { WireError } from "../../errors.ts";
-import type { ValueType } from "../../msgpack_codec.ts";
-import type { Store } from "../../runtime.ts";
+import { WireError } from "../../base/errors.ts";
+import type { ValueType } from "../../base/msgpack_codec.ts";
+import type { Store } from "../../runtime/runtime.ts";
 import { arrayOf, pack, rewrite, unpack } from "./rows.ts";
 
 const BODY_MAX_BYTES = 2 * 1024 * 1024;

@@ -3,8 +3,8 @@
  * detached actions.
  * @module
  */
-import { idToBytes } from "../../batch/id.ts";
-import type { Store } from "../../runtime.ts";
+import { idToBytes } from "../../model/id.ts";
+import type { Store } from "../../runtime/runtime.ts";
 import { textOf } from "../columns.ts";
 import { arrayOf, pack, rewrite, unpack } from "./rows.ts";
 

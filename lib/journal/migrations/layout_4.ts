@@ -2,7 +2,7 @@
  * Layout 3 to 4: the position of a member in a collection is the integer key of its table.
  * @module
  */
-import type { Store } from "../../runtime.ts";
+import type { Store } from "../../runtime/runtime.ts";
 
 /** Migrates layout 3 to 4. */
 export function toLayout4(store: Store): void {

@@ -3,7 +3,7 @@
  * so all that is there is kept for its whole period once more.
  * @module
  */
-import type { Store } from "../../runtime.ts";
+import type { Store } from "../../runtime/runtime.ts";
 
 /** Migrates layout 4 to 5. */
 export function toLayout5(store: Store): void {

@@ -3,10 +3,10 @@
  * list of tags.
  * @module
  */
-import { parseExpression } from "../../batch/target_expression.ts";
-import { UsageError } from "../../errors.ts";
-import type { ValueType } from "../../msgpack_codec.ts";
-import type { Store } from "../../runtime.ts";
+import { parseExpression } from "../../model/target_expression.ts";
+import { UsageError } from "../../base/errors.ts";
+import type { ValueType } from "../../base/msgpack_codec.ts";
+import type { Store } from "../../runtime/runtime.ts";
 import { arrayOf, pack, rewrite, unpack } from "./rows.ts";
 
 /** Selects no node, because the name of this tag is reserved. */

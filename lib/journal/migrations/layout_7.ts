@@ -2,7 +2,7 @@
  * Layout 6 to 7 (release 0.2.0): the table of records.
  * @module
  */
-import type { Store } from "../../runtime.ts";
+import type { Store } from "../../runtime/runtime.ts";
 
 /** Migrates layout 6 to 7. */
 export function toLayout7(store: Store): void {

@@ -3,11 +3,11 @@
  *
  * To change a table or the encoding of a row: change `schema.ts`, raise `LAYOUT_VERSION` there, and
  * append a step here. A step reads and writes the rows as they were in its two layouts, so it uses
- * none of the codecs of `lib/batch`, which change. It never changes after its release.
+ * none of the codecs of `lib/model`, which change. It never changes after its release.
  * @module
  */
-import { StoreError, WireError } from "../../errors.ts";
-import type { Store } from "../../runtime.ts";
+import { StoreError, WireError } from "../../base/errors.ts";
+import type { Store } from "../../runtime/runtime.ts";
 import { numberOf } from "../columns.ts";
 import { LAYOUT_VERSION } from "../schema.ts";
 import { toLayout2 } from "./layout_2.ts";

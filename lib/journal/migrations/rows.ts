@@ -8,8 +8,8 @@ import {
   encodeMessage,
   malformed,
   type ValueType,
-} from "../../msgpack_codec.ts";
-import type { Store, StoreValue } from "../../runtime.ts";
+} from "../../base/msgpack_codec.ts";
+import type { Store, StoreValue } from "../../runtime/runtime.ts";
 import { bytesOf, numberOf } from "../columns.ts";
 
 /** An array of any values. */

@@ -2,11 +2,11 @@
  * Delivers a notification to a receiver of any kind.
  * @module
  */
-import { endText } from "../../batch/check.ts";
-import { errorText, HostError } from "../../errors.ts";
-import type { Host } from "../../host.ts";
-import { printable } from "../../printable.ts";
-import { truncateUtf8 } from "../../utf8.ts";
+import { endText } from "../../model/check.ts";
+import { errorText, HostError } from "../../base/errors.ts";
+import type { Host } from "../../runtime/host.ts";
+import { printable } from "../../base/printable.ts";
+import { truncateUtf8 } from "../../base/utf8.ts";
 import type { Notification } from "../alert.ts";
 import type { Receiver } from "../receiver_settings.ts";
 import { type Attempt, postAlerts, postWebhook, request } from "./http.ts";

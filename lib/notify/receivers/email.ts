@@ -3,7 +3,7 @@
  * @module
  */
 import { unescape } from "node:querystring";
-import { errorText, HostError } from "../../errors.ts";
+import { errorText, HostError } from "../../base/errors.ts";
 import { createTransport } from "../../std/nodemailer.ts";
 import type { Notification } from "../alert.ts";
 import type { Destination } from "../receiver_settings.ts";

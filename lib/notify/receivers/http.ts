@@ -3,11 +3,11 @@
  * @module
  */
 import { createHmac } from "node:crypto";
-import { AnswerReader } from "../../checks/http_exchange.ts";
-import { authorizationOf, withoutUser } from "../../checks/http_fields.ts";
-import { HttpSender } from "../../checks/probes/http_sender.ts";
-import { HostError } from "../../errors.ts";
-import type { ServiceCall, Services } from "../../services.ts";
+import { AnswerReader } from "../../checks/probes/http/http_exchange.ts";
+import { authorizationOf, withoutUser } from "../../checks/probes/http/http_fields.ts";
+import { HttpSender } from "../../checks/probes/http/http_sender.ts";
+import { HostError } from "../../base/errors.ts";
+import type { ServiceCall, Services } from "../../runtime/services.ts";
 import type { AlertNews, Notification } from "../alert.ts";
 import type { Endpoint } from "../receiver_settings.ts";
 import { detailsOf, summaryOf } from "../wording.ts";

@@ -2,7 +2,7 @@
  * `-output junit`: the XML of JUnit, as Jenkins, GitLab and other CI servers read it.
  * @module
  */
-import { printable } from "../../printable.ts";
+import { printable } from "../../base/printable.ts";
 import { type Finding, findingsOf, type Grade, outputText } from "../findings.ts";
 import type { ReportFormat } from "../report_format.ts";
 

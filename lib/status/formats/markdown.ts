@@ -3,7 +3,7 @@
  * a merge request or the summary of a CI job.
  * @module
  */
-import { printable } from "../../printable.ts";
+import { printable } from "../../base/printable.ts";
 import type { ReportFormat } from "../report_format.ts";
 import { actionOutputs, descriptions } from "../text/action_output.ts";
 import { commandOutputs } from "../text/command_output.ts";

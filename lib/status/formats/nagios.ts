@@ -3,8 +3,8 @@
  * Guidelines.
  * @module
  */
-import { formatPerformance, parsePerformance } from "../../batch/performance.ts";
-import { printable } from "../../printable.ts";
+import { formatPerformance, parsePerformance } from "../../model/performance.ts";
+import { printable } from "../../base/printable.ts";
 import type { BatchReport } from "../batch_report.ts";
 import { type Finding, findingsOf, isProblem } from "../findings.ts";
 import { describeNames } from "../name_list.ts";

@@ -4,9 +4,9 @@
  * each run: the output has none of them.
  * @module
  */
-import { isSuccess } from "../../batch/check.ts";
-import { parsePerformance, type PerformanceValue } from "../../batch/performance.ts";
-import { printable } from "../../printable.ts";
+import { isSuccess } from "../../model/check.ts";
+import { parsePerformance, type PerformanceValue } from "../../model/performance.ts";
+import { printable } from "../../base/printable.ts";
 import { findingsOf } from "../findings.ts";
 import type { ReportFormat } from "../report_format.ts";
 

@@ -2,7 +2,7 @@
  * `-output tap`: the Test Anything Protocol, version 13.
  * @module
  */
-import { printable } from "../../printable.ts";
+import { printable } from "../../base/printable.ts";
 import { type Finding, findingsOf, isProblem, outputText } from "../findings.ts";
 import type { ReportFormat } from "../report_format.ts";
 

@@ -2,7 +2,7 @@
  * `-output text`: the report on a batch as a table and a summary line, for people.
  * @module
  */
-import { printable } from "../../printable.ts";
+import { printable } from "../../base/printable.ts";
 import type { BatchReport } from "../batch_report.ts";
 import type { ReportFormat, ReportOptions } from "../report_format.ts";
 import { actionOutputs, descriptions } from "../text/action_output.ts";

@@ -2,8 +2,8 @@
  * Formats the whole output of actions, and the descriptions of checks that need attention, for `-v`.
  * @module
  */
-import { type ActionResult, endText, isSuccess } from "../../batch/check.ts";
-import { printable } from "../../printable.ts";
+import { type ActionResult, endText, isSuccess } from "../../model/check.ts";
+import { printable } from "../../base/printable.ts";
 import { foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
 

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import type { ActionResult } from "../../batch/check.ts";
+import type { ActionResult } from "../../model/check.ts";
 import { actionOutputs } from "./action_output.ts";
 import type { NodeResults } from "../node_results.ts";
 

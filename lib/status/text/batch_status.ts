@@ -3,12 +3,12 @@
  * headings over the members that did not report.
  * @module
  */
-import { formatAddress } from "../../address.ts";
-import { printable } from "../../printable.ts";
+import { formatAddress } from "../../base/address.ts";
+import { printable } from "../../base/printable.ts";
 import type { BatchInfo, BatchState, NameConflict } from "../read_model.ts";
 import type { NodeResults } from "../node_results.ts";
-import type { RolloutStanding, SkipReason } from "../../batch/progress.ts";
-import type { Target } from "../../batch/target.ts";
+import type { RolloutStanding, SkipReason } from "../../model/progress.ts";
+import type { Target } from "../../model/target.ts";
 import { foldNames, sortNames } from "../name_list.ts";
 
 /** Maximum number of lines with reasons for refusals; one more line counts the rest. */

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import type { RolloutStanding } from "../../batch/progress.ts";
+import type { RolloutStanding } from "../../model/progress.ts";
 import type { BatchInfo } from "../read_model.ts";
 import {
   ageText,

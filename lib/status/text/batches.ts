@@ -2,7 +2,7 @@
  * The table of `gcheck results` without an id.
  * @module
  */
-import { printable } from "../../printable.ts";
+import { printable } from "../../base/printable.ts";
 import { summaryNames } from "../node_results.ts";
 import type { BatchInfo } from "../read_model.ts";
 import { ageText, isOpen, senderText, stateText, targetText } from "./batch_status.ts";

@@ -2,7 +2,7 @@
  * Shortens text for a cell of a table.
  * @module
  */
-import { printable } from "../../printable.ts";
+import { printable } from "../../base/printable.ts";
 
 /** In code points. JSON output is not shortened. */
 const CELL_MAX_CHARACTERS = 200;

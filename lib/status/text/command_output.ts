@@ -3,11 +3,11 @@
  * from the most common output if they are few.
  * @module
  */
-import type { CommandOutput } from "../../batch/check.ts";
+import type { CommandOutput } from "../../model/check.ts";
 import { blockOf, linesOf } from "./action_output.ts";
 import { foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
-import { printable } from "../../printable.ts";
+import { printable } from "../../base/printable.ts";
 
 /** Nodes on which the command of a check wrote the same. */
 interface Group {

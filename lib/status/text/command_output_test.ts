@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import type { CommandOutput } from "../../batch/check.ts";
+import type { CommandOutput } from "../../model/check.ts";
 import { commandOutputs } from "./command_output.ts";
 import type { NodeResults } from "../node_results.ts";
 

@@ -3,7 +3,7 @@
  * @module
  */
 import type { MemberInfo } from "../read_model.ts";
-import { FACT_NAMES } from "../../facts.ts";
+import { FACT_NAMES } from "../../model/facts.ts";
 import { printableCell } from "./cell_text.ts";
 import { compareNames, describeNames } from "../name_list.ts";
 import { plural } from "./counts.ts";

@@ -2,8 +2,8 @@
  * The table of `gcheck history`.
  * @module
  */
-import { type CheckResult, endText, isSuccess } from "../../batch/check.ts";
-import { printable } from "../../printable.ts";
+import { type CheckResult, endText, isSuccess } from "../../model/check.ts";
+import { printable } from "../../base/printable.ts";
 import { reasonText } from "../findings.ts";
 import type { HistoryEvent } from "../fleet_model.ts";
 import { describeNames, foldNames } from "../name_list.ts";

@@ -2,7 +2,7 @@
  * The table of `gcheck list-members`.
  * @module
  */
-import { formatAddress } from "../../address.ts";
+import { formatAddress } from "../../base/address.ts";
 import { sortNames } from "../name_list.ts";
 import type { MemberInfo } from "../read_model.ts";
 import { printableCell } from "./cell_text.ts";

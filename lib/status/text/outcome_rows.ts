@@ -3,8 +3,8 @@
  * the table of a large cluster stays short.
  * @module
  */
-import { type ActionEnd, type CheckResult, endText, isSuccess } from "../../batch/check.ts";
-import { printable } from "../../printable.ts";
+import { type ActionEnd, type CheckResult, endText, isSuccess } from "../../model/check.ts";
+import { printable } from "../../base/printable.ts";
 import { lastLine, printableCell } from "./cell_text.ts";
 import { describeNames, foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import type { CheckResult } from "../../batch/check.ts";
+import type { CheckResult } from "../../model/check.ts";
 import type { NodeResults } from "../node_results.ts";
 import { outcomeRows } from "./outcome_rows.ts";
 

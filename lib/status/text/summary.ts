@@ -2,7 +2,7 @@
  * The lines around the table of a report: the batch, notes on its members, and the counts.
  * @module
  */
-import { printable } from "../../printable.ts";
+import { printable } from "../../base/printable.ts";
 import type { BatchReport } from "../batch_report.ts";
 import { foldNames } from "../name_list.ts";
 import { skippedCount } from "../verdict.ts";

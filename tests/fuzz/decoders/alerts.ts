@@ -1,6 +1,6 @@
 /** Decoders of silences and of what notifiers replicate. @module */
-import { WireError } from "../../../lib/errors.ts";
-import { decodeMessage, encodeMessage } from "../../../lib/msgpack_codec.ts";
+import { WireError } from "../../../lib/base/errors.ts";
+import { decodeMessage, encodeMessage } from "../../../lib/base/msgpack_codec.ts";
 import { decodeLedger, encodeLedger } from "../../../lib/notify/ledger.ts";
 import { decodeSenders } from "../../../lib/notify/senders.ts";
 import { decodeSilence, encodeSilence } from "../../../lib/notify/silences.ts";

@@ -1,22 +1,22 @@
 /** Decoders of check files, and of the bodies and reports of batches. @module */
 import { concat } from "@std/bytes";
 import { encode } from "@std/msgpack";
-import { decodeBody, encodeBody, readBody, summaryOf } from "../../../lib/batch/body.ts";
+import { decodeBody, encodeBody, readBody, summaryOf } from "../../../lib/model/body.ts";
 import {
   decodeReport,
   decodeResult,
   encodeReport,
   encodeResult,
   reportPassed,
-} from "../../../lib/batch/report.ts";
-import { parseExpression } from "../../../lib/batch/target_expression.ts";
+} from "../../../lib/model/report.ts";
+import { parseExpression } from "../../../lib/model/target_expression.ts";
 import type { FormatName } from "../../../lib/checks/files/format_names.ts";
 import { loadChecks } from "../../../lib/checks/files/load.ts";
 import { formatProblem, parseCheckFile } from "../../../lib/checks/parse.ts";
 import { fillChecks } from "../../../lib/checks/variables/node.ts";
-import { CheckFileError, UsageError, WireError } from "../../../lib/errors.ts";
-import { formatDuration } from "../../../lib/duration.ts";
-import type { Check } from "../../../lib/batch/check.ts";
+import { CheckFileError, UsageError, WireError } from "../../../lib/base/errors.ts";
+import { formatDuration } from "../../../lib/base/duration.ts";
+import type { Check } from "../../../lib/model/check.ts";
 import { BODIES, REPORTS, RESULTS } from "../../support/check_samples.ts";
 import { type Subject, subject } from "../subject.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";

@@ -1,12 +1,12 @@
 /** Decoders of messages between nodes about batches. @module */
-import { WireError } from "../../../lib/errors.ts";
-import { BATCH as BATCH_CODEC } from "../../../lib/batch/batch.ts";
+import { WireError } from "../../../lib/base/errors.ts";
+import { BATCH as BATCH_CODEC } from "../../../lib/model/batch.ts";
 import {
   decodeGossip,
   decodeNotice,
   encodeGossip,
   encodeNotice,
-} from "../../../lib/gossip/codec.ts";
+} from "../../../lib/batches/codec.ts";
 import { BATCH, GOSSIP_SAMPLES, PLAIN } from "../../support/gossip_samples.ts";
 import { type Subject, subject } from "../subject.ts";
 import {
@@ -15,10 +15,14 @@ import {
   decodeFragmentAck,
   encodeFragment,
   encodeFragmentAck,
-} from "../../../lib/link/fragments.ts";
-import { decodeCall, encodeCall } from "../../../lib/link/call_codec.ts";
-import { decodeLinkHeader, type LinkHeader, withLinkHeader } from "../../../lib/link/header.ts";
-import { decodeMessage, encodeMessage } from "../../../lib/msgpack_codec.ts";
+} from "../../../lib/cluster/transport/fragments.ts";
+import { decodeCall, encodeCall } from "../../../lib/cluster/transport/call_codec.ts";
+import {
+  decodeLinkHeader,
+  type LinkHeader,
+  withLinkHeader,
+} from "../../../lib/cluster/transport/header.ts";
+import { decodeMessage, encodeMessage } from "../../../lib/base/msgpack_codec.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";
 
 const decodeStored = (bytes: Uint8Array) =>
@@ -27,7 +31,7 @@ const decodeStored = (bytes: Uint8Array) =>
 const NONCE = new Uint8Array(16).fill(7);
 const SESSION = "0123456789abcdef";
 
-/** Every decoder of `lib/gossip`, `lib/link` and `lib/batch`. */
+/** Every decoder of `lib/batches`, `lib/cluster/transport` and `lib/model`. */
 export const GOSSIP_DECODERS: readonly Subject[] = [
   subject({
     name: "gossip messages",

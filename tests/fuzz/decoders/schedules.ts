@@ -7,11 +7,11 @@ import {
   RECEIPT,
   VERSIONS,
 } from "../../../lib/cluster/replication/methods.ts";
-import { UsageError, WireError } from "../../../lib/errors.ts";
+import { UsageError, WireError } from "../../../lib/base/errors.ts";
 import { SUMMARY } from "../../../lib/fleet/codec.ts";
 import { CHECKS, EVENTS, PUBLISH, READ } from "../../../lib/fleet/methods.ts";
-import type { Method } from "../../../lib/link/peer_calls.ts";
-import { decodeMessage, encodeMessage, row } from "../../../lib/msgpack_codec.ts";
+import type { Method } from "../../../lib/cluster/transport/peer_calls.ts";
+import { decodeMessage, encodeMessage, row } from "../../../lib/base/msgpack_codec.ts";
 import {
   controlValue,
   decodeControl,

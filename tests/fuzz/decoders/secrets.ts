@@ -1,18 +1,18 @@
 /** Decoders of keys and of files about trust. @module */
 import { encode } from "@std/msgpack";
-import { StoreError, UsageError } from "../../../lib/errors.ts";
+import { StoreError, UsageError } from "../../../lib/base/errors.ts";
 import {
   formatIdentity,
   type NodeIdentity,
   parseIdentity,
 } from "../../../lib/journal/node_identity.ts";
-import { type BatchBody, decodeBody, encodeBody } from "../../../lib/batch/body.ts";
-import { WireError } from "../../../lib/errors.ts";
+import { type BatchBody, decodeBody, encodeBody } from "../../../lib/model/body.ts";
+import { WireError } from "../../../lib/base/errors.ts";
 import { formatAllowedSigner, parseAllowedSigners } from "../../../lib/trust/allowed_signers.ts";
 import { parseToken } from "../../../lib/trust/token.ts";
 import { parseAllowedCommands } from "../../../lib/trust/policy.ts";
 import { generateSigningKey, parseSigningKey } from "../../../lib/trust/signing.ts";
-import { parseKeyringFile } from "../../../lib/wire/keyring.ts";
+import { parseKeyringFile } from "../../../lib/cluster/wire/keyring.ts";
 import { KEY_OPERATIONS } from "../../support/check_samples.ts";
 import { type Subject, subject } from "../subject.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";

@@ -1,14 +1,21 @@
 /** Decoders of what the services answer that checks look at. @module */
 import { concat } from "@std/bytes";
-import { decodeCertificate, decodePemCertificates } from "../../../lib/checks/certificate.ts";
-import { decodeAnswer, type DnsQuestion, RECORD_TYPES } from "../../../lib/checks/dns_messages.ts";
+import {
+  decodeCertificate,
+  decodePemCertificates,
+} from "../../../lib/checks/probes/tls/certificate.ts";
+import {
+  decodeAnswer,
+  type DnsQuestion,
+  RECORD_TYPES,
+} from "../../../lib/checks/probes/dns_messages.ts";
 import {
   decodeCertificateList,
   decodeServerHello,
   TLS_1_3,
   vector,
-} from "../../../lib/checks/probes/tls_messages.ts";
-import { WireError } from "../../../lib/errors.ts";
+} from "../../../lib/checks/probes/tls/tls_messages.ts";
+import { WireError } from "../../../lib/base/errors.ts";
 import { type Answer, encode } from "../../../lib/std/dns_packet.ts";
 import { TestCa } from "../../support/certificates.ts";
 import { type Subject, subject } from "../subject.ts";

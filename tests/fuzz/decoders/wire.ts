@@ -1,21 +1,25 @@
 /** Decoders of what nodes say to each other about members: packets, streams and their layers. @module */
 import { concat } from "@std/bytes";
 import { encode } from "@std/msgpack";
-import { WireError } from "../../../lib/errors.ts";
-import { DATAGRAM_MAX_BYTES, DECOMPRESSED_MAX_BYTES } from "../../../lib/limits.ts";
-import { NODE_PROTOCOL } from "../../../lib/version.ts";
-import { decodeMeta, encodeMeta, type Meta } from "../../../lib/swim/meta.ts";
-import { lamportTimeOf } from "../../../lib/swim/serf.ts";
-import { decodePacketMessage, encodeCompressed, encodeMessage } from "../../../lib/wire/codec.ts";
-import { Envelope } from "../../../lib/wire/envelope.ts";
-import { StreamReader } from "../../../lib/wire/stream_reader.ts";
-import { Keyring } from "../../../lib/wire/keyring.ts";
-import { compressLzw, decompressLzw } from "../../../lib/wire/lzw.ts";
+import { WireError } from "../../../lib/base/errors.ts";
+import { DATAGRAM_MAX_BYTES, DECOMPRESSED_MAX_BYTES } from "../../../lib/base/limits.ts";
+import { NODE_PROTOCOL } from "../../../lib/base/version.ts";
+import { decodeMeta, encodeMeta, type Meta } from "../../../lib/cluster/swim/meta.ts";
+import { lamportTimeOf } from "../../../lib/cluster/swim/serf.ts";
+import {
+  decodePacketMessage,
+  encodeCompressed,
+  encodeMessage,
+} from "../../../lib/cluster/wire/codec.ts";
+import { Envelope } from "../../../lib/cluster/wire/envelope.ts";
+import { StreamReader } from "../../../lib/cluster/wire/stream_reader.ts";
+import { Keyring } from "../../../lib/cluster/wire/keyring.ts";
+import { compressLzw, decompressLzw } from "../../../lib/cluster/wire/lzw.ts";
 import {
   MESSAGE_TYPE,
   type PacketMessage,
   type StreamMessage,
-} from "../../../lib/wire/messages.ts";
+} from "../../../lib/cluster/wire/messages.ts";
 import { sealStreamBytes } from "../../support/sealed_stream.ts";
 import { envelopeOf, readVectors, VECTOR_FILES } from "../../support/vectors.ts";
 import { SAMPLES, STREAM_SAMPLES } from "../../support/wire_samples.ts";

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { Buffer } from "node:buffer";
 import { createHash, randomBytes } from "node:crypto";
-import { exists } from "../../../lib/deno/exists.ts";
+import { exists } from "../../../lib/deno/storage/exists.ts";
 import { TestCluster } from "../../support/cluster.ts";
 import { eventually, mustRun, runCommand } from "../../support/process.ts";
 import { commandOf } from "../../support/programs.ts";

@@ -1,8 +1,8 @@
 /** More batches than a cluster can take, as fast as a client can send them. */
 import { assert, assertEquals, assertGreater, assertLess } from "@std/assert";
-import { BusyError } from "../../../lib/errors.ts";
-import { DEFAULT_GOSSIP_SETTINGS, type GossipSettings } from "../../../lib/gossip/settings.ts";
-import type { GossipEvent } from "../../../lib/gossip/types.ts";
+import { BusyError } from "../../../lib/base/errors.ts";
+import { DEFAULT_GOSSIP_SETTINGS, type GossipSettings } from "../../../lib/batches/settings.ts";
+import type { GossipEvent } from "../../../lib/batches/types.ts";
 import { GossipWorld } from "../../support/gossip_world.ts";
 import { memoryInUseBytes } from "../../support/heap.ts";
 

@@ -1,7 +1,7 @@
 /** Nodes that crash at every step of a batch, and at random times. */
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { join } from "@std/path";
-import { UnreachableError } from "../../../lib/errors.ts";
+import { UnreachableError } from "../../../lib/base/errors.ts";
 import { print } from "../../../scripts/print.ts";
 import { CrashCluster } from "../../support/crash_cluster.ts";
 import type { CrashNode } from "../../support/crash_node.ts";

@@ -1,6 +1,6 @@
 /** More batches than a cluster takes, sent as fast as it accepts them. */
 import { assertLess } from "@std/assert";
-import type { Check } from "../../../lib/batch/check.ts";
+import type { Check } from "../../../lib/model/check.ts";
 import { print } from "../../../scripts/print.ts";
 import { withCluster } from "../../support/cluster.ts";
 import { type FaultClient, RefusedError } from "../../support/fault_client.ts";

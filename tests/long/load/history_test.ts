@@ -1,12 +1,12 @@
 /** More batches than a node holds the results of in memory: a check a minute fills that in 33 hours. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
-import { splitHostPort } from "../../../lib/address.ts";
-import { encodeBody } from "../../../lib/batch/body.ts";
+import { splitHostPort } from "../../../lib/base/address.ts";
+import { encodeBody } from "../../../lib/model/body.ts";
 import { Client } from "../../../lib/api/client.ts";
-import { DenoNetwork } from "../../../lib/deno/network.ts";
+import { DenoNetwork } from "../../../lib/deno/net/network.ts";
 import { DenoRandom, DenoTimers } from "../../../lib/deno/runtime.ts";
-import { RESULTS_IN_MEMORY_MAX } from "../../../lib/limits.ts";
+import { RESULTS_IN_MEMORY_MAX } from "../../../lib/base/limits.ts";
 import { parseToken } from "../../../lib/trust/token.ts";
 import { TestCluster } from "../../support/cluster.ts";
 import { eventually } from "../../support/process.ts";

@@ -4,7 +4,7 @@ import { PATIENCE_MS, TestCluster } from "../../support/cluster.ts";
 import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";
 import { LogReader, missingForLogReader } from "../../support/log_reader.ts";
 import { DenoRandom } from "../../../lib/deno/runtime.ts";
-import { Envelope } from "../../../lib/wire/envelope.ts";
+import { Envelope } from "../../../lib/cluster/wire/envelope.ts";
 import { inTemporaryFolder } from "../../support/temporary_folder.ts";
 
 /** Each makes the daemon log one line: more than the pipe and the daemon's memory hold. */

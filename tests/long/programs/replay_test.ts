@@ -1,11 +1,11 @@
 /** What was captured on its way to a node, sent again byte for byte; and strangers without the key. */
 import { assert, assertEquals, assertGreater } from "@std/assert";
-import { splitHostPort } from "../../../lib/address.ts";
+import { splitHostPort } from "../../../lib/base/address.ts";
 import { DenoRandom } from "../../../lib/deno/runtime.ts";
-import { Envelope } from "../../../lib/wire/envelope.ts";
-import { Keyring } from "../../../lib/wire/keyring.ts";
-import type { StreamMessage } from "../../../lib/wire/messages.ts";
-import { StreamReader } from "../../../lib/wire/stream_reader.ts";
+import { Envelope } from "../../../lib/cluster/wire/envelope.ts";
+import { Keyring } from "../../../lib/cluster/wire/keyring.ts";
+import type { StreamMessage } from "../../../lib/cluster/wire/messages.ts";
+import { StreamReader } from "../../../lib/cluster/wire/stream_reader.ts";
 import { PATIENCE_MS, TestCluster } from "../../support/cluster.ts";
 import { freePort } from "../../support/free_port.ts";
 import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";

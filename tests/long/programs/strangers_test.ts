@@ -1,11 +1,11 @@
 /** What strangers can do to a cluster without a key who speak its protocol: their cost is bounded. */
 import { assert, assertEquals, assertLess } from "@std/assert";
-import { NODE_PROTOCOL } from "../../../lib/version.ts";
-import { newSession } from "../../../lib/link/header.ts";
-import { encodeMeta } from "../../../lib/swim/meta.ts";
-import { encodeMessage } from "../../../lib/wire/codec.ts";
-import { Envelope } from "../../../lib/wire/envelope.ts";
-import type { Alive, StreamMessage } from "../../../lib/wire/messages.ts";
+import { NODE_PROTOCOL } from "../../../lib/base/version.ts";
+import { newSession } from "../../../lib/cluster/transport/header.ts";
+import { encodeMeta } from "../../../lib/cluster/swim/meta.ts";
+import { encodeMessage } from "../../../lib/cluster/wire/codec.ts";
+import { Envelope } from "../../../lib/cluster/wire/envelope.ts";
+import type { Alive, StreamMessage } from "../../../lib/cluster/wire/messages.ts";
 import { startCluster, type TestCluster } from "../../support/cluster.ts";
 import { residentBytes } from "../../support/storm.ts";
 import { SeededRandom } from "../../support/world_time.ts";

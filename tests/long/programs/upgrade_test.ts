@@ -10,29 +10,29 @@ const VERSIONS = "{ min: 3, max: 4, current: 3 }";
 
 /** The next version: neighbours in a batch's content, a check, a kind of body, an outcome, an end. */
 const NEXT: readonly Patch[] = [
-  { file: "lib/version.ts", find: VERSIONS, replace: "{ min: 3, max: 5, current: 3 }" },
+  { file: "lib/base/version.ts", find: VERSIONS, replace: "{ min: 3, max: 5, current: 3 }" },
   {
-    file: "lib/batch/batch.ts",
+    file: "lib/model/batch.ts",
     find: "    sender: optional(SENDER),\n",
     replace: `    sender: optional(SENDER),
     later: { encode: () => "kept", decode: (it) => (console.error("later: " + it), it) },\n`,
   },
   {
-    file: "lib/batch/check.ts",
+    file: "lib/model/check.ts",
     find: "encode: (check) => row(CHECK_FIELDS).encode(check),",
     replace: `encode: (check) =>
       row(CHECK_FIELDS).encode(check).concat(check.name === "later_setting" || null),`,
   },
-  { file: "lib/batch/check.ts", find: "further.every((item) => item === null)", replace: "true" },
+  { file: "lib/model/check.ts", find: "further.every((item) => item === null)", replace: "true" },
   {
-    file: "lib/batch/body.ts",
+    file: "lib/model/body.ts",
     find: "  return encodeMessage(BODY, body);\n",
     replace: `  const value = BODY.encode(body);
     if (body.checks?.[0].name === "later_kind") value[0] = "later";
     return encodeMessage({ encode: () => value }, body);\n`,
   },
   {
-    file: "lib/batch/body.ts",
+    file: "lib/model/body.ts",
     find: "    codec: BODY,\n",
     replace: `    codec: {
       decode: ([kind, ...rest], at) =>
@@ -40,7 +40,7 @@ const NEXT: readonly Patch[] = [
     },\n`,
   },
   {
-    file: "lib/batch/report.ts",
+    file: "lib/model/report.ts",
     find: "  return encodeMessage(REPORT, bounded(report));\n",
     replace: `  const value = REPORT.encode(bounded(report));
     for (const result of value[1]) {
@@ -53,7 +53,7 @@ const NEXT: readonly Patch[] = [
 
 /** A version after that one, which no longer reads what this one writes. */
 const AFTER_NEXT: readonly Patch[] = [
-  { file: "lib/version.ts", find: VERSIONS, replace: "{ min: 4, max: 5, current: 4 }" },
+  { file: "lib/base/version.ts", find: VERSIONS, replace: "{ min: 4, max: 5, current: 4 }" },
 ];
 
 const there = { type: "file_exists", path: "/" };

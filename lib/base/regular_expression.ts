@@ -1,0 +1,202 @@
+/**
+ * Linear-time matching of untrusted regular expressions, in the syntax of Go (RE2).
+ * @module
+ */
+import { BoundedMap } from "./bounded_map.ts";
+import { HostError, UsageError } from "./errors.ts";
+import { EXPRESSION_MAX_STEPS, EXPRESSION_SEARCH_MAX_STEPS } from "./limits.ts";
+import { quote } from "./quote.ts";
+import { RE2JS, RE2JSException } from "../std/re2.ts";
+
+/** The number of steps that an expression compiles to, or why it is refused. */
+export type Validity = { readonly steps: number } | { readonly problem: string };
+
+/** Expressions that were validated. To validate one is to compile it, which can take seconds. */
+const VALIDATED = new BoundedMap<string, Validity>({ max: 20_000 });
+
+/**
+ * Makes a search for a regular expression that takes linear time. Raises `UsageError`. The search
+ * raises `HostError` if the text is too long for so large an expression.
+ */
+export function expressionOf(pattern: string): (text: string) => boolean {
+  const validity = validityOf(pattern);
+  if ("problem" in validity) throw new UsageError(validity.problem);
+  const maxLength = Math.floor(EXPRESSION_SEARCH_MAX_STEPS / validity.steps);
+  let expression: RE2JS | undefined;
+  return (text) => {
+    if (text.length <= maxLength) return (expression ??= compile(pattern)).test(text);
+    throw new HostError(
+      `a text of ${text.length} characters is too long for the regular expression ` +
+        `${quote(pattern)}; maximum ${maxLength}`,
+    );
+  };
+}
+
+/** Validates an expression, unless its validity is known. */
+export function validityOf(pattern: string): Validity {
+  const validity = VALIDATED.get(pattern) ?? validate(pattern);
+  VALIDATED.set(pattern, validity);
+  return validity;
+}
+
+/** Whether `validityOf` answers without compiling the expression. */
+export function isValidated(pattern: string): boolean {
+  return VALIDATED.has(pattern);
+}
+
+/** Records what `validityOf` has returned in another thread. */
+export function recordValidity(pattern: string, validity: Validity): void {
+  VALIDATED.set(pattern, validity);
+}
+
+/** To compile one step of an expression costs as much as to run it on this many characters. */
+const COMPILE_FACTOR = 100;
+
+/**
+ * The worst-case cost of compiling an expression and searching `length` characters, in the steps of
+ * `Host.compute`. Classes beyond ASCII have no useful bound: each may take milliseconds to compile.
+ */
+export function searchSteps(pattern: string, length: number): number {
+  const isWide = /\\[pP]|-\\x\{|-[^\0-\x7f]/.test(pattern);
+  return isWide ? Infinity : (estimatedSteps(pattern) + 1) * (COMPILE_FACTOR + length);
+}
+
+function validate(pattern: string): Validity {
+  try {
+    mustBeSmall(pattern, estimatedSteps(pattern) / 2);
+    const steps = compile(pattern).programSize();
+    mustBeSmall(pattern, steps);
+    return { steps };
+  } catch (error) {
+    if (error instanceof UsageError) return { problem: error.message };
+    throw error;
+  }
+}
+
+function compile(pattern: string): RE2JS {
+  try {
+    return RE2JS.compile(pattern);
+  } catch (error) {
+    if (!(error instanceof RE2JSException)) throw error;
+    throw new UsageError(`the regular expression ${quote(pattern)} is not valid: ${error.message}`);
+  }
+}
+
+function mustBeSmall(pattern: string, steps: number): void {
+  if (steps <= EXPRESSION_MAX_STEPS) return;
+  throw new UsageError(
+    `the regular expression ${quote(pattern)} compiles to ${Math.ceil(steps)} steps; ` +
+      `maximum ${EXPRESSION_MAX_STEPS}`,
+  );
+}
+
+/** An escape, a class, the start of a group, flags, a counted repetition, or any other character. */
+const TOKEN =
+  /\\Q(?<literal>.*?)(?:\\E|$)|\\[pPx]\{\^?\w*\}|\\[pP].|\\x..|\\[0-7]+|\\.|\(\?(?:P?<\w+>|[\w-]*[:)])|\[\^?\]?(?:\\.|\[:\^?\w+:\]|[^\\\]])*(?:\]|$)|\{(?<least>\d+)(?:,(?<most>\d*))?\}|./gsu;
+
+/**
+ * About how many steps an expression compiles to, without compiling it: nested repetitions such as
+ * `(a{1000}){9}` take a second to compile, and a batch may hold thousands of them.
+ */
+function estimatedSteps(pattern: string): number {
+  /** The steps of each group that is open, the outermost first. */
+  const groups = [0];
+  let last = 0;
+  const add = (steps: number) => {
+    groups[groups.length - 1]! += steps;
+  };
+  for (const { 0: token, groups: parts = {} } of pattern.matchAll(TOKEN)) {
+    if (parts.least !== undefined) {
+      const times = Math.max(Number(parts.least), Number(parts.most ?? 0), 1);
+      add(last * (times - 1));
+      last *= times;
+    } else if (opensGroup(token)) groups.push(0);
+    else {
+      last = token === ")" && groups.length > 1 ? groups.pop()! + 2 : parts.literal?.length ?? 1;
+      add(last);
+    }
+  }
+  return groups.reduce((sum, steps) => sum + steps, 0);
+}
+
+function opensGroup(token: string): boolean {
+  return token.startsWith("(") && !token.endsWith(")");
+}
+
+/** A token that sets flags for the rest of its group: `(?i)`. */
+const FLAGS = /^\(\?[\w-]*\)$/;
+/** A token that stands for one ASCII character. */
+const LITERAL = /^(?:[^\\.^$|()[*+?\x80-\uffff]|\\[ -/:-@[-`{-~])$/;
+const REPETITION = /^(?:[*+?]|\{\d.*)$/;
+
+/**
+ * Texts of which each match of a valid expression contains at least one, except for letter case if
+ * the expression has the flag `i`. Empty if none are known. A search for them is many times faster
+ * than the expression, and rules out most lines of a file.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(requiredTexts("(error|fatal).*\\d+"), ["error", "fatal"]);
+ * assertEquals(requiredTexts("error|\\d+"), []);
+ * ```
+ */
+export function requiredTexts(pattern: string): readonly string[] {
+  // `TOKEN` does not divide these as the parser does.
+  if (pattern.includes("\\Q") || pattern.includes("-[:")) return [];
+  const tokens = Array.from(pattern.matchAll(TOKEN), ([token]) => token)
+    .filter((token) => !FLAGS.test(token));
+  let at = 0;
+
+  function ofAlternatives(): string[] {
+    const branches = [ofSequence()];
+    while (tokens[at++] === "|") branches.push(ofSequence());
+    return branches.some((texts) => texts.length === 0) ? [] : branches.flat();
+  }
+
+  function ofSequence(): string[] {
+    let best: string[] = [];
+    let run = "";
+    const consider = (texts: string[]) => {
+      if (shortest(texts) > shortest(best)) best = texts;
+    };
+    while (at < tokens.length && tokens[at] !== "|" && tokens[at] !== ")") {
+      const token = tokens[at++]!;
+      const inner = opensGroup(token) ? ofAlternatives() : [];
+      const repetitions: string[] = [];
+      while (REPETITION.test(tokens[at] ?? "")) repetitions.push(tokens[at++]!);
+      const isOptional = repetitions.some((each) => /^(?:[*?]|\{0)/.test(each));
+      if (!isOptional) consider(inner);
+      run = LITERAL.test(token) && !isOptional ? run + token.at(-1) : "";
+      consider([run]);
+      if (repetitions.length > 0) run = "";
+    }
+    return best;
+  }
+
+  return ofAlternatives();
+}
+
+function shortest(texts: readonly string[]): number {
+  return texts.length === 0 ? 0 : Math.min(...texts.map(({ length }) => length));
+}
+
+/** Characters of a text that a prefilter looks for: its time is bounded by their number. */
+const PREFILTER_TEXT_LENGTH = 16;
+/** With the flag `i`, the Kelvin sign and the long s match these letters. */
+const FOLDED: Readonly<Record<string, string>> = { k: "[k\u212a]", s: "[s\u017f]" };
+
+/**
+ * A native global expression that finds something in each text in which a valid expression does, and
+ * cannot backtrack far; `undefined` if none is known.
+ */
+export function prefilterOf(pattern: string): RegExp | undefined {
+  const ignoresCase = /\(\?[\w-]*i/.test(pattern);
+  const escaped = (character: string) =>
+    (ignoresCase ? FOLDED[character.toLowerCase()] : undefined) ??
+      `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`;
+  const sources = requiredTexts(pattern)
+    .map((text) => Array.from(text.slice(0, PREFILTER_TEXT_LENGTH), escaped).join(""));
+  return sources.length === 0 ? undefined : new RegExp(sources.join("|"), ignoresCase ? "gi" : "g");
+}

@@ -1,0 +1,27 @@
+/**
+ * The version of the programs.
+ * @module
+ */
+import configuration from "../../deno.json" with { type: "json" };
+
+/** The version, as in deno.json. */
+export const VERSION: string = configuration.version;
+
+/** The commit of the build, which `scripts/build/bundle.ts` sets; undefined if the sources are run. */
+export const COMMIT: string | undefined =
+  (globalThis as { gossipcheckCommit?: string }).gossipcheckCommit;
+
+/** The versions of a protocol that a node reads, and the one that it writes. */
+export interface ProtocolVersions {
+  readonly min: number;
+  readonly max: number;
+  readonly current: number;
+}
+
+/**
+ * The versions of the protocol between nodes, which each node publishes in its metadata. A new kind of
+ * message raises `max`, and is sent only to members that read it; values that are appended to a message
+ * need no version. Every member must read `current`: raise it one release after `max` at the earliest,
+ * so that a cluster can be upgraded node by node. 3: releases up to 0.1.0. 4: `call` and `answer`.
+ */
+export const NODE_PROTOCOL: ProtocolVersions = { min: 3, max: 4, current: 3 };

@@ -1,0 +1,119 @@
+/**
+ * The burst: a message is pushed along a tree, so that each member gets it once. The members stand on a
+ * ring, in the order of a hash of their names and the message's id: each message has a tree of its
+ * own, and none has to be built. A node is responsible for a part of the ring after itself. It cuts
+ * this into as many parts as its fan-out, and sends the message to the first member of each, which is
+ * then responsible for the rest of that part (El-Ansary, Alima, Brand and Haridi, "Efficient broadcast
+ * in structured P2P networks", 2003). Nodes that see other members cut other parts, but no member is
+ * in two of them. If the first member of a part does not acknowledge the message, the next one takes
+ * over; members that are missed all the same are left to `announcements.ts`.
+ * @module
+ */
+import type { BatchId } from "../model/id.ts";
+import type { OutgoingMessage } from "../cluster/transport/send_queue.ts";
+import type { GossipContext } from "./context.ts";
+import { idHash } from "./digests.ts";
+import { textHash } from "./hashes.ts";
+import type { Coverage } from "./history.ts";
+import type { Peer } from "./types.ts";
+
+/** How a message has come along the tree. */
+export interface PushSource {
+  /** Name of the sender; that of this node if the push begins here. */
+  readonly from: string;
+  /** The `heads` of the message; empty if the push begins here. */
+  readonly heads: readonly number[];
+}
+
+/** A message to push. */
+export interface Push extends PushSource, Pick<OutgoingMessage, "untilMs"> {
+  /** Of the batch that it is about. */
+  readonly batchId: BatchId;
+  /** Name of a member besides the sender that has the message. */
+  readonly origin?: string;
+  /** What `push` returned for an earlier copy of the message. */
+  readonly covered: Coverage | undefined;
+  /** Encodes the message, with its `heads`; called at most once. */
+  readonly encode: (heads: readonly number[]) => Uint8Array;
+}
+
+/** A member and how many ring positions are between this node and it. */
+interface Placed {
+  readonly peer: Peer;
+  readonly distance: number;
+}
+
+/**
+ * Sends a message to the first member of each part of this node's range, in parallel. If an ack is
+ * overdue, the next member of the part gets the message too, `gossipGroup` times at most. A further
+ * copy is pushed only to members that this node was not responsible for before.
+ */
+export function push(
+  context: Pick<GossipContext, "peers" | "transport" | "settings">,
+  { batchId, from, heads, origin, covered, encode, ...deadline }: Push,
+): Coverage {
+  const { peers, transport, settings: { gossipGroup } } = context;
+  const seed = idHash(batchId);
+  const self = textHash(peers.self.name, seed);
+  const reach = Math.min(RING - 1, ...heads.map((head) => distance(self, head)));
+  // If this node is to take over from the member that sent the first copy, only an ack was lost.
+  if (covered && (reach <= covered.reach || heads.includes(covered.sender))) return covered;
+  const coverage = { reach, sender: textHash(from, seed) };
+  const within: Placed[] = [];
+  for (const peer of peers.peers()) {
+    if (peer.state !== "alive" || !peer.runsGossipcheck) continue;
+    const away = distance(self, textHash(peer.name, seed));
+    if (away >= reach || away < (covered?.reach ?? 0)) continue;
+    if (peer.name !== from && peer.name !== origin) within.push({ peer, distance: away });
+  }
+  if (within.length === 0) return coverage;
+  const members = nearestFirst(within);
+  const starts = partStarts(members, gossipGroup);
+  const ends = [...starts.map((start) => members[start]!.distance), reach];
+  const message = encode(ends.map((each) => (self + 1 + each) % RING));
+  let spares = gossipGroup;
+  const send = (index: number, end: number): void => {
+    const outgoing = { ...deadline, to: members[index]!.peer, message };
+    if (index + 1 === end) return void transport.send(outgoing);
+    let isReplaced = false;
+    const replace = (): void => {
+      if (!isReplaced && spares-- > 0) send(index + 1, end);
+      isReplaced = true;
+    };
+    transport.send({ ...outgoing, overdue: replace, done: (ok) => ok || replace() });
+  };
+  starts.forEach((start, part) => send(start, starts[part + 1] ?? members.length));
+  return coverage;
+}
+
+/** Numbers are sorted ten times as fast as objects by a function, which delays a push to thousands. */
+function nearestFirst(members: readonly Placed[]): Placed[] {
+  const count = members.length;
+  const keys = Float64Array.from(members, ({ distance }, index) => distance * count + index);
+  return Array.from(keys.sort(), (key) => members[key % count]!);
+}
+
+/**
+ * The index of the first member of each part. It is a verified one if the part has any, so that the
+ * message gets through however many members are invented; those before the first one are then a part
+ * of their own.
+ */
+function partStarts(members: readonly Placed[], gossipGroup: number): number[] {
+  const count = Math.min(gossipGroup, members.length);
+  const startOf = (part: number) => Math.floor(part * members.length / count);
+  const starts = Array.from({ length: count }, (_, part) => {
+    const end = startOf(part + 1);
+    let index = startOf(part);
+    while (index < end && members[index]?.peer.unverified) index++;
+    return index < end ? index : startOf(part);
+  });
+  return starts[0] === 0 ? starts : [0, ...starts];
+}
+
+/** Number of positions on the ring. */
+const RING = 2 ** 32;
+
+/** How many positions are between two, clockwise; from a position to itself, all others. */
+function distance(from: number, to: number): number {
+  return (to - from - 1) >>> 0;
+}

@@ -1,0 +1,112 @@
+/**
+ * Staged roll-outs: which members may run a batch now. It is computed from the members' progress each
+ * time, so that an origin that restarts goes on where it was.
+ * @module
+ */
+import type { MemberProgress, Rollout, RolloutStanding } from "../model/progress.ts";
+import { sizeOfStage, stageCount } from "../model/stage_sizes.ts";
+import type { NodeState } from "../cluster/wire/messages.ts";
+
+/** The state of a roll-out. */
+export interface RolloutState {
+  /** Members that may run and have not answered. */
+  readonly open: readonly string[];
+  /** Members whose stage has not come; empty in the last stage. */
+  readonly waiting: readonly string[];
+  /** Members that failed, refused or were unreached. */
+  readonly failures: number;
+  /** Whether too many members failed for the others to start. */
+  readonly stopped: boolean;
+}
+
+/** One stage for all members. */
+export const ALL_AT_ONCE: Rollout = { stageSize: Infinity, maxFailures: Infinity };
+
+/** Whether the member's part has ended: it is neither pending nor running. */
+export function isSettled(progress: MemberProgress): boolean {
+  return progress.state !== "pending" && progress.state !== "running";
+}
+
+/** Whether the member was left out at issue because it was not alive: it belongs to no stage. */
+function isLeftOut(progress: MemberProgress): boolean {
+  return progress.state === "skipped" && progress.reason === "not_alive";
+}
+
+/** Whether it counts against `maxFailures`. */
+export function isFailure(progress: MemberProgress): boolean {
+  const { state } = progress;
+  return state === "unreached" || state === "refused" || (state === "done" && !progress.passed);
+}
+
+/**
+ * The state of a roll-out: a stage starts when all members of the one before have settled, and never
+ * after too many failures.
+ */
+export function rolloutState(
+  members: ReadonlyMap<string, MemberProgress>,
+  rollout: Rollout,
+): RolloutState {
+  const { maxFailures, excused = 0 } = rollout;
+  const open: string[] = [];
+  const waiting: string[] = [];
+  let failures = 0;
+  let stage = 1;
+  let stageEnd = sizeOfStage(rollout, stage);
+  let position = 0;
+  // In one pass without copies: it runs for each report of each member.
+  for (const [name, progress] of members) {
+    if (isLeftOut(progress)) continue;
+    if (position === stageEnd) {
+      if (open.length > 0 || failures > maxFailures) {
+        if (!isSettled(progress)) waiting.push(name);
+        continue;
+      }
+      stageEnd += sizeOfStage(rollout, ++stage);
+    }
+    if (position++ >= excused && isFailure(progress)) failures++;
+    else if (!isSettled(progress)) open.push(name);
+  }
+  return { open, waiting, failures, stopped: failures > maxFailures && waiting.length > 0 };
+}
+
+/** Whether the member was skipped because the roll-out stopped or was paused. */
+export function isResumable(progress: MemberProgress): boolean {
+  return progress.state === "skipped" && progress.reason === "rollout_stopped";
+}
+
+/** How far a roll-out is, for people. */
+export function rolloutStanding(
+  members: ReadonlyMap<string, MemberProgress>,
+  rollout: Rollout,
+): RolloutStanding {
+  const { maxFailures, excused = 0 } = rollout;
+  const parts = [...members.values()].filter((part) => !isLeftOut(part));
+  const stages = stageCount(rollout, parts.length);
+  const firstSkipped = parts.findIndex(isResumable);
+  const stopped = firstSkipped !== -1;
+  let failures = 0;
+  for (let stage = 1, start = 0;; stage++) {
+    const end = start + sizeOfStage(rollout, stage);
+    const ofStage = parts.slice(start, end);
+    failures += ofStage.slice(Math.max(0, excused - start)).filter(isFailure).length;
+    start = end;
+    const isLast = stage >= stages || failures > maxFailures ||
+      (stopped && firstSkipped < end + sizeOfStage(rollout, stage + 1));
+    if (!isLast && ofStage.every(isSettled)) continue;
+    const paused = stopped && rollout.paused === true && failures <= maxFailures;
+    return { stage, stages, failures, maxFailures, stopped, ...(paused && { paused }) };
+  }
+}
+
+/**
+ * A member's progress as operators see it: a member that is waited for and is not alive is
+ * `unreached`, though it may still answer, unless it has said that it may be away.
+ */
+export function shownProgress(
+  progress: MemberProgress,
+  member: { readonly state: NodeState } | undefined,
+): MemberProgress {
+  if (isSettled(progress) || member === undefined || member.state === "alive") return progress;
+  if (progress.state === "running" && progress.awayMs !== undefined) return progress;
+  return { state: "unreached", memberState: member.state };
+}

@@ -1,0 +1,67 @@
+/**
+ * Parses a JSON, YAML or TOML file and compares its values, as one computation.
+ * @module
+ */
+import type { FieldValue, Outcome } from "../../model/check.ts";
+import { CheckFileError, HostError, type Problem } from "../../base/errors.ts";
+import type { Computation } from "../../runtime/host.ts";
+import { findInDocuments, parseData } from "../files/data.ts";
+import { compileJsonPath } from "./json_path.ts";
+import { MATCHER } from "../kinds.ts";
+import { shown } from "../matcher.ts";
+import { type Difference, outcomeOf } from "../observed.ts";
+
+/** A data file, and what a check expects of it. */
+export interface DataCheck {
+  readonly path: string;
+  readonly format: "json" | "yaml" | "toml";
+  readonly text: string;
+  /** Paths in the file, with the notations of their matchers; without one, no value may be there. */
+  readonly wanted: readonly { readonly path: string; readonly notation?: FieldValue }[];
+  readonly secret: boolean;
+}
+
+/** Parses a data file and compares its values. */
+export const JUDGE_DATA: Computation<DataCheck, Outcome> = {
+  name: "judge_data",
+  async prepare({ path, format, text, wanted, secret }) {
+    const documents = await parse(text.replaceAll("\r\n", "\n"), { path, format });
+    return () =>
+      outcomeOf(path, wanted.map((each) => differenceAt(documents, each, { file: path, secret })));
+  },
+};
+
+function differenceAt(
+  documents: readonly FieldValue[],
+  { path, notation }: DataCheck["wanted"][number],
+  { file, secret }: { readonly file: string; readonly secret: boolean },
+): Difference {
+  const expected = notation === undefined ? undefined : MATCHER.read(notation);
+  try {
+    const value = findInDocuments(documents, { path, find: compileJsonPath(path) });
+    if (value === undefined ? expected === undefined : expected?.matches(value)) return undefined;
+    if (secret) return `${path} is not as expected`;
+    const actual = value === undefined ? "missing" : shown(value);
+    return `${path} is ${actual}, expected ${expected?.expected ?? "no value"}`;
+  } catch (error) {
+    if (!(error instanceof HostError)) throw error;
+    return secret ? new HostError(`${file}: ${path} cannot be compared`) : error;
+  }
+}
+
+async function parse(
+  text: string,
+  { path, format }: { readonly path: string; readonly format: DataCheck["format"] },
+): Promise<readonly FieldValue[]> {
+  try {
+    const documents = await parseData(text, format);
+    // Most text files are one text in YAML; a result does not show what they hold.
+    if (documents.some((each) => typeof each !== "string")) return documents;
+  } catch (error) {
+    if (!(error instanceof CheckFileError)) throw error;
+    const { line, column, message }: Problem = error.problems[0] ?? error;
+    const place = line === undefined ? path : `${path}:${line}:${column}`;
+    throw new HostError(`${place}: ${message}`);
+  }
+  throw new HostError(`${path} is one text; expected names with values, or a list`);
+}

@@ -1,0 +1,75 @@
+/**
+ * Patterns of lines, as Goss has them: a text, or `/EXPRESSION/` with any of the flags `i`, `m` and `s`
+ * after it; with `!` in front, no line may have it.
+ * @module
+ */
+import type { FieldValue } from "../../model/check.ts";
+import { expressionOf, listOf, textOf } from "../matcher_values.ts";
+import { quote } from "../quote.ts";
+
+/** A pattern with letters after its last slash. */
+const WITH_LETTERS = /^(!?)\/(.+)\/([A-Za-z]{1,4})$/s;
+/** Each flag at most once. */
+const FLAGS = /^(?!.*(.).*\1)[ims]+$/;
+/** Paths such as `/usr/bin/ms` and `/opt/ms`: on a line, only the flag `i` changes what a word finds. */
+const PATH = /^!?(?:(?:\/[\w.-]+){3,}|\/[\w-]+\/[^i]+)$/;
+
+/** A line that matches a regular expression, or one that contains a text. */
+export type SoughtLine = { readonly expression: string } | { readonly part: string };
+
+/** One pattern: which line it finds, and whether a line must or must not be found. */
+export interface LinePattern {
+  /** As in the check file. */
+  readonly text: string;
+  readonly sought: SoughtLine;
+  /** Whether it finds a line, which has no line end. Raises `HostError` if that cannot be decided. */
+  readonly finds: (line: string) => boolean;
+  readonly inverse: boolean;
+  /** Whether it asks for nothing, not even a line. */
+  readonly isEmpty: boolean;
+}
+
+/** Reads a list of patterns. Raises `UsageError`. */
+export function linePatterns(value: FieldValue): readonly LinePattern[] {
+  return listOf(value, "have-patterns")
+    .map((each) => patternOf(textOf(each, "have-patterns: a pattern")));
+}
+
+/** The same pattern as nodes of 0.1.0 read it: `/a/i` becomes `/(?i)a/`. */
+export function withInlineFlags(text: string): string {
+  const [, not, expression, flags = ""] = WITH_LETTERS.exec(text) ?? [];
+  return FLAGS.test(flags) && !PATH.test(text) ? `${not}/(?${flags})${expression}/` : text;
+}
+
+/** A warning about a pattern that is a text but may be meant as an expression with flags. */
+export function patternWarning(text: string): string | undefined {
+  const [, not, expression = "", flags = ""] = WITH_LETTERS.exec(text) ?? [];
+  const isLikeExpression = /^[gimsuxIU]+$/.test(flags) && /[\^$*+|([\\ ]/.test(expression);
+  if (withInlineFlags(text) !== text || !(isLikeExpression || FLAGS.test(flags))) return undefined;
+  return `has ${quote(text)}, which is searched for as a text; write "${not}/(?i)…/" for an ` +
+    `expression with a flag, or "${not}\\/…" for a text`;
+}
+
+/** The regular expression of a pattern; `undefined` if the pattern is a text. */
+export function expressionIn(written: string): string | undefined {
+  return /^!?\/(.*)\/$/s.exec(withInlineFlags(written))?.[1];
+}
+
+function patternOf(written: string): LinePattern {
+  const text = withInlineFlags(written);
+  const inverse = text.startsWith("!");
+  const expression = expressionIn(text);
+  if (expression !== undefined) {
+    return {
+      text,
+      sought: { expression },
+      finds: expressionOf(expression),
+      inverse,
+      isEmpty: false,
+    };
+  }
+  // A backslash in front of "!" or "/" makes it an ordinary character.
+  const part = text.replace(/^[\\/!]+/, "");
+  const finds = (line: string) => line.includes(part);
+  return { text, sought: { part }, finds, inverse, isEmpty: text === "" };
+}

@@ -1,0 +1,147 @@
+/**
+ * Searches a file of any size for texts and lines, in constant memory.
+ * @module
+ */
+import { BoundedMap } from "../../base/bounded_map.ts";
+import type { Computation } from "../../runtime/host.ts";
+import { expressionOf, prefilterOf, searchSteps } from "../../base/regular_expression.ts";
+import { encodeUtf8 } from "../../base/utf8.ts";
+import { ByteFinder } from "./byte_finder.ts";
+import type { ProbeContext } from "../check_type.ts";
+import { contentOf } from "./file_content.ts";
+import type { SoughtLine } from "./line_patterns.ts";
+import {
+  decodeUtf8OrLatin1,
+  LineBlocks,
+  narrowed,
+  type Piece,
+  TextCleaner,
+} from "./text_stream.ts";
+
+/** A text anywhere in a file, or a line. */
+export type Sought = { readonly text: string } | SoughtLine;
+
+/**
+ * Reads the file at `path` until `isDecided` accepts what was found, and resolves with that;
+ * `undefined` if the file does not exist. Rejects with `HostError`.
+ */
+export async function searchFile(
+  path: string,
+  sought: readonly Sought[],
+  isDecided: (found: ReadonlySet<Sought>) => boolean,
+  context: ProbeContext,
+): Promise<ReadonlySet<Sought> | undefined> {
+  const { host, signal } = context;
+  const file = await host.openFile(path, context);
+  if (file === undefined) return undefined;
+  const found = new Set<Sought>();
+  const texts = sought.filter((each) => "text" in each)
+    .map((each) => ({ each, search: new TextSearch(each.text) }));
+  let lines = sought.filter((each): each is SoughtLine => !("text" in each));
+  const cleaner = texts.some(({ search }) => search.needsCleaning) ? new TextCleaner() : undefined;
+  const blocks = new LineBlocks();
+  const content = contentOf(file, { signal, isQuick: cleaner === undefined });
+  for await (const piece of narrowed(content, path)) {
+    const cleaned = cleaner && await host.pace(() => cleaner.push(piece));
+    for (const { each, search } of texts) {
+      if (!found.has(each) && await host.pace(() => search.push(piece, cleaned))) found.add(each);
+    }
+    if (isDecided(found)) break;
+    const block = lines.length === 0 ? undefined : blocks.push(piece);
+    if (!block?.length) continue;
+    const steps = lines.reduce((sum, line) => sum + stepsOf(line, block.length), 0);
+    const hits = await host.compute(FIND_LINES, { lines, block }, steps, context);
+    for (const index of hits) found.add(lines[index]!);
+    lines = lines.filter((line) => !found.has(line));
+    if (isDecided(found)) break;
+  }
+  return found;
+}
+
+function stepsOf(line: SoughtLine, bytes: number): number {
+  return "part" in line ? bytes : searchSteps(line.expression, bytes);
+}
+
+/** Searches for a text in the bytes of a file as they are, and as they are after decoding. */
+class TextSearch {
+  /** Whether Latin-1 or CRLF give the text other bytes. */
+  readonly needsCleaning: boolean;
+  readonly #needle: Uint8Array;
+  readonly #finders: Partial<Record<"raw" | "narrow" | "cleaned", ByteFinder>> = {};
+
+  constructor(text: string) {
+    this.#needle = encodeUtf8(text);
+    this.needsCleaning = this.#needle.length > text.length || text.includes("\n");
+  }
+
+  /** Whether the text ends in the next piece. */
+  push({ raw, narrow }: Piece, cleaned: Uint8Array | undefined): boolean {
+    const finds = (form: "raw" | "narrow" | "cleaned", bytes: Uint8Array) =>
+      (this.#finders[form] ??= new ByteFinder(this.#needle)).push(bytes);
+    return finds("raw", raw) || narrow !== raw && finds("narrow", narrow) ||
+      this.needsCleaning && cleaned !== undefined && finds("cleaned", cleaned);
+  }
+}
+
+/** The indexes of the sought lines that are in a block of whole lines. */
+export const FIND_LINES: Computation<
+  { readonly lines: readonly SoughtLine[]; readonly block: Uint8Array },
+  readonly number[]
+> = {
+  name: "find_lines",
+  prepare: ({ lines, block }) => () => {
+    const text = decodeUtf8OrLatin1(block);
+    return [...lines.keys()].filter((index) => hasLine(text, lineFinder(lines[index]!)));
+  },
+};
+
+interface LineFinder {
+  /** An offset in the first line from `start` on that may match; -1 if there is none. */
+  candidate(text: string, start: number): number;
+  matches(line: string): boolean;
+}
+
+/** The finders of the last expressions: the next block of a file needs them again. */
+const FINDERS = new BoundedMap<string, LineFinder>({ max: 16 });
+
+function lineFinder(sought: SoughtLine): LineFinder {
+  if ("part" in sought) {
+    const { part } = sought;
+    return {
+      candidate: (text, start) => text.indexOf(part, start),
+      matches: (line) => line.includes(part),
+    };
+  }
+  const finder = FINDERS.get(sought.expression) ?? expressionFinder(sought.expression);
+  FINDERS.set(sought.expression, finder);
+  return finder;
+}
+
+function expressionFinder(pattern: string): LineFinder {
+  const matches = expressionOf(pattern);
+  const prefilter = prefilterOf(pattern);
+  const candidate = (text: string, start: number) => {
+    if (prefilter === undefined) return start;
+    prefilter.lastIndex = start;
+    return prefilter.exec(text)?.index ?? -1;
+  };
+  return { candidate, matches };
+}
+
+/** Whether a line matches, without its line end and without a byte order mark. */
+function hasLine(text: string, { candidate, matches }: LineFinder): boolean {
+  for (let next = 0; next < text.length;) {
+    const at = candidate(text, next);
+    if (at === -1) break;
+    const start = at === next ? at : text.lastIndexOf("\n", at - 1) + 1;
+    const lineFeed = text.indexOf("\n", at);
+    const end = lineFeed === -1 ? text.length : lineFeed;
+    const line = text.slice(
+      text[start] === "\ufeff" ? start + 1 : start,
+      text[end - 1] === "\r" ? end - 1 : end,
+    );
+    if (matches(line)) return true;
+    next = end + 1;
+  }
+  return false;
+}

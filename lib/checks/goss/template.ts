@@ -1,0 +1,42 @@
+/**
+ * Renders the templates of Goss files: Go's `text/template` with the functions of Goss and Sprig.
+ * @module
+ */
+import { SourceText } from "../files/source.ts";
+import { TemplateFunctions, type TemplateHost } from "./template/functions.ts";
+import { joinOutput } from "./template/output.ts";
+import { parseTemplate } from "./template/parser.ts";
+import { refuse } from "./template/refuse.ts";
+import { Renderer } from "./template/renderer.ts";
+import { TextMap, toValue } from "./template/values.ts";
+
+/** What a template can read. */
+export interface TemplateData extends TemplateHost {
+  /** `.Vars`, as JSON, YAML or TOML has it. */
+  readonly vars: Readonly<Record<string, unknown>>;
+}
+
+/**
+ * Renders a template. The positions of the result are those in the template. Raises `CheckFileError`
+ * with line and column for the first error.
+ */
+export function renderSource(
+  source: SourceText,
+  { vars, env, readFile }: TemplateData,
+): SourceText {
+  const functions = new TemplateFunctions({ env, readFile });
+  const data = new Map([["Vars", toValue(vars)], ["Env", new TextMap(Object.entries(env))]]);
+  try {
+    const program = parseTemplate(source, functions);
+    return joinOutput(source, new Renderer(source, { program, functions }).render(data));
+  } catch (error) {
+    // The stack is full.
+    if (!(error instanceof RangeError)) throw error;
+    refuse(source, { at: 0, message: "the template is nested too deep" });
+  }
+}
+
+/** Renders a template to a text. Raises `CheckFileError`. */
+export function renderTemplate(text: string, data: TemplateData): string {
+  return renderSource(new SourceText(text), data).text;
+}

@@ -1,0 +1,54 @@
+/**
+ * The output of a template, whose positions are those in the template.
+ * @module
+ */
+import { type Position, type Positions, SourceText } from "../../files/source.ts";
+
+/** A part of the output. */
+export interface Written {
+  readonly text: string;
+  /** The offset in the template that it comes from. */
+  readonly at: number;
+  /** Whether the template has this very text there. */
+  readonly isCopy: boolean;
+}
+
+/** Joins the output of a template. Errors in it name the place in the template. */
+export function joinOutput(template: SourceText, written: readonly Written[]): SourceText {
+  const text = written.map((part) => part.text).join("");
+  return new SourceText(text, { written: new TemplatePositions(template, written) });
+}
+
+class TemplatePositions implements Positions {
+  readonly #template: SourceText;
+  readonly #parts: readonly Written[];
+  /** Where each part begins in the output. */
+  readonly #starts: readonly number[];
+
+  constructor(template: SourceText, parts: readonly Written[]) {
+    this.#template = template;
+    this.#parts = parts;
+    let length = 0;
+    this.#starts = parts.map(({ text }) => (length += text.length) - text.length);
+  }
+
+  line(offset: number): number {
+    return this.#template.line(this.#origin(offset));
+  }
+
+  position(offset: number): Position {
+    return this.#template.position(this.#origin(offset));
+  }
+
+  #origin(offset: number): number {
+    let [low, high] = [0, this.#starts.length];
+    while (high - low > 1) {
+      const middle = (low + high) >> 1;
+      if (this.#starts[middle]! <= offset) low = middle;
+      else high = middle;
+    }
+    const part = this.#parts[low];
+    if (part === undefined) return 0;
+    return part.at + (part.isCopy ? offset - this.#starts[low]! : 0);
+  }
+}

@@ -1,0 +1,268 @@
+/**
+ * Parses templates of Go's `text/template`.
+ * @module
+ */
+import type { SourceText } from "../../files/source.ts";
+import { quote } from "../../quote.ts";
+import { numberOf, unquote } from "./literals.ts";
+import type { Expression, Node, Pipeline, Program } from "./program.ts";
+import { refuse } from "./refuse.ts";
+import { type Token, tokensOf } from "./tokens.ts";
+
+/** Words that a template cannot call. */
+const KEYWORDS = new Set(
+  ["if", "else", "end", "range", "with", "break", "continue", "define", "template", "block"],
+);
+
+/** What the parser needs to know about functions. */
+export interface KnownFunctions {
+  /** Whether there is a function of this name. */
+  has(name: string): boolean;
+}
+
+/** Parses a template. Raises `CheckFileError` for the first error. */
+export function parseTemplate(source: SourceText, functions: KnownFunctions): Program {
+  return new Parser(source, functions).program();
+}
+
+class Parser {
+  readonly #source: SourceText;
+  readonly #functions: KnownFunctions;
+  readonly #tokens: readonly Token[];
+  readonly #templates = new Map<string, readonly Node[]>();
+  #index = 0;
+  /** Those that are declared here. */
+  #variables = ["$"];
+  #ranges = 0;
+
+  constructor(source: SourceText, functions: KnownFunctions) {
+    this.#source = source;
+    this.#functions = functions;
+    this.#tokens = tokensOf(source);
+  }
+
+  program(): Program {
+    const nodes: Node[] = [];
+    while (this.#index < this.#tokens.length) {
+      const token = this.#next();
+      if (isWord(token, "define")) this.#define(token);
+      else nodes.push(this.#node(token));
+    }
+    return { nodes, templates: this.#templates };
+  }
+
+  #refuse(token: Token, message: string): never {
+    refuse(this.#source, { at: token.offset, message });
+  }
+
+  #peek(ahead = 0): Token {
+    const end = { type: "end", text: "", offset: this.#source.text.length, isApart: true } as const;
+    return this.#tokens[this.#index + ahead] ?? end;
+  }
+
+  #next(): Token {
+    const token = this.#peek();
+    this.#index++;
+    return token;
+  }
+
+  #isMark(text: string, ahead = 0): boolean {
+    const token = this.#peek(ahead);
+    return token.type === "mark" && token.text === text;
+  }
+
+  #end(): void {
+    const token = this.#next();
+    if (token.type !== "end") this.#refuse(token, `unexpected ${quote(token.text)}; expected }}`);
+  }
+
+  #node(token: Token): Node {
+    const at = token.offset;
+    if (token.type === "text") return { type: "text", text: token.text, at };
+    if (token.type === "word" && KEYWORDS.has(token.text)) return this.#action(token);
+    this.#index--;
+    return { type: "show", pipeline: this.#pipeline(token), at };
+  }
+
+  #action(token: Token): Node {
+    const at = token.offset;
+    switch (token.text) {
+      case "if":
+      case "with":
+      case "range":
+        return this.#control(token, token.text);
+      case "break":
+      case "continue":
+        if (this.#ranges === 0) this.#refuse(token, `${token.text} stands in no range`);
+        this.#end();
+        return { type: token.text, at };
+      case "template": {
+        const name = this.#name(token);
+        const argument = this.#peek().type === "end" ? undefined : this.#commands(token);
+        this.#end();
+        return { type: "template", name, argument, at };
+      }
+      case "block": {
+        const name = this.#name(token);
+        const argument = this.#commands(token);
+        this.#definition(token, name);
+        return { type: "template", name, argument, at };
+      }
+      default:
+        this.#refuse(token, `unexpected {{${token.text}}}`);
+    }
+  }
+
+  /** Parses `define`, which stands in no other action. */
+  #define(token: Token): void {
+    this.#definition(token, this.#name(token));
+  }
+
+  #name(token: Token): string {
+    const name = this.#next();
+    if (name.type !== "string") this.#refuse(name, `${token.text} needs a name in quotes`);
+    return unquote(name.text) ?? this.#refuse(name, "the text has an unknown escape");
+  }
+
+  #definition(token: Token, name: string): void {
+    this.#end();
+    const [variables, ranges] = [this.#variables, this.#ranges];
+    this.#variables = ["$"];
+    this.#ranges = 0;
+    const { nodes, closing } = this.#body(token);
+    if (closing.text === "else") this.#refuse(closing, `${token.text} has no else`);
+    this.#end();
+    this.#variables = variables;
+    this.#ranges = ranges;
+    this.#templates.set(name, nodes);
+  }
+
+  #control(token: Token, type: "if" | "with" | "range"): Node {
+    const outer = this.#variables.length;
+    const pipeline = this.#pipeline(token);
+    if (type === "range") this.#ranges++;
+    const { nodes: body, closing } = this.#body(token);
+    if (type === "range") this.#ranges--;
+    const otherwise = closing.text === "else" ? this.#otherwise(token) : [];
+    if (closing.text === "end") this.#end();
+    this.#variables.length = outer;
+    return { type, pipeline, body, otherwise, at: token.offset };
+  }
+
+  /** Parses what follows the word `else`, to the end of the whole action. */
+  #otherwise(token: Token): readonly Node[] {
+    const next = this.#peek();
+    if (token.text !== "range" && isWord(next, token.text)) return [this.#action(this.#next())];
+    this.#end();
+    const { nodes, closing } = this.#body(token);
+    if (closing.text === "else") this.#refuse(closing, `${token.text} has a second else`);
+    this.#end();
+    return nodes;
+  }
+
+  /** Parses up to the word `end` or `else`. */
+  #body(token: Token): { readonly nodes: readonly Node[]; readonly closing: Token } {
+    const nodes: Node[] = [];
+    while (this.#index < this.#tokens.length) {
+      const next = this.#next();
+      if (isWord(next, "end") || isWord(next, "else")) return { nodes, closing: next };
+      nodes.push(this.#node(next));
+    }
+    this.#refuse(token, `{{${token.text}}} has no {{end}}`);
+  }
+
+  #pipeline(token: Token): Pipeline {
+    const variables: string[] = [];
+    const names = token.text === "range" && this.#isMark(",", 1) ? 2 : 1;
+    const mark = this.#peek(2 * names - 1);
+    const isSet = this.#peek().type === "variable" && mark.type === "mark" &&
+      (mark.text === ":=" || mark.text === "=");
+    const isNew = isSet && mark.text === ":=";
+    for (let count = 0; isSet && count < names; count++) {
+      const variable = this.#next();
+      if (variable.type !== "variable") this.#refuse(variable, "expected a variable");
+      if (!isNew) this.#known(variable);
+      variables.push(variable.text);
+      this.#next();
+    }
+    const value = this.#commands(token);
+    this.#end();
+    if (isNew) this.#variables.push(...variables);
+    return { variables, isNew, value };
+  }
+
+  #known(variable: Token): string {
+    if (this.#variables.includes(variable.text)) return variable.text;
+    this.#refuse(variable, `the variable ${variable.text} is not declared`);
+  }
+
+  /** Parses commands with pipes between them. */
+  #commands(token: Token): Expression {
+    let value = this.#command(token);
+    while (this.#isMark("|")) value = this.#command(this.#next(), value);
+    return value;
+  }
+
+  #command(token: Token, piped?: Expression): Expression {
+    const word = this.#peek();
+    if (word.type === "end") this.#refuse(word, `a value is missing after ${quote(token.text)}`);
+    const first = this.#operand();
+    const given: Expression[] = [];
+    while (this.#peek().type !== "end" && !this.#isMark("|") && !this.#isMark(")")) {
+      if (!this.#peek().isApart) this.#refuse(this.#peek(), "a space is missing");
+      given.push(this.#operand());
+    }
+    if (piped !== undefined) given.push(piped);
+    if (first.type === "call" && word.type === "word") return { ...first, arguments: given };
+    if (given.length === 0) return first;
+    if (first.type === "field") return { ...first, arguments: given };
+    this.#refuse(word, `${quote(word.text)} is no function, but has arguments`);
+  }
+
+  #operand(): Expression {
+    let value = this.#term(this.#next());
+    while (this.#peek().type === "field" && !this.#peek().isApart) {
+      const { text, offset: at } = this.#next();
+      value = { type: "field", of: value, name: text.slice(1), at };
+    }
+    return value;
+  }
+
+  #term(token: Token): Expression {
+    const { type, text, offset: at } = token;
+    switch (type) {
+      case "field":
+        return { type: "field", of: { type: "dot", at }, name: text.slice(1), at };
+      case "variable":
+        return { type: "variable", name: this.#known(token), at };
+      case "string": {
+        const value = unquote(text) ?? this.#refuse(token, "the text has an unknown escape");
+        return { type: "value", value, at };
+      }
+      case "number": {
+        const value = numberOf(text) ?? this.#refuse(token, `${quote(text)} is not a valid number`);
+        return { type: "value", value, at };
+      }
+      case "word":
+        return this.#word(token);
+    }
+    if (text === ".") return { type: "dot", at };
+    if (text !== "(") this.#refuse(token, `unexpected ${quote(text)}`);
+    const value = this.#commands(token);
+    if (this.#next().text !== ")") this.#refuse(token, "the parenthesis is not closed");
+    return value;
+  }
+
+  #word(token: Token): Expression {
+    const { text, offset: at } = token;
+    if (text === "true" || text === "false") return { type: "value", value: text === "true", at };
+    if (text === "nil") return { type: "value", value: undefined, at };
+    if (KEYWORDS.has(text)) this.#refuse(token, `unexpected ${quote(text)}`);
+    if (!this.#functions.has(text)) this.#refuse(token, `unknown function ${quote(text)}`);
+    return { type: "call", name: text, arguments: [], at };
+  }
+}
+
+function isWord(token: Token, text: string): boolean {
+  return token.type === "word" && token.text === text;
+}

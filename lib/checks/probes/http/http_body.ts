@@ -1,0 +1,101 @@
+/**
+ * Turns the body of an HTTP answer into text: decompresses it, and decodes its character set.
+ * @module
+ */
+import { Buffer, isAscii, isUtf8 } from "node:buffer";
+import { HostError } from "../../../base/errors.ts";
+import { HTTP_BODY_MAX_BYTES } from "../../../base/limits.ts";
+import { quote } from "../../../base/quote.ts";
+
+/** What the headers of an answer say of its body. */
+export interface BodyFormat {
+  /** Its content and transfer codings, in the order in which the server applied them. */
+  readonly codings: readonly string[];
+  readonly contentType: string;
+}
+
+/** The limit of curl. */
+const CODINGS_MAX = 5;
+const BYTE_ORDER_MARKS = { efbbbf: "utf-8", fffe: "utf-16le", feff: "utf-16be" };
+/** An HTML or XML document names its character set within these first bytes. */
+const DECLARATION_MAX_BYTES = 1_024;
+const DECLARATION = /(?:<meta\s[^>]*?charset|^<\?xml\s[^>]*?encoding)\s*=\s*["']?([\w:.-]+)/i;
+const LATIN_1 = "windows-1252";
+
+/**
+ * The text of a body; `undefined` stands for one that is too long. `subject` names it in messages.
+ * Rejects with `HostError` if it is too long or cannot be decoded.
+ */
+export async function bodyText(
+  body: Uint8Array | undefined,
+  { codings, contentType }: BodyFormat,
+  subject: string,
+): Promise<string> {
+  const undecided = (what: string) => new HostError(`${subject} ${what} and cannot be compared`);
+  if (body?.length === 0) return "";
+  const applied = codings.filter((name) => !["identity", "chunked", "none"].includes(name));
+  if (applied.length > CODINGS_MAX) throw undecided(`is compressed ${applied.length} times`);
+  for (const coding of applied.toReversed()) {
+    try {
+      body &&= await decompress(body, coding);
+    } catch {
+      throw undecided(
+        `is damaged or compressed otherwise than with gzip, deflate or br (${coding})`,
+      );
+    }
+  }
+  if (body === undefined) throw undecided("is longer than 1 MiB");
+  const charset = charsetOf(body, contentType);
+  if (charset === undefined) return decodeUndeclared(body);
+  let decoder: TextDecoder;
+  try {
+    decoder = new TextDecoder(charset);
+  } catch {
+    if (isAscii(body) && !body.includes(0)) return decodeUndeclared(body);
+    throw undecided(`is in the unknown character set ${quote(charset)}`);
+  }
+  // Many servers call UTF-8 by the old default of HTTP, and Latin-1 is hardly ever valid UTF-8.
+  return decoder.encoding === LATIN_1 ? decodeUndeclared(body) : decoder.decode(body);
+}
+
+/** Decodes bytes as UTF-8 if they are valid, and otherwise as Latin-1. */
+export function decodeUndeclared(bytes: Uint8Array): string {
+  return new TextDecoder(isUtf8(bytes) ? "utf-8" : LATIN_1).decode(bytes);
+}
+
+function charsetOf(body: Uint8Array, contentType: string): string | undefined {
+  const start = body.subarray(0, 3).toHex();
+  const marked = Object.entries(BYTE_ORDER_MARKS).find(([mark]) => start.startsWith(mark))?.[1];
+  const named = marked ?? /;\s*charset\s*=\s*["']?([^\s;"']+)/i.exec(contentType)?.[1];
+  if (named !== undefined || !/html|xml/i.test(contentType)) return named;
+  const declared = DECLARATION.exec(decodeUndeclared(body.subarray(0, DECLARATION_MAX_BYTES)))?.[1];
+  // A declaration that can be read as ASCII is not in UTF-16.
+  return declared?.replace(/^utf-16.*/i, "utf-8");
+}
+
+/** `undefined` if the result is too long. Throws if the coding is unknown or the data are damaged. */
+async function decompress(bytes: Uint8Array, coding: string): Promise<Uint8Array | undefined> {
+  const zlib = await import("node:zlib");
+  const options = { maxOutputLength: HTTP_BODY_MAX_BYTES };
+  try {
+    if (coding === "gzip" || coding === "x-gzip") return zlib.gunzipSync(bytes, options);
+    if (coding === "deflate") {
+      // Some servers leave out the header of zlib, which is a multiple of 31 (RFC 1950).
+      const hasHeader = (bytes[0]! & 0x0f) === 8 && (bytes[0]! * 256 + bytes[1]!) % 31 === 0;
+      return hasHeader ? zlib.inflateSync(bytes, options) : zlib.inflateRawSync(bytes, options);
+    }
+    if (coding !== "br") throw new Error("unknown coding");
+    // Deno reports no damage in Brotli. Only a whole stream ends exactly before a further byte.
+    const padded = Buffer.concat([bytes, Uint8Array.of(0)]);
+    const withInfo = { ...options, info: true };
+    const { buffer, engine } = zlib.brotliDecompressSync(padded, withInfo) as unknown as {
+      readonly buffer: Uint8Array;
+      readonly engine: { readonly bytesWritten: number };
+    };
+    if (engine.bytesWritten !== bytes.length) throw new Error("damaged stream");
+    return buffer;
+  } catch (error) {
+    if (error instanceof RangeError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,114 @@
+/**
+ * Sends a request, and follows the redirects of the answers (RFC 9110, section 15.4).
+ * @module
+ */
+import { ServiceError } from "../../../base/errors.ts";
+import type { Clock } from "../../../runtime/runtime.ts";
+import type { ServiceStream } from "../../../runtime/services.ts";
+import { AnswerReader, type HttpHead, type HttpRequest } from "./http_exchange.ts";
+import { authorizationOf, withoutUser } from "./http_fields.ts";
+import { CookieJar } from "./cookies.ts";
+import { quote } from "../../quote.ts";
+
+/** As in browsers and in Go. */
+const REDIRECTS_MAX = 10;
+const REDIRECTS = new Set([301, 302, 303, 307, 308]);
+/** Redirects after which the request keeps its method and its body. */
+const KEEPING = new Set([307, 308]);
+const CREDENTIALS = new Set(["authorization", "cookie"]);
+
+/** How to send a request. */
+export interface Sending {
+  readonly follow: boolean;
+  /** Whether the body of the last answer is read. */
+  readonly needsBody: boolean;
+  readonly clock: Clock;
+  /** Sends a request on a connection of its own. */
+  send(request: HttpRequest): Promise<ServiceStream>;
+}
+
+/** The last answer. */
+export interface HttpAnswer extends HttpHead {
+  /** The URL that gave it. */
+  readonly url: URL;
+  /** `undefined` if it is too long or was not needed. */
+  readonly body: Uint8Array | undefined;
+}
+
+/** The last answer to a request. Rejects with `ServiceError` or `HostError`. */
+export async function answerTo(first: HttpRequest, sending: Sending): Promise<HttpAnswer> {
+  const cookies = new CookieJar();
+  let request = first;
+  for (let redirects = 0; redirects <= REDIRECTS_MAX; redirects++) {
+    const { url } = request;
+    const stream = await sending.send(withCookies(request, cookies));
+    try {
+      const reader = new AnswerReader(stream, request);
+      const head = await reader.head();
+      const next = sending.follow ? redirectOf(first, request, head) : undefined;
+      if (next === undefined) {
+        const body = sending.needsBody ? await bodyOf(reader, head, url) : undefined;
+        return { ...head, url, body };
+      }
+      for (const cookie of head.headers.get("set-cookie") ?? []) {
+        cookies.set(cookie, url, sending.clock.wallMs());
+      }
+      request = next;
+    } finally {
+      stream.close();
+    }
+  }
+  throw broken(`${first.url} redirects more than ${REDIRECTS_MAX} times`);
+}
+
+async function bodyOf(reader: AnswerReader, head: HttpHead, url: URL): Promise<HttpAnswer["body"]> {
+  try {
+    return await reader.body(head);
+  } catch (error) {
+    if (!(error instanceof ServiceError) || error.failure !== "unreached") throw error;
+    throw broken(`${url} answered with status ${head.status}, but its body did not end in time`);
+  }
+}
+
+function withCookies(request: HttpRequest, cookies: CookieJar): HttpRequest {
+  const pairs = cookies.for(request.url);
+  if (pairs.length === 0) return request;
+  if (request.headers.cookie !== undefined) pairs.push(request.headers.cookie);
+  return { ...request, headers: { ...request.headers, cookie: pairs.join("; ") } };
+}
+
+/** The request that follows the last one; `undefined` if the answer is no redirect. */
+function redirectOf(
+  first: HttpRequest,
+  last: HttpRequest,
+  head: HttpHead,
+): HttpRequest | undefined {
+  const [location = ""] = head.headers.get("location") ?? [];
+  if (!REDIRECTS.has(head.status) || location === "") return undefined;
+  const url = URL.parse(location, last.url);
+  if (url === null || !/^https?:$/.test(url.protocol)) {
+    throw broken(`${last.url} redirects to ${quote(location)}; expected a URL of http or https`);
+  }
+  const authorization = authorizationOf(url);
+  const headers = { ...headersFor(url, first), ...authorization && { authorization } };
+  const next = { ...last, url: withoutUser(url), headers };
+  if (KEEPING.has(head.status)) return next;
+  return { ...next, method: last.method === "HEAD" ? "HEAD" : "GET", body: undefined };
+}
+
+/**
+ * Headers may hold secrets: they are sent only to the host of the check, and not without its
+ * encryption. Credentials are sent only to its port too, or from port 80 to port 443.
+ */
+function headersFor(url: URL, first: HttpRequest): HttpRequest["headers"] {
+  const isDowngrade = first.url.protocol === "https:" && url.protocol === "http:";
+  if (url.hostname !== first.url.hostname || isDowngrade) return {};
+  if (url.port === first.url.port) return first.headers;
+  return Object.fromEntries(
+    Object.entries(first.headers).filter(([name]) => !CREDENTIALS.has(name)),
+  );
+}
+
+function broken(message: string): ServiceError {
+  return new ServiceError(message, { failure: "broken" });
+}

@@ -1,0 +1,189 @@
+/**
+ * Sends the requests of an `http` check: directly or through a proxy, with or without TLS. Requests
+ * are encrypted by the runtime alone. A handshake before the first one to each server decides whether
+ * it is trusted, since the runtime also trusts CAs that the node has removed.
+ * @module
+ */
+import { formatAddress, type HostPort } from "../../../base/address.ts";
+import { HostError, ServiceError } from "../../../base/errors.ts";
+import type { Proxy, ServiceCall, ServiceStream, ServiceTls } from "../../../runtime/services.ts";
+import { encodePem } from "../tls/certificate.ts";
+import { encodeRequest, type HttpRequest } from "./http_exchange.ts";
+import { authorizationOf } from "./http_fields.ts";
+import type { Chain } from "../tls/certificate_path.ts";
+import { inspectTls, type TlsPeer, type TlsServer } from "../tls/tls_handshake.ts";
+import { obsoleteError, type Trust, verifyPeer } from "../tls/tls_trust.ts";
+
+const DEFAULT_PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443 };
+/** Headers of a request that hold no secret. */
+const PUBLIC_HEADER = /^(?:host|user-agent|accept.*|content-type|connection|cache-control)$/;
+
+/** How a check reaches its servers. */
+export interface SenderOptions extends Trust {
+  /** The time that is left. */
+  call(): ServiceCall;
+  /** The first request of the check, with all of its headers. */
+  readonly first: HttpRequest;
+  /** Replaces the host of the first request as the one to connect to. */
+  readonly address: string | undefined;
+  readonly proxy: URL | undefined;
+  readonly verify: boolean;
+  readonly client: ServiceTls["client"];
+}
+
+/** A server that is trusted, and the path that proves it. */
+interface Verified {
+  readonly peer: TlsPeer;
+  readonly path: Chain;
+}
+
+/** Opens a connection for each request of one check. */
+export class HttpSender {
+  readonly #options: SenderOptions;
+  readonly #proxy: Proxy | undefined;
+  /** By the origin of their URLs. */
+  readonly #verified = new Map<string, Verified>();
+  /** How long the handshakes that carry no request have taken. */
+  verificationMs = 0;
+
+  constructor(options: SenderOptions) {
+    const { proxy } = options;
+    this.#options = options;
+    this.#proxy = proxy && { ...addressOf(proxy), authorization: authorizationOf(proxy) };
+  }
+
+  /** Sends a request, and returns its connection. Rejects with `ServiceError` or `HostError`. */
+  async send(request: HttpRequest): Promise<ServiceStream> {
+    const { first, address } = this.#options;
+    const { url } = request;
+    const named = addressOf(url);
+    const isReplaced = address !== undefined && url.hostname === first.url.hostname;
+    const to = isReplaced ? { ...named, hostname: address } : named;
+    if (url.protocol === "https:") return await this.#sendEncrypted(request, to, named.hostname);
+    const proxy = this.#proxy;
+    // A proxy that reads a request connects to the host in its URL; only a tunnel leads elsewhere.
+    if (proxy === undefined || isReplaced) {
+      return await this.#write(to, encodeRequest(request, false), { proxy });
+    }
+    const { authorization } = proxy;
+    const headers = {
+      ...authorization && { "proxy-authorization": authorization },
+      ...request.headers,
+    };
+    return await this.#write(proxy, encodeRequest({ ...request, headers }, true), {});
+  }
+
+  async #sendEncrypted(
+    request: HttpRequest,
+    to: HostPort,
+    serverName: string,
+  ): Promise<ServiceStream> {
+    const { services, call, verify, further, client } = this.#options;
+    const proxy = this.#proxy;
+    const connect = () => services.connect(to, { ...call(), proxy });
+    const server = { subject: formatAddress(to), serverName, connect };
+    const verified = verify ? await this.#verify(request.url.origin, server) : undefined;
+    const tls = {
+      serverName,
+      client,
+      verify: verified !== undefined && this.#verifiesAgain(server, verified.path),
+      trusted: verified &&
+        encodePem([verified.path.at(-1)!, ...further.filter(({ isCa }) => isCa)]),
+    };
+    try {
+      return await this.#write(to, encodeRequest(request, false), { proxy, tls });
+    } catch (error) {
+      if (!(error instanceof ServiceError) || error.failure !== "broken") throw error;
+      const peer = verified?.peer ?? await inspectTls(server);
+      mustBeCurrent(server, peer);
+      throw peer.asksForCertificate ? clientError(server, client) : libraryError(server, error);
+    }
+  }
+
+  async #verify(origin: string, server: TlsServer): Promise<Verified> {
+    const known = this.#verified.get(origin);
+    if (known !== undefined) return known;
+    const { clock } = this.#options.services;
+    const startMs = clock.nowMs();
+    const peer = await inspectTls(server);
+    const verified = { peer, path: await verifyPeer(server, peer, this.#options) };
+    mustBeCurrent(server, peer);
+    this.#verified.set(origin, verified);
+    this.verificationMs += clock.nowMs() - startMs;
+    return verified;
+  }
+
+  /**
+   * Whether the runtime can verify the server on the connection of the request too. If it cannot, that
+   * connection may have another peer, and must carry no secret: raises `HostError` if it would.
+   */
+  #verifiesAgain({ subject }: TlsServer, path: Chain): boolean {
+    const obstacle = obstacleIn(path);
+    if (obstacle === undefined) return true;
+    const { headers, body } = this.#options.first;
+    if (body === undefined && Object.keys(headers).every((name) => PUBLIC_HEADER.test(name))) {
+      return false;
+    }
+    throw new HostError(
+      `${subject}: cannot send a password, headers or a body safely, since its certificate ` +
+        `${obstacle}; issue one with subjectAltName and CA:FALSE, or set verify to false`,
+    );
+  }
+
+  async #write(
+    to: HostPort,
+    bytes: Uint8Array,
+    options: { readonly proxy?: Proxy | undefined; readonly tls?: ServiceTls },
+  ): Promise<ServiceStream> {
+    const { services, call } = this.#options;
+    const stream = await services.connect(to, { ...call(), ...options });
+    try {
+      await stream.write(bytes);
+      return stream;
+    } catch (error) {
+      stream.close();
+      throw error;
+    }
+  }
+}
+
+function addressOf({ protocol, hostname, port }: URL): HostPort {
+  return {
+    hostname: hostname.replace(/^\[(.*)\]$/, "$1"),
+    port: port === "" ? DEFAULT_PORTS[protocol]! : Number(port),
+  };
+}
+
+/** What OpenSSL accepts in the certificate of a server, and the TLS library of the runtime does not. */
+function obstacleIn([leaf, issuer]: Chain): string | undefined {
+  if (leaf.isCa) return "is that of a CA";
+  if (leaf.names.length === 0) return "has no subjectAltName";
+  const isTrustedItself = issuer === undefined && leaf.issuer.id !== leaf.subject.id;
+  return isTrustedItself ? "is trusted without its CA" : undefined;
+}
+
+function mustBeCurrent(server: TlsServer, peer: TlsPeer): void {
+  if (peer.isObsolete) throw obsoleteError(server, peer);
+  if (!peer.needsOlder) return;
+  throw new HostError(
+    `${server.subject}: it accepts no cipher suite that http supports (ECDHE with AES-GCM or ` +
+      "ChaCha20); use a tls check, or a command check with curl",
+  );
+}
+
+function clientError({ subject }: TlsServer, client: ServiceTls["client"]): ServiceError {
+  const what = client === undefined
+    ? "requires the certificate of a client"
+    : "does not accept the certificate of the client";
+  return new ServiceError(`${subject}: it ${what}`, { failure: "broken" });
+}
+
+/** The server has shaken hands before, so that it may work for other clients. */
+function libraryError({ subject }: TlsServer, cause: ServiceError): HostError {
+  const reason = cause.message.replace(`${subject}: `, "");
+  return new HostError(
+    `${subject}: it speaks TLS, but not with the TLS library of this program (${reason}); use a ` +
+      "tls check, or a command check with curl",
+    { cause },
+  );
+}

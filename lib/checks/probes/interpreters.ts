@@ -1,0 +1,147 @@
+/**
+ * Finds the script that an interpreter runs, in the arguments of its process: the kernel starts a
+ * script with the interpreter of its first line, and the executable is then the interpreter.
+ * @module
+ */
+import type { ProcessEntry } from "../../runtime/host.ts";
+
+/** How the arguments of an interpreter are read. */
+interface Interpreter {
+  /** Matches the file name of the executable, with its version. */
+  readonly executable: RegExp;
+  /** Options whose value is the next argument. */
+  readonly withValue?: readonly string[];
+  /** Options that take the place of a script, such as `-c`. */
+  readonly instead?: readonly string[];
+  /** Options whose value is the script. */
+  readonly script?: readonly string[];
+  /** Words before the options, such as `run`. */
+  readonly commands?: readonly string[];
+}
+
+const INTERPRETERS: readonly Interpreter[] = [
+  {
+    executable: /^(ba|da|a|hu|k|mk|pdk|z|fi|c|tc)?sh(-static)?$/,
+    withValue: ["-o", "+o", "-O", "+O", "--rcfile", "--init-file"],
+    instead: ["-c"],
+  },
+  {
+    executable: /^(python|pypy)[\d.]*(-dbg)?$/,
+    withValue: ["-W", "-X", "--check-hash-based-pycs"],
+    instead: ["-c", "-m"],
+  },
+  { executable: /^perl[\d.]*$/, withValue: ["-I"], instead: ["-e", "-E"] },
+  { executable: /^ruby[\d.]*$/, withValue: ["-I", "-r", "-C", "-E"], instead: ["-e"] },
+  {
+    executable: /^node(js)?[\d.]*$/,
+    withValue: ["-r", "--require", "--import", "--loader", "-C", "--conditions"],
+    instead: ["-e", "--eval", "-p", "--print"],
+  },
+  { executable: /^(deno|bun)$/, withValue: ["-c", "--config"], commands: ["run", "serve"] },
+  {
+    executable: /^php[\d.]*(-cgi)?$/,
+    withValue: ["-c", "-d", "-z"],
+    instead: ["-r", "-B", "-R", "-S"],
+    script: ["-f", "-F"],
+  },
+  { executable: /^lua(jit)?[\d.]*$/, withValue: ["-l"], instead: ["-e"] },
+  { executable: /^(tclsh|wish|guile|Rscript|escript|gjs)[\d.]*$/, instead: ["-c", "-e"] },
+  { executable: /^(dotnet|mono|mono-sgen)$/, commands: ["exec"] },
+  {
+    executable: /^java$/,
+    withValue: [
+      ...["-cp", "-classpath", "--class-path", "-p", "--module-path", "--add-modules"],
+      ...["--add-opens", "--add-exports", "--add-reads", "--patch-module", "--upgrade-module-path"],
+      "--limit-modules",
+    ],
+    instead: ["-m", "--module"],
+    script: ["-jar"],
+  },
+];
+
+/** File names of shells. */
+const SHELLS = INTERPRETERS[0]?.executable ?? /^sh$/;
+
+/** The last part of a path, without the mark of a deleted executable. */
+export function fileName(path: string): string {
+  const whole = path.replace(/ \(deleted\)$/, "");
+  return whole.slice(whole.lastIndexOf("/") + 1);
+}
+
+/** Executables that are many programs; the name that one is called by decides which. */
+const MULTI_CALL = ["busybox", "toybox", "coreutils", "gossipcheck"];
+
+/** The arguments of a process from the name of its program on. */
+function fromProgram({ executable, arguments: words }: ProcessEntry): readonly string[] {
+  const [called = "", command] = words;
+  const isBare = isMultiCall(called) && command !== undefined;
+  const isHidden = executable === undefined;
+  return isBare && (isHidden || isMultiCall(executable)) ? words.slice(1) : words;
+}
+
+/** Whether an executable is many programs, as BusyBox is. */
+export function isMultiCall(executable: string): boolean {
+  return MULTI_CALL.includes(fileName(executable));
+}
+
+/**
+ * The file name of the program that a process runs: of its executable; if that is hidden, or is many
+ * programs, the name that the process was called by.
+ */
+export function programName(process: ProcessEntry): string {
+  const { executable } = process;
+  if (executable !== undefined && !isMultiCall(executable)) return fileName(executable);
+  const [called = ""] = fromProgram(process);
+  return fileName(called.replace(/^-/, ""));
+}
+
+/** Whether the process is a shell. */
+export function isShell(process: ProcessEntry): boolean {
+  return SHELLS.test(programName(process));
+}
+
+/**
+ * The path of the script that the process runs as an interpreter, absolute if its working directory
+ * is known; `undefined` if it is no interpreter or runs no script.
+ */
+export function scriptOf(process: ProcessEntry): string | undefined {
+  const interpreter = INTERPRETERS.find(({ executable }) => executable.test(programName(process)));
+  const script = interpreter && scriptArgument(interpreter, fromProgram(process).slice(1));
+  if (script === undefined || script.startsWith("/")) return script;
+  if (script.startsWith("file:///")) return script.slice("file://".length);
+  const { workingDirectory } = process;
+  return workingDirectory === undefined
+    ? script
+    : `${workingDirectory}/${script.replace(/^(\.\/+)+/, "")}`;
+}
+
+function scriptArgument(
+  { withValue = [], instead = [], script = [], commands = [] }: Interpreter,
+  words: readonly string[],
+): string | undefined {
+  for (let index = 0; index < words.length; index++) {
+    const word = words[index] ?? "";
+    if (index === 0 && commands.includes(word)) continue;
+    if (script.includes(word) || word === "--") return words[index + 1];
+    if (withValue.some((option) => hasValueJoined(word, option))) continue;
+    if (instead.some((option) => names(word, option))) return undefined;
+    if (withValue.some((option) => names(word, option))) index++;
+    else if (!/^[-+]./.test(word)) return word === "-" ? undefined : word;
+  }
+  return undefined;
+}
+
+/** Whether a word is the option, or ends with its letter after others, as in `sh -ec`. */
+function names(word: string, option: string): boolean {
+  if (word === option) return true;
+  return isLetter(option) && /^-[A-Za-z]+$/.test(word) && word.endsWith(option.slice(1));
+}
+
+/** Whether a word is the option with its value, as in `perl -Ilib`. */
+function hasValueJoined(word: string, option: string): boolean {
+  return isLetter(option) && word.startsWith(option) && word.length > option.length;
+}
+
+function isLetter(option: string): boolean {
+  return /^-[A-Za-z]$/.test(option);
+}

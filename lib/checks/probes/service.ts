@@ -1,0 +1,79 @@
+/**
+ * What the checks of network services have in common: fields, timeout, and which outcome an error is.
+ * @module
+ */
+import { isIp, splitHostPort } from "../../base/address.ts";
+import type { FieldValue, Outcome } from "../../model/check.ts";
+import { formatDuration } from "../../base/duration.ts";
+import { AddressError, ServiceError, UsageError } from "../../base/errors.ts";
+import { SERVICE_TIMEOUT_MS } from "../../base/limits.ts";
+import type { ServiceCall } from "../../runtime/services.ts";
+import { type FieldDefinition, type ProbeContext, withDefault } from "../check_type.ts";
+import { duration, integer, type Kind, quantity, TEXT } from "../kinds.ts";
+import { type Attribute, measured } from "../observed.ts";
+import type { Quantity } from "../quantity.ts";
+import { quote } from "../quote.ts";
+
+/** A DNS name, or an IP address without brackets; a link-local one with its zone: `fe80::1%eth0`. */
+export const HOST: Kind<string> = {
+  name: "host",
+  schema: { type: "string", minLength: 1, maxLength: 253 },
+  read(value: FieldValue) {
+    const text = TEXT.read(value);
+    if (isIpWithZone(text)) return text;
+    try {
+      if (!/[:\p{Cc}]/u.test(text)) return splitHostPort(text, { defaultPort: 1 }).hostname;
+    } catch (error) {
+      if (!(error instanceof AddressError)) throw error;
+    }
+    throw new UsageError(`is ${quote(text)}; expected a name or an IP address, without a port`);
+  },
+};
+
+/** Whether a text is an IP address; one of IPv6 may have a zone. */
+export function isIpWithZone(text: string): boolean {
+  return isIp(text.includes(":") ? text.replace(/%[\w.-]{1,15}$/, "") : text);
+}
+
+/** The number of a TCP or UDP port. */
+export const PORT_NUMBER: Kind<number> = integer({ least: 1, most: 65_535 });
+
+/** How long something took. */
+export const LATENCY: Kind<Quantity> = quantity("ms");
+
+/** The field `within`: how long a check waits for a service. */
+export const WITHIN: FieldDefinition<number> & { default: FieldValue } = withDefault(
+  duration({ leastMs: 1 }),
+  {
+    default: formatDuration(SERVICE_TIMEOUT_MS),
+    summary: "How long the service has to answer. Let the check's `timeout` be longer.",
+  },
+);
+
+/** How long a check waits for a service; default: `SERVICE_TIMEOUT_MS`. */
+export function serviceCall({ signal }: ProbeContext, timeoutMs = SERVICE_TIMEOUT_MS): ServiceCall {
+  return { timeoutMs, signal };
+}
+
+/** Starts a time that several calls share: each gets what is left of it. */
+export function sharedCalls({ host, signal }: ProbeContext, timeoutMs: number): () => ServiceCall {
+  const { clock } = host.services;
+  const endMs = clock.nowMs() + timeoutMs;
+  return () => ({ timeoutMs: Math.max(0, endMs - clock.nowMs()), totalMs: timeoutMs, signal });
+}
+
+/** The outcome of `judge`, or `fail` if the service does not work. */
+export async function judgeService(judge: () => Promise<Outcome>): Promise<Outcome> {
+  try {
+    return await judge();
+  } catch (error) {
+    if (error instanceof ServiceError) return { status: "fail", reason: error.message };
+    throw error;
+  }
+}
+
+/** How long a service took, to be compared with the field `latency`. */
+export function latency(expected: Quantity | undefined, ms: number): Attribute {
+  const text = () => formatDuration(Math.round(ms));
+  return measured("latency", { expected, read: () => ({ ms }), text, isAlwaysReported: true });
+}

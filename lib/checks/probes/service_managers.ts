@@ -1,0 +1,253 @@
+/**
+ * Asks the service manager of the host (systemd, OpenRC or the init scripts of System V) about a
+ * service.
+ * @module
+ */
+import { HostError, UsageError } from "../../base/errors.ts";
+import type { ProbeContext } from "../check_type.ts";
+import { type Kind, NAME } from "../kinds.ts";
+import { linesOf, programError, runScript } from "./programs.ts";
+import { quote } from "../quote.ts";
+
+/** Unit names of systemd, with its escapes; those of init scripts are among them. */
+const NAME_PATTERN = "^[A-Za-z0-9_][A-Za-z0-9_.:@\\\\-]*$";
+
+/** The name of a service, or of a unit of systemd. */
+export const SERVICE_NAME: Kind<string> = {
+  name: "name",
+  schema: { type: "string", pattern: NAME_PATTERN },
+  read(value) {
+    const name = NAME.read(value);
+    if (new RegExp(NAME_PATTERN).test(name)) return name;
+    throw new UsageError(`is ${quote(name)}; expected a name such as "sshd" or "fstrim.timer"`);
+  },
+};
+
+/** What a service manager says of a service. */
+export interface ServiceStatus {
+  /** Whether it runs, as the manager says it: `active`, `stopped`; an error if that is not known. */
+  readonly state: string | HostError;
+  /** Whether it starts with the machine; an error if that is not known. */
+  readonly isEnabled: boolean | HostError;
+  /** The state of its unit file, such as `static`; only with systemd. */
+  readonly unitFileState?: string;
+  /** Those in which it starts; none with systemd. */
+  readonly runlevels: readonly string[];
+}
+
+/** The states in which a service runs. */
+export const RUNNING_STATES: readonly string[] = ["active", "reloading", "refreshing", "running"];
+/** The states of a service that has failed. */
+export const FAILED_STATES: readonly string[] = ["failed", "crashed"];
+
+const NO_MANAGER_MESSAGE =
+  "this host has no service manager; expected systemd, OpenRC or init scripts";
+
+/** Exit statuses of the scripts. */
+const MISSING = 3;
+const NO_MANAGER = 4;
+const NOT_BOOTED = 5;
+const NO_RECORD = 6;
+
+/**
+ * Sets `manager`, and `booted` if it runs. In a chroot or while an image is built, a manager is
+ * installed but does not run.
+ */
+const FIND_MANAGER = `
+  booted=
+  if [ -d /run/systemd/system ]; then manager=systemd booted=yes
+  elif [ -e /run/openrc/softlevel ]; then manager=openrc booted=yes
+  elif [ -d /etc/runlevels ] && command -v rc-service >/dev/null; then manager=openrc
+  elif command -v systemctl >/dev/null && { [ ! -e /sbin/init ] ||
+    [ /sbin/init -ef /lib/systemd/systemd ] || [ /sbin/init -ef /usr/lib/systemd/systemd ]; }; then
+    manager=systemd
+  elif [ -d /etc/init.d ]; then manager=scripts
+  else exit ${NO_MANAGER}
+  fi
+`;
+
+/** The targets that a normal boot reaches (bootup(7)). */
+const BOOT_TARGETS = "sysinit basic multi-user graphical default sockets timers paths local-fs " +
+  "remote-fs swap cryptsetup getty";
+
+/**
+ * Prints `KEY=VALUE` lines about the service $1, whose unit is $2. An init script gets 5 s, since
+ * other checks wait for it.
+ */
+const SCRIPT = `
+  ${FIND_MANAGER}
+  name=$1 unit=$2
+  links() {
+    for link; do [ ! -e "$link" ] || printf 'Link=%s\\n' "$link"; done
+  }
+  status() {
+    key=$1
+    shift
+    command -v timeout >/dev/null || { timeout; exit; } # The shell reports that it is missing.
+    timeout 5 "$@" status >/dev/null 2>&1
+    echo "$key=$?"
+  }
+  script_status() {
+    [ -x "/etc/init.d/$name" ] && grep -qw status "/etc/init.d/$name" &&
+      status Script "/etc/init.d/$name"
+  }
+  script() {
+    [ -f "/etc/init.d/$name" ] && [ -x "/etc/init.d/$name" ] || exit ${MISSING}
+    script_status
+    links /etc/rc[0-9S].d/S[0-9][0-9]"$name" /etc/rc.d/rc[0-9].d/S[0-9][0-9]"$name"
+    exit 0
+  }
+  directories='/etc/systemd/system /lib/systemd/system /usr/lib/systemd/system /run/systemd/generator'
+  unit_file() {
+    state=$(systemctl is-enabled -- "$unit")
+    if [ "$state" = alias ]; then
+      for directory in $directories; do [ ! -L "$directory/$unit" ] || break; done
+      target=$(readlink -f "$directory/$unit")
+      unit=\${target##*/}
+      state=$(systemctl is-enabled -- "$unit")
+    fi
+  }
+
+  case $manager in
+  scripts) script ;;
+  openrc)
+    rc-service --exists "$name" || exit ${MISSING}
+    if [ -z "$booted" ]; then echo 'ActiveState=OpenRC is not running'
+    else status OpenRC rc-service "$name"
+    fi
+    links /etc/runlevels/*/"$name"
+    exit 0
+    ;;
+  esac
+
+  shown=
+  [ -z "$booted" ] || shown=$(systemctl show -p Id -p LoadState -p ActiveState -- "$unit") || exit 1
+  if [ -n "$shown" ]; then
+    printf '%s\\n' "$shown"
+    set -f
+    for line in $shown; do case $line in Id=*) unit=\${line#Id=} ;; esac; done
+    set +f
+    unit_file
+  else
+    export SYSTEMCTL_SKIP_SYSV=1
+    unit_file
+    case $state in '' | not-found)
+      # Before systemd 253 a missing unit is an error like any other.
+      case $(systemctl is-enabled -- "$unit" 2>&1) in not-found | *'No such file'*) script ;; esac
+      exit 1
+    esac
+    # In a chroot of a machine that runs systemd, the state is not known.
+    read -r first </proc/1/comm
+    [ -n "$booted" ] || [ "\${first:-systemd}" = systemd ] ||
+      script_status || echo 'ActiveState=systemd is not running'
+  fi
+  echo "UnitFileState=$state"
+  case $state in static | generated | indirect)
+    for directory in $directories; do
+      for target in ${BOOT_TARGETS}; do
+        links "$directory/$target.target.wants/$unit" "$directory/$target.target.requires/$unit"
+      done
+    done
+  esac
+`;
+
+/** States by the exit status of `status`: the Linux Standard Base's for scripts, and OpenRC's. */
+const STATES: Readonly<Record<"Script" | "OpenRC", Readonly<Record<string, string>>>> = {
+  Script: { 0: "running", 1: "crashed", 2: "crashed", 3: "stopped" },
+  OpenRC: {
+    0: "running",
+    3: "stopped",
+    4: "stopping",
+    8: "starting",
+    16: "inactive",
+    32: "crashed",
+    64: "crashed",
+  },
+};
+
+/** The runlevel in the path of a link of OpenRC or System V. */
+const RUNLEVEL = /^\/etc\/(?:runlevels\/([^/]+)|(?:rc\.d\/)?rc(\d)\.d)\//;
+/** Runlevels that a normal boot does not reach. */
+const SPECIAL_RUNLEVELS = "0 1 6 shutdown reboot off single recovery nonetwork".split(" ");
+
+const UNIT_TYPE = /\.(?:service|socket|device|(?:auto)?mount|swap|target|path|timer|slice|scope)$/;
+
+/** The status of a service; `undefined` if there is none of this name. Rejects with `HostError`. */
+export async function serviceStatus(
+  name: string,
+  context: ProbeContext,
+): Promise<ServiceStatus | undefined> {
+  const args = [name.replace(/\.service$/, ""), UNIT_TYPE.test(name) ? name : `${name}.service`];
+  const output = await runScript(SCRIPT, args, context);
+  if (output.code === MISSING) return undefined;
+  if (output.code === NO_MANAGER) throw new HostError(NO_MANAGER_MESSAGE);
+  if (output.code !== 0) throw programError(`the state of ${name} is not known`, output);
+  const lines = linesOf(output.stdout);
+  const values = (key: string) =>
+    lines.filter((line) => line.startsWith(`${key}=`)).map((line) => line.slice(key.length + 1));
+  const [active] = values("ActiveState");
+  // A unit whose file was deleted may still run, or stay failed.
+  const isDeleted = values("LoadState")[0] === "not-found";
+  if (isDeleted && active === "inactive") return undefined;
+  const [unitFileState] = isDeleted ? ["not-found"] : values("UnitFileState");
+
+  const key = values("OpenRC").length > 0 ? "OpenRC" : "Script";
+  const [code] = values(key);
+  const cause = code !== undefined
+    ? `its status command ${code === "124" ? "timed out" : `exited with ${code}`}`
+    : unitFileState === undefined
+    ? "its init script has no status command"
+    : "systemd cannot be reached, as in a chroot";
+  const state = active ?? STATES[key][code ?? ""] ??
+    new HostError(`it is not known whether ${name} runs: ${cause}`);
+
+  const levels = values("Link").map((link) => RUNLEVEL.exec(link)?.slice(1).join(""));
+  const isLinked = levels.some((level = "") => !SPECIAL_RUNLEVELS.includes(level));
+  const isUnknown = unitFileState === "bad" || (unitFileState === "" && !hasNoFile(output.stderr));
+  return {
+    state,
+    isEnabled: isUnknown
+      ? programError(`it is not known whether ${name} is enabled`, output)
+      : unitFileState === "enabled" || isLinked,
+    ...(unitFileState && { unitFileState }),
+    runlevels: [...new Set(levels.filter((level) => level !== undefined))],
+  };
+}
+
+/** Whether `systemctl is-enabled` failed because a unit, such as a device, has no unit file. */
+function hasNoFile(stderr: string): boolean {
+  return stderr.includes("No such file");
+}
+
+/** Prints the failed units, each on a line; `rc-status` exits with 1 if there is none. */
+const FAILED_SCRIPT = `
+  ${FIND_MANAGER}
+  case $manager:$booted in
+  systemd:yes) systemctl list-units --state=failed --plain --no-legend --full || exit 1 ;;
+  openrc:yes) rc-status --crashed || [ $? = 1 ] || exit 1 ;;
+  scripts:) exit ${NO_RECORD} ;;
+  *) echo $manager; exit ${NOT_BOOTED} ;;
+  esac
+`;
+
+/**
+ * The names of the units of systemd that have failed, or of the services of OpenRC that have
+ * crashed. Rejects with `HostError`.
+ */
+export async function failedUnits(context: ProbeContext): Promise<readonly string[]> {
+  const output = await runScript(FAILED_SCRIPT, [], context);
+  const { code, stdout, stderr } = output;
+  if (code === NO_MANAGER) throw new HostError(NO_MANAGER_MESSAGE);
+  if (code === NO_RECORD) {
+    throw new HostError("init scripts do not record what has failed; use service for each service");
+  }
+  if (code === NOT_BOOTED) {
+    throw new HostError(`${stdout.trim()} is installed but not running, so it records no failures`);
+  }
+  // In a chroot, systemctl says that it ignores the command and exits with 0.
+  if (code !== 0 || (stdout === "" && stderr !== "")) {
+    throw programError("the service manager does not say which units have failed", output);
+  }
+  // Some versions of systemctl mark each with a dot.
+  return Array.from(stdout.matchAll(/^(?:[●*] )?(\S+)/gm), ([, name = ""]) => name);
+}

@@ -1,0 +1,58 @@
+/**
+ * Check type `cert_file`: looks at the certificates of a file.
+ * @module
+ */
+import {
+  type CheckType,
+  defineCheckType,
+  optional,
+  required,
+  withDefault,
+} from "../../check_type.ts";
+import { PATH, quantity } from "../../kinds.ts";
+import { NAMES_MATCHER } from "../../name_matchers.ts";
+import { judge } from "../../observed.ts";
+import { daysLeft, names, readCertificates } from "../../probes/tls/pem_files.ts";
+
+/** The definition of `cert_file`. */
+export const CERT_FILE: CheckType = defineCheckType({
+  name: "cert_file",
+  summary:
+    "Passes if the certificates of a file are valid now and for as long as expected. It does not " +
+    "verify who issued them: tls does. The outcome is error if the file has no certificate.",
+  fields: {
+    path: required(
+      PATH,
+      "Absolute path of a file with one or more certificates in PEM, or with one in DER.",
+    ),
+    days_left: withDefault(quantity("number"), {
+      default: ">=0",
+      summary: "Whole days until the first of them expires: >=14.",
+    }),
+    names: optional(
+      NAMES_MATCHER,
+      "DNS names and IP addresses of the first certificate; a list names some of them.",
+    ),
+  },
+  addition: { fieldsOf: (path) => ({ path }), observed: ["names"] },
+  comparedWith: { tools: ["OpenSSL 3.0"] },
+  example: { path: "/etc/ssl/private/web.pem", days_left: ">=14", names: ["www.example.com"] },
+  async probe({ path, ...expected }, context) {
+    const certificates = await readCertificates(path, context);
+    if (certificates === undefined) return { status: "fail", reason: `${path} does not exist` };
+    const nowMs = context.host.services.clock.wallMs();
+    const validFromMs = Math.max(...certificates.map((each) => each.validFromMs));
+    if (validFromMs > nowMs) {
+      const time = new Date(validFromMs).toISOString();
+      return { status: "fail", reason: `${path} has a certificate that is valid from ${time}` };
+    }
+    return await judge({
+      subject: path,
+      exists: true,
+      attributes: [
+        daysLeft(expected.days_left, certificates, nowMs),
+        names(expected.names, certificates[0]),
+      ],
+    });
+  },
+});

@@ -1,0 +1,183 @@
+/**
+ * Check type `dns`: asks a name server for records.
+ * @module
+ */
+import { ipToBytes, isIp } from "../../../base/address.ts";
+import { HostError, ServiceError, UsageError } from "../../../base/errors.ts";
+import {
+  type CheckType,
+  defineCheckType,
+  optional,
+  type ProbeContext,
+  required,
+  withDefault,
+} from "../../check_type.ts";
+import { lookUp, nameServers, ReferralError } from "../../probes/dns_lookup.ts";
+import { type DnsQuestion, RECORD_TYPES } from "../../probes/dns_messages.ts";
+import { BOOLEAN, choice, type Kind, MATCHER, TEXT } from "../../kinds.ts";
+import type { Matcher } from "../../matcher.ts";
+import { NAMES_MATCHER } from "../../name_matchers.ts";
+import { judge } from "../../observed.ts";
+import { quote } from "../../quote.ts";
+import {
+  HOST,
+  judgeService,
+  LATENCY,
+  latency,
+  PORT_NUMBER,
+  serviceCall,
+  sharedCalls,
+  WITHIN,
+} from "../../probes/service.ts";
+
+/** Labels of at most 63 characters (RFC 1035, section 2.3.4); some begin with an underscore. */
+const NAME_PATTERN = /^([a-z0-9_*-]{1,63}(\.|$))+$/i;
+const DNS_PORT = 53;
+const NAME_MAX_LENGTH = 254;
+/** How long one name server of the node has: the next one may answer. */
+const SERVER_TIMEOUT_MS = 3_000;
+
+const RECORDS = Object.keys(RECORD_TYPES) as DnsQuestion["type"][];
+
+/** A name in DNS, or an IP address whose name is asked for. */
+const DNS_NAME: Kind<string> = {
+  name: "name",
+  schema: { type: "string", minLength: 1, maxLength: NAME_MAX_LENGTH },
+  read(value) {
+    const text = TEXT.read(value);
+    const isName = text.length <= NAME_MAX_LENGTH && NAME_PATTERN.test(text);
+    if (isName || isIp(text)) return text.replace(/\.$/, "");
+    throw new UsageError(`is ${quote(text)}; expected a name such as www.example.com`);
+  },
+};
+
+/** Types whose records are texts, in which letter case counts. */
+const WITH_TEXT: readonly string[] = ["CAA", "TXT"];
+
+/** A matcher of records, with its form for those that are names or addresses. */
+const ANSWERS: Kind<Matcher & { readonly ofNames?: Matcher }> = {
+  ...MATCHER,
+  read: (value) => ({ ...MATCHER.read(value), ofNames: NAMES_MATCHER.read(value) }),
+};
+
+/** The definition of `dns`. */
+export const DNS: CheckType = defineCheckType({
+  name: "dns",
+  summary:
+    "Passes if DNS has a record of a name. If the check names a server, it fails if that one does " +
+    "not answer in time; otherwise it asks those of /etc/resolv.conf, and the outcome is error " +
+    "if none of them answers. It is also error if a server only refers to another one.",
+  fields: {
+    name: required(DNS_NAME, "The name, as a whole: no search domain is added."),
+    record: withDefault(choice(...RECORDS, "address"), {
+      default: "A",
+      summary: "Type of the record; PTR with an IP address as name looks for its name. `address` " +
+        "means A and AAAA, and without `server` and `port` what programs of the node find, also in /etc/hosts.",
+    }),
+    answers: optional(
+      ANSWERS,
+      "The records as dig +short shows them, TXT as one text without quotes; a list names some of " +
+        "them. Letter case and the last dot of a name, and the notation of an address, do not count.",
+    ),
+    absent: withDefault(BOOLEAN, {
+      default: false,
+      summary: "If true, the check passes if the server says that there is no such record. The " +
+        "outcome is error if it does not answer or reports an error.",
+    }),
+    server: optional(HOST, "Name server to ask."),
+    port: withDefault(PORT_NUMBER, { default: DNS_PORT, summary: "Its port." }),
+    latency: optional(LATENCY, "How long the answer takes."),
+    within: WITHIN,
+  },
+  addition: {
+    fieldsOf: (name) => ({ name }),
+    observed: ["answers"],
+    missing: { absent: true },
+  },
+  comparedWith: { tools: ["dig 9.18", "nsd 4.6", "unbound 1.17"], notTried: ["systemd-resolved"] },
+  example: { name: "www.example.com", answers: ["192.0.2.10"], server: "ns1.example.com" },
+  whyIgnored: (field, { absent }) =>
+    absent === true && field === "answers" ? 'with "absent"' : undefined,
+  async probe({ name, record: type, answers, absent, ...expected }, context) {
+    const { clock } = context.host.services;
+    const probe = async () => {
+      const startMs = clock.nowMs();
+      const records = await recordsOf({ name, type }, { ...expected, context });
+      const took = latency(expected.latency, clock.nowMs() - startMs);
+      const subject = `${type} record of ${name}`;
+      // The answer that there is no record has a latency too.
+      if (absent && records.length === 0) {
+        return await judge({ subject, exists: true, attributes: [took] });
+      }
+      const matcher = WITH_TEXT.includes(type) ? answers : answers?.ofNames ?? answers;
+      return await judge({
+        subject,
+        exists: records.length > 0,
+        absent,
+        attributes: [{ name: "answer", expected: matcher, read: () => records }, took],
+      });
+    };
+    if (!absent) return await judgeService(probe);
+    // A server that does not answer has not said that the record exists.
+    return await probe().catch((cause) => {
+      throw cause instanceof ServiceError ? new HostError(cause.message, { cause }) : cause;
+    });
+  },
+});
+
+/** Whom to ask. */
+interface Asking {
+  readonly server: string | undefined;
+  readonly port: number;
+  readonly within: number;
+  readonly context: ProbeContext;
+}
+
+async function recordsOf(
+  { name, type }: { readonly name: string; readonly type: DnsQuestion["type"] | "address" },
+  asking: Asking,
+): Promise<readonly string[]> {
+  const { server, port, within, context } = asking;
+  if (type !== "address") {
+    const asked = type === "PTR" && isIp(name) ? reverseName(name) : name;
+    return await answersTo({ name: asked, type }, asking);
+  }
+  if (server === undefined && port === DNS_PORT) {
+    return await context.host.services.addresses(name, serviceCall(context, within));
+  }
+  const types = ["A", "AAAA"] as const;
+  return (await Promise.all(types.map((type) => answersTo({ name, type }, asking)))).flat();
+}
+
+async function answersTo(
+  question: DnsQuestion,
+  { server, port, within, context }: Asking,
+): Promise<readonly string[]> {
+  const { services } = context.host;
+  const ask = (hostname: string, timeoutMs: number) =>
+    lookUp(question, {
+      services,
+      server: { hostname, port },
+      call: sharedCalls(context, timeoutMs),
+    });
+  if (server !== undefined) return await ask(server, within);
+  const failures: string[] = [];
+  const servers = await nameServers(context);
+  for (const hostname of servers) {
+    try {
+      return await ask(hostname, servers.length > 1 ? Math.min(within, SERVER_TIMEOUT_MS) : within);
+    } catch (error) {
+      if (!(error instanceof ServiceError || error instanceof ReferralError)) throw error;
+      failures.push(error.message);
+    }
+  }
+  throw new HostError(`cannot look up ${quote(question.name)}: ${failures.join("; ")}`);
+}
+
+/** The name under which DNS has the name of an address (RFC 1035, section 3.5; RFC 3596). */
+function reverseName(address: string): string {
+  const bytes = ipToBytes(address);
+  return bytes.length === 4
+    ? `${bytes.toReversed().join(".")}.in-addr.arpa`
+    : `${[...bytes.toHex()].toReversed().join(".")}.ip6.arpa`;
+}

@@ -1,0 +1,181 @@
+/**
+ * Check type `http`: sends a request to a web server and looks at the answer.
+ * @module
+ */
+import type { FieldValue } from "../../../model/check.ts";
+import { HostError } from "../../../base/errors.ts";
+import {
+  type CheckType,
+  defineCheckType,
+  optional,
+  required,
+  withDefault,
+} from "../../check_type.ts";
+import { headerList, type HttpRequest } from "../../probes/http/http_exchange.ts";
+import {
+  authorizationOf,
+  HEADERS,
+  HTTP_URL,
+  PROXY_URL,
+  withoutUser,
+} from "../../probes/http/http_fields.ts";
+import { answerTo, type HttpAnswer } from "../../probes/http/http_redirects.ts";
+import { BOOLEAN, choice, LINES_MATCHER, mapOf, MATCHER, PATH, TEXT } from "../../kinds.ts";
+import { judge } from "../../observed.ts";
+import { clientFiles, requiredCertificates } from "../../probes/tls/pem_files.ts";
+import { bodyText } from "../../probes/http/http_body.ts";
+import { HttpSender } from "../../probes/http/http_sender.ts";
+import { HOST, judgeService, LATENCY, latency, sharedCalls, WITHIN } from "../../probes/service.ts";
+
+/** The definition of `http`. */
+export const HTTP: CheckType = defineCheckType({
+  name: "http",
+  summary: "Passes if the server of a URL answers in time with the expected status, and the " +
+    "answer is as expected. It fails if the server cannot be reached, and if its certificate is " +
+    "not valid; the outcome is error if no name server answers, and if the server has only " +
+    "cipher suites without ECDHE, or without GCM and ChaCha20.",
+  fields: {
+    url: required(HTTP_URL, "http://… or https://…, perhaps with user:password@ before the host."),
+    status: withDefault(MATCHER, { default: 200, summary: "Status code of the answer." }),
+    body: optional(
+      LINES_MATCHER,
+      "The body, of at most 1 MiB after gzip, deflate or br, in the character set that it names. " +
+        "Without body and latency it is not read, and need not end.",
+    ),
+    headers: optional(mapOf(MATCHER), "Headers of the answer, by name."),
+    header_lines: optional(
+      LINES_MATCHER,
+      "All headers of the answer as sorted lines, as Content-Type: text/html.",
+    ),
+    latency: optional(LATENCY, "How long it takes from the look-up of the name to the last byte."),
+    within: WITHIN,
+    redirects: withDefault(BOOLEAN, {
+      default: true,
+      summary:
+        "Whether redirects are followed, at most 10, with the cookies that they set; if not, the first answer counts.",
+    }),
+    method: withDefault(choice("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"), {
+      default: "GET",
+      summary: "Method of the request.",
+    }),
+    request_headers: optional(
+      HEADERS,
+      "Headers of the request, by name; not sent to other hosts that a redirect leads to.",
+    ),
+    request_body: optional(TEXT, "Body of the request."),
+    username: optional(
+      TEXT,
+      "User for basic authentication; not sent to other hosts and ports that a redirect leads to.",
+    ),
+    password: optional(TEXT, "Password for it."),
+    address: optional(
+      HOST,
+      "Name or IP address to connect to instead of the host in the URL: for one of several servers. " +
+        "A proxy is asked for a tunnel to it.",
+    ),
+    proxy: optional(
+      PROXY_URL,
+      "HTTP proxy for the request: http://proxy:3128, or http://user:password@proxy:3128.",
+    ),
+    verify: withDefault(BOOLEAN, {
+      default: true,
+      summary: "If false, every certificate of the server is accepted.",
+    }),
+    ca_file: optional(
+      PATH,
+      "Certificates in PEM that are trusted beside the CAs of the node: of CAs, or of the server.",
+    ),
+    cert_file: optional(PATH, "Certificate of the client in PEM."),
+    key_file: optional(PATH, "Its private key; default: the one in cert_file."),
+  },
+  addition: { fieldsOf: (url) => ({ url }), observed: ["status"] },
+  comparedWith: {
+    tools: ["curl 7.88", "nginx 1.22", "tinyproxy 1.11", "the server of Python 3"],
+    notTried: ["other proxies"],
+  },
+  example: { url: "https://example.com/", body: ["Example Domain"], latency: "<2s" },
+  async probe(fields, context) {
+    const { services } = context.host;
+    const { clock } = services;
+    const { address, proxy, verify, ca_file, cert_file, key_file } = fields;
+    if (cert_file === undefined && key_file !== undefined) {
+      throw new HostError("key_file needs cert_file, the certificate of the client");
+    }
+    const url = withoutUser(fields.url);
+    const { method, request_body: body } = fields;
+    const first = { url, method, body, headers: requestHeaders(fields) };
+    const sender = new HttpSender({
+      services,
+      first,
+      address,
+      proxy,
+      verify,
+      further: ca_file === undefined ? [] : await requiredCertificates(ca_file, context),
+      client: cert_file === undefined
+        ? undefined
+        : await clientFiles(cert_file, key_file ?? cert_file, context),
+      call: sharedCalls(context, fields.within),
+    });
+    return await judgeService(async () => {
+      const startMs = clock.nowMs();
+      const answer = await answerTo(first, {
+        follow: fields.redirects,
+        needsBody: fields.body !== undefined || fields.latency !== undefined,
+        clock,
+        send: (request) => sender.send(request),
+      });
+      const tookMs = clock.nowMs() - startMs - sender.verificationMs;
+      return await judge({
+        subject: answer.url.href === url.href ? url.href : `${url} (redirected to ${answer.url})`,
+        exists: true,
+        attributes: [
+          { name: "status", expected: fields.status, read: () => answer.status },
+          latency(fields.latency, tookMs),
+          ...Object.entries(fields.headers ?? {}).map(([name, expected]) => ({
+            name: `header ${name}`,
+            expected,
+            read: () => headerValue(answer, name),
+          })),
+          { name: "header_lines", expected: fields.header_lines, read: () => headerLines(answer) },
+          { name: "body", expected: fields.body, read: () => textOf(answer) },
+        ],
+      });
+    });
+  },
+});
+
+/** As with curl, a header replaces the fields of a user, and these replace the user of the URL. */
+function requestHeaders(
+  { url, request_headers: given = {}, username, password }: {
+    readonly url: URL;
+    readonly request_headers: HttpRequest["headers"] | undefined;
+    readonly username: string | undefined;
+    readonly password: string | undefined;
+  },
+): HttpRequest["headers"] {
+  const authorization = authorizationOf(url, username, password);
+  const headers = Object.entries(given).map(([name, value]) => [name.toLowerCase(), value]);
+  return { ...authorization && { authorization }, ...Object.fromEntries(headers) };
+}
+
+/** A header that is not there is empty. */
+function headerValue({ headers }: HttpAnswer, name: string): FieldValue {
+  const values = headers.get(name.toLowerCase()) ?? [];
+  return values.length > 1 ? values : values[0] ?? "";
+}
+
+function headerLines({ headers }: HttpAnswer): string {
+  const lines = [...headers].flatMap(([name, values]) => {
+    const shown = name.replaceAll(/(?<=^|-)[a-z]/g, (letter) => letter.toUpperCase());
+    return values.map((value) => `${shown}: ${value}`);
+  });
+  return lines.toSorted().join("\n");
+}
+
+function textOf(answer: HttpAnswer): Promise<string> {
+  const format = {
+    codings: ["content-encoding", "transfer-encoding"].flatMap((name) => headerList(answer, name)),
+    contentType: answer.headers.get("content-type")?.at(-1) ?? "",
+  };
+  return bodyText(answer.body, format, `the body of ${answer.url}`);
+}

@@ -1,0 +1,135 @@
+/**
+ * Check type `listening`: a TCP or UDP port of this machine on which a program listens.
+ * @module
+ */
+import { ipFromBytes } from "../../../base/address.ts";
+import { HostError } from "../../../base/errors.ts";
+import {
+  type CheckType,
+  defineCheckType,
+  optional,
+  type ProbeContext,
+  required,
+  withDefault,
+} from "../../check_type.ts";
+import { BOOLEAN, choice, LIST_MATCHER } from "../../kinds.ts";
+import { ofNames } from "../../name_matchers.ts";
+import { judge } from "../../observed.ts";
+import { runScript } from "../../probes/programs.ts";
+import { PORT_NUMBER } from "../../probes/service.ts";
+
+/**
+ * Prints protocol, address and port in hexadecimal digits, and inode of each socket that listens
+ * (state 0A of TCP) or is not connected (07 of UDP).
+ */
+const SOCKETS_SCRIPT = `
+  cd /proc/net && [ -r tcp ] || exit
+  for file in tcp tcp6 udp udp6; do
+    [ ! -e $file ] || set -- "$@" $file
+  done
+  awk '
+    (FILENAME ~ "tcp" && $4 == "0A") || (FILENAME ~ "udp" && $4 == "07") {
+      print FILENAME (FILENAME ~ "6" ? "" : "4"), $2, $10
+    }' "$@"
+`;
+
+/** Prints a process id and the inode of a socket for each socket that a process has open. */
+const OWNERS_SCRIPT = `
+  ls -l /proc/[0-9]*/fd 2>/dev/null | awk '
+    /^\\/proc\\// { split($0, parts, "/"); pid = parts[3] }
+    / -> socket:\\[[0-9]+\\]$/ { split($NF, parts, /[][]/); print pid, parts[2] }'
+`;
+
+/** A socket that listens. */
+interface Socket {
+  readonly address: string;
+  readonly inode: string;
+}
+
+/** The definition of `listening`. */
+export const LISTENING: CheckType = defineCheckType({
+  name: "listening",
+  summary: "Passes if a program of this machine listens on the port. No connection is opened, so " +
+    "that neither a firewall nor a log notices; the type port connects.",
+  fields: {
+    port: required(PORT_NUMBER, "Number of the port."),
+    protocol: withDefault(choice("tcp", "udp", "tcp4", "tcp6", "udp4", "udp6"), {
+      summary: "tcp or udp; with a 4 or 6, only sockets of this version of IP.",
+      default: "tcp",
+    }),
+    address: optional(
+      ofNames(LIST_MATCHER),
+      "Local addresses: 127.0.0.1 asks for it among others. 0.0.0.0 stands for all of IPv4; :: for " +
+        "all of IPv6 and, for most programs, of IPv4.",
+    ),
+    process: optional(
+      LIST_MATCHER,
+      "Names of the programs that listen, as `ps -o comm` shows them. Only root can see those of " +
+        "other users.",
+    ),
+    absent: withDefault(BOOLEAN, {
+      summary: "If true, the check passes if nothing listens on the port.",
+      default: false,
+    }),
+  },
+  needsProcesses: true,
+  addition: {
+    fieldsOf(named) {
+      const [, protocol, port] = /^(tcp|udp):(.*)$/.exec(named) ?? [, , named];
+      return { port: Number(port), ...(protocol !== undefined && { protocol }) };
+    },
+    observed: ["address"],
+    missing: { absent: true },
+  },
+  comparedWith: { tools: ["ss of iproute2 6.1"] },
+  example: { port: 5432, address: { "consist-of": ["127.0.0.1"] }, process: "postgres" },
+  async probe({ port, protocol, address, process, absent }, context) {
+    const sockets = await socketsOn({ port, protocol }, context);
+    return await judge({
+      subject: `a listener on ${protocol} port ${port}`,
+      exists: sockets.length > 0,
+      absent,
+      attributes: [
+        {
+          name: "address",
+          expected: address,
+          read: () => [...new Set(sockets.map((socket) => socket.address))],
+        },
+        { name: "process", expected: process, read: () => programsOf(sockets, context) },
+      ],
+    });
+  },
+});
+
+async function socketsOn(
+  { port, protocol }: { readonly port: number; readonly protocol: string },
+  context: ProbeContext,
+): Promise<Socket[]> {
+  const { code, stdout: output } = await runScript(SOCKETS_SCRIPT, [], context);
+  if (code !== 0) throw new HostError("/proc/net cannot be read; this type needs Linux procfs");
+  const digits = port.toString(16).toUpperCase().padStart(4, "0");
+  if (!output.includes(`:${digits} `)) return [];
+  const lines = output.matchAll(new RegExp(`^${protocol}\\d? ([0-9A-F]+):${digits} (\\d+)$`, "gm"));
+  return Array.from(lines, ([, address = "", inode = ""]) => ({
+    address: addressOf(address),
+    inode,
+  }));
+}
+
+/** The kernel writes an address as numbers of 32 bits, each in the byte order of the machine. */
+function addressOf(digits: string): string {
+  const numbers = digits.match(/.{8}/g)?.map((each) => parseInt(each, 16)) ?? [];
+  return ipFromBytes(new Uint8Array(Uint32Array.from(numbers).buffer));
+}
+
+/** The names of the programs that have one of the sockets open. Rejects with `HostError`. */
+async function programsOf(sockets: readonly Socket[], context: ProbeContext): Promise<string[]> {
+  const { stdout: output } = await runScript(OWNERS_SCRIPT, [], context);
+  const pids = sockets.flatMap(({ inode }) =>
+    Array.from(output.matchAll(new RegExp(`^(\\d+) ${inode}$`, "gm")), ([, pid]) => Number(pid))
+  );
+  const { processes } = await context.host.processes(context);
+  const names = processes.filter(({ pid }) => pids.includes(pid)).map(({ name }) => name);
+  if (names.length > 0) return [...new Set(names)];
+  throw new HostError("the process that listens is not visible; only root sees those of others");
+}

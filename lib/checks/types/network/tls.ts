@@ -1,0 +1,123 @@
+/**
+ * Check type `tls`: looks at the certificates of a service and at its version of TLS.
+ * @module
+ */
+import { formatAddress } from "../../../base/address.ts";
+import { HostError } from "../../../base/errors.ts";
+import {
+  type CheckType,
+  defineCheckType,
+  optional,
+  required,
+  withDefault,
+} from "../../check_type.ts";
+import { BOOLEAN, choice, MATCHER, PATH, quantity } from "../../kinds.ts";
+import { NAMES_MATCHER } from "../../name_matchers.ts";
+import { judge } from "../../observed.ts";
+import { daysLeft, names, requiredCertificates } from "../../probes/tls/pem_files.ts";
+import { type Chain, sentPath } from "../../probes/tls/certificate_path.ts";
+import { negotiateTls, STARTTLS_PORTS, type StarttlsProtocol } from "../../probes/tls/starttls.ts";
+import { inspectTls, type TlsPeer, type TlsServer } from "../../probes/tls/tls_handshake.ts";
+import { obsoleteError, type Trust, trustedPath, verifyPeer } from "../../probes/tls/tls_trust.ts";
+import { HOST, judgeService, PORT_NUMBER, sharedCalls, WITHIN } from "../../probes/service.ts";
+
+const HTTPS_PORT = 443;
+
+/** The definition of `tls`. */
+export const TLS: CheckType = defineCheckType({
+  name: "tls",
+  summary:
+    "Passes if a service has a certificate for its name that is valid now and that a trusted CA " +
+    "issued. It fails if the service cannot be reached in time; the outcome is error if no name " +
+    "server answers. Revocation is not checked.",
+  fields: {
+    host: required(HOST, "Name or IP address of the service."),
+    port: optional(
+      PORT_NUMBER,
+      "Its TCP port; default: 443, and with starttls 25, 143, 389 or 5432.",
+    ),
+    starttls: optional(
+      choice(...Object.keys(STARTTLS_PORTS) as StarttlsProtocol[]),
+      "The protocol of a service that begins in plain text and starts TLS on request.",
+    ),
+    days_left: optional(
+      quantity("number"),
+      "Whole days until its certificate or that of one of its CAs expires: >=14.",
+    ),
+    names: optional(
+      NAMES_MATCHER,
+      "DNS names and IP addresses of its certificate; a list names some of them.",
+    ),
+    protocol: optional(
+      MATCHER,
+      "The version that it chooses: TLSv1.3, TLSv1.2, TLSv1.1 or TLSv1. Without this field the " +
+        "last two fail.",
+    ),
+    server_name: optional(HOST, "Name that its certificate must have; default: host."),
+    verify: withDefault(BOOLEAN, {
+      default: true,
+      summary: "If false, a certificate of any CA, for any name and time, is accepted.",
+    }),
+    ca_file: optional(
+      PATH,
+      "Certificates in PEM that are trusted beside the CAs of the node: of CAs, or of the service.",
+    ),
+    within: WITHIN,
+  },
+  comparedWith: {
+    tools: ["OpenSSL 3.0"],
+    notTried: [
+      "servers with other TLS libraries than OpenSSL and rustls",
+      "Ed448",
+      "the CA files of Fedora and SUSE",
+    ],
+  },
+  example: { host: "www.example.com", days_left: ">=14" },
+  async probe({ host, starttls, verify, ca_file, within, ...fields }, context) {
+    const { services } = context.host;
+    const port = fields.port ?? (starttls === undefined ? HTTPS_PORT : STARTTLS_PORTS[starttls]);
+    const to = { hostname: host, port };
+    const further = ca_file === undefined ? [] : await requiredCertificates(ca_file, context);
+    const trust = { services, further };
+    const call = sharedCalls(context, within);
+    const server: TlsServer = {
+      subject: formatAddress(to),
+      serverName: (fields.server_name ?? host).replace(/%.*/, ""),
+      async connect() {
+        const stream = await services.connect(to, call());
+        try {
+          if (starttls !== undefined) await negotiateTls(stream, starttls, server.subject);
+          return stream;
+        } catch (error) {
+          stream.close();
+          throw error;
+        }
+      },
+    };
+    return await judgeService(async () => {
+      const peer = await inspectTls(server);
+      if (peer.isObsolete && fields.protocol === undefined) throw obsoleteError(server, peer);
+      const path = verify ? await verifyPeer(server, peer, trust) : await likelyPath(peer, trust);
+      return await judge({
+        subject: server.subject,
+        exists: true,
+        attributes: [
+          daysLeft(fields.days_left, path, services.clock.wallMs()),
+          names(fields.names, path[0]),
+          { name: "protocol", expected: fields.protocol, read: () => peer.protocol },
+        ],
+      });
+    });
+  },
+});
+
+/** The certificates that clients of a service depend on, whether or not this node trusts them. */
+async function likelyPath(peer: TlsPeer, trust: Trust): Promise<Chain> {
+  try {
+    const found = await trustedPath(peer, trust);
+    if ("path" in found) return found.path;
+  } catch (error) {
+    if (!(error instanceof HostError)) throw error;
+  }
+  return sentPath(peer.chain);
+}

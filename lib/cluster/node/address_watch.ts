@@ -1,0 +1,73 @@
+/**
+ * Notices that this host got another address, for example by DHCP.
+ * @module
+ */
+import { isLoopback, sameAddress } from "../../base/address.ts";
+import type { Address, Network, Timers } from "../../runtime/runtime.ts";
+import { TimerSet } from "../../runtime/timer_set.ts";
+import { reachableAddress } from "./advertised_address.ts";
+
+/** Time between two looks at the interfaces. */
+const CHECK_INTERVAL_MS = 5_000;
+/** The same as long as the host has no address but loopback, so that it joins with the new one. */
+const NO_NETWORK_INTERVAL_MS = 500;
+
+/** Options of an `AddressWatch`. */
+export interface AddressWatchOptions {
+  readonly network: Network;
+  readonly timers: Timers;
+  /** The address that the node listens on. */
+  readonly bound: Address;
+  /** The address that it advertises now. */
+  readonly advertised: () => Address;
+  /** Called with the new address. */
+  readonly changed: (address: Address) => void;
+}
+
+/**
+ * Compares the advertised address with those of the interfaces. As long as the host has it, another
+ * default route changes nothing; once it has not, the address is derived again. While the network is
+ * down, as during a start before DHCP has answered, only bridges to containers have addresses: none of
+ * them is published, and one that was is replaced.
+ */
+export class AddressWatch {
+  readonly #options: AddressWatchOptions;
+  readonly #timers: TimerSet;
+
+  /** Begins to watch. */
+  constructor(options: AddressWatchOptions) {
+    this.#options = options;
+    this.#timers = new TimerSet(options.timers);
+    this.#wait();
+  }
+
+  /** Ends the watch. */
+  close(): void {
+    this.#timers.close();
+  }
+
+  #wait(): void {
+    const isUp = !isLoopback(this.#options.advertised().host);
+    this.#timers.after(isUp ? CHECK_INTERVAL_MS : NO_NETWORK_INTERVAL_MS, () => {
+      this.#check();
+      this.#wait();
+    });
+  }
+
+  #check(): void {
+    const { network, bound, advertised, changed } = this.#options;
+    const { host, port } = advertised();
+    if (network.interfaceAddresses().includes(host) && !this.#isInternal(host)) return;
+    const address = reachableAddress(network, { ...bound, port });
+    if (address === undefined || sameAddress(address, { host, port })) return;
+    if (!this.#isInternal(address.host)) changed(address);
+  }
+
+  /** Whether only programs, containers and virtual machines of this host reach the address. */
+  #isInternal(host: string): boolean {
+    const { network } = this.#options;
+    if (isLoopback(host)) return true;
+    return network.bridgeAddresses?.().includes(host) === true &&
+      network.defaultRouteAddresses?.().includes(host) !== true;
+  }
+}

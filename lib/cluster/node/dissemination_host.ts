@@ -1,0 +1,166 @@
+/**
+ * Joins dissemination and calls to the transport, the journal and the timers of a node.
+ * @module
+ */
+import { concat } from "@std/bytes";
+import { StreamError, WireError } from "../../base/errors.ts";
+import { messageVersion } from "../../batches/codec.ts";
+import type { DisseminationOptions } from "../../batches/context.ts";
+import { Dissemination } from "../../batches/dissemination.ts";
+import type { GossipEvent } from "../../batches/types.ts";
+import type { BatchStore } from "../../journal/batch_store.ts";
+import { isCallMessage } from "../transport/call_codec.ts";
+import { Calls } from "../transport/calls.ts";
+import type { Session } from "../transport/header.ts";
+import { Transport, type TransportMembers } from "../transport/transport.ts";
+import type { LinkEffects, StreamEnd, StreamSend } from "../transport/types.ts";
+import type { Address, Network, Timers } from "../../runtime/runtime.ts";
+import { SuspendClock } from "../../runtime/suspend_clock.ts";
+import { TimerSet } from "../../runtime/timer_set.ts";
+import type { Envelope } from "../wire/envelope.ts";
+import { StreamReader } from "../wire/stream_reader.ts";
+import type { Drops } from "./drops.ts";
+import { readMessage, withStream } from "./stream_io.ts";
+
+/** Options of a `DisseminationHost`. */
+export interface DisseminationHostOptions
+  extends Omit<DisseminationOptions, "transport" | "effects" | "ages"> {
+  /** Opens streams to other nodes. */
+  readonly network: Network;
+  readonly timers: Timers;
+  /** Seals what is sent over TCP and opens the answers. */
+  readonly envelope: Envelope;
+  readonly members: TransportMembers;
+  /** This node's session, as its meta publishes it. */
+  readonly session: Session;
+  /** See `SessionsOptions`. */
+  readonly maxSessions?: number;
+  /** The journal. */
+  readonly store: Pick<BatchStore, "keep">;
+  /** Handles the events of dissemination. */
+  readonly onEvent: (event: GossipEvent) => void;
+  /** Publishes a new session of this node. */
+  readonly onSession: (session: Session) => void;
+  /** Counts input that is dropped. */
+  readonly drops: Pick<Drops, "add">;
+}
+
+/**
+ * Dissemination and its transport among the members of a `PeerView`: `Node` takes that view from the
+ * membership, the simulator from the test. Sends nothing before `dissemination.start`.
+ */
+export class DisseminationHost {
+  readonly #options: DisseminationHostOptions;
+  readonly #timers: TimerSet;
+  /** Counts suspends too, so that the transport drops messages whose batch ages are stale. */
+  readonly #ages: SuspendClock;
+
+  /** Takes the user messages that come in packets. */
+  readonly transport: Transport;
+  /** Request and response between this node and other members. */
+  readonly calls: Calls;
+  /** Issues, follows and cancels batches. */
+  readonly dissemination: Dissemination;
+
+  constructor({ restored, ...options }: DisseminationHostOptions) {
+    const { envelope, store, drops, onEvent } = options;
+    const timers = new TimerSet(options.timers);
+    this.#options = options;
+    this.#timers = timers;
+    this.#ages = new SuspendClock(options.clock);
+    const drop: LinkEffects["drop"] = (reason, input) => drops.add({ reason, ...input });
+    this.transport = new Transport({
+      ...options,
+      timers,
+      clock: this.#ages,
+      // A user message has one byte for its type in front of the payload.
+      packetRoomBytes: () => envelope.packetRoomBytes() - envelope.partOverheadBytes - 1,
+      versionOf: messageVersion,
+      openStream: async (send, ended) => {
+        const end = await this.#exchange(send);
+        if (!timers.closed) ended(end);
+      },
+      // In a microtask: the ack is sent first, and the membership has finished with the packet.
+      deliver: (message, { from, kind }) =>
+        queueMicrotask(() => {
+          if (timers.closed) return;
+          if (kind === "notice") this.dissemination.receiveNotice(message, from);
+          else if (isCallMessage(message)) this.calls.receive(message, from);
+          else this.dissemination.receive(message, from);
+        }),
+      drop,
+      sessionChanged: options.onSession,
+    });
+    this.calls = new Calls({ ...options, timers, transport: this.transport, drop });
+    this.dissemination = new Dissemination({
+      ...options,
+      restored,
+      ages: this.#ages,
+      transport: this.transport,
+      effects: {
+        setTimer: (_purpose, delayMs, callback) => timers.after(delayMs, callback),
+        persist: (record, done) =>
+          store.keep(record, done && ((error) => timers.closed || done(error?.message))),
+        emit: (event) => {
+          if (event.type === "dropped") drops.add(event);
+          onEvent(event);
+        },
+      },
+    });
+  }
+
+  /** Handles a user message that came on a stream; returns the sealed ack if it was accepted. */
+  receiveStream(from: Address, payload: Uint8Array): Uint8Array | undefined {
+    const ack = this.transport.receiveStream(from, payload);
+    return ack && this.#seal(ack, { reply: true });
+  }
+
+  /** The payload of a user message for a packet that goes to a member anyway; see `MembershipOptions`. */
+  notice(to: string, maxBytes: number): Uint8Array | undefined {
+    return this.transport.notice(to, maxBytes, (bytes) => this.dissemination.notice(bytes));
+  }
+
+  /** Notes that this process runs. To be called at least once a second. */
+  awake(): void {
+    this.#ages.awake();
+  }
+
+  /** Ends all timers; no message and no answer of the journal is handled any more. */
+  close(): void {
+    this.#timers.close();
+    this.calls.close();
+  }
+
+  /** Each message has its own connection and deadline: a peer that does not read delays no other. */
+  async #exchange(send: StreamSend): Promise<StreamEnd> {
+    const { network, timers, envelope, drops } = this.#options;
+    const { to: { address: to, name }, timeoutMs, connectTimeoutMs } = send;
+    const sealed = this.#seal(concat([send.header, send.message]), { reply: false });
+    const untilMs = this.#ages.nowMs() + timeoutMs;
+    const unanswered = { type: "closed", answer: new Uint8Array(0) } as const;
+    try {
+      return await withStream(
+        { network, timers, to, timeoutMs, connectTimeoutMs },
+        async (stream) => {
+          // Timers stand still while the machine is suspended.
+          if (this.#ages.nowMs() > untilMs) throw new StreamError("connected after the deadline");
+          await stream.write(sealed);
+          const reader = new StreamReader({ envelope, reply: true });
+          const answer = await readMessage(stream, { reader });
+          return answer?.type === "user" ? { type: "closed", answer: answer.payload } : unanswered;
+        },
+      );
+    } catch (error) {
+      if (error instanceof StreamError) return { type: "failed" };
+      if (!(error instanceof WireError)) throw error;
+      drops.add({ reason: error.reason, from: name, detail: error.message });
+      return unanswered;
+    }
+  }
+
+  /** Never compressed: the receiver is always a gossipcheck node, and compression costs time. */
+  #seal(payload: Uint8Array, options: { readonly reply: boolean }): Uint8Array {
+    const { envelope } = this.#options;
+    return envelope.sealStream({ type: "user", payload }, { compress: false, ...options });
+  }
+}

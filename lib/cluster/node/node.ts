@@ -1,0 +1,381 @@
+/**
+ * A node among the others: membership and dissemination on their sockets.
+ * @module
+ */
+import type { Batch } from "../../model/batch.ts";
+import { formatAddress, isLoopback } from "../../base/address.ts";
+import { shareFiles } from "../../runtime/file_shares.ts";
+import { IdentityError } from "../../base/errors.ts";
+import type { Facts } from "../../model/facts.ts";
+import type { Dissemination } from "../../batches/dissemination.ts";
+import { newSession, type Session } from "../transport/header.ts";
+import type { PeerCalls } from "../transport/peer_calls.ts";
+import { DEFAULT_GOSSIP_SETTINGS } from "../../batches/settings.ts";
+import type { GossipEvent, Refusal, RestoredState } from "../../batches/types.ts";
+import type { Peer } from "../../base/peers.ts";
+import type { Address } from "../../runtime/runtime.ts";
+import { LAN_SETTINGS, type SwimSettings } from "../swim/config.ts";
+import { Membership } from "../swim/membership.ts";
+import { encodeMeta, type Presence } from "../swim/meta.ts";
+import { isSerfMessage } from "../swim/serf.ts";
+import type { StreamSender, SwimEvent } from "../swim/types.ts";
+import type { Envelope } from "../wire/envelope.ts";
+import type { StreamMessage } from "../wire/messages.ts";
+import type { BatchStore } from "../../journal/batch_store.ts";
+import type { KnownMembers } from "../../journal/known_members.ts";
+import type { FormerName } from "../../journal/node_identity.ts";
+import { FormerNames } from "./former_names.ts";
+import { AddressWatch } from "./address_watch.ts";
+import { advertisesInterface } from "./advertised_address.ts";
+import type { NodeSockets } from "./bind.ts";
+import { Drops } from "./drops.ts";
+import { DisseminationHost } from "./dissemination_host.ts";
+import { KeyChanges } from "./key_changes.ts";
+import { clusterKeyring } from "./keyring_source.ts";
+import { logMemberEvent } from "./member_log.ts";
+import { PeerFinder } from "./peer_finder.ts";
+import { MembershipPeers } from "./membership_peers.ts";
+import type { NodeRuntime, NodeSettings } from "./settings.ts";
+import { StreamServer } from "./stream_server.ts";
+import { SwimHost } from "./swim_host.ts";
+import { NODE_PROTOCOL, VERSION } from "../../base/version.ts";
+
+/** What a node keeps over a restart, opened. */
+export interface NodeStores {
+  /** The journal. */
+  readonly batches: BatchStore;
+  /** Returns, once, what the journal kept over a restart; absent if nothing is kept. */
+  readonly takeRestored?: () => RestoredState | undefined;
+  /** Names that this node had before it was renamed. Default: none. */
+  readonly formerNames?: readonly FormerName[];
+  /** Remembers where other nodes are; absent if nothing is kept. */
+  readonly known?: Pick<KnownMembers, "addresses" | "former" | "lastAlive" | "notice">;
+}
+
+/** Options of a `Node`. */
+export interface NodeOptions {
+  /** Unique in the cluster. */
+  readonly name: string;
+  /** Where others reach this node. */
+  readonly address: Address;
+  /** Where it listens. Closed by `close`. */
+  readonly sockets: NodeSockets;
+  readonly settings: NodeSettings;
+  /** Timings of the membership. Default: `LAN_SETTINGS`. */
+  readonly swimSettings?: SwimSettings;
+  readonly runtime: NodeRuntime;
+  /** Seals and opens what goes over the network; see `clusterEnvelope`. */
+  readonly envelope: Envelope;
+  readonly state: NodeStores;
+  /** What is known of this host, to be published. Default: nothing. */
+  readonly facts?: Facts;
+  /** Why a batch is refused; `undefined` accepts it. */
+  readonly admit: (batch: Batch) => Refusal | undefined;
+  /** Handles the events of dissemination. */
+  readonly onGossipEvent: (event: GossipEvent) => void;
+  /** Called after a member has changed in any way, or was removed. */
+  readonly onMemberChange?: (name: string) => void;
+}
+
+/** Membership and dissemination of one node, from `run` to `close`. */
+export class Node {
+  readonly #options: NodeOptions;
+  readonly #swimHost: SwimHost;
+  readonly #disseminationHost: DisseminationHost;
+  readonly #streams: StreamServer;
+  readonly #finder: PeerFinder;
+  readonly #addressWatch: AddressWatch | undefined;
+  readonly #left = Promise.withResolvers<void>();
+  readonly #failed = Promise.withResolvers<never>();
+  readonly #formerNames: FormerNames;
+  #presence: Presence;
+  #tags: ReadonlyMap<string, string>;
+
+  /** The members of the cluster. */
+  readonly membership: Membership;
+  /** The members as dissemination sees them. */
+  readonly peers: MembershipPeers;
+  /** Issues, follows and cancels batches. */
+  readonly dissemination: Dissemination;
+  /** Request and response between this node and other members. */
+  readonly calls: PeerCalls;
+  /** Counts input that was dropped. */
+  readonly drops: Drops;
+  /** Changes the keys of this node. */
+  readonly keys: KeyChanges;
+
+  /** Sends nothing before `run`. Raises `UsageError` on tags that do not fit. */
+  constructor(options: NodeOptions) {
+    const { runtime, settings, envelope } = options;
+    const { clock, random, timers, log, network } = runtime;
+    this.#options = options;
+    this.#tags = settings.tags;
+    this.drops = new Drops({ log, timers });
+    this.#swimHost = this.#makeSwimHost();
+    const session = newSession(random);
+    const { facts = new Map() } = options;
+    this.#presence = { session, protocol: NODE_PROTOCOL, facts, version: VERSION };
+    this.membership = new Membership({
+      name: options.name,
+      address: options.address,
+      meta: encodeMeta(settings.tags, this.#presence),
+      settings: options.swimSettings ?? LAN_SETTINGS,
+      envelope,
+      effects: this.#swimHost,
+      clock,
+      random,
+      notice: (to, maxBytes) => this.#disseminationHost.notice(to, maxBytes),
+    });
+    this.#formerNames = new FormerNames({
+      names: options.state.formerNames ?? [],
+      membership: this.membership,
+      clock,
+      timers,
+    });
+    this.membership.restore(options.state.known?.former() ?? []);
+    this.peers = new MembershipPeers(this.membership);
+    this.#disseminationHost = this.#makeDisseminationHost(session);
+    this.dissemination = this.#disseminationHost.dissemination;
+    this.calls = this.#disseminationHost.calls;
+    this.keys = new KeyChanges({
+      keyring: envelope.options.keyring,
+      file: settings.keyringFile,
+      acceptPlaintext: envelope.options.acceptPlaintext ?? false,
+      writeFile: runtime.replaceSecretFile,
+      log,
+    });
+    this.keys.remember(this.dissemination.batches());
+    this.#streams = new StreamServer({
+      openFilesMax: runtime.openFilesMax,
+      listener: options.sockets.streams,
+      envelope,
+      timers,
+      drops: this.drops,
+      onMessage: (from, message) => this.#onStreamMessage(from, message),
+    });
+    this.#finder = new PeerFinder({
+      listPeers: runtime.listPeers,
+      network,
+      timers,
+      random,
+      log,
+      join: (addresses) => this.membership.join(addresses),
+      forget: (addresses) => this.membership.forgetAddresses(addresses),
+      seeks: (addresses) => this.membership.seeks(addresses),
+      awaits: (addresses) => this.membership.awaits(addresses),
+    });
+    this.#addressWatch = this.#watchAddress();
+  }
+
+  /**
+   * Starts, looks for the configured peers in the background, and serves until `close`. Rejects with
+   * `IdentityError` if this node's name is that of a live member elsewhere.
+   */
+  async run(): Promise<void> {
+    this.#disseminationHost.awake();
+    this.membership.start();
+    this.dissemination.start();
+    this.#rejoin();
+    this.#finder.find(...this.#options.settings.peers);
+    const serving = Promise.all([this.#receivePackets(), this.#streams.run()]);
+    await Promise.race([serving, this.#failed.promise]);
+  }
+
+  /**
+   * The configured peers that this node has not reached, as long as it has never had another member:
+   * there may be a cluster that it has not joined.
+   */
+  unjoinedPeers(): Peer[] {
+    const [, other] = this.membership.members();
+    return other === undefined ? this.#finder.unreached() : [];
+  }
+
+  /**
+   * Applies new tags and peers, and reads the keyring file again. Rejects with `UsageError`; nothing
+   * has changed then.
+   */
+  async reconfigure({ tags, peers }: Pick<NodeSettings, "tags" | "peers">): Promise<void> {
+    const { settings, runtime } = this.#options;
+    encodeMeta(tags, this.#presence);
+    await this.keys.reload(() => clusterKeyring(settings, runtime));
+    this.#finder.find(...peers);
+    if (JSON.stringify([...tags]) === JSON.stringify([...this.#tags])) return;
+    this.#tags = tags;
+    this.#publish({});
+  }
+
+  /** Publishes new facts of this host. */
+  updateFacts(facts: Facts): void {
+    this.#publish({ facts });
+  }
+
+  /** Leaves the cluster; resolves when the others were told, or after `timeoutMs`. */
+  async leave(timeoutMs: number): Promise<void> {
+    this.#finder.close();
+    this.membership.leave(timeoutMs);
+    await this.#left.promise;
+  }
+
+  /** Ends everything at once, without a message to the others. */
+  close(): void {
+    this.#finder.close();
+    this.#addressWatch?.close();
+    this.#swimHost.close();
+    this.#formerNames.close();
+    this.#disseminationHost.close();
+    this.#streams.close();
+    this.#options.sockets.datagrams.close();
+    this.drops.close();
+  }
+
+  #publish(changes: Partial<Presence>): void {
+    this.#presence = { ...this.#presence, ...changes };
+    this.membership.updateMeta(encodeMeta(this.#tags, this.#presence));
+  }
+
+  /** Contacts members known before the restart; configured peers are looked for as well. */
+  #rejoin(): void {
+    const { known } = this.#options.state;
+    const addresses = known?.addresses() ?? [];
+    if (addresses.length === 0) return;
+    this.#options.runtime.log.write(
+      "info",
+      "rejoining",
+      "looking for the cluster through members known before the restart",
+      { known: addresses.length },
+    );
+    this.membership.rejoin(addresses, known?.lastAlive());
+  }
+
+  /** Only an address that the operator has not fixed may change. */
+  #watchAddress(): AddressWatch | undefined {
+    const { runtime: { network, timers, log }, settings, sockets } = this.#options;
+    const bound = sockets.datagrams.local;
+    if (!advertisesInterface(settings, bound)) return undefined;
+    if (isLoopback(this.#options.address.host)) {
+      const what =
+        "this host has no address but loopback: no other node reaches this one until it has";
+      log.write("warn", "no_network", what);
+    }
+    return new AddressWatch({
+      network,
+      timers,
+      bound,
+      advertised: () => this.membership.self().address,
+      changed: (address) => {
+        log.write("warn", "address_changed", "this host has another address: publishing it", {
+          from: formatAddress(this.membership.self().address),
+          to: formatAddress(address),
+        });
+        this.membership.updateAddress(address);
+      },
+    });
+  }
+
+  #makeSwimHost(): SwimHost {
+    const { sockets, envelope, runtime: { network, timers } } = this.#options;
+    return new SwimHost({
+      socket: sockets.datagrams,
+      network,
+      timers,
+      envelope,
+      machine: {
+        fire: (timer) => {
+          this.#disseminationHost.awake();
+          this.membership.fire(timer);
+        },
+        receiveReply: (exchange, message) => this.membership.receiveReply(exchange, message),
+        exchangeFailed: (exchange, reason) => this.membership.exchangeFailed(exchange, reason),
+      },
+      onEvent: (event) => this.#onMemberEvent(event),
+    });
+  }
+
+  #makeDisseminationHost(session: Session): DisseminationHost {
+    const { runtime: { network, timers, clock, random }, envelope, settings, state } = this
+      .#options;
+    return new DisseminationHost({
+      network,
+      timers,
+      clock,
+      random,
+      envelope,
+      session,
+      peers: this.peers,
+      members: this.membership,
+      drops: this.drops,
+      settings: {
+        ...DEFAULT_GOSSIP_SETTINGS,
+        maxSends: shareFiles(this.#options.runtime.openFilesMax).sends,
+        gossipGroup: settings.gossipGroup,
+        advertiseIntervalMs: settings.advertiseIntervalMs,
+      },
+      store: state.batches,
+      restored: state.takeRestored?.(),
+      admit: this.#options.admit,
+      onEvent: this.#options.onGossipEvent,
+      onSession: (next) => this.#publish({ session: next }),
+    });
+  }
+
+  async #receivePackets(): Promise<void> {
+    const { datagrams } = this.#options.sockets;
+    for (let datagram; (datagram = await datagrams.receive()) !== undefined;) {
+      this.membership.receivePacket(datagram.from, datagram.bytes);
+    }
+  }
+
+  #onStreamMessage(from: StreamSender, message: StreamMessage): Uint8Array | undefined {
+    return message.type === "user"
+      ? this.#disseminationHost.receiveStream(from, message.payload)
+      : this.membership.receiveStream(from, message);
+  }
+
+  #onUserPacket({ from, payload }: SwimEvent & { type: "user_message" }): void {
+    if (!isSerfMessage(payload)) this.#disseminationHost.transport.receivePacket(from, payload);
+  }
+
+  #onMemberEvent(event: SwimEvent): void {
+    if (event.type === "user_message") return this.#onUserPacket(event);
+    logMemberEvent(event, { log: this.#options.runtime.log, self: this.#options.name });
+    this.#options.state.known?.notice(event);
+    this.#formerNames.notice(event);
+    if (event.type === "member_failed" || event.type === "member_left") {
+      if (this.membership.size === 1) this.#finder.allMembersLost();
+    }
+    switch (event.type) {
+      case "member_joined":
+      case "member_updated":
+      case "member_suspected":
+      case "member_trusted":
+      case "member_failed":
+      case "member_left":
+      case "member_degraded":
+        this.#options.onMemberChange?.(event.member.name);
+        return this.dissemination.memberChanged(event.member.name);
+      case "member_forgotten":
+        this.#options.onMemberChange?.(event.name);
+        return this.dissemination.memberChanged(event.name);
+      case "dropped":
+        return this.drops.add({ ...event, from: formatAddress(event.from) });
+      case "left":
+        return this.#left.resolve();
+      case "name_taken":
+        return this.#failed.reject(nameTaken(event));
+      case "join_succeeded":
+      case "join_failed":
+      case "name_conflict":
+      case "refuted":
+        return;
+      default:
+        return event satisfies never;
+    }
+  }
+}
+
+function nameTaken({ name, address }: SwimEvent & { type: "name_taken" }): IdentityError {
+  return new IdentityError(
+    `the name ${JSON.stringify(name)} is in use by the live member at ${formatAddress(address)}; ` +
+      "give this node another -name, or stop the other one",
+  );
+}

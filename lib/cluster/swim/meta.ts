@@ -1,0 +1,123 @@
+/**
+ * Node metadata: a node's tags in Serf's format (`encodeTags` in Serf's `serf.go`), so that Serf shows
+ * them, with a reserved tag that marks nodes which run gossipcheck and holds their session.
+ * @module
+ */
+import { encode } from "@std/msgpack";
+import { UsageError } from "../../base/errors.ts";
+import { FACT_NAMES, type Facts, isFactValue } from "../../model/facts.ts";
+import { META_MAX_BYTES } from "../../base/limits.ts";
+import { decode } from "../../std/msgpack_decode.ts";
+import type { ProtocolVersions } from "../../base/version.ts";
+
+/** Serf's `tagMagicByte`: what follows is a MessagePack map of strings. */
+const TAGS_FORM = 255;
+/** The name of the reserved tag; operators cannot set it. */
+const RESERVED_TAG = "gossipcheck";
+/** Its value without a session. */
+const MARK = "1";
+/**
+ * Its value, in words: the mark, the session, three protocol versions, the values of the facts in the
+ * order of `FACT_NAMES` with commas in between (an empty word without facts), and the release. Further
+ * words, and further facts, are left to later releases.
+ */
+const VALUE = /^1 ([0-9a-f]{16}) (\d{1,6}) (\d{1,6}) (\d{1,6})(?: (\S*))?(?: (\S*))?(?: |$)/;
+/** A release in the syntax of semantic versioning; another word in its place is ignored. */
+const RELEASE = /^\d+\.\d+\.\d+[\w.+-]*$/;
+
+/** What a node that runs gossipcheck publishes beside its tags. */
+export interface Presence {
+  /** Its session, 16 hexadecimal digits. */
+  readonly session: string;
+  /** Those of the protocol between nodes. */
+  readonly protocol: ProtocolVersions;
+  /** What it knows of its machine. */
+  readonly facts?: Facts;
+  /** Its release, such as `0.2.0`. Absent for 0.1.0, and if the tags leave no room for it. */
+  readonly version?: string;
+}
+
+/** Decoded metadata of a member. */
+export interface Meta {
+  /** Whether the member runs gossipcheck. */
+  readonly runsGossipcheck: boolean;
+  /** Its tags without the reserved one; empty if its metadata has another format. */
+  readonly tags: Map<string, string>;
+  /** Absent if its version publishes it in a way that this one does not know. */
+  readonly presence?: Presence;
+}
+
+/**
+ * Encodes this node's metadata. If it is longer than `META_MAX_BYTES`, the release is left out, or else
+ * the facts, or else both: targets depend on the facts, nothing depends on the release. Raises
+ * `UsageError` if a tag has the reserved name or if the tags do not fit even then.
+ */
+export function encodeMeta(tags: ReadonlyMap<string, string>, presence?: Presence): Uint8Array {
+  if (tags.has(RESERVED_TAG)) {
+    throw new UsageError(`tag "${RESERVED_TAG}" is reserved; choose another name`);
+  }
+  let bytes = 0;
+  for (const value of presence === undefined ? [MARK] : valuesOf(presence)) {
+    const body = encode({ ...Object.fromEntries(tags), [RESERVED_TAG]: value });
+    bytes = body.length + 1;
+    if (bytes <= META_MAX_BYTES) return Uint8Array.of(TAGS_FORM, ...body);
+  }
+  throw new UsageError(
+    `tags take ${bytes} bytes; maximum ${META_MAX_BYTES}; shorten or remove some`,
+  );
+}
+
+/**
+ * Decodes the metadata of any node. Never raises: metadata in another format belongs to another
+ * program, and yields no tags.
+ */
+export function decodeMeta(meta: Uint8Array): Meta {
+  const tags = new Map<string, string>();
+  if (meta[0] !== TAGS_FORM || meta.length > META_MAX_BYTES) {
+    return { runsGossipcheck: false, tags };
+  }
+  let content: unknown;
+  try {
+    content = decode(meta.subarray(1));
+  } catch {
+    return { runsGossipcheck: false, tags };
+  }
+  if (typeof content !== "object" || content === null || Array.isArray(content)) {
+    return { runsGossipcheck: false, tags };
+  }
+  for (const [key, value] of Object.entries(content)) {
+    if (typeof value === "string") tags.set(key, value);
+  }
+  const presence = presenceOf(tags.get(RESERVED_TAG) ?? "");
+  const runsGossipcheck = tags.delete(RESERVED_TAG);
+  return { runsGossipcheck, tags, ...(presence === undefined ? {} : { presence }) };
+}
+
+/** The possible values of the reserved tag, the preferred one first. */
+function valuesOf({ session, protocol, facts, version = "" }: Presence): string[] {
+  const required = [MARK, session, protocol.min, protocol.max, protocol.current].join(" ");
+  const values = facts?.size ? FACT_NAMES.map((name) => facts.get(name) ?? "").join(",") : "";
+  return [`${values} ${version}`, values, ` ${version}`, ""]
+    .map((optional) => `${required} ${optional}`.trimEnd());
+}
+
+function presenceOf(value: string): Presence | undefined {
+  const [, session, min, max, current, facts = "", version = ""] = VALUE.exec(value) ?? [];
+  if (session === undefined) return undefined;
+  return {
+    session,
+    protocol: { min: Number(min), max: Number(max), current: Number(current) },
+    ...(facts !== "" && { facts: factsOf(facts) }),
+    ...(RELEASE.test(version) && { version }),
+  };
+}
+
+function factsOf(text: string): Facts {
+  const values = text.split(",");
+  return new Map(
+    FACT_NAMES.flatMap((name, index) => {
+      const value = values[index] ?? "";
+      return isFactValue(value) ? [[name, value] as const] : [];
+    }),
+  );
+}

@@ -1,0 +1,193 @@
+/**
+ * Finds the users and groups of this host as the C library does. If nsswitch.conf(5) lets /etc/passwd
+ * or /etc/group decide, they are read directly; otherwise `getent` asks the directory services.
+ * @module
+ */
+import {
+  type Group,
+  parseGroups,
+  parseUsers,
+  sourcesOf,
+  type User,
+} from "../../runtime/accounts.ts";
+import { errorText, HostError } from "../../base/errors.ts";
+import type { Accounts, HostCall } from "../../runtime/host.ts";
+import { Batcher } from "./batcher.ts";
+import { runHelper } from "./helper.ts";
+
+/** Maximum output of one call of `getent`. */
+const OUTPUT_MAX_BYTES = 16 * 1024 * 1024;
+/** Names in one call of `getent`. */
+const KEYS_MAX = 500;
+/** A file is cached from this age on: until then, a change may leave its mtime as it is. */
+const SETTLED_MS = 1_000;
+/** Exit status of the shell if a program is missing. */
+const NOT_INSTALLED = 127;
+/** Sources of nsswitch.conf without which the files are a good answer. */
+const LOCAL_SOURCE = /^(?:files|compat|systemd|\[.*)$/;
+
+/** The name or the id of a user or group. */
+export type Key = string | number;
+type Account = Pick<User, "name" | "id">;
+
+/** A database of accounts, and how its lines are parsed. */
+interface Database<T> {
+  readonly name: "passwd" | "group";
+  readonly parse: (text: string) => T[];
+}
+
+/** The accounts of this host. Needs `--allow-read`, for a directory service `--allow-run=/bin/sh`. */
+export class DenoAccounts implements Accounts {
+  readonly #users: AccountFinder<User>;
+  readonly #groups: AccountFinder<Group>;
+  readonly #groupIds = new Batcher({ answer: furtherGroupIds, most: KEYS_MAX });
+
+  /** `mayAsk`: whether there is a shell that may be run. */
+  constructor({ mayAsk }: { readonly mayAsk: () => boolean }) {
+    this.#users = new AccountFinder({ name: "passwd", parse: parseUsers }, mayAsk);
+    this.#groups = new AccountFinder({ name: "group", parse: parseGroups }, mayAsk);
+  }
+
+  /** Finds a user by name or id. Rejects with `HostError`. */
+  user(key: Key, call?: HostCall): Promise<User | undefined> {
+    return this.#users.find(key, call);
+  }
+
+  /** Finds a group by name or id. Rejects with `HostError`. */
+  group(key: Key, call?: HostCall): Promise<Group | undefined> {
+    return this.#groups.find(key, call);
+  }
+
+  /** The ids of a user's groups, the primary one first. Rejects with `HostError`. */
+  async groupIds({ name, groupId }: User, call?: HostCall): Promise<readonly number[]> {
+    return [...new Set([groupId, ...await this.#groupIds.ask(name, call)])];
+  }
+}
+
+class AccountFinder<T extends Account> {
+  readonly #name: string;
+  readonly #mayAsk: () => boolean;
+  readonly #local: () => Promise<ReadonlyMap<Key, T>>;
+  readonly #sources: () => Promise<readonly string[]>;
+  readonly #getent: Batcher<Key, Answer<T>>;
+
+  constructor(database: Database<T>, mayAsk: () => boolean) {
+    const { name, parse } = database;
+    this.#name = name;
+    this.#mayAsk = mayAsk;
+    this.#local = cachedFile(`/etc/${name}`, (text) => byKey(parse(text)));
+    this.#sources = cachedFile("/etc/nsswitch.conf", (text) => sourcesOf(name, text));
+    this.#getent = new Batcher({ answer: (keys) => getent(database, keys), most: KEYS_MAX });
+  }
+
+  async find(key: Key, call: HostCall | undefined): Promise<T | undefined> {
+    const [accounts, sources] = await Promise.all([this.#local(), this.#sources()]);
+    const local = accounts.get(key);
+    const [first, second = ""] = sources;
+    const filesDecide = (first === "files" || first === "compat") && !second.startsWith("[");
+    if (local !== undefined && filesDecide) return local;
+    // getent would take such a name for an option or an id.
+    if (typeof key === "string" && /^-|^\s*\+?\d+$/.test(key)) return local;
+    const answer = this.#mayAsk() ? await this.#getent.ask(key, call) : "no getent";
+    if (answer !== "no getent") return answer;
+    const directory = sources.find((source) => !LOCAL_SOURCE.test(source));
+    if (local !== undefined || directory === undefined) return local;
+    throw new HostError(
+      `${key} is not in /etc/${this.#name}, and ${directory} cannot be asked without the programs ` +
+        "getent and /bin/sh",
+    );
+  }
+}
+
+/**
+ * Returns a function that gives the parsed text of a file; a missing file is empty. It blocks, since
+ * /etc is on a file system that answers, and rejects with `HostError`. Checks that ask at the same time
+ * share one `stat`.
+ */
+function cachedFile<T>(path: string, parse: (text: string) => T): () => Promise<T> {
+  let cached: { readonly value: T; readonly state: string } | undefined;
+  let next: Promise<T> | undefined;
+  const read = () => {
+    next = undefined;
+    try {
+      const { ino, size, mtime } = Deno.statSync(path);
+      const state = `${ino} ${size} ${mtime?.getTime()}`;
+      if (cached?.state === state) return cached.value;
+      const isSettled = mtime !== null && Date.now() - mtime.getTime() > SETTLED_MS;
+      const value = parse(Deno.readTextFileSync(path));
+      cached = isSettled ? { value, state } : undefined;
+      return value;
+    } catch (cause) {
+      if (cause instanceof Deno.errors.NotFound) return parse("");
+      const reason = errorText(cause).replace(/ \(os error .*|\n.*/s, "");
+      throw new HostError(`${path} cannot be read: ${reason}`, { cause });
+    }
+  };
+  return () => next ??= Promise.resolve().then(read);
+}
+
+/** The first account with a name or id counts, as for the C library. */
+function byKey<T extends Account>(accounts: readonly T[]): ReadonlyMap<Key, T> {
+  const found = new Map<Key, T>();
+  for (const account of accounts) {
+    if (!found.has(account.name)) found.set(account.name, account);
+    if (!found.has(account.id)) found.set(account.id, account);
+  }
+  return found;
+}
+
+type Answer<T> = T | undefined | "no getent";
+
+/**
+ * The account of each key. getent prints a line for each key that it finds, but a directory may spell
+ * the name otherwise (`worker` for `Worker@corp.example`). If it is not clear which key a line
+ * answers, each half of the keys is asked again.
+ */
+async function getent<T extends Account>(
+  database: Database<T>,
+  keys: readonly Key[],
+): Promise<Answer<T>[]> {
+  const options = {
+    args: [database.name, ...keys.map(String)],
+    outputLimitBytes: OUTPUT_MAX_BYTES,
+  };
+  const script = `command -v getent >/dev/null || exit ${NOT_INSTALLED}; getent "$@"`;
+  const { code, stdout } = await runHelper(script, options);
+  if (code === NOT_INSTALLED) return keys.map(() => "no getent");
+  // 2: at least one key was not found.
+  if (code !== 0 && code !== 2) {
+    throw new HostError(`getent ${database.name} failed with exit status ${code}`);
+  }
+  const accounts = database.parse(new TextDecoder().decode(stdout));
+  if (accounts.length === keys.length || keys.length === 1) {
+    return keys.map((_, at) => accounts[at]);
+  }
+  const found = byKey(accounts);
+  const answers = keys.map((key) => found.get(key));
+  if (answers.filter((each) => each !== undefined).length === accounts.length) return answers;
+  const half = keys.length >> 1;
+  return [
+    ...await getent(database, keys.slice(0, half)),
+    ...await getent(database, keys.slice(half)),
+  ];
+}
+
+/** The ids of the groups of each user; whether the primary one is among them depends on the system. */
+async function furtherGroupIds(names: readonly string[]): Promise<readonly number[][]> {
+  // The getent of musl does not know initgroups. Each line begins with the name of its user.
+  const script = `getent initgroups -- "$@" 2>/dev/null || {
+    command -v id >/dev/null || exit ${NOT_INSTALLED}
+    for user; do ids=$(id -G -- "$user") && echo "$user $ids" || echo; done
+  }`;
+  const options = { args: names, outputLimitBytes: OUTPUT_MAX_BYTES };
+  const { code, stdout } = await runHelper(script, options);
+  if (code === NOT_INSTALLED) {
+    throw new HostError("the program id is not installed, or its directory is not in PATH");
+  }
+  const lines = new TextDecoder().decode(stdout).split("\n");
+  return names.map((name, index) => {
+    const line = lines[index] ?? "";
+    if (line.startsWith(name)) return line.slice(name.length).match(/\d+/g)?.map(Number) ?? [];
+    throw new HostError(`the groups of the user ${name} are not known`);
+  });
+}

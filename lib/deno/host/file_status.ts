@@ -1,0 +1,33 @@
+/**
+ * Reads the numbers of `stat(2)`.
+ * @module
+ */
+import type { FileStatus, FileType } from "../../runtime/host.ts";
+
+/** The bits of a mode that say what type of file it is (`S_IFMT`), and their values (inode(7)). */
+const TYPE_BITS = 0o170_000;
+const TYPES: ReadonlyMap<number, FileType> = new Map([
+  [0o010_000, "pipe"],
+  [0o020_000, "character-device"],
+  [0o040_000, "directory"],
+  [0o060_000, "block-device"],
+  [0o100_000, "file"],
+  [0o120_000, "symlink"],
+  [0o140_000, "socket"],
+]);
+
+/** The status of a file. `linkTarget` is where it leads, if it is a symbolic link. */
+export function fileStatusOf(
+  { mode, uid, gid, size }: Pick<Deno.FileInfo, "mode" | "uid" | "gid" | "size">,
+  linkTarget?: string,
+): FileStatus {
+  const bits = mode ?? 0;
+  return {
+    type: TYPES.get(bits & TYPE_BITS) ?? "file",
+    mode: bits & 0o7777,
+    userId: uid ?? 0,
+    groupId: gid ?? 0,
+    sizeBytes: size,
+    ...(linkTarget !== undefined && { linkTarget }),
+  };
+}

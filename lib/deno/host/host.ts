@@ -1,0 +1,164 @@
+/**
+ * Files, processes and the shell of this host on Deno, for checks and actions. Needs `--allow-read`
+ * (a check may name any path) and `--allow-run=/bin/sh`; a method that lacks its permission rejects
+ * with a `HostError` that names the permission.
+ * @module
+ */
+import { HostError } from "../../base/errors.ts";
+import type {
+  Computation,
+  FileStatus,
+  FileStatusCall,
+  FileSystem,
+  Host,
+  HostCall,
+  Inspection,
+  InspectionCall,
+  OpenFile,
+  ProcessList,
+  ShellOptions,
+  ShellResult,
+} from "../../runtime/host.ts";
+import { KERNEL_TEXTS_MAX_BYTES } from "../../base/limits.ts";
+import { DenoAccounts } from "./accounts.ts";
+import { ActionShells, type ActionShellsOptions } from "../process/action_shells.ts";
+import { Batcher } from "./batcher.ts";
+import { mayStart, SHELL } from "./helper.ts";
+import { BatchedHelper, END_FRAME } from "./batched_helper.ts";
+import { Computer } from "./computer.ts";
+import { HostFiles, PRINT_FILES } from "./files.ts";
+import { listProcesses } from "./processes.ts";
+import { DenoServices } from "../net/services.ts";
+import { runAction } from "../process/shell.ts";
+
+/** Output of the inspections of one helper; the packages of a large host take 2 MiB. */
+const INSPECTIONS_MAX_BYTES = 32 * 1024 * 1024;
+
+/** Runs an inspection once for each argument, whose lines become the arguments of the inspection. */
+const INSPECT_EACH = `
+  lines='
+'
+  for request; do
+    (
+      IFS=$lines
+      set -f
+      set -- $request
+      set +f
+      unset IFS
+      eval "$GOSSIPCHECK_SCRIPT"
+    )
+    ${END_FRAME}
+  done
+  exit 0
+`;
+
+/** Exit status of `PRINT_ONE_FILE` if the file does not exist. */
+const MISSING = 3;
+const PRINT_ONE_FILE = `[ -e "$1" ] || exit ${MISSING}; cat -- "$1"`;
+
+/** The host that this program runs on; `Host` documents the methods. */
+export class DenoHost implements Host {
+  /** The network services that checks look at. */
+  readonly services: DenoServices = new DenoServices();
+  /** The users and groups of this host. */
+  readonly accounts: DenoAccounts = new DenoAccounts({ mayAsk: () => mayStart(SHELL) });
+  readonly #files = new HostFiles();
+  readonly #processes = new Batcher<void, ProcessList>({
+    most: Infinity,
+    answer: async (requests) => new Array(requests.length).fill(await listProcesses()),
+  });
+  readonly #kernelTexts = new BatchedHelper({
+    ...PRINT_FILES,
+    requestsMax: 1_000,
+    outputLimitBytes: KERNEL_TEXTS_MAX_BYTES,
+  });
+  /** By script. Only check types have scripts, so there are few. */
+  readonly #inspections = new Map<string, BatchedHelper>();
+  readonly #computer = new Computer();
+  readonly #shells: ActionShells;
+
+  constructor(options: ActionShellsOptions) {
+    this.#shells = new ActionShells(options);
+  }
+
+  /** The status of a file. */
+  fileStatus(path: string, call: FileStatusCall = {}): Promise<FileStatus | undefined> {
+    return this.#files.status(path, call);
+  }
+
+  /** The real path of a file. */
+  realPath(path: string, call: HostCall = {}): Promise<string | undefined> {
+    return this.#files.realPath(path, call);
+  }
+
+  /** The file system of a file. */
+  fileSystem(path: string, call: HostCall = {}): Promise<FileSystem | undefined> {
+    return this.#files.fileSystem(path, call);
+  }
+
+  /** Opens a regular file for reading. */
+  openFile(path: string, call: HostCall = {}): Promise<OpenFile | undefined> {
+    return this.#files.open(path, call);
+  }
+
+  /** Lists the processes of the host. */
+  async processes(call: HostCall = {}): Promise<ProcessList> {
+    const processes = await this.#shared(this.#processes.ask(undefined, call));
+    if (call.signal?.aborted) throw new HostError("listing processes was aborted");
+    return processes;
+  }
+
+  /** The text of a file of /proc or /sys, which Deno refuses to read without `--allow-all`. */
+  async kernelText(path: string, call: HostCall = {}): Promise<string | undefined> {
+    const frame = await this.#shared(this.#kernelTexts.ask(path, call));
+    if (frame.output.length > 0) return frame.text;
+    // The file is empty, missing or unreadable.
+    const { code, output } = await this.inspect(PRINT_ONE_FILE, { ...call, args: [path] });
+    if (code === MISSING) return undefined;
+    if (code === 0) return output;
+    throw new HostError(`${path} cannot be read: permission denied or an I/O error`);
+  }
+
+  /** Runs a script that examines the host. */
+  async inspect(script: string, call: InspectionCall = {}): Promise<Inspection> {
+    const { args = [] } = call;
+    if (args.some((argument) => argument === "" || argument.includes("\n"))) {
+      throw new TypeError("an argument of an inspection is one line that is not empty");
+    }
+    const helper = this.#inspections.get(script) ?? new BatchedHelper({
+      text: INSPECT_EACH,
+      variables: { GOSSIPCHECK_SCRIPT: script },
+      requestsMax: 100,
+      outputLimitBytes: INSPECTIONS_MAX_BYTES,
+    });
+    this.#inspections.set(script, helper);
+    const frame = await this.#shared(helper.ask(args.join("\n"), call));
+    return { code: frame.code, output: frame.text };
+  }
+
+  /** Runs a command with `/bin/sh` in its own session. */
+  runShell(command: string, options: ShellOptions): Promise<ShellResult> {
+    return runAction(command, { ...options, shells: this.#shells });
+  }
+
+  /** Runs a computation, in a worker thread if it is costly. */
+  compute<I, O>(
+    computation: Computation<I, O>,
+    input: I,
+    steps: number,
+    call: HostCall = {},
+  ): Promise<O> {
+    return this.#computer.compute(computation, input, steps, call);
+  }
+
+  /** Runs a small piece of work when the event loop has time for it. */
+  pace<T>(work: () => T | Promise<T>): Promise<T> {
+    return this.#computer.pace(work);
+  }
+
+  /** Hands an answer to the checks that share it one by one, since thousands may go on to parse it. */
+  async #shared<T>(answer: Promise<T>): Promise<T> {
+    const value = await answer;
+    return await this.#computer.inTurn(() => value);
+  }
+}

@@ -1,0 +1,26 @@
+/**
+ * Mounts of this host, from Linux procfs.
+ * @module
+ */
+import { mountHolding, optionsInForce, parseMounts } from "../../base/mount_table.ts";
+import { readThroughShellSync } from "./helper.ts";
+
+/**
+ * Whether a file is on a read-only mount other than the root directory's, which is how an
+ * orchestrator mounts secrets. `false` if procfs or the shell cannot be used. Blocks: only for the
+ * start and for a reload.
+ */
+export function isOnReadOnlyMount(path: string): boolean {
+  const [mountInfo = ""] = readThroughShellSync(["/proc/self/mountinfo"]);
+  try {
+    return isReadOnlyIn(mountInfo, Deno.realPathSync(path));
+  } catch {
+    return false;
+  }
+}
+
+/** The same for a path without symbolic links, by the text of `mountinfo`. */
+export function isReadOnlyIn(mountInfo: string, path: string): boolean {
+  const mount = mountHolding(parseMounts(mountInfo), path);
+  return mount !== undefined && mount.mountPoint !== "/" && optionsInForce(mount).includes("ro");
+}

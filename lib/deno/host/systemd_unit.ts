@@ -1,0 +1,39 @@
+/**
+ * Controls the systemd unit of the daemon, for `gcheck init` and `gcheck join`.
+ * @module
+ */
+import { HostError } from "../../base/errors.ts";
+import { passedVariables } from "../process/action_environment.ts";
+
+/** The name of the unit. */
+export const UNIT = "gossipcheck.service";
+
+/** Runs `systemctl` on the unit and returns its output. Rejects with `HostError`. */
+export function systemctl(...args: readonly string[]): Promise<string> {
+  return run("systemctl", ...args, UNIT);
+}
+
+/** A property of the unit, such as `ActiveState`. Rejects with `HostError`. */
+export function unitProperty(name: string): Promise<string> {
+  return systemctl("show", "--value", `--property=${name}`);
+}
+
+/** The last lines that the daemon has logged since a time. Rejects with `HostError`. */
+export async function daemonLog(sinceMs: number): Promise<string[]> {
+  await run("journalctl", "--sync");
+  const since = `--since=@${(sinceMs / 1_000).toFixed(3)}`;
+  const flags = ["--identifier=gossipcheckd", "--output=cat", "--quiet", "--lines=100", since];
+  return (await run("journalctl", ...flags)).split("\n");
+}
+
+async function run(...words: readonly string[]): Promise<string> {
+  const { success, stdout, stderr } = await new Deno.Command("/bin/sh", {
+    args: ["-c", 'exec "$@"', "sh", ...words],
+    clearEnv: true,
+    env: passedVariables({}, []),
+    stdin: "null",
+  }).output();
+  const text = new TextDecoder().decode(success ? stdout : stderr).trim();
+  if (success) return text;
+  throw new HostError(`${words.join(" ")} failed: ${text.split("\n")[0]}`);
+}

@@ -1,0 +1,56 @@
+/**
+ * What actions get of the daemon's environment: few variables, so that an action finds the same on
+ * every node, whoever started the daemon. Needs `--allow-env`, for the start only.
+ * @module
+ */
+import { errorText, UsageError } from "../../base/errors.ts";
+
+/** Passed on if they are set. */
+const PASSED = ["PATH", "HOME", "LANG"];
+/** `PATH` if the daemon has none: what Debian gives to root. */
+const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+/** Variables of the dynamic linker, with which Deno starts no program. */
+const OF_LINKER = /^(LD|DYLD)_/;
+
+/** The environment of actions, and what it leaves out that an administrator may miss. */
+export interface ActionEnvironment {
+  /** Whole but for the `GOSSIPCHECK_` variables of each action. */
+  readonly variables: Readonly<Record<string, string>>;
+  /** The names of the linker's variables in the daemon's environment. */
+  readonly ofLinker: readonly string[];
+}
+
+/** The variables of the environment `own` that commands get; `names` are passed on too. */
+export function passedVariables(
+  own: Readonly<Record<string, string>>,
+  names: readonly string[],
+): Readonly<Record<string, string>> {
+  const passed = Object.entries(own).filter(([name]) => [...PASSED, ...names].includes(name));
+  return { PATH: DEFAULT_PATH, ...Object.fromEntries(passed) };
+}
+
+/** Reads the environment of this program. `names` are passed on too. Raises `UsageError`. */
+export function readActionEnvironment(names: readonly string[]): ActionEnvironment {
+  try {
+    const own = Deno.env.toObject();
+    return {
+      variables: passedVariables(own, names),
+      ofLinker: Object.keys(own).filter((name) => OF_LINKER.test(name)).sort(),
+    };
+  } catch (cause) {
+    throw new UsageError(
+      `the environment cannot be read (${errorText(cause)}): grant --allow-env`,
+      {
+        cause,
+      },
+    );
+  }
+}
+
+/** The variables of this program's environment with these names, as far as they are set. */
+export function readVariables(names: readonly string[]): ReadonlyMap<string, string> {
+  return new Map(names.flatMap((name) => {
+    const value = Deno.env.get(name);
+    return value === undefined ? [] : [[name, value]];
+  }));
+}

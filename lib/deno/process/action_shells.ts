@@ -1,0 +1,208 @@
+/**
+ * The shells of actions. Each starts without its command, and reads it from its stdin: so no process
+ * list shows the command, and a daemon can start the shell of the next action ahead of it.
+ * @module
+ */
+import { HostError } from "../../base/errors.ts";
+import type { ShellOptions } from "../../runtime/host.ts";
+import type { Timers } from "../../runtime/runtime.ts";
+import { encodeUtf8 } from "../../base/utf8.ts";
+import { isHelper, isShellOf, spawnSession, workingDirectory } from "../host/helper.ts";
+import { markScript } from "./marked_processes.ts";
+
+/**
+ * The drain of an action: a subshell that holds the pipe of the output open for reading (descriptor 4),
+ * and reads lines from the daemon (3). An empty line ends it; any other one it writes to the pipe. If
+ * the daemon closes its end, or dies, the drain copies the pipe to nowhere until the last process that
+ * can write to it has ended: what the action has left in the background gets no SIGPIPE, whenever it
+ * writes, and costs the daemon no descriptor.
+ */
+function drainScript(hasErrorPipe: boolean): string {
+  const [open, write, copy] = hasErrorPipe
+    ? ["5</proc/self/fd/2 ", 'printf %s "$line" >/proc/self/fd/5; ', "cat <&5 & "]
+    : ["", "", ""];
+  return `(trap "" HUP INT TERM PIPE; exec ${open}2>/dev/null 4</proc/self/fd/1 >&2; ` +
+    '{ while read -r line <&3; do [ "$line" ] || exit; printf %s "$line" >/proc/self/fd/4; ' +
+    `${write}done; ${copy}exec cat <&4; } & )`;
+}
+
+/**
+ * Waits for the line of `ActionShells.start` and runs that action; ends if the line does not come whole. Its
+ * stdout and stderr are one pipe, so that the order of the output is kept. The drain is no child of the
+ * shell, so that `wait` does not wait for it. Without Linux procfs there is none. It starts with
+ * `LC_ALL=C`, since a locale for setsid(1) is a fifth of the start. At first `$1` is `=` and the
+ * value of `LC_ALL` for the action, or empty, and `$2` is a line feed.
+ */
+function shellScript(hasErrorPipe: boolean): string {
+  return `exec ${hasErrorPipe ? "" : "2>&1 "}3<&0 </dev/null; ` +
+    'read -r GOSSIPCHECK_START <&3 || exit; eval "$GOSSIPCHECK_START"; unset GOSSIPCHECK_START; ' +
+    `if [ -p /proc/self/fd/1 ]; then ${drainScript(hasErrorPipe)}; fi; ` +
+    `exec 3<&-; ${markScript("$1")}; ` +
+    'if [ "$2" ]; then LC_ALL=${2#=}; else unset LC_ALL; fi; shift 2; eval "$1"';
+}
+
+/**
+ * Copies the next bytes from the daemon into a temporary file that has no name, so that nothing is
+ * left of it, and opens it for reading. Ends the shell if the file is not whole.
+ */
+function inputScript(descriptor: string, length: number): string {
+  const file = `/proc/self/fd/${descriptor}`;
+  const copy = `dd bs=${length} count=1 iflag=fullblock status=none <&3 >${file} && `;
+  return `GOSSIPCHECK_START=$(mktemp) && exec ${descriptor}<"$GOSSIPCHECK_START" && ` +
+    `rm "$GOSSIPCHECK_START" && ${length === 0 ? "" : copy}` +
+    `[ $(wc -c <${file}) = ${length} ] || exit; `;
+}
+
+const ACTION_SCRIPT = shellScript(false);
+/** For the commands of checks, whose stderr is a pipe of its own (descriptor 5 of the drain). */
+const COMMAND_SCRIPT = shellScript(true);
+/** `$0` of the shell of an action, in its error messages and in process lists. */
+export const ACTION_NAME = "gossipcheck-action";
+/** The variables that all actions have, with other values: a shell gets them with its command. */
+const OWN_VARIABLE = /^GOSSIPCHECK_\w+$/;
+/** Deno starts no program with a variable of the dynamic linker, so the shell sets them itself. */
+const OF_LINKER = /^(LD|DYLD)_\w*$/;
+
+/** The spare shell starts this long after an action, so that it does not delay the report. */
+const SPARE_AFTER_MS = 300;
+/** A spare shell ends after this time without an action. */
+const SPARE_IDLE_MS = 60_000;
+
+/** Environment variables by name. */
+export type Environment = Readonly<Record<string, string>>;
+
+/** A shell in a session of its own. */
+export interface ActionShell {
+  /** The caller must read its stdout. */
+  readonly child: Deno.ChildProcess;
+  /** Its stdin, which the drain reads after the command. The caller must close it. */
+  readonly input: WritableStreamDefaultWriter<Uint8Array>;
+}
+
+/** Options of `ActionShells`. */
+export interface ActionShellsOptions {
+  /** The environment of all actions. */
+  readonly environment: Environment;
+  /** For a spare shell; without them there is none. */
+  readonly spareTimers?: Timers | undefined;
+}
+
+/** Options of one action. */
+export interface ActionStart {
+  /** Of all its processes; see `marked_processes.ts`. */
+  readonly mark: string;
+  /** Added to the environment of all actions. */
+  readonly environment: Environment;
+  /** If true, stderr is a pipe of its own, which the caller must read too. */
+  readonly separateErrors?: boolean;
+  readonly inputs?: ShellOptions["inputs"];
+}
+
+/**
+ * Starts actions. Repairs come in series: after an action it keeps one spare shell for a minute, with
+ * which the next one starts without a fork of this program and without the start of two others.
+ */
+export class ActionShells {
+  readonly #options: ActionShellsOptions;
+  readonly #linkerExports: readonly string[];
+  #spare: ActionShell & { readonly directory: string } | undefined;
+  /** Cancels the timer that starts the spare shell, or ends it. */
+  #cancelTimer = () => {};
+
+  /** Starts no process before `start`. */
+  constructor(options: ActionShellsOptions) {
+    const variables = Object.entries(options.environment);
+    const others = variables.filter(([name]) => !OF_LINKER.test(name));
+    this.#options = { ...options, environment: Object.fromEntries(others) };
+    this.#linkerExports = variables.filter(([name]) => OF_LINKER.test(name))
+      .map(([name, value]) => exported(name, value));
+  }
+
+  /** Starts a command. Raises `HostError`. */
+  start(command: string, start: ActionStart): ActionShell {
+    const { mark, environment, separateErrors = false } = start;
+    const inputs = Object.entries(start.inputs ?? {});
+    const own = [...this.#linkerExports];
+    const others: [string, string][] = [];
+    for (const [name, value] of Object.entries(environment)) {
+      if (OWN_VARIABLE.test(name)) own.push(exported(name, value));
+      else others.push([name, value]);
+    }
+    own.push(...inputs.map(([descriptor, { length }]) => inputScript(descriptor, length)));
+    const line = `${own.join("")}set -- ${mark} "$1" ${quoted(command)}\n`;
+    const shell = others.length === 0 && !separateErrors && this.#takeSpare() ||
+      this.#spawn(Object.fromEntries(others), separateErrors);
+    // If the shell has ended, its status says why.
+    for (const bytes of [encodeUtf8(line), ...inputs.map(([, input]) => input)]) {
+      if (bytes.length > 0) shell.input.write(bytes).catch(() => {});
+    }
+    if (!separateErrors) void shell.child.status.then(() => this.#startSpareSoon());
+    return shell;
+  }
+
+  #spawn(added: Environment, separateErrors = false): ActionShell {
+    const { LC_ALL, ...env } = { ...this.#options.environment, ...added };
+    const locale = LC_ALL === undefined ? "" : `=${LC_ALL}`;
+    const script = separateErrors ? COMMAND_SCRIPT : ACTION_SCRIPT;
+    const child = spawnSession(["-c", script, ACTION_NAME, locale, "\n"], {
+      env: { ...env, LC_ALL: "C" },
+      stdin: "piped",
+      stderr: separateErrors ? "piped" : "null",
+    });
+    return { child, input: child.stdin.getWriter() };
+  }
+
+  #takeSpare(): ActionShell | undefined {
+    this.#cancelTimer();
+    if (this.#spare !== undefined && this.#spare.directory !== workingDirectory()) this.#endSpare();
+    const spare = this.#spare;
+    this.#spare = undefined;
+    return spare;
+  }
+
+  #startSpareSoon(): void {
+    const { spareTimers: timers } = this.#options;
+    if (timers === undefined || this.#spare !== undefined) return;
+    this.#cancelTimer();
+    this.#cancelTimer = timers.after(SPARE_AFTER_MS, () => {
+      try {
+        const spare = { ...this.#spawn({}), directory: workingDirectory() };
+        this.#spare = spare;
+        this.#cancelTimer = timers.after(SPARE_IDLE_MS, () => this.#endSpare());
+        void spare.child.status.then(() => this.#spare === spare && this.#endSpare());
+      } catch (error) {
+        // The next action starts its own shell, or reports this error.
+        if (!(error instanceof HostError)) throw error;
+      }
+    });
+  }
+
+  #endSpare(): void {
+    this.#cancelTimer();
+    this.#spare?.input.close().catch(() => {});
+    this.#spare?.child.stdout.cancel().catch(() => {});
+    this.#spare = undefined;
+  }
+}
+
+/** A text as one word on one line, for `ACTION_SCRIPT`. Raises `HostError`. */
+function quoted(text: string): string {
+  // The shell would leave it out, and so run another command.
+  if (text.includes("\0")) {
+    throw new HostError("a command or its variables contain a NUL character");
+  }
+  return `'${text.replaceAll("'", "'\\''").replaceAll("\n", `'"$2"'`)}'`;
+}
+
+/**
+ * Whether a command line is that of a shell that a gossipcheck program started (this one or
+ * another), or of a subshell of it. Its arguments may contain the text that a check searches for.
+ */
+export function isOwnShell(commandLine: string): boolean {
+  return isHelper(commandLine) || [ACTION_SCRIPT, COMMAND_SCRIPT]
+    .some((script) => isShellOf(commandLine, `${script} ${ACTION_NAME} `));
+}
+
+function exported(name: string, value: string): string {
+  return `export ${name}=${quoted(value)}; `;
+}

@@ -1,0 +1,33 @@
+/**
+ * Reads the daemon's configuration from its environment and from files.
+ * @module
+ */
+import { errorText, UsageError } from "../../base/errors.ts";
+import { readRulesFile, readSecretFile } from "../storage/secret_file.ts";
+
+/** The `ConfigMachine` of `lib/config` on Deno. */
+export const CONFIG_MACHINE = {
+  variable: (name: string): string | undefined => Deno.env.get(name),
+  kindOf(path: string): "file" | "folder" | undefined {
+    try {
+      return Deno.statSync(path).isDirectory ? "folder" : "file";
+    } catch (error) {
+      if (error instanceof Deno.errors.NotFound) return undefined;
+      throw unreadable(path, error);
+    }
+  },
+  list(folder: string): string[] {
+    try {
+      return Array.from(Deno.readDirSync(folder), ({ name }) => name);
+    } catch (error) {
+      throw unreadable(folder, error);
+    }
+  },
+  read: (path: string): string => readRulesFile(path),
+  mustBeSecret: (path: string): void => void readSecretFile(path),
+} as const;
+
+function unreadable(path: string, cause: unknown): UsageError {
+  const remedy = "make it readable, or give -config none";
+  return new UsageError(`${path} cannot be read (${errorText(cause)}): ${remedy}`, { cause });
+}

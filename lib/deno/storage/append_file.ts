@@ -1,0 +1,122 @@
+/**
+ * The file of the audit log: append-only, mode 0600, rotated by renaming.
+ * @module
+ */
+import type { AppendFile } from "../../runtime/runtime.ts";
+import { errorText, HostError } from "../../base/errors.ts";
+import { fileFault } from "./own_files.ts";
+
+/**
+ * An append-only file (`O_APPEND`, mode 0600). `rotate` keeps the `keep` newest older files, as
+ * PATH.1 to PATH.N. If the file was deleted, or could not be opened again, nothing is appended before
+ * there is a new one: what a deleted file holds is lost.
+ */
+export class RotatingFile implements AppendFile {
+  readonly #path: string;
+  readonly #keep: number;
+  readonly #encoder = new TextEncoder();
+  #file: Deno.FsFile;
+  #mustReopen = false;
+
+  /** Opens the file, and creates it if it does not exist. Raises `HostError`. */
+  constructor(options: { path: string; keep: number }) {
+    this.#path = options.path;
+    this.#keep = options.keep;
+    this.#file = this.#open();
+  }
+
+  /**
+   * Appends `line` completely or not at all. Returns the size of the file in bytes. Raises
+   * `HostError`.
+   */
+  append(line: string): number {
+    const status = () => this.#guarded(() => this.#file.statSync());
+    let before = status();
+    if (this.#mustReopen || before.nlink === 0) {
+      this.reopen();
+      before = status();
+    }
+    return this.#guarded(() => {
+      const bytes = this.#encoder.encode(line);
+      let written = 0;
+      try {
+        while (written < bytes.length) written += this.#file.writeSync(bytes.subarray(written));
+      } catch (error) {
+        // A full disk may accept a part of the line, which is removed again.
+        if (written > 0) this.#file.truncateSync(this.#file.statSync().size - written);
+        throw error;
+      }
+      return before.size + written;
+    });
+  }
+
+  /**
+   * Renames PATH to PATH.1, PATH.1 to PATH.2 and so on, and creates a new PATH. Raises `HostError`.
+   */
+  rotate(): void {
+    this.#guarded(() => {
+      for (let number = this.#keep; number >= 1; number--) {
+        const from = number === 1 ? this.#path : `${this.#path}.${number - 1}`;
+        try {
+          Deno.renameSync(from, `${this.#path}.${number}`);
+        } catch (error) {
+          if (!(error instanceof Deno.errors.NotFound)) throw error;
+        }
+      }
+    });
+    this.reopen();
+  }
+
+  /**
+   * Opens the file that is at the path now. Raises `HostError`; it is then tried again before the next
+   * line.
+   */
+  reopen(): void {
+    this.#mustReopen = true;
+    const next = this.#open();
+    this.#file.close();
+    this.#file = next;
+    this.#mustReopen = false;
+  }
+
+  /** Closes the file. */
+  close(): void {
+    this.#file.close();
+  }
+
+  #open(): Deno.FsFile {
+    // To open a pipe, or to write to it, may take for ever.
+    const fault = this.#guarded(() => fileFault(this.#path));
+    if (fault !== undefined) throw new HostError(`audit log ${fault}`);
+    return this.#guarded(() => {
+      const options = { read: true, append: true, create: true, mode: 0o600 };
+      const file = Deno.openSync(this.#path, options);
+      try {
+        // After a crash the last line may be incomplete; the next line must start on its own line.
+        if (!endsLine(file)) file.writeSync(this.#encoder.encode("\n"));
+        return file;
+      } catch (error) {
+        file.close();
+        throw error;
+      }
+    });
+  }
+
+  #guarded<T>(operation: () => T): T {
+    try {
+      return operation();
+    } catch (cause) {
+      const text = errorText(cause);
+      throw new HostError(`audit log ${this.#path}: ${text}`, { cause });
+    }
+  }
+}
+
+function endsLine(file: Deno.FsFile): boolean {
+  const { size } = file.statSync();
+  if (size === 0) return true;
+  const last = new Uint8Array(1);
+  file.seekSync(size - 1, Deno.SeekMode.Start);
+  file.readSync(last);
+  return last[0] === 0x0a;
+}

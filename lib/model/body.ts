@@ -1,0 +1,135 @@
+/**
+ * A batch's body: what the nodes are to do. The client encodes it once; these bytes are signed, sent
+ * and journalled, and each node decodes them once to run them.
+ * @module
+ */
+import { WireError } from "../base/errors.ts";
+import { BATCH_BODY_MAX_BYTES, CHECKS_MAX } from "../base/limits.ts";
+import {
+  checked,
+  type Codec,
+  decodeMessage,
+  encodeMessage,
+  list,
+  mapped,
+  optional,
+  taggedRow,
+} from "../base/msgpack_codec.ts";
+import { CHECK, type Check, META, type Meta } from "./check.ts";
+import { dependencyOrder, unknownDependencies } from "./dependencies.ts";
+import { KEY_OPERATION, type KeyOperation } from "./key_operation.ts";
+
+/**
+ * What the nodes are to do: run checks with their actions; in a dry run, checks without them; or
+ * change or list their encryption keys. A dry run is a kind of its own, and no setting of `checks`,
+ * which earlier versions would ignore: a node that does not know it cannot read the body.
+ */
+export type BatchBody =
+  | { readonly type: "checks"; readonly checks: readonly Check[] }
+  | { readonly type: "dry_run"; readonly checks: readonly Check[] }
+  | { readonly type: "keys"; readonly operation: KeyOperation };
+
+const CHECKS = checked(list(CHECK, CHECKS_MAX), withValidNames);
+
+/**
+ * The `meta` of the checks follows them in a list of its own. Release 0.1.0 skips that list, but it
+ * would not run a check with a further setting.
+ */
+type SentBody =
+  | Extract<BatchBody, { readonly type: "keys" }>
+  | { readonly type: "checks"; readonly checks: readonly Check[]; readonly metas?: Metas }
+  | { readonly type: "dry_run"; readonly checks: readonly Check[]; readonly metas?: Metas };
+type Metas = readonly (Meta | undefined)[];
+
+const WITH_CHECKS = { checks: CHECKS, metas: optional(list(optional(META), CHECKS_MAX)) };
+
+const BODY: Codec<BatchBody> = mapped<BatchBody, SentBody>(
+  taggedRow<SentBody, "type">("type", {
+    checks: WITH_CHECKS,
+    dry_run: WITH_CHECKS,
+    keys: { operation: KEY_OPERATION },
+  }),
+  {
+    write: (body) =>
+      body.type !== "keys" && body.checks.some(({ meta }) => meta !== undefined)
+        ? { ...body, metas: body.checks.map(({ meta }) => meta) }
+        : body,
+    read: (body) => {
+      if (body.type === "keys" || body.metas === undefined) return body;
+      const { type, checks, metas } = body;
+      const withMeta = (check: Check, meta?: Meta) => meta ? { ...check, meta } : check;
+      return { type, checks: checks.map((check, index) => withMeta(check, metas[index])) };
+    },
+  },
+);
+
+/** A body's bytes. */
+export function encodeBody(body: BatchBody): Uint8Array<ArrayBuffer> {
+  return encodeMessage(BODY, body);
+}
+
+/**
+ * Reads a body. Check types and fields that this version does not know are kept: running them yields
+ * `error`. Raises `WireError`.
+ */
+export function decodeBody(bytes: Uint8Array): BatchBody {
+  return decodeMessage(bytes, {
+    codec: BODY,
+    what: "a batch's body",
+    maxBytes: BATCH_BODY_MAX_BYTES,
+  });
+}
+
+/** What a body holds, in short: the names of its checks, or the step of a change of keys. */
+export type BodySummary =
+  | { readonly type: "checks"; readonly names: readonly string[]; readonly dryRun?: boolean }
+  | { readonly type: "keys"; readonly step?: KeyOperation["type"] }
+  | { readonly type: "unreadable" };
+
+/** What a body holds, in short. */
+export function summaryOf(body: ReadBody): BodySummary {
+  switch (body.type) {
+    case "unreadable":
+      return { type: "unreadable" };
+    case "checks":
+      return { type: "checks", names: body.checks.map(({ name }) => name) };
+    case "dry_run":
+      return { type: "checks", names: body.checks.map(({ name }) => name), dryRun: true };
+    case "keys":
+      return { type: "keys", step: body.operation.type };
+    default:
+      return body satisfies never;
+  }
+}
+
+/** A body as it was read, or why this version cannot read it. */
+export type ReadBody = BatchBody | { readonly type: "unreadable"; readonly reason: string };
+
+/** Reads a body that came from another node, which may be of another version. */
+export function readBody(bytes: Uint8Array): ReadBody {
+  try {
+    return decodeBody(bytes);
+  } catch (error) {
+    if (!(error instanceof WireError)) throw error;
+    return { type: "unreadable", reason: error.message };
+  }
+}
+
+/** Results are told apart by their check's name, and checks depend on others by name. */
+function withValidNames(checks: readonly Check[], at: string): readonly Check[] {
+  if (checks.length === 0) throw new WireError("malformed", `${at} must hold at least one check`);
+  const names = new Set<string>();
+  for (const { name } of checks) {
+    if (names.has(name)) {
+      throw new WireError("malformed", `${at} holds two checks named ${JSON.stringify(name)}`);
+    }
+    names.add(name);
+  }
+  const [unknown] = checks.flatMap((check) => unknownDependencies(check, names));
+  const { cycle } = dependencyOrder(checks);
+  if (unknown === undefined && cycle === undefined) return checks;
+  const problem = unknown === undefined
+    ? "depend on each other in a circle"
+    : `depend on ${JSON.stringify(unknown)}, which is none of them`;
+  throw new WireError("malformed", `${at} holds checks that ${problem}`);
+}

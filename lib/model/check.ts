@@ -1,0 +1,427 @@
+/**
+ * Checks, their outcomes and results: what every room reads them as, and their one encoding.
+ * @module
+ */
+import {
+  ACTION_MAX_BYTES,
+  ACTION_OUTPUT_MAX_BYTES,
+  ACTION_TIMEOUT_MAX_MS,
+  CHECK_NAME_MAX_BYTES,
+  CHECK_TEMPLATE_MAX_BYTES,
+  CHECK_TEMPLATES_MAX,
+  CHECK_TYPE_MAX_BYTES,
+  CHECKS_MAX,
+  DESCRIPTION_MAX_BYTES,
+  GOSS_META_MAX_BYTES,
+  PERFORMANCE_MAX_BYTES,
+  REASON_MAX_BYTES,
+  RETRY_ATTEMPTS_MAX,
+  SERIAL_MAX_BYTES,
+  TITLE_MAX_BYTES,
+} from "../base/limits.ts";
+import {
+  boolean,
+  bytes,
+  type Codec,
+  count,
+  dictionary,
+  type Fields,
+  list,
+  malformed,
+  mapped,
+  oneOf,
+  optional,
+  row,
+  taggedRow,
+  text,
+  tolerant,
+} from "../base/msgpack_codec.ts";
+import { TARGET, type Target } from "./target.ts";
+
+/** The value of one field. A check file holds strings only; a newer node may send anything. */
+export type FieldValue =
+  | string
+  | number
+  | boolean
+  | null
+  | readonly FieldValue[]
+  | { readonly [key: string]: FieldValue };
+
+/** What a check looks at: a type and its own fields. */
+export type Probed = Pick<Check, "type" | "fields">;
+
+/** What must hold on a node for a check to run there. */
+export type Condition =
+  | { readonly type: "target"; readonly target: Target }
+  | {
+    readonly type: "check";
+    readonly check: Probed;
+    /** Whether the outcome is `pass` if it does not hold. Release 0.1.0 reports `skipped`. */
+    readonly passesOtherwise?: boolean;
+  };
+
+/** The `meta` of a resource of a Goss file: values for programs that read results. */
+export type Meta = Readonly<Record<string, FieldValue>>;
+
+/** How often a check runs before it has failed. */
+export interface Retry {
+  /** 1 if it does not run again. */
+  readonly attempts: number;
+  /** Pause between two attempts. */
+  readonly delayMs: number;
+}
+
+/** How bad a failure is: of a `warning` the outcome is `warning`, or else `fail`. */
+export type Severity = "warning" | "critical";
+
+/** One check of a batch. Its type says which further fields there are. */
+export interface Check {
+  /** Its key in the check file. */
+  readonly name: string;
+  /** A name in the registry; a batch may hold one that this node does not know. */
+  readonly type: string;
+  /** The type's own fields by name, validated if the check came from a file. */
+  readonly fields: Readonly<Record<string, FieldValue>>;
+  /** Shell command that runs if the check fails. */
+  readonly action?: string;
+  /** How long the action may run. */
+  readonly actionTimeoutMs: number;
+  /**
+   * For how long the check runs again after its action has exited with 0; absent or 0 if it does
+   * not run again.
+   */
+  readonly recheckMs?: number;
+  /** Actions with the same name run one after another on a node, whatever batch they are of. */
+  readonly serial?: string;
+  /** Whether the action outlives the daemon: the daemon's stop does not end it. */
+  readonly detach?: boolean;
+  /** How long one attempt may take. Default: `CHECK_TIMEOUT_MS`. */
+  readonly timeoutMs?: number;
+  /** Default: one attempt. */
+  readonly retry?: Retry;
+  /** Default: `critical`. */
+  readonly severity?: Severity;
+  /** Default: the check runs on every node of the batch. */
+  readonly onlyIf?: Condition;
+  /** Whether the check is not to run. */
+  readonly skip?: boolean;
+  /** One line about the check, for results. */
+  readonly title?: string;
+  /** More about the check, such as what to do if it fails. */
+  readonly description?: string;
+  /** Copied to its results. It travels beside the checks; see `body.ts`. */
+  readonly meta?: Meta;
+  /** Names of the checks of the batch that must pass before this one runs. */
+  readonly dependsOn?: readonly string[];
+  /**
+   * The fields whose texts have names such as `{{tags.role}}`, which each node fills in: `action`, those
+   * of the type, and `only_if.path` for the field `path` of the check of `only_if`.
+   */
+  readonly templates?: readonly string[];
+  /** Why this node cannot run it; not sent. */
+  readonly problem?: string;
+}
+
+/**
+ * What a check found. `fail`: it is not as the check says. `warning`: the same, but less bad. Only
+ * then an action runs. `repaired`: it failed, for the reason, and passed after its action. `error`:
+ * it could not be decided. `skipped`: it did not run, or was not decided. The reason is one line;
+ * for a `pass` it is what a plugin says.
+ */
+export type Outcome =
+  | { readonly status: "pass"; readonly reason?: string }
+  | { readonly status: "warning"; readonly reason: string }
+  | { readonly status: "fail"; readonly reason: string }
+  | { readonly status: "error"; readonly reason: string }
+  /** `planned`: the check file says so, and it is a success. */
+  | { readonly status: "skipped"; readonly reason: string; readonly planned?: boolean }
+  | { readonly status: "repaired"; readonly reason: string };
+
+/** An outcome after which an action runs. */
+export type Failure = Extract<Outcome, { readonly status: "fail" | "warning" }>;
+
+/**
+ * How an action ended. `exited`: by itself, with its exit status. `signaled`: by a signal that
+ * gossipcheck did not send, such as `SIGKILL`. `timed_out`: ended with all that it started after its
+ * check's `action_timeout`. `aborted`: ended so by `gcheck cancel` or by the daemon's stop.
+ * `interrupted`: it ran when the node went down, and nothing says how it ended; what still ran was
+ * ended when the node came back, and it is never started again. `survivors` names the processes that
+ * could not be ended. `refused`: policy, permissions or a cancellation did not let it start.
+ * `would_run`: in a dry run, the node would have started this command.
+ * `unknown`: the node that reports has a later version, in which this end has that name.
+ */
+export type ActionEnd =
+  | { readonly type: "exited"; readonly code: number }
+  | { readonly type: "signaled"; readonly signal: string }
+  | { readonly type: "timed_out" | "aborted" | "interrupted"; readonly survivors?: string }
+  | { readonly type: "refused"; readonly reason: string }
+  | { readonly type: "would_run"; readonly command: string }
+  | { readonly type: "unknown"; readonly name: string };
+
+/** The result of a failing check's action. */
+export interface ActionResult {
+  /** How it ended. */
+  readonly end: ActionEnd;
+  /** The first 64 KiB of its output. */
+  readonly output: string;
+  /** How many bytes of output were cut. */
+  readonly droppedBytes: number;
+  /** From its start to its end; 0 if it did not start. */
+  readonly durationMs: number;
+}
+
+/** The id of an action, unique on a host, which may have several nodes. */
+export function actionId(
+  { node, batchId, check }: {
+    readonly node: string;
+    readonly batchId: string;
+    readonly check: string;
+  },
+): string {
+  return `${batchId}/${node}/${check}`;
+}
+
+/** The result of one check on one node. */
+export interface CheckResult {
+  /** The check's name. */
+  readonly check: string;
+  /** What it found. */
+  readonly outcome: Outcome;
+  /**
+   * How long the check took, with its attempts, without the wait for a slot and without the action.
+   */
+  readonly durationMs: number;
+  /** Present if the check failed and has an action; in a dry run, also if the node refuses it. */
+  readonly action?: ActionResult;
+  /** The title of the check. */
+  readonly title?: string;
+  /** The description of the check, if that did not succeed at once: it may be long. */
+  readonly description?: string;
+  /** What it measured last, in the format of the performance data of a plugin. */
+  readonly performance?: string;
+  /** What its command wrote, if the check asks for that. */
+  readonly output?: CommandOutput;
+  /** The `meta` of the check. */
+  readonly meta?: Meta;
+}
+
+/** What the command of a check wrote. */
+export interface CommandOutput {
+  /** Its stdout and then its stderr, from the start, each without its last line ends. */
+  readonly text: string;
+  /** How many bytes were dropped after `text`. */
+  readonly droppedBytes: number;
+  /** The text after the dropped bytes. Release 0.1.0 sends none of the fields from here on. */
+  readonly end?: string;
+  /** Equal only for commands that wrote the same bytes to stdout, and to stderr. */
+  readonly digest?: string;
+  /** The exit status; absent if the command was killed. */
+  readonly status?: number;
+  /** Present if the output is not text, which `text` then only approximates. */
+  readonly binary?: BinaryOutput;
+}
+
+/** The bytes of a command's stdout and then of its stderr. */
+export interface BinaryOutput {
+  readonly bytes: Uint8Array;
+  /** How many bytes were dropped between the two halves of `bytes`. */
+  readonly droppedBytes: number;
+}
+
+/** The result of a check, with what the check says about itself. */
+export function resultOf(
+  { name, title, description, meta }: Check,
+  found: Omit<CheckResult, "check" | "title" | "description" | "meta">,
+): CheckResult {
+  return {
+    check: name,
+    ...found,
+    ...(title !== undefined && { title }),
+    ...(meta !== undefined && { meta }),
+    ...(description !== undefined && !isSuccess(found.outcome) && { description }),
+  };
+}
+
+/** Whether an outcome is a success: `pass`, `repaired`, or `skipped` as the check file says. */
+export function isSuccess(outcome: Outcome): boolean {
+  if (outcome.status === "skipped") return outcome.planned === true;
+  return outcome.status === "pass" || outcome.status === "repaired";
+}
+
+/** Whether an outcome is `fail` or `warning`. */
+export function isFailure(outcome: Outcome): outcome is Failure {
+  return outcome.status === "fail" || outcome.status === "warning";
+}
+
+/** Whether every check succeeded. */
+export function allPassed(results: readonly CheckResult[]): boolean {
+  return results.every(({ outcome }) => isSuccess(outcome));
+}
+
+/**
+ * Whether a check runs again after its action, since that may have helped: it has exited with 0, or it
+ * was detached and a reboot, which it may have been for, kept it from saying how it ended.
+ */
+export function isRechecked(
+  { recheckMs = 0, detach = false }: Check,
+  action: ActionResult | undefined,
+): boolean {
+  const end = action?.end;
+  const mayHaveHelped = end?.type === "exited"
+    ? end.code === 0
+    : end?.type === "interrupted" && detach;
+  return recheckMs > 0 && mayHaveHelped;
+}
+
+/** How an action ended, in a few words: `exit 0`, `signal SIGKILL`, `timed out`, `refused: …`. */
+export function endText(end: ActionEnd): string {
+  switch (end.type) {
+    case "exited":
+      return `exit ${end.code}`;
+    case "signaled":
+      return `signal ${end.signal}`;
+    case "timed_out":
+    case "aborted":
+    case "interrupted": {
+      const text = end.type.replace("_", " ");
+      return end.survivors === undefined ? text : `${text}, but still running: ${end.survivors}`;
+    }
+    case "refused":
+      return `refused: ${end.reason}`;
+    case "would_run":
+      return `would run: ${end.command}`;
+    case "unknown":
+      return `${end.name}, which this version does not know`;
+    default:
+      return end satisfies never;
+  }
+}
+
+const reason = text({ max: REASON_MAX_BYTES });
+const checkName = text({ min: 1, max: CHECK_NAME_MAX_BYTES });
+const title = optional(text({ max: TITLE_MAX_BYTES }));
+const description = optional(text({ max: DESCRIPTION_MAX_BYTES }));
+
+/** Anything that JSON could hold: no bytes, dates or extensions. Only the check's type knows more. */
+const FIELD_VALUE: Codec<FieldValue> = {
+  encode: (value) => value as ReturnType<Codec<FieldValue>["encode"]>,
+  decode: (value, at) => {
+    if (value === null || typeof value === "boolean") return value;
+    if (typeof value === "number" && Number.isFinite(value)) return value;
+    if (typeof value === "string" && value.isWellFormed()) return value;
+    if (Array.isArray(value)) return list(FIELD_VALUE).decode(value, at);
+    if (typeof value === "object") return dictionary(FIELD_VALUE).decode(value, at);
+    throw malformed(at, "text, a number, true, false, null, a list or a map");
+  },
+};
+
+/** A `meta` travels as JSON, so that it is one value of its message. */
+export const META: Codec<Meta> = mapped(text({ max: GOSS_META_MAX_BYTES }), {
+  write: (meta) => JSON.stringify(meta),
+  read: (json, at) => {
+    try {
+      if (json.startsWith("{")) return JSON.parse(json);
+    } catch {
+      // Reported below.
+    }
+    throw malformed(at, "an object in JSON");
+  },
+});
+
+const PROBED = {
+  type: text({ min: 1, max: CHECK_TYPE_MAX_BYTES }),
+  fields: dictionary(FIELD_VALUE),
+};
+
+const CHECK_FIELDS: Fields<Omit<Check, "problem" | "meta">> = {
+  name: checkName,
+  ...PROBED,
+  action: optional(text({ max: ACTION_MAX_BYTES })),
+  actionTimeoutMs: count(ACTION_TIMEOUT_MAX_MS),
+  recheckMs: optional(count(ACTION_TIMEOUT_MAX_MS)),
+  serial: optional(text({ min: 1, max: SERIAL_MAX_BYTES })),
+  detach: optional(boolean),
+  timeoutMs: optional(count(ACTION_TIMEOUT_MAX_MS)),
+  retry: optional(row<Retry>({
+    attempts: count(RETRY_ATTEMPTS_MAX),
+    delayMs: count(ACTION_TIMEOUT_MAX_MS),
+  })),
+  severity: optional(oneOf<Severity>(["warning", "critical"])),
+  onlyIf: optional(taggedRow<Condition, "type">("type", {
+    target: { target: TARGET },
+    check: { check: row<Probed>(PROBED), passesOtherwise: optional(boolean) },
+  })),
+  skip: optional(boolean),
+  title,
+  description,
+  dependsOn: optional(list(checkName, CHECKS_MAX)),
+  templates: optional(list(text({ max: CHECK_TEMPLATE_MAX_BYTES }), CHECK_TEMPLATES_MAX)),
+};
+
+/** One check as it travels in a batch's body. */
+export const CHECK: Codec<Check> = {
+  encode: (check) => row(CHECK_FIELDS).encode(check),
+  decode: (value, at) => {
+    const check = row(CHECK_FIELDS).decode(value, at);
+    const further = Array.isArray(value) ? value.slice(Object.keys(CHECK_FIELDS).length) : [];
+    if (further.every((item) => item === null)) return check;
+    // It would not do what was asked.
+    const problem = "unsupported: the check has a setting that this node's version does not know";
+    return { ...check, problem };
+  },
+};
+
+/** One outcome as it travels in a report. One that only a later version knows decides nothing here. */
+export const OUTCOME: Codec<Outcome> = tolerant(
+  taggedRow<Outcome, "status">("status", {
+    pass: { reason: optional(reason) },
+    warning: { reason },
+    fail: { reason },
+    error: { reason },
+    skipped: { reason, planned: optional(boolean) },
+    repaired: { reason },
+  }),
+  (name) => ({ status: "error", reason: `unsupported outcome ${name}: use a later version` }),
+);
+
+const ACTION_END: Codec<ActionEnd> = tolerant(
+  taggedRow<ActionEnd, "type">("type", {
+    exited: { code: count() },
+    signaled: { signal: text({ max: 32 }) },
+    timed_out: { survivors: optional(reason) },
+    aborted: { survivors: optional(reason) },
+    interrupted: { survivors: optional(reason) },
+    refused: { reason },
+    would_run: { command: reason },
+    unknown: { name: text({ max: REASON_MAX_BYTES }) },
+  }),
+  (name) => ({ type: "unknown", name }),
+);
+
+/** One check's result as it travels in a report. */
+export const CHECK_RESULT: Codec<CheckResult> = row<CheckResult>({
+  check: checkName,
+  outcome: OUTCOME,
+  durationMs: count(),
+  action: optional(row<ActionResult>({
+    end: ACTION_END,
+    output: text({ max: ACTION_OUTPUT_MAX_BYTES }),
+    droppedBytes: count(),
+    durationMs: count(),
+  })),
+  title,
+  description,
+  performance: optional(text({ max: PERFORMANCE_MAX_BYTES })),
+  output: optional(row<CommandOutput>({
+    text: text({ max: ACTION_OUTPUT_MAX_BYTES }),
+    droppedBytes: count(),
+    end: optional(text({ max: ACTION_OUTPUT_MAX_BYTES })),
+    digest: optional(text({ max: 64 })),
+    status: optional(count()),
+    binary: optional(row<BinaryOutput>({
+      bytes: bytes({ max: ACTION_OUTPUT_MAX_BYTES }),
+      droppedBytes: count(),
+    })),
+  })),
+  meta: optional(META),
+});

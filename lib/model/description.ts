@@ -1,0 +1,69 @@
+/**
+ * The description of a batch for the list of batches. The origin stores it with the results, which it
+ * keeps much longer than the batch.
+ * @module
+ */
+import { SIGNATURE_MAX_BYTES } from "../base/limits.ts";
+import { boolean, bytes, type Codec, optional, record, text } from "../base/msgpack_codec.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
+import type { Batch } from "./batch.ts";
+import { type ReadBody, readBody } from "./body.ts";
+import { SENDER, type Sender } from "./sender.ts";
+
+/** A longer command is cut. */
+const COMMAND_MAX_BYTES = 1_024;
+
+/** What a batch does and who sent it. */
+export interface BatchDescription {
+  /** The command of `gcheck run`, as a shell would read it; absent for a check file. */
+  readonly command?: string;
+  readonly dryRun?: boolean;
+  readonly sender?: Sender;
+  /** As in the batch; it names the key. */
+  readonly signature: Uint8Array;
+}
+
+/** A description as the journal stores it. */
+export const DESCRIPTION: Codec<BatchDescription> = record<BatchDescription>({
+  command: optional(text({ max: COMMAND_MAX_BYTES })),
+  dryRun: optional(boolean),
+  sender: optional(SENDER),
+  signature: bytes({ max: SIGNATURE_MAX_BYTES }),
+});
+
+/** Descriptions are read with each change of a batch's progress; a body is decoded once. */
+const DESCRIBED = new WeakMap<Batch, BatchDescription>();
+
+/** Describes a batch. */
+export function describeBatch(batch: Batch): BatchDescription {
+  const known = DESCRIBED.get(batch);
+  if (known !== undefined) return known;
+  const body = readBody(batch.body);
+  const command = commandOf(body);
+  const description = {
+    ...(command !== undefined && { command: shortened(command) }),
+    ...(body.type === "dry_run" && { dryRun: true }),
+    ...(batch.sender && { sender: batch.sender }),
+    // A copy, since the signature may be a view of a large message.
+    signature: batch.signature.slice(),
+  };
+  DESCRIBED.set(batch, description);
+  return description;
+}
+
+/** `gcheck run` sends one check, named `command`, that keeps its output. */
+function commandOf(body: ReadBody): string | undefined {
+  if (!("checks" in body) || body.checks.length !== 1) return undefined;
+  const { name, type, fields: { command, output } } = body.checks[0]!;
+  if (name !== "command" || type !== "command" || output !== true) return undefined;
+  return Array.isArray(command) ? command.map(String).map(quoted).join(" ") : String(command);
+}
+
+function quoted(word: string): string {
+  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+}
+
+function shortened(command: string): string {
+  const { text, droppedBytes } = truncateUtf8(command, COMMAND_MAX_BYTES - 3);
+  return droppedBytes === 0 ? text : `${text}…`;
+}

@@ -1,0 +1,80 @@
+/**
+ * Performance data of Nagios plugins: `'label'=value[unit];[warning];[critical];[minimum];[maximum]`,
+ * separated by spaces, as in the Monitoring Plugins Development Guidelines, section 2.6.
+ * @module
+ */
+import { truncateUtf8 } from "../base/utf8.ts";
+
+/** One value that a plugin measured. */
+export interface PerformanceValue {
+  readonly label: string;
+  /** Absent if the plugin could not determine it. */
+  readonly value?: number;
+  /** `s`, `ms`, `us`, `%`, `B`, `KB`, `MB`, `TB`, `c` for a counter, or another one. */
+  readonly unit?: string;
+  /** The range outside of which it is a warning, as the plugin prints it. */
+  readonly warning?: string;
+  /** The range outside of which it is critical. */
+  readonly critical?: string;
+  readonly minimum?: number;
+  readonly maximum?: number;
+}
+
+/** A label, in single quotes if it has spaces, and what follows its equals sign. */
+const ITEM = /(?:'((?:[^']|'')*)'|([^\s'=]+))=(\S+)/g;
+const VALUE = /^([+-]?(?:\d+(?:[.,]\d*)?|[.,]\d+)(?:[eE][+-]?\d+)?)([^\d.,]*)$/;
+
+/** Parses performance data; an item that is not in the format is left out. */
+export function parsePerformance(text: string): readonly PerformanceValue[] {
+  return Array.from(text.matchAll(ITEM)).flatMap(([, quoted, plain, data = ""]) => {
+    const [measured = "", warning, critical, minimum, maximum] = data.split(";");
+    const [, number, unit] = VALUE.exec(measured) ?? [];
+    if (number === undefined && measured !== "U") return [];
+    return [{
+      label: quoted?.replaceAll("''", "'") ?? plain ?? "",
+      ...(number !== undefined && { value: numberOf(number) }),
+      ...(unit && { unit }),
+      ...(warning && { warning }),
+      ...(critical && { critical }),
+      ...boundOf("minimum", minimum),
+      ...boundOf("maximum", maximum),
+    }];
+  });
+}
+
+/** Formats values as `parsePerformance` reads them. Numbers have no exponent and at most 6 decimals. */
+export function formatPerformance(values: readonly PerformanceValue[]): string {
+  return values.map(
+    ({ label, value, unit = "", warning = "", critical = "", minimum, maximum }) => {
+      const name = /^[^\s'=]+$/.test(label) ? label : `'${label.replaceAll("'", "''")}'`;
+      const number = numberText(value);
+      const measured = number === "" ? "U" : number + unit;
+      const data = [measured, warning, critical, numberText(minimum), numberText(maximum)].join(
+        ";",
+      );
+      return `${name}=${data.replace(/;+$/, "")}`;
+    },
+  ).join(" ");
+}
+
+function numberText(value: number | undefined): string {
+  if (value === undefined || !Number.isFinite(value)) return "";
+  return Number.isInteger(value) ? String(BigInt(value)) : String(Number(value.toFixed(6)));
+}
+
+/** Cuts performance data between two items. */
+export function truncatePerformance(text: string, maxBytes: number): string {
+  const { text: start, droppedBytes } = truncateUtf8(text, maxBytes);
+  return droppedBytes === 0 ? text : start.slice(0, Math.max(0, start.lastIndexOf(" ")));
+}
+
+function boundOf<K extends string>(name: K, text: string | undefined): { [P in K]?: number } {
+  const [, number, unit] = VALUE.exec(text ?? "") ?? [];
+  if (number === undefined || unit !== "") return {};
+  return { [name]: numberOf(number) } as { [P in K]?: number };
+}
+
+/** Some plugins print a decimal comma, by their locale. */
+function numberOf(text: string): number {
+  return Number(text.replace(",", "."));
+}

@@ -1,0 +1,69 @@
+/**
+ * The order of batches that change hosts. Each such batch states its rank and its predecessors in its
+ * content, so that they are signed with it, and a node of release 0.1.0 passes them on unread.
+ * @module
+ */
+import { type Codec, count, list, row } from "../base/msgpack_codec.ts";
+import type { ReadBody } from "./body.ts";
+import { BATCH_ID, type BatchId } from "./id.ts";
+
+/** Maximum number of predecessors that a batch names. */
+export const PREDECESSORS_MAX = 32;
+/** The highest rank. */
+export const RANK_MAX: number = 2 ** 52;
+
+/** An earlier batch that the origin had when it issued a later one. */
+export interface Predecessor {
+  readonly id: BatchId;
+  readonly rank: number;
+  /** Time from the issue of the later batch until this one expires; 0 for never. */
+  readonly expiresInMs: number;
+}
+
+/** The place of a batch among those that change hosts. */
+export interface Precedence {
+  /**
+   * A hybrid logical clock: the origin's time in Unix milliseconds, but higher than the rank of every
+   * batch that the origin has. Nodes start batches in the order of their ranks.
+   */
+  readonly rank: number;
+  /** With their own predecessors, all unexpired batches that the origin has, except held ones. */
+  readonly after: readonly Predecessor[];
+  /** The origin's own batches with a higher rank than this had not ended when it issued this one. */
+  readonly endedRank: number;
+}
+
+/** A precedence as it travels in a batch and in a reply. */
+export const PRECEDENCE: Codec<Precedence> = row<Precedence>({
+  rank: count(RANK_MAX),
+  after: list(
+    row<Predecessor>({ id: BATCH_ID, rank: count(RANK_MAX), expiresInMs: count() }),
+    PREDECESSORS_MAX,
+  ),
+  endedRank: count(RANK_MAX),
+});
+
+/** The fields of a batch that decide its place. */
+export interface Ranked {
+  readonly id: BatchId;
+  readonly issuedAtMs: number;
+  readonly precedence?: Precedence;
+}
+
+/** The rank of a batch; its time of issue if release 0.1.0 has issued or signed it. */
+export function rankOf({ precedence, issuedAtMs }: Ranked): number {
+  return precedence?.rank ?? issuedAtMs;
+}
+
+/** Sorts batches into the order in which nodes start them. */
+export function compareRanks(a: Ranked, b: Ranked): number {
+  return rankOf(a) - rankOf(b) || (a.id < b.id ? -1 : Number(a.id > b.id));
+}
+
+/** Whether a batch may change a host: it has an action, or it is a command of `gcheck run`. */
+export function changesHost(body: ReadBody): boolean {
+  return body.type === "checks" &&
+    body.checks.some(({ action, type, fields }) =>
+      action !== undefined || (type === "command" && fields.output === true)
+    );
+}

@@ -1,0 +1,170 @@
+/**
+ * A report: all results of one node for one batch. The node encodes it once; these bytes are
+ * journalled, sent to the origin and handed to clients, which decode them.
+ * @module
+ */
+import {
+  ACTION_OUTPUT_MAX_BYTES,
+  CHECKS_MAX,
+  PERFORMANCE_MAX_BYTES,
+  REASON_MAX_BYTES,
+  REPORT_BODY_MAX_BYTES,
+  REPORT_NOTES_MAX,
+  RESULTS_OUTPUT_MAX_BYTES,
+  RESULTS_REASONS_MAX_BYTES,
+} from "../base/limits.ts";
+import {
+  type Codec,
+  decodeMessage,
+  encodeMessage,
+  list,
+  optional,
+  row,
+  taggedRow,
+  text,
+  tolerant,
+} from "../base/msgpack_codec.ts";
+import { shortenOutput } from "./long_output.ts";
+import { truncatePerformance } from "./performance.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
+import {
+  type ActionEnd,
+  type ActionResult,
+  CHECK_RESULT,
+  type CheckResult,
+  isSuccess,
+  OUTCOME,
+  type Outcome,
+} from "./check.ts";
+import { FINGERPRINT, type KeyListing, KEYS_LISTED_MAX } from "./key_operation.ts";
+
+/**
+ * What a node reports. `checks`: one result for each check, in the order of the batch. `keys`: the
+ * outcome of a key operation, with the node's keys if it was to list them. `batch`: an outcome of the
+ * batch as a whole, which the node could not read.
+ */
+export type Report =
+  | {
+    readonly type: "checks";
+    readonly results: readonly CheckResult[];
+    /** One line for each earlier batch that the node skipped. Release 0.1.0 ignores them. */
+    readonly notes?: readonly string[];
+  }
+  | { readonly type: "keys"; readonly outcome: Outcome; readonly listing?: KeyListing }
+  | { readonly type: "batch"; readonly outcome: Outcome };
+
+const NOTE_MAX_BYTES = 256;
+
+const REPORT: Codec<Report> = tolerant(
+  taggedRow<Report, "type">("type", {
+    checks: {
+      results: list(CHECK_RESULT, CHECKS_MAX),
+      notes: optional(list(text({ max: NOTE_MAX_BYTES }), REPORT_NOTES_MAX)),
+    },
+    keys: {
+      outcome: OUTCOME,
+      listing: optional(row<KeyListing>({
+        primary: FINGERPRINT,
+        held: list(FINGERPRINT, KEYS_LISTED_MAX),
+      })),
+    },
+    batch: { outcome: OUTCOME },
+  }),
+  (name) => {
+    const text = `unsupported report ${name}: use a later version`;
+    return { type: "batch", outcome: { status: "error", reason: text } };
+  },
+);
+
+/** Whether nothing is worse than a warning: a roll-out goes on then. */
+export function reportPassed(report: Report): boolean {
+  const outcomes = report.type === "checks"
+    ? report.results.map(({ outcome }) => outcome)
+    : [report.outcome];
+  return outcomes.every((outcome) => isSuccess(outcome) || outcome.status === "warning");
+}
+
+/**
+ * A report's bytes, at most `REPORT_BODY_MAX_BYTES`: if the outputs of its actions and
+ * checks and their performance data are over `RESULTS_OUTPUT_MAX_BYTES` together, each is cut to an
+ * even share, and what was cut of an output is added to its `droppedBytes`. So are reasons that are
+ * over `RESULTS_REASONS_MAX_BYTES` together.
+ */
+export function encodeReport(report: Report): Uint8Array<ArrayBuffer> {
+  return encodeMessage(REPORT, bounded(report));
+}
+
+/** Reads a report. Raises `WireError`. */
+export function decodeReport(bytes: Uint8Array): Report {
+  return decodeMessage(bytes, { codec: REPORT, what: "a report", maxBytes: REPORT_BODY_MAX_BYTES });
+}
+
+/** One check's result, for the journal of a batch that still runs. */
+export function encodeResult(result: CheckResult): Uint8Array<ArrayBuffer> {
+  const shares = { outputMaxBytes: ACTION_OUTPUT_MAX_BYTES, reasonMaxBytes: REASON_MAX_BYTES };
+  return encodeMessage(CHECK_RESULT, boundedResult(result, shares));
+}
+
+/** Reads what `encodeResult` wrote. Raises `WireError`. */
+export function decodeResult(bytes: Uint8Array): CheckResult {
+  return decodeMessage(bytes, { codec: CHECK_RESULT, what: "a result" });
+}
+
+/** What one output or reason may take. */
+interface Shares {
+  readonly outputMaxBytes: number;
+  readonly reasonMaxBytes: number;
+}
+
+function bounded(report: Report): Report {
+  if (report.type !== "checks") {
+    return { ...report, outcome: boundedOutcome(report.outcome, REASON_MAX_BYTES) };
+  }
+  const { results } = report;
+  const outputs = results.flatMap(({ action, performance, output }) =>
+    [action, performance, output, output?.binary].filter((each) => each !== undefined)
+  );
+  const reasons = results.flatMap(({ outcome, action }) =>
+    [outcome.reason, action].filter((each) => each !== undefined)
+  );
+  const share = (total: number, { length }: readonly unknown[]) =>
+    Math.floor(total / Math.max(1, length));
+  const shares = {
+    outputMaxBytes: Math.min(ACTION_OUTPUT_MAX_BYTES, share(RESULTS_OUTPUT_MAX_BYTES, outputs)),
+    reasonMaxBytes: Math.min(REASON_MAX_BYTES, share(RESULTS_REASONS_MAX_BYTES, reasons)),
+  };
+  return { ...report, results: results.map((result) => boundedResult(result, shares)) };
+}
+
+function boundedResult(result: CheckResult, shares: Shares): CheckResult {
+  const { outputMaxBytes, reasonMaxBytes } = shares;
+  const { outcome, action, performance, output } = result;
+  const maxBytes = Math.min(outputMaxBytes, PERFORMANCE_MAX_BYTES);
+  return {
+    ...result,
+    outcome: boundedOutcome(outcome, reasonMaxBytes),
+    ...(action === undefined ? {} : { action: boundedAction(action, shares) }),
+    ...(output && { output: shortenOutput(output, outputMaxBytes) }),
+    ...(performance && { performance: truncatePerformance(performance, maxBytes) }),
+  };
+}
+
+function boundedOutcome(outcome: Outcome, maxBytes: number): Outcome {
+  if (outcome.reason === undefined) return outcome;
+  return { ...outcome, reason: truncateUtf8(outcome.reason, maxBytes).text };
+}
+
+function boundedAction(
+  action: ActionResult,
+  { outputMaxBytes, reasonMaxBytes }: Shares,
+): ActionResult {
+  const { text: output, droppedBytes: cut } = truncateUtf8(action.output, outputMaxBytes);
+  const droppedBytes = action.droppedBytes + cut;
+  return { ...action, end: boundedEnd(action.end, reasonMaxBytes), output, droppedBytes };
+}
+
+function boundedEnd(end: ActionEnd, maxBytes: number): ActionEnd {
+  const short = (text: string) => truncateUtf8(text, maxBytes).text;
+  if (end.type === "would_run") return { ...end, command: short(end.command) };
+  return end.type === "refused" ? { ...end, reason: short(end.reason) } : end;
+}

@@ -1,0 +1,186 @@
+/**
+ * Targets: the members that a batch is for. Every node decides by itself whether a target names it.
+ * @module
+ */
+import { UsageError } from "../base/errors.ts";
+import type { Facts } from "./facts.ts";
+import { NAME_MAX_BYTES, TARGET_MAX_BYTES, TARGET_MAX_NODES } from "../base/limits.ts";
+import {
+  checked,
+  type Codec,
+  list,
+  malformed,
+  optional,
+  record,
+  text,
+} from "../base/msgpack_codec.ts";
+import { expressionOf } from "../base/regular_expression.ts";
+import { isPattern, matchesPattern } from "./node_patterns.ts";
+import {
+  type Operator,
+  parseExpression,
+  type TargetCondition,
+  type TargetExpression,
+} from "./target_expression.ts";
+import { compareValues } from "./target_values.ts";
+
+/** The members that a batch is for. Absent fields do not restrict; if both are given, both must hold. */
+export interface Target {
+  /** Conditions on tags and facts, as `parseExpression` reads them. */
+  readonly where?: string;
+  /** Node names with `*` and `?` as wildcards; one match suffices. */
+  readonly nodes?: readonly string[];
+}
+
+/** What of a member a target is compared with. */
+export interface TargetedMember {
+  /** Its name. */
+  readonly name: string;
+  /** Its tags. */
+  readonly tags: ReadonlyMap<string, string>;
+  /** What is known of its machine. Default: nothing. */
+  readonly facts?: Facts;
+}
+
+/** The node names of a target, as they travel. */
+export const NODE_PATTERNS: Codec<readonly string[]> = list(
+  text({ min: 1, max: NAME_MAX_BYTES }),
+  TARGET_MAX_NODES,
+);
+
+/** A target as it travels in a batch and in a request. */
+export const TARGET: Codec<Target> = record<Target>({
+  where: optional(checked(text({ min: 1, max: TARGET_MAX_BYTES }), (where, at) => {
+    try {
+      parseExpression(where);
+      return where;
+    } catch (error) {
+      throw error instanceof UsageError ? malformed(at, `conditions: ${error.message}`) : error;
+    }
+  })),
+  nodes: optional(NODE_PATTERNS),
+});
+
+/** Whether the target names this member. Conditions that cannot be compiled name none. */
+export function matchesTarget(target: Target, member: TargetedMember): boolean {
+  const { nodes = [] } = target;
+  if (nodes.length > 0 && !matchesNames(nodes, member.name)) return false;
+  return conditionsOf(target).match?.(member) ?? false;
+}
+
+/**
+ * Raises `UsageError` if the conditions of a target cannot be compiled: its regular expressions too,
+ * which `parseExpression` leaves alone.
+ */
+export function mustCompile(target: Target): void {
+  const { problem } = conditionsOf(target);
+  if (problem !== undefined) throw problem;
+}
+
+/** Whether a member is as the conditions want it, or why they cannot be compiled. */
+interface Conditions {
+  readonly match?: Predicate;
+  readonly problem?: UsageError;
+}
+
+type Predicate = (member: TargetedMember) => boolean;
+
+/** The conditions of each target, compiled once: an origin compares them with each member. */
+const COMPILED = new WeakMap<Target, Conditions>();
+
+function conditionsOf(target: Target): Conditions {
+  const known = COMPILED.get(target);
+  if (known !== undefined) return known;
+  const compiled = compileConditions(target);
+  COMPILED.set(target, compiled);
+  return compiled;
+}
+
+function compileConditions({ where }: Target): Conditions {
+  if (where === undefined) return { match: () => true };
+  try {
+    return { match: compile(parseExpression(where)) };
+  } catch (error) {
+    if (error instanceof UsageError) return { problem: error };
+    throw error;
+  }
+}
+
+function compile(expression: TargetExpression): Predicate {
+  if (expression.type === "condition") return compileCondition(expression);
+  if (expression.type === "not") {
+    const match = compile(expression.of);
+    return (member) => !match(member);
+  }
+  const parts = expression.of.map(compile);
+  return expression.type === "all"
+    ? (member) => parts.every((match) => match(member))
+    : (member) => parts.some((match) => match(member));
+}
+
+/** A condition on a value that a member does not have holds only if it is negated: `!=`, `!~`. */
+function compileCondition({ name, operator, value }: TargetCondition): Predicate {
+  const holds = comparison(operator, value);
+  const isNegated = operator.startsWith("!");
+  return (member) => {
+    const actual = valueOf(member, name);
+    return (actual !== undefined && holds(actual)) !== isNegated;
+  };
+}
+
+/** The comparison of an operator without its negation. */
+function comparison(operator: Operator, value: string): (actual: string) => boolean {
+  switch (operator) {
+    case "=":
+    case "!=":
+      return (actual) => actual === value;
+    case "~":
+    case "!~":
+      return expressionOf(value);
+    case "<":
+      return (actual) => (compareValues(actual, value) ?? 0) < 0;
+    case "<=":
+      return (actual) => (compareValues(actual, value) ?? 1) <= 0;
+    case ">":
+      return (actual) => (compareValues(actual, value) ?? 0) > 0;
+    case ">=":
+      return (actual) => (compareValues(actual, value) ?? -1) >= 0;
+    default:
+      return operator satisfies never;
+  }
+}
+
+/** A tag hides the fact of its name, which `facts.NAME` then still names. */
+function valueOf({ tags, facts }: TargetedMember, name: string): string | undefined {
+  return tags.get(name) ?? facts?.get(name.replace(/^facts\./, ""));
+}
+
+/** Whether one of the names or patterns matches a name. */
+export function matchesNames(nodes: readonly string[], name: string): boolean {
+  const { exact, patterns } = splitTarget(nodes);
+  return exact.has(name) || patterns.some((pattern) => matchesPattern(pattern, name));
+}
+
+/** The names of a target, split once: an origin compares them with each member. */
+interface SplitNames {
+  readonly exact: ReadonlySet<string>;
+  readonly patterns: readonly string[];
+}
+
+const SPLIT_NAMES = new WeakMap<readonly string[], SplitNames>();
+
+function splitTarget(nodes: readonly string[]): SplitNames {
+  const known = SPLIT_NAMES.get(nodes);
+  if (known !== undefined) return known;
+  const split = {
+    exact: new Set(nodes.filter((name) => !isPattern(name))),
+    patterns: nodes.filter(isPattern),
+  };
+  SPLIT_NAMES.set(nodes, split);
+  return split;
+}
+
+/** Whether a target names each of its members: no member that is not known yet can be meant. */
+export function namesAll({ nodes = [] }: Target): boolean {
+  return nodes.length > 0 && !nodes.some(isPattern);
+}

@@ -1,0 +1,48 @@
+/**
+ * Divides the files that a daemon may have open among its connections and its own work, so that
+ * strangers who connect never take the descriptors that actions, checks, the journal and `gcheck` need.
+ * @module
+ */
+import {
+  CLIENT_UNAUTHENTICATED_MAX,
+  SENDS_MAX,
+  STREAMS_MAX,
+  STREAMS_MAX_PER_HOST,
+} from "../base/limits.ts";
+
+/** Files of a check that runs, with its action and the helpers of both: more than were counted. */
+const FILES_PER_CHECK = 16;
+
+/** Maximum numbers of what takes open files. */
+export interface FileShares {
+  /** Connections from other nodes. */
+  readonly streams: number;
+  /** Those from one IP address. */
+  readonly streamsPerHost: number;
+  /** Connections to other nodes. */
+  readonly sends: number;
+  /** Connections of clients that are not authenticated. */
+  readonly unauthenticatedClients: number;
+  /** Checks that run at once by default, each with its action. */
+  readonly checks: number;
+}
+
+/**
+ * Gives a quarter of `openFilesMax` each to connections from other nodes, to those to other nodes, and
+ * to clients that are not authenticated. The last quarter is for everything else.
+ *
+ * @example
+ *
+ *     shareFiles(1_024).streams; // 256
+ *     shareFiles(65_536).streams; // STREAMS_MAX
+ */
+export function shareFiles(openFilesMax = Infinity): FileShares {
+  const quarter = Math.floor(openFilesMax / 4);
+  return {
+    streams: Math.min(STREAMS_MAX, quarter),
+    streamsPerHost: Math.min(STREAMS_MAX_PER_HOST, Math.ceil(quarter / 4)),
+    sends: Math.min(SENDS_MAX, quarter),
+    unauthenticatedClients: Math.min(CLIENT_UNAUTHENTICATED_MAX, quarter),
+    checks: Math.max(1, Math.floor(quarter / FILES_PER_CHECK)),
+  };
+}

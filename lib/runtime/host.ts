@@ -1,0 +1,308 @@
+/**
+ * The interface to the machine as checks and actions see it: files, accounts, processes, the shell.
+ * Types only: `lib/deno/host/host.ts` implements them on Deno, `tests/support/fake_host.ts` in memory.
+ * @module
+ */
+import type { Group, User } from "./accounts.ts";
+import type { Services } from "./services.ts";
+
+/** The type of a file, `S_IFMT` of its mode. */
+export type FileType =
+  | "file"
+  | "directory"
+  | "symlink"
+  | "pipe"
+  | "socket"
+  | "character-device"
+  | "block-device";
+
+/** What `stat(2)` says of a file. */
+export interface FileStatus {
+  readonly type: FileType;
+  /** Its permissions with the set-user-ID, set-group-ID and sticky bits: 0 to 0o7777. */
+  readonly mode: number;
+  readonly userId: number;
+  readonly groupId: number;
+  readonly sizeBytes: number;
+  /** Where a symbolic link leads, as it is written in the link; only if links are not followed. */
+  readonly linkTarget?: string;
+}
+
+/** What `statvfs(3)` says of a file system. */
+export interface FileSystem {
+  readonly mountPoint: string;
+  readonly totalBytes: number;
+  readonly freeBytes: number;
+  /** What users other than root can still write. */
+  readonly availableBytes: number;
+  /** 0 for a file system that has no limit of its own, such as Btrfs. */
+  readonly totalInodes: number;
+  readonly freeInodes: number;
+}
+
+/** A file opened for reading. */
+export interface OpenFile {
+  /** All of it, if it has been read already. */
+  readonly content?: Uint8Array;
+  /**
+   * Reads into the start of `buffer` and returns the number of bytes; `undefined` at the end of the
+   * file. Rejects with `HostError`.
+   */
+  read(buffer: Uint8Array): Promise<number | undefined>;
+  /** Closes the file. */
+  close(): void;
+}
+
+/** One running process; a zombie is none. */
+export interface ProcessEntry {
+  readonly pid: number;
+  /** 0 if the parent is outside this PID namespace, or if the process has none. */
+  readonly parentPid: number;
+  /** The user that it acts as (effective user ID). */
+  readonly userId: number;
+  /** The pid of the leader of its session; 0 for a kernel thread. */
+  readonly sessionId: number;
+  /** Whether its session has a controlling terminal. */
+  readonly hasTerminal: boolean;
+  /** Name of the program or kernel thread; Linux keeps 15 bytes of a program's. */
+  readonly name: string;
+  /** Whether it is in a PID namespace of its own, as in a container; absent if the kernel is old. */
+  readonly inContainer?: boolean;
+  /**
+   * Real path of the executable, followed by ` (deleted)` if it was deleted; absent if the kernel
+   * hides it (a kernel thread, a process of another user).
+   */
+  readonly executable?: string;
+  /** Real path of its working directory; absent if the kernel hides it. */
+  readonly workingDirectory?: string;
+  /** Whether it is a thread of the kernel, which has neither an executable nor arguments. */
+  readonly isKernelThread: boolean;
+  /** Empty for a kernel thread. */
+  readonly arguments: readonly string[];
+  /** The pipes that are its stdin, stdout and stderr, by a name that both ends have. */
+  readonly pipes: readonly (string | undefined)[];
+  /** Whether it is a shell that a gossipcheck program started for an action or a check. */
+  readonly isOwnShell: boolean;
+}
+
+/** The processes of a host. */
+export interface ProcessList {
+  readonly processes: readonly ProcessEntry[];
+  /** The process id of this program. */
+  readonly ownPid: number;
+  /** Whether the kernel hides processes of other users: procfs is mounted with `hidepid`. */
+  readonly hidesOthers: boolean;
+}
+
+/** One of the two outputs of a command. */
+export type OutputStream = "stdout" | "stderr";
+
+/** Options of a shell command. */
+export interface ShellOptions {
+  /** Unique on this host: all that the command starts is found by it. */
+  readonly id: string;
+  /** Added to the environment that the host gives to all actions. */
+  readonly environment: Readonly<Record<string, string>>;
+  /** After this time all that the command started is ended. */
+  readonly timeoutMs: number;
+  /** Further output (stdout and stderr together, in order of arrival) is read and dropped. */
+  readonly outputLimitBytes: number;
+  /** If true, stderr is kept apart from stdout, with a limit of its own. */
+  readonly separateErrors?: boolean;
+  /** Files without a name that the command can read, by descriptor. */
+  readonly inputs?: Readonly<Partial<Record<6 | 7, Uint8Array>>>;
+  /** Gets all output as it arrives, also beyond the limit. A chunk is valid only during the call. */
+  readonly onOutput?: (chunk: Uint8Array, stream: OutputStream) => void;
+  /** If it aborts, all that the command started is ended. */
+  readonly signal?: AbortSignal;
+}
+
+/** Result of a shell command. */
+export interface ShellResult {
+  /** `signaled`: another program ended it; `timed_out`, `aborted`: ended as `ShellOptions` says. */
+  readonly end:
+    | { readonly type: "exited"; readonly code: number }
+    | { readonly type: "signaled"; readonly signal: string }
+    | {
+      readonly type: "timed_out" | "aborted";
+      /** Names what could not be ended; absent if nothing runs. */
+      readonly survivors?: string;
+    };
+  /** The first `outputLimitBytes` of stdout and stderr; invalid UTF-8 is replaced by U+FFFD. */
+  readonly output: string;
+  /** Number of bytes of output that were dropped. */
+  readonly droppedBytes: number;
+  /** With `separateErrors`: the same of stderr, which `output` then lacks. */
+  readonly errors?: Pick<ShellResult, "output" | "droppedBytes">;
+}
+
+/** How a check controls its calls of the host. */
+export interface HostCall {
+  /** If it aborts, the call rejects with `HostError`, and what it started is ended. */
+  readonly signal?: AbortSignal;
+  /**
+   * Called, perhaps several times, if the call waits for a file system that does not answer, or for
+   * an answer that it shares with other checks: they may run meanwhile.
+   */
+  stalled?(): void;
+  /** The timeout of the check: no computation continues for longer. */
+  readonly timeoutMs?: number;
+}
+
+/** How a check looks at a file. */
+export interface FileStatusCall extends HostCall {
+  /** If `false`, a symbolic link at the end of the path is looked at itself. Default `true`. */
+  readonly follow?: boolean;
+}
+
+/** How a check runs a script that looks at the host. */
+export interface InspectionCall extends HostCall {
+  /** `$1`, `$2`, … of the script; each is one line that is not empty. Other users can see them. */
+  readonly args?: readonly string[];
+}
+
+/** What a script found. */
+export interface Inspection {
+  /** Exit status. */
+  readonly code: number;
+  /** Its stdout; invalid UTF-8 is replaced by U+FFFD. */
+  readonly output: string;
+}
+
+/**
+ * Finds users and groups by name or id, those of a directory service (LDAP) included. A user or group
+ * that does not exist is `undefined`. All methods reject with `HostError` if the answer is not known.
+ */
+export interface Accounts {
+  /** Finds a user. */
+  user(key: string | number, call?: HostCall): Promise<User | undefined>;
+  /** Finds a group. */
+  group(key: string | number, call?: HostCall): Promise<Group | undefined>;
+  /** The ids of a user's groups, the primary one first. */
+  groupIds(user: User, call?: HostCall): Promise<readonly number[]>;
+}
+
+/** A computation without side effects, whose input and output can be copied to another thread. */
+export interface Computation<Input, Output> {
+  /** Its name in `lib/checks/computations.ts`, by which a worker thread finds it. */
+  readonly name: string;
+  /**
+   * Returns the function that computes the output. Only that function can be interrupted. Both may
+   * raise `HostError`.
+   */
+  prepare(input: Input): (() => Output) | Promise<() => Output>;
+}
+
+/** Files, processes, the shell and the network of one host, for checks and actions. */
+export interface Host {
+  readonly accounts: Accounts;
+  readonly services: Services;
+  /**
+   * The status of the file at `path`; `undefined` if it does not exist. Rejects with `HostError`,
+   * also if the file system does not answer.
+   */
+  fileStatus(path: string, call?: FileStatusCall): Promise<FileStatus | undefined>;
+  /**
+   * The file system that the file at `path` is on; `undefined` if there is no such file. Rejects with
+   * `HostError`, also if the file system does not answer.
+   */
+  fileSystem(path: string, call?: HostCall): Promise<FileSystem | undefined>;
+  /**
+   * Opens a regular file for reading; `undefined` if it does not exist. Rejects with `HostError`,
+   * also if the file system does not answer. `call` also covers the reads.
+   */
+  openFile(path: string, call?: HostCall): Promise<OpenFile | undefined>;
+  /**
+   * The real path of a file, all symbolic links resolved; `undefined` if it does not exist. Rejects
+   * with `HostError`, also if the file system does not answer.
+   */
+  realPath(path: string, call?: HostCall): Promise<string | undefined>;
+  /** Lists the processes of the host. Rejects with `HostError` if the list is not complete. */
+  processes(call?: HostCall): Promise<ProcessList>;
+  /**
+   * The text of a small file of /proc or /sys; `undefined` if it does not exist. Rejects with
+   * `HostError`.
+   */
+  kernelText(path: string, call?: HostCall): Promise<string | undefined>;
+  /**
+   * Runs a script of `/bin/sh` that looks at the host and changes nothing, in the C locale. Checks
+   * that ask for the same at once share the answer. Rejects with `HostError` if the shell cannot be
+   * started or takes over 20 s.
+   */
+  inspect(script: string, call?: InspectionCall): Promise<Inspection>;
+  /**
+   * Runs `/bin/sh -c command` in its own session and waits until the shell ends; what it left in the
+   * background continues. Rejects with `HostError` if it cannot be started.
+   */
+  runShell(command: string, options: ShellOptions): Promise<ShellResult>;
+  /**
+   * Runs a computation without holding up the event loop: a costly one runs in a worker thread.
+   * `steps` estimates its worst case; a step is one state of a regular expression for one character,
+   * about 50 ns. Rejects with `HostError`.
+   */
+  compute<I, O>(
+    computation: Computation<I, O>,
+    input: I,
+    steps: number,
+    call?: HostCall,
+  ): Promise<O>;
+  /**
+   * Runs a piece of work of a few milliseconds: at once, or after a turn of the event loop if such
+   * pieces have used up their time slice.
+   */
+  pace<T>(work: () => T | Promise<T>): Promise<T>;
+}
+
+/** A detached action to start. */
+export interface DetachedStart {
+  readonly command: string;
+  /** Added to the environment that the host gives to all actions. */
+  readonly environment: Readonly<Record<string, string>>;
+}
+
+/** How to wait for a detached action. */
+export interface DetachedWait {
+  /** After this time since its start all that the action started is ended. */
+  readonly timeoutMs: number;
+  /** Further output is dropped; at most 64 KiB. */
+  readonly outputLimitBytes: number;
+  /** If it aborts, all that the action started is ended. */
+  readonly signal?: AbortSignal;
+  /** If it aborts, the wait ends and the action goes on. */
+  readonly leave: AbortSignal;
+}
+
+/**
+ * How a detached action ended. `not_started`: its shell never got so far, and will not start it.
+ * `interrupted`: it is gone and has not recorded how it ended, as after a reboot.
+ */
+export type DetachedResult =
+  | { readonly type: "not_started" }
+  | {
+    readonly type: "ended";
+    readonly end:
+      | { readonly type: "exited"; readonly code: number }
+      | { readonly type: "timed_out" | "aborted"; readonly survivors?: string }
+      | { readonly type: "interrupted" };
+    /** The first bytes of stdout and stderr. */
+    readonly output: string;
+    /** Number of bytes of output that were dropped, as far as it is known. */
+    readonly droppedBytes: number;
+    /** From its start to its end. */
+    readonly durationMs: number;
+  };
+
+/** Shell commands that outlive the daemon, each known by an id: a batch's id, `-` and a number. */
+export interface DetachedActions {
+  /** Starts a command, at most once for an id. Rejects with `HostError`. */
+  start(id: string, start: DetachedStart): Promise<void>;
+  /**
+   * Waits for the end of a command, also if an earlier session of the daemon started it; resolves
+   * with `undefined` if `leave` aborts before. Never rejects.
+   */
+  wait(id: string, wait: DetachedWait): Promise<DetachedResult | undefined>;
+  /** Removes what is kept of a command. Never rejects. */
+  remove(id: string): Promise<void>;
+  /** Removes what is kept of all other commands. Never rejects. */
+  keepOnly(ids: ReadonlySet<string>): Promise<void>;
+}

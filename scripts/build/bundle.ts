@@ -1,0 +1,112 @@
+/**
+ * Bundles the programs: writes the daemon (`main.js`) and the client (`cli.js`) to a folder as one
+ * minified script each, with V8's code cache (`code_cache.ts`) and a source map, their lazy libraries, and the modules that
+ * run them: `gossipcheck.js`, which is the entry of the executable, `gossipcheckd.js` and `gcheck.js`.
+ * They start faster than the sources and take less memory.
+ *
+ *     deno run --allow-all scripts/build/bundle.ts FOLDER
+ *     deno run --config=deno.json -P=gossipcheckd FOLDER/gossipcheckd.js
+ *
+ * @module
+ */
+import { fromFileUrl, join, resolve } from "@std/path";
+import { LAZY_LIBRARIES, WRAPPER } from "../../lib/deno/startup/bundled_script.ts";
+import { recordCodeCaches } from "./code_cache.ts";
+import { printError } from "../print.ts";
+
+const ROOT = fromFileUrl(new URL("../../", import.meta.url));
+const WITHOUT_LAZY = LAZY_LIBRARIES.map((name) => `--external=*/std/${name}.ts`);
+
+/** What is bundled, each by itself: no program loads a file that holds parts of the other one. */
+const BUNDLES = [
+  ["--format=cjs", ...WITHOUT_LAZY, "main.ts"],
+  ["--format=cjs", ...WITHOUT_LAZY, "cli.ts"],
+  ["--format=cjs", ...LAZY_LIBRARIES.map((name) => `lib/std/${name}.ts`)],
+  ["lib/deno/startup/bundled_script.ts"],
+  ["worker.ts"],
+  ["--external=./main.ts", "--external=./cli.ts", "gossipcheck.ts"],
+];
+
+const NAMES = ["main", "cli", ...LAZY_LIBRARIES];
+const SCRIPTS = NAMES.map((name) => `${name}.js`);
+const CACHES = NAMES.map((name) => `${name}.cache`);
+
+/** The scripts of a bundle and their code caches. */
+export const SCRIPT_FILES = [...SCRIPTS, ...CACHES];
+
+/** Modules that run a script and export its program, and modules that run a program. */
+function modulesOf(commit: string | undefined): Record<string, string> {
+  const moduleOf = (script: string, program: string) =>
+    `import { runBundledScript } from "./bundled_script.js";
+globalThis.gossipcheckCommit = ${JSON.stringify(commit)};
+globalThis.gossipcheckWorker = import.meta.resolve("./worker.js");
+export const { ${program} } = runBundledScript(new URL("${script}", import.meta.url)).exports;
+`;
+  return {
+    "main.mjs": moduleOf("main", "runDaemon"),
+    "cli.mjs": moduleOf("cli", "runGcheck"),
+    "gossipcheckd.js": 'import { runDaemon } from "./main.mjs";\nawait runDaemon(Deno.args);\n',
+    "gcheck.js": 'import { runGcheck } from "./cli.mjs";\nawait runGcheck(Deno.args);\n',
+  };
+}
+
+/** The commit of the sources, with `-dirty` if they were changed; undefined outside a git clone. */
+async function currentCommit(): Promise<string | undefined> {
+  try {
+    const { success, stdout } = await new Deno.Command("git", {
+      // Without --git-dir, git would describe a repository in a parent folder.
+      args: ["--git-dir=.git", "describe", "--always", "--dirty", "--exclude=*"],
+      cwd: ROOT,
+    }).output();
+    return success ? new TextDecoder().decode(stdout).trim() : undefined;
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return undefined;
+    throw error;
+  }
+}
+
+/** Writes the bundles to `directory`, which is created if it does not exist. Raises `Error`. */
+export async function bundlePrograms(directory: string): Promise<void> {
+  const folder = resolve(directory);
+  // V8 notices a cache of another script only by its length.
+  for (const name of CACHES) await Deno.remove(join(folder, name)).catch(() => {});
+  // In turn: the first one downloads the bundler, and two downloads at once break each other.
+  for (const args of BUNDLES) await bundle(args, folder);
+  for (const name of SCRIPTS) {
+    const path = join(folder, name);
+    await Deno.writeTextFile(path, WRAPPER.head + await Deno.readTextFile(path) + WRAPPER.tail);
+  }
+  const entry = join(folder, "gossipcheck.js");
+  // The bundler leaves the names of external modules as they are.
+  const text = (await Deno.readTextFile(entry)).replaceAll(/"\.\/(main|cli)\.ts"/g, '"./$1.mjs"');
+  await Deno.writeTextFile(entry, text);
+  for (const [name, source] of Object.entries(modulesOf(await currentCommit()))) {
+    await Deno.writeTextFile(join(folder, name), source);
+  }
+  await recordCodeCaches(folder);
+}
+
+async function bundle(args: readonly string[], folder: string): Promise<void> {
+  const { success, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: ["bundle", "--quiet", "--minify", "--sourcemap=linked", `--outdir=${folder}`, ...args],
+    cwd: ROOT,
+    // Deno downloads its bundler, esbuild, once. Unlike later versions, Deno 2.6 trusts only its own
+    // certificates, and not those that the system trusts, such as that of a proxy.
+    env: {
+      NO_COLOR: "1",
+      DENO_TLS_CA_STORE: Deno.env.get("DENO_TLS_CA_STORE") ?? "mozilla,system",
+    },
+    stdin: "null",
+    stdout: "null",
+  }).output();
+  if (!success) throw new Error(`deno bundle failed:\n${new TextDecoder().decode(stderr).trim()}`);
+}
+
+if (import.meta.main) {
+  const [directory, ...others] = Deno.args;
+  if (directory === undefined || others.length > 0) {
+    printError("usage: bundle.ts FOLDER");
+    Deno.exit(2);
+  }
+  await bundlePrograms(directory);
+}

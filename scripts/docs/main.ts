@@ -1,0 +1,93 @@
+/**
+ * `deno task docs`: generates the parts of the documents between "generated" marks from the flags,
+ * commands and check types of the programs. `tests/architecture_test.ts` fails if they are out of
+ * date.
+ * @module
+ */
+import { checkFileSchema } from "../../lib/checks/schema.ts";
+import { CLIENT_FLAGS } from "../../lib/cli/client_flags.ts";
+import { COMMANDS } from "../../lib/cli/command_table.ts";
+import { DAEMON_SETTINGS } from "../../lib/config/settings_table.ts";
+import { configSchema } from "../../lib/config/schema.ts";
+import { commandTableMarkdown, flagListMarkdown } from "../../lib/config/help.ts";
+import { fromFileUrl, join } from "@std/path";
+import { checkIndex, checkReference, commonFields, matcherReference } from "./check_reference.ts";
+import {
+  boundsReference,
+  clientReference,
+  gossipReference,
+  settingsReference,
+  structuresReference,
+  swimReference,
+} from "./protocol_reference.ts";
+import { outputReference } from "./references.ts";
+
+const ROOT = fromFileUrl(new URL("../../", import.meta.url));
+
+/** Generators of the parts, by the name in the first mark. */
+const GENERATED: Readonly<Record<string, () => string>> = {
+  "flags of gossipcheckd": () => flagListMarkdown(DAEMON_SETTINGS),
+  "commands of gcheck": () => commandTableMarkdown(COMMANDS),
+  "flags of gcheck": () => flagListMarkdown(CLIENT_FLAGS),
+  "index of check types": checkIndex,
+  "fields of every check": commonFields,
+  "matchers": matcherReference,
+  "check reference": checkReference,
+  "fields of the output": outputReference,
+  "messages of memberlist": swimReference,
+  "messages of dissemination": gossipReference,
+  "messages of gcheck": clientReference,
+  "parts of messages": structuresReference,
+  "settings of the protocols": settingsReference,
+  "bounds of the protocols": boundsReference,
+};
+
+/**
+ * Replaces the generated parts of the documents, which are given by their paths. Throws if a part has
+ * no marks in any of them, or marks name an unknown part.
+ */
+export function withGeneratedParts(documents: ReadonlyMap<string, string>): Map<string, string> {
+  const seen = new Set<string>();
+  const result = new Map<string, string>();
+  for (const [path, text] of documents) {
+    const written = text.replace(
+      /(<!-- generated: (.+?) -->\n)[\s\S]*?(<!-- generated end -->)/g,
+      (_, start: string, name: string, end: string) => {
+        const make = GENERATED[name];
+        if (make === undefined) throw new Error(`${path}: unknown generated part "${name}"`);
+        seen.add(name);
+        return `${start}<!-- deno-fmt-ignore-start -->\n\n${make().trim()}\n\n` +
+          `<!-- deno-fmt-ignore-end -->\n${end}`;
+      },
+    );
+    result.set(path, written);
+  }
+  for (const name of Object.keys(GENERATED)) {
+    if (!seen.has(name)) throw new Error(`no document has the marks of the part "${name}"`);
+  }
+  return result;
+}
+
+/** The pages for users, by their paths in the project. */
+export function readDocuments(): Map<string, string> {
+  const names = Array.from(Deno.readDirSync(join(ROOT, "docs")), ({ name }) => `docs/${name}`);
+  const pages = ["README.md", ...names.filter((name) => name.endsWith(".md")).sort()];
+  return new Map(pages.map((path) => [path, Deno.readTextFileSync(join(ROOT, path))]));
+}
+
+/** The texts of the JSON Schemas, by their paths in the project. */
+export function schemaTexts(): Map<string, string> {
+  const text = (schema: unknown) => JSON.stringify(schema, null, 2) + "\n";
+  return new Map([
+    ["docs/checks.schema.json", text(checkFileSchema())],
+    ["docs/config.schema.json", text(configSchema())],
+  ]);
+}
+
+if (import.meta.main) {
+  for (const [path, text] of schemaTexts()) Deno.writeTextFileSync(join(ROOT, path), text);
+  const documents = readDocuments();
+  for (const [path, text] of withGeneratedParts(documents)) {
+    if (text !== documents.get(path)) Deno.writeTextFileSync(join(ROOT, path), text);
+  }
+}

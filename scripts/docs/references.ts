@@ -1,0 +1,99 @@
+/**
+ * The references of the output of `gcheck`, as Markdown: their tables are the types of the program.
+ * @module
+ */
+import { fromFileUrl } from "@std/path";
+import { type Declaration, declarationsOf, type DeclaredProperty } from "./declarations.ts";
+
+/** Formats one row of a Markdown table. */
+export function row(cells: readonly string[]): string {
+  return `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`;
+}
+
+/** Formats a Markdown table. */
+export function table(
+  head: readonly string[],
+  rows: readonly (readonly string[])[],
+): string {
+  return [row(head), row(head.map(() => "---")), ...rows.map(row)].join("\n");
+}
+
+/** The text of a source file of the project. */
+export function sourceOf(path: string): string {
+  return Deno.readTextFileSync(fromFileUrl(new URL(`../../${path}`, import.meta.url)));
+}
+
+/** The interfaces of a source file of the project. */
+export function interfacesIn(path: string): Declaration[] {
+  return declarationsOf(sourceOf(path));
+}
+
+/** A table of the fields of an object. */
+export function fieldTable(properties: readonly DeclaredProperty[]): string {
+  return table(["field", "type", "meaning"], properties.map(fieldCells));
+}
+
+/** The objects of `-output json` and `-output jsonl`, each with its fields. */
+export function outputReference(): string {
+  const records = [
+    ...interfacesIn("lib/status/json_types.ts"),
+    ...interfacesIn("lib/base/errors.ts").filter(({ name }) => name === "Problem"),
+  ];
+  return records.map((record) => {
+    const base = /\w+Record/.exec(record.base ?? "")?.[0];
+    return [
+      `### ${titleOf(record.name)}`,
+      linked(record.comment) +
+      (base === undefined ? "" : ` It has the fields of ${link(base)}, and`),
+      fieldTable(record.properties),
+    ].join("\n\n");
+  }).join("\n\n");
+}
+
+function fieldCells({ name, type, isOptional, comment }: DeclaredProperty): string[] {
+  return [`\`${name}\``, wordsOf(type) + (isOptional ? ", or absent" : ""), linked(comment)];
+}
+
+/** `ResultRecord` is called Result. */
+function titleOf(name: string): string {
+  return name.replace(/Record$/, "");
+}
+
+function link(name: string): string {
+  const title = titleOf(name);
+  return `[${title}](#${title.toLowerCase()})`;
+}
+
+/** A comment whose names of types are links. */
+function linked(comment: string): string {
+  return comment.replace(/`(\w+Record)`/g, (_, name: string) => link(name));
+}
+
+const WORDS: Readonly<Record<string, string>> = {
+  string: "text",
+  boolean: "true or false",
+  number: "number",
+  true: "true",
+  null: "null",
+  Uint8Array: "bytes",
+  BatchId: "batch id",
+  NodeReference: "node",
+};
+
+/** A type in words. */
+function wordsOf(type: string): string {
+  const [, listed] = /^readonly (.+)\[\]$/.exec(type) ?? [];
+  if (listed !== undefined) return `list of ${wordsOf(listed)}`;
+  const [, mapped] = /^Readonly<Record<string, (.+)>>$/.exec(type) ?? [];
+  if (mapped !== undefined) return `object of ${wordsOf(mapped)}`;
+  const [, whole] = /^Omit<(\w+), /.exec(type) ?? [];
+  if (whole !== undefined) return link(whole);
+  if (/^\{/.test(type)) {
+    const fields = Array.from(type.matchAll(/readonly (\w+): ([^;]+?)(?:;| \})/g));
+    return fields.map(([, name, inner = ""]) => `\`${name}\`: ${wordsOf(inner)}`).join("; ");
+  }
+  if (/^readonly \[/.test(type)) return "list of text";
+  if (type.includes(" | ")) return type.split(" | ").map(wordsOf).join(" or ");
+  if (/Record$|^Problem$/.test(type)) return link(type);
+  return WORDS[type] ?? `\`${type.replaceAll('"', "")}\``;
+}
