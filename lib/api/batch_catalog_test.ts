@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { testId } from "../../tests/support/batches.ts";
+import { testId } from "../../tests/support/samples/batches.ts";
 import {
   answerTo,
   CHECK,
@@ -9,7 +9,7 @@ import {
   ORDER,
   PASS,
   STATE,
-} from "../../tests/support/handler_bench.ts";
+} from "../../tests/support/fakes/handler_bench.ts";
 import { type BodySummary, encodeBody } from "../model/body.ts";
 import type { MemberProgress } from "../model/progress.ts";
 import { encodeReport, type Report } from "../model/report.ts";

@@ -4,7 +4,7 @@
  */
 import { encode, type ValueType } from "@std/msgpack";
 import { assertEquals, assertRejects, assertStrictEquals } from "@std/assert";
-import { CHECK_A, checkBatch, checkNamed, testId } from "../../tests/support/batches.ts";
+import { CHECK_A, checkBatch, checkNamed, testId } from "../../tests/support/samples/batches.ts";
 import {
   answerTo,
   ask,
@@ -12,9 +12,9 @@ import {
   memberNamed,
   membersOf,
   ORDER,
-} from "../../tests/support/handler_bench.ts";
-import { MemoryNetwork } from "../../tests/support/memory_network.ts";
-import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
+} from "../../tests/support/fakes/handler_bench.ts";
+import { MemoryNetwork } from "../../tests/support/fakes/memory_network.ts";
+import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { type Batch, encodeBatchContent } from "../model/batch.ts";
 import { encodeBody } from "../model/body.ts";
 import { Client } from "./client.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { MemoryNetwork } from "../../tests/support/memory_network.ts";
+import { MemoryNetwork } from "../../tests/support/fakes/memory_network.ts";
 import { WireError } from "../base/errors.ts";
 import type { ByteStream } from "../runtime/runtime.ts";
 import { Channel } from "./channel.ts";

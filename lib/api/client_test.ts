@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { collect, Counter, MEMBERS } from "../../tests/support/api_server.ts";
-import { MemoryNetwork } from "../../tests/support/memory_network.ts";
-import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
+import { collect, Counter, MEMBERS } from "../../tests/support/fakes/api_server.ts";
+import { MemoryNetwork } from "../../tests/support/fakes/memory_network.ts";
+import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { AddressError, UnreachableError } from "../base/errors.ts";
 import type { Network } from "../runtime/runtime.ts";
 import { Client } from "./client.ts";

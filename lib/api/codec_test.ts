@@ -1,7 +1,7 @@
 import { assertEquals, assertInstanceOf, assertThrows } from "@std/assert";
 import { concat } from "@std/bytes";
 import { encode, type ValueType } from "@std/msgpack";
-import { HANDSHAKES, REPLIES, REQUESTS } from "../../tests/support/client_samples.ts";
+import { HANDSHAKES, REPLIES, REQUESTS } from "../../tests/support/samples/client_samples.ts";
 import { type DropReason, WireError } from "../base/errors.ts";
 import {
   BATCH_BODY_MAX_BYTES,

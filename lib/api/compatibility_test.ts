@@ -10,9 +10,9 @@ import {
   say,
   SERVER,
   TestServer,
-} from "../../tests/support/api_server.ts";
-import { MemoryNetwork } from "../../tests/support/memory_network.ts";
-import { VirtualTime } from "../../tests/support/virtual_time.ts";
+} from "../../tests/support/fakes/api_server.ts";
+import { MemoryNetwork } from "../../tests/support/fakes/memory_network.ts";
+import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { UnreachableError } from "../base/errors.ts";
 import { VERSION } from "../base/version.ts";
 import { Client } from "./client.ts";

@@ -17,9 +17,9 @@ import {
   sayRequest,
   SERVER,
   TestServer,
-} from "../../tests/support/api_server.ts";
-import { MemoryNetwork } from "../../tests/support/memory_network.ts";
-import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
+} from "../../tests/support/fakes/api_server.ts";
+import { MemoryNetwork } from "../../tests/support/fakes/memory_network.ts";
+import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { UnreachableError, type UnreachableReason, UsageError } from "../base/errors.ts";
 import type { ByteStream } from "../runtime/runtime.ts";
 import { VERSION } from "../base/version.ts";

@@ -1,14 +1,14 @@
 import { assert, assertEquals } from "@std/assert";
-import { checkBatch } from "../../tests/support/batches.ts";
+import { checkBatch } from "../../tests/support/samples/batches.ts";
 import {
   answerTo,
   ask,
   HandlerBench,
   memberNamed,
   ORDER,
-} from "../../tests/support/handler_bench.ts";
-import { settle } from "../../tests/support/virtual_time.ts";
-import { SeededRandom } from "../../tests/support/world_time.ts";
+} from "../../tests/support/fakes/handler_bench.ts";
+import { settle } from "../../tests/support/fakes/virtual_time.ts";
+import { SeededRandom } from "../../tests/sim/simulator/time.ts";
 import { decodeBody, encodeBody } from "../model/body.ts";
 import { newBatchId } from "../model/id.ts";
 import type { KeyOperation } from "../model/key_operation.ts";

@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
-import { testId } from "../../tests/support/batches.ts";
-import { MemoryCalls } from "../../tests/support/memory_calls.ts";
-import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
+import { testId } from "../../tests/support/samples/batches.ts";
+import { MemoryCalls } from "../../tests/support/fakes/memory_calls.ts";
+import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import type { Peer } from "../batches/types.ts";
 import type { BatchState, NodeProgress } from "../status/read_model.ts";
 import { type CollectedResults, OriginResults } from "./origin_results.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { settle } from "../../tests/support/virtual_time.ts";
+import { settle } from "../../tests/support/fakes/virtual_time.ts";
 import { ProgressFeed } from "./progress_feed.ts";
 
 /** Collects the names that a feed yields in `seen`. */

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertStrictEquals, assertStringIncludes } from "@std/assert";
-import { checkBatch, testId } from "../../tests/support/batches.ts";
+import { checkBatch, testId } from "../../tests/support/samples/batches.ts";
 import {
   answerTo,
   ask,
@@ -13,8 +13,8 @@ import {
   PRESENCE,
   progressIn,
   STATE,
-} from "../../tests/support/handler_bench.ts";
-import { settle } from "../../tests/support/virtual_time.ts";
+} from "../../tests/support/fakes/handler_bench.ts";
+import { settle } from "../../tests/support/fakes/virtual_time.ts";
 import type { Batch } from "../model/batch.ts";
 import type { MemberProgress } from "../model/progress.ts";
 import { encodeReply } from "./codec.ts";

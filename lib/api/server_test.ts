@@ -9,8 +9,8 @@ import {
   say,
   sayRequest,
   TestServer,
-} from "../../tests/support/api_server.ts";
-import { settle } from "../../tests/support/virtual_time.ts";
+} from "../../tests/support/fakes/api_server.ts";
+import { settle } from "../../tests/support/fakes/virtual_time.ts";
 import { UnreachableError, UsageError } from "../base/errors.ts";
 import {
   CLIENT_FRAME_MAX_BYTES,

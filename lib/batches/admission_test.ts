@@ -4,7 +4,7 @@ import {
   GossipRecorder,
   pushOf,
   referenceOf,
-} from "../../tests/support/gossip_recorder.ts";
+} from "../../tests/support/fakes/gossip_recorder.ts";
 import { RefusedError, UsageError } from "../base/errors.ts";
 import type { Refusal } from "./types.ts";
 

@@ -5,7 +5,7 @@ import {
   NONCE,
   pushOf,
   referenceOf,
-} from "../../tests/support/gossip_recorder.ts";
+} from "../../tests/support/fakes/gossip_recorder.ts";
 import { lifetimeMs } from "../model/batch.ts";
 import { decodeNotice, encodeNotice } from "./codec.ts";
 

@@ -1,13 +1,13 @@
 /** The bounds of anti-entropy, each at the bound and one past it. */
 import { assert, assertEquals } from "@std/assert";
-import { testId } from "../../tests/support/batches.ts";
+import { testId } from "../../tests/support/samples/batches.ts";
 import {
   batchOf,
   GossipRecorder,
   peerOf,
   pushOf,
   referenceOf,
-} from "../../tests/support/gossip_recorder.ts";
+} from "../../tests/support/fakes/gossip_recorder.ts";
 import type { OutgoingMessage } from "../cluster/transport/send_queue.ts";
 import { AntiEntropy } from "./anti_entropy.ts";
 import { decodeGossip } from "./codec.ts";

@@ -1,13 +1,13 @@
 import type { BatchId } from "../model/id.ts";
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { testId } from "../../tests/support/batches.ts";
+import { testId } from "../../tests/support/samples/batches.ts";
 import {
   batchOf,
   GossipRecorder,
   NONCE,
   pushOf,
   referenceOf,
-} from "../../tests/support/gossip_recorder.ts";
+} from "../../tests/support/fakes/gossip_recorder.ts";
 import { BusyError } from "../base/errors.ts";
 import type { GossipMessage } from "./messages.ts";
 

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertNotEquals, assertThrows } from "@std/assert";
 import { encode, type ValueType } from "@std/msgpack";
-import { BATCH, GOSSIP_SAMPLES, PLAIN } from "../../tests/support/gossip_samples.ts";
+import { BATCH, GOSSIP_SAMPLES, PLAIN } from "../../tests/support/samples/gossip_samples.ts";
 import { WireError } from "../base/errors.ts";
 import {
   BATCH_BODY_MAX_BYTES,
@@ -8,7 +8,7 @@ import {
   GOSSIP_MESSAGE_MAX_BYTES,
   REPORT_BODY_MAX_BYTES,
 } from "../base/limits.ts";
-import { type BatchChanges, makeBatch } from "../../tests/support/batches.ts";
+import { type BatchChanges, makeBatch } from "../../tests/support/samples/batches.ts";
 import { decodeGossip, encodeGossip } from "./codec.ts";
 import type { GossipMessage } from "./messages.ts";
 

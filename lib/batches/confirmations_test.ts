@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { GossipRecorder, NONCE, referenceOf } from "../../tests/support/gossip_recorder.ts";
+import { GossipRecorder, NONCE, referenceOf } from "../../tests/support/fakes/gossip_recorder.ts";
 import { encodeGossip } from "./codec.ts";
 
 const DONE = { state: "done", passed: true, report: Uint8Array.of(7) } as const;

@@ -7,7 +7,7 @@ import {
   peerOf,
   pushOf,
   referenceOf,
-} from "../../tests/support/gossip_recorder.ts";
+} from "../../tests/support/fakes/gossip_recorder.ts";
 import type { GossipMessage } from "./messages.ts";
 import type { MemberProgress } from "../model/progress.ts";
 

@@ -1,5 +1,5 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { testId } from "../../tests/support/batches.ts";
+import { testId } from "../../tests/support/samples/batches.ts";
 import {
   ALL_BUCKETS,
   differingBuckets,

@@ -6,7 +6,7 @@ import {
   peerOf,
   pushOf,
   referenceOf,
-} from "../../tests/support/gossip_recorder.ts";
+} from "../../tests/support/fakes/gossip_recorder.ts";
 import { encode } from "@std/msgpack";
 import { encodeGossip } from "./codec.ts";
 import { ALL_BUCKETS, ID_SUMS_BYTES } from "./digests.ts";

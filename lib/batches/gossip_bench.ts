@@ -1,5 +1,5 @@
 /** Times what runs on every message and every period. Run with `deno task bench:code`. @module */
-import { makeBatch } from "../../tests/support/batches.ts";
+import { makeBatch } from "../../tests/support/samples/batches.ts";
 import { concat } from "@std/bytes";
 import { Envelope } from "../cluster/wire/envelope.ts";
 import { Keyring } from "../cluster/wire/keyring.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { makeBatch } from "../../tests/support/batches.ts";
+import { makeBatch } from "../../tests/support/samples/batches.ts";
 import { History } from "./history.ts";
 import { type BatchId, idFromBytes } from "../model/id.ts";
 import type { Batch } from "../model/batch.ts";

@@ -1,7 +1,7 @@
 /** Which members a submission is for, and which submissions are refused. */
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { submissionOf } from "../../tests/support/batches.ts";
-import { GossipRecorder, peerOf, referenceOf } from "../../tests/support/gossip_recorder.ts";
+import { submissionOf } from "../../tests/support/samples/batches.ts";
+import { GossipRecorder, peerOf, referenceOf } from "../../tests/support/fakes/gossip_recorder.ts";
 import type { Amount } from "../model/amount.ts";
 import type { MemberProgress } from "../model/progress.ts";
 import { UsageError } from "../base/errors.ts";

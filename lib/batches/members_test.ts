@@ -1,6 +1,11 @@
 /** What a change of a member does to the results that the origin waits for. */
 import { assertEquals } from "@std/assert";
-import { GossipRecorder, NONCE, peerOf, referenceOf } from "../../tests/support/gossip_recorder.ts";
+import {
+  GossipRecorder,
+  NONCE,
+  peerOf,
+  referenceOf,
+} from "../../tests/support/fakes/gossip_recorder.ts";
 import type { MemberProgress } from "../model/progress.ts";
 import type { Peer } from "./types.ts";
 

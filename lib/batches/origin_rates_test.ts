@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { peerOf } from "../../tests/support/gossip_recorder.ts";
+import { peerOf } from "../../tests/support/fakes/gossip_recorder.ts";
 import { OriginRates } from "./origin_rates.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "./settings.ts";
 

@@ -8,7 +8,7 @@ import {
   pushOf,
   referenceOf,
   relayedOf,
-} from "../../tests/support/gossip_recorder.ts";
+} from "../../tests/support/fakes/gossip_recorder.ts";
 
 const DONE = { state: "done", passed: true, report: Uint8Array.of(7) } as const;
 const CONFIRM = {

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertLess } from "@std/assert";
-import { testId } from "../../tests/support/batches.ts";
-import { peerOf } from "../../tests/support/gossip_recorder.ts";
-import { SeededRandom } from "../../tests/support/world_time.ts";
+import { testId } from "../../tests/support/samples/batches.ts";
+import { peerOf } from "../../tests/support/fakes/gossip_recorder.ts";
+import { SeededRandom } from "../../tests/sim/simulator/time.ts";
 import { textHash } from "./hashes.ts";
 import type { OutgoingMessage } from "../cluster/transport/send_queue.ts";
 import type { Coverage } from "./history.ts";

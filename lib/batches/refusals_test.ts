@@ -7,7 +7,7 @@ import {
   pushOf,
   referenceOf,
   relayedOf,
-} from "../../tests/support/gossip_recorder.ts";
+} from "../../tests/support/fakes/gossip_recorder.ts";
 import type { Batch } from "../model/batch.ts";
 import type { MemberProgress } from "../model/progress.ts";
 import { REFUSAL_REASON_MAX_BYTES } from "../base/limits.ts";

@@ -5,7 +5,7 @@ import {
   NONCE,
   pushOf,
   referenceOf,
-} from "../../tests/support/gossip_recorder.ts";
+} from "../../tests/support/fakes/gossip_recorder.ts";
 import { WireError } from "../base/errors.ts";
 import { decodeGossip, encodeGossip } from "./codec.ts";
 import type { GossipMessage, ReportMessage } from "./messages.ts";

@@ -1,6 +1,6 @@
 import { assert, assertAlmostEquals, assertEquals, assertLess } from "@std/assert";
-import { batchOf, peerOf } from "../../tests/support/gossip_recorder.ts";
-import { SeededRandom } from "../../tests/support/world_time.ts";
+import { batchOf, peerOf } from "../../tests/support/fakes/gossip_recorder.ts";
+import { SeededRandom } from "../../tests/sim/simulator/time.ts";
 import type { Target } from "../model/target.ts";
 import { reportWay } from "./report_spread.ts";
 import type { Peer } from "./types.ts";

@@ -7,7 +7,7 @@ import {
   pushOf,
   referenceOf,
   relayedOf,
-} from "../../tests/support/gossip_recorder.ts";
+} from "../../tests/support/fakes/gossip_recorder.ts";
 import type { GossipMessage } from "./messages.ts";
 
 const OPEN = { state: "pending" } as const;

@@ -1,6 +1,11 @@
 /** Roll-outs at the origin, message by message. */
 import { assert, assertEquals } from "@std/assert";
-import { GossipRecorder, NONCE, peerOf, referenceOf } from "../../tests/support/gossip_recorder.ts";
+import {
+  GossipRecorder,
+  NONCE,
+  peerOf,
+  referenceOf,
+} from "../../tests/support/fakes/gossip_recorder.ts";
 import type { Amount } from "../model/amount.ts";
 import type { BatchId } from "../model/id.ts";
 import type { GossipMessage } from "./messages.ts";

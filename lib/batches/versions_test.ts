@@ -1,6 +1,6 @@
 /** Every kind of message between nodes states the protocol version that brought it. */
 import { assertEquals, assertLessOrEqual } from "@std/assert";
-import { GOSSIP_SAMPLES } from "../../tests/support/gossip_samples.ts";
+import { GOSSIP_SAMPLES } from "../../tests/support/samples/gossip_samples.ts";
 import { CALL_VERSIONS } from "../cluster/transport/call_codec.ts";
 import { LINK_KINDS } from "../cluster/transport/header.ts";
 import { NODE_PROTOCOL } from "../base/version.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { FakeHost } from "../../tests/support/fake_host.ts";
+import { FakeHost } from "../../tests/support/fakes/fake_host.ts";
 import { gatherFacts } from "./facts.ts";
 
 /** The facts of a host on which the script prints these lines. */

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { CommandBench } from "../../tests/support/command_bench.ts";
-import { settle } from "../../tests/support/virtual_time.ts";
+import { CommandBench } from "../../tests/support/fakes/command_bench.ts";
+import { settle } from "../../tests/support/fakes/virtual_time.ts";
 
 const CHECKS = JSON.stringify({ slow: { type: "command", command: "true", timeout: "2m" } });
 

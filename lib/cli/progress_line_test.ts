@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { VirtualTime } from "../../tests/support/virtual_time.ts";
+import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { ReportBuilder } from "../status/batch_report.ts";
 import { ProgressLine } from "./progress_line.ts";
 

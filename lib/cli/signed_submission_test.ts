@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { CommandBench } from "../../tests/support/command_bench.ts";
+import { CommandBench } from "../../tests/support/fakes/command_bench.ts";
 import { type BatchContent, decodeBatchContent, encodeBatchContent } from "../model/batch.ts";
 import { type BatchBody, decodeBody, encodeBody } from "../model/body.ts";
 import { issueTimeOf } from "../model/id.ts";

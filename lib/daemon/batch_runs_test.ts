@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { checkBatch, checkNamed, testId } from "../../tests/support/batches.ts";
-import { HeldJournal } from "../../tests/support/held_journal.ts";
-import { Disk } from "../../tests/support/journal_disk.ts";
-import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
+import { checkBatch, checkNamed, testId } from "../../tests/support/samples/batches.ts";
+import { HeldJournal } from "../../tests/support/fakes/held_journal.ts";
+import { Disk } from "../../tests/support/fakes/journal_disk.ts";
+import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { encodeBody, readBody } from "../model/body.ts";
 import type { CheckResult } from "../model/check.ts";
 import type { BatchId } from "../model/id.ts";

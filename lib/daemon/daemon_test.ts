@@ -1,8 +1,8 @@
 /** Tests of the assembly of a daemon: two daemons in virtual time. */
 import { assert, assertEquals } from "@std/assert";
-import { progressIn } from "../../tests/support/handler_bench.ts";
-import { checkNamed } from "../../tests/support/batches.ts";
-import { DaemonWorld, type WorldDaemon } from "../../tests/support/world_daemons.ts";
+import { progressIn } from "../../tests/support/fakes/handler_bench.ts";
+import { checkNamed } from "../../tests/support/samples/batches.ts";
+import { DaemonWorld, type WorldDaemon } from "../../tests/sim/simulator/daemons.ts";
 import { encodeBody } from "../model/body.ts";
 import type { CheckResult } from "../model/check.ts";
 import { decodeReport } from "../model/report.ts";

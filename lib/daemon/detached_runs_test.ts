@@ -1,10 +1,10 @@
 /** Tests of batches with detached actions: what is recorded and reported, over restarts. */
 import { assert, assertEquals } from "@std/assert";
-import { checkNamed, testId } from "../../tests/support/batches.ts";
-import { FakeDetached } from "../../tests/support/fake_detached.ts";
-import { FakeHost } from "../../tests/support/fake_host.ts";
-import { Disk, hourBatch } from "../../tests/support/journal_disk.ts";
-import { settle } from "../../tests/support/virtual_time.ts";
+import { checkNamed, testId } from "../../tests/support/samples/batches.ts";
+import { FakeDetached } from "../../tests/support/fakes/fake_detached.ts";
+import { FakeHost } from "../../tests/support/fakes/fake_host.ts";
+import { Disk, hourBatch } from "../../tests/support/fakes/journal_disk.ts";
+import { settle } from "../../tests/support/fakes/virtual_time.ts";
 import { readBody } from "../model/body.ts";
 import { decodeReport } from "../model/report.ts";
 import type { RunAuditEntry } from "../run/types.ts";

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { FakeHost } from "../../tests/support/fake_host.ts";
-import { VirtualTime } from "../../tests/support/virtual_time.ts";
+import { FakeHost } from "../../tests/support/fakes/fake_host.ts";
+import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { HostError } from "../base/errors.ts";
 import type { Inspection } from "../runtime/host.ts";
 import { FactWatch } from "./fact_watch.ts";

@@ -1,9 +1,9 @@
 /** Tests of the parts of a run that wait for the journal, with the real runner on a fake host. */
 import { assert, assertEquals } from "@std/assert";
-import { checkBatch, checkNamed, testId } from "../../tests/support/batches.ts";
-import { FakeHost } from "../../tests/support/fake_host.ts";
-import { HeldJournal } from "../../tests/support/held_journal.ts";
-import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
+import { checkBatch, checkNamed, testId } from "../../tests/support/samples/batches.ts";
+import { FakeHost } from "../../tests/support/fakes/fake_host.ts";
+import { HeldJournal } from "../../tests/support/fakes/held_journal.ts";
+import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { encodeBody, readBody } from "../model/body.ts";
 import type { ActionEnd } from "../model/check.ts";
 import { decodeReport } from "../model/report.ts";

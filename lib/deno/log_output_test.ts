@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
+import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { LOG_BUFFER_MAX_BYTES } from "../base/limits.ts";
 import { LogOutput } from "./log_output.ts";
 

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertLess, assertStringIncludes } from "@std/assert";
-import { FleetWorld } from "../../tests/support/fleet_world.ts";
+import { FleetWorld } from "../../tests/sim/simulator/fleet_world.ts";
 import { fleetReport } from "../status/fleet_report.ts";
 import { reportFormat } from "../status/formats/registry.ts";
 import { historyText } from "../status/text/history.ts";

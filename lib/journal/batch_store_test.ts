@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
-import { checkBatch, testId } from "../../tests/support/batches.ts";
-import { finished } from "../../tests/support/journal_disk.ts";
-import { VirtualTime } from "../../tests/support/virtual_time.ts";
+import { checkBatch, testId } from "../../tests/support/samples/batches.ts";
+import { finished } from "../../tests/support/fakes/journal_disk.ts";
+import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import type { StoreError } from "../base/errors.ts";
 import { OWN_REPORTS_MAX_BYTES, RESULTS_IN_MEMORY_MAX } from "../base/limits.ts";
 import { type JournalRecord, MemoryBatchStore } from "./batch_store.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { VirtualTime } from "../../tests/support/virtual_time.ts";
-import { MemoryDisk } from "../../tests/support/memory_disk.ts";
+import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
+import { MemoryDisk } from "../../tests/sim/simulator/memory_disk.ts";
 import { IdentityError, StoreError } from "../base/errors.ts";
 import type { Machine, NodeDirectories, NodeDirectory } from "../runtime/runtime.ts";
 import { StateClaim } from "./claim_state.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { checkBatch, testId } from "../../tests/support/batches.ts";
+import { checkBatch, testId } from "../../tests/support/samples/batches.ts";
 import {
   accepted,
   actingCheck,
@@ -7,7 +7,7 @@ import {
   finished,
   hourBatch,
   settled,
-} from "../../tests/support/journal_disk.ts";
+} from "../../tests/support/fakes/journal_disk.ts";
 import { encodeBody } from "../model/body.ts";
 import type { CheckResult } from "../model/check.ts";
 import type { JournalRecord } from "./batch_store.ts";

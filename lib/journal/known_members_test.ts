@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
+import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { SqliteStore } from "../deno/storage/store.ts";
 import { KNOWN_MEMBERS_KEEP_MS, KNOWN_MEMBERS_MAX } from "../base/limits.ts";
 import type { Member } from "../cluster/swim/types.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { checkBatch, testId } from "../../tests/support/batches.ts";
+import { checkBatch, testId } from "../../tests/support/samples/batches.ts";
 import {
   accepted,
   Disk,
@@ -7,7 +7,7 @@ import {
   HOUR_MS,
   hourBatch,
   settled,
-} from "../../tests/support/journal_disk.ts";
+} from "../../tests/support/fakes/journal_disk.ts";
 import { newBatchId } from "../model/id.ts";
 import type { MemberProgress } from "../model/progress.ts";
 import type { JournalRecord } from "./batch_store.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { encode, type ValueType } from "@std/msgpack";
-import { BODIES, CHECKS, FINGERPRINT } from "../../tests/support/check_samples.ts";
+import { BODIES, CHECKS, FINGERPRINT } from "../../tests/support/samples/check_samples.ts";
 import { type DropReason, WireError } from "../base/errors.ts";
 import { BATCH_BODY_MAX_BYTES, CHECKS_MAX } from "../base/limits.ts";
 import {

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { encode, type ValueType } from "@std/msgpack";
-import { CHECKS, ENDS, RESULTS } from "../../tests/support/check_samples.ts";
+import { CHECKS, ENDS, RESULTS } from "../../tests/support/samples/check_samples.ts";
 import { type DropReason, WireError } from "../base/errors.ts";
 import {
   ACTION_MAX_BYTES,

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { encode, type ValueType } from "@std/msgpack";
-import { SeededRandom } from "../../tests/support/world_time.ts";
+import { SeededRandom } from "../../tests/sim/simulator/time.ts";
 import { WireError } from "../base/errors.ts";
 import { decodeMessage, encodeMessage } from "../base/msgpack_codec.ts";
 import {

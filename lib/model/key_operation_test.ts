@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { encode, type ValueType } from "@std/msgpack";
-import { CHECKS, FINGERPRINT, KEY_OPERATIONS } from "../../tests/support/check_samples.ts";
+import { CHECKS, FINGERPRINT, KEY_OPERATIONS } from "../../tests/support/samples/check_samples.ts";
 import { WireError } from "../base/errors.ts";
 import { decodeBody, encodeBody } from "./body.ts";
 import type { KeyOperation } from "./key_operation.ts";

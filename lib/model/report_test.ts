@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertLess, assertLessOrEqual, assertThrows } from "@std/assert";
 import { encode, type ValueType } from "@std/msgpack";
-import { FINGERPRINT, REPORTS, RESULTS } from "../../tests/support/check_samples.ts";
+import { FINGERPRINT, REPORTS, RESULTS } from "../../tests/support/samples/check_samples.ts";
 import { type DropReason, WireError } from "../base/errors.ts";
 import {
   ACTION_OUTPUT_MAX_BYTES,

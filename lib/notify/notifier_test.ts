@@ -1,5 +1,9 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { AlertFleet, type AlertFleetOptions, failing } from "../../tests/support/alert_fleet.ts";
+import {
+  AlertFleet,
+  type AlertFleetOptions,
+  failing,
+} from "../../tests/sim/simulator/alert_fleet.ts";
 import { encodeSilence, removalOf, SILENCES } from "./silences.ts";
 
 const MINUTE = 60_000;

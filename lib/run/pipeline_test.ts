@@ -1,8 +1,8 @@
 /** What a run writes to the audit log and to the journal, and in which order. */
 import { assertEquals } from "@std/assert";
-import { checkNamed } from "../../tests/support/batches.ts";
-import { runnerBench } from "../../tests/support/runner_bench.ts";
-import { settle } from "../../tests/support/virtual_time.ts";
+import { checkNamed } from "../../tests/support/samples/batches.ts";
+import { runnerBench } from "../../tests/support/fakes/runner_bench.ts";
+import { settle } from "../../tests/support/fakes/virtual_time.ts";
 import { HostError } from "../base/errors.ts";
 import type { RunAuditEntry, RunContext } from "./types.ts";
 

@@ -1,7 +1,7 @@
 /** Tests of the fields that decide whether, when and how often a check runs. */
 import { assertEquals } from "@std/assert";
-import { runnerBench } from "../../tests/support/runner_bench.ts";
-import { settle } from "../../tests/support/virtual_time.ts";
+import { runnerBench } from "../../tests/support/fakes/runner_bench.ts";
+import { settle } from "../../tests/support/fakes/virtual_time.ts";
 import { encodeBody, readBody } from "../model/body.ts";
 import type { Check, CheckResult } from "../model/check.ts";
 import { parseCheckFile } from "../checks/parse.ts";

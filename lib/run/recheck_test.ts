@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
-import { journalWith } from "../../tests/support/runner_bench.ts";
-import { FakeHost } from "../../tests/support/fake_host.ts";
-import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
+import { journalWith } from "../../tests/support/fakes/runner_bench.ts";
+import { FakeHost } from "../../tests/support/fakes/fake_host.ts";
+import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import type { Check, CheckResult, Outcome } from "../model/check.ts";
 import { CHECK_TIMEOUT_MS, REASON_MAX_BYTES, RECHECK_PAUSE_MAX_MS } from "../base/limits.ts";
 import type { ShellResult } from "../runtime/host.ts";

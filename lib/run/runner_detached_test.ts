@@ -1,9 +1,9 @@
 /** Tests of actions that outlive the runner. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { FakeDetached } from "../../tests/support/fake_detached.ts";
-import { journalWith, nodeNamed } from "../../tests/support/runner_bench.ts";
-import { FakeHost } from "../../tests/support/fake_host.ts";
-import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
+import { FakeDetached } from "../../tests/support/fakes/fake_detached.ts";
+import { journalWith, nodeNamed } from "../../tests/support/fakes/runner_bench.ts";
+import { FakeHost } from "../../tests/support/fakes/fake_host.ts";
+import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import type { Check, CheckResult } from "../model/check.ts";
 import type { Run } from "./types.ts";
 import { Runner } from "./runner.ts";

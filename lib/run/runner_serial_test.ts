@@ -1,7 +1,7 @@
 /** Tests of actions that run one after another. */
 import { assertEquals } from "@std/assert";
-import { journalWith, runnerBench as bench } from "../../tests/support/runner_bench.ts";
-import { settle } from "../../tests/support/virtual_time.ts";
+import { journalWith, runnerBench as bench } from "../../tests/support/fakes/runner_bench.ts";
+import { settle } from "../../tests/support/fakes/virtual_time.ts";
 import type { Check, CheckResult } from "../model/check.ts";
 import type { Runner } from "./runner.ts";
 

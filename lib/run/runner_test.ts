@@ -1,7 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { journalWith, nodeNamed } from "../../tests/support/runner_bench.ts";
-import { FakeHost } from "../../tests/support/fake_host.ts";
-import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
+import { journalWith, nodeNamed } from "../../tests/support/fakes/runner_bench.ts";
+import { FakeHost } from "../../tests/support/fakes/fake_host.ts";
+import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { CHECK_TIMEOUT_MS, REASON_MAX_BYTES } from "../base/limits.ts";
 import type { Check, CheckResult } from "../model/check.ts";
 import type { ActionPolicy } from "./authorize.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { settle, VirtualTime } from "../../tests/support/virtual_time.ts";
+import { settle, VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { ConnectionLimit, EvictionPause } from "./connection_limit.ts";
 import type { ByteStream } from "./runtime.ts";
 

@@ -1,6 +1,6 @@
 /**
  * The interface to the machine as checks and actions see it: files, accounts, processes, the shell.
- * Types only: `lib/deno/host/host.ts` implements them on Deno, `tests/support/fake_host.ts` in memory.
+ * Types only: `lib/deno/host/host.ts` implements them on Deno, `tests/support/fakes/fake_host.ts` in memory.
  * @module
  */
 import type { Group, User } from "./accounts.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { CHECK } from "../../tests/support/schedule_world.ts";
+import { CHECK } from "../../tests/sim/simulator/schedule_world.ts";
 import { differences } from "./difference.ts";
 
 const OTHER = { ...CHECK, name: "other" };

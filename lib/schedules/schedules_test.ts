@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { CHECK, FILE, ScheduleWorld, START_MS } from "../../tests/support/schedule_world.ts";
+import { CHECK, FILE, ScheduleWorld, START_MS } from "../../tests/sim/simulator/schedule_world.ts";
 import { UsageError } from "../base/errors.ts";
 import { SCHEDULES_MAX } from "./definition.ts";
 import { SYNC_WAIT_MS } from "./schedules.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { FINGERPRINT, REPORTS, RESULTS } from "../../tests/support/check_samples.ts";
+import { FINGERPRINT, REPORTS, RESULTS } from "../../tests/support/samples/check_samples.ts";
 import type { BodySummary } from "../model/body.ts";
 import { encodeReport, type Report, reportPassed } from "../model/report.ts";
 import type { NodeProgress } from "./read_model.ts";

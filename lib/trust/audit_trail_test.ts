@@ -1,6 +1,6 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { checkBatch, testId } from "../../tests/support/batches.ts";
-import { VirtualTime } from "../../tests/support/virtual_time.ts";
+import { checkBatch, testId } from "../../tests/support/samples/batches.ts";
+import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { type BatchBody, encodeBody, readBody, summaryOf } from "../model/body.ts";
 import type { Check } from "../model/check.ts";
 import type { KeyOperation } from "../model/key_operation.ts";

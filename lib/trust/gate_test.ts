@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { encode, type ValueType } from "@std/msgpack";
-import { makeBatch } from "../../tests/support/batches.ts";
+import { makeBatch } from "../../tests/support/samples/batches.ts";
 import { type Batch, batchOf } from "../model/batch.ts";
 import { UsageError } from "../base/errors.ts";
 import { decode } from "../std/msgpack_decode.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
-import { checkBatch } from "../../tests/support/batches.ts";
-import { VirtualTime } from "../../tests/support/virtual_time.ts";
+import { checkBatch } from "../../tests/support/samples/batches.ts";
+import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { HostError, UsageError } from "../base/errors.ts";
 import type { Address, LogLevel } from "../runtime/runtime.ts";
 import { Trust, type TrustRuntime, type TrustSettings } from "./trust.ts";

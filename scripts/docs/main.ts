@@ -1,6 +1,6 @@
 /**
  * `deno task docs`: generates the parts of the documents between "generated" marks from the flags,
- * commands and check types of the programs. `tests/architecture_test.ts` fails if they are out of
+ * commands and check types of the programs. `tests/project/architecture_test.ts` fails if they are out of
  * date.
  * @module
  */

@@ -10,7 +10,7 @@ import { decode } from "../../lib/std/msgpack_decode.ts";
 import { LAN_SETTINGS } from "../../lib/cluster/swim/config.ts";
 import { encodeMessage, encodeStreamUser } from "../../lib/cluster/wire/codec.ts";
 import { MESSAGE_TYPE, type WireMessage } from "../../lib/cluster/wire/messages.ts";
-import { SAMPLES } from "../../tests/support/wire_samples.ts";
+import { SAMPLES } from "../../tests/support/samples/wire_samples.ts";
 import { constantsOf, type Declaration, variantsOf } from "./declarations.ts";
 import { fieldTable, interfacesIn, sourceOf, table } from "./references.ts";
 

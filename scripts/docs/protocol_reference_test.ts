@@ -1,6 +1,6 @@
 /** What `docs/protocol.md` says in its own words is held against the codecs. */
 import { assertEquals } from "@std/assert";
-import { testId } from "../../tests/support/batches.ts";
+import { testId } from "../../tests/support/samples/batches.ts";
 import { encodeBatchContent } from "../../lib/model/batch.ts";
 import {
   encodeLinkHeader,

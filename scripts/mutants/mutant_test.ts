@@ -46,7 +46,7 @@ Deno.test("product code is mutated; tests, declarations and the doors to librari
       "lib/std/path.d.ts",
       "main.ts",
       "scripts/print.ts",
-      "tests/support/world.ts",
+      "tests/sim/simulator/world.ts",
       "lib/a.json",
     ]
   ) assert(!isMutated(path), path);

@@ -12,7 +12,7 @@ const GRAPH = new Map(
     "lib/room/d.ts": ["lib/a.ts"],
     "lib/room/d_test.ts": ["lib/room/d.ts"],
     "lib/room/inner/e_test.ts": ["lib/room/d.ts"],
-    "tests/golden_test.ts": ["lib/room/d.ts"],
+    "tests/golden/golden_test.ts": ["lib/room/d.ts"],
     "tests/sim/f_test.ts": ["lib/a.ts"],
     "tests/sim/g_test.ts": ["lib/room/d.ts"],
     "tests/e2e/h_test.ts": ["lib/a.ts"],
@@ -38,7 +38,7 @@ Deno.test("own test, room and unit tests come first, then the suites, those that
     ["own test", "lib/a_test.ts"],
     ["room", "lib/b.ts", "lib/c_test.ts"],
     ["unit", "lib/room/d_test.ts", "lib/room/inner/e_test.ts"],
-    ["golden", "tests/golden_test.ts"],
+    ["golden", "tests/golden/golden_test.ts"],
     ["sim", "tests/sim/f_test.ts", "tests/sim/g_test.ts"],
   ]);
 });
@@ -48,7 +48,7 @@ Deno.test("only tests that load the source are run, also examples in comments", 
     ["own test", "lib/room/d_test.ts"],
     ["room", "lib/room/inner/e_test.ts"],
     ["unit", "lib/b.ts"],
-    ["golden", "tests/golden_test.ts"],
+    ["golden", "tests/golden/golden_test.ts"],
     ["sim", "tests/sim/g_test.ts"],
   ]);
   assertEquals(stages("lib/lonely.ts"), []);
@@ -58,8 +58,8 @@ Deno.test("tests that start real programs belong to no suite", () => {
   const suites = {
     "lib/a_test.ts": "unit",
     "scripts/lint/plugin_test.ts": "unit",
-    "tests/architecture_test.ts": "unit",
-    "tests/golden_test.ts": "golden",
+    "tests/project/architecture_test.ts": "unit",
+    "tests/golden/golden_test.ts": "golden",
     "tests/sim/day_test.ts": "sim",
     "tests/fuzz/cost_test.ts": "fuzz",
     "tests/e2e/a_test.ts": undefined,

@@ -7,7 +7,7 @@
 import { join } from "@std/path";
 import { startCluster, type TestCluster } from "../support/cluster.ts";
 import { eventually } from "../support/process.ts";
-import { pause } from "../support/soak_batches.ts";
+import { pause } from "../support/faults/soak_batches.ts";
 import { type Figure, median, type Section } from "./figure.ts";
 import { type EmptyProgram, makeEmptyProgram, startMinimalCluster } from "./floors.ts";
 import { meanProcessorMs } from "./programs.ts";

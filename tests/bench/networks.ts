@@ -4,9 +4,9 @@
  * @module
  */
 import { nodeName, TestCluster } from "../support/cluster.ts";
-import { missingForNetwork, TestNetwork } from "../support/namespaces.ts";
+import { missingForNetwork, TestNetwork } from "../support/hosts/namespaces.ts";
 import type { CommandLine } from "../support/process.ts";
-import { pause } from "../support/soak_batches.ts";
+import { pause } from "../support/faults/soak_batches.ts";
 import { measureRounds } from "./bursts.ts";
 import type { Section } from "./figure.ts";
 import { makeEmptyProgram } from "./floors.ts";

@@ -5,8 +5,8 @@
 import { startCluster, TestCluster } from "../support/cluster.ts";
 import { mustRun } from "../support/process.ts";
 import { commandOf } from "../support/programs.ts";
-import { pause } from "../support/soak_batches.ts";
-import { processorMsOf } from "../support/soak_gauge.ts";
+import { pause } from "../support/faults/soak_batches.ts";
+import { processorMsOf } from "../support/faults/soak_gauge.ts";
 import { median, type Section } from "./figure.ts";
 import { makeEmptyProgram, startMinimalCluster } from "./floors.ts";
 

@@ -6,7 +6,7 @@
 import { basename, join } from "@std/path";
 import { startCluster, type TestCluster } from "../support/cluster.ts";
 import type { CommandLine } from "../support/process.ts";
-import { pause } from "../support/soak_batches.ts";
+import { pause } from "../support/faults/soak_batches.ts";
 import { type BurstCluster, REST_MS, ROUNDS, runRound, SETTLE_MS } from "./bursts.ts";
 import { type Figure, median, type Section } from "./figure.ts";
 import { meanProcessorMs, memoryMb } from "./programs.ts";

@@ -4,7 +4,7 @@
  */
 import { assertEquals } from "@std/assert";
 import { startCluster, type TestCluster } from "../support/cluster.ts";
-import { pause } from "../support/soak_batches.ts";
+import { pause } from "../support/faults/soak_batches.ts";
 import type { Section } from "./figure.ts";
 import { meanProcessorMs, memoryMb } from "./programs.ts";
 

@@ -6,7 +6,7 @@ import { assert, assertEquals } from "@std/assert";
 import { readStatus } from "../../lib/api/fleet.ts";
 import type { MemberStatus } from "../../lib/status/fleet_model.ts";
 import { startCluster } from "../support/cluster.ts";
-import { pause } from "../support/soak_batches.ts";
+import { pause } from "../support/faults/soak_batches.ts";
 import { median, type Section } from "./figure.ts";
 import { Client } from "../../lib/api/client.ts";
 import { DenoNetwork } from "../../lib/deno/net/network.ts";

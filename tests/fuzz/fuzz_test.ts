@@ -1,7 +1,7 @@
 /** Mutated input for every decoder that reads from a socket or from a file of the operator. */
 import { assert, assertGreater, assertLess } from "@std/assert";
 import { withoutStackTraces } from "../support/stack_traces.ts";
-import { SeededRandom } from "../support/world_time.ts";
+import { SeededRandom } from "../sim/simulator/time.ts";
 import { CHECK_DECODERS } from "./decoders/checks.ts";
 import { CLIENT_DECODERS } from "./decoders/client.ts";
 import { ALERT_DECODERS } from "./decoders/alerts.ts";

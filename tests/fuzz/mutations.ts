@@ -3,7 +3,7 @@
  * what the sample is made of, so that they get past the first check.
  * @module
  */
-import type { SeededRandom } from "../support/world_time.ts";
+import type { SeededRandom } from "../sim/simulator/time.ts";
 
 /** What a decoder's input is made of; decides which changes are made beside blind ones. */
 export type Form = "msgpack" | "text" | "bytes";

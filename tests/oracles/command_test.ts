@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { join } from "@std/path";
 import { eventually, runCommand } from "../support/process.ts";
-import { probeHere } from "../support/service_servers.ts";
+import { probeHere } from "../support/hosts/service_servers.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
 
 const COMMANDS = [

@@ -4,7 +4,7 @@ import { CheckFileError } from "../../lib/base/errors.ts";
 import { renderTemplate } from "../../lib/checks/goss/template.ts";
 import { TemplateFunctions } from "../../lib/checks/goss/template/functions.ts";
 import { missingForGo } from "../support/go_tools.ts";
-import { askGoss } from "../support/real_goss.ts";
+import { askGoss } from "../interop/support/real_goss.ts";
 
 const missing = await missingForGo();
 const needs = missing === undefined ? "" : ` (needs ${missing})`;

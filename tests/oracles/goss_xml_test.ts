@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { compileMatcher } from "../../lib/checks/matchers/registry.ts";
 import { missingForGo } from "../support/go_tools.ts";
-import { askGoss } from "../support/real_goss.ts";
+import { askGoss } from "../interop/support/real_goss.ts";
 
 const missing = await missingForGo();
 

@@ -6,7 +6,7 @@ import {
   passIf,
   type Row,
   succeeds,
-} from "../support/container_checks.ts";
+} from "../support/hosts/container_checks.ts";
 
 /** Mounts that hide each other in every order, and odd names. */
 const MOUNTS = `

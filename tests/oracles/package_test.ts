@@ -1,6 +1,6 @@
 /** The check type `package` beside dpkg-query, rpm and pacman. */
 import { assertEquals } from "@std/assert";
-import type { Container } from "../support/container.ts";
+import type { Container } from "../support/hosts/container.ts";
 import {
   assertRows,
   containerTest,
@@ -10,7 +10,7 @@ import {
   succeeds,
   USE_PACMAN,
   USE_RPM,
-} from "../support/container_checks.ts";
+} from "../support/hosts/container_checks.ts";
 
 const named = (name: string, more = {}) => ({ type: "package", name, ...more });
 

@@ -1,5 +1,5 @@
 /** Checks on a host like NixOS, which has only /bin/sh and /usr/bin/env in the usual places. */
-import { assertRows, containerTest, type Row } from "../support/container_checks.ts";
+import { assertRows, containerTest, type Row } from "../support/hosts/container_checks.ts";
 
 const STORE = "/nix/store/tools/bin";
 

@@ -1,6 +1,6 @@
 /** The check type `reboot_required` beside needrestart, and needs-restarting of dnf and of zypper. */
 import { assertEquals, assertMatch } from "@std/assert";
-import type { Container } from "../support/container.ts";
+import type { Container } from "../support/hosts/container.ts";
 import {
   assertRows,
   containerTest,
@@ -8,8 +8,8 @@ import {
   passIf,
   succeeds,
   USE_RPM,
-} from "../support/container_checks.ts";
-import { unpack } from "../support/debian_root.ts";
+} from "../support/hosts/container_checks.ts";
+import { unpack } from "../support/hosts/debian_root.ts";
 
 function assertOutcome(container: Container, expected: string | RegExp): Promise<void> {
   return assertRows(container, [[{ type: "reboot_required" }, expected]]);

@@ -1,14 +1,14 @@
 /** The check types `service` and `failed_units` beside systemd, OpenRC and init scripts. */
 import { assertEquals } from "@std/assert";
-import type { Container } from "../support/container.ts";
+import type { Container } from "../support/hosts/container.ts";
 import {
   assertRows,
   containerTest,
   passIf,
   type Row,
   succeeds,
-} from "../support/container_checks.ts";
-import { unpack } from "../support/debian_root.ts";
+} from "../support/hosts/container_checks.ts";
+import { unpack } from "../support/hosts/debian_root.ts";
 import type { CommandLine } from "../support/process.ts";
 
 const service = (name: string, more = {}) => ({ type: "service", name, ...more });

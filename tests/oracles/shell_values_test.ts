@@ -6,7 +6,7 @@ import { exists } from "../../lib/deno/storage/exists.ts";
 import { UsageError } from "../../lib/base/errors.ts";
 import { seeds } from "../support/seeds.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
-import { SeededRandom } from "../support/world_time.ts";
+import { SeededRandom } from "../sim/simulator/time.ts";
 
 const SHELLS = [["/usr/bin/dash"], ["/usr/bin/bash"], ["/usr/bin/bash", "--posix"]] as const;
 

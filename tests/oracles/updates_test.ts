@@ -1,6 +1,6 @@
 /** The check type `updates` beside apt, dnf, zypper and pacman, on repositories in the container. */
 import { assertEquals } from "@std/assert";
-import type { Container } from "../support/container.ts";
+import type { Container } from "../support/hosts/container.ts";
 import {
   assertRows,
   containerTest,
@@ -8,7 +8,7 @@ import {
   type Row,
   USE_PACMAN,
   USE_RPM,
-} from "../support/container_checks.ts";
+} from "../support/hosts/container_checks.ts";
 
 const updates = (fields: Record<string, string | number>) => ({ type: "updates", ...fields });
 

@@ -1,7 +1,7 @@
 /** The unit, `gcheck init` and `gcheck join` on real systemd, with the executable of `GCHECK`. */
 import { assertEquals, assertMatch, assertNotEquals, assertStringIncludes } from "@std/assert";
 import { formatJoinToken, parseJoinToken } from "../../lib/cli/join_token.ts";
-import { Container, missingForContainer } from "../support/container.ts";
+import { Container, missingForContainer } from "../support/hosts/container.ts";
 import { eventually, mustRun } from "../support/process.ts";
 import { commandOf, PROJECT } from "../support/programs.ts";
 

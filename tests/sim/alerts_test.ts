@@ -1,6 +1,6 @@
 /** Notifiers under faults. `ALERT_SEEDS=2000` runs more seeds, from `ALERT_FIRST_SEED` on. */
 import { assert, assertEquals } from "@std/assert";
-import { AlertFleet, failing } from "../support/alert_fleet.ts";
+import { AlertFleet, failing } from "./simulator/alert_fleet.ts";
 
 const FIRST = Number(Deno.env.get("ALERT_FIRST_SEED") ?? 1);
 const SEEDS = Number(Deno.env.get("ALERT_SEEDS") ?? 20);

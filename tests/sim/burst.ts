@@ -3,9 +3,9 @@
  * results, and what that costs.
  * @module
  */
-import { ConvergedCluster, type ConvergedNode } from "../support/converged_cluster.ts";
-import type { Capacity } from "../support/world_capacity.ts";
-import { SeededRandom } from "../support/world_time.ts";
+import { ConvergedCluster, type ConvergedNode } from "./simulator/converged_cluster.ts";
+import type { Capacity } from "./simulator/capacity.ts";
+import { SeededRandom } from "./simulator/time.ts";
 
 /**
  * Hosts with 1 Gbit/s. A packet takes a daemon about 0.1 ms, and 2.3 kB of Linux's default receive

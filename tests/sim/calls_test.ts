@@ -2,8 +2,8 @@
 import { assert, assertEquals, assertLess } from "@std/assert";
 import { CALL_MAX_BYTES, type Method } from "../../lib/cluster/transport/peer_calls.ts";
 import { bytes, count, text } from "../../lib/base/msgpack_codec.ts";
-import { GossipWorld } from "../support/gossip_world.ts";
-import { World } from "../support/world.ts";
+import { GossipWorld } from "./simulator/gossip_world.ts";
+import { World } from "./simulator/world.ts";
 
 const ANY_BYTES = bytes({ max: 2 * CALL_MAX_BYTES });
 const ECHO: Method<Uint8Array, Uint8Array> = {

@@ -4,7 +4,7 @@
  * @module
  */
 import { PACKET_MAX_BYTES } from "../../lib/base/limits.ts";
-import { World, type WorldEvent, type WorldNode } from "../support/world.ts";
+import { World, type WorldEvent, type WorldNode } from "./simulator/world.ts";
 
 /** The result of a run. */
 export interface ChaosResult {

@@ -4,7 +4,7 @@ import { encodeBody } from "../../lib/model/body.ts";
 import type { BatchId } from "../../lib/model/id.ts";
 import { formatDuration } from "../../lib/base/duration.ts";
 import type { Reply, Request } from "../../lib/api/protocol.ts";
-import { DaemonWorld, type WorldDaemon } from "../support/world_daemons.ts";
+import { DaemonWorld, type WorldDaemon } from "./simulator/daemons.ts";
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;

@@ -1,12 +1,12 @@
 /** Whole daemons, with checks, journals and clients, in one process and in virtual time. */
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { progressIn } from "../support/handler_bench.ts";
+import { progressIn } from "../support/fakes/handler_bench.ts";
 import { encodeBody } from "../../lib/model/body.ts";
 import { type CheckResult, endText } from "../../lib/model/check.ts";
 import { decodeReport } from "../../lib/model/report.ts";
 import type { Reply, Request } from "../../lib/api/protocol.ts";
 import { UnreachableError } from "../../lib/base/errors.ts";
-import { DaemonWorld, type WorldDaemon } from "../support/world_daemons.ts";
+import { DaemonWorld, type WorldDaemon } from "./simulator/daemons.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"];
 

@@ -5,9 +5,9 @@
  */
 import type { BatchId } from "../../lib/model/id.ts";
 import type { GossipEvent } from "../../lib/batches/types.ts";
-import { type GossipNode, GossipWorld } from "../support/gossip_world.ts";
+import { type GossipNode, GossipWorld } from "./simulator/gossip_world.ts";
 import { memoryInUseBytes } from "../support/heap.ts";
-import { SeededRandom } from "../support/world_time.ts";
+import { SeededRandom } from "./simulator/time.ts";
 
 /** Options of `runDay`. */
 export interface DayOptions {

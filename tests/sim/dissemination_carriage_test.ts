@@ -1,7 +1,7 @@
 /** Batches on nodes that only UDP reaches, only TCP, or only in one direction. */
 import { assert, assertEquals, assertLess } from "@std/assert";
 import { BATCH_BODY_MAX_BYTES } from "../../lib/base/limits.ts";
-import { GossipWorld } from "../support/gossip_world.ts";
+import { GossipWorld } from "./simulator/gossip_world.ts";
 import { seeds } from "../support/seeds.ts";
 
 const BODIES = { small: 6, "of 300 kB": 300_000 };

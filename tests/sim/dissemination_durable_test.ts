@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertLess, assertRejects } from "@std/assert";
 import { RefusedError } from "../../lib/base/errors.ts";
-import { type GossipNode, GossipWorld } from "../support/gossip_world.ts";
+import { type GossipNode, GossipWorld } from "./simulator/gossip_world.ts";
 import { memoryInUseBytes } from "../support/heap.ts";
 import { seeds } from "../support/seeds.ts";
 

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { UsageError } from "../../lib/base/errors.ts";
 import { parseNodePatterns } from "../../lib/model/node_patterns.ts";
-import { GossipWorld } from "../support/gossip_world.ts";
+import { GossipWorld } from "./simulator/gossip_world.ts";
 import { seeds } from "../support/seeds.ts";
 
 function ran(world: GossipWorld, id: string): string[] {

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertGreater, assertLess } from "@std/assert";
-import { GossipWorld } from "../support/gossip_world.ts";
+import { GossipWorld } from "./simulator/gossip_world.ts";
 import { seeds } from "../support/seeds.ts";
 
 const CLUSTERS = [

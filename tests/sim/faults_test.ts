@@ -3,7 +3,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { IdentityError } from "../../lib/base/errors.ts";
 import type { SwimEvent } from "../../lib/cluster/swim/types.ts";
 import { seeds } from "../support/seeds.ts";
-import { World, type WorldEvent } from "../support/world.ts";
+import { World, type WorldEvent } from "./simulator/world.ts";
 
 async function cluster(size: number, seed = 1) {
   const world = new World({ seed });

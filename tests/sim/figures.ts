@@ -13,9 +13,9 @@ import {
   type NodeState,
   type PacketMessage,
 } from "../../lib/cluster/wire/messages.ts";
-import { World, type WorldNode } from "../support/world.ts";
-import { aliveOf } from "../support/world_recorder.ts";
-import { SeededRandom } from "../support/world_time.ts";
+import { World, type WorldNode } from "./simulator/world.ts";
+import { aliveOf } from "./simulator/recorder.ts";
+import { SeededRandom } from "./simulator/time.ts";
 
 /** Figures of a cluster of one size. */
 export interface ClusterFigures {

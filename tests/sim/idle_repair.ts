@@ -4,8 +4,8 @@
  */
 import { assertEquals } from "@std/assert";
 import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/batches/settings.ts";
-import { makeBatch, testId } from "../support/batches.ts";
-import { GossipWorld } from "../support/gossip_world.ts";
+import { makeBatch, testId } from "../support/samples/batches.ts";
+import { GossipWorld } from "./simulator/gossip_world.ts";
 
 /** Bytes that a node sends in a round if all remember the same 2,000 batches. */
 export async function idleRepairBytes(): Promise<number> {

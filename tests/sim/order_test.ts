@@ -3,9 +3,9 @@ import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { encodeBatchContent } from "../../lib/model/batch.ts";
 import { newBatchId } from "../../lib/model/id.ts";
 import { MISSING_BATCH_WAIT_MS } from "../../lib/base/limits.ts";
-import { change, idIn, OrderWorld, partsIn } from "../support/order_world.ts";
-import type { WorldDaemon } from "../support/world_daemons.ts";
-import { SeededRandom } from "../support/world_time.ts";
+import { change, idIn, OrderWorld, partsIn } from "./simulator/order_world.ts";
+import type { WorldDaemon } from "./simulator/daemons.ts";
+import { SeededRandom } from "./simulator/time.ts";
 
 type Three = [WorldDaemon, WorldDaemon, WorldDaemon];
 

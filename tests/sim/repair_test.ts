@@ -4,10 +4,10 @@ import type { BatchId } from "../../lib/model/id.ts";
 import { decodeGossip } from "../../lib/batches/codec.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "../../lib/batches/settings.ts";
 import { LAN_SETTINGS } from "../../lib/cluster/swim/config.ts";
-import { submissionOf } from "../support/batches.ts";
-import { GossipWorld } from "../support/gossip_world.ts";
+import { submissionOf } from "../support/samples/batches.ts";
+import { GossipWorld } from "./simulator/gossip_world.ts";
 import { seeds } from "../support/seeds.ts";
-import { World, type WorldNode } from "../support/world.ts";
+import { World, type WorldNode } from "./simulator/world.ts";
 import { idleRepairBytes } from "./idle_repair.ts";
 
 /** Time to ask for a batch and to get it. */

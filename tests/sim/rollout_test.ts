@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import type { Reply } from "../../lib/api/protocol.ts";
 import type { RolloutOptions } from "../../lib/model/progress.ts";
-import { change, idIn, OrderWorld } from "../support/order_world.ts";
+import { change, idIn, OrderWorld } from "./simulator/order_world.ts";
 
 const NAMES = ["a", "b", "c", "d", "e"];
 const ONE = { type: "count", count: 1 } as const;

@@ -1,7 +1,7 @@
 /** One batch among hundreds of nodes that know each other, and the charts of such runs. */
 import { assert, assertEquals, assertLess } from "@std/assert";
 import { XMLParser, XMLValidator } from "../../lib/std/xml.ts";
-import { GossipWorld } from "../support/gossip_world.ts";
+import { GossipWorld } from "./simulator/gossip_world.ts";
 import { type BurstOptions, measureBurst } from "./burst.ts";
 import { drawChart } from "./chart.ts";
 import { treeDepth } from "./scale.ts";

@@ -6,7 +6,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { memoryInUseBytes } from "../support/heap.ts";
-import { CHECK, FILE, type ScheduleNode, ScheduleWorld } from "../support/schedule_world.ts";
+import { CHECK, FILE, type ScheduleNode, ScheduleWorld } from "./simulator/schedule_world.ts";
 
 const WINDOW_MS = 120_000;
 const MAX_REPAIRS = 2;

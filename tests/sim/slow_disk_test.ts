@@ -2,9 +2,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { encodeBody } from "../../lib/model/body.ts";
 import type { Request } from "../../lib/api/protocol.ts";
-import { type GossipNode, GossipWorld } from "../support/gossip_world.ts";
+import { type GossipNode, GossipWorld } from "./simulator/gossip_world.ts";
 import { seeds } from "../support/seeds.ts";
-import { DaemonWorld, type WorldDaemon } from "../support/world_daemons.ts";
+import { DaemonWorld, type WorldDaemon } from "./simulator/daemons.ts";
 
 const COMMIT_MS = 2_000;
 

@@ -1,5 +1,5 @@
 /**
- * Builds the programs under `tests/go/` and Serf. The executables stay in the user's cache for later
+ * Builds the programs under `tests/interop/go/` and Serf. The executables stay in the user's cache for later
  * runs.
  * @module
  */
@@ -20,7 +20,7 @@ export async function missingForGo(): Promise<string | undefined> {
   }
 }
 
-/** Builds `tests/go/<name>` and returns the executable's path. */
+/** Builds `tests/interop/go/<name>` and returns the executable's path. */
 export async function buildGoTool(name: "goss" | "peer" | "relay" | "vectors"): Promise<string> {
   return await build(name, { folder: name, what: "." });
 }
@@ -42,7 +42,7 @@ async function build(
   await mustRun({
     program: "go",
     args: ["build", "-o", built, what],
-    directory: fromFileUrl(new URL(`../go/${folder}`, import.meta.url)),
+    directory: fromFileUrl(new URL(`../interop/go/${folder}`, import.meta.url)),
   }, { timeoutMs: 300_000 });
   return built;
 }

@@ -13,7 +13,7 @@ import type {
   NodeStart,
   NodeView,
 } from "./cluster_node.ts";
-import { FaultClient } from "./fault_client.ts";
+import { FaultClient } from "./faults/fault_client.ts";
 import { withDefaults } from "./flags.ts";
 import { freePort } from "./free_port.ts";
 import { EventLog } from "./process_events.ts";

@@ -8,7 +8,7 @@ import { join } from "@std/path";
 import type { FieldValues } from "../../lib/checks/check_type.ts";
 import { runCommand } from "./process.ts";
 import { commandOf, elsewhere, PROJECT } from "./programs.ts";
-import { hasPrograms } from "./service_servers.ts";
+import { hasPrograms } from "./hosts/service_servers.ts";
 import { inTemporaryFolder } from "./temporary_folder.ts";
 
 /** One state, with a check and a tool that look at it. */

@@ -82,7 +82,7 @@ testEachRelease("the golden files have every JSON field of those of %s", (releas
 });
 
 function goldenFields({ directory }: Programs): string[] {
-  const folder = join(directory, "tests/golden");
+  const folder = join(directory, "tests/data/golden");
   return Array.from(Deno.readDirSync(folder)).flatMap(({ name }) => {
     const format = name.split(".").at(-1)!;
     if (!format.startsWith("json")) return [];

@@ -12,7 +12,7 @@ import {
   runCommand,
   TestProcess,
 } from "../support/process.ts";
-import { canMount, SmallDisk } from "../support/small_disk.ts";
+import { canMount, SmallDisk } from "../support/faults/small_disk.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
 import { Fleet } from "./fleet.ts";
 import { CURRENT, type Programs, testEachRelease } from "./programs.ts";

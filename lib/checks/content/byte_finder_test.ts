@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { SeededRandom } from "../../../tests/support/world_time.ts";
+import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { ByteFinder } from "./byte_finder.ts";
 
 /** Of a long needle only the start decides how far to skip: with this behind them, both texts are long ones. */

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { FakeHost } from "../../../tests/support/fake_host.ts";
+import { FakeHost } from "../../../tests/support/fakes/fake_host.ts";
 import { HostError } from "../../base/errors.ts";
 import type { FieldValues } from "../check_type.ts";
 import { checkType } from "../registry.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { processEntry } from "../../../tests/support/fake_host.ts";
+import { processEntry } from "../../../tests/support/fakes/fake_host.ts";
 import { isShell, programName, scriptOf } from "./interpreters.ts";
 
 function script(executable: string, command: string): string | undefined {

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { FakeHost } from "../../../tests/support/fake_host.ts";
+import { FakeHost } from "../../../tests/support/fakes/fake_host.ts";
 import { pendingKernel } from "./kernels.ts";
 
 /** The running kernel, the files of /boot, and the start of what waits for a reboot. */

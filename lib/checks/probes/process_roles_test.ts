@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { processEntry } from "../../../tests/support/fake_host.ts";
+import { processEntry } from "../../../tests/support/fakes/fake_host.ts";
 import type { ProcessEntry } from "../../runtime/host.ts";
 import { type ProcessRole, ProcessRoles } from "./process_roles.ts";
 

@@ -1,5 +1,5 @@
 import { assertEquals, assertObjectMatch, assertRejects } from "@std/assert";
-import { probeHere, problemOf } from "../../../tests/support/service_servers.ts";
+import { probeHere, problemOf } from "../../../tests/support/hosts/service_servers.ts";
 import type { FieldValues } from "../check_type.ts";
 
 Deno.test("command refuses bad values", () => {

@@ -4,8 +4,8 @@ import {
   assertRefused,
   type BadValue,
   type Case,
-} from "../../../tests/support/check_cases.ts";
-import { FakeHost } from "../../../tests/support/fake_host.ts";
+} from "../../../tests/support/samples/check_cases.ts";
+import { FakeHost } from "../../../tests/support/fakes/fake_host.ts";
 import { HostError } from "../../base/errors.ts";
 
 const NO_MATCHER = 'a matcher needs exactly one name, such as {"not": 5}; this has 0 of them';

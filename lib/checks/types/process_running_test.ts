@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { FakeHost, processEntry } from "../../../tests/support/fake_host.ts";
+import { FakeHost, processEntry } from "../../../tests/support/fakes/fake_host.ts";
 import { HostError } from "../../base/errors.ts";
 import type { Outcome } from "../../model/check.ts";
 import type { FieldValues } from "../check_type.ts";

@@ -1,6 +1,6 @@
 /** The check type `updates`, by what its script prints. */
-import { assertOutcomes, assertRefused } from "../../../tests/support/check_cases.ts";
-import { FakeHost } from "../../../tests/support/fake_host.ts";
+import { assertOutcomes, assertRefused } from "../../../tests/support/samples/check_cases.ts";
+import { FakeHost } from "../../../tests/support/fakes/fake_host.ts";
 
 const NUMBER = 'expected a comparison such as ">=5"';
 

@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { SeededRandom } from "../../../tests/support/world_time.ts";
+import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { UsageError } from "../../base/errors.ts";
 import { HTTP_URL } from "../probes/http/http_fields.ts";
 import { fillIn } from "./fill.ts";

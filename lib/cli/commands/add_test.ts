@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { CommandBench } from "../../../tests/support/command_bench.ts";
+import { CommandBench } from "../../../tests/support/fakes/command_bench.ts";
 import { ADDED_TYPES } from "../../checks/present_state.ts";
 import { HostError, UsageError } from "../../base/errors.ts";
 import { COMMANDS } from "../command_table.ts";

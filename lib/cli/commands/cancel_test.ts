@@ -1,5 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { CommandBench } from "../../../tests/support/command_bench.ts";
+import { CommandBench } from "../../../tests/support/fakes/command_bench.ts";
 
 const ID = "01JA0000000000000000000000";
 

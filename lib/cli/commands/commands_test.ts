@@ -5,8 +5,12 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
-import { answered, CommandBench, type ScriptStep } from "../../../tests/support/command_bench.ts";
-import { settle } from "../../../tests/support/virtual_time.ts";
+import {
+  answered,
+  CommandBench,
+  type ScriptStep,
+} from "../../../tests/support/fakes/command_bench.ts";
+import { settle } from "../../../tests/support/fakes/virtual_time.ts";
 import type { CheckResult } from "../../model/check.ts";
 import { decodeBody } from "../../model/body.ts";
 import { parseCheckFile } from "../../checks/parse.ts";

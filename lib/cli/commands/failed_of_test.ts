@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { answered, CommandBench } from "../../../tests/support/command_bench.ts";
-import { settle } from "../../../tests/support/virtual_time.ts";
+import { answered, CommandBench } from "../../../tests/support/fakes/command_bench.ts";
+import { settle } from "../../../tests/support/fakes/virtual_time.ts";
 import { decodeBody } from "../../model/body.ts";
 import type { Outcome } from "../../model/check.ts";
 import type { Reply } from "../../api/protocol.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { answered, CommandBench } from "../../../tests/support/command_bench.ts";
+import { answered, CommandBench } from "../../../tests/support/fakes/command_bench.ts";
 import type { CheckResult } from "../../model/check.ts";
 import type { Reply } from "../../api/protocol.ts";
 import { UsageError } from "../../base/errors.ts";

@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { CommandBench } from "../../../tests/support/command_bench.ts";
+import { CommandBench } from "../../../tests/support/fakes/command_bench.ts";
 import { fingerprintOf, parseKey } from "../../model/encryption_key.ts";
 import { UsageError } from "../../base/errors.ts";
 import { parseAllowedSigners } from "../../trust/allowed_signers.ts";

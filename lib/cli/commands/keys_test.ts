@@ -1,5 +1,9 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
-import { answered, CommandBench, type ScriptStep } from "../../../tests/support/command_bench.ts";
+import {
+  answered,
+  CommandBench,
+  type ScriptStep,
+} from "../../../tests/support/fakes/command_bench.ts";
 import { encodeBody } from "../../model/body.ts";
 import type { Outcome } from "../../model/check.ts";
 import type { KeyOperation } from "../../model/key_operation.ts";

@@ -5,7 +5,7 @@ import {
   assertRejects,
   assertStringIncludes,
 } from "@std/assert";
-import { answered, CommandBench } from "../../../tests/support/command_bench.ts";
+import { answered, CommandBench } from "../../../tests/support/fakes/command_bench.ts";
 import { decodeBody } from "../../model/body.ts";
 import { UsageError } from "../../base/errors.ts";
 

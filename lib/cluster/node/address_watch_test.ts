@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { VirtualTime } from "../../../tests/support/virtual_time.ts";
+import { VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { formatAddress } from "../../base/address.ts";
 import type { Address, Network } from "../../runtime/runtime.ts";
 import { AddressWatch } from "./address_watch.ts";

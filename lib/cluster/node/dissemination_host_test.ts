@@ -1,8 +1,8 @@
 import { assertEquals } from "@std/assert";
-import { submissionOf } from "../../../tests/support/batches.ts";
-import { MemoryNetwork } from "../../../tests/support/memory_network.ts";
-import { VirtualTime } from "../../../tests/support/virtual_time.ts";
-import { SeededRandom } from "../../../tests/support/world_time.ts";
+import { submissionOf } from "../../../tests/support/samples/batches.ts";
+import { MemoryNetwork } from "../../../tests/support/fakes/memory_network.ts";
+import { VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
+import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { StoreError } from "../../base/errors.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "../../batches/settings.ts";
 import type { Peer } from "../../batches/types.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { checkBatch, testId } from "../../../tests/support/batches.ts";
+import { checkBatch, testId } from "../../../tests/support/samples/batches.ts";
 import { fingerprintOf } from "../../model/encryption_key.ts";
 import { HostError } from "../../base/errors.ts";
 import type { Batch } from "../../model/batch.ts";

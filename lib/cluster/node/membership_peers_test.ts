@@ -3,7 +3,7 @@ import { encodeMeta } from "../swim/meta.ts";
 import type { Member } from "../swim/types.ts";
 import { MembershipPeers } from "./membership_peers.ts";
 import { MemberTable } from "../swim/members.ts";
-import { SeededRandom } from "../../../tests/support/world_time.ts";
+import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 
 const MEMBER: Member = {
   name: "web",

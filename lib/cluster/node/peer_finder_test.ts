@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import { VirtualTime } from "../../../tests/support/virtual_time.ts";
+import { VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { formatAddress } from "../../base/address.ts";
 import { AddressError } from "../../base/errors.ts";
 import { PeerFinder } from "./peer_finder.ts";

@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { settle, VirtualTime } from "../../../tests/support/virtual_time.ts";
+import { settle, VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { StreamError } from "../../base/errors.ts";
 import type { ByteStream, Network } from "../../runtime/runtime.ts";
 import { Envelope } from "../wire/envelope.ts";

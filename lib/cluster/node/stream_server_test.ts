@@ -1,8 +1,8 @@
 /** What goes over TCP between nodes, at both ends, in memory and virtual time. */
 import type { NodeReference } from "../../base/address.ts";
 import { assert, assertEquals, assertInstanceOf, assertStringIncludes } from "@std/assert";
-import { MemoryNetwork } from "../../../tests/support/memory_network.ts";
-import { settle, VirtualTime } from "../../../tests/support/virtual_time.ts";
+import { MemoryNetwork } from "../../../tests/support/fakes/memory_network.ts";
+import { settle, VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { newSession } from "../transport/header.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "../../batches/settings.ts";
 import type { Peer, PeerView } from "../../batches/types.ts";

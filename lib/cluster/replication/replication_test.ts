@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { MemoryCalls } from "../../../tests/support/memory_calls.ts";
-import { VirtualTime } from "../../../tests/support/virtual_time.ts";
-import { SeededRandom } from "../../../tests/support/world_time.ts";
+import { MemoryCalls } from "../../../tests/support/fakes/memory_calls.ts";
+import { VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
+import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { UsageError } from "../../base/errors.ts";
 import { memoryRecords } from "../../journal/records.ts";
 import { encodeContent, entryOf } from "./entry.ts";

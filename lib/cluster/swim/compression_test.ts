@@ -5,7 +5,7 @@ import {
   nodeOf,
   pushPullOf,
   Recorder,
-} from "../../../tests/support/world_recorder.ts";
+} from "../../../tests/sim/simulator/recorder.ts";
 import type { Address } from "../../runtime/runtime.ts";
 import { Envelope } from "../wire/envelope.ts";
 import { MESSAGE_TYPE } from "../wire/messages.ts";

@@ -1,6 +1,6 @@
 /** When a node gossips, and when it rests. */
 import { assert, assertEquals } from "@std/assert";
-import { aliveOf, Recorder } from "../../../tests/support/world_recorder.ts";
+import { aliveOf, Recorder } from "../../../tests/sim/simulator/recorder.ts";
 
 /** Number of rounds of gossip in ten seconds in which all peers answer. */
 function rounds(me: Recorder): number {

@@ -1,13 +1,13 @@
 /** Hostile and malformed input. */
 import { assert, assertEquals } from "@std/assert";
-import { SeededRandom } from "../../../tests/support/world_time.ts";
+import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import {
   addressOf,
   aliveOf,
   nodeOf,
   pushPullOf,
   Recorder,
-} from "../../../tests/support/world_recorder.ts";
+} from "../../../tests/sim/simulator/recorder.ts";
 import { encodeMessage } from "../wire/codec.ts";
 import type { PacketMessage } from "../wire/messages.ts";
 

@@ -1,6 +1,6 @@
 /** A node that leaves tells the others, and waits neither for nothing nor without an end. */
 import { assert, assertEquals } from "@std/assert";
-import { addressOf, nodeOf, pushPullOf, Recorder } from "../../../tests/support/world_recorder.ts";
+import { addressOf, nodeOf, pushPullOf, Recorder } from "../../../tests/sim/simulator/recorder.ts";
 
 function started(): Recorder {
   const me = new Recorder({});

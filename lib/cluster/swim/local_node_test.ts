@@ -1,6 +1,6 @@
 /** CRCs by protocol version, and delegate versions of a node that leaves. */
 import { assertEquals } from "@std/assert";
-import { aliveOf, Recorder } from "../../../tests/support/world_recorder.ts";
+import { aliveOf, Recorder } from "../../../tests/sim/simulator/recorder.ts";
 import { MESSAGE_TYPE } from "../wire/messages.ts";
 
 Deno.test("packets have a CRC only if the receiver supports protocol version 5", () => {

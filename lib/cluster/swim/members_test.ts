@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { SeededRandom } from "../../../tests/support/world_time.ts";
+import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import type { NodeState } from "../wire/messages.ts";
 import { type MemberRecord, MemberTable } from "./members.ts";
 import type { Member } from "./types.ts";

@@ -6,7 +6,7 @@ import {
   nodeOf,
   pushPullOf,
   Recorder,
-} from "../../../tests/support/world_recorder.ts";
+} from "../../../tests/sim/simulator/recorder.ts";
 import { PACKET_MAX_BYTES } from "../../base/limits.ts";
 import type { PushPullNode } from "../wire/messages.ts";
 

@@ -1,6 +1,6 @@
 /** Members and this node at another address. */
 import { assert, assertEquals } from "@std/assert";
-import { addressOf, aliveOf, Recorder } from "../../../tests/support/world_recorder.ts";
+import { addressOf, aliveOf, Recorder } from "../../../tests/sim/simulator/recorder.ts";
 import type { Dead } from "../wire/messages.ts";
 import { NODE_PROTOCOL } from "../../base/version.ts";
 import { encodeMeta } from "./meta.ts";

@@ -1,6 +1,6 @@
 /** The application's notices in packets that go to members anyway. */
 import { assert, assertEquals } from "@std/assert";
-import { aliveOf, Recorder } from "../../../tests/support/world_recorder.ts";
+import { aliveOf, Recorder } from "../../../tests/sim/simulator/recorder.ts";
 import { PACKET_MAX_BYTES } from "../../base/limits.ts";
 import type { PacketMessage } from "../wire/messages.ts";
 

@@ -6,7 +6,7 @@ import {
   nodeOf,
   pushPullOf,
   Recorder,
-} from "../../../tests/support/world_recorder.ts";
+} from "../../../tests/sim/simulator/recorder.ts";
 import type { PushPullNode } from "../wire/messages.ts";
 import { encodeMeta } from "./meta.ts";
 

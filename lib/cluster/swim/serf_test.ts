@@ -7,7 +7,7 @@ import {
   nodeOf,
   pushPullOf,
   Recorder,
-} from "../../../tests/support/world_recorder.ts";
+} from "../../../tests/sim/simulator/recorder.ts";
 import { decode } from "../../std/msgpack_decode.ts";
 import type { Versions } from "../wire/messages.ts";
 import { encodeMeta } from "./meta.ts";

@@ -7,7 +7,7 @@ import {
   nodeOf,
   pushPullOf,
   Recorder,
-} from "../../../tests/support/world_recorder.ts";
+} from "../../../tests/sim/simulator/recorder.ts";
 import { encodeMessage } from "../wire/codec.ts";
 import type { Dead, Suspect } from "../wire/messages.ts";
 

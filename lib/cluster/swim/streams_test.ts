@@ -1,7 +1,7 @@
 /** Pings over TCP. */
 import { assertEquals } from "@std/assert";
-import { addressOf, nodeOf, pushPullOf, Recorder } from "../../../tests/support/world_recorder.ts";
-import { SeededRandom } from "../../../tests/support/world_time.ts";
+import { addressOf, nodeOf, pushPullOf, Recorder } from "../../../tests/sim/simulator/recorder.ts";
+import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { Envelope } from "../wire/envelope.ts";
 
 Deno.test("a ping over a stream without a target name is answered", () => {

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { aliveOf, Recorder } from "../../../tests/support/world_recorder.ts";
+import { aliveOf, Recorder } from "../../../tests/sim/simulator/recorder.ts";
 
 /** A node that another one has told of `peer-2`. */
 function withUnverified(): Recorder {

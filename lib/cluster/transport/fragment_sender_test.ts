@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { Schedule } from "../../../tests/support/world_time.ts";
+import { Schedule } from "../../../tests/sim/simulator/time.ts";
 import { decodeFragment, type Fragment, type FragmentAck, fragmentBytesFor } from "./fragments.ts";
 import { FragmentSender, type RetransmitTimer } from "./fragment_sender.ts";
 import { type LinkHeader, linkHeaderBytes } from "./header.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
-import { SeededRandom } from "../../../tests/support/world_time.ts";
+import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { WireError } from "../../base/errors.ts";
 import { FRAGMENT_MIN_BYTES, GOSSIP_MESSAGE_MAX_BYTES } from "../../base/limits.ts";
 import {

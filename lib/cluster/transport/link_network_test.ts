@@ -1,6 +1,6 @@
 /** Messages between two nodes on a simulated network. */
 import { assert, assertEquals, assertGreater, assertLess, assertNotEquals } from "@std/assert";
-import { LinkPair } from "../../../tests/support/link_pair.ts";
+import { LinkPair } from "../../../tests/sim/simulator/link_pair.ts";
 import { GOSSIP_MESSAGE_MAX_BYTES } from "../../base/limits.ts";
 
 /** A message whose bytes depend on their position. */

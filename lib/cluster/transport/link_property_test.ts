@@ -3,8 +3,8 @@
  * what they send, while they restart, pause and renew their sessions.
  */
 import { assert, assertEquals, assertGreater } from "@std/assert";
-import { type LinkNode, LinkPair } from "../../../tests/support/link_pair.ts";
-import { SeededRandom } from "../../../tests/support/world_time.ts";
+import { type LinkNode, LinkPair } from "../../../tests/sim/simulator/link_pair.ts";
+import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import type { DropReason } from "../../base/errors.ts";
 import {
   ASSEMBLIES_MAX,

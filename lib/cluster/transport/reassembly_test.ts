@@ -1,7 +1,7 @@
 /** Reassembly, from honest and from malicious senders. */
 import { assertEquals, assertLess } from "@std/assert";
-import { LinkPair } from "../../../tests/support/link_pair.ts";
-import { Schedule, SeededRandom } from "../../../tests/support/world_time.ts";
+import { LinkPair } from "../../../tests/sim/simulator/link_pair.ts";
+import { Schedule, SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import type { DropReason } from "../../base/errors.ts";
 import {
   ASSEMBLIES_MAX,

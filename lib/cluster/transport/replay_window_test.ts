@@ -1,5 +1,5 @@
 import { assertEquals, assertNotEquals } from "@std/assert";
-import { SeededRandom } from "../../../tests/support/world_time.ts";
+import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { REPLAY_WINDOW, ReplayWindow } from "./replay_window.ts";
 
 Deno.test("sequence numbers below the window are too old", () => {

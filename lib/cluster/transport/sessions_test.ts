@@ -1,6 +1,6 @@
 /** A captured message is accepted once, by its receiver and in the sessions that it was sent in. */
 import { assert, assertEquals } from "@std/assert";
-import { type LinkNode, LinkPair } from "../../../tests/support/link_pair.ts";
+import { type LinkNode, LinkPair } from "../../../tests/sim/simulator/link_pair.ts";
 import { LINK_SESSIONS_MAX } from "../../base/limits.ts";
 import { type LinkHeader, SEQUENCE_MAX } from "./header.ts";
 import { REPLAY_WINDOW } from "./replay_window.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { Schedule, SeededRandom } from "../../../tests/support/world_time.ts";
+import { Schedule, SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import { decodeLinkHeader, encodeLinkHeader } from "./header.ts";
 import { encodeFragmentAck } from "./fragments.ts";
 import type { OutgoingMessage } from "./send_queue.ts";

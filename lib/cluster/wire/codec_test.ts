@@ -6,7 +6,7 @@ import {
   assertThrows,
 } from "@std/assert";
 import { encode, type ValueMap } from "@std/msgpack";
-import { SAMPLES } from "../../../tests/support/wire_samples.ts";
+import { SAMPLES } from "../../../tests/support/samples/wire_samples.ts";
 import { type DropReason, WireError } from "../../base/errors.ts";
 import { NAME_MAX_BYTES } from "../../base/limits.ts";
 import { decodePacketMessage, encodeMessage } from "./codec.ts";

@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertLess, assertStrictEquals, assertThrows } from "@std/assert";
-import { SAMPLES } from "../../../tests/support/wire_samples.ts";
+import { SAMPLES } from "../../../tests/support/samples/wire_samples.ts";
 import { type DropReason, UsageError, WireError } from "../../base/errors.ts";
 import {
   DATAGRAM_MAX_BYTES,

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertLess, assertStrictEquals, assertThrows } from "@std/assert";
 import { encode, type ValueMap } from "@std/msgpack";
-import { envelopeOf, readVectors, VECTOR_FILES } from "../../../tests/support/vectors.ts";
-import { SAMPLES, STREAM_SAMPLES } from "../../../tests/support/wire_samples.ts";
+import { envelopeOf, readVectors, VECTOR_FILES } from "../../../tests/interop/support/vectors.ts";
+import { SAMPLES, STREAM_SAMPLES } from "../../../tests/support/samples/wire_samples.ts";
 import { type DropReason, WireError } from "../../base/errors.ts";
 import {
   DECOMPRESSED_MAX_BYTES,

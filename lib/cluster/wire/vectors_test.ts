@@ -9,7 +9,7 @@ import {
   readVectorText,
   type Vector,
   VECTOR_FILES,
-} from "../../../tests/support/vectors.ts";
+} from "../../../tests/interop/support/vectors.ts";
 import { encodeMessage } from "./codec.ts";
 import type { Envelope } from "./envelope.ts";
 import { StreamReader } from "./stream_reader.ts";

@@ -1,4 +1,4 @@
-import { SAMPLES } from "../../../tests/support/wire_samples.ts";
+import { SAMPLES } from "../../../tests/support/samples/wire_samples.ts";
 import { decodePacketMessage, encodeMessage } from "./codec.ts";
 import { Envelope, type EnvelopeOptions } from "./envelope.ts";
 import { StreamReader } from "./stream_reader.ts";

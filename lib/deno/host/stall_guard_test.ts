@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { settle, VirtualTime } from "../../../tests/support/virtual_time.ts";
+import { settle, VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { HostError } from "../../base/errors.ts";
 import { type FileCall, StallGuard } from "./stall_guard.ts";
 

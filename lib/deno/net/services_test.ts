@@ -1,5 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { serveConnections } from "../../../tests/support/service_servers.ts";
+import { serveConnections } from "../../../tests/support/hosts/service_servers.ts";
 import { HostError, ServiceError } from "../../base/errors.ts";
 import type { ServiceOptions } from "../../runtime/services.ts";
 import { DenoServices } from "./services.ts";

@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertNotEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";
 import { inTemporaryFolder } from "../../../tests/support/temporary_folder.ts";
-import { VirtualTime } from "../../../tests/support/virtual_time.ts";
+import { VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { HostError } from "../../base/errors.ts";
 import type { ShellOptions } from "../../runtime/host.ts";
 import { ActionShells, isOwnShell } from "./action_shells.ts";

@@ -17,7 +17,7 @@ import { fillChecks } from "../../../lib/checks/variables/node.ts";
 import { CheckFileError, UsageError, WireError } from "../../../lib/base/errors.ts";
 import { formatDuration } from "../../../lib/base/duration.ts";
 import type { Check } from "../../../lib/model/check.ts";
-import { BODIES, REPORTS, RESULTS } from "../../support/check_samples.ts";
+import { BODIES, REPORTS, RESULTS } from "../../support/samples/check_samples.ts";
 import { type Subject, subject } from "../subject.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";
 

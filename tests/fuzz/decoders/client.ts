@@ -15,7 +15,7 @@ import { FETCH_INPUT } from "../../../lib/api/stored_inputs.ts";
 import { WireError } from "../../../lib/base/errors.ts";
 import { type Codec, decodeMessage, encodeMessage } from "../../../lib/base/msgpack_codec.ts";
 import type { ByteStream } from "../../../lib/runtime/runtime.ts";
-import { HANDSHAKES, REPLIES, REQUESTS } from "../../support/client_samples.ts";
+import { HANDSHAKES, REPLIES, REQUESTS } from "../../support/samples/client_samples.ts";
 import { type Decoder, type Subject, subject } from "../subject.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";
 

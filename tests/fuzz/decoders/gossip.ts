@@ -7,7 +7,7 @@ import {
   encodeGossip,
   encodeNotice,
 } from "../../../lib/batches/codec.ts";
-import { BATCH, GOSSIP_SAMPLES, PLAIN } from "../../support/gossip_samples.ts";
+import { BATCH, GOSSIP_SAMPLES, PLAIN } from "../../support/samples/gossip_samples.ts";
 import { type Subject, subject } from "../subject.ts";
 import {
   acknowledges,

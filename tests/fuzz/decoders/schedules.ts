@@ -27,7 +27,7 @@ import {
   MEMBER_SAMPLE,
   QUERY_SAMPLE,
   RUN_SAMPLE,
-} from "../../support/fleet_samples.ts";
+} from "../../support/samples/fleet_samples.ts";
 import { type Subject, subject } from "../subject.ts";
 
 function values<T>(

@@ -13,7 +13,7 @@ import { parseToken } from "../../../lib/trust/token.ts";
 import { parseAllowedCommands } from "../../../lib/trust/policy.ts";
 import { generateSigningKey, parseSigningKey } from "../../../lib/trust/signing.ts";
 import { parseKeyringFile } from "../../../lib/cluster/wire/keyring.ts";
-import { KEY_OPERATIONS } from "../../support/check_samples.ts";
+import { KEY_OPERATIONS } from "../../support/samples/check_samples.ts";
 import { type Subject, subject } from "../subject.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";
 

@@ -17,7 +17,7 @@ import {
 } from "../../../lib/checks/probes/tls/tls_messages.ts";
 import { WireError } from "../../../lib/base/errors.ts";
 import { type Answer, encode } from "../../../lib/std/dns_packet.ts";
-import { TestCa } from "../../support/certificates.ts";
+import { TestCa } from "../../support/samples/certificates.ts";
 import { type Subject, subject } from "../subject.ts";
 
 const ISSUED = new TestCa().issue({ names: ["web.test", "10.0.0.1", "::1"] });

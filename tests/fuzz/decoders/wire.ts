@@ -20,9 +20,9 @@ import {
   type PacketMessage,
   type StreamMessage,
 } from "../../../lib/cluster/wire/messages.ts";
-import { sealStreamBytes } from "../../support/sealed_stream.ts";
-import { envelopeOf, readVectors, VECTOR_FILES } from "../../support/vectors.ts";
-import { SAMPLES, STREAM_SAMPLES } from "../../support/wire_samples.ts";
+import { sealStreamBytes } from "../../support/faults/sealed_stream.ts";
+import { envelopeOf, readVectors, VECTOR_FILES } from "../../interop/support/vectors.ts";
+import { SAMPLES, STREAM_SAMPLES } from "../../support/samples/wire_samples.ts";
 import { same, type Subject, subject } from "../subject.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";
 

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { TestCa } from "../../../../tests/support/certificates.ts";
-import { serveConnections } from "../../../../tests/support/service_servers.ts";
+import { TestCa } from "../../../../tests/support/samples/certificates.ts";
+import { serveConnections } from "../../../../tests/support/hosts/service_servers.ts";
 import { DenoServices } from "../../../deno/net/services.ts";
 import { ServiceError } from "../../../base/errors.ts";
 import { decodePemCertificates } from "./certificate.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
-import { probeHere, problemOf } from "../../../../tests/support/service_servers.ts";
-import { FakeHost } from "../../../../tests/support/fake_host.ts";
+import { probeHere, problemOf } from "../../../../tests/support/hosts/service_servers.ts";
+import { FakeHost } from "../../../../tests/support/fakes/fake_host.ts";
 import { HostError } from "../../../base/errors.ts";
 import type { FieldValues } from "../../check_type.ts";
 import { checkType } from "../../registry.ts";

@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { FakeHost, FakeServices } from "../../../../tests/support/fake_host.ts";
-import { serveNames, type Zone } from "../../../../tests/support/name_server.ts";
-import { probeHere, problemOf } from "../../../../tests/support/service_servers.ts";
+import { FakeHost, FakeServices } from "../../../../tests/support/fakes/fake_host.ts";
+import { serveNames, type Zone } from "../../../../tests/support/hosts/name_server.ts";
+import { probeHere, problemOf } from "../../../../tests/support/hosts/service_servers.ts";
 import type { HostPort } from "../../../base/address.ts";
 import { DenoServices } from "../../../deno/net/services.ts";
 import { HostError } from "../../../base/errors.ts";

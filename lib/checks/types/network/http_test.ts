@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
-import { TestCa } from "../../../../tests/support/certificates.ts";
-import { FakeHost } from "../../../../tests/support/fake_host.ts";
+import { TestCa } from "../../../../tests/support/samples/certificates.ts";
+import { FakeHost } from "../../../../tests/support/fakes/fake_host.ts";
 import {
   hasPrograms,
   type LoopbackServer,
@@ -9,7 +9,7 @@ import {
   problemOf,
   serveConnections,
   serveOpenssl,
-} from "../../../../tests/support/service_servers.ts";
+} from "../../../../tests/support/hosts/service_servers.ts";
 import { inTemporaryFolder } from "../../../../tests/support/temporary_folder.ts";
 import type { Outcome } from "../../../model/check.ts";
 import type { HostPort } from "../../../base/address.ts";

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { FakeHost } from "../../../../tests/support/fake_host.ts";
-import { problemOf } from "../../../../tests/support/service_servers.ts";
+import { FakeHost } from "../../../../tests/support/fakes/fake_host.ts";
+import { problemOf } from "../../../../tests/support/hosts/service_servers.ts";
 import { HostError } from "../../../base/errors.ts";
 import type { ShellOptions, ShellResult } from "../../../runtime/host.ts";
 import type { FieldValues } from "../../check_type.ts";

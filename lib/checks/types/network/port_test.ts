@@ -1,10 +1,10 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { FakeHost } from "../../../../tests/support/fake_host.ts";
+import { FakeHost } from "../../../../tests/support/fakes/fake_host.ts";
 import {
   probeHere,
   problemOf,
   serveConnections,
-} from "../../../../tests/support/service_servers.ts";
+} from "../../../../tests/support/hosts/service_servers.ts";
 import { HostError, ServiceError } from "../../../base/errors.ts";
 import { PORT } from "./port.ts";
 

@@ -1,13 +1,13 @@
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { join } from "@std/path";
-import { type CertificateOptions, TestCa } from "../../../../tests/support/certificates.ts";
+import { type CertificateOptions, TestCa } from "../../../../tests/support/samples/certificates.ts";
 import {
   hasPrograms,
   probeHere,
   problemOf,
   serveConnections,
   serveOpenssl,
-} from "../../../../tests/support/service_servers.ts";
+} from "../../../../tests/support/hosts/service_servers.ts";
 import { inTemporaryFolder } from "../../../../tests/support/temporary_folder.ts";
 import { HostError } from "../../../base/errors.ts";
 import type { FieldValues } from "../../check_type.ts";

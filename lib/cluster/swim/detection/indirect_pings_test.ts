@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { addressOf, aliveOf, Recorder } from "../../../../tests/support/world_recorder.ts";
+import { addressOf, aliveOf, Recorder } from "../../../../tests/sim/simulator/recorder.ts";
 
 Deno.test("broadcasts piggyback on the ping for another member, and on the ack that is passed on", () => {
   const me = Recorder.among(2);

@@ -1,6 +1,6 @@
 /** The probe cycle and indirect pings. */
 import { assert, assertEquals } from "@std/assert";
-import { addressOf, aliveOf, Recorder } from "../../../../tests/support/world_recorder.ts";
+import { addressOf, aliveOf, Recorder } from "../../../../tests/sim/simulator/recorder.ts";
 import type { PacketMessage } from "../../wire/messages.ts";
 
 function ack(sequence: number): PacketMessage {

@@ -1,7 +1,7 @@
 /** Members that are reached over only one of UDP and TCP. */
 import { assert, assertEquals } from "@std/assert";
-import { SeededRandom } from "../../../../tests/support/world_time.ts";
-import { Recorder } from "../../../../tests/support/world_recorder.ts";
+import { SeededRandom } from "../../../../tests/sim/simulator/time.ts";
+import { Recorder } from "../../../../tests/sim/simulator/recorder.ts";
 
 /** Which transports reach peer 1; both reach all other peers. */
 interface Transports {

@@ -1,6 +1,6 @@
 /** Suspicion timers and the final check. */
 import { assert, assertEquals } from "@std/assert";
-import { aliveOf, Recorder } from "../../../../tests/support/world_recorder.ts";
+import { aliveOf, Recorder } from "../../../../tests/sim/simulator/recorder.ts";
 import { suspicionTimeoutMs } from "../config.ts";
 
 /** A machine whose own probes do not interfere. */

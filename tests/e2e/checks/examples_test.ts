@@ -1,0 +1,29 @@
+/** Every file in examples/ is valid, names the JSON Schema, and can be decided on this host. */
+import { assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert";
+import { join } from "@std/path";
+import { runCommand } from "../../support/process.ts";
+import { commandOf, PROJECT } from "../../support/programs.ts";
+import { hasPrograms } from "../../support/hosts/service_servers.ts";
+
+const FOLDER = join(PROJECT, "examples");
+/** Examples that ask servers on the internet, or need what is not here: they are only validated. */
+const NEED_INTERNET = ["clock.yaml", "names.yaml", "updates.yaml"];
+const NEED_PLUGINS = hasPrograms("/usr/lib/nagios/plugins/check_disk")
+  ? []
+  : ["nagios_plugins.yaml"];
+const ONLY_VALIDATED = [...NEED_INTERNET, ...NEED_PLUGINS];
+
+Deno.test("the examples run", async (test) => {
+  for (const { name } of Array.from(Deno.readDirSync(FOLDER))) {
+    const path = join(FOLDER, name);
+    await test.step(name, async () => {
+      assertStringIncludes(Deno.readTextFileSync(path), "../docs/checks.schema.json");
+      const args = ONLY_VALIDATED.includes(name) ? ["validate"] : ["-output=jsonl", "local-check"];
+      const line = commandOf("gcheck", ["-file", path, ...args]);
+      const { stdout, stderr } = await runCommand(line);
+      assertEquals(stderr, "");
+      assertNotEquals(stdout, "");
+      assertEquals(stdout.split("\n").filter((each) => /"status":\s*"error"/.test(each)), []);
+    });
+  }
+});

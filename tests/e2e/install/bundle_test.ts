@@ -1,0 +1,39 @@
+/** The bundle that the end-to-end tests run, made by `deno task bundle`. */
+import { assertEquals, assertThrows } from "@std/assert";
+import { join, resolve } from "@std/path";
+import { pathToFileURL } from "node:url";
+import {
+  LAZY_LIBRARIES,
+  runBundledScript,
+  WRAPPER,
+} from "../../../lib/deno/startup/bundled_script.ts";
+import { engineFlags } from "../../../scripts/build/engine_flags.ts";
+import { mustRun } from "../../support/process.ts";
+import { PROJECT } from "../../support/programs.ts";
+import { inTemporaryFolder } from "../../support/temporary_folder.ts";
+
+const bundle = Deno.env.get("GOSSIPCHECK_BUNDLE") ?? "";
+
+Deno.test({
+  name: "all scripts use their code caches, and none loads a lazy library at its start",
+  ignore: bundle === "",
+  async fn() {
+    const folder = pathToFileURL(join(resolve(PROJECT, bundle), "/")).href;
+    const program = `
+      const { runBundledScript } = await import("${folder}bundled_script.js");
+      const script = runBundledScript(new URL("${folder}" + Deno.args[0]));
+      console.log(script.usesCache, script.libraries.size);`;
+    for (const script of ["main", "cli", ...LAZY_LIBRARIES]) {
+      const args = ["eval", ...engineFlags(), program, script];
+      const printed = await mustRun({ program: Deno.execPath(), args, directory: PROJECT });
+      assertEquals(printed, "true 0\n", script);
+    }
+  },
+});
+
+Deno.test("a bundled script is strict, as its modules were", () =>
+  inTemporaryFolder((folder) => {
+    const path = join(folder, "script");
+    Deno.writeTextFileSync(`${path}.js`, `${WRAPPER.head}Object.freeze({}).a = 1;${WRAPPER.tail}`);
+    assertThrows(() => runBundledScript(pathToFileURL(path)), TypeError, "not extensible");
+  }));

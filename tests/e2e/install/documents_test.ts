@@ -1,0 +1,95 @@
+/**
+ * Runs the commands of the user documents on hosts of their own, and compares the output with the
+ * one that the document shows. `deno test --allow-all tests/e2e/install/documents_test.ts -- --update`
+ * writes the real output into the documents: read the difference.
+ */
+import { assertEquals, assertGreater } from "@std/assert";
+import { fromFileUrl } from "@std/path";
+import {
+  type DocumentCommand,
+  type DocumentStep,
+  isOutput,
+  ShownIds,
+  stepsOf,
+  withOutput,
+} from "../../support/hosts/document.ts";
+import { DocumentHosts, writeTools } from "../../support/hosts/document_hosts.ts";
+import { missingForNetwork, TestNetwork } from "../../support/hosts/namespaces.ts";
+import { eventually } from "../../support/process.ts";
+import { inTemporaryFolder } from "../../support/temporary_folder.ts";
+
+const ROOT = fromFileUrl(new URL("../../../", import.meta.url));
+const UPDATE = Deno.args.includes("--update");
+/** The host of a prompt without a name. */
+const DEFAULT_HOST = "web-1";
+const MAX_HOSTS = 5;
+
+const PAGES = [
+  "README.md",
+  ...Array.from(Deno.readDirSync(`${ROOT}docs`), ({ name }) => `docs/${name}`),
+]
+  .filter((path) => path.endsWith(".md")).sort()
+  .map((path) => ({ path, steps: stepsOf(Deno.readTextFileSync(ROOT + path)) }))
+  .filter(({ steps }) => steps.some(({ type }) => type === "command"));
+
+const missing = await missingForNetwork();
+const because = missing === undefined ? "" : ` (skipped, this test needs ${missing})`;
+
+Deno.test({
+  name: `the commands of the documents do what the documents show${because}`,
+  ignore: missing !== undefined,
+  fn: async (test) => {
+    assertGreater(PAGES.length, 1);
+    await using network = await TestNetwork.create(MAX_HOSTS);
+    await inTemporaryFolder(async (tools) => {
+      await writeTools(tools);
+      for (const { path, steps } of PAGES) {
+        await test.step(path, () => runPage(path, { steps, network, tools }));
+      }
+    });
+  },
+});
+
+async function runPage(path: string, { steps, network, tools }: {
+  readonly steps: readonly DocumentStep[];
+  readonly network: TestNetwork;
+  readonly tools: string;
+}): Promise<void> {
+  const named = steps.flatMap((step) => step.type === "command" ? [step.host ?? DEFAULT_HOST] : []);
+  const names = [...new Set([DEFAULT_HOST, ...named])].sort();
+  await using hosts = await DocumentHosts.start(names, { network, tools });
+  const wrong: string[] = [];
+  const ids = new ShownIds();
+  const changes: { step: DocumentCommand; actual: readonly string[] }[] = [];
+  for (const step of steps) {
+    if (step.type === "file") await hosts.write(step.name, step.content);
+    if (step.type !== "command") continue;
+    const actual = await outputOf({ ...step, command: ids.toReal(step.command) }, hosts);
+    ids.learn(actual, step.output ?? []);
+    if (isOutput(actual, step.output ?? [])) continue;
+    changes.push({ step, actual: actual.map((line) => ids.toShown(line)) });
+    const shown = step.output ?? ["(nothing)"];
+    wrong.push(
+      [`${path}:${step.line}: $ ${step.command}`, ...actual, "--- shown:", ...shown].join("\n"),
+    );
+  }
+  if (!UPDATE) return assertEquals(wrong, []);
+  const page = Deno.readTextFileSync(ROOT + path);
+  Deno.writeTextFileSync(ROOT + path, changes.reduceRight(withOutput, page));
+}
+
+/** The output of a command; of a daemon those lines of its log that the page shows, once they are there. */
+async function outputOf(step: DocumentCommand, hosts: DocumentHosts): Promise<readonly string[]> {
+  const host = step.host ?? DEFAULT_HOST;
+  const isDaemon = /^gossipcheckd(?!.*-check-config)/.test(step.command);
+  if (!isDaemon) return await hosts.run(step.command, { host });
+  const { stderr } = await hosts.startDaemon(step.command, { host });
+  const shown = step.output ?? [];
+  const log = () => stderr.all.filter((line) => shown.some((one) => isOutput([line], [one])));
+  await eventually(() => assertEquals(log().length >= shown.length, true), {
+    timeoutMs: 10_000,
+    intervalMs: 50,
+  })
+    .catch(() => {});
+  return log().length === shown.length ? log() : stderr.all;
+}

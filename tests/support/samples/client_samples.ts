@@ -1,0 +1,292 @@
+/**
+ * Samples of every message of the client protocol. A variant without a sample does not compile.
+ * @module
+ */
+import { EVENT_SAMPLES, MEMBER_SAMPLE, QUERY_SAMPLE, RUN_SAMPLE } from "./fleet_samples.ts";
+import { encodeContent, entryOf } from "../../../lib/cluster/replication/entry.ts";
+import type { Amount } from "../../../lib/model/amount.ts";
+import { encodeBatchContent } from "../../../lib/model/batch.ts";
+import { type BodySummary, encodeBody } from "../../../lib/model/body.ts";
+import type { Order } from "../../../lib/model/order.ts";
+import type { SkipReason } from "../../../lib/model/progress.ts";
+import { encodeReport, reportPassed } from "../../../lib/model/report.ts";
+import type { Handshake, Reply, Request } from "../../../lib/api/protocol.ts";
+import type { NodeProgress } from "../../../lib/status/read_model.ts";
+import { REPLY_ERROR_CODES } from "../../../lib/api/protocol.ts";
+import type { NodeState } from "../../../lib/cluster/wire/messages.ts";
+import { BODIES, REPORTS } from "./check_samples.ts";
+
+const NONCE = new Uint8Array(32).fill(7);
+const ID = "01JGFJJZ00ABCDEFGHJKMNPQRS";
+const OTHER_ID = "7ZZZZZZZZZZZZZZZZZZZZZZZZZ";
+
+/** Handshakes by type. */
+export const HANDSHAKES: Readonly<Record<Handshake["type"], readonly Handshake[]>> = {
+  hello: [
+    { type: "hello", protocol: "gossipcheck-client", version: 1, nonce: NONCE },
+    { type: "hello", protocol: "x", version: 2, nonce: NONCE, proof: new Uint8Array([1, 2]) },
+    {
+      type: "hello",
+      protocol: "gossipcheck-client",
+      version: 2,
+      nonce: NONCE,
+      node: "n".repeat(255),
+      proof: new Uint8Array(32),
+      tokenFile: `/${"x".repeat(511)}`,
+    },
+  ],
+  proof: [{ type: "proof" }, { type: "proof", proof: new Uint8Array(32) }],
+  welcome: [{ type: "welcome" }, { type: "welcome", release: "0.2.0", proof: new Uint8Array(32) }],
+  refused: [{ type: "refused", code: "version" }, { type: "refused", code: "unauthorised" }],
+};
+
+const TARGET = { where: "role!=db", nodes: ["web-*"] };
+
+/** Orders by type: one of each body, and a signed one. */
+const ORDERS: { readonly [T in Order["type"]]: readonly (Order & { type: T })[] } = {
+  unsigned: Object.values(BODIES).flat().map((body) => ({
+    type: "unsigned",
+    body: encodeBody(body),
+    target: body.type === "keys" ? {} : TARGET,
+    expiresInMs: body.type === "keys" ? 0 : 5_000_000_000,
+  })),
+  signed: [{
+    type: "signed",
+    content: encodeBatchContent({
+      id: ID,
+      originName: "größe",
+      issuedAtMs: 1_735_689_600_000,
+      expiresAtMs: 0,
+      target: {},
+      held: true,
+      body: encodeBody({ type: "checks", checks: BODIES.checks[0]!.checks }),
+    }),
+    signature: new Uint8Array(96).fill(5),
+  }],
+};
+
+const AMOUNTS: { readonly [T in Amount["type"]]: Amount & { type: T } } = {
+  count: { type: "count", count: 3 },
+  percent: { type: "percent", percent: 12.5 },
+};
+
+const ENTRY = entryOf(encodeContent({
+  collection: "schedules",
+  key: "base",
+  removals: 0,
+  counter: 1,
+  writer: "a",
+  value: Uint8Array.of(1),
+}));
+
+/** Requests by type. */
+export const REQUESTS: {
+  readonly [T in Request["type"]]: readonly (Request & { type: T })[];
+} = {
+  status: [{ type: "status" }, { type: "status", target: { where: "role=web" } }],
+  member_status: [{ type: "member_status", node: "a" }],
+  history: [{ type: "history", query: QUERY_SAMPLE }],
+  entry: [{ type: "entry", collection: "schedules", key: "base" }],
+  schedules: [{ type: "schedules" }],
+  silences: [{ type: "silences" }],
+  notify_test: [{ type: "notify_test" }, { type: "notify_test", name: "ops" }],
+  precedence: [{ type: "precedence" }],
+  pause: [{ type: "pause", batchId: OTHER_ID }],
+  resume: [{ type: "resume", batchId: OTHER_ID }],
+  put_entry: [{ type: "put_entry", entry: ENTRY, confirm: true }],
+  check: [
+    ...Object.values(ORDERS).flat().map((order) => ({
+      type: "check" as const,
+      order,
+      wait: order.type === "unsigned",
+    })),
+    ...Object.values(AMOUNTS).flatMap((amount) =>
+      ORDERS.signed.map((order) => ({
+        type: "check" as const,
+        order,
+        limit: amount,
+        rollout: { size: amount, maxFailures: 2 },
+        wait: false,
+      }))
+    ),
+  ],
+  put_input: [{ type: "put_input", sha256: "a".repeat(64), index: 7, part: Uint8Array.of(0, 255) }],
+  members: [{ type: "members" }],
+  batches: [{ type: "batches" }],
+  results: [{ type: "results", batchId: ID }],
+  cancel: [{ type: "cancel", batchId: OTHER_ID }],
+};
+
+const STATES: Readonly<Record<NodeState, NodeProgress>> = {
+  alive: { node: "a", state: "unreached", memberState: "alive" },
+  suspect: { node: "a", state: "unreached", memberState: "suspect" },
+  dead: { node: "a", state: "unreached", memberState: "dead" },
+  left: { node: "a", state: "unreached", memberState: "left" },
+};
+
+const SKIPS: Readonly<Record<SkipReason, NodeProgress>> = {
+  rollout_stopped: { node: "a", state: "skipped", reason: "rollout_stopped" },
+  cancelled: { node: "a", state: "skipped", reason: "cancelled" },
+  expired: { node: "a", state: "skipped", reason: "expired" },
+  not_targeted: { node: "a", state: "skipped", reason: "not_targeted" },
+  not_alive: { node: "a", state: "skipped", reason: "not_alive" },
+};
+
+const PROGRESS: Readonly<Record<NodeProgress["state"], readonly NodeProgress[]>> = {
+  pending: [{ node: "a", state: "pending" }],
+  running: [{ node: "a", state: "running" }, { node: "a", state: "running", awayMs: 5 }],
+  done: Object.values(REPORTS).flat().map((report) => ({
+    node: "a",
+    state: "done",
+    passed: reportPassed(report),
+    report: encodeReport(report),
+  })),
+  unreached: Object.values(STATES),
+  skipped: Object.values(SKIPS),
+  refused: [{ node: "a", state: "refused", reason: "it is not signed" }],
+};
+
+const SUMMARIES: { readonly [T in BodySummary["type"]]: readonly (BodySummary & { type: T })[] } = {
+  checks: [
+    { type: "checks", names: [] },
+    { type: "checks", names: ["motd", "größe"] },
+    { type: "checks", names: ["motd"], dryRun: true },
+  ],
+  keys: [
+    { type: "keys" },
+    ...(["install", "use", "remove", "list"] as const).map((step) => ({
+      type: "keys" as const,
+      step,
+    })),
+  ],
+  unreadable: [{ type: "unreadable" }],
+};
+
+/** Replies by type. */
+export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type: T })[] } = {
+  status: [{ type: "status", members: [MEMBER_SAMPLE], collectors: ["a"] }],
+  run: [{ type: "run", run: RUN_SAMPLE }],
+  history: [{ type: "history", events: EVENT_SAMPLES, unanswered: ["b"], more: false }],
+  entry: [{ type: "entry", node: "a" }, { type: "entry", node: "a", entry: ENTRY }],
+  lines: [{ type: "lines", node: "a", skipped: 3, lines: ["", "größe"], complete: false }],
+  schedule: [{
+    type: "schedule",
+    schedule: {
+      name: "base",
+      version: { counter: 2, hash: "ab" },
+      writer: "a",
+      timing: { type: "cron", cron: "0 4 * * *", zone: "UTC" },
+      target: { where: "role=web" },
+      brakes: { maxRepairs: 3, repairWindowMs: 3_600_000, maxFailures: 1, arbiters: ["a"] },
+      alertAfter: 2,
+      checks: [{ name: "motd", type: "file_exists", severity: "critical", hasAction: true }],
+      paused: false,
+      haltedBy: ["b"],
+    },
+  }],
+  silence: [{
+    type: "silence",
+    silence: {
+      id: "0a1b2c3d",
+      nodes: ["web-*"],
+      createdAtMs: 1,
+      endsAtMs: 2,
+      author: "ada",
+      comment: "",
+    },
+  }],
+  notify_tested: [{ type: "notify_tested", tests: [{ name: "ops", kind: "email", error: "why" }] }],
+  entry_put: [{
+    type: "entry_put",
+    receipts: [{ node: "a", state: "held" }, { node: "b", state: "refused", reason: "why" }],
+  }],
+  accepted: [{ type: "accepted", batchId: ID, nodes: ["a", "b"] }],
+  progress: Object.values(PROGRESS).flat().map((progress) => ({
+    type: "progress",
+    members: [progress],
+  })),
+  state: [
+    { type: "state", state: { target: {}, cancelled: true } },
+    {
+      type: "state",
+      state: {
+        target: { nodes: ["a"] },
+        expiresAtMs: 1_735_689_600_000,
+        cancelled: false,
+        signer: "ada",
+        rollout: { stage: 1, stages: 3, failures: 1, maxFailures: 0, stopped: true },
+        conflicts: [{
+          name: "a",
+          member: { host: "::1", port: 3505 },
+          other: { host: "10.0.0.7", port: 3505 },
+        }],
+        unjoinedPeers: ["seed:3505"],
+      },
+    },
+  ],
+  settled: [{ type: "settled" }],
+  precedence: [{
+    type: "precedence",
+    precedence: { rank: 9, after: [{ id: OTHER_ID, rank: 8, expiresInMs: 5 }], endedRank: 8 },
+  }],
+  members: [{
+    type: "members",
+    members: [
+      {
+        name: "a",
+        address: { host: "::1", port: 3505 },
+        state: "alive",
+        tags: { role: "web" },
+        runsGossipcheck: true,
+        degraded: "udp",
+        conflict: { host: "10.0.0.7", port: 3505 },
+        self: true,
+      },
+      {
+        name: "b",
+        address: { host: "10.0.0.1", port: 7946 },
+        state: "failed",
+        tags: {},
+        runsGossipcheck: false,
+        self: false,
+      },
+    ],
+  }],
+  batches: [{
+    type: "batches",
+    batches: [
+      {
+        batchId: ID,
+        issuedAtMs: 1_735_689_600_000,
+        origin: "a",
+        summary: { type: "checks", names: ["motd"] },
+        counts: {
+          targeted: 3,
+          answered: 1,
+          unreached: 1,
+          owed: 1,
+          skipped: 0,
+          refused: 1,
+          notPassing: 1,
+        },
+        target: { where: "role=" },
+        expiresAtMs: 0,
+        cancelled: false,
+      },
+      ...Object.values(SUMMARIES).flat().map((summary) => ({
+        batchId: OTHER_ID,
+        issuedAtMs: 0,
+        origin: "b",
+        summary,
+        target: {},
+        cancelled: true,
+      })),
+    ],
+  }],
+  done: [
+    { type: "done" },
+    { type: "done", ended: { reason: "reported", reported: 3 } },
+    { type: "done", origin: "db-1" },
+  ],
+  error: REPLY_ERROR_CODES.map((code) => ({ type: "error", code, message: "why" })),
+};
