@@ -93,7 +93,7 @@ const PLATFORM_PATHS =
 const ROOT = decodeURIComponent(new URL("../../", import.meta.url).pathname);
 
 /**
- * Forbids `Deno` outside lib/deno: other code uses the interfaces of lib/runtime/runtime.ts, which tests
+ * Forbids `Deno` outside lib/deno: other code uses the interfaces of lib/runtime, which tests
  * can replace.
  */
 export function noPlatform(context: Context): Visitor {
@@ -106,7 +106,7 @@ export function noPlatform(context: Context): Visitor {
       context.report({
         node,
         message: "Deno is used outside lib/deno",
-        hint: "use an interface of lib/runtime/runtime.ts",
+        hint: "use an interface of lib/runtime",
       });
     },
   };

@@ -19,7 +19,7 @@ const VERDICTS: readonly Verdict[] = [
   {
     mutant: MUTANT,
     status: "noticed",
-    stage: "room",
+    stage: "module",
     test: "b is less",
     timedOut: false,
     processorMs: 12,
@@ -40,16 +40,16 @@ const VERDICTS: readonly Verdict[] = [
     timedOut: false,
     processorMs: 9,
   },
-  { mutant: MUTANT, status: "survived", stages: ["room", "unit"], processorMs: 5 },
+  { mutant: MUTANT, status: "survived", stages: ["module", "unit"], processorMs: 5 },
   { mutant: NEGATION, status: "survived", stages: [], processorMs: 0 },
 ];
 
 Deno.test("each mutant has a line with its place, its mutation and what became of it", () => {
   assertEquals(VERDICTS.map((verdict) => TEXT_REPORT.verdict(verdict)), [
-    "noticed     lib/b.ts:3:7  < -> <=  room: b is less",
+    "noticed     lib/b.ts:3:7  < -> <=  module: b is less",
     "noticed     lib/b.ts:3:7  < -> <=  sim: timed out",
     "noticed     lib/b.ts:3:7  < -> <=  unit: ended without naming a test",
-    "survived    lib/b.ts:3:7  < -> <=  room, unit",
+    "survived    lib/b.ts:3:7  < -> <=  module, unit",
     "survived    lib/a.ts:3:7  ! removed  no test loads it",
   ]);
 });
@@ -62,7 +62,7 @@ survived:
 lib/a.ts:3:7  ! removed  |  if (a < b) return;
     no test loads it
 lib/b.ts:3:7  < -> <=  |  if (a < b) return;
-    room, unit
+    module, unit
 
 noticed 3 of 5 (60 %), 2 survived`,
   );
@@ -74,7 +74,7 @@ Deno.test("JSON lines hold everything of a mutant and its verdict, and the sums"
   assertEquals(lines[3], {
     ...MUTANT,
     status: "survived",
-    stages: ["room", "unit"],
+    stages: ["module", "unit"],
     processorMs: 5,
   });
   assertEquals(JSON.parse(JSON_REPORT.end(VERDICTS)), {

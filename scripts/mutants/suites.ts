@@ -18,19 +18,20 @@ export interface TestFile {
 
 /** Test files that run together, against one mutant. */
 export interface Stage {
-  /** `own test`, `room`, or a suite. */
+  /** `own test`, `module`, or a suite. */
   readonly name: string;
   /** In the order in which they run. */
   readonly files: readonly string[];
 }
 
 /** Tests that start real programs: they take too long to be repeated for each mutant. */
-const REAL_PROCESSES = /^tests\/(e2e|long|endurance|support)\//;
+const REAL_PROCESSES =
+  /^tests\/(e2e|interop|oracles|release|support|upgrade)\/|_(long|endurance)_test\.ts$/;
 
 /** The suite of a test file, or undefined for any other file and for tests with real processes. */
 export function suiteOf(path: string): string | undefined {
   if (!path.endsWith("_test.ts") || REAL_PROCESSES.test(path)) return undefined;
-  if (/^(lib|scripts)\/|^tests\/architecture_test\.ts$/.test(path)) return "unit";
+  if (/^(lib|scripts)\/|^tests\/project\//.test(path)) return "unit";
   return path.match(/^tests\/([^/]+?)(_test\.ts|\/)/)?.[1];
 }
 
@@ -59,10 +60,10 @@ export function testFiles(
 }
 
 /** Names of stages in their order, the cheaper ones first; any other comes last. */
-const ORDER = ["own test", "room", "unit", "golden", "fuzz", "sim"];
+const ORDER = ["own test", "module", "unit", "golden", "fuzz", "sim"];
 
 /**
- * The stages for a mutant of `source`: its own test, the unit tests of its room, all other unit
+ * The stages for a mutant of `source`: its own test, the unit tests of its module, all other unit
  * tests, and then the other suites. No test file comes twice; those that load least come first.
  */
 export function stagesFor(source: string, tests: readonly TestFile[]): Stage[] {
@@ -71,7 +72,7 @@ export function stagesFor(source: string, tests: readonly TestFile[]): Stage[] {
   const own = source.replace(/\.ts$/, "_test.ts");
   const stageOf = ({ path, suite }: TestFile) => {
     if (path === own || path === source) return "own test";
-    return suite === "unit" && roomOf(path) === roomOf(source) ? "room" : suite;
+    return suite === "unit" && moduleOf(path) === moduleOf(source) ? "module" : suite;
   };
   const order = ({ name }: Stage) => ORDER.includes(name) ? ORDER.indexOf(name) : ORDER.length;
   return [...Map.groupBy(loading, stageOf)]
@@ -79,7 +80,7 @@ export function stagesFor(source: string, tests: readonly TestFile[]): Stage[] {
     .toSorted((a, b) => order(a) - order(b));
 }
 
-/** Each folder of `lib/` is a room, and so are the files of `lib/` itself. */
-function roomOf(path: string): string {
+/** Each folder of `lib/` is a module, and so are the files of `lib/` itself. */
+function moduleOf(path: string): string {
   return path.match(/^lib\/[^/]+\//)?.[0] ?? dirname(path);
 }

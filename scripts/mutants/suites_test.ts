@@ -9,16 +9,16 @@ const GRAPH = new Map(
     "lib/b.ts": ["lib/a.ts"],
     "lib/a_test.ts": ["lib/a.ts"],
     "lib/c_test.ts": ["lib/b.ts"],
-    "lib/room/d.ts": ["lib/a.ts"],
-    "lib/room/d_test.ts": ["lib/room/d.ts"],
-    "lib/room/inner/e_test.ts": ["lib/room/d.ts"],
-    "tests/golden/golden_test.ts": ["lib/room/d.ts"],
+    "lib/module/d.ts": ["lib/a.ts"],
+    "lib/module/d_test.ts": ["lib/module/d.ts"],
+    "lib/module/inner/e_test.ts": ["lib/module/d.ts"],
+    "tests/golden/golden_test.ts": ["lib/module/d.ts"],
     "tests/sim/f_test.ts": ["lib/a.ts"],
-    "tests/sim/g_test.ts": ["lib/room/d.ts"],
+    "tests/sim/g_test.ts": ["lib/module/d.ts"],
     "tests/e2e/h_test.ts": ["lib/a.ts"],
   }).map(([path, imports]) => [path, new Set(imports)] as const),
 );
-const EXAMPLE = '/**\n * ```ts\n * import { d } from "./room/d.ts";\n * ```\n */\n';
+const EXAMPLE = '/**\n * ```ts\n * import { d } from "./module/d.ts";\n * ```\n */\n';
 const TESTS = testFiles([...GRAPH.keys()], {
   graph: GRAPH,
   read: (path) => path === "lib/b.ts" ? EXAMPLE : "",
@@ -33,20 +33,20 @@ Deno.test("what a module loads holds itself and ends at circles", () => {
   assertEquals([...reachable(GRAPH, ["lib/none.ts"])], ["lib/none.ts"]);
 });
 
-Deno.test("own test, room and unit tests come first, then the suites, those that load less before", () => {
+Deno.test("own test, module and unit tests come first, then the suites, those that load less before", () => {
   assertEquals(stages("lib/a.ts"), [
     ["own test", "lib/a_test.ts"],
-    ["room", "lib/b.ts", "lib/c_test.ts"],
-    ["unit", "lib/room/d_test.ts", "lib/room/inner/e_test.ts"],
+    ["module", "lib/b.ts", "lib/c_test.ts"],
+    ["unit", "lib/module/d_test.ts", "lib/module/inner/e_test.ts"],
     ["golden", "tests/golden/golden_test.ts"],
     ["sim", "tests/sim/f_test.ts", "tests/sim/g_test.ts"],
   ]);
 });
 
 Deno.test("only tests that load the source are run, also examples in comments", () => {
-  assertEquals(stages("lib/room/d.ts"), [
-    ["own test", "lib/room/d_test.ts"],
-    ["room", "lib/room/inner/e_test.ts"],
+  assertEquals(stages("lib/module/d.ts"), [
+    ["own test", "lib/module/d_test.ts"],
+    ["module", "lib/module/inner/e_test.ts"],
     ["unit", "lib/b.ts"],
     ["golden", "tests/golden/golden_test.ts"],
     ["sim", "tests/sim/g_test.ts"],
@@ -63,8 +63,8 @@ Deno.test("tests that start real programs belong to no suite", () => {
     "tests/sim/day_test.ts": "sim",
     "tests/fuzz/cost_test.ts": "fuzz",
     "tests/e2e/a_test.ts": undefined,
-    "tests/long/a_test.ts": undefined,
-    "tests/endurance/a_test.ts": undefined,
+    "tests/sim/a_long_test.ts": undefined,
+    "tests/oracles/a_test.ts": undefined,
     "tests/support/a_test.ts": undefined,
     "tests/sim/day.ts": undefined,
     "lib/a.ts": undefined,
@@ -73,8 +73,8 @@ Deno.test("tests that start real programs belong to no suite", () => {
 });
 
 Deno.test("an example's imports are found; an ignored example and other comments have none", () => {
-  assertEquals(exampleImports("lib/b.ts", EXAMPLE), ["lib/room/d.ts"]);
+  assertEquals(exampleImports("lib/b.ts", EXAMPLE), ["lib/module/d.ts"]);
   const ignored = EXAMPLE.replace("```ts", "```ts ignore");
   assertEquals(exampleImports("lib/b.ts", ignored), undefined);
-  assertEquals(exampleImports("lib/b.ts", '// import { d } from "./room/d.ts"\n'), undefined);
+  assertEquals(exampleImports("lib/b.ts", '// import { d } from "./module/d.ts"\n'), undefined);
 });

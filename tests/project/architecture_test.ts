@@ -44,49 +44,48 @@ function importsOf(path: string): Import[] {
   return found;
 }
 
-function roomOf(path: string): string {
-  if (/^lib\/[^/]+$/.test(path)) return "leaves";
-  return path.match(/^lib\/[^/]+(?=\/)/)?.[0] ?? path;
+/** The folder of `lib/` or of `lib/cluster/` that holds a file, or else the file. */
+function moduleOf(path: string): string {
+  return path.match(/^lib\/(cluster\/)?[^/]+(?=\/)/)?.[0] ?? path;
 }
 
-function allows(entries: readonly string[], target: string): boolean {
-  return entries.some((entry) => entry === target || target.startsWith(`${entry}/`));
-}
+const IMPORTS = SOURCES.flatMap(importsOf);
+const COMMON = ["lib/base", "lib/runtime", "lib/std"];
 
-Deno.test("every import follows an arrow of ARCHITECTURE.md", () => {
-  const rooms = new Map(
-    table("Rooms and arrows").map(([room, , values, types]) => [
-      quoted(room)[0] ?? "",
-      { values: quoted(values), types: quoted(types), anyType: types === "all" },
-    ]),
-  );
-  const wrong: string[] = [];
-  for (const source of SOURCES) {
-    const room = roomOf(source);
-    const arrows = rooms.get(room);
-    if (arrows === undefined) {
-      wrong.push(`${source} is in no room that the table has`);
-      continue;
-    }
-    for (const { to, typeOnly } of importsOf(source)) {
-      const target = roomOf(to);
-      if (target === room || target === "leaves" || target === "lib/std") continue;
-      if (allows(arrows.values, to)) continue;
-      if (typeOnly && !NO_PRODUCT.test(to) && (arrows.anyType || allows(arrows.types, to))) {
-        continue;
-      }
-      wrong.push(`${source} imports ${to}${typeOnly ? " as types" : ""}`);
-    }
-  }
-  assertEquals(wrong, []);
+Deno.test("the table of ARCHITECTURE.md lists the modules, and what each imports", () => {
+  const listed = table("Modules and imports").map(([name, , imports]) => [
+    quoted(name)[0],
+    quoted(imports).sort(),
+  ]);
+  const found = [...new Set(SOURCES.map(moduleOf))].map((name) => {
+    const targets = IMPORTS.filter(({ from }) => moduleOf(from) === name).map(({ to }) =>
+      moduleOf(to)
+    );
+    return [name, [...new Set(targets).difference(new Set([name, ...COMMON]))].sort()];
+  });
+  assertEquals(Object.fromEntries(listed), Object.fromEntries(found));
 });
 
-Deno.test("every room of the table is there, and the test sees its imports", () => {
-  for (const [room] of table("Rooms and arrows")) {
-    const name = quoted(room)[0] ?? "";
-    assert(SOURCES.some((path) => roomOf(path) === name), `nothing is in ${name}`);
-  }
-  assertGreater(SOURCES.flatMap(importsOf).length, SOURCES.length / 2);
+/** A cycle of imports between the groups of files that `groupOf` makes; empty if there is none. */
+function findCycle(groupOf: (path: string) => string): string[] {
+  const edges = Map.groupBy(IMPORTS, ({ from }) => groupOf(from));
+  const visited = new Set<string>();
+  const search = (group: string, path: string[]): string[] => {
+    if (path.includes(group)) return [...path.slice(path.indexOf(group)), group];
+    if (visited.has(group)) return [];
+    visited.add(group);
+    const targets = (edges.get(group) ?? []).map(({ to }) => groupOf(to));
+    return targets.filter((target) => target !== group)
+      .map((target) => search(target, [...path, group])).find((cycle) => cycle.length > 0) ?? [];
+  };
+  return [...edges.keys()].map((group) => search(group, [])).find((cycle) => cycle.length > 0) ??
+    [];
+}
+
+Deno.test("imports form no cycle, neither between files nor between modules", () => {
+  assertGreater(IMPORTS.length, SOURCES.length);
+  assertEquals(findCycle((path) => path), []);
+  assertEquals(findCycle(moduleOf), []);
 });
 
 const LIBRARY_FILES = SOURCES.filter((path) => /^lib\/std\/.+(?<!\.d)\.ts$/.test(path));
@@ -132,11 +131,11 @@ const EFFECTS = {
 Deno.test("the machines name no clock, no random source, no promise and no platform", () => {
   const forbidden =
     /\basync\b|\bawait\b|\bPromise\b|setTimeout|setInterval|\bDate\b|\bperformance\b|Math\.random|crypto\.|console\.|Deno\./;
-  for (const room of Object.keys(EFFECTS)) {
-    const files = SOURCES.filter((path) => path.startsWith(`${room}/`))
+  for (const folder of Object.keys(EFFECTS)) {
+    const files = SOURCES.filter((path) => path.startsWith(`${folder}/`))
       // Calls are an asynchronous interface on top of the link machine.
       .filter((path) => !/\/(peer_)?calls\.ts$/.test(path));
-    assertGreater(files.length, 4, `${room} is too small to be a machine`);
+    assertGreater(files.length, 4, `${folder} is too small to be a machine`);
     const wrong = files.flatMap((path) =>
       text(path).split("\n").flatMap((line, index) =>
         forbidden.test(line) ? [`${path}:${index + 1}: ${line.trim()}`] : []
@@ -147,9 +146,10 @@ Deno.test("the machines name no clock, no random source, no promise and no platf
 });
 
 Deno.test("machines have at most eight effects", () => {
-  for (const [room, name] of Object.entries(EFFECTS)) {
+  for (const [folder, name] of Object.entries(EFFECTS)) {
     const body =
-      text(`${room}/types.ts`).match(new RegExp(`interface ${name} \\{([\\s\\S]*?)\\n\\}`))?.[1] ??
+      text(`${folder}/types.ts`).match(new RegExp(`interface ${name} \\{([\\s\\S]*?)\\n\\}`))
+        ?.[1] ??
         "";
     const methods = body.match(/^ {2}\w+\(/gm)?.length ?? 0;
     assert(methods >= 1 && methods <= 8, `${name} has ${methods} methods`);
