@@ -130,7 +130,7 @@ done
 printf %s "$left"
 `;
 
-/** The mark of the action with this id. */
+/** The mark of an action: a hash of its id, so that the session after a crash can compute it. */
 export function markOf(id: string): string {
   return String(parseInt(createHash("sha256").update(id).digest("hex").slice(0, MARK_DIGITS), 16));
 }
