@@ -45,7 +45,8 @@ export type FleetReply =
   | { readonly type: "run"; readonly run: RunState }
   | { readonly type: "history" } & History;
 
-type OtherReply =
+/** The replies of other modules that `fleetReplies` yields too. */
+export type OtherReply =
   | { readonly type: "silence"; readonly silence: SilenceInfo }
   | { readonly type: "schedule"; readonly schedule: ScheduleInfo }
   | { readonly type: "error"; readonly code: "busy"; readonly message: string }

@@ -20,6 +20,7 @@ export interface FleetPeers {
   readonly self: FleetPeer;
   /** All but this node. */
   peers(): readonly FleetPeer[];
+  /** A member by name. */
   peer(name: string): FleetPeer | undefined;
 }
 

@@ -40,7 +40,9 @@ export interface OwnChecksOptions {
   readonly self: string;
   readonly records: Records;
   readonly clock: Clock;
+  /** The time without a run after which a schedule is overdue. */
   readonly overdueAfterMs: (schedule: string) => number;
+  /** Adds an event to this node's history. */
   readonly record: (event: HistoryEvent) => void;
 }
 

@@ -48,6 +48,7 @@ export interface BatchQueueOptions {
   readonly isUnderway: (batch: Batch) => Promise<boolean>;
   /** The cutoff from before a restart. */
   readonly cutoff?: Cutoff | undefined;
+  /** Stores the cutoff, so that it holds after a restart. */
   readonly saveCutoff: (cutoff: Cutoff) => void;
 }
 

@@ -8,6 +8,7 @@ import { COMMANDS } from "../command_table.ts";
 async function add(args: string, { path = "", text = "" } = {}) {
   const bench = new CommandBench();
   bench.host.files.set("/etc/hosts", "");
+  bench.host.kernelTexts.set("/proc/sys/kernel/ostype", "Linux\n");
   bench.host.links.set("/link", "/etc/hosts").set("/loose", "/nowhere");
   if (text !== "") bench.files.set(path, new TextEncoder().encode(text));
   const status = await bench.run("add", ...args.split(" "), ...(path ? [`-file=${path}`] : []));
