@@ -25,9 +25,9 @@ async function lines(container: Container, script: string): Promise<string[]> {
   return (await container.sh(script)).split("\n").sort();
 }
 
-/** Serves /work on the container's loopback interface, with If-Modified-Since. */
+/** Serves /repos on the container's loopback interface, with If-Modified-Since. */
 const SERVE = `
-  python3 -m http.server --bind 127.0.0.1 --directory /work 80 </dev/null >/dev/null 2>&1 &
+  python3 -m http.server --bind 127.0.0.1 --directory /repos 80 </dev/null >/dev/null 2>&1 &
   for _ in $(seq 600); do ! grep -q ':0050 .* 0A ' /proc/net/tcp || break; sleep 0.1; done
 `;
 
@@ -83,7 +83,7 @@ containerTest(
     architecture=$(dpkg --print-architecture)
     suite() {
       list=main/binary-$architecture/Packages
-      mkdir -p /work/dists/$1/\${list%/*} && cd /work/dists/$1 && echo "$2" >$list
+      mkdir -p /repos/dists/$1/\${list%/*} && cd /repos/dists/$1 && echo "$2" >$list
       printf '%s\\n' "Suite: $1" "Codename: $1" "Date: $(date -Ru)" "Architectures: $architecture" \\
         'Components: main' SHA256: " $(sha256sum <$list | cut -c -64) $(wc -c <$list) $list" |
         gpg --clearsign >InRelease
@@ -92,10 +92,10 @@ containerTest(
     ${
       suites.map((suite) => `suite ${suite} '${stanzas(suite, "Filename: x\nSize: 1")}'`).join("\n")
     }
-    mkdir /work/flat_1 && cd /work/flat_1 && cp /work/dists/one-updates/main/*/Packages .
+    mkdir /repos/flat_1 && cd /repos/flat_1 && cp /repos/dists/one-updates/main/*/Packages .
     printf '%s\\n' SHA256: " $(sha256sum <Packages | cut -c -64) $(wc -c <Packages) Packages" >Release
     cp -r . ../bare && rm ../bare/Release
-    printf 'deb [trusted=yes] %s ./\\n' file:/work/flat_1 file:/work/bare http://127.0.0.1/flat_1 \\
+    printf 'deb [trusted=yes] %s ./\\n' file:/repos/flat_1 file:/repos/bare http://127.0.0.1/flat_1 \\
       http://127.0.0.1/bare >>/etc/apt/sources.list
     printf '%s\\n' 'Package: pinned' 'Pin: version 1' 'Pin-Priority: 1001' '' \\
       'Package: *' 'Pin: release n=two-security' 'Pin-Priority: 50' >/etc/apt/preferences
@@ -118,7 +118,7 @@ containerTest(
     assertEquals(security, ["fixed", "held", "pinned", "superseded"]);
     await assertRows(container, [...counts("pending", pending), ...counts("security", security)]);
 
-    await container.sh("mv /work/dists/two-security /work/dists/moved");
+    await container.sh("mv /repos/dists/two-security /repos/dists/moved");
     await assertOldestCounts(container, "two-security", "apt-get update");
 
     await container.sh("echo 'deb http://127.0.0.1/ other main' >>/etc/apt/sources.list");
@@ -166,7 +166,7 @@ const RPM_REPOSITORIES = `${USE_RPM} ${MAKE_PACKAGES}
   {
     repository fixes http://127.0.0.1 1
     repository extra http://127.0.0.1 1
-    repository local file:///work 1
+    repository local file:///repos 1
     repository disabled http://127.0.0.1 0
   } >test.repo
   ${SERVE}
@@ -189,7 +189,7 @@ containerTest("updates agrees with dnf", async (container) => {
   assertEquals(pending, ["bugfix", "fixed", "plain", "superseded"]);
   await assertRows(container, [...counts("pending", pending), ...counts("security", security)]);
 
-  await container.sh("mv /work/fixes /work/moved");
+  await container.sh("mv /repos/fixes /repos/moved");
   await assertOldestCounts(container, "fixes", "dnf makecache --refresh");
 
   await container.sh("cd /var/cache/dnf; rm *.solv*; echo >$(echo fixes-*/repodata/*primary.xml*)");
@@ -217,10 +217,10 @@ containerTest("updates agrees with zypper", async (container) => {
   assertEquals(pending, ["bugfix", "fixed", "plain", "superseded"]);
   await assertRows(container, [...counts("pending", pending), ...counts("security", security)]);
 
-  await container.sh("mv /work/fixes /work/moved");
+  await container.sh("mv /repos/fixes /repos/moved");
   await assertOldestCounts(container, "fixes", "zypper -n refresh");
 
-  await container.sh("mv /work/moved /work/fixes; rm -r /var/cache/zypp/*/fixes");
+  await container.sh("mv /repos/moved /repos/fixes; rm -r /var/cache/zypp/*/fixes");
   await assertRows(container, [
     [updates({ security: 0 }), /^error: zypper has no list of the repository fixes;/],
     [updates({ pending: 0 }), "fail"],
@@ -246,7 +246,7 @@ containerTest("updates agrees with pacman", async (container) => {
     done
     pacman -U --noconfirm $(cat list)
     (cd core && tar czf ../core.db *)
-    printf '%s\\n' 'IgnorePkg = held' '[core]' 'Server = file:///work' >>/etc/pacman.conf
+    printf '%s\\n' 'IgnorePkg = held' '[core]' 'Server = file:///repos' >>/etc/pacman.conf
     pacman -Sy`);
   const pending = await lines(container, "pacman -Sup --print-format %n");
   assertEquals(pending, ["plain"]);

@@ -110,7 +110,7 @@ export function sentOutput(
   };
 }
 
-/** Builds the request; encodes the checks, once. */
+/** Builds the request. The body is encoded here, and these bytes are signed and sent. */
 async function checkRequest(
   context: CommandContext,
   checks: readonly Check[],

@@ -33,7 +33,7 @@ function calls(lines: readonly string[]): { encodeBody: number; decodeBody: numb
   return { encodeBody: of("encodeBody"), decodeBody: of("decodeBody") };
 }
 
-Deno.test("a body is encoded by gcheck, validated by the origin, and decoded where it runs: once each", async () => {
+Deno.test("a body is encoded by gcheck, validated by the origin, and decoded once where it runs", async () => {
   await using cluster = new TestCluster();
   using build = new TestBuild([counting("encodeBody"), counting("decodeBody")]);
   for (const name of ["n1", "n2", "n3"]) await cluster.add(name, { wrap: build.wrap });
@@ -43,7 +43,8 @@ Deno.test("a body is encoded by gcheck, validated by the origin, and decoded whe
     const before = cluster.nodes.map(({ lines }) => lines.all.length);
     const { code, stderr } = await cluster.origin.gcheck(["-file", file, ...flags, "check"]);
     assertEquals(code, 1, stderr);
-    assertEquals(calls(stderr.split("\n")), { encodeBody: 1, decodeBody: 0 }, "gcheck");
+    // Before it encodes the body that it sends, gcheck tries whether a daemon would accept the checks.
+    assertEquals(calls(stderr.split("\n")), { encodeBody: 2, decodeBody: 1 }, "gcheck");
     // What a daemon writes before it says that it has accepted the batch has then been read here.
     await eventually(() => {
       for (const { name, events } of cluster.nodes) {
@@ -52,9 +53,9 @@ Deno.test("a body is encoded by gcheck, validated by the origin, and decoded whe
       }
     }, { timeoutMs: PATIENCE_MS, intervalMs: 20 });
     const daemons = cluster.nodes.map(({ lines }, index) => calls(lines.all.slice(before[index])));
-    // The origin validates what it is sent, and then records and runs it as every node does.
+    // The origin validates what it is sent, describes it for `results`, and runs it as every node does.
     assertEquals(daemons, [
-      { encodeBody: 0, decodeBody: 2 },
+      { encodeBody: 0, decodeBody: 3 },
       { encodeBody: 0, decodeBody: 1 },
       { encodeBody: 0, decodeBody: 1 },
     ]);
@@ -66,6 +67,11 @@ const OTHER_ENCODER: readonly Patch[] = [{
   file: "lib/base/msgpack_codec.ts",
   find: "new Encoder({ initialBufferSize: 256 })",
   replace: "new Encoder({ forceIntegerToFloat: true })",
+}, {
+  // The sender reads the version from its own encoding, and needs none but 3 here.
+  file: "lib/batches/codec.ts",
+  find: "return message[1] ?? 0;",
+  replace: "return 3;",
 }];
 
 Deno.test("a signed batch is verified by a daemon whose encoder is another one", async () => {

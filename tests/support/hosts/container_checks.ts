@@ -62,9 +62,9 @@ export async function assertRows(
   assertEquals(wrong, []);
 }
 
-/** Shell functions that build packages of rpm and pacman in /work. */
+/** Shell functions that build packages of rpm and pacman in /repos. */
 export const MAKE_PACKAGES = `
-  mkdir -p /work && cd /work
+  mkdir -p /repos && cd /repos
   # make_rpm NAME [EPOCH:]VERSION-RELEASE [ARCH]: prints the path of the package.
   make_rpm() {
     version=\${2#*:}
@@ -73,12 +73,12 @@ export const MAKE_PACKAGES = `
       printf '%s\\n' "Name: $1" "Version: \${version%-*}" "Release: \${version##*-}" "Summary: x" \\
         "License: MIT" "Provides: virtual-$1" %description x %files
     } >spec
-    rpmbuild -bb --target "\${3:-noarch}" --define '_rpmdir /work' spec | sed -n 's/^Wrote: //p'
+    rpmbuild -bb --target "\${3:-noarch}" --define '_rpmdir /repos' spec | sed -n 's/^Wrote: //p'
   }
   # make_pacman NAME VERSION: prints the path of the package.
   make_pacman() {
     printf '%s\\n' "pkgname = $1" "pkgver = $2" "arch = any" "provides = virtual-$1" >.PKGINFO
-    tar czf "/work/$1-$2-any.pkg.tar.gz" .PKGINFO && echo "/work/$1-$2-any.pkg.tar.gz"
+    tar czf "/repos/$1-$2-any.pkg.tar.gz" .PKGINFO && echo "/repos/$1-$2-any.pkg.tar.gz"
   }
 `;
 
