@@ -4,6 +4,7 @@
  * @module
  */
 import { assert, assertEquals, assertGreater } from "@std/assert";
+import { VERSION } from "../../../lib/base/version.ts";
 import type {
   ClusterNode,
   ForeignNode,
@@ -15,6 +16,8 @@ import { eventually } from "../../support/process.ts";
 
 /** Maximum delay between two nodes' reports of a failure: a few rounds of gossip. */
 const GOSSIP_SLACK_MS = 3000;
+/** What `lastingTags` leaves of the reserved tag: the mark and the release. */
+const LASTING_MARK = `1 ${VERSION}`;
 
 /** The nodes that take part. */
 export interface InteropOptions {
@@ -51,7 +54,7 @@ interface Cast extends InteropOptions {
 
 /** Returns the tags of one of our nodes without its session id, the versions that it speaks, and its facts. */
 function lastingTags({ tags }: NodeView): Record<string, string> {
-  const mark = tags?.["gossipcheck"]?.replace(/ [0-9a-f]{16}( \d+){3}( \S*)?$/, "");
+  const mark = tags?.["gossipcheck"]?.replace(/ [0-9a-f]{16}( \d+){3} \S*/, "");
   return { ...tags, ...(mark === undefined ? {} : { gossipcheck: mark }) };
 }
 
@@ -59,7 +62,7 @@ async function playJoins({ step, elder, witness, ours }: Cast): Promise<void> {
   await step("ours joins theirs, and each sees the other's tags", async () => {
     await new Watch([elder, witness], { fromStart: true }).all("join", { name: "ours" });
     for (const node of [elder, witness]) {
-      const expected = { role: "web", zone: "b", gossipcheck: "1" };
+      const expected = { role: "web", zone: "b", gossipcheck: LASTING_MARK };
       assertEquals(lastingTags(await view(node, "ours")), expected);
     }
     const own = new Watch([ours], { fromStart: true });
@@ -148,7 +151,7 @@ async function playOurs(cast: Cast): Promise<void> {
     await eventually(async () => {
       for (const node of theirs) {
         const after = await view(node, "ours");
-        assertEquals(lastingTags(after), { role: "db", gossipcheck: "1" });
+        assertEquals(lastingTags(after), { role: "db", gossipcheck: LASTING_MARK });
         assertEquals(after.state, "alive");
       }
       const { incarnation } = await view(witness, "ours");
