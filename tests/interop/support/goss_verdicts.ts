@@ -64,7 +64,10 @@ export async function judgeHere(resources: readonly GossResource[]): Promise<rea
     timers: new DenoTimers(),
     maxParallel: 16,
   });
-  const results = await runner.run({ checks, mode: "look" });
+  const results = [...await runner.run({ checks: checks.filter(hasTime), mode: "look" })];
+  for (const check of checks.filter((each) => !hasTime(each))) {
+    results.push(...await runner.run({ checks: [check], mode: "look" }));
+  }
   for (const { check, outcome } of results) {
     const reason = "reason" in outcome ? outcome.reason : "";
     // A resource with `skip` is a success.
@@ -72,6 +75,11 @@ export async function judgeHere(resources: readonly GossResource[]): Promise<rea
     verdicts[Number(check)] = { status, reason };
   }
   return verdicts;
+}
+
+/** Whether a check may run among hundreds: on a busy machine they can take a second of its time. */
+function hasTime({ timeoutMs = Infinity }: Check): boolean {
+  return timeoutMs > 1_000;
 }
 
 /** Judges each resource on this machine by the real Goss. */
