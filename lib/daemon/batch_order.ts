@@ -55,6 +55,7 @@ export function startBatchOrder(options: BatchOrderOptions): BatchOrder {
       batches.progress(id)?.entries().some(([name, progress]) =>
         !isSettled(progress) && peers.peer(name)?.state === "alive"
       ) ?? false,
+    allAlive: () => Iterator.from(peers.peers()).every(({ state }) => state === "alive"),
   });
   const [saved] = records.list();
   const queue = new BatchQueue({

@@ -18,6 +18,8 @@ export interface PredecessorsOptions {
   readonly clock: Clock;
   /** Whether an alive member has yet to report on a batch of this node. */
   readonly awaitsAliveMember: (id: BatchId) => boolean;
+  /** Whether every member is alive: a batch then ends only by a call of `ended`. */
+  readonly allAlive: () => boolean;
 }
 
 /** A batch that the next one names. */
@@ -78,8 +80,9 @@ export class Predecessors {
   next(): Precedence {
     const { clock } = this.#options;
     const nowMs = clock.nowMs();
-    const [oldest = Infinity] = [...this.#underway].filter(([id]) => this.isUnderway(id))
-      .map(([, rank]) => rank).sort((a, b) => a - b);
+    if (!this.#options.allAlive()) { for (const id of this.#underway.keys()) this.isUnderway(id); }
+    let oldest = Infinity;
+    for (const rank of this.#underway.values()) oldest = Math.min(oldest, rank);
     for (const [id, { expiresAtMs }] of this.#heads) {
       if (expiresAtMs <= nowMs) this.#heads.delete(id);
     }
