@@ -1,5 +1,6 @@
 /** More batches than a cluster takes, sent as fast as it accepts them. */
 import { assertLess } from "@std/assert";
+import { UnreachableError } from "../../../lib/base/errors.ts";
 import type { Check } from "../../../lib/model/check.ts";
 import { print } from "../../../scripts/print.ts";
 import { withCluster } from "../../support/cluster.ts";
@@ -89,7 +90,10 @@ async function sendAll(
       try {
         return ids.push(await client.send({ checks, expiresInMs: EXPIRES_MS }));
       } catch (error) {
-        if (!(error instanceof RefusedError) || error.code !== "busy") throw error;
+        // A daemon without processor time also closes connections whose handshake is overdue. If it
+        // had accepted that batch, there would be too many stamps.
+        const isFull = error instanceof UnreachableError && error.reason === "lost";
+        if (!isFull && !(error instanceof RefusedError && error.code === "busy")) throw error;
         refusals++;
         await pause(REFUSED_PAUSE_MS);
       }
