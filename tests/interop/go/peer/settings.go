@@ -73,7 +73,8 @@ func parseSettings(arguments []string) (settings, error) {
 	return made, nil
 }
 
-// memberlistConfig is memberlist's own configuration for these settings, its defaults untouched.
+// memberlistConfig is memberlist's own configuration for these settings. Only a crowd changes a
+// default: on a busy machine one of its hundreds of joins can take longer than 10 s.
 func (s settings) memberlistConfig() *memberlist.Config {
 	config := map[string]func() *memberlist.Config{
 		"wan":   memberlist.DefaultWANConfig,
@@ -91,6 +92,9 @@ func (s settings) memberlistConfig() *memberlist.Config {
 	made.DelegateProtocolMin = s.delegateVersions[0]
 	made.DelegateProtocolMax = s.delegateVersions[1]
 	made.DelegateProtocolVersion = s.delegateVersions[2]
+	if s.count > 1 {
+		made.TCPTimeout = 2 * time.Minute
+	}
 	if len(s.keys) > 0 {
 		made.SecretKey = s.keys[0]
 		// The error can only be a key of a wrong length, which Create reports.
