@@ -4,6 +4,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { join } from "@std/path";
+import { CHECK_TYPES } from "../../lib/checks/registry.ts";
 import { GossipcheckNode } from "../support/gossipcheck_node.ts";
 import { runCommand } from "../support/process.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
@@ -52,12 +53,13 @@ testLastRelease(
       await using node = await start(release);
       const known = typesOf(release);
       assert(known.includes("file_exists"), "the reference of the release was not understood");
-      const names = writeCheckFiles(CURRENT, folder);
-      for (const type of typesOf(CURRENT).filter((each) => !known.includes(each))) {
+      for (
+        const { name: type, example } of CHECK_TYPES.filter(({ name }) => !known.includes(name))
+      ) {
         await test.step(type, async () => {
-          const example = names.findLast((name) => name.endsWith(`/${type}.json`));
-          assert(example !== undefined, "no document has an example of it");
-          const results = await send(CURRENT, node, join(folder, example));
+          const path = join(folder, `${type}.json`);
+          Deno.writeTextFileSync(path, JSON.stringify({ check: { type, ...example } }));
+          const results = await send(CURRENT, node, path);
           assertEquals(results?.map(({ status }) => status), ["error"]);
         });
       }

@@ -1,6 +1,7 @@
 /** The commands, flags, exports and JSON fields of each release are still there. */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
+import { exists } from "../../lib/deno/storage/exists.ts";
 import { runCommand } from "../support/process.ts";
 import type { Program } from "../support/programs.ts";
 import { CURRENT, type Help, helpOf, type Programs, testEachRelease } from "./programs.ts";
@@ -82,7 +83,10 @@ testEachRelease("the golden files have every JSON field of those of %s", (releas
 });
 
 function goldenFields({ directory }: Programs): string[] {
-  const folder = join(directory, "tests/data/golden");
+  // Up to 0.1.0 they were in the second folder.
+  const folder = ["data/golden", "golden"].map((name) => join(directory, "tests", name)).find(
+    exists,
+  )!;
   return Array.from(Deno.readDirSync(folder)).flatMap(({ name }) => {
     const format = name.split(".").at(-1)!;
     if (!format.startsWith("json")) return [];
