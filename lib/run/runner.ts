@@ -131,7 +131,9 @@ export class Runner {
     using stopping = new LinkedAbort([this.#closing.signal, run.signal]);
     // The action is running, so it is the first in its queue.
     const task = { run, check, index, place: this.#enterQueue(check), stopping: stopping.signal };
-    using claim = this.#repairs.claim(check, run);
+    const claim = this.#repairs.claim(check, run);
+    // The minifier would drop a `using claim` whose only use is in the next statement.
+    using _claimed = claim;
     void claim.acquire(stopping.signal);
     const action = await this.#detached.wait(run.id ?? "", detached, run.signal);
     task.place?.leave();

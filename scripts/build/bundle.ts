@@ -71,7 +71,10 @@ export async function bundlePrograms(directory: string): Promise<void> {
   // V8 notices a cache of another script only by its length.
   for (const name of CACHES) await Deno.remove(join(folder, name)).catch(() => {});
   // In turn: the first one downloads the bundler, and two downloads at once break each other.
-  for (const args of BUNDLES) await bundle(args, folder);
+  for (const args of BUNDLES) {
+    await bundle(["--minify", "--sourcemap=linked", `--outdir=${folder}`, ...args]);
+  }
+  for (const name of ["main", "cli"]) await mustKeepDisposals(name, folder);
   for (const name of SCRIPTS) {
     const path = join(folder, name);
     await Deno.writeTextFile(path, WRAPPER.head + await Deno.readTextFile(path) + WRAPPER.tail);
@@ -86,9 +89,27 @@ export async function bundlePrograms(directory: string): Promise<void> {
   await recordCodeCaches(folder);
 }
 
-async function bundle(args: readonly string[], folder: string): Promise<void> {
-  const { success, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["bundle", "--quiet", "--minify", "--sourcemap=linked", `--outdir=${folder}`, ...args],
+/**
+ * The minifier inlines a `using` variable whose only use is in the next statement, and so drops its
+ * disposal. Raises `Error` if the script of a program has fewer of them than without the minifier.
+ */
+async function mustKeepDisposals(name: string, folder: string): Promise<void> {
+  // The minifier merges consecutive declarations, so they count as one.
+  const declarations = /(?:\busing [\w$]+ = .*;\n *)*\busing [\w$]+ ?=/g;
+  const count = (script: string) => script.match(declarations)?.length ?? 0;
+  const plain = await bundle([...WITHOUT_LAZY, `${name}.ts`]);
+  const lost = count(plain) - count(await Deno.readTextFile(join(folder, `${name}.js`)));
+  if (lost <= 0) return;
+  throw new Error(
+    `the minifier has dropped ${lost} "using" of ${name}.js: find the variables whose only use is ` +
+      "in the next statement, and dispose of them in a finally block",
+  );
+}
+
+/** Runs the bundler; resolves with what it prints. */
+async function bundle(args: readonly string[]): Promise<string> {
+  const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: ["bundle", "--quiet", ...args],
     cwd: ROOT,
     // Deno downloads its bundler, esbuild, once. Unlike later versions, Deno 2.6 trusts only its own
     // certificates, and not those that the system trusts, such as that of a proxy.
@@ -97,9 +118,9 @@ async function bundle(args: readonly string[], folder: string): Promise<void> {
       DENO_TLS_CA_STORE: Deno.env.get("DENO_TLS_CA_STORE") ?? "mozilla,system",
     },
     stdin: "null",
-    stdout: "null",
   }).output();
   if (!success) throw new Error(`deno bundle failed:\n${new TextDecoder().decode(stderr).trim()}`);
+  return new TextDecoder().decode(stdout);
 }
 
 if (import.meta.main) {

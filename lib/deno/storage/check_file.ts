@@ -32,8 +32,12 @@ export async function readCheckFile(path: string): Promise<Uint8Array> {
 async function readStart(path: string): Promise<Uint8Array> {
   try {
     if (path === "-") return await readBounded(Deno.stdin);
-    using file = await Deno.open(path);
-    return await readBounded(file);
+    const file = await Deno.open(path);
+    try {
+      return await readBounded(file);
+    } finally {
+      file.close();
+    }
   } catch (error) {
     const name = path === "-" ? "stdin" : JSON.stringify(path);
     throw new UsageError(`cannot read the check file ${name}: ${reasonOf(error)}`, {

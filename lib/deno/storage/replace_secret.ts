@@ -26,8 +26,12 @@ export async function replaceSecretFile(path: string, text: string): Promise<voi
       throw error;
     }
     // The rename is on the disk only after the directory is.
-    using folder = await Deno.open(dirname(target), { read: true });
-    await folder.sync();
+    const folder = await Deno.open(dirname(target), { read: true });
+    try {
+      await folder.sync();
+    } finally {
+      folder.close();
+    }
   } catch (cause) {
     const text = errorText(cause);
     throw new HostError(`${path} cannot be written: ${text}`, { cause });

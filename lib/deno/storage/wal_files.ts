@@ -38,8 +38,12 @@ export class WalFiles {
       [this.#path, this.#database.statSync().ino],
       [`${this.#path}-wal`, this.#log.statSync().ino],
     ]);
-    using directory = Deno.openSync(dirname(path), { read: true });
-    directory.syncSync();
+    const directory = Deno.openSync(dirname(path), { read: true });
+    try {
+      directory.syncSync();
+    } finally {
+      directory.close();
+    }
     this.#forgetLock = recordLockedFile(this.#database.statSync());
   }
 
