@@ -89,8 +89,16 @@ function waiting(cluster: TestCluster, then = "echo went on"): string {
     `; mv '${pid}.new' '${pid}'; until [ -e '${go}' ]; do [ -d '${cluster.directory}' ] || exit; sleep 0.1; done; ${then}`;
 }
 
-async function pidOf(cluster: TestCluster): Promise<number> {
-  return await eventually(() => Number(Deno.readTextFileSync(cluster.path("action-pid"))));
+/** The process id of the action of a batch. If that does not start, the error says how far it came. */
+async function pidOf(cluster: TestCluster, batch: string): Promise<number> {
+  try {
+    return await eventually(() => Number(Deno.readTextFileSync(cluster.path("action-pid"))));
+  } catch (cause) {
+    const { stdout, stderr } = await cluster.origin.gcheck(["-output=json", "results", batch]);
+    const logs = cluster.nodes.map(({ name, lines }) => [`${name}:`, ...lines.all].join("\n  "));
+    const message = [`the action of ${batch} has not started`, stdout + stderr, ...logs].join("\n");
+    throw new Error(message, { cause });
+  }
 }
 
 /** Kills a node's daemon or lets it stop, and starts it again with the same name. */
@@ -121,7 +129,7 @@ for (const how of ["killed", "stopped"] as const) {
     const action = waiting(cluster, "echo after; exit 7");
     const file = cluster.writeChecks("wait.json", { wait: detached(cluster, action) });
     const batch = await send(cluster, { file, flags: ON_TWO });
-    const pid = await pidOf(cluster);
+    const pid = await pidOf(cluster, batch);
     if (how === "killed") await cluster.node(1).kill();
     else await cluster.node(1).leave();
     assert(isRunning(pid));
@@ -155,7 +163,7 @@ Deno.test("a detached action ends while no daemon runs, and is found with its ex
   const action = waiting(cluster, "head -c 100000 /dev/zero | tr '\\0' x; exit 3");
   const file = cluster.writeChecks("wait.json", { wait: detached(cluster, action) });
   const batch = await send(cluster, { file, flags: ON_TWO });
-  const pid = await pidOf(cluster);
+  const pid = await pidOf(cluster, batch);
   await cluster.node(1).kill();
   Deno.writeTextFileSync(cluster.path("go"), "");
   await eventually(() => assert(!isRunning(pid)));
@@ -176,7 +184,7 @@ Deno.test("the next daemon checks again after a detached action that has ended w
     file: cluster.writeChecks("wait.json", { wait: check }),
     flags: ON_TWO,
   });
-  const pid = await pidOf(cluster);
+  const pid = await pidOf(cluster, batch);
   await cluster.node(1).kill();
   Deno.writeTextFileSync(cluster.path("go"), "");
   await eventually(() => assert(!isRunning(pid)));
@@ -194,7 +202,7 @@ Deno.test("a detached action that never ends is ended by the next daemon at its 
     wait: { ...detached(cluster, action), action_timeout: "6s" },
   });
   const batch = await send(cluster, { file, flags: ON_TWO });
-  const pid = await pidOf(cluster);
+  const pid = await pidOf(cluster, batch);
   await restart(cluster, { index: 1, how: "stopped" });
   const answer = await cluster.results(batch, ({ states }) => {
     assertEquals(states, { done: ["two"] });
@@ -209,7 +217,7 @@ Deno.test("a cancellation ends a detached action: at once, in the next session, 
   for (const how of ["at once", "restarted", "down"] as const) {
     const file = cluster.writeChecks("wait.json", { wait: detached(cluster, waiting(cluster)) });
     const batch = await send(cluster, { file, flags: ON_TWO });
-    const pid = await pidOf(cluster);
+    const pid = await pidOf(cluster, batch);
     if (how === "restarted") await restart(cluster, { index: 1, how: "killed" });
     if (how === "down") await cluster.node(1).leave();
     const { code, stderr } = await cluster.origin.gcheck(["cancel", batch]);
@@ -230,7 +238,7 @@ Deno.test("an action that a reboot ended is interrupted, and not started again; 
   const wait = { ...detached(cluster, waiting(cluster)), path: rebooted, recheck: "1m" };
   const file = cluster.writeChecks("wait.json", { wait });
   const batch = await send(cluster, { file, flags: ON_TWO });
-  const pid = await pidOf(cluster);
+  const pid = await pidOf(cluster, batch);
   await cluster.node(1).kill();
   // As a reboot does it: nothing is left but the files.
   const group = Deno.readTextFileSync(`/proc/${pid}/stat`).split(") ")[1]?.split(" ")[2];

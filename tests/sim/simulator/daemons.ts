@@ -10,6 +10,7 @@ import type { DaemonOptions, DaemonRuntime } from "../../../lib/daemon/settings.
 import { UsageError } from "../../../lib/base/errors.ts";
 import type { LogFields } from "../../../lib/runtime/runtime.ts";
 import { parseToken } from "../../../lib/trust/token.ts";
+import { FakeDetached } from "../../support/fakes/fake_detached.ts";
 import { FakeHost } from "../../support/fakes/fake_host.ts";
 import { MemoryDisk } from "./memory_disk.ts";
 import type { VirtualHost, VirtualProcess } from "./host.ts";
@@ -89,6 +90,8 @@ export class WorldDaemon {
   readonly host: VirtualHost;
   /** Where its checks look and its actions run; a test ends each action. */
   readonly machine = new FakeHost();
+  /** Its detached actions, which outlive it. */
+  readonly detached = new FakeDetached();
   /** What its journal has written. */
   readonly disk = new MemoryDisk();
   /** What it has logged, over all restarts. */
@@ -108,8 +111,8 @@ export class WorldDaemon {
     this.host = world.network.addHost(address);
   }
 
-  /** Starts it, with what its disk and its files hold. */
-  async start(): Promise<void> {
+  /** Starts it, with what its disk and its files hold. Its peer is the first daemon by default. */
+  async start(options: { readonly peers?: DaemonOptions["peers"] } = {}): Promise<void> {
     const first = this.#world.daemons[0]?.host.address ?? this.host.address;
     const { host } = this.host.address;
     const settings: DaemonOptions = {
@@ -117,7 +120,7 @@ export class WorldDaemon {
       bind: { hostname: host, port: NODE_PORT },
       clientBind: { hostname: host, port: CLIENT_PORT },
       gossipGroup: 5,
-      peers: [{ hostname: first.host, port: first.port }],
+      peers: options.peers ?? [{ hostname: first.host, port: first.port }],
       tags: new Map(),
       advertiseIntervalMs: 20_000,
       plaintext: "refuse",
@@ -208,7 +211,7 @@ export class WorldDaemon {
         reopen() {},
         close() {},
       }),
-      detachedActions: () => undefined,
+      detachedActions: () => this.detached,
       openStore: ({ schema }) => this.disk.open(schema, process),
     };
   }
