@@ -54,6 +54,8 @@ export interface RequestHandlerOptions {
   readonly batches: BatchOperations;
   /** The precedence of the next batch that changes hosts. Default: batches state none. */
   readonly precedence?: () => Precedence;
+  /** Whether too many batches that change hosts wait for their turn on this node. */
+  readonly isQueueFull?: () => boolean;
   /** Default: there are none. */
   readonly schedules?: Pick<ScheduleView, "list">;
   /** Default: requests for the status are answered with an error. */
@@ -256,15 +258,19 @@ export class RequestHandler implements ClientService {
 
   /**
    * Validates a batch before it is issued, so that no batch is sent that nodes cannot decode. Returns
-   * its place among other batches: a precedence, or for a key operation an id. Raises `WireError`, and
-   * `UsageError` for a key operation that is not for all members, or would not count as the newest.
+   * its place among other batches: a precedence, or for a key operation an id. Raises `WireError`,
+   * `BusyError`, and `UsageError` for a key operation that is not for all members, or would not count as the newest.
    */
   #validate(
     { order, limit, rollout }: Request & { type: "check" },
   ): Pick<Submission, "after" | "precedence"> {
     const { body, target, expiresInMs, id } = sentBatch(order);
     const sent = decodeBody(body);
-    if (sent.type !== "keys") return changesHost(sent) ? this.#precedence() : {};
+    if (changesHost(sent)) {
+      if (!this.#options.isQueueFull?.()) return this.#precedence();
+      throw new BusyError("too many batches wait on this node; send this one again in a moment");
+    }
+    if (sent.type !== "keys") return {};
     const { keys } = this.#options;
     const refusal = keys === undefined ? "this daemon has no keys to change" : keys.refusal();
     if (refusal !== undefined) throw new UsageError(refusal);

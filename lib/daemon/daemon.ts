@@ -239,6 +239,7 @@ export class Daemon {
       peers,
       batches: dissemination,
       precedence: () => this.#order.predecessors.next(),
+      isQueueFull: () => this.#order.queue.isFull,
       entries: { replication: this.replication, peers, calls },
       store: state.batches,
       followers: new Followers(calls, clock),
