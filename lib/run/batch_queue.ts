@@ -22,8 +22,8 @@ const FIRST_FETCH_MS = 50;
 const FETCH_INTERVAL_MS = 1_000;
 /** Missing and excluded batches that are remembered; the oldest are evicted. */
 const IDS_MAX = 1_000;
-/** While this many batches wait, the node issues no further one that changes hosts. */
-const WAITING_MAX = 1_000;
+/** While this many batches wait or run, the node issues no further one that changes hosts. */
+const UNFINISHED_MAX = 1_000;
 
 /** The last time that a batch started without a predecessor. Older batches must not start later. */
 export interface Cutoff {
@@ -107,9 +107,9 @@ export class BatchQueue {
     this.#cutoff = options.cutoff;
   }
 
-  /** Whether too many batches wait for this node to issue another. */
+  /** Whether too many batches are unfinished for this node to issue another. */
   get isFull(): boolean {
-    return this.#waiting.length >= WAITING_MAX;
+    return this.#waiting.length + this.#running.size >= UNFINISHED_MAX;
   }
 
   /** To be called with each batch that this node has, whatever its target, before `enter`. */

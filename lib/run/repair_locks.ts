@@ -17,44 +17,60 @@ export interface RepairClaim extends Disposable {
 interface Claim {
   readonly run: object;
   readonly check: Check;
-  /** Set when the claim asks for the lock; resolves when it is disposed of. */
-  released?: PromiseWithResolvers<void>;
   isStale: boolean;
+}
+
+/** The claims on the repairs with one command. */
+interface Lock {
+  readonly claims: Set<Claim>;
+  /** The claims that hold the lock or wait for it, in order, each with what ends its wait. */
+  readonly queue: Map<Claim, () => void>;
 }
 
 /** The claims of one node. */
 export class RepairLocks {
-  readonly #byCommand = new Map<string | undefined, Set<Claim>>();
+  readonly #byCommand = new Map<string | undefined, Lock>();
 
   /** Claims the repair of a check. `run` identifies its run. */
   claim(check: Check, run: object): RepairClaim {
-    const claims = this.#byCommand.get(check.action) ?? new Set();
+    const lock: Lock = this.#byCommand.get(check.action) ?? { claims: new Set(), queue: new Map() };
+    this.#byCommand.set(check.action, lock);
+    const { claims, queue } = lock;
     const claim: Claim = { run, check, isStale: false };
-    this.#byCommand.set(check.action, claims.add(claim));
-    const rivals = () => [...claims].filter((other) => other !== claim && isSame(claim, other));
+    claims.add(claim);
     return {
       get isStale() {
         return claim.isStale;
       },
       async acquire(signal) {
-        const earlier = rivals().flatMap(({ released }) => released?.promise ?? []);
-        claim.released = Promise.withResolvers();
-        if (earlier.length === 0) return true;
-        if (signal.aborted) return false;
-        const aborted = Promise.withResolvers<void>();
-        const removeListener = onAbort(signal, aborted.resolve);
-        await Promise.race([Promise.all(earlier), aborted.promise]);
+        const turn = Promise.withResolvers<boolean>();
+        queue.set(claim, () => turn.resolve(true));
+        grant(queue);
+        if (signal.aborted) turn.resolve(false);
+        const removeListener = onAbort(signal, () => turn.resolve(false));
+        const isGranted = await turn.promise;
         removeListener();
-        return !signal.aborted;
+        return isGranted;
       },
       [Symbol.dispose]: () => {
         claims.delete(claim);
         if (claims.size === 0) this.#byCommand.delete(check.action);
-        if (claim.released === undefined) return;
-        for (const rival of rivals()) rival.isStale = true;
-        claim.released.resolve();
+        if (!queue.delete(claim)) return;
+        for (const other of claims) other.isStale ||= isSame(claim, other);
+        grant(queue);
       },
     };
+  }
+}
+
+/** Ends the wait of each claim that has none for the same repair before it. */
+function grant(queue: Lock["queue"]): void {
+  const [first] = queue.keys();
+  const subjects = new Set<string>();
+  for (const [{ run, check }, endWait] of queue) {
+    if (run !== first?.run) return;
+    if (!subjects.has(subjectOf(check))) endWait();
+    subjects.add(subjectOf(check));
   }
 }
 
