@@ -180,6 +180,8 @@ export const REPLY_ERROR_CODES = [
   "busy",
   /** The node's policy forbids the request. */
   "refused",
+  /** The role of the caller's token does not allow the request. */
+  "forbidden",
   /** The reply is longer than `CLIENT_FRAME_MAX_BYTES`. */
   "too_large",
   /** An internal error; the daemon's log has the details. */

@@ -3,6 +3,7 @@
  * lists batches and members.
  * @module
  */
+import type { Caller } from "../access/caller.ts";
 import { formatPeer, type Peer } from "../base/peers.ts";
 import { type Batch, decodeBatchContent } from "../model/batch.ts";
 import { decodeBody } from "../model/body.ts";
@@ -17,6 +18,7 @@ import type { BatchEnd, BatchState, NameConflict, NodeProgress } from "../status
 import type { FleetView } from "../status/fleet_model.ts";
 import type { ScheduleView } from "../status/schedule_model.ts";
 import { alertReplies, type AlertService } from "./alerts.ts";
+import { denial, withSender } from "./authorization.ts";
 import type { ClientService } from "./server.ts";
 import { BusyError, RefusedError, StoreError, UsageError, WireError } from "../base/errors.ts";
 import type { Dissemination } from "../batches/dissemination.ts";
@@ -151,11 +153,23 @@ export class RequestHandler implements ClientService {
     }
   }
 
-  /** Handles one request and yields its replies. */
-  async *handle(request: Request, signal: AbortSignal): AsyncGenerator<Reply, void, undefined> {
+  /** Why a caller may not make a request; undefined if it may. */
+  denial(request: Request, caller: Caller): string | undefined {
+    const { batches } = this.#options;
+    return denial(caller, request, (id) => batches.batch(id) ?? this.#catalog.state(id));
+  }
+
+  /** Handles one request, if the caller's role allows it, and yields its replies. */
+  async *handle(
+    request: Request,
+    signal: AbortSignal,
+    caller: Caller,
+  ): AsyncGenerator<Reply, void, undefined> {
+    const message = this.denial(request, caller);
+    if (message !== undefined) return yield { type: "error", code: "forbidden", message };
     switch (request.type) {
       case "check":
-        return yield* this.#issue(request, signal);
+        return yield* this.#issue({ ...request, order: withSender(request.order, caller) }, signal);
       case "entry":
       case "put_entry":
         return yield await answerEntryRequest(request, this.#options.entries, signal);

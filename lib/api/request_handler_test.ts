@@ -1,3 +1,4 @@
+import { OWNER } from "../access/caller.ts";
 import { assert, assertEquals, assertStrictEquals, assertStringIncludes } from "@std/assert";
 import { checkBatch, testId } from "../../tests/support/samples/batches.ts";
 import {
@@ -58,7 +59,7 @@ Deno.test("check: accepted with all members, then progress, then settled", async
 
 Deno.test("check: progress from before the first read is sent as well", async () => {
   const { handler, collected } = new HandlerBench();
-  const iterator = handler.handle(CHECK, new AbortController().signal);
+  const iterator = handler.handle(CHECK, new AbortController().signal, OWNER);
   const replies = [await iterator.next()];
   for (const name of ["me", "b", "c"]) collected.get(ID)?.set(name, done(PASS));
   handler.notice({ type: "progress", batchId: ID, node: "me", progress: done(PASS) });

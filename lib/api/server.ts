@@ -3,6 +3,7 @@
  * deadline, so that a client that sends or reads nothing holds one slot for a short time.
  * @module
  */
+import { type Caller, OWNER } from "../access/caller.ts";
 import type { ByteStream, Log, Random, StreamListener, Timers } from "../runtime/runtime.ts";
 import { formatAddress } from "../base/address.ts";
 import { ConnectionLimit, EvictionPause } from "../runtime/connection_limit.ts";
@@ -50,7 +51,7 @@ export interface ClientService {
    * after `signal` aborts (the client has disconnected). A `UsageError` reaches the client as
    * `bad_request`, any other error as `internal`.
    */
-  handle(request: Request, signal: AbortSignal): AsyncIterable<Reply>;
+  handle(request: Request, signal: AbortSignal, caller: Caller): AsyncIterable<Reply>;
 }
 
 /** Options of `ClientServer`. */
@@ -256,7 +257,7 @@ export class ClientServer {
     const disconnected = new AbortController();
     const watching = this.#watch(stream, disconnected);
     try {
-      for await (const reply of this.#options.service.handle(request, disconnected.signal)) {
+      for await (const reply of this.#options.service.handle(request, disconnected.signal, OWNER)) {
         if (disconnected.signal.aborted) break;
         await this.#write(stream, channel, reply);
       }

@@ -2,6 +2,7 @@
  * The daemon: assembles a node from its parts, and starts, stops and reloads it.
  * @module
  */
+import type { Tokens } from "../access/tokens.ts";
 import { formatAddress } from "../base/address.ts";
 import { CHECK_TYPES } from "../checks/registry.ts";
 import { Replication } from "../cluster/replication/replication.ts";
@@ -38,6 +39,7 @@ import type { Schedules } from "../schedules/schedules.ts";
 import { formatPeer } from "../base/peers.ts";
 import { nodePolicy } from "../trust/node_policy.ts";
 import { Trust } from "../trust/trust.ts";
+import { openTokens } from "./tokens.ts";
 import { startSchedules } from "./watch.ts";
 
 /** Options of the constructor of `Daemon`. */
@@ -75,6 +77,8 @@ export class Daemon {
   readonly fleet: Fleet;
   /** The silences, and the receivers of this node. */
   readonly alerts: Alerts;
+  /** Authenticates callers. */
+  readonly tokens: Tokens;
   /** The replicated maps; open them in the constructor. */
   readonly replication: Replication;
   /** Unique in the cluster. */
@@ -158,6 +162,7 @@ export class Daemon {
     // Before the schedules, so that a node learns of a silence before it has the checks.
     const { replication } = this;
     this.alerts = new Alerts({ replication, peers, calls, runtime, fleet: () => this.fleet });
+    this.tokens = openTokens({ node: this.#node, replication, trust, runtime });
     const { checks } = shareFiles(runtime.openFilesMax);
     const maxParallel = settings.maxParallel ?? Math.min(PARALLEL_PER_CORE * runtime.cores, checks);
     const detached = runtime.detachedActions({ name: this.name });
@@ -321,6 +326,7 @@ export class Daemon {
   async reload(): Promise<void> {
     await this.#options.trust.reload();
     this.replication.reconsider();
+    this.tokens.reconsider();
     this.schedules.refresh();
   }
 

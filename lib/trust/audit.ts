@@ -14,6 +14,8 @@ export interface AuditedBatch {
   readonly origin: string;
   /** The name of the trusted key that signed it; absent if it is unsigned or the node has no trusted keys. */
   readonly signer?: string;
+  /** The name of the token with which it was sent, as its origin states it; absent for a daemon's own. */
+  readonly token?: string;
   /** If it is a run of a schedule: its name. `batch` is then the id of the run, `origin` the writer. */
   readonly schedule?: string;
   /** The version of that schedule. */
@@ -25,6 +27,14 @@ export interface AuditedSchedule extends Omit<AuditedBatch, "batch"> {
   readonly change: "added" | "removed" | "paused" | "resumed" | "run";
   /** The names of the checks of a version that was added. */
   readonly checks?: readonly string[];
+}
+
+/** The creation or revocation of a named token that this node has accepted. */
+export interface AuditedToken extends Pick<AuditedBatch, "origin" | "signer"> {
+  readonly change: "created" | "revoked";
+  readonly name: string;
+  /** Of a token that was created. */
+  readonly role?: string;
 }
 
 /** One record; `when`, the time in ISO 8601 UTC, is put before it. */
@@ -56,6 +66,7 @@ export type AuditRecord =
     readonly reason: string;
   }
   | AuditedSchedule & { readonly event: "schedule_changed" }
+  | AuditedToken & { readonly event: "token_changed" }
   | AuditedBatch & RunAuditEntry;
 
 /** Writes records, and rotates the file past its maximum size. */

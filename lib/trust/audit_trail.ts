@@ -11,7 +11,13 @@ import type { BatchRefused } from "../batches/types.ts";
 import { AUDIT_REFUSALS_PER_MINUTE } from "../base/limits.ts";
 import type { RunAudit, RunAuditEntry } from "../run/types.ts";
 import type { Clock, Log, Timers } from "../runtime/runtime.ts";
-import type { AuditedBatch, AuditedSchedule, AuditLog, AuditRecord } from "./audit.ts";
+import type {
+  AuditedBatch,
+  AuditedSchedule,
+  AuditedToken,
+  AuditLog,
+  AuditRecord,
+} from "./audit.ts";
 
 /** Window over which refusals are counted. */
 const WINDOW_MS = 60_000;
@@ -106,6 +112,11 @@ export class AuditTrail {
     this.#try({ event: "schedule_changed", ...change });
   }
 
+  /** Records a change of a token. If that fails it is logged. */
+  tokenChanged(change: AuditedToken): void {
+    this.#try({ event: "token_changed", ...change });
+  }
+
   #runAudit(subject: () => AuditedBatch): RunAudit {
     const recordOf = ({ event, ...entry }: RunAuditEntry) =>
       ({ event, ...subject(), ...entry }) as AuditRecord;
@@ -170,6 +181,7 @@ export class AuditTrail {
       batch: batch.id,
       origin: batch.origin.name,
       ...(signer === undefined ? {} : { signer }),
+      ...(batch.sender?.token === undefined ? {} : { token: batch.sender.token }),
     };
   }
 }

@@ -10,7 +10,7 @@ import type { BatchRefused, Refusal } from "../batches/types.ts";
 import { AUDIT_FILE_MAX_BYTES } from "../base/limits.ts";
 import type { RunContext } from "../run/types.ts";
 import type { Address, AppendFile, Clock, Log, Random, Timers } from "../runtime/runtime.ts";
-import { type AuditedBatch, type AuditedSchedule, AuditLog } from "./audit.ts";
+import { type AuditedBatch, type AuditedSchedule, type AuditedToken, AuditLog } from "./audit.ts";
 import type { Policy } from "./policy.ts";
 import { type AcceptedBatch, AuditTrail } from "./audit_trail.ts";
 import { type ClientToken, clientToken } from "./client_token.ts";
@@ -143,6 +143,11 @@ export class Trust {
     });
   }
 
+  /** Whether other nodes may change this one: strangers cannot reach it, or `-insecure` is given. */
+  get trustsPeers(): boolean {
+    return this.#networkActionsRefusal === undefined;
+  }
+
   /**
    * Call it before anything of an accepted batch runs. Raises `HostError` if nothing may run: the
    * batch is not in the audit log, or it was held and its signer is no longer trusted.
@@ -189,6 +194,11 @@ export class Trust {
   /** Records that a schedule was changed. */
   scheduleChanged(change: AuditedSchedule): void {
     this.#trail.scheduleChanged(change);
+  }
+
+  /** Records that a token was created or revoked. */
+  tokenChanged(change: AuditedToken): void {
+    this.#trail.tokenChanged(change);
   }
 
   /** Records that a batch was accepted. */

@@ -96,6 +96,8 @@ function errorOf(reply: Reply & { type: "error" }, { settings }: CommandContext)
     case "unknown_batch":
     case "bad_request":
       return new UsageError(reply.message);
+    case "forbidden":
+      return new UnreachableError(reply.message, { reason: "unauthorised" });
     case "busy":
     case "refused":
     case "too_large":

@@ -2,6 +2,7 @@
  * The handler of a daemon with fake members and batches, whose progress the test sets.
  * @module
  */
+import { type Caller, OWNER } from "../../../lib/access/caller.ts";
 import { type Batch, batchOf } from "../../../lib/model/batch.ts";
 import { encodeBody } from "../../../lib/model/body.ts";
 import type { CheckResult } from "../../../lib/model/check.ts";
@@ -79,18 +80,22 @@ export function membersOf(members: readonly Member[]): Members {
 }
 
 /** Collects the replies to a request as they arrive. */
-export function ask(handler: RequestHandler, request: Request) {
+export function ask(handler: RequestHandler, request: Request, caller: Caller = OWNER) {
   const abort = new AbortController();
   const replies: Reply[] = [];
   const ended = (async () => {
-    for await (const reply of handler.handle(request, abort.signal)) replies.push(reply);
+    for await (const reply of handler.handle(request, abort.signal, caller)) replies.push(reply);
   })();
   return { replies, ended, abort };
 }
 
 /** Returns all replies to a request. */
-export async function answerTo(handler: RequestHandler, request: Request): Promise<Reply[]> {
-  const { replies, ended } = ask(handler, request);
+export async function answerTo(
+  handler: RequestHandler,
+  request: Request,
+  caller?: Caller,
+): Promise<Reply[]> {
+  const { replies, ended } = ask(handler, request, caller);
   await ended;
   return replies;
 }

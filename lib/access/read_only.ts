@@ -1,0 +1,42 @@
+/**
+ * Decides whether a batch only reads, as those of the role `check` must. What this version does not
+ * know counts as a change: a node of a later release might run it.
+ * @module
+ */
+import { checkType } from "../checks/registry.ts";
+import type { ReadBody } from "../model/body.ts";
+import type { Check, Probed } from "../model/check.ts";
+
+/** The safe methods of HTTP (RFC 9110 section 9.2.1). */
+const SAFE_METHODS: readonly unknown[] = ["GET", "HEAD", "OPTIONS"];
+
+/** What a batch does beside reading, such as `check "app" has an action`; undefined if nothing. */
+export function effectOf(body: ReadBody): string | undefined {
+  if (body.type === "unreadable") return `the batch cannot be read: ${body.reason}`;
+  if (body.type === "keys") return "the batch is an operation on the cluster keys";
+  for (const check of body.checks) {
+    const effect = effectOfCheck(check, { isDryRun: body.type === "dry_run" });
+    if (effect !== undefined) return `check ${JSON.stringify(check.name)} ${effect}`;
+  }
+  return undefined;
+}
+
+function effectOfCheck(check: Check, { isDryRun }: { isDryRun: boolean }): string | undefined {
+  if (check.problem !== undefined) return "has a setting that this daemon does not know";
+  const own = effectOfProbe(check);
+  if (own !== undefined) return own;
+  const ofCondition = check.onlyIf?.type === "check" && effectOfProbe(check.onlyIf.check);
+  if (ofCondition) return `has an only_if that ${ofCondition}`;
+  return check.action === undefined || isDryRun ? undefined : "has an action";
+}
+
+function effectOfProbe({ type, fields }: Probed): string | undefined {
+  const known = checkType(type);
+  if (known === undefined) return `has the unknown type ${JSON.stringify(type)}`;
+  if (known.commandOf !== undefined) return "runs a command";
+  const unknown = Object.keys(fields).find((field) => !Object.hasOwn(known.fields, field));
+  if (unknown !== undefined) return `has the unknown field ${JSON.stringify(unknown)}`;
+  const { method = "GET" } = fields;
+  if (type !== "http" || SAFE_METHODS.includes(method)) return undefined;
+  return `sends a request with the method ${JSON.stringify(method)}`;
+}

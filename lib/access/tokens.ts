@@ -1,0 +1,166 @@
+/**
+ * The tokens that a daemon accepts: its own, and the named tokens of the cluster.
+ *
+ * Named tokens are a replicated map, so a node that was down or cut off learns of a revocation by
+ * anti-entropy. After its start, a daemon therefore accepts none until it has compared its map with
+ * that of another member, or has reached none for `CATCH_UP_MS`.
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { timingSafeEqual } from "node:crypto";
+import { WireError } from "../base/errors.ts";
+import type { Entry } from "../cluster/replication/entry.ts";
+import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
+import type { Replication } from "../cluster/replication/replication.ts";
+import type { Clock } from "../runtime/runtime.ts";
+import { type Caller, OWNER, type Role } from "./caller.ts";
+import {
+  isTokenName,
+  parseNamedToken,
+  TOKEN_NAME_RULE,
+  type TokenVerifier,
+  verifierOf,
+} from "./named_token.ts";
+import { decodeStoredToken, TOKEN_NAMES_MAX, type TokenInfo, TOKENS } from "./token_entry.ts";
+
+/** How long a daemon that has started waits for the revocations that it may have missed. */
+export const CATCH_UP_MS = 30_000;
+
+/** A token was created or revoked. */
+export interface TokenChange {
+  readonly change: "created" | "revoked";
+  readonly name: string;
+  /** Of a token that was created. */
+  readonly role?: Role;
+  /** The node through which it was changed. */
+  readonly origin: string;
+  /** The name of the trusted key that signed the change. */
+  readonly signer?: string;
+}
+
+/** Options of `Tokens`. */
+export interface TokensOptions {
+  /** The daemon's own token; undefined if it has none. */
+  readonly own: Uint8Array | undefined;
+  readonly replication: Pick<Replication, "map" | "synced">;
+  /** Whether the node knows no other member and no peer. */
+  readonly isAlone: () => boolean;
+  /** Why the node accepts no named token at all; undefined if it does. */
+  readonly refusal: string | undefined;
+  /** Judges an entry by the trusted keys as they are now. */
+  readonly judge: (
+    entry: Entry,
+  ) => { readonly refusal?: { readonly reason: string }; readonly signer?: string };
+  readonly onChange: (change: TokenChange) => void;
+  readonly clock: Pick<Clock, "nowMs">;
+}
+
+/** A named token that the daemon accepts. */
+export interface ValidToken {
+  readonly verifier: TokenVerifier;
+  /** The caller that has proven the token. */
+  readonly caller: Caller;
+}
+
+/** Authenticates the callers of one daemon. */
+export class Tokens {
+  readonly #options: TokensOptions;
+  readonly #map: ReplicatedMap;
+  readonly #startMs: number;
+  /** By name: the tokens that were asked for, and are still valid. */
+  readonly #inUse = new Map<string, ValidToken & { readonly revoke: () => void }>();
+
+  /** Opens the map. Raises `StoreError` and `WireError`. */
+  constructor(options: TokensOptions) {
+    this.#options = options;
+    this.#startMs = options.clock.nowMs();
+    this.#map = options.replication.map({
+      name: TOKENS,
+      maxKeys: TOKEN_NAMES_MAX,
+      byOperators: true,
+      refusal: (entry) => options.refusal ?? problemOf(entry),
+    });
+    this.#map.onChange((entry) => {
+      const { key: name, value, writer: origin } = entry;
+      this.#revoke(name);
+      const { signer } = options.judge(entry);
+      const change = value
+        ? { change: "created", name, role: decodeStoredToken(value).role } as const
+        : { change: "revoked", name } as const;
+      options.onChange({ ...change, origin, ...(signer !== undefined && { signer }) });
+    });
+  }
+
+  /** Whether the daemon accepts no named token yet, because it may have missed a revocation. */
+  get isCatchingUp(): boolean {
+    const { replication, isAlone, clock } = this.#options;
+    return !replication.synced && clock.nowMs() - this.#startMs < CATCH_UP_MS && !isAlone();
+  }
+
+  /** The token with a name; undefined if the daemon does not accept one now. */
+  find(name: string): ValidToken | undefined {
+    if (this.isCatchingUp) return undefined;
+    const known = this.#inUse.get(name);
+    if (known !== undefined) return known;
+    const entry = this.#map.get(name);
+    if (entry?.value === undefined || this.#refusal(entry) !== undefined) return undefined;
+    const verifier = decodeStoredToken(entry.value);
+    const revocation = new AbortController();
+    const caller = { token: name, role: verifier.role, revoked: revocation.signal };
+    this.#inUse.set(name, { verifier, caller, revoke: () => revocation.abort() });
+    return this.#inUse.get(name);
+  }
+
+  /** The caller that presents the text of a token, named or the daemon's own; undefined if it is not valid. */
+  callerOf(text: string): Caller | undefined {
+    const named = parseNamedToken(text);
+    if (named === undefined) return this.#isOwn(text) ? OWNER : undefined;
+    const found = this.find(named.name);
+    const isValid = found && timingSafeEqual(verifierOf(named).storedKey, found.verifier.storedKey);
+    return isValid ? found.caller : undefined;
+  }
+
+  /** The named tokens that are not revoked, in the order of their names. */
+  list(): TokenInfo[] {
+    return this.#map.entries().flatMap((entry) => {
+      if (entry.value === undefined) return [];
+      const { role, createdAtMs, author } = decodeStoredToken(entry.value);
+      const refusal = this.#refusal(entry);
+      return [{ name: entry.key, role, createdAtMs, author, ...(refusal && { refusal }) }];
+    }).sort((a, b) => a.name < b.name ? -1 : 1);
+  }
+
+  /** Ends the tokens whose signer is no longer trusted: call it after the trusted keys have changed. */
+  reconsider(): void {
+    for (const name of this.#inUse.keys()) {
+      if (this.#refusal(this.#map.get(name)!) !== undefined) this.#revoke(name);
+    }
+  }
+
+  #revoke(name: string): void {
+    const token = this.#inUse.get(name);
+    this.#inUse.delete(name);
+    token?.revoke();
+  }
+
+  #refusal(entry: Entry): string | undefined {
+    return this.#options.refusal ?? this.#options.judge(entry).refusal?.reason;
+  }
+
+  #isOwn(text: string): boolean {
+    const { own } = this.#options;
+    return own !== undefined && text.length === 2 * own.length && /^[0-9a-f]+$/i.test(text) &&
+      timingSafeEqual(Buffer.from(text, "hex"), own);
+  }
+}
+
+function problemOf({ key, value }: Entry): string | undefined {
+  if (!isTokenName(key)) return `the name of a token has ${TOKEN_NAME_RULE}`;
+  try {
+    if (value !== undefined) decodeStoredToken(value);
+    return undefined;
+  } catch (error) {
+    if (error instanceof WireError) return error.message;
+    throw error;
+  }
+}

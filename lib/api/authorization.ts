@@ -1,0 +1,92 @@
+/**
+ * Which role each request needs, and what the role `check` may send and steer.
+ * @module
+ */
+import { type Caller, hasRole, type Role } from "../access/caller.ts";
+import { effectOf } from "../access/read_only.ts";
+import { WireError } from "../base/errors.ts";
+import { type Batch, type BatchContent, decodeBatchContent } from "../model/batch.ts";
+import { readBody } from "../model/body.ts";
+import type { BatchId } from "../model/id.ts";
+import type { Order } from "../model/order.ts";
+import type { Sender } from "../model/sender.ts";
+import type { Request } from "./protocol.ts";
+
+/** The lowest role that may make each request. A new request fails the type check until it is listed. */
+export const ROLE_NEEDED: Readonly<Record<Request["type"], Role>> = {
+  members: "view",
+  batches: "view",
+  results: "view",
+  status: "view",
+  member_status: "view",
+  history: "view",
+  schedules: "view",
+  silences: "view",
+  check: "check",
+  pause: "check",
+  resume: "check",
+  cancel: "check",
+  put_input: "admin",
+  precedence: "admin",
+  entry: "admin",
+  put_entry: "admin",
+  notify_test: "admin",
+};
+
+/** What the daemon knows of a batch; only its sender if the batch has expired. */
+export type KnownBatch = Partial<Pick<Batch, "sender" | "body">>;
+
+/** Why a caller may not make a request, in one line; undefined if it may. */
+export function denial(
+  caller: Caller,
+  request: Request,
+  batchOf: (batchId: BatchId) => KnownBatch,
+): string | undefined {
+  const token = `token ${JSON.stringify(caller.token)}`;
+  if (caller.revoked?.aborted) return `${token} was revoked`;
+  const has = `${token} has the role ${caller.role}`;
+  const needed = ROLE_NEEDED[request.type];
+  if (!hasRole(caller.role, needed)) return `${has}, and this needs the role ${needed}`;
+  const content = request.type === "check" ? signedContent(request.order) : undefined;
+  if (content !== undefined && content.sender?.token !== caller.token) {
+    return "the batch is signed for another token: sign it again";
+  }
+  if (caller.role === "admin") return undefined;
+  const excess = "batchId" in request && needed === "check"
+    ? excessOfSteering(batchOf(request.batchId), caller)
+    : request.type === "check"
+    ? excessOfOrder(content ?? request.order)
+    : undefined;
+  return excess && `${has}, but ${excess}: that needs the role admin`;
+}
+
+/** An unsigned order with the caller's token as its sender, whatever the client states. */
+export function withSender(order: Order, { token }: Caller): Order {
+  if (order.type === "signed" || order.sender?.token === token) return order;
+  const { token: _, ...stated }: Sender = order.sender ?? {};
+  return { ...order, sender: { ...stated, ...(token !== undefined && { token }) } };
+}
+
+/** Undefined if the order is not signed, or is malformed: the handler then refuses it. */
+function signedContent(order: Order): BatchContent | undefined {
+  try {
+    return order.type === "signed" ? decodeBatchContent(order.content) : undefined;
+  } catch (error) {
+    if (error instanceof WireError) return undefined;
+    throw error;
+  }
+}
+
+function excessOfOrder(batch: Order | BatchContent): string | undefined {
+  if (!("body" in batch)) return "the batch cannot be read";
+  const effect = effectOf(readBody(batch.body));
+  // Its rank would delay the batches that change hosts.
+  const isRanked = "precedence" in batch && batch.precedence !== undefined;
+  return effect ?? (isRanked ? "the batch is ordered among those that change hosts" : undefined);
+}
+
+/** The name of a revoked token can be given again, with a lower role: so the body counts too. */
+function excessOfSteering({ sender, body }: KnownBatch, { token }: Caller): string | undefined {
+  if (sender?.token !== token) return "it has not sent this batch";
+  return body && effectOf(readBody(body));
+}
