@@ -39,6 +39,11 @@ export async function runGcheck(args: readonly string[]): Promise<never> {
   globalThis.addEventListener("unhandledrejection", (event) => fail(event.reason, output));
   globalThis.addEventListener("error", (event) => fail(event.error, output));
   try {
+    if (args[0] === "__complete") {
+      const { complete } = await import("./lib/cli/completion/complete.ts");
+      printOut(await complete(args.slice(1)));
+      Deno.exit(EXIT_STATUS.ok);
+    }
     const settings = parseClientArguments(args);
     if ("help" in settings) {
       printOut(settings.help);

@@ -28,6 +28,7 @@ export type CommandName =
   | "convert"
   | "add"
   | SetupCommand
+  | "completion"
   | "help"
   | "version";
 
@@ -200,6 +201,14 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
     takesWords: true,
   },
   ...SETUP_COMMANDS,
+  completion: {
+    summary: "print the script with which a shell completes gcheck and gossipcheckd",
+    details: "Tab then completes commands, flags and their values; names of members, tags, batch " +
+      "ids and schedules come from the daemon. Load it with source <(gcheck completion bash), " +
+      "likewise in zsh, or gcheck completion fish | source. Exit status: 0 it was printed, 2 bad " +
+      "usage.",
+    argument: "bash|zsh|fish",
+  },
   help: {
     summary: "show this help, or that of a command",
     details: "The same as -help.",

@@ -83,7 +83,8 @@ async function readSecret(path: string): Promise<string> {
   }
 }
 
-function contextOf(settings: ClientSettings): CommandContext {
+/** The real dependencies of a command. Gives up the permissions that it does not need. */
+export function contextOf(settings: ClientSettings): CommandContext {
   const clock = new DenoClock();
   const timers = new DenoTimers();
   const environment = readEnvironment();

@@ -111,12 +111,14 @@ function markdownTable(rows: readonly (readonly string[])[]): string {
   return [line(head), line(widths.map((width) => "-".repeat(width))), ...body.map(line)].join("");
 }
 
-interface Entry {
+/** A term of a help text, and its description. */
+export interface Entry {
   readonly head: string;
   readonly body: string;
 }
 
-function flagEntries(flags: FlagTable): Entry[] {
+/** Each flag with its placeholder, and its description with its default. */
+export function flagEntries(flags: FlagTable): Entry[] {
   return Object.entries(flags).map(([name, flag]) => ({
     head: withPlaceholder(name, flag),
     body: `${description(flag)} Default: ${defaultText(flag)}.`,

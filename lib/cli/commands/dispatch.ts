@@ -37,6 +37,7 @@ const RUNS: Readonly<Record<WorkingCommand, (context: CommandContext) => Promise
   history: async (context) => (await import("./status.ts")).history(context),
   silence: async (context) => (await import("./silence.ts")).silence(context),
   notify: async (context) => (await import("./notify.ts")).notify(context),
+  completion: async (context) => (await import("../completion/scripts.ts")).completion(context),
   validate,
   convert,
   add: async (context) => (await import("./add.ts")).add(context),

@@ -1,0 +1,158 @@
+/**
+ * Finds what may follow on a command line of `gcheck` or `gossipcheckd`. Commands, steps, flags and
+ * fixed values come from the tables; the two tables here say which values the daemon knows.
+ * @module
+ */
+import { ADDED_TYPES } from "../../checks/present_state.ts";
+import type { Flag, FlagTable } from "../../config/flag_table.ts";
+import type { CommandDefinition } from "../../config/help.ts";
+import { DAEMON_SETTINGS } from "../../config/settings_table.ts";
+import { CLIENT_FLAGS, type ClientFlagTable, flagsOf, KEYGEN_FLAGS } from "../client_flags.ts";
+import { COMMANDS } from "../command_table.ts";
+import type { Candidate, NameKind } from "./cluster_names.ts";
+
+/** The words that may be typed, or the kind of path that the shell completes by itself. */
+export type Candidates = readonly Candidate[] | "files" | "directories";
+
+/** Asks the daemon for names; `connection` has the flags of the line that select the daemon. */
+export type NameSource = (
+  kind: NameKind,
+  connection: readonly string[],
+) => Promise<readonly Candidate[]>;
+
+type Values = Candidates | NameKind;
+
+const FLAG_VALUES: Readonly<Record<string, NameKind>> = {
+  nodes: "members",
+  arbiters: "members",
+  target: "conditions",
+  "failed-of": "batches",
+  schedule: "schedules",
+  check: "checks",
+} satisfies Partial<Record<keyof typeof CLIENT_FLAGS, NameKind>>;
+
+/** The values of an argument, by the words before it. */
+const ARGUMENT_VALUES: readonly (readonly [RegExp, Values])[] = [
+  [/^(results|cancel|pause|resume)$/, "batches"],
+  [/^schedule (?!list)\S+$/, "schedules"],
+  [/^history$/, "schedules and checks"],
+  [/^silence remove$/, "silences"],
+  [/^(copy|add (file|cert_file|mount)\b.*)$/, "files"],
+  [/^add$/, plain(ADDED_TYPES.keys())],
+  [/^help$/, commands()],
+];
+
+/** The kinds of which several may be given, separated by commas. */
+const LISTS: readonly Values[] = ["members", "conditions"];
+
+/** The words before the one that is being typed. */
+interface Earlier {
+  readonly positional: readonly string[];
+  readonly given: ReadonlyMap<string, string>;
+  /** The flag whose value comes next. */
+  readonly pending?: string;
+  /** Whether a flag may come next. */
+  readonly hasFlags: boolean;
+}
+
+/** The candidates for the last of `words`, each as the whole word; the first word is the program. */
+export async function candidatesOf(words: readonly string[], ask: NameSource): Promise<Candidates> {
+  const [program = "", ...args] = words.slice(words.findIndex((word) => !/^\w+=/.test(word)));
+  const typed = args.pop() ?? "";
+  const isDaemon = /(^|\/)gossipcheckd$/.test(program);
+  const clientFlags = readEarlier(args, KEYGEN_FLAGS).positional[0] === "keygen"
+    ? KEYGEN_FLAGS
+    : CLIENT_FLAGS;
+  const flags: FlagTable = isDaemon ? DAEMON_SETTINGS : clientFlags;
+  const earlier = readEarlier(args, flags);
+  const [command] = earlier.positional;
+  const [joined = "", flag = earlier.pending] =
+    (earlier.hasFlags && !earlier.pending && /^--?([^=]+)=/.exec(typed)) || [];
+
+  let values: Values;
+  if (flag !== undefined) {
+    values = (!isDaemon && own(FLAG_VALUES, flag)) || valuesOfFlag(own(flags, flag));
+  } else if (earlier.hasFlags && (typed.startsWith("-") || isDaemon)) {
+    const usable = isDaemon || command === undefined ? flags : flagsOf(command, clientFlags);
+    values = flagNames(usable, earlier, typed.startsWith("--") ? "--" : "-");
+  } else values = isDaemon ? [] : valuesOfArgument(earlier.positional);
+  if (values === "files" || values === "directories") return values;
+
+  const listed = LISTS.includes(values) ? /^.*, */s.exec(typed.slice(joined.length))?.[0] : "";
+  const start = joined + (listed ?? "");
+  const chosen = listed?.split(/, */) ?? [];
+  const found = typeof values === "string" ? await ask(values, connection(earlier)) : values;
+  return found.filter(({ word }) => !chosen.includes(word))
+    .map((candidate) => ({ ...candidate, word: start + candidate.word }))
+    .filter(({ word }) => word.startsWith(typed));
+}
+
+/** Reads as `parseFlags` does, but accepts a line that is incomplete or wrong. */
+function readEarlier(args: readonly string[], flags: FlagTable): Earlier {
+  const positional: string[] = [];
+  const given = new Map<string, string>();
+  let pending: string | undefined;
+  let hasFlags = true;
+  for (const word of args) {
+    const [, name, value] = (hasFlags && /^--?([^=-][^=]*)(?:=(.*))?$/s.exec(word)) || [];
+    if (pending !== undefined) {
+      given.set(pending, word);
+      pending = undefined;
+    } else if (hasFlags && word === "--") hasFlags = false;
+    else if (name === undefined) {
+      if (positional[0] === "run") hasFlags = false;
+      positional.push(word);
+    } else if (value === undefined && "value" in (own(flags, name) ?? {})) pending = name;
+    else given.set(name, value ?? "true");
+  }
+  return { positional, given, hasFlags, ...(pending !== undefined && { pending }) };
+}
+
+function flagNames(flags: FlagTable, { given }: Earlier, dashes: string): Candidate[] {
+  const names = Object.entries(flags)
+    .filter(([name, flag]) => !given.has(name) || ("value" in flag && flag.value.join))
+    .map(([name, { meaning }]) => ({ word: dashes + name, about: meaning.split(/\.(?: |$)/)[0]! }));
+  return [...names, { word: `${dashes}help`, about: "Show the help" }];
+}
+
+function valuesOfFlag(flag: Flag | undefined): Candidates {
+  if (flag === undefined) return [];
+  if (!("value" in flag)) return plain(["true", "false"]);
+  const { choices, placeholder } = flag.value;
+  if (placeholder.endsWith("FILE")) return "files";
+  if (placeholder === "DIR") return "directories";
+  return plain(choices ?? literalWords(placeholder));
+}
+
+function valuesOfArgument(positional: readonly string[]): Values {
+  const [command, ...rest] = positional;
+  if (command === undefined) return commands();
+  const known = ARGUMENT_VALUES.find(([before]) => before.test(positional.join(" ")));
+  const placeholders = own<CommandDefinition>(COMMANDS, command)?.argument?.split(" ");
+  return known?.[1] ?? plain(literalWords(placeholders?.[rest.length] ?? ""));
+}
+
+/** The words of a placeholder that are typed as they stand: `never` of `DURATION|never`. */
+function literalWords(placeholder: string): string[] {
+  return placeholder.split(/[[|\]]/).filter((word) => /^[a-z][a-z-]*$/.test(word));
+}
+
+/** The flags that any command may have, without those that concern only its wait and its output. */
+function connection({ given }: Earlier): string[] {
+  const flags: ClientFlagTable = CLIENT_FLAGS;
+  return [...given]
+    .filter(([name]) => own(flags, name)?.ignoredElsewhere && !/^(timeout|output|v)$/.test(name))
+    .map(([name, value]) => `-${name}=${value}`);
+}
+
+function commands(): Candidate[] {
+  return Object.entries(COMMANDS).map(([word, { summary }]) => ({ word, about: summary }));
+}
+
+function plain(words: Iterable<string>): Candidate[] {
+  return Array.from(words, (word) => ({ word }));
+}
+
+function own<T>(table: Readonly<Record<string, T>>, name: string): T | undefined {
+  return Object.hasOwn(table, name) ? table[name] : undefined;
+}

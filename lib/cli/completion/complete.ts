@@ -1,0 +1,51 @@
+/**
+ * Answers the scripts of `scripts.ts`, which call `gcheck __complete SHELL LINE [BREAKS]` at each
+ * Tab. The first line of the answer is `words`, `files` or `directories`; each further line is a word
+ * in the form that the shell needs.
+ * @module
+ */
+import { GossipcheckError } from "../../base/errors.ts";
+import { printable } from "../../base/printable.ts";
+import { readEnvironment } from "../../deno/terminal.ts";
+import { parseClientArguments } from "../client_settings.ts";
+import { contextOf } from "../run_client.ts";
+import { candidatesOf } from "./candidates.ts";
+import { type Candidate, fetchNames, type NameKind } from "./cluster_names.ts";
+import { quoteForBash, splitLine, type TypedLine } from "./shell_line.ts";
+
+/** The longest time that a Tab waits for the daemon. */
+const PATIENCE = "2s";
+const ABOUT_MAX_LENGTH = 80;
+
+/** The answer for a command line up to the cursor. */
+export async function complete([shell, text = "", breaks]: readonly string[]): Promise<string> {
+  const line = splitLine(text, breaks);
+  const found = await candidatesOf(line.words, askDaemon);
+  if (typeof found === "string") return `${found}\n`;
+  const visible = found.filter(({ word }) => printable(word) === word);
+  return ["words", ...visible.map((candidate) => lineOf(candidate, shell, line)), ""].join("\n");
+}
+
+function lineOf(
+  { word, about = "" }: Candidate,
+  shell: string | undefined,
+  line: TypedLine,
+): string {
+  if (shell === "bash") return quoteForBash(word.slice(line.keptLength), line.quote);
+  const cut = about.length > ABOUT_MAX_LENGTH ? `${about.slice(0, ABOUT_MAX_LENGTH - 1)}…` : about;
+  const [name, separator] = shell === "zsh" ? [word.replace(/[:\\]/g, "\\$&"), ":"] : [word, "\t"];
+  return about === "" ? name : name + separator + printable(cut);
+}
+
+/** Finds no names if the daemon cannot be asked: an error would garble the line. */
+async function askDaemon(kind: NameKind, connection: readonly string[]): Promise<Candidate[]> {
+  const { HOME = "~" } = readEnvironment();
+  const flags = connection.map((flag) => flag.replace(/=~(?=\/)/, () => `=${HOME}`));
+  try {
+    const settings = parseClientArguments([...flags, `-timeout=${PATIENCE}`, "list-members"]);
+    return "help" in settings ? [] : await fetchNames(await contextOf(settings), kind);
+  } catch (error) {
+    if (error instanceof GossipcheckError) return [];
+    throw error;
+  }
+}
