@@ -4,6 +4,7 @@
  * @module
  */
 import type { NodeReference } from "../base/address.ts";
+import type { HttpEndpoint } from "../base/http_endpoint.ts";
 import type { Amount } from "../model/amount.ts";
 import type { Batch, BatchCopy } from "../model/batch.ts";
 import type { BatchId } from "../model/id.ts";
@@ -27,6 +28,8 @@ export interface Peer extends NodeReference {
   readonly facts?: Facts;
   /** Its release; absent if it publishes none, as 0.1.0 does. */
   readonly version?: string;
+  /** Where it serves HTTP; absent if it publishes no such address. */
+  readonly http?: HttpEndpoint;
   /** The highest version of the protocol between nodes that it reads; it is sent nothing newer. */
   readonly protocol?: number;
   /** Its current session, which link messages are addressed to; absent if it publishes none. */

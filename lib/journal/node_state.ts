@@ -11,6 +11,7 @@ import { type NodePlace, StateClaim } from "./claim_state.ts";
 import type { Batch } from "../model/batch.ts";
 import type { FormerName } from "./node_identity.ts";
 import { type BatchStore, MemoryBatchStore } from "./batch_store.ts";
+import { type Commit, TimedStore } from "./timed_store.ts";
 import type { ResumableRun } from "./interrupted.ts";
 import { type EndActions, Journal } from "./journal.ts";
 import { KnownMembers } from "./known_members.ts";
@@ -37,6 +38,8 @@ export interface NodeState {
   readonly known?: KnownMembers;
   /** Names that this node had before; empty without a state directory. */
   readonly formerNames: readonly FormerName[];
+  /** Sets the function that is called after each commit; absent without a state directory. */
+  readonly watchCommits?: (watcher: (commit: Commit) => void) => void;
   /** Writes all waiting changes and releases the lock of the store. */
   close(): Promise<void>;
 }
@@ -111,7 +114,12 @@ export function openState(options: OpenStateOptions): NodeState {
     const formerNames = claim?.complete(store, { wallMs }) ?? [];
     const names = [name, ...formerNames.map((former) => former.name)];
     const endActions = endActionsOf(names, runtime);
-    return { ...stateIn(store, { name, runtime, endActions }), formerNames };
+    const timed = new TimedStore(store, runtime.clock);
+    return {
+      ...stateIn(timed, { name, runtime, endActions }),
+      formerNames,
+      watchCommits: (watcher) => timed.watch(watcher),
+    };
   } catch (error) {
     void store.close();
     if (!(error instanceof WireError)) throw error;

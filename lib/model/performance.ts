@@ -42,6 +42,33 @@ export function parsePerformance(text: string): readonly PerformanceValue[] {
   });
 }
 
+/** The base unit of each unit of performance data, and the factor that converts to it. */
+const BASE_UNITS: ReadonlyMap<string, readonly [string, number]> = new Map<
+  string,
+  readonly [string, number]
+>([
+  ["d", ["seconds", 86_400]],
+  ["s", ["seconds", 1]],
+  ["ms", ["seconds", 1e-3]],
+  ["us", ["seconds", 1e-6]],
+  ["%", ["ratio", 1e-2]],
+  ["B", ["bytes", 1]],
+  ...["K", "M", "G", "T"].flatMap((prefix, index) => [
+    [`${prefix}B`, ["bytes", 1_000 ** (index + 1)]] as const,
+    [`${prefix}iB`, ["bytes", 1_024 ** (index + 1)]] as const,
+  ]),
+]);
+
+/** The known values of performance data, in `seconds`, `bytes` or as a `ratio`; other units stay. */
+export function measurementsOf(text: string): { name: string; unit: string; value: number }[] {
+  return parsePerformance(text).flatMap(({ label: name, value, unit = "" }) => {
+    if (value === undefined || !Number.isFinite(value)) return [];
+    const [base, factor] = BASE_UNITS.get(unit) ?? [unit, 1];
+    // 15 digits drop the rounding error of the multiplication.
+    return [{ name, unit: base, value: Number((value * factor).toPrecision(15)) }];
+  });
+}
+
 /** Formats values as `parsePerformance` reads them. Numbers have no exponent and at most 6 decimals. */
 export function formatPerformance(values: readonly PerformanceValue[]): string {
   return values.map(

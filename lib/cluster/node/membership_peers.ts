@@ -25,7 +25,7 @@ export interface Members {
 /** What a member publishes. */
 export type MemberMeta = Pick<
   Peer,
-  "runsGossipcheck" | "tags" | "facts" | "version" | "protocol" | "session" | "unsupported"
+  "runsGossipcheck" | "tags" | "facts" | "version" | "protocol" | "session" | "unsupported" | "http"
 >;
 
 /** Reads the membership on demand; each member's metadata is decoded once. */
@@ -111,8 +111,9 @@ function memberMeta(bytes: Uint8Array): MemberMeta {
   const { runsGossipcheck, tags, presence } = decodeMeta(bytes);
   if (!runsGossipcheck) return { runsGossipcheck, tags };
   const unsupported = unsupportedReason(presence?.protocol);
-  const release = presence?.version === undefined ? {} : { version: presence.version };
-  if (unsupported !== undefined) return { runsGossipcheck: false, tags, unsupported, ...release };
+  const { version, http } = presence ?? {};
+  const published = { ...(version !== undefined && { version }), ...(http && { http }) };
+  if (unsupported !== undefined) return { runsGossipcheck: false, tags, unsupported, ...published };
   if (presence === undefined) return { runsGossipcheck, tags };
   const { session, facts } = presence;
   return {
@@ -120,7 +121,7 @@ function memberMeta(bytes: Uint8Array): MemberMeta {
     tags,
     session,
     protocol: presence.protocol.max,
-    ...release,
+    ...published,
     ...(facts && { facts }),
   };
 }

@@ -4,6 +4,7 @@
  */
 import type { Batch } from "../../model/batch.ts";
 import { formatAddress, isLoopback } from "../../base/address.ts";
+import type { HttpEndpoint } from "../../base/http_endpoint.ts";
 import { shareFiles } from "../../runtime/file_shares.ts";
 import { IdentityError } from "../../base/errors.ts";
 import type { Facts } from "../../model/facts.ts";
@@ -209,6 +210,11 @@ export class Node {
     this.#publish({ facts });
   }
 
+  /** Publishes where this node serves HTTP. */
+  publishHttp(http: HttpEndpoint): void {
+    this.#publish({ http });
+  }
+
   /** Leaves the cluster; resolves when the others were told, or after `timeoutMs`. */
   async leave(timeoutMs: number): Promise<void> {
     this.#finder.close();
@@ -231,6 +237,10 @@ export class Node {
   #publish(changes: Partial<Presence>): void {
     this.#presence = { ...this.#presence, ...changes };
     this.membership.updateMeta(encodeMeta(this.#tags, this.#presence));
+    if (this.#presence.http === undefined || this.peers.self.http !== undefined) return;
+    const message = "the address of -http does not fit beside -tags in what this node publishes, " +
+      "so that /sd does not list it: shorten some tags";
+    this.#options.runtime.log.write("warn", "http_not_published", message);
   }
 
   /** Contacts members known before the restart; configured peers are looked for as well. */

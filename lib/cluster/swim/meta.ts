@@ -4,6 +4,7 @@
  * @module
  */
 import { encode } from "@std/msgpack";
+import { formatEndpoint, type HttpEndpoint, parseEndpoint } from "../../base/http_endpoint.ts";
 import { UsageError } from "../../base/errors.ts";
 import { FACT_NAMES, type Facts, isFactValue } from "../../model/facts.ts";
 import { META_MAX_BYTES } from "../../base/limits.ts";
@@ -18,10 +19,11 @@ const RESERVED_TAG = "gossipcheck";
 const MARK = "1";
 /**
  * Its value, in words: the mark, the session, three protocol versions, the values of the facts in the
- * order of `FACT_NAMES` with commas in between (an empty word without facts), and the release. Further
- * words, and further facts, are left to later releases.
+ * order of `FACT_NAMES` with commas in between (an empty word without facts), the release, and the
+ * HTTP endpoint. Further words, and further facts, are left to later releases.
  */
-const VALUE = /^1 ([0-9a-f]{16}) (\d{1,6}) (\d{1,6}) (\d{1,6})(?: (\S*))?(?: (\S*))?(?: |$)/;
+const VALUE =
+  /^1 ([0-9a-f]{16}) (\d{1,6}) (\d{1,6}) (\d{1,6})(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: |$)/;
 /** A release in the syntax of semantic versioning; another word in its place is ignored. */
 const RELEASE = /^\d+\.\d+\.\d+[\w.+-]*$/;
 
@@ -35,6 +37,8 @@ export interface Presence {
   readonly facts?: Facts;
   /** Its release, such as `0.2.0`. Absent for 0.1.0, and if the tags leave no room for it. */
   readonly version?: string;
+  /** Where it serves HTTP. Absent without `-http`, and if the tags leave no room for it. */
+  readonly http?: HttpEndpoint;
 }
 
 /** Decoded metadata of a member. */
@@ -48,9 +52,9 @@ export interface Meta {
 }
 
 /**
- * Encodes this node's metadata. If it is longer than `META_MAX_BYTES`, the release is left out, or else
- * the facts, or else both: targets depend on the facts, nothing depends on the release. Raises
- * `UsageError` if a tag has the reserved name or if the tags do not fit even then.
+ * Encodes this node's metadata. Within `META_MAX_BYTES` it has the facts, the HTTP endpoint and the
+ * release, in this order of preference: targets depend on the facts, nothing depends on the release.
+ * Raises `UsageError` if a tag has the reserved name or if the tags do not fit even then.
  */
 export function encodeMeta(tags: ReadonlyMap<string, string>, presence?: Presence): Uint8Array {
   if (tags.has(RESERVED_TAG)) {
@@ -94,21 +98,27 @@ export function decodeMeta(meta: Uint8Array): Meta {
 }
 
 /** The possible values of the reserved tag, the preferred one first. */
-function valuesOf({ session, protocol, facts, version = "" }: Presence): string[] {
+function valuesOf({ session, protocol, facts, version = "", http }: Presence): string[] {
   const required = [MARK, session, protocol.min, protocol.max, protocol.current].join(" ");
   const values = facts?.size ? FACT_NAMES.map((name) => facts.get(name) ?? "").join(",") : "";
-  return [`${values} ${version}`, values, ` ${version}`, ""]
-    .map((optional) => `${required} ${optional}`.trimEnd());
+  return [values, ""].flatMap((facts) =>
+    [http ? formatEndpoint(http) : "", ""].flatMap((endpoint) =>
+      [version, ""].map((release) => [required, facts, release, endpoint].join(" ").trimEnd())
+    )
+  );
 }
 
 function presenceOf(value: string): Presence | undefined {
-  const [, session, min, max, current, facts = "", version = ""] = VALUE.exec(value) ?? [];
+  const [, session, min, max, current, facts = "", version = "", endpoint = ""] =
+    VALUE.exec(value) ?? [];
   if (session === undefined) return undefined;
+  const http = parseEndpoint(endpoint);
   return {
     session,
     protocol: { min: Number(min), max: Number(max), current: Number(current) },
     ...(facts !== "" && { facts: factsOf(facts) }),
     ...(RELEASE.test(version) && { version }),
+    ...(http && { http }),
   };
 }
 

@@ -60,11 +60,52 @@ Deno.test("the release survives a round trip, and takes no room from tags or fac
   assertEquals([...seen], expected);
 });
 
-Deno.test("release 0.1.0 reads the reserved tag with a release in it", () => {
+Deno.test("the HTTP endpoint survives a round trip, and takes room only from the release", () => {
+  const required = { session: "0".repeat(16), protocol: { min: 3, max: 4, current: 3 } };
+  for (const hostname of ["", "10.0.0.5", "fd00::5", "web-1.example.com"]) {
+    const presence = { ...required, http: { tls: hostname === "", hostname, port: 8443 } };
+    assertEquals(decodeMeta(encodeMeta(new Map(), presence)).presence, presence);
+  }
+  const others = { ...required, facts: new Map([["kernel", "6.1.0-18-amd64"]]), version: "0.2.0" };
+  const http = { tls: false, hostname: "", port: 8080 };
+  const seen = new Set<string>();
+  for (let length = 400; length <= 468; length++) {
+    const tags = new Map([["a", "x".repeat(length)]]);
+    const found = decodeMeta(encodeMeta(tags, { ...others, http }));
+    assertEquals(found.tags, tags);
+    assertEquals(found.presence?.facts, decodeMeta(encodeMeta(tags, others)).presence?.facts);
+    seen.add(["facts", "http", "version"].filter((key) => key in found.presence!).join());
+  }
+  assertEquals([...seen].slice(0, 4), [
+    "facts,http,version",
+    "facts,http",
+    "facts,version",
+    "facts",
+  ]);
+});
+
+Deno.test("a word that is no HTTP endpoint is ignored", () => {
+  const words = [
+    "ftp://:21",
+    "http://:0",
+    "http://:65536",
+    "http://a/b:1",
+    "http://u@h:1",
+    "http://",
+  ];
+  for (const word of [...words, "http://[zz::]:1", "http://h\u0007:1"]) {
+    const gossipcheck = `1 0123456789abcdef 3 4 3  0.2.0 ${word}`;
+    const { presence } = decodeMeta(new Uint8Array([255, ...encode({ gossipcheck })]));
+    assertEquals([presence?.version, presence?.http], ["0.2.0", undefined], word);
+  }
+});
+
+Deno.test("release 0.1.0 reads the reserved tag with a release and an endpoint in it", () => {
   const released = /^1 ([0-9a-f]{16}) (\d{1,6}) (\d{1,6}) (\d{1,6})(?: (\S*))?(?: |$)/;
   const required = { session: "0".repeat(16), protocol: { min: 3, max: 4, current: 3 } };
   for (const facts of [new Map(), new Map([["os", "debian"]])]) {
-    const meta = encodeMeta(new Map(), { ...required, facts, version: "0.2.0" });
+    const http = { tls: true, hostname: "", port: 8443 };
+    const meta = encodeMeta(new Map(), { ...required, facts, version: "0.2.0", http });
     const { gossipcheck } = decode(meta.subarray(1)) as { gossipcheck: string };
     const [, ...words] = released.exec(gossipcheck)!;
     assertEquals(words.slice(0, 4), [required.session, "3", "4", "3"]);

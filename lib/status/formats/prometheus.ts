@@ -5,30 +5,13 @@
  * @module
  */
 import { isSuccess } from "../../model/check.ts";
-import { parsePerformance, type PerformanceValue } from "../../model/performance.ts";
+import { measurementsOf } from "../../model/performance.ts";
 import { printable } from "../../base/printable.ts";
 import { findingsOf } from "../findings.ts";
 import type { ReportFormat } from "../report_format.ts";
 
 type Labels = Readonly<Record<string, string>>;
 type Sample = readonly [labels: Labels, value: number];
-
-/** The base unit of each unit of performance data, and the factor that converts to it. */
-const BASE_UNITS: ReadonlyMap<string, readonly [string, number]> = new Map<
-  string,
-  readonly [string, number]
->([
-  ["d", ["seconds", 86_400]],
-  ["s", ["seconds", 1]],
-  ["ms", ["seconds", 1e-3]],
-  ["us", ["seconds", 1e-6]],
-  ["%", ["ratio", 1e-2]],
-  ["B", ["bytes", 1]],
-  ...["K", "M", "G", "T"].flatMap((prefix, index) => [
-    [`${prefix}B`, ["bytes", 1_000 ** (index + 1)]] as const,
-    [`${prefix}iB`, ["bytes", 1_024 ** (index + 1)]] as const,
-  ]),
-]);
 
 /** The format `prometheus`: gauges for the verdict, each node and each check. */
 export const PROMETHEUS_FORMAT: ReportFormat = {
@@ -73,19 +56,14 @@ export const PROMETHEUS_FORMAT: ReportFormat = {
         "check_value",
         "A value that a check measured, in the base unit that the label unit names.",
         results.flatMap(({ labels, performance = "" }) =>
-          parsePerformance(performance).flatMap((value) => measurement(labels, value))
+          measurementsOf(performance).map((
+            { value, ...named },
+          ): Sample => [{ ...labels, ...named }, value])
         ),
       ),
     ].join("");
   },
 };
-
-function measurement(labels: Labels, { label, value, unit = "" }: PerformanceValue): Sample[] {
-  if (value === undefined || !Number.isFinite(value)) return [];
-  const [base, factor] = BASE_UNITS.get(unit) ?? [unit, 1];
-  // 15 digits drop the rounding error of the multiplication.
-  return [[{ ...labels, name: label, unit: base }, Number((value * factor).toPrecision(15))]];
-}
 
 /** A metric family; empty without samples. Of samples with equal labels, the last one is kept. */
 function gauge(suffix: string, help: string, samples: readonly Sample[]): string {
