@@ -32,6 +32,7 @@ import { BatchCatalog, type BatchLookup } from "./batch_catalog.ts";
 import { answerEntryRequest, type EntryService } from "./entry_requests.ts";
 import { fleetReplies } from "./fleet.ts";
 import type { Followers, LinesSubscription } from "./followed_lines.ts";
+import type { Steering } from "./steering.ts";
 import type { StoredInputs } from "./stored_inputs.ts";
 import { memberReplies } from "./member_replies.ts";
 import {
@@ -45,8 +46,7 @@ import { ProgressFeed, progressReplies } from "./progress_feed.ts";
 /** The methods of dissemination that requests use. */
 export type BatchOperations =
   & BatchLookup
-  & Pick<Dissemination, "submit" | "cancel" | "progress" | "hasSeen">
-  & Partial<Pick<Dissemination, "steer">>;
+  & Pick<Dissemination, "submit" | "cancel" | "progress" | "hasSeen">;
 
 /** Options of a `RequestHandler`. */
 export interface RequestHandlerOptions {
@@ -58,6 +58,8 @@ export interface RequestHandlerOptions {
   readonly precedence?: () => Precedence;
   /** Whether too many batches that change hosts wait for their turn on this node. */
   readonly isQueueFull?: () => boolean;
+  /** Pauses and resumes roll-outs. Default: none is known. */
+  readonly steering?: Pick<Steering, "steer">;
   /** Default: there are none. */
   readonly schedules?: Pick<ScheduleView, "list">;
   /** Default: requests for the status are answered with an error. */
@@ -202,7 +204,7 @@ export class RequestHandler implements ClientService {
         return yield* this.#results(request, signal);
       case "pause":
       case "resume":
-        return yield this.#steer(request.batchId, request.type);
+        return yield await this.#steer(request.batchId, request.type);
       case "cancel":
         return yield this.#cancel(request.batchId);
       default:
@@ -440,16 +442,10 @@ export class RequestHandler implements ClientService {
     return this.#options.batches.batch(batchId) && new Map();
   }
 
-  #steer(batchId: BatchId, step: "pause" | "resume"): Reply {
-    const { batches } = this.#options;
-    if (batches.steer === undefined || !batches.hasSeen(batchId)) return unknownBatch(batchId);
-    try {
-      batches.steer(batchId, step);
-      return { type: "done" };
-    } catch (error) {
-      if (!(error instanceof UsageError)) throw error;
-      return { type: "error", code: "bad_request", message: error.message };
-    }
+  async #steer(batchId: BatchId, step: "pause" | "resume"): Promise<Reply> {
+    const { batches, steering } = this.#options;
+    if (steering === undefined || !batches.hasSeen(batchId)) return unknownBatch(batchId);
+    return await steering.steer({ batchId, step });
   }
 
   #cancel(batchId: BatchId): Reply {

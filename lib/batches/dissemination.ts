@@ -245,10 +245,6 @@ export class Dissemination {
     const refuse = (why: string) => new UsageError(`cannot ${step} batch ${batchId}: ${why}`);
     if (this.isCancelled(batchId)) throw refuse("it was cancelled");
     if (batch === undefined) throw refuse("it has expired; send it again");
-    const { name: origin } = batch.origin;
-    if (batch.held && collected === undefined && origin !== this.#context.peers.self.name) {
-      throw refuse(`only ${origin} can: run the command there, or with its address in -server`);
-    }
     if (collected?.rollout === undefined) throw refuse("it has no stages (-batch-size)");
     this.#rollouts[step](collected, collected.rollout);
   }

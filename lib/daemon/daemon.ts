@@ -24,6 +24,7 @@ import { type BatchOrder, startBatchOrder } from "./batch_order.ts";
 import { Alerts } from "./alerts.ts";
 import { BatchRuns } from "./batch_runs.ts";
 import { Followers, LineSender } from "../api/followed_lines.ts";
+import { Steering } from "../api/steering.ts";
 import { StoredInputs } from "../api/stored_inputs.ts";
 import { OriginClocks } from "./origin_clocks.ts";
 import { RequestHandler } from "../api/request_handler.ts";
@@ -245,6 +246,12 @@ export class Daemon {
       batches: dissemination,
       precedence: () => this.#order.predecessors.next(),
       isQueueFull: () => this.#order.queue.isFull,
+      steering: new Steering({
+        self: () => peers.self.name,
+        batches: dissemination,
+        calls,
+        random,
+      }),
       entries: { replication: this.replication, peers, calls },
       store: state.batches,
       followers: new Followers(calls, clock),

@@ -76,10 +76,8 @@ Deno.test("changes to a cluster of three", async (test) => {
     assertEquals(stopped.rollout, stage);
     const again = await gcheck(origin, `-failed-of=${stopped.batch}`, "run", "true");
     assertMatch(again.stderr, /left out, skipped in batch \w+ \(2\): n.* resume /);
-    const elsewhere = await gcheck(cluster.node(1), "resume", stopped.batch!);
-    assertEquals([elsewhere.code, elsewhere.stderr.includes("only n00 can")], [2, true]);
     Deno.writeTextFileSync(ready, "");
-    const { summary } = await report(origin, "resume", stopped.batch!);
+    const { summary } = await report(cluster.node(1), "resume", stopped.batch!);
     assertEquals([summary.passed, summary.failed, lines(ran).sort()], [2, 1, cluster.names]);
   });
 
@@ -97,7 +95,7 @@ Deno.test("changes to a cluster of three", async (test) => {
       [];
     assert(id !== "", screen);
     assertStringIncludes((await gcheck(origin, "results", id)).stdout, "paused at stage 1 of 2");
-    assertEquals([(await gcheck(origin, "pause", id)).code, lines(ran).length], [0, 1]);
+    assertEquals([(await gcheck(cluster.node(2), "pause", id)).code, lines(ran).length], [0, 1]);
     assertEquals([(await gcheck(origin, "resume", id)).code, lines(ran).length], [0, 3]);
   });
 

@@ -9,6 +9,7 @@ import {
 } from "../../../lib/api/codec.ts";
 import { SEND_LINES } from "../../../lib/api/followed_lines.ts";
 import { encodeFrame, readFrame } from "../../../lib/api/frames.ts";
+import { STEER } from "../../../lib/api/steering.ts";
 import { RESULTS_COUNTS, RESULTS_PAGE } from "../../../lib/api/origin_results.ts";
 import type { Handshake, Reply, Request } from "../../../lib/api/protocol.ts";
 import { FETCH_INPUT } from "../../../lib/api/stored_inputs.ts";
@@ -99,6 +100,8 @@ export const CLIENT_DECODERS: readonly Subject[] = [
   callPart("answers to followed lines", SEND_LINES.response, "busy"),
   callPart("requests for input", FETCH_INPUT.request, { sha256: "a".repeat(64), index: 1 }),
   callPart("parts of input", FETCH_INPUT.response, Uint8Array.of(1, 2, 3)),
+  callPart("requests to steer", STEER.request, { batchId, step: "pause", nonce: 7 }),
+  callPart("answers of steering", STEER.response, { refusal: "no" }),
   callPart("counts of batches", RESULTS_COUNTS.response, [{ batchId }]),
   subject({
     ...messages("handshakes of gcheck", {
