@@ -115,17 +115,16 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
   },
   pause: {
     summary: "start no further stage of a roll-out",
-    details: "Members that are running finish; the others are skipped until resume. The daemon " +
-      "must be the one that the batch was sent to. Exit status: 0 it is paused, 2 no such " +
-      "roll-out or no further stage, 4 no daemon.",
+    details: "Members that are running finish; the others are skipped until resume. Exit " +
+      "status: 0 it is paused, 2 no such roll-out or no further stage, 4 no daemon, or the one " +
+      "that the batch was sent to does not answer.",
     argument: "ID",
   },
   resume: {
     summary: "continue a stopped or paused roll-out on the members that it skipped",
     details: "Members that have run the batch do not run it again, and the failures that stopped " +
       "the roll-out no longer count against -max-failures. Waits for the end of the roll-out and " +
-      "shows the results of all its members. The daemon must be the one that the batch was sent " +
-      "to. Exit status as for check.",
+      "shows the results of all its members. Exit status as for check.",
     argument: "ID",
   },
   status: {
