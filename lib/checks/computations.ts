@@ -6,10 +6,12 @@ import type { Computation } from "../runtime/host.ts";
 import { MATCH, VALIDATE_EXPRESSION } from "./comparison.ts";
 import { JUDGE_DATA } from "./content/data_values.ts";
 import { FIND_LINES } from "./content/text_search.ts";
+import { MATCH_VERSIONS } from "./probes/package_versions.ts";
 
 /** All computations that are passed to `Host.compute`. */
 export const COMPUTATIONS: readonly Computation<never, unknown>[] = [
   MATCH,
+  MATCH_VERSIONS,
   VALIDATE_EXPRESSION,
   FIND_LINES,
   JUDGE_DATA,

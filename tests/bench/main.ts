@@ -12,6 +12,7 @@
  */
 import { parseArgs } from "@std/cli/parse-args";
 import { print, printError } from "../../scripts/print.ts";
+import { ANSWERS } from "./answers.ts";
 import { bursts, CLUSTERS } from "./bursts.ts";
 import { CHECKS } from "./checks.ts";
 import { lineOf } from "./figure.ts";
@@ -31,7 +32,7 @@ if (clusters.length === 0) {
   Deno.exit(2);
 }
 const BURSTS = typeof release === "string" ? burstsBeside(release, clusters) : bursts(clusters);
-const SECTIONS = [PROGRAMS, BURSTS, NETWORKS, REPAIR, FILES, CHECKS, SCHEDULES, STATUS];
+const SECTIONS = [PROGRAMS, BURSTS, NETWORKS, REPAIR, FILES, CHECKS, ANSWERS, SCHEDULES, STATUS];
 
 const wanted = names.length === 0 ? SECTIONS.map(({ name }) => name) : names.map(String);
 for (const name of wanted) {

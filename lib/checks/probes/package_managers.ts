@@ -3,7 +3,6 @@
  * the newer one: each manager has rules of its own (epochs, `~`, letters).
  * @module
  */
-import type { FieldValue } from "../../model/check.ts";
 import { HostError } from "../../base/errors.ts";
 import { keepingLastResult } from "../../base/last_result.ts";
 import type { ProbeContext } from "../check_type.ts";
@@ -159,28 +158,4 @@ export async function compareVersions(pair: VersionPair, context: ProbeContext):
   }
   const first = /[<>]/.exec(output.stdout)?.[0];
   return first === undefined ? 0 : first === "<" ? -1 : 1;
-}
-
-/**
- * Up to three numbers, a pre-release, and what packagers add to say how they changed the sources
- * (`+dfsg`, `~ds1`) or for which release they built them (`~deb12u1`, `~bpo12`).
- */
-const UPSTREAM =
-  /^(\d+)(?:\.(\d+))?(?:\.(\d+))?(?:[~_-]?(alpha|beta|pre|rc)[.-]?(\d*))?(?:\+.*|[.~](?:dfsg|ds|deb|bpo|ubuntu)\d*.*)?$/;
-
-/**
- * The upstream version in a version of a package, as a semantic one: 2.4.57 of `1:2.4.57+dfsg-2`.
- * Raises `HostError` if it is none.
- */
-export function semanticVersion(version: FieldValue): string {
-  const upstream = String(version).replace(/^\d+:/, "").replace(/-[^-]*$/, "");
-  const [, major, minor = 0, patch = 0, stage, number] = UPSTREAM.exec(upstream) ?? [];
-  if (major === undefined) {
-    throw new HostError(
-      `the version ${quote(String(version))} holds no semantic version such as 1.2.3; let the ` +
-        'package manager compare it: "version": ">=1.2,<2"',
-    );
-  }
-  const numbers = [major, minor, patch].map(Number).join(".");
-  return stage === undefined ? numbers : `${numbers}-${stage}.${Number(number)}`;
 }

@@ -12,18 +12,17 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
+import { compare, comparisonSteps } from "../comparison.ts";
 import { BOOLEAN, type Kind, MATCHER } from "../kinds.ts";
-import type { Matcher } from "../matcher.ts";
-import { compileMatcher } from "../matchers/registry.ts";
 import { judge } from "../observed.ts";
 import {
   compareVersions,
   type InstalledPackage,
   installedPackages,
-  semanticVersion,
   VERSION_PATTERN,
 } from "../probes/package_managers.ts";
 import { hasWildcards, PACKAGE_NAME } from "../probes/package_names.ts";
+import { MATCH_VERSIONS, versionMatcher } from "../probes/package_versions.ts";
 import { quote } from "../quote.ts";
 
 /** A comparison with a version. */
@@ -43,17 +42,16 @@ const HOLDS: Readonly<Record<string, (order: number) => boolean>> = {
 };
 
 /** Comparisons that the package manager decides, or a matcher of the text. */
-type WantedVersion = Matcher | {
-  readonly expected: string;
-  readonly comparisons: readonly Comparison[];
-};
+type WantedVersion =
+  & { readonly expected: string }
+  & ({ readonly comparisons: readonly Comparison[] } | { readonly notation: FieldValue });
 
 const VERSION: Kind<WantedVersion> = {
   name: "version",
   schema: MATCHER.schema,
   read(value: FieldValue) {
     if (value !== null && typeof value === "object") {
-      return compileMatcher(value, { "semver-constraint": semanticVersion });
+      return { expected: versionMatcher(value).expected, notation: value };
     }
     if (typeof value !== "string") {
       throw new UsageError(`must be a text such as ">=1.2", not ${JSON.stringify(value)}`);
@@ -113,7 +111,9 @@ export const PACKAGE: CheckType = defineCheckType({
   async probe({ name, version, versions, absent }, context) {
     const { manager, packages } = await installedPackages(context);
     const named = packages.filter((each) => name.matches(each, manager));
-    const wanted = await filtered(named, (each) => hasVersion(each, version, manager, context));
+    const wanted = version === undefined
+      ? named
+      : await withVersion(named, version, manager, context);
     const subject = `package ${quote(name.text)}`;
     const describe = (some: readonly InstalledPackage[]) => described(some, name.text);
     const fail = (reason: string): Outcome => ({ status: "fail", reason: `${subject}${reason}` });
@@ -124,7 +124,8 @@ export const PACKAGE: CheckType = defineCheckType({
     }
     const all = [...new Set(named.map((each) => each.version))];
     if (absent) {
-      if (wanted.length === 0 || versions?.matches(all) === false) return { status: "pass" };
+      if (wanted.length === 0) return { status: "pass" };
+      if (versions !== undefined && !await compare(versions, all)) return { status: "pass" };
       const isPlain = version === undefined && !hasWildcards(name.text);
       return fail(isPlain ? " exists" : ` exists: ${describe(wanted)}`);
     }
@@ -137,20 +138,29 @@ export const PACKAGE: CheckType = defineCheckType({
   },
 });
 
-async function hasVersion(
-  { version: installed }: InstalledPackage,
-  version: WantedVersion | undefined,
+/** Those of the packages that have the version. */
+async function withVersion(
+  packages: readonly InstalledPackage[],
+  version: WantedVersion,
   manager: string,
   context: ProbeContext,
-): Promise<boolean> {
-  if (version === undefined) return true;
-  if ("matches" in version) return version.matches(installed);
-  const results = await Promise.all(
-    version.comparisons.map(async ({ version: wanted, holds }) =>
-      holds(await compareVersions({ manager, installed, wanted }, context))
-    ),
-  );
-  return !results.includes(false);
+): Promise<readonly InstalledPackage[]> {
+  if ("notation" in version) {
+    const { notation } = version;
+    const versions = [...new Set(packages.map((each) => each.version))];
+    const steps = comparisonSteps(notation, versions.join(" ").length);
+    const input = { notation, versions };
+    const matching = new Set(await context.host.compute(MATCH_VERSIONS, input, steps, context));
+    return packages.filter((each) => matching.has(each.version));
+  }
+  return await filtered(packages, async ({ version: installed }) => {
+    const results = await Promise.all(
+      version.comparisons.map(async ({ version: wanted, holds }) =>
+        holds(await compareVersions({ manager, installed, wanted }, context))
+      ),
+    );
+    return !results.includes(false);
+  });
 }
 
 async function filtered<T>(all: readonly T[], keep: (each: T) => Promise<boolean>): Promise<T[]> {

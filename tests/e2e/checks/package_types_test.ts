@@ -15,6 +15,8 @@ Deno.test({
       ["package", { name: "dpkg", version: `>=1.0,<=${version}` }, "pass"],
       ["package", { name: "dpkg", version: `>${version}~rc1,!=1.0` }, "pass"],
       ["package", { name: "dpkg", version: { "have-prefix": "1." } }, "pass"],
+      // A class of Unicode is costly enough for the worker.
+      ["package", { name: "dpkg", version: { "match-regexp": "^\\pN" } }, "pass"],
       ["package", { name: "dpkg", version: "<1.0" }, /version is 1\..*, expected <1\.0$/],
       ["package", { name: "dpk" }, 'package "dpk" does not exist'],
     ]);
