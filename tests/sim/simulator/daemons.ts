@@ -123,6 +123,7 @@ export class WorldDaemon {
       peers: options.peers ?? [{ hostname: first.host, port: first.port }],
       tags: new Map(),
       advertiseIntervalMs: 20_000,
+      notifyWaitMs: 10_000,
       plaintext: "refuse",
       label: "",
       // Without keys a node that others reach refuses actions of batches from the network.
