@@ -79,7 +79,10 @@ export function removalOf(value: Uint8Array): Uint8Array {
   return encodeMessage(STORED, { ...decodeSilence(value), removed: true });
 }
 
-/** The silences that one node holds. Each is in effect until its end by this node's clock. */
+/**
+ * The silences that one node holds. Each is in effect until its end by this node's clock, while the
+ * node trusts its signature.
+ */
 export class Silences {
   readonly #map: ReplicatedMap;
   readonly #clock: Clock;
@@ -127,7 +130,8 @@ export class Silences {
       const read = this.#read(entry);
       if (typeof read === "string") return [];
       const { removed, ...silence } = read;
-      return removed || silence.endsAtMs <= wallMs ? [] : [{ id: entry.key, ...silence }];
+      const isInEffect = !removed && silence.endsAtMs > wallMs && this.#map.trusts(entry);
+      return isInEffect ? [{ id: entry.key, ...silence }] : [];
     }).sort((a, b) => a.endsAtMs - b.endsAtMs);
   }
 

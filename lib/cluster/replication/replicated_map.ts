@@ -73,6 +73,7 @@ export class ReplicatedMap {
   readonly #entries = new Map<string, Entry>();
   /** Why entries were refused, by hash, so that they are not fetched in every round. */
   #refused = new BoundedMap<string, string>({ max: KEYS_MAX });
+  #trusted = new WeakMap<Entry, boolean>();
   readonly #listeners: ChangeListener[] = [];
   /** Changes wait for each other, so that the disk gets the versions of a key in their order. */
   #lastChange: Promise<unknown> = Promise.resolve();
@@ -164,8 +165,16 @@ export class ReplicatedMap {
     return isNewer(version, this.get(version.key)) && this.#refused.get(version.hash) === undefined;
   }
 
+  /** Whether this node still trusts an operator's entry that it holds: its keys may have changed. */
+  trusts(entry: Entry): boolean {
+    const trusted = this.#trusted.get(entry) ?? this.#host.distrust(entry) === undefined;
+    this.#trusted.set(entry, trusted);
+    return trusted;
+  }
+
   /** Judges refused entries again when peers offer them: call it after the rules have changed. */
   reconsider(): void {
+    this.#trusted = new WeakMap();
     this.#refused = new BoundedMap({ max: KEYS_MAX });
   }
 
