@@ -8,6 +8,7 @@ import { formatFailure } from "./lib/cli/output.ts";
 import { printMessage, printOut } from "./lib/deno/write_all.ts";
 import { errorText, EXIT_STATUS, GossipcheckError } from "./lib/base/errors.ts";
 import { printable } from "./lib/base/printable.ts";
+import { withoutTokens } from "./lib/base/secret_paths.ts";
 
 /**
  * Prints an error as one line and exits with its status, or as the format of `-output` demands. An
@@ -15,7 +16,7 @@ import { printable } from "./lib/base/printable.ts";
  */
 function fail(error: unknown, output: string): never {
   const known = error instanceof GossipcheckError;
-  const message = `${known ? "" : "internal error: "}${errorText(error)}`;
+  const message = `${known ? "" : "internal error: "}${withoutTokens(errorText(error))}`;
   printMessage(`gcheck: ${printable(message)}\n`);
   const failure = formatFailure(output, message);
   try {

@@ -26,6 +26,9 @@ import { endActionsSync } from "./lib/deno/process/marked_processes.ts";
 import { StderrLog } from "./lib/deno/log.ts";
 import { LogOutput } from "./lib/deno/log_output.ts";
 import { DenoNetwork } from "./lib/deno/net/network.ts";
+import { DenoTlsListener } from "./lib/deno/net/client_tls.ts";
+import { readTlsIdentity } from "./lib/deno/net/tls_identity.ts";
+import { groupFiles } from "./lib/deno/storage/group_file.ts";
 import { listPeers } from "./lib/deno/net/peer_lists.ts";
 import { openServiceManager } from "./lib/deno/host/service_manager.ts";
 import { receiveBufferEnlarger } from "./lib/deno/net/receive_buffers.ts";
@@ -49,6 +52,7 @@ import {
 import { printOut } from "./lib/deno/write_all.ts";
 import { errorText, EXIT_STATUS, GossipcheckError } from "./lib/base/errors.ts";
 import { AUDIT_FILES_KEPT, LOG_GRACE_MS, STOP_GRACE_MS } from "./lib/base/limits.ts";
+import { withoutTokens } from "./lib/base/secret_paths.ts";
 import { join, resolve } from "@std/path";
 
 /** How the program says why it ends. */
@@ -60,7 +64,7 @@ interface FailOptions {
 /** Prints an error as one line and exits with its status; an unknown error is an internal error. */
 async function fail(error: unknown, { output, showStack }: FailOptions): Promise<never> {
   const known = error instanceof GossipcheckError;
-  const message = errorText(error);
+  const message = withoutTokens(errorText(error));
   const line = known
     ? message
     : `internal error: ${message}; the daemon stops (-log-level debug prints the stack trace)`;
@@ -147,6 +151,11 @@ function runtimeOf(
     timers,
     network: new DenoNetwork(),
     host: new DenoHost({ environment, spareTimers: timers }),
+    tls: {
+      readIdentity: readTlsIdentity,
+      listen: (local, identity) => new DenoTlsListener(local, identity),
+    },
+    groupFiles: groupFiles(),
     listPeers,
     readSecretFile,
     replaceSecretFile,

@@ -66,20 +66,22 @@ export interface ValidToken {
 export class Tokens {
   readonly #options: TokensOptions;
   readonly #map: ReplicatedMap;
-  readonly #startMs: number;
+  /** Until when the stored tokens may be some that were revoked. */
+  readonly #doubtfulUntilMs: number;
   /** By name: the tokens that were asked for, and are still valid. */
   readonly #inUse = new Map<string, ValidToken & { readonly revoke: () => void }>();
 
   /** Opens the map. Raises `StoreError` and `WireError`. */
   constructor(options: TokensOptions) {
     this.#options = options;
-    this.#startMs = options.clock.nowMs();
     this.#map = options.replication.map({
       name: TOKENS,
       maxKeys: TOKEN_NAMES_MAX,
       byOperators: true,
       refusal: (entry) => options.refusal ?? problemOf(entry),
     });
+    const holdsAny = this.#map.entries().some(({ value }) => value !== undefined);
+    this.#doubtfulUntilMs = holdsAny ? options.clock.nowMs() + CATCH_UP_MS : -Infinity;
     this.#map.onChange((entry) => {
       const { key: name, value, writer: origin } = entry;
       this.#revoke(name);
@@ -94,7 +96,7 @@ export class Tokens {
   /** Whether the daemon accepts no named token yet, because it may have missed a revocation. */
   get isCatchingUp(): boolean {
     const { replication, isAlone, clock } = this.#options;
-    return !replication.synced && clock.nowMs() - this.#startMs < CATCH_UP_MS && !isAlone();
+    return !replication.synced && clock.nowMs() < this.#doubtfulUntilMs && !isAlone();
   }
 
   /** The token with a name; undefined if the daemon does not accept one now. */

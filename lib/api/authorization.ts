@@ -4,6 +4,7 @@
  */
 import { type Caller, hasRole, type Role } from "../access/caller.ts";
 import { effectOf } from "../access/read_only.ts";
+import { TOKENS } from "../access/token_entry.ts";
 import { WireError } from "../base/errors.ts";
 import { type Batch, type BatchContent, decodeBatchContent } from "../model/batch.ts";
 import { readBody } from "../model/body.ts";
@@ -22,15 +23,16 @@ export const ROLE_NEEDED: Readonly<Record<Request["type"], Role>> = {
   history: "view",
   schedules: "view",
   silences: "view",
+  entry: "view",
   check: "check",
   pause: "check",
   resume: "check",
   cancel: "check",
   put_input: "admin",
   precedence: "admin",
-  entry: "admin",
   put_entry: "admin",
   notify_test: "admin",
+  tokens: "admin",
 };
 
 /** What the daemon knows of a batch; only its sender if the batch has expired. */
@@ -45,7 +47,8 @@ export function denial(
   const token = `token ${JSON.stringify(caller.token)}`;
   if (caller.revoked?.aborted) return `${token} was revoked`;
   const has = `${token} has the role ${caller.role}`;
-  const needed = ROLE_NEEDED[request.type];
+  const readsToken = request.type === "entry" && request.collection === TOKENS;
+  const needed = readsToken ? "admin" : ROLE_NEEDED[request.type];
   if (!hasRole(caller.role, needed)) return `${has}, and this needs the role ${needed}`;
   const content = request.type === "check" ? signedContent(request.order) : undefined;
   if (content !== undefined && content.sender?.token !== caller.token) {

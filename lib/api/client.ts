@@ -2,6 +2,7 @@
  * The client's end of the client protocol: one connection for each request.
  * @module
  */
+import { type NamedToken, tokenProof, verifierOf } from "../access/named_token.ts";
 import type { Address, ByteStream, Network, Random, Timers } from "../runtime/runtime.ts";
 import { formatAddress, type HostPort } from "../base/address.ts";
 import {
@@ -21,15 +22,19 @@ import {
   CLIENT_PROTOCOL_NAME,
   CLIENT_PROTOCOL_VERSION,
   type Handshake,
+  type HandshakeRefusal,
   NONCE_BYTES,
   type Reply,
   type Request,
 } from "./protocol.ts";
 
+/** The first release whose daemon knows named tokens. */
+const NAMED_TOKENS_SINCE = "0.2.0";
+
 /** Options of `Client`. */
 export interface ClientOptions {
   /** Where connections are made. */
-  readonly network: Network;
+  readonly network: Pick<Network, "connect" | "resolve">;
   /** For the deadline of connecting and handshake. */
   readonly timers: Timers;
   /** For the nonces. */
@@ -39,12 +44,14 @@ export interface ClientOptions {
   /** How long connecting and the handshake may take, in milliseconds. */
   readonly timeoutMs: number;
   /** The token that authenticates both ends; with it, a daemon without a token is refused. */
-  readonly token?: Uint8Array;
+  readonly token?: Uint8Array | NamedToken;
   /**
    * Finds the token if `token` is absent and the daemon asks for one. `file` is the path that the
    * daemon names, and is not trusted. Raises `UsageError` that says why there is no token.
    */
   readonly findToken?: (file: string) => Uint8Array;
+  /** The same for the token of `-token-group`, if `findToken` has found none. */
+  readonly findGroupToken?: (file: string) => Uint8Array;
 }
 
 /** The daemon that `gcheck` is connected to. */
@@ -53,19 +60,23 @@ export interface DaemonIdentity {
   readonly node: string;
   /** Its release, such as `0.2.0`. */
   readonly release: string;
+  /** Its name for the client's token; absent for its own token. */
+  readonly token?: string;
 }
 
 /** A request, or a function that makes one once the daemon is known. */
-export type RequestSource = Request | ((daemon: DaemonIdentity) => Request);
+export type RequestSource = Request | ((daemon: DaemonIdentity) => Request | Promise<Request>);
 
 /** Sends requests to one daemon. Keeps no connection between requests. */
 export class Client {
   readonly #options: ClientOptions;
   readonly #where: string;
+  readonly #named: NamedToken | undefined;
 
   constructor(options: ClientOptions) {
     this.#options = options;
     this.#where = formatAddress(options.server);
+    this.#named = options.token instanceof Uint8Array ? undefined : options.token;
   }
 
   /**
@@ -84,7 +95,7 @@ export class Client {
     signal?.addEventListener("abort", close);
     try {
       const { channel, daemon } = await this.#handshake(stream);
-      const request = typeof source === "function" ? source(daemon) : source;
+      const request = typeof source === "function" ? await source(daemon) : source;
       this.#requireRelease(daemon, releaseNeededBy(request));
       await channel.send(encodeRequest(request));
       for (;;) {
@@ -114,7 +125,8 @@ export class Client {
         );
       } catch (error) {
         signal?.throwIfAborted();
-        if (!(error instanceof GossipcheckError)) throw error;
+        // An `UnreachableError` says why the TLS handshake has failed.
+        if (!(error instanceof GossipcheckError) || error instanceof UnreachableError) throw error;
         cause ??= error;
       }
     }
@@ -167,6 +179,7 @@ export class Client {
         protocol: CLIENT_PROTOCOL_NAME,
         version: CLIENT_PROTOCOL_VERSION,
         nonce,
+        ...(this.#named && { token: this.#named.name }),
       });
       const hello = await this.#receive(stream);
       const { answer, secrets, node } = this.#answerHello(hello, nonce);
@@ -174,7 +187,11 @@ export class Client {
       const welcome = await this.#receive(stream);
       if (welcome.type === "refused") throw this.#refused(welcome.code);
       if (welcome.type !== "welcome") throw this.#notGossipcheckd();
-      const daemon = { node, release: this.#releaseOf(welcome, secrets) };
+      const daemon = {
+        node,
+        release: this.#releaseOf(welcome, secrets),
+        ...(welcome.token !== undefined && { token: welcome.token }),
+      };
       const sealed = secrets === undefined ? {} : { secrets };
       return { channel: new Channel(stream, { self: "gcheck", ...sealed }), daemon };
     } catch (error) {
@@ -200,17 +217,27 @@ export class Client {
     ) throw this.#notGossipcheckd();
     if (hello.version !== CLIENT_PROTOCOL_VERSION) throw this.#otherVersion(hello.version);
     if (hello.node === undefined) throw this.#notGossipcheckd();
-    const { node, tokenFile } = hello;
+    const { node } = hello;
+    const nonces = { clientNonce, daemonNonce: hello.nonce };
+    const named = this.#named;
+    if (named !== undefined && hello.token === undefined) {
+      this.#requireRelease({ node, release: FIRST_RELEASE }, NAMED_TOKENS_SINCE);
+    }
     if (hello.proof === undefined) {
       if (this.#options.token === undefined) return { answer: { type: "proof" }, node };
       throw this.#unauthorised("it did not prove that it knows the token that gcheck has");
     }
-    const secrets = { token: this.#token(tokenFile), clientNonce, daemonNonce: hello.nonce };
-    if (!isProof(hello.proof, { ...secrets, prover: "daemon", texts: [node, tokenFile] })) {
-      throw this.#unauthorised("its token is not the one that gcheck has");
+    const { token, proof, about } = this.#offered(hello);
+    const secrets = { token, ...nonces };
+    if (!isProof(proof, { ...secrets, prover: "daemon", texts: [node, about] })) {
+      throw this.#refused("unauthorised");
     }
-    const answer = { type: "proof", proof: proofOf({ ...secrets, prover: "gcheck" }) } as const;
-    return { answer, secrets, node };
+    const own = proofOf({ ...secrets, prover: "gcheck" });
+    return {
+      answer: { type: "proof", proof: named ? tokenProof(named, own) : own },
+      secrets,
+      node,
+    };
   }
 
   /** The release that the daemon names. A relay that removes it can only make requests fail. */
@@ -234,14 +261,29 @@ export class Client {
     );
   }
 
-  #token(file: string | undefined): Uint8Array {
-    const { token, findToken } = this.#options;
-    if (token !== undefined) return token;
+  /** The token that this client has, of those that the daemon offers. */
+  #offered({ proof, tokenFile: file, group }: Handshake & { type: "hello" }): Offered {
+    const { token, findToken, findGroupToken } = this.#options;
+    if (token instanceof Uint8Array) return { token, proof, about: file };
+    if (token) return { token: verifierOf(token).serverKey, proof, about: token.name };
     if (file === undefined || findToken === undefined) {
       throw this.#unauthorised("it asks for a token and gcheck was given none");
     }
     try {
-      return findToken(file);
+      return { token: this.#find(file, findToken), proof, about: file };
+    } catch (error) {
+      if (!(error instanceof UnreachableError) || !group || !findGroupToken) throw error;
+      return {
+        token: this.#find(group.file, findGroupToken),
+        proof: group.proof,
+        about: group.file,
+      };
+    }
+  }
+
+  #find(file: string, find: (file: string) => Uint8Array): Uint8Array {
+    try {
+      return find(file);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       throw new UnreachableError(
@@ -263,10 +305,18 @@ export class Client {
     );
   }
 
-  #refused(code: "version" | "unauthorised"): UnreachableError {
-    return code === "version"
-      ? this.#otherVersion(undefined)
-      : this.#unauthorised("its token is not the one that gcheck has");
+  #refused(code: HandshakeRefusal): UnreachableError {
+    if (code === "version") return this.#otherVersion(undefined);
+    if (this.#named === undefined) {
+      return this.#unauthorised("its token is not the one that gcheck has");
+    }
+    const why = code === "starting"
+      ? "yet: it has just started, and first asks another member for revocations; try again"
+      : '(revoked, replaced or of another cluster): "gcheck token list" shows those that it accepts';
+    return new UnreachableError(
+      `the gossipcheckd at ${this.#where} does not accept the token "${this.#named.name}" ${why}`,
+      { reason: "unauthorised" },
+    );
   }
 
   #otherVersion(version: number | undefined): UnreachableError {
@@ -287,7 +337,7 @@ export class Client {
 
   #notGossipcheckd(cause?: unknown): UnreachableError {
     return new UnreachableError(
-      `what listens at ${this.#where} is not a gossipcheckd: expected the address of its -cli-bind`,
+      `what listens at ${this.#where} is not a gossipcheckd: expected the address of its -cli-bind, or tls:// before that of its -cli-tls-bind`,
       { reason: "not_gossipcheck", cause },
     );
   }
@@ -305,6 +355,13 @@ export class Client {
       { reason: "lost", cause },
     );
   }
+}
+
+/** The key of a connection, the daemon's proof of it, and the name or path that the proof covers. */
+interface Offered {
+  readonly token: Uint8Array;
+  readonly proof: Uint8Array | undefined;
+  readonly about: string | undefined;
 }
 
 /** The answer to the daemon's hello. */
@@ -333,6 +390,7 @@ function isLast(request: Request, reply: Reply): boolean {
     case "silence":
     case "members":
       return false;
+    case "tokens":
     case "entry":
     case "entry_put":
     case "notify_tested":

@@ -3,6 +3,7 @@
  * and reports of batches pass through undecoded.
  * @module
  */
+import { TOKEN_REPLIES } from "../access/token_requests.ts";
 import { AMOUNT, type Amount, PERCENT } from "../model/amount.ts";
 import { ADDRESS } from "../model/batch.ts";
 import type { BodySummary } from "../model/body.ts";
@@ -52,6 +53,7 @@ import { FLEET_REPLIES, FLEET_REQUESTS } from "./fleet.ts";
 import { LINES_FIELDS } from "./followed_lines.ts";
 import { PUT_INPUT_FIELDS } from "./stored_inputs.ts";
 import {
+  type GroupProof,
   type Handshake,
   type Reply,
   REPLY_ERROR_CODES,
@@ -83,13 +85,19 @@ const HANDSHAKE: Codec<Handshake> = tagged<Handshake, "type">("type", {
     node: optional(nodeName),
     proof: optional(bytes({ max: CLIENT_HANDSHAKE_MAX_BYTES })),
     tokenFile: optional(text({ min: 1, max: TOKEN_PATH_MAX_BYTES })),
+    token: optional(nodeName),
+    group: optional(record<GroupProof>({
+      file: text({ min: 1, max: TOKEN_PATH_MAX_BYTES }),
+      proof: bytes({ max: CLIENT_HANDSHAKE_MAX_BYTES }),
+    })),
   },
   proof: { proof: optional(bytes({ max: CLIENT_HANDSHAKE_MAX_BYTES })) },
   welcome: {
+    token: optional(nodeName),
     release: optional(text({ min: 1, max: CLIENT_HANDSHAKE_MAX_BYTES })),
     proof: optional(bytes({ max: CLIENT_HANDSHAKE_MAX_BYTES })),
   },
-  refused: { code: oneOf(["version", "unauthorised"]) },
+  refused: { code: oneOf(["version", "unauthorised", "starting"]) },
 });
 
 const REQUEST: Codec<Request> = tagged<Request, "type">("type", {
@@ -116,6 +124,7 @@ const REQUEST: Codec<Request> = tagged<Request, "type">("type", {
   ...ALERT_REQUESTS,
   ...ENTRY_REQUESTS,
   schedules: {},
+  tokens: {},
   precedence: {},
   pause: { batchId: BATCH_ID_TEXT },
   resume: { batchId: BATCH_ID_TEXT },
@@ -244,6 +253,7 @@ const REPLY: Codec<Reply> = tagged<Reply, "type">("type", {
   ...FLEET_REPLIES,
   ...ALERT_REPLIES,
   ...ENTRY_REPLIES,
+  ...TOKEN_REPLIES,
   schedule: { schedule: SCHEDULE_INFO },
 });
 

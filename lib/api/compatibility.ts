@@ -36,6 +36,7 @@ const SINCE: { readonly [R in Request as R["type"]]: Readonly<Record<keyof R, st
   entry: { type: "0.2.0", collection: "0.2.0", key: "0.2.0" },
   put_entry: { type: "0.2.0", entry: "0.2.0", confirm: "0.2.0" },
   schedules: { type: "0.2.0" },
+  tokens: { type: "0.2.0" },
   silences: { type: "0.2.0" },
   notify_test: { type: "0.2.0", name: "0.2.0" },
   precedence: { type: "0.2.0" },

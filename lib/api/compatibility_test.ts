@@ -87,6 +87,6 @@ Deno.test("a daemon names its version when it refuses a request of a later relea
 });
 
 Deno.test("an error with a code of a later release keeps its message", () => {
-  const reply = encode({ type: "error", code: "forbidden", message: "role view", role: "view" });
-  assertEquals(decodeReply(reply), { type: "error", code: "refused", message: "role view" });
+  const reply = encode({ type: "error", code: "quota", message: "used up", quota: 5 });
+  assertEquals(decodeReply(reply), { type: "error", code: "refused", message: "used up" });
 });

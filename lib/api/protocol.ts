@@ -15,8 +15,12 @@
  * crosses the socket, and both ends are authenticated. Every frame after `welcome` carries an HMAC
  * too (`channel.ts`), so a relay can only close the connection. If `gcheck` closes the connection,
  * the request ends. The body of a batch and its reports are passed on without being encoded again.
+ *
+ * A client with a named token names it in its hello. The key is then the token's server key, and the
+ * client's proof is that of SCRAM (`lib/access/named_token.ts`).
  * @module
  */
+import type { TokensReply, TokensRequest } from "../access/token_requests.ts";
 import type { Amount } from "../model/amount.ts";
 import type { BatchId } from "../model/id.ts";
 import type { Order } from "../model/order.ts";
@@ -47,6 +51,15 @@ export const TOKEN_PATH_MAX_BYTES = 512;
 /** Length of each end's nonce. */
 export const NONCE_BYTES = 32;
 
+/** `starting`: the daemon accepts no named token yet. Only clients with such a token get it. */
+export type HandshakeRefusal = "version" | "unauthorised" | "starting";
+
+/** The file of a group's token, and the daemon's proof that it knows that token. */
+export interface GroupProof {
+  readonly file: string;
+  readonly proof: Uint8Array;
+}
+
 /** The messages before a request, each at most `CLIENT_HANDSHAKE_MAX_BYTES` long. */
 export type Handshake =
   /** First from `gcheck`, then from the daemon. */
@@ -64,6 +77,10 @@ export type Handshake =
     readonly proof?: Uint8Array;
     /** Only beside a proof: the path of the token's file, at most `TOKEN_PATH_MAX_BYTES`. */
     readonly tokenFile?: string;
+    /** The name of the client's named token. A daemon repeats it, unless it is of 0.1.0. */
+    readonly token?: string;
+    /** Only from a daemon with `-token-group`: the file of the group's token, and its proof of that. */
+    readonly group?: GroupProof;
   }
   /** From `gcheck`: the answer to the daemon's `hello`. */
   | {
@@ -76,6 +93,8 @@ export type Handshake =
     readonly type: "welcome";
     /** The daemon's release, such as `0.2.0`; absent from 0.1.0. */
     readonly release?: string;
+    /** The name that results and audit logs give the client's token; absent for the daemon's own. */
+    readonly token?: string;
     /** Only from a daemon with a token: its proof of `release`. */
     readonly proof?: Uint8Array;
   }
@@ -83,7 +102,7 @@ export type Handshake =
   | {
     readonly type: "refused";
     /** Why the daemon refuses the connection. */
-    readonly code: "version" | "unauthorised";
+    readonly code: HandshakeRefusal;
   };
 
 /** A request to a daemon. */
@@ -91,6 +110,7 @@ export type Request =
   | AlertRequest
   | EntryRequest
   | FleetRequest
+  | TokensRequest
   /**
    * Sends a batch. Replies: `accepted`, then (unless `wait` is false) `state`, `progress`… with
    * `state` again each time that it changed, and `settled`.
@@ -197,6 +217,7 @@ export type Reply =
   | EntryReply
   | FleetReply
   | LinesReply
+  | TokensReply
   /** The batch is known to the daemon; in reply to `check`, it was issued. */
   | {
     readonly type: "accepted";

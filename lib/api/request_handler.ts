@@ -4,6 +4,7 @@
  * @module
  */
 import type { Caller } from "../access/caller.ts";
+import type { Tokens } from "../access/tokens.ts";
 import { formatPeer, type Peer } from "../base/peers.ts";
 import { type Batch, decodeBatchContent } from "../model/batch.ts";
 import { decodeBody } from "../model/body.ts";
@@ -68,6 +69,8 @@ export interface RequestHandlerOptions {
   readonly alerts?: AlertService;
   /** The replicated maps. Default: there are none. */
   readonly entries?: EntryService;
+  /** Default: there are no named tokens. */
+  readonly tokens?: Pick<Tokens, "list">;
   /** For `-follow`. Default: no lines arrive. */
   readonly followers?: Pick<Followers, "subscribe">;
   /** For large input of commands. Default: it is dropped. */
@@ -183,6 +186,8 @@ export class RequestHandler implements ClientService {
           yield { type: "schedule", schedule };
         }
         return yield { type: "settled" };
+      case "tokens":
+        return yield { type: "tokens", tokens: this.#options.tokens?.list() ?? [] };
       case "precedence":
         return yield { type: "precedence", ...this.#precedence() };
       case "put_input":

@@ -3,7 +3,7 @@
  * deadline, so that a client that sends or reads nothing holds one slot for a short time.
  * @module
  */
-import { type Caller, OWNER } from "../access/caller.ts";
+import type { Caller } from "../access/caller.ts";
 import type { ByteStream, Log, Random, StreamListener, Timers } from "../runtime/runtime.ts";
 import { formatAddress } from "../base/address.ts";
 import { ConnectionLimit, EvictionPause } from "../runtime/connection_limit.ts";
@@ -25,20 +25,20 @@ import {
   CLIENT_WAITING_MAX,
 } from "../base/limits.ts";
 import { shareFiles } from "../runtime/file_shares.ts";
-import { utf8Length } from "../base/utf8.ts";
 import { VERSION } from "../base/version.ts";
 import { Channel } from "./channel.ts";
 import { decodeHandshake, decodeRequest, encodeHandshake, encodeReply } from "./codec.ts";
+import { type Credentials, offerTo } from "./credentials.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
-import { isProof, proofOf, type SessionSecrets } from "./proof.ts";
+import { proofOf } from "./proof.ts";
 import {
   CLIENT_PROTOCOL_NAME,
   CLIENT_PROTOCOL_VERSION,
   type Handshake,
+  type HandshakeRefusal,
   NONCE_BYTES,
   type Reply,
   type Request,
-  TOKEN_PATH_MAX_BYTES,
 } from "./protocol.ts";
 
 /** Answers requests. */
@@ -55,7 +55,7 @@ export interface ClientService {
 }
 
 /** Options of `ClientServer`. */
-export interface ClientServerOptions {
+export interface ClientServerOptions extends Credentials {
   /** Where clients connect; the server closes it. */
   readonly listener: StreamListener;
   /** Handles the requests. */
@@ -68,12 +68,8 @@ export interface ClientServerOptions {
   readonly timers: Timers;
   /** For the nonces. */
   readonly random: Random;
-  /** The token that a client must prove to know; absent if there is none. */
-  readonly token?: Uint8Array;
   /** How many files the program may have open at once. Default: any number. */
   readonly openFilesMax?: number | undefined;
-  /** The path of the token's file, which is sent to clients. */
-  readonly tokenFile?: string;
   /** The release that is named to clients. Default `VERSION`. */
   readonly release?: string;
 }
@@ -154,11 +150,11 @@ export class ClientServer {
 
   async #serve(stream: ByteStream): Promise<void> {
     try {
-      const channel = await this.#handshake(stream);
-      if (channel === undefined) return;
+      const client = await this.#handshake(stream);
+      if (client === undefined) return;
       // Without a token, a connection counts as authenticated only after a valid request.
       if (this.#options.token !== undefined) this.#limit.authenticate(stream);
-      await this.#answer(stream, channel);
+      await this.#answer(stream, client);
     } catch (error) {
       this.#report(stream, error);
     } finally {
@@ -182,9 +178,9 @@ export class ClientServer {
   }
 
   /** The handshake; undefined if the client did not pass it. */
-  async #handshake(stream: ByteStream): Promise<Channel | undefined> {
+  async #handshake(stream: ByteStream): Promise<Authenticated | undefined> {
     using deadline = this.#deadline(stream, CLIENT_HANDSHAKE_TIMEOUT_MS);
-    const { random, token } = this.#options;
+    const { random, service: { node } } = this.#options;
     const hello = await receive(stream, deadline);
     if (hello === undefined) return undefined;
     if (
@@ -194,8 +190,16 @@ export class ClientServer {
     this.#limit.markActive(stream);
     if (hello.version !== CLIENT_PROTOCOL_VERSION) this.#logVersion(stream, hello.version);
     const nonces = { clientNonce: hello.nonce, daemonNonce: random.bytes(NONCE_BYTES) };
-    const secrets = token === undefined ? undefined : { token, ...nonces };
-    await send(stream, this.#hello(nonces.daemonNonce, secrets));
+    const offer = offerTo({ node, name: hello.token, ...nonces }, this.#options);
+    if (typeof offer === "string") return await this.#turnAway(stream, offer, hello.token);
+    await send(stream, {
+      type: "hello",
+      protocol: CLIENT_PROTOCOL_NAME,
+      version: CLIENT_PROTOCOL_VERSION,
+      nonce: nonces.daemonNonce,
+      node,
+      ...offer.fields,
+    });
     const answer = await receive(stream, deadline);
     // A gcheck of another version, or without the token, disconnects here: it has seen the daemon's hello.
     if (answer === undefined) return undefined;
@@ -203,16 +207,28 @@ export class ClientServer {
     if (answer.type !== "proof") {
       throw new WireError("unexpected", "a client's second message is not its proof");
     }
-    if (secrets !== undefined && !isProof(answer.proof, { prover: "gcheck", ...secrets })) {
-      this.#options.log.write("warn", "client_unauthorised", "a client does not know the token", {
-        remote: formatAddress(stream.remote),
-      });
-      return await refuse(stream, "unauthorised");
-    }
+    const session = offer.verify(answer.proof);
+    if (session === undefined) return await this.#turnAway(stream, "unauthorised", hello.token);
+    const { caller, secrets } = session;
     const { release = VERSION } = this.#options;
     const proof = secrets && proofOf({ prover: "daemon", ...secrets, texts: [release] });
-    await send(stream, { type: "welcome", release, ...(proof && { proof }) });
-    return new Channel(stream, { self: "daemon", ...(secrets === undefined ? {} : { secrets }) });
+    const named = caller.token === undefined ? {} : { token: caller.token };
+    await send(stream, { type: "welcome", release, ...named, ...(proof && { proof }) });
+    return {
+      caller,
+      channel: new Channel(stream, { self: "daemon", ...(secrets && { secrets }) }),
+    };
+  }
+
+  /** Refuses a client for its token, whose name it may have stated. */
+  #turnAway(stream: ByteStream, code: HandshakeRefusal, token?: string): Promise<undefined> {
+    if (code === "unauthorised") {
+      this.#options.log.write("warn", "client_unauthorised", "a client does not know the token", {
+        remote: formatAddress(stream.remote),
+        token,
+      });
+    }
+    return refuse(stream, code);
   }
 
   #logVersion(stream: ByteStream, version: number): void {
@@ -225,24 +241,7 @@ export class ClientServer {
     );
   }
 
-  #hello(nonce: Uint8Array, secrets: SessionSecrets | undefined): Handshake {
-    const { service: { node }, tokenFile } = this.#options;
-    const plain = {
-      type: "hello",
-      protocol: CLIENT_PROTOCOL_NAME,
-      version: CLIENT_PROTOCOL_VERSION,
-      nonce,
-      node,
-    } as const;
-    if (secrets === undefined) return plain;
-    const named = tokenFile !== undefined && utf8Length(tokenFile) <= TOKEN_PATH_MAX_BYTES
-      ? { tokenFile }
-      : {};
-    const texts = [node, named.tokenFile];
-    return { ...plain, ...named, proof: proofOf({ prover: "daemon", ...secrets, texts }) };
-  }
-
-  async #answer(stream: ByteStream, channel: Channel): Promise<void> {
+  async #answer(stream: ByteStream, { channel, caller }: Authenticated): Promise<void> {
     const request = await this.#request(stream, channel);
     if (request === undefined) return;
     if (request instanceof WireError) {
@@ -256,17 +255,25 @@ export class ClientServer {
     if (waits) this.#waiting++;
     const disconnected = new AbortController();
     const watching = this.#watch(stream, disconnected);
+    // An entry may be the revocation of the caller's own token.
+    const revoked = request.type === "put_entry" ? undefined : caller.revoked;
+    const revoke = () => disconnected.abort();
+    revoked?.addEventListener("abort", revoke);
     try {
-      for await (const reply of this.#options.service.handle(request, disconnected.signal, OWNER)) {
+      for await (
+        const reply of this.#options.service.handle(request, disconnected.signal, caller)
+      ) {
         if (disconnected.signal.aborted) break;
         await this.#write(stream, channel, reply);
       }
+      if (revoked?.aborted) await this.#write(stream, channel, revokedReply(caller));
     } catch (error) {
       if (!disconnected.signal.aborted && !(error instanceof StreamError)) {
         await this.#write(stream, channel, errorReply(error));
       }
       throw error;
     } finally {
+      revoked?.removeEventListener("abort", revoke);
       if (waits) this.#waiting--;
       disconnected.abort();
       stream.close();
@@ -357,6 +364,12 @@ function waitsForResults(request: Request): boolean {
   return (request.type === "check" || request.type === "results") && request.wait === true;
 }
 
+/** A client that has passed the handshake. */
+interface Authenticated {
+  readonly channel: Channel;
+  readonly caller: Caller;
+}
+
 interface Deadline extends Disposable {
   check(): void;
 }
@@ -371,7 +384,7 @@ async function receive(stream: ByteStream, deadline: Deadline): Promise<Handshak
   return payload === undefined ? undefined : decodeHandshake(payload);
 }
 
-async function refuse(stream: ByteStream, code: "version" | "unauthorised"): Promise<undefined> {
+async function refuse(stream: ByteStream, code: HandshakeRefusal): Promise<undefined> {
   await send(stream, { type: "refused", code });
   return undefined;
 }
@@ -379,6 +392,11 @@ async function refuse(stream: ByteStream, code: "version" | "unauthorised"): Pro
 function badRequest({ reason, message }: WireError): Reply {
   const hint = reason === "unknown_type" ? `; this gossipcheckd is version ${VERSION}` : "";
   return { type: "error", code: "bad_request", message: message + hint };
+}
+
+function revokedReply({ token }: Caller): Reply {
+  const message = `token ${JSON.stringify(token)} was revoked`;
+  return { type: "error", code: "forbidden", message };
 }
 
 function errorReply(error: unknown): Reply {

@@ -143,6 +143,8 @@ export const YAML_FILE_MAX_BYTES = 256 * 1024;
 export const DEFAULT_NODE_PORT = 3505;
 /** Default port for `gcheck`. */
 export const DEFAULT_CLIENT_PORT = 5924;
+/** Default port of `-cli-tls-bind`. */
+export const DEFAULT_CLIENT_TLS_PORT = 5925;
 /** Requests of `gcheck` that wait for results at once; a daemon refuses further ones. */
 export const CLIENT_WAITING_MAX = 64;
 /**

@@ -115,6 +115,7 @@ const TIMES: Readonly<Record<string, string>> = {
 const NUMBERS: Readonly<Record<string, number>> = {
   DEFAULT_NODE_PORT: 3505,
   DEFAULT_CLIENT_PORT: 5924,
+  DEFAULT_CLIENT_TLS_PORT: 5925,
   COMPOUND_MAX_PARTS: 255,
   PUSH_PULL_MAX_NODES: 100_000,
   MESSAGE_MAX_DEPTH: 16,

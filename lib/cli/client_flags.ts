@@ -13,12 +13,15 @@ import {
   BATCH_EXPIRES_MAX_MS,
   BATCH_LINES_MAX,
   DEFAULT_CLIENT_PORT,
+  DEFAULT_CLIENT_TLS_PORT,
   RESULTS_TIMEOUT_DEFAULT_MS,
   ROLLOUT_EXPIRES_DEFAULT_MS,
   STAGE_DELAY_MAX_MS,
 } from "../base/limits.ts";
 import { FORMAT_NAMES } from "../checks/files/format_names.ts";
+import { TOKEN_FLAGS } from "./access_flags.ts";
 import { COMMAND_FLAGS } from "./command_flags.ts";
+import { CLUSTER_NAME, SERVER_ADDRESS } from "./connection_flags.ts";
 import type { WorkingCommand } from "./command_table.ts";
 import {
   durationBetween,
@@ -27,7 +30,6 @@ import {
   INPUT_FILE,
   oneOf,
   OUTPUT_FILE,
-  REMOTE_ADDRESS,
   SIGNER_NAME,
   VARIABLES,
 } from "../config/value_kinds.ts";
@@ -67,6 +69,7 @@ const ASK_DAEMON = [
   "schedule",
   "silence",
   "notify",
+  "token",
   "status",
   "history",
 ] as const;
@@ -172,10 +175,30 @@ export const CLIENT_FLAGS = {
   ...COMMAND_FLAGS,
   server: {
     field: "server",
-    value: REMOTE_ADDRESS,
+    value: SERVER_ADDRESS,
     default: `127.0.0.1:${DEFAULT_CLIENT_PORT}`,
-    meaning: "Address of the daemon (its -cli-bind).",
+    meaning:
+      `Address of the daemon: its -cli-bind (port ${DEFAULT_CLIENT_PORT}), or after tls:// its ` +
+      `-cli-tls-bind (port ${DEFAULT_CLIENT_TLS_PORT}). The variable GOSSIPCHECK_SERVER replaces the default.`,
     commands: [...ASK_DAEMON, ...SETUP_COMMAND_NAMES],
+    ignoredElsewhere: true,
+  },
+  cluster: {
+    field: "cluster",
+    value: CLUSTER_NAME,
+    unset: "the one in the variable GOSSIPCHECK_CLUSTER, unless -server is given",
+    meaning: "Take -server, -ca-file, -token-file and -sign from the file " +
+      "~/.config/gossipcheck/clusters/NAME.yaml. A flag wins over the file.",
+    commands: ASK_DAEMON,
+    ignoredElsewhere: true,
+  },
+  "ca-file": {
+    field: "caFile",
+    value: FILE,
+    unset: "the CAs of this host",
+    meaning: "For -server tls://HOST: file with the certificate in PEM of the daemon's CA, or of " +
+      "the daemon itself.",
+    commands: ASK_DAEMON,
     ignoredElsewhere: true,
   },
   "token-file": {
@@ -183,7 +206,7 @@ export const CLIENT_FLAGS = {
     value: FILE,
     unset: "the file in the environment variable GOSSIPCHECK_TOKEN, or else the file that the " +
       "daemon names",
-    meaning: "File with the daemon's token.",
+    meaning: "File with a token from token create, or with the daemon's own.",
     commands: [...ASK_DAEMON, ...SETUP_COMMAND_NAMES],
     ignoredElsewhere: true,
   },
@@ -325,6 +348,7 @@ export const CLIENT_FLAGS = {
   ...SCHEDULE_FLAGS,
   ...SILENCE_FLAGS,
   ...SETUP_FLAGS,
+  ...TOKEN_FLAGS,
   "key-file": {
     field: "keyFile",
     value: INPUT_FILE,
@@ -340,15 +364,15 @@ export const CLIENT_FLAGS = {
     meaning: "File with a private key from keygen -sign, which signs the batch: nodes with " +
       "-trusted-keys run only batches signed by one of these keys. The file must be readable by " +
       "its owner only, unless it is on a read-only mount.",
-    commands: [...SEND, "keys", "keygen", "silence", "schedule"],
+    commands: [...SEND, "keys", "keygen", "silence", "schedule", "token"],
   },
   out: {
     field: "outFile",
     value: OUTPUT_FILE,
     unset: "stdout",
-    meaning: "File to create for the key of keygen, readable by its owner only. An existing file " +
-      "is not overwritten.",
-    commands: ["keygen"],
+    meaning: "File to create for the key of keygen, or for a new token, readable by its owner " +
+      "only. An existing file is not overwritten.",
+    commands: ["keygen", "token"],
   },
   name: {
     field: "signerName",
@@ -372,6 +396,7 @@ export const CLIENT_FLAGS = {
       "keys",
       "schedule",
       "silence",
+      "token",
       "status",
       "history",
     ],

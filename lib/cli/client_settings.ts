@@ -24,6 +24,7 @@ import {
 } from "../config/command_line.ts";
 import { reportFormat } from "../status/formats/registry.ts";
 import { checkScheduleLine } from "./schedule_flags.ts";
+import { checkTokenLine } from "./access_flags.ts";
 import { checkSilenceLine } from "./silence_flags.ts";
 import type { SettingsOf } from "../config/flag_table.ts";
 import { commandHelp, type HelpRequest, programHelp, versionText } from "../config/help.ts";
@@ -45,6 +46,8 @@ export interface ClientSettings extends Omit<ClientFlagSettings, CombinedField> 
   readonly words?: readonly string[];
   /** True if `--` precedes the words: flags among them are then meant for their command. */
   readonly wordsAreVerbatim?: true;
+  /** True if `-server` was given: it then wins over a variable and a cluster. */
+  readonly namesServer?: true;
   /** Whether -timeout was given: `results ID` then waits for what is missing. */
   readonly waitsForMissing: boolean;
   /** For `schedule`: `-max-failures`, if it was given. */
@@ -87,6 +90,7 @@ export function parseClientArguments(args: readonly string[]): ClientSettings | 
     ...(takesWords && parsed.hasTerminator && { wordsAreVerbatim: true }),
     ...(command === "schedule" && parsed.given.has("max-failures") &&
       { haltAfter: failureCount(parsed.settings.maxFailures) }),
+    ...(parsed.given.has("server") && { namesServer: true }),
     waitsForMissing: parsed.given.has("timeout"),
     ...combined(parsed.settings),
   };
@@ -116,6 +120,7 @@ function checkCombinations(
   command: WorkingCommand,
   { settings, given, positional }: CommandLine<typeof CLIENT_FLAGS>,
 ): void {
+  if (command === "token") checkTokenLine(positional.slice(1), given);
   if (command === "silence") checkSilenceLine(positional.slice(1), given);
   if (command === "schedule") checkScheduleLine(positional.slice(1), given);
   else if (given.has("max-failures") && !given.has("batch-size")) {

@@ -34,7 +34,10 @@ const SCHEDULE = {
 /** Command lines and the settings that differ from the defaults. */
 const GOOD: readonly [string[], Partial<ClientSettings>][] = [
   [["list-members"], {}],
-  [["-server", "[::1]:9", "list-members"], { server: { hostname: "::1", port: 9 } }],
+  [["-server", "[::1]:9", "list-members"], {
+    server: { hostname: "::1", port: 9 },
+    namesServer: true,
+  }],
   [["list-members", "--output=jsonl"], { output: "jsonl" }],
   [["-file=f.json", "check"], { command: "check", files: ["f.json"] }],
   [["check", "-file=f", "-alive-only"], { ...CHECK, aliveOnly: true }],
@@ -163,6 +166,7 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     waitsForMissing: true,
     tokenFile: "t",
     server: { hostname: "h", port: 1 },
+    namesServer: true,
   }],
   [["results", "01", "-timeout=30s"], {
     command: "results",
@@ -224,6 +228,21 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     advertise: { hostname: "h", port: 1 },
     label: "d",
   }],
+  [["token", "create", "ci", "-role=check", "-cluster=prod", "-ca-file=ca", "-server=tls://::1"], {
+    command: "token",
+    argument: "create",
+    secondArgument: "ci",
+    role: "check",
+    cluster: "prod",
+    caFile: "ca",
+    server: { hostname: "::1", port: 5925, tls: true },
+    namesServer: true,
+  }],
+  [["facts", "-server=web-1"], {
+    command: "facts",
+    server: { hostname: "web-1", port: 5924 },
+    namesServer: true,
+  }],
 ];
 
 Deno.test("flags of gcheck are accepted before and after the command", () => {
@@ -255,6 +274,12 @@ const REFUSED: readonly [string[], string][] = [
   [["list-members", "-output", "xml"], 'bad value "xml": expected text, json, jsonl'],
   [["list-members", "-timeout", "0"], "flag -timeout: 0 is out of range"],
   [["list-members", "-timeout", "soon"], 'flag -timeout: bad duration "soon"'],
+  [["list-members", "-server", "https://a"], "unknown scheme: expected tls://HOST"],
+  [["list-members", "-cluster", "../a"], "flag -cluster: bad name"],
+  [["token", "create", "ci"], "token create needs -role: expected view, check, admin"],
+  [["token", "revoke"], "token revoke needs the NAME"],
+  [["token", "list", "-role=view"], "flag -role does not apply to token list"],
+  [["token", "ci"], 'unknown step "ci": expected create, list, revoke'],
   [["list-members", "-server", "5924"], 'flag -server: bad address "5924"'],
   [["list-members", "-sever", "a:1"], "unknown flag -sever: the nearest known one is -server"],
   [["list-members", "-colour"], "unknown flag -colour: -help shows all"],

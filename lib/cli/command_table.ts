@@ -3,6 +3,7 @@
  * @module
  */
 import type { CommandDefinition } from "../config/help.ts";
+import { TOKEN_COMMAND } from "./access_flags.ts";
 import { SETUP_COMMANDS, type SetupCommand } from "./setup_flags.ts";
 
 /** The name of a command. */
@@ -22,6 +23,7 @@ export type CommandName =
   | "history"
   | "silence"
   | "notify"
+  | "token"
   | "keys"
   | "keygen"
   | "validate"
@@ -158,6 +160,7 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
     argument: "test [NAME]",
     takesSecondArgument: true,
   },
+  token: TOKEN_COMMAND,
   keys: {
     summary: "list the cluster keys, or change them on every node without losing a packet",
     details: "Changes the key that encrypts the traffic between nodes, in three steps: install a " +

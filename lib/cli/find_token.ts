@@ -3,6 +3,9 @@
  * environment variable `GOSSIPCHECK_TOKEN`, else in the file that the daemon names.
  * @module
  */
+import { type NamedToken, parseNamedToken } from "../access/named_token.ts";
+import { inSecretPath } from "../base/secret_paths.ts";
+import { contentLines } from "../base/text_encoding.ts";
 import { UsageError } from "../base/errors.ts";
 import { inFlag, withSource } from "../base/flag_errors.ts";
 import { parsePathVariable } from "../config/value_kinds.ts";
@@ -24,11 +27,11 @@ export const TOKEN_VARIABLE = "GOSSIPCHECK_TOKEN";
 export function configuredToken(
   paths: { readonly flag: string | undefined; readonly variable: string | undefined },
   read: ReadSecretFile,
-): Uint8Array | undefined {
+): Uint8Array | NamedToken | undefined {
   const { flag, variable = "" } = paths;
-  if (flag !== undefined) return inFlag("-token-file", () => readToken(flag, read));
+  if (flag !== undefined) return inFlag("-token-file", () => readAnyToken(flag, read));
   if (variable === "") return undefined;
-  return withSource(TOKEN_VARIABLE, () => readToken(parsePathVariable(variable), read));
+  return withSource(TOKEN_VARIABLE, () => readAnyToken(parsePathVariable(variable), read));
 }
 
 /**
@@ -38,11 +41,20 @@ export function configuredToken(
  */
 export function tokenNamedByDaemon(path: string, read: ReadSecretFile): Uint8Array {
   if (!path.startsWith("/") || hasInvisible(path)) throw new UsageError("the path is not absolute");
-  return readToken(path, read);
+  return parseToken(readText(path, read), { source: path });
 }
 
-function readToken(path: string, read: ReadSecretFile): Uint8Array {
+function readAnyToken(path: string, read: ReadSecretFile): Uint8Array | NamedToken {
+  const text = inSecretPath(path, () => readText(path, read));
+  const line = contentLines(text).join(" ");
+  if (!line.startsWith("gct_")) return parseToken(text, { source: path });
+  const named = parseNamedToken(line);
+  if (named !== undefined) return named;
+  throw new UsageError(`${path} holds no whole token: expected gct_NAME_ and 64 hex digits`);
+}
+
+function readText(path: string, read: ReadSecretFile): string {
   const text = read(path, { rootReadsAll: true });
   if (text === undefined) throw new UsageError(`${path} does not exist`);
-  return parseToken(text, { source: path });
+  return text;
 }

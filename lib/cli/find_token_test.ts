@@ -29,7 +29,7 @@ Deno.test("the flag's file is used before the variable's, and no file is read if
   for (const [flag, variable, expected] of cases) {
     const { read, asked } = files();
     const token = configuredToken({ flag, variable }, read);
-    assertEquals(token?.length, expected === undefined ? undefined : 32);
+    assertEquals(token === undefined, expected === undefined);
     assertEquals(asked, expected === undefined ? [] : [expected]);
   }
 });

@@ -3,7 +3,7 @@
  * ends the command, a second one ends the program at once with status 130.
  * @module
  */
-import { Client } from "../api/client.ts";
+import { Client, type ClientOptions } from "../api/client.ts";
 import { yamlOf } from "../checks/files/extend.ts";
 import { loadChecks, loadWritten } from "../checks/files/load.ts";
 import { formatProblem } from "../checks/parse.ts";
@@ -11,6 +11,7 @@ import type { CommandContext, LocalRunner } from "./commands/context.ts";
 import { runCommand } from "./commands/dispatch.ts";
 import { takesFlag } from "./client_flags.ts";
 import type { ClientSettings } from "./client_settings.ts";
+import { withCluster } from "./clusters.ts";
 import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./find_token.ts";
 import { GossFiles } from "./goss_files.ts";
 import { SETUP_COMMAND_NAMES } from "./setup_flags.ts";
@@ -23,6 +24,9 @@ import {
   readInput,
 } from "../deno/storage/check_file.ts";
 import { localUser } from "../deno/host/local_user.ts";
+import { tlsNetwork } from "../deno/net/client_tls.ts";
+import { readCertificates } from "../deno/net/tls_identity.ts";
+import { CONFIG_MACHINE } from "../deno/startup/config_machine.ts";
 import { DenoNetwork } from "../deno/net/network.ts";
 import { revokePermissions } from "../deno/startup/permissions.ts";
 import { createSecretFile, readSecretFile } from "../deno/storage/secret_file.ts";
@@ -35,7 +39,9 @@ import {
 } from "../deno/terminal.ts";
 import { printMessage, printOut } from "../deno/write_all.ts";
 import { UsageError } from "../base/errors.ts";
+import { inFlag, withSource } from "../base/flag_errors.ts";
 import { CLIENT_HANDSHAKE_TIMEOUT_MS, PARALLEL_PER_CORE } from "../base/limits.ts";
+import { inSecretPath } from "../base/secret_paths.ts";
 import { decodeText } from "../base/text_encoding.ts";
 
 /** Access to check files. */
@@ -72,19 +78,35 @@ function localRunner(
 }
 
 /** Reads a key, then revokes the permission for processes, which was needed to inspect its mount. */
-async function readSecret(path: string): Promise<string> {
+async function readSecret(path: string, { files }: { readonly files: boolean }): Promise<string> {
   try {
     if (path === "-") return decodeText(await readCheckFile(path)).text;
-    const text = readSecretFile(path);
-    if (text === undefined) throw new UsageError(`${path} does not exist`);
-    return text;
+    return inSecretPath(path, () => {
+      const text = readSecretFile(path);
+      if (text === undefined) throw new UsageError(`${path} does not exist`);
+      return text;
+    });
   } finally {
-    revokePermissions({ processes: false, files: false });
+    revokePermissions({ processes: false, files });
   }
 }
 
+/** Connects to the daemon as `-server` says. Raises `UsageError` for a bad `-ca-file`. */
+function networkOf({ server, caFile }: ClientSettings): ClientOptions["network"] {
+  const network = new DenoNetwork();
+  if (caFile !== undefined && !server.tls) {
+    throw new UsageError("flag -ca-file needs TLS: write the server as tls://HOST");
+  }
+  if (!server.tls) return network;
+  const given = caFile && inFlag("-ca-file", () => readCertificates(caFile));
+  const trusted = async () =>
+    given ?? await (await import("../deno/net/tls_socket.ts")).systemCertificates();
+  return tlsNetwork(network, { serverName: server.hostname, trusted });
+}
+
 /** The real dependencies of a command. Gives up the permissions that it does not need. */
-export function contextOf(settings: ClientSettings): CommandContext {
+export async function contextOf(typed: ClientSettings): Promise<CommandContext> {
+  const settings = await withCluster(typed, CONFIG_MACHINE);
   const clock = new DenoClock();
   const timers = new DenoTimers();
   const environment = readEnvironment();
@@ -123,9 +145,10 @@ export function contextOf(settings: ClientSettings): CommandContext {
       random,
       server,
       timeoutMs,
-      network: new DenoNetwork(),
+      network: takesFlag(command, "ca-file") ? networkOf(settings) : new DenoNetwork(),
       ...(token === undefined ? {} : { token }),
       findToken: (file) => tokenNamedByDaemon(file, readTokenFile),
+      findGroupToken: (file) => tokenNamedByDaemon(file, readGroupTokenFile),
     }),
     // Goss passes its whole environment to commands, and its files rely on that.
     runner: localRunner(
@@ -141,7 +164,7 @@ export function contextOf(settings: ClientSettings): CommandContext {
     },
     readInput,
     stdinIsFile,
-    readSecret,
+    readSecret: (path) => readSecret(path, { files: writesFile }),
     createSecret: createSecretFile,
     user: () => localUser(environment),
     random,
@@ -154,7 +177,15 @@ function readTokenFile(path: string): string | undefined {
   return readSecretFile(path, { rootReadsAll: true });
 }
 
+/** Reads the token of `-token-group`, which belongs to the daemon's user. */
+function readGroupTokenFile(path: string): string | undefined {
+  return withSource(
+    "only the members of its -token-group may use it",
+    () => readSecretFile(path, { groupReads: true, anyOwner: true }),
+  );
+}
+
 /** Runs the command that the settings name. Returns the exit status; raises `GossipcheckError`. */
-export function runClient(settings: ClientSettings): Promise<number> {
-  return runCommand(contextOf(settings));
+export async function runClient(settings: ClientSettings): Promise<number> {
+  return await runCommand(await contextOf(settings));
 }

@@ -60,11 +60,16 @@ export function batchRequest(
   signer: Signer | undefined,
 ): RequestSource {
   if (signer === undefined) return { type: "check", ...request };
+  const { order } = request;
   const held = request.limit !== undefined || request.rollout !== undefined;
-  return ({ node }) => ({
+  // The daemon cannot add the name of the token to signed content.
+  return ({ node, token }) => ({
     ...request,
     type: "check",
-    order: signOrder(request.order, { ...signer, node, held }),
+    order: signOrder(
+      token === undefined ? order : { ...order, sender: { ...order.sender, token } },
+      { ...signer, node, held },
+    ),
   });
 }
 

@@ -13,6 +13,8 @@ import { type Given, takesList } from "./sources.ts";
 
 /** Editors find the JSON Schema by this key. */
 const SCHEMA_KEY = "$schema";
+/** An error lists the keys of a table up to this size, such as those of a cluster of `gcheck`. */
+const LISTED_KEYS_MAX = 8;
 
 /**
  * Parses a file. A relative path in it starts at its folder. Rejects with `UsageError` that names
@@ -59,7 +61,10 @@ async function parseDocument(path: string, source: SourceText): Promise<SourceNo
 
 function unknownSetting(name: string, table: FlagTable): string {
   const nearest = nearWord(name.toLowerCase().replaceAll("_", "-"), Object.keys(table));
-  const hint = nearest === undefined ? "gossipcheckd -help shows all" : `did you mean ${nearest}?`;
+  const all = Object.keys(table).length > LISTED_KEYS_MAX
+    ? "gossipcheckd -help shows all"
+    : `expected ${Object.keys(table).join(", ")}`;
+  const hint = nearest === undefined ? all : `did you mean ${nearest}?`;
   return `unknown setting ${JSON.stringify(name)}: ${hint}`;
 }
 

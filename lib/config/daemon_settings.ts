@@ -3,6 +3,7 @@
  * @module
  */
 import { UsageError } from "../base/errors.ts";
+import { checkAccessSettings } from "./access_settings.ts";
 import { DAEMON_SETTINGS } from "./settings_table.ts";
 import { resolveSettings, type SettingsOf } from "./flag_table.ts";
 import { parseFlags } from "./command_line.ts";
@@ -43,7 +44,10 @@ export function resolveDaemonSettings(given: readonly Given[]): DaemonSettings {
   if (settings.clientBind === undefined) {
     exclude("no-cli", "cli-bind");
     exclude("no-cli", "token-file");
+    exclude("no-cli", "token-group");
+    exclude("no-cli", "cli-tls-cert");
   }
+  checkAccessSettings(sources);
   exclude("encrypt", "keyring-file");
   if (settings.noActions) exclude("no-actions", "allow-actions");
   if (settings.plaintext !== "refuse" && !sources.has("encrypt") && !sources.has("keyring-file")) {

@@ -7,6 +7,7 @@ import type { DaemonSettings } from "./daemon_settings.ts";
 const DAEMON_DEFAULTS: DaemonSettings = {
   bind: { hostname: "", port: 3505 },
   clientBind: { hostname: "127.0.0.1", port: 5924 },
+  clientTlsBind: { hostname: "", port: 5925 },
   gossipGroup: 5,
   peers: [],
   plaintext: "refuse",
@@ -50,6 +51,12 @@ const ACCEPTED: readonly [string[], Partial<DaemonSettings>][] = [
   [["-encrypt", "k", "-plaintext", "send"], { encryptionKey: "k", plaintext: "send" }],
   [["-plaintext", "accept", "-keyring-file=k"], { keyringFile: "k", plaintext: "accept" }],
   [["-token-file", "t"], { tokenFile: "t" }],
+  [["-token-group", "ops"], { tokenGroup: "ops" }],
+  [["-cli-tls-cert=c", "-cli-tls-key=k", "-cli-tls-bind=h"], {
+    clientCertFile: "c",
+    clientKeyFile: "k",
+    clientTlsBind: { hostname: "h", port: 5925 },
+  }],
   [["-insecure"], { insecure: true }],
   [["-no-actions", "-allow-commands=c"], { noActions: true, allowCommandsFile: "c" }],
   [["-insecure=false", "-no-actions=f", "-allow-actions", "a"], { allowActionsFile: "a" }],

@@ -22,6 +22,7 @@
  */
 import { UsageError } from "../base/errors.ts";
 import { withSource } from "../base/flag_errors.ts";
+import { looksSecret } from "../base/secret_paths.ts";
 
 /** A kind of value that a flag takes: how it is typed and how it is parsed. */
 export interface ValueKind<T> {
@@ -170,7 +171,7 @@ function checkOnce(
   if (given.length < 2) return;
   const times = given.length === 2 ? "twice" : `${given.length} times`;
   const values = given.map((text) => JSON.stringify(text)).join(", ");
-  const shown = quote ? ` (${values})` : "";
+  const shown = quote && !given.some(looksSecret) ? ` (${values})` : "";
   throw new UsageError(`flag -${name} is given ${times}${shown}: give it once`);
 }
 

@@ -30,6 +30,7 @@ import {
   VARIABLE_NAMES,
   wordList,
 } from "./value_kinds.ts";
+import { ACCESS_SETTINGS } from "./access_settings.ts";
 import type { FlagTable } from "./flag_table.ts";
 import { NOTIFY_SETTINGS } from "./notify_settings.ts";
 
@@ -191,6 +192,7 @@ export const DAEMON_SETTINGS = {
       "File with the token that gcheck must know, 64 hex digits. The file must be readable " +
       "by its owner only, unless it is on a read-only mount.",
   },
+  ...ACCESS_SETTINGS,
   insecure: {
     field: "insecure",
     on: true,

@@ -23,6 +23,7 @@ import { bindAll, type Bound } from "../cluster/node/bind.ts";
 import { type BatchOrder, startBatchOrder } from "./batch_order.ts";
 import { Alerts } from "./alerts.ts";
 import { BatchRuns } from "./batch_runs.ts";
+import { ClientAccess } from "./client_access.ts";
 import { Followers, LineSender } from "../api/followed_lines.ts";
 import { Steering } from "../api/steering.ts";
 import { StoredInputs } from "../api/stored_inputs.ts";
@@ -55,6 +56,8 @@ export interface DaemonParts {
   readonly state: NodeState;
   /** Token, signatures, policy and audit log; `stop` closes it. */
   readonly trust: Trust;
+  /** The token of a group and the port with TLS; `stop` closes it. Default: there are none. */
+  readonly access?: ClientAccess;
   /** What is known of this host; `stop` closes it. */
   readonly facts: FactWatch;
 }
@@ -110,8 +113,10 @@ export class Daemon {
     const checkTypes = CHECK_TYPES;
     const trust = new Trust({ name, ...listening, settings, checkTypes, runtime });
     cleanup.defer(() => trust.close());
+    const access = await ClientAccess.open({ ...options, name, hasToken: !!trust.token });
+    cleanup.defer(() => access.close());
     await facts.known;
-    const daemon = new Daemon({ ...options, bound, name, state, trust, facts });
+    const daemon = new Daemon({ ...options, bound, name, state, trust, access, facts });
     cleanup.move();
     return daemon;
   }
@@ -239,6 +244,7 @@ export class Daemon {
     });
     this.#requests = new RequestHandler({
       alerts: this.alerts,
+      tokens: this.tokens,
       fleet: this.fleet,
       schedules: this.schedules,
       members,
@@ -269,8 +275,10 @@ export class Daemon {
     }
     const { token } = trust;
     this.#clients = bound.clients && new ClientServer({
-      listener: bound.clients,
+      listener: options.access?.beside(bound.clients) ?? bound.clients,
+      group: options.access?.group,
       service: this.#requests,
+      tokens: this.tokens,
       log,
       timers,
       random,
@@ -335,6 +343,7 @@ export class Daemon {
     this.replication.reconsider();
     this.tokens.reconsider();
     this.schedules.refresh();
+    await this.#options.access?.reload();
   }
 
   /** Applies new tags, peers, policy, keys and receivers. Rejects with `UsageError`; nothing has changed then. */

@@ -7,6 +7,8 @@ import type { DaemonSettings } from "../config/daemon_settings.ts";
 import type { StateRuntime } from "../journal/node_state.ts";
 import type { NodeRuntime } from "../cluster/node/settings.ts";
 import { CHECK_TYPES } from "../checks/registry.ts";
+import type { GroupFiles } from "../runtime/group_files.ts";
+import type { TlsServers } from "../runtime/tls.ts";
 import type { DetachedActions, Host } from "../runtime/host.ts";
 import { needsProcesses as needsProcessesFor } from "../trust/node_policy.ts";
 import type { TrustRuntime } from "../trust/trust.ts";
@@ -25,6 +27,10 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   readonly detachedActions: (options: { name: string }) => DetachedActions | undefined;
   /** The variables of the daemon's environment that check files may use. */
   readonly checkVariables?: ReadonlyMap<string, string>;
+  /** For `-token-group`. */
+  readonly groupFiles?: GroupFiles;
+  /** For `-cli-tls-cert`. */
+  readonly tls?: TlsServers;
   readonly hostname: string;
   /** Number of processor cores. */
   readonly cores: number;

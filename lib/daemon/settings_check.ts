@@ -7,6 +7,7 @@ import { checkNodeSettings } from "../cluster/node/settings_check.ts";
 import { clientToken } from "../trust/client_token.ts";
 import { TrustGate } from "../trust/gate.ts";
 import { nodePolicy } from "../trust/node_policy.ts";
+import { checkClientAccess } from "./client_access.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 
 /** Reads keys, token and policy as a start does, and writes nothing. Raises `UsageError`. */
@@ -15,6 +16,7 @@ export function checkSettings(settings: DaemonOptions, runtime: DaemonRuntime): 
   checkNodeSettings(settings, runtime);
   nodePolicy(settings, { readRulesFile, knownTypes: CHECK_TYPES });
   new TrustGate({ file: settings.trustedKeysFile, readRulesFile, clock });
+  checkClientAccess(settings, runtime);
   const files = {
     read: runtime.readSecretFile,
     create: runtime.createSecretFile,

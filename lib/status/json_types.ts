@@ -160,10 +160,12 @@ export interface TargetRecord {
   readonly nodes: readonly string[];
 }
 
-/** Who sent a batch. Only `signer`, the name of a signing key, is verified. */
+/** Who sent a batch. The daemon verifies `token`, and every node `signer`, but none `user`. */
 export interface SenderRecord {
   /** The local user who ran `gcheck`, or who called `sudo` for it. */
   readonly user?: string;
+  /** The name of the token; absent for the daemon's own. */
+  readonly token?: string;
 }
 
 /** The state of a batch as a whole. */

@@ -5,6 +5,7 @@
  */
 import { UsageError } from "../base/errors.ts";
 import { inFlag } from "../base/flag_errors.ts";
+import { inSecretPath } from "../base/secret_paths.ts";
 import type { Random } from "../runtime/runtime.ts";
 import { newTokenText, parseToken } from "./token.ts";
 
@@ -48,11 +49,12 @@ export interface ClientToken {
 export function clientToken(options: ClientTokenOptions): ClientToken | undefined {
   const { named, own, files, random } = options;
   if (named !== undefined) {
-    const token = inFlag("-token-file", () => {
-      const text = files.read(named);
-      if (text === undefined) throw new UsageError(`${named} does not exist`);
-      return parseToken(text, { source: named });
-    });
+    const token = inFlag("-token-file", () =>
+      inSecretPath(named, () => {
+        const text = files.read(named);
+        if (text === undefined) throw new UsageError(`${named} does not exist`);
+        return parseToken(text, { source: named });
+      }));
     return { token, file: named };
   }
   if (own === undefined) return undefined;

@@ -28,6 +28,7 @@ const RUNS: Readonly<Record<WorkingCommand, (context: CommandContext) => Promise
   pause,
   resume,
   keygen: async (context) => (await import("./keygen.ts")).keygen(context),
+  token: async (context) => (await import("./token.ts")).token(context),
   keys: async (context) => (await import("./keys.ts")).keys(context),
   schedule: async (context) => (await import("./schedule.ts")).schedule(context),
   init: async (context) => (await import("./setup.ts")).init(context),

@@ -44,7 +44,11 @@ export async function bindAll(network: Network, settings: NodeSettings): Promise
   const sockets = await bindNode(network, settings.bind);
   cleanup.defer(() => sockets.datagrams.close());
   cleanup.defer(() => sockets.streams.close());
-  const clients = settings.clientBind && await bindClients(network, settings.clientBind);
+  const clients = settings.clientBind && await bindListener(network, {
+    bind: settings.clientBind,
+    flag: "-cli-bind",
+    listen: (local) => network.listenStreams(local),
+  });
   cleanup.defer(() => clients?.close());
   const bound = sockets.datagrams.local;
   const address = await advertisedAddress(network, { bound, advertise: settings.advertise });
@@ -81,12 +85,17 @@ async function bindNode(network: Network, bind: HostPort): Promise<NodeSockets> 
   });
 }
 
-/** Binds the port for `gcheck`. Rejects with `AddressError`. */
-async function bindClients(network: Network, bind: HostPort): Promise<StreamListener> {
+/** Binds a TCP port, such as that for `gcheck`. Rejects with `AddressError` that names `flag`. */
+export async function bindListener(
+  network: Network,
+  binding: {
+    readonly bind: HostPort;
+    readonly flag: string;
+    readonly listen: (local: Address) => StreamListener;
+  },
+): Promise<StreamListener> {
   return await bindFirst<StreamListener>(network, {
-    bind,
-    flag: "-cli-bind",
-    listen: (local) => network.listenStreams(local),
+    ...binding,
     portOf: ({ local }) => local.port,
     close: (listener) => listener.close(),
     both: (listeners) => new DualListener(listeners),

@@ -5,6 +5,7 @@
 import { parseKey } from "../../model/encryption_key.ts";
 import { UsageError } from "../../base/errors.ts";
 import { inFlag, withSource } from "../../base/flag_errors.ts";
+import { inSecretPath } from "../../base/secret_paths.ts";
 import { Envelope } from "../wire/envelope.ts";
 import { Keyring, parseKeyringFile } from "../wire/keyring.ts";
 import type { NodeRuntime, NodeSettings } from "./settings.ts";
@@ -39,10 +40,14 @@ export function clusterKeyring(
     return inFlag("-encrypt", () => new Keyring({ keys: [parseKey(encryptionKey)] }));
   }
   if (keyringFile === undefined) return undefined;
-  return inFlag("-keyring-file", () =>
-    withSource(keyringFile, () => {
-      const text = runtime.readSecretFile(keyringFile);
-      if (text === undefined) throw new UsageError("there is no such file");
-      return new Keyring({ keys: parseKeyringFile(text) });
-    }));
+  return inFlag(
+    "-keyring-file",
+    () =>
+      inSecretPath(keyringFile, () =>
+        withSource(keyringFile, () => {
+          const text = runtime.readSecretFile(keyringFile);
+          if (text === undefined) throw new UsageError("there is no such file");
+          return new Keyring({ keys: parseKeyringFile(text) });
+        })),
+  );
 }

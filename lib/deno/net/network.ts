@@ -65,6 +65,14 @@ export class DenoNetwork implements Network {
     to: Address,
     options: { timeoutMs: number; signal?: AbortSignal },
   ): Promise<ByteStream> {
+    return new DenoByteStream(await this.connectTcp(to, options));
+  }
+
+  /** As `connect`, for a caller that starts TLS on the connection. */
+  async connectTcp(
+    to: Address,
+    options: { timeoutMs: number; signal?: AbortSignal },
+  ): Promise<Deno.TcpConn> {
     // The rest of a deadline that has passed is negative.
     const timeoutMs = Math.max(0, Math.ceil(options.timeoutMs));
     // Not `AbortSignal.timeout`, whose timer would wake the program long after the connection is open.
@@ -83,7 +91,7 @@ export class DenoNetwork implements Network {
       }
       // Each message is one write: Nagle's algorithm would only delay it.
       connection.setNoDelay(true);
-      return new DenoByteStream(connection);
+      return connection;
     } catch (error) {
       const reason = timeout.aborted ? `no answer within ${timeoutMs} ms` : shortReason(error);
       throw new StreamError(`cannot connect to ${formatAddress(to)} (TCP): ${reason}`, {
@@ -227,16 +235,18 @@ class DenoStreamListener implements StreamListener {
   }
 }
 
-class DenoByteStream implements ByteStream {
-  readonly #connection: Deno.TcpConn;
+/** A connection of Deno, with TLS or without, as a `ByteStream`. */
+export class DenoByteStream implements ByteStream {
+  readonly #connection: Deno.Conn;
   #closed = false;
   readonly remote: Address;
 
-  constructor(connection: Deno.TcpConn) {
+  constructor(connection: Deno.Conn) {
     this.#connection = connection;
     this.remote = addressOf(connection.remoteAddr);
   }
 
+  /** Reads into `buffer`; `undefined` at the end. Rejects with `StreamError`. */
   async read(buffer: Uint8Array): Promise<number | undefined> {
     try {
       return await this.#connection.read(buffer) ?? undefined;
@@ -245,6 +255,7 @@ class DenoByteStream implements ByteStream {
     }
   }
 
+  /** Writes all bytes. Rejects with `StreamError`. */
   async write(bytes: Uint8Array): Promise<void> {
     try {
       for (let start = 0; start < bytes.length;) {
@@ -255,6 +266,7 @@ class DenoByteStream implements ByteStream {
     }
   }
 
+  /** Closes the connection; idempotent. */
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -270,7 +282,8 @@ class DenoByteStream implements ByteStream {
 }
 
 function addressOf(address: Deno.Addr): Address {
-  if (address.transport !== "tcp" && address.transport !== "udp") {
+  // The address of a connection of `Deno.startTls` names no transport.
+  if (!("hostname" in address)) {
     throw new AddressError(`expected an IP socket, found a ${address.transport} one`);
   }
   return { host: unmapped(address.hostname), port: address.port };
@@ -282,7 +295,8 @@ function unmapped(host: string): string {
   return isIP(rest) === 4 ? rest : host;
 }
 
-function listenError(
+/** Says in plain words why an address cannot be bound. */
+export function listenError(
   error: unknown,
   { local, transport }: { local: Address; transport: "UDP" | "TCP" },
 ): AddressError {

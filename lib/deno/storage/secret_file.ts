@@ -17,6 +17,8 @@ const SECRET_FILE_MAX_BYTES = 64 * 1024;
 const RULES_FILE_MAX_BYTES = 1024 * 1024;
 /** Mode bits that a secret file must not have: any permission of other users. */
 const SECRET_FORBIDDEN_BITS = 0o077;
+/** Mode bit: the group may read. */
+const GROUP_READS_BIT = 0o040;
 /** Mode bits that a secret file may have on a read-only mount: others may read it. */
 const MOUNTED_SECRET_BITS = 0o044;
 /** Mode bits that a file with rules must not have: write permission of other users. */
@@ -34,24 +36,28 @@ interface Requirements {
   readonly maxBytes: number;
   /** Whether root may read a file of another user. */
   readonly rootReadsAll: boolean;
+  /** Whether every user may. */
+  readonly anyOwner: boolean;
 }
 
 /**
  * Reads a secret file; `undefined` if it does not exist. Raises `UsageError` that names the file if
  * other users can read or write it, if another user owns it, or if it cannot be read. With
- * `rootReadsAll`, root may also read a secret file of another user.
+ * `rootReadsAll`, root may also read a secret file of another user; with `anyOwner`, every user may.
+ * With `groupReads`, the file may be readable by its group.
  */
 export function readSecretFile(
   path: string,
-  options: { rootReadsAll?: boolean } = {},
+  options: { rootReadsAll?: boolean; anyOwner?: boolean; groupReads?: boolean } = {},
 ): string | undefined {
   return readFile(path, {
-    forbiddenBits: SECRET_FORBIDDEN_BITS,
+    forbiddenBits: SECRET_FORBIDDEN_BITS & ~(options.groupReads ? GROUP_READS_BIT : 0),
     bitsOfMounted: MOUNTED_SECRET_BITS,
     violation: "can be read or written by others",
     remedy: "chmod 600",
     maxBytes: SECRET_FILE_MAX_BYTES,
     rootReadsAll: options.rootReadsAll ?? false,
+    anyOwner: options.anyOwner ?? false,
   });
 }
 
@@ -68,6 +74,7 @@ export function readRulesFile(path: string): string {
     remedy: "chmod go-w",
     maxBytes: RULES_FILE_MAX_BYTES,
     rootReadsAll: false,
+    anyOwner: false,
   });
   if (text === undefined) throw new UsageError(`${path} does not exist`);
   return text;
@@ -154,7 +161,7 @@ function checkFile(
     throw new UsageError(`${path} ${violation} (mode ${octal(mode)}); run: ${remedy} ${path}`);
   }
   const self = Deno.uid();
-  const isOwn = uid === self || uid === 0;
+  const isOwn = uid === self || uid === 0 || requirements.anyOwner;
   if (!isOwn && !(requirements.rootReadsAll && self === 0)) {
     throw new UsageError(`${path} belongs to another user (uid ${uid}); expected uid ${self}`);
   }

@@ -124,9 +124,10 @@ export function memberStateName(state: string): string {
   return state === "dead" ? "failed" : state;
 }
 
-/** Who sent a batch: its signing key, which is verified, or else the local user. */
+/** Who sent a batch: its signing key, which is verified, or else its token, or the local user. */
 export function senderText({ signer, sender }: BatchState): string | undefined {
-  return signer === undefined ? sender?.user : `key ${signer}`;
+  if (signer !== undefined) return `key ${signer}`;
+  return sender?.token === undefined ? sender?.user : `token ${sender.token}`;
 }
 
 /** Formats a target: `role=web,zone!=b`, `nodes a,web-*`, both joined by `and`, or `all`. */

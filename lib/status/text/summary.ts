@@ -27,10 +27,12 @@ export function batchLine({ batchId, state }: BatchReport): string[] {
 
 /** The line that says who sent a stored batch, and its command; none for one that was just sent. */
 export function senderLine({ state, elapsedMs }: BatchReport): string[] {
-  if (state?.sender?.user === undefined || elapsedMs !== undefined) return [];
+  const { user, token } = state?.sender ?? {};
+  const who = [user, token && `token ${token}`].filter(Boolean).join(" with ");
+  if (state === undefined || who === "" || elapsedMs !== undefined) return [];
   const through = state.origin === undefined ? "" : ` through ${state.origin}`;
   const command = state.command === undefined ? "" : `: ${state.command}`;
-  return [printable(`sent by ${state.sender.user}${through}${command}`)];
+  return [printable(`sent by ${who}${through}${command}`)];
 }
 
 /** The lines about members without results, and about the batch as a whole. */

@@ -34,6 +34,14 @@ export const HANDSHAKES: Readonly<Record<Handshake["type"], readonly Handshake[]
       proof: new Uint8Array(32),
       tokenFile: `/${"x".repeat(511)}`,
     },
+    {
+      type: "hello",
+      protocol: "gossipcheck-client",
+      version: 5,
+      nonce: NONCE,
+      token: "ci",
+      group: { file: "/run/gossipcheck/a.token", proof: NONCE },
+    },
   ],
   proof: [{ type: "proof" }, { type: "proof", proof: new Uint8Array(32) }],
   welcome: [{ type: "welcome" }, { type: "welcome", release: "0.2.0", proof: new Uint8Array(32) }],
@@ -88,6 +96,7 @@ export const REQUESTS: {
   history: [{ type: "history", query: QUERY_SAMPLE }],
   entry: [{ type: "entry", collection: "schedules", key: "base" }],
   schedules: [{ type: "schedules" }],
+  tokens: [{ type: "tokens" }],
   silences: [{ type: "silences" }],
   notify_test: [{ type: "notify_test" }, { type: "notify_test", name: "ops" }],
   precedence: [{ type: "precedence" }],
@@ -224,6 +233,10 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
       },
     },
   ],
+  tokens: [{
+    type: "tokens",
+    tokens: [{ name: "ci", role: "check", createdAtMs: 5, author: "root", refusal: "not signed" }],
+  }],
   settled: [{ type: "settled" }],
   precedence: [{
     type: "precedence",

@@ -1,0 +1,146 @@
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { encode } from "@std/msgpack";
+import { answerTo, CHECK, HandlerBench, ORDER } from "../../tests/support/fakes/handler_bench.ts";
+import { testId } from "../../tests/support/samples/batches.ts";
+import { REQUESTS } from "../../tests/support/samples/client_samples.ts";
+import { type Caller, OWNER, ROLES } from "../access/caller.ts";
+import { CHECK_TYPES } from "../checks/registry.ts";
+import { type BatchContent, encodeBatchContent } from "../model/batch.ts";
+import { type BatchBody, encodeBody } from "../model/body.ts";
+import { CHECK as CHECK_CODEC, type Check } from "../model/check.ts";
+import { denial } from "./authorization.ts";
+import type { Request } from "./protocol.ts";
+
+const CI: Caller = { token: "ci", role: "check" };
+const READS = [
+  "members",
+  "batches",
+  "results",
+  "status",
+  "member_status",
+  "history",
+  "schedules",
+  "silences",
+  "entry",
+  "ui_link",
+];
+const FILE: Check = { name: "a", type: "file_exists", fields: { path: "/a" }, actionTimeoutMs: 1 };
+const COMMAND = { type: "command", fields: { command: "true" } };
+
+function sending(body: BatchBody | Uint8Array): Request {
+  const bytes = body instanceof Uint8Array ? body : encodeBody(body);
+  return { ...CHECK, wait: false, order: { ...ORDER, body: bytes } };
+}
+
+function checking(changes: Partial<Check>): Request {
+  return sending({ type: "checks", checks: [FILE, { ...FILE, name: "b", ...changes }] });
+}
+
+function signed(changes: Partial<BatchContent>): Request {
+  const content = encodeBatchContent({
+    id: testId(0),
+    originName: "me",
+    issuedAtMs: 1,
+    expiresAtMs: 0,
+    target: {},
+    held: false,
+    body: ORDER.body,
+    sender: { token: "ci" },
+    ...changes,
+  });
+  return { ...CHECK, order: { type: "signed", content, signature: new Uint8Array(96) } };
+}
+
+const denialOf = (request: Request, caller = CI) => denial(caller, request, () => ({}));
+
+for (const role of ROLES) {
+  Deno.test(`role ${role}: every request is allowed or forbidden as the manual says`, async () => {
+    for (const [type, [sample]] of Object.entries(REQUESTS)) {
+      const bench = new HandlerBench();
+      const request = type === "check" ? checking({}) : sample!;
+      const [first] = await answerTo(bench.handler, request, { token: "t", role });
+      const isAllowed = role === "admin" || READS.includes(type) ||
+        (role === "check" && type === "check");
+      assertEquals(first?.type === "error" && first.code === "forbidden", !isAllowed, type);
+      assertEquals(bench.submitted.length, Number(type === "check" && isAllowed));
+    }
+    const ofToken: Request = { type: "entry", collection: "tokens", key: "ci" };
+    assertEquals(denialOf(ofToken, { token: "t", role }) === undefined, role === "admin");
+  });
+}
+
+Deno.test("role check: of the check types only command is forbidden, also in only_if", () => {
+  const forbidden = (changes: (probed: Pick<Check, "type" | "fields">) => Partial<Check>) =>
+    CHECK_TYPES.filter(({ name, example }) =>
+      denialOf(checking(changes({ type: name, fields: example })))
+    ).map(({ name }) => name);
+  assertEquals(forbidden((probed) => probed), ["command"]);
+  assertEquals(forbidden((check) => ({ onlyIf: { type: "check", check } })), ["command"]);
+});
+
+Deno.test("role check: what changes something, or might on a later release, is forbidden", () => {
+  const http = (method: string) => ({ type: "http", fields: { url: "http://a/", method } });
+  const later = encode(["checks", [[...CHECK_CODEC.encode(FILE) as [], "later setting"]]]);
+  const cases: [Request, string][] = [
+    [checking({ action: "reboot" }), 'check "b" has an action'],
+    [checking({ action: "", skip: true }), "has an action"],
+    [checking({ ...COMMAND, skip: true }), "runs a command"],
+    [sending({ type: "dry_run", checks: [{ ...FILE, ...COMMAND }] }), "runs a command"],
+    ...["POST", "PUT", "PATCH", "DELETE", "{{tags.method}}"].map((method): [Request, string] => [
+      checking(http(method)),
+      `the method "${method}"`,
+    ]),
+    [checking({ onlyIf: { type: "check", check: http("POST") } }), "has an only_if that sends"],
+    [checking({ type: "later" }), 'unknown type "later"'],
+    [checking({ fields: { path: "/a", create: true } }), 'unknown field "create"'],
+    [sending(later), "a setting that this daemon does not know"],
+    [sending(Uint8Array.of(1)), "cannot be read"],
+    [sending({ type: "keys", operation: { type: "list" } }), "cluster keys"],
+    [
+      signed({ body: encodeBody({ type: "checks", checks: [{ ...FILE, action: "x" }] }) }),
+      "action",
+    ],
+    [signed({ precedence: { rank: 9, after: [], endedRank: 0 } }), "ordered among"],
+    [{ ...CHECK, order: { type: "signed", content: ORDER.body, signature: ORDER.body } }, "read"],
+  ];
+  for (const [request, why] of cases) assertStringIncludes(denialOf(request) ?? "allowed", why);
+  for (const method of ["GET", "HEAD", "OPTIONS"]) assert(!denialOf(checking(http(method))));
+  assert(!denialOf(sending({ type: "dry_run", checks: [{ ...FILE, action: "reboot" }] })));
+});
+
+Deno.test("role check: steers only its own batches, and none that changes something", () => {
+  const acts = encodeBody({ type: "checks", checks: [{ ...FILE, action: "reboot" }] });
+  const reads = encodeBody({ type: "checks", checks: [FILE] });
+  for (const type of ["pause", "resume", "cancel"] as const) {
+    const may = (body: Uint8Array, token?: string) =>
+      !denial(CI, { type, batchId: testId(0) }, () => ({ body, sender: token ? { token } : {} }));
+    assertEquals([may(reads, "ci"), may(reads, "other"), may(reads), may(acts, "ci")], [
+      true,
+      false,
+      false,
+      false,
+    ]);
+  }
+});
+
+Deno.test("a batch names the token that sent it, whatever the client states", async () => {
+  const bench = new HandlerBench();
+  const order = { ...ORDER, body: encodeBody({ type: "checks", checks: [FILE] }) };
+  const sender = { user: "build", token: "other" };
+  for (const caller of [CI, OWNER]) {
+    await answerTo(bench.handler, { ...CHECK, wait: false, order: { ...order, sender } }, caller);
+  }
+  assertEquals(bench.submitted.map(({ order }) => order.type === "unsigned" && order.sender), [
+    { user: "build", token: "ci" },
+    { user: "build" },
+  ]);
+  assert(!denialOf(signed({ body: order.body })));
+  for (const caller of [OWNER, { token: "other", role: "admin" } as const]) {
+    assertStringIncludes(denialOf(signed({}), caller) ?? "", "signed for another token");
+  }
+});
+
+Deno.test("a revoked token may do nothing", () => {
+  const caller: Caller = { token: "ops", role: "admin", revoked: AbortSignal.abort() };
+  assertEquals(denialOf({ type: "members" }, caller), 'token "ops" was revoked');
+});

@@ -1,0 +1,102 @@
+/**
+ * Completes the settings of `gcheck` from `GOSSIPCHECK_SERVER`, or from a named cluster: a file
+ * `~/.config/gossipcheck/clusters/NAME.yaml` whose keys are the names of flags.
+ * @module
+ */
+import { UsageError } from "../base/errors.ts";
+import { withSource } from "../base/flag_errors.ts";
+import type { ConfigMachine } from "../config/configuration.ts";
+import { resolveSettings, type SettingsOf } from "../config/flag_table.ts";
+import { FILE } from "../config/value_kinds.ts";
+import { CLIENT_FLAGS, takesFlag } from "./client_flags.ts";
+import type { ClientSettings } from "./client_settings.ts";
+import { CLUSTER_NAME, SERVER_ADDRESS } from "./connection_flags.ts";
+
+const SERVER_VARIABLE = "GOSSIPCHECK_SERVER";
+const CLUSTER_VARIABLE = "GOSSIPCHECK_CLUSTER";
+
+/** The keys of a cluster's file. */
+const KEYS = {
+  server: CLIENT_FLAGS.server,
+  "ca-file": CLIENT_FLAGS["ca-file"],
+  "token-file": CLIENT_FLAGS["token-file"],
+  sign: { ...CLIENT_FLAGS.sign, value: FILE },
+} as const;
+
+/** Where clusters are read from. */
+export type ClusterFiles = Pick<ConfigMachine, "variable" | "kindOf" | "list" | "read">;
+
+/**
+ * The settings with what the variables and the cluster add: a flag wins over both, and `-cluster` or
+ * `-server` over both variables. Rejects with `UsageError`.
+ */
+export async function withCluster(
+  settings: ClientSettings,
+  files: ClusterFiles,
+): Promise<ClientSettings> {
+  const { command, namesServer, server } = settings;
+  if (!takesFlag(command, "cluster")) return settings;
+  const chosen = settings.cluster === undefined && !namesServer ? fromVariables(files) : settings;
+  if (chosen.cluster === undefined) return { ...settings, server: chosen.server ?? server };
+  const { signKeyFile, ...cluster } = await readCluster(chosen.cluster, files);
+  return {
+    ...cluster,
+    ...(signKeyFile !== undefined && takesFlag(command, "sign") && { signKeyFile }),
+    ...settings,
+    server: namesServer ? server : cluster.server,
+  };
+}
+
+function fromVariables(files: ClusterFiles): Partial<Pick<ClientSettings, "server" | "cluster">> {
+  const [server, cluster] = [SERVER_VARIABLE, CLUSTER_VARIABLE].map(files.variable);
+  if (server && cluster) {
+    throw new UsageError(
+      `${SERVER_VARIABLE} and ${CLUSTER_VARIABLE} are both set: unset one, or give -cluster`,
+    );
+  }
+  const none = undefined as never;
+  return {
+    ...(server &&
+      { server: withSource(SERVER_VARIABLE, () => SERVER_ADDRESS.parse(server, none)) }),
+    ...(cluster &&
+      { cluster: withSource(CLUSTER_VARIABLE, () => CLUSTER_NAME.parse(cluster, none)) }),
+  };
+}
+
+async function readCluster(name: string, files: ClusterFiles): Promise<SettingsOf<typeof KEYS>> {
+  const folder = clustersFolder(files);
+  const path = `${folder}/${name}.yaml`;
+  if (files.kindOf(path) === undefined) {
+    const names = clusterNames(files);
+    const others = names.length === 0 ? "" : `, or name one of ${names.join(", ")}`;
+    const which = /[0-9a-f]{32}/i.test(name) ? `${folder}/NAME.yaml` : path;
+    throw new UsageError(`there is no such cluster: create ${which}${others}`);
+  }
+  const { parseConfigFile } = await import("../config/config_file.ts");
+  const given = await parseConfigFile(path, files.read(path), KEYS);
+  // The default would send to the cluster of this host what is meant for another.
+  if (!given.some(({ name }) => name === "server")) {
+    throw new UsageError(`${path} names no daemon: add a line such as "server: tls://web-1"`);
+  }
+  const home = files.variable("HOME");
+  const expanded = (text: string) => home && text.startsWith("~/") ? home + text.slice(1) : text;
+  return resolveSettings(
+    KEYS,
+    new Map(given.map(({ name, texts }) => [name, texts.map(expanded)])),
+    (key) => given.find(({ name }) => name === key)?.source ?? path,
+  );
+}
+
+function clusterNames(files: ClusterFiles): string[] {
+  const folder = clustersFolder(files);
+  return (files.kindOf(folder) === "folder" ? files.list(folder) : [])
+    .flatMap((file) => /^(.+)\.yaml$/.exec(file)?.[1] ?? []).sort();
+}
+
+/** By the XDG Base Directory Specification, which ignores a relative path. */
+function clustersFolder({ variable }: ClusterFiles): string {
+  const [config, home] = ["XDG_CONFIG_HOME", "HOME"].map(variable);
+  if (config?.startsWith("/")) return `${config}/gossipcheck/clusters`;
+  if (home) return `${home}/.config/gossipcheck/clusters`;
+  throw new UsageError("there is no folder of clusters: neither XDG_CONFIG_HOME nor HOME is set");
+}

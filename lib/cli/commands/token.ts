@@ -1,0 +1,129 @@
+/**
+ * The command `token`: creates, lists and revokes named tokens.
+ * @module
+ */
+import {
+  formatNamedToken,
+  isTokenName,
+  newNamedToken,
+  TOKEN_NAME_RULE,
+  verifierOf,
+} from "../../access/named_token.ts";
+import { encodeStoredToken, type TokenInfo, TOKENS } from "../../access/token_entry.ts";
+import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { printable } from "../../base/printable.ts";
+import { table } from "../../status/text/table.ts";
+import { printOutput } from "../output.ts";
+import { receiptsStatus, receiptsText } from "../schedule_output.ts";
+import { type Signer, signerOf } from "../signed_submission.ts";
+import type { CommandContext } from "./context.ts";
+import { ask } from "./daemon_replies.ts";
+import { needsSignature, putEntry, readEntry, writeEntry, type WrittenEntry } from "./entries.ts";
+
+/** Carries out the step that the argument names. Returns the exit status. */
+export async function token(context: CommandContext): Promise<number> {
+  const { argument: step, secondArgument: name = "" } = context.settings;
+  if (step === "list") return await list(context);
+  if (!isTokenName(name)) {
+    throw new UsageError(`bad name ${JSON.stringify(name)}: expected ${TOKEN_NAME_RULE}`);
+  }
+  const signer = await signerOf(context);
+  if (step === "create") return await create(context, name, signer);
+  const written = await revoke(context, name, signer);
+  if (written === undefined) return EXIT_STATUS.interrupted;
+  const { receipts } = written;
+  printOutput(context, {
+    text: (options) => receiptsText(`token ${name} revoked`, receipts, options),
+    document: { name, change: "revoked", members: receipts },
+  });
+  return receiptsStatus(receipts);
+}
+
+/** In the format text, stdout gets only the token, so that it can be redirected. */
+async function create(
+  context: CommandContext,
+  name: string,
+  signer: Signer | undefined,
+): Promise<number> {
+  const { role = "view", outFile = "-", output } = context.settings;
+  const current = await readEntry(context, TOKENS, name);
+  if (current === undefined) return EXIT_STATUS.interrupted;
+  if (current.entry?.value !== undefined) {
+    throw new UsageError(`token "${name}" exists already: revoke it first, or choose another name`);
+  }
+  const created = newNamedToken(name, context.random);
+  const grant = { role, createdAtMs: Math.floor(context.clock.wallMs()), author: context.user() };
+  const value = encodeStoredToken({ ...grant, ...verifierOf(created) });
+  const change = { collection: TOKENS, key: name, value, signer };
+  const written = await writeEntry(context, current, change);
+  if (written === undefined) return EXIT_STATUS.interrupted;
+  const text = formatNamedToken(created);
+  try {
+    if (outFile !== "-") context.createSecret(outFile, `${text}\n`);
+  } catch (error) {
+    // Nobody has the token, so it must not keep its name.
+    await revoke(context, name, signer);
+    throw error;
+  }
+  const { receipts: members } = written;
+  const shown = outFile === "-" ? { token: text } : {};
+  printOutput(context, {
+    text: () => outFile === "-" ? `${text}\n` : "",
+    document: { ...tokenRecord({ name, ...grant }), ...shown, change: "created", members },
+  });
+  if (output === "text") {
+    context.printError(receiptsText(`token ${name} (${role}) created`, members, context));
+  }
+  return receiptsStatus(members);
+}
+
+/** To revoke a token again shows which members know of that. Undefined after Control-C. */
+async function revoke(
+  context: CommandContext,
+  name: string,
+  signer: Signer | undefined,
+): Promise<WrittenEntry | undefined> {
+  const current = await readEntry(context, TOKENS, name);
+  if (current === undefined) return undefined;
+  const { entry } = current;
+  if (entry === undefined) {
+    // The daemon's own token has the form of a name.
+    const which = /[0-9a-f]{32}/i.test(name) ? "with this name" : `"${name}"`;
+    throw new UsageError(`there is no token ${which}: "gcheck token list" shows all`);
+  }
+  return entry.value === undefined && !needsSignature(entry, signer)
+    ? await putEntry(context, entry)
+    : await writeEntry(context, current, {
+      collection: TOKENS,
+      key: name,
+      value: undefined,
+      signer,
+    });
+}
+
+async function list(context: CommandContext): Promise<number> {
+  const reply = await ask(context, { type: "tokens" }, "tokens");
+  if (reply === undefined) return EXIT_STATUS.interrupted;
+  const lines = reply.tokens.map(tokenRecord);
+  const rows = lines.map(({ name, role, createdAt, author }) =>
+    [name, role, createdAt.replace(/\.\d+/, ""), author].map((text) => ({ text: printable(text) }))
+  );
+  const refusals = reply.tokens.filter(({ refusal }) => refusal !== undefined)
+    .map(({ name, refusal }) => `${printable(`${name} is not accepted: ${refusal}`)}\n`);
+  printOutput(context, {
+    text: (options) =>
+      rows.length === 0
+        ? "no tokens\n"
+        : table(["NAME", "ROLE", "CREATED", "BY"], { ...options, rows }) + refusals.join(""),
+    document: { tokens: lines },
+    lines,
+  });
+  return EXIT_STATUS.ok;
+}
+
+/** A token in JSON. */
+function tokenRecord(
+  { createdAtMs, ...rest }: TokenInfo,
+): Omit<TokenInfo, "createdAtMs"> & { readonly createdAt: string } {
+  return { ...rest, createdAt: new Date(createdAtMs).toISOString() };
+}

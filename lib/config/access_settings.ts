@@ -1,0 +1,66 @@
+/**
+ * The settings that open a daemon to other users and hosts; part of the table in `settings_table.ts`.
+ * @module
+ */
+import { type HostPort, splitHostPort } from "../base/address.ts";
+import { UsageError } from "../base/errors.ts";
+import { DEFAULT_CLIENT_TLS_PORT } from "../base/limits.ts";
+import type { ValueKind } from "./flag_table.ts";
+import { FILE } from "./value_kinds.ts";
+
+const GROUP: ValueKind<string> = {
+  placeholder: "GROUP",
+  parse: (text) => {
+    if (/^[^\s:-][^:\p{C}]{0,63}$/u.test(text)) return text;
+    throw new UsageError(`bad value ${JSON.stringify(text)}: expected the name or id of a group`);
+  },
+};
+
+const TLS_ADDRESS: ValueKind<HostPort> = {
+  placeholder: "HOST:PORT",
+  parse: (text) => splitHostPort(text, { defaultPort: DEFAULT_CLIENT_TLS_PORT }),
+};
+
+/** The settings by the name of their flag. */
+export const ACCESS_SETTINGS = {
+  "token-group": {
+    field: "tokenGroup",
+    value: GROUP,
+    unset: "none",
+    meaning: "Unix group whose members may use this daemon, with the role admin: they can run " +
+      "any command on every node. Each start writes a new token for them to /run/gossipcheck.",
+  },
+  "cli-tls-cert": {
+    field: "clientCertFile",
+    value: FILE,
+    unset: "none",
+    meaning: "File with a certificate and its chain in PEM: the daemon then also listens for " +
+      "gcheck with TLS, at -cli-tls-bind. SIGHUP reads it again.",
+  },
+  "cli-tls-key": {
+    field: "clientKeyFile",
+    value: FILE,
+    unset: "none",
+    meaning: "File with the private key of -cli-tls-cert in PEM. Only its owner and its group " +
+      "may be able to read it.",
+  },
+  "cli-tls-bind": {
+    field: "clientTlsBind",
+    value: TLS_ADDRESS,
+    default: `:${DEFAULT_CLIENT_TLS_PORT}`,
+    meaning: "With -cli-tls-cert: address to listen on for gcheck -server tls://HOST.",
+  },
+} as const;
+
+/** Raises `UsageError` if one of the settings that were given lacks another. */
+export function checkAccessSettings(sources: ReadonlyMap<string, string>): void {
+  const needs = [
+    ["cli-tls-cert", "cli-tls-key"],
+    ["cli-tls-key", "cli-tls-cert"],
+    ["cli-tls-bind", "cli-tls-cert"],
+  ] as const;
+  for (const [one, other] of needs) {
+    if (!sources.has(one) || sources.has(other)) continue;
+    throw new UsageError(`${sources.get(one)} needs -${other}: give both, or leave it out`);
+  }
+}

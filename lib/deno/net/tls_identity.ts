@@ -1,0 +1,44 @@
+/**
+ * Reads the certificate and the key of a TLS server.
+ * @module
+ */
+import { UsageError } from "../../base/errors.ts";
+import { inSecretPath } from "../../base/secret_paths.ts";
+import type { TlsFiles, TlsIdentity } from "../../runtime/tls.ts";
+import { readRulesFile, readSecretFile } from "../storage/secret_file.ts";
+
+/**
+ * Reads both files, and checks that the TLS library accepts them. The group of the key's file may read
+ * it, as Debian's group ssl-cert does. Raises `UsageError` that names the file.
+ */
+export function readTlsIdentity({ certFile, keyFile }: TlsFiles): TlsIdentity {
+  const cert = readCertificates(certFile);
+  const key = inSecretPath(keyFile, () => {
+    const text = readSecretFile(keyFile, { groupReads: true, rootReadsAll: true });
+    if (text === undefined) throw new UsageError(`${keyFile} does not exist`);
+    return text;
+  });
+  if (!key.includes("PRIVATE KEY-----") || /BEGIN ENCRYPTED|,ENCRYPTED/.test(key)) {
+    throw new UsageError(`${keyFile} is not a private key in PEM without a passphrase`);
+  }
+  try {
+    // Of the ways to load a key, this one throws on a bad one; others abort Deno 2.6.
+    Deno.listenTls({ hostname: "127.0.0.1", port: 0, cert, key }).close();
+  } catch (cause) {
+    throw new UsageError(
+      cause instanceof Error && cause.message.includes("KeyMismatch")
+        ? `the key in ${keyFile} does not belong to the first certificate in ${certFile}`
+        : `${certFile} or ${keyFile} is malformed or unsupported; expected X.509 version 3 with ` +
+          "RSA of at least 2048 bits, ECDSA on P-256 or P-384, or Ed25519",
+      { cause },
+    );
+  }
+  return { cert, key };
+}
+
+/** Reads certificates in PEM from a file that no other user can change. Raises `UsageError`. */
+export function readCertificates(path: string): string {
+  const text = readRulesFile(path);
+  if (text.includes("-----BEGIN CERTIFICATE-----")) return text;
+  throw new UsageError(`${path} has no certificate; expected PEM (-----BEGIN CERTIFICATE-----)`);
+}
