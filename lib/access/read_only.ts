@@ -14,6 +14,7 @@ const SAFE_METHODS: readonly unknown[] = ["GET", "HEAD", "OPTIONS"];
 export function effectOf(body: ReadBody): string | undefined {
   if (body.type === "unreadable") return `the batch cannot be read: ${body.reason}`;
   if (body.type === "keys") return "the batch is an operation on the cluster keys";
+  if (body.type === "tags") return "the batch changes tags";
   for (const check of body.checks) {
     const effect = effectOfCheck(check, { isDryRun: body.type === "dry_run" });
     if (effect !== undefined) return `check ${JSON.stringify(check.name)} ${effect}`;

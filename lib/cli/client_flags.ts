@@ -61,6 +61,8 @@ const ASK_DAEMON = [
   "run",
   "copy",
   ...SHOW_MEMBERS,
+  "forget",
+  "tags",
   "results",
   "cancel",
   "pause",
@@ -255,8 +257,17 @@ export const CLIENT_FLAGS = {
       "web-[08-10,12] for web-08, web-09, web-10 and web-12, as in the lists that gcheck prints. A " +
       "name without wildcards must be that of a member; one that left counts as unreached, as each " +
       "failed or suspect member does. With -target, both must match. For results: only the " +
-      "batches and the results of these members.",
-    commands: [...SEND, ...SHOW_MEMBERS, "results", "silence", "schedule", "status", "history"],
+      "batches and the results of these members. Without it, tags changes the daemon's node only.",
+    commands: [
+      ...SEND,
+      ...SHOW_MEMBERS,
+      "results",
+      "silence",
+      "schedule",
+      "status",
+      "history",
+      "tags",
+    ],
   },
   since: {
     field: "since",
@@ -288,7 +299,7 @@ export const CLIENT_FLAGS = {
     off: false,
     meaning: "Leave out the members that are failed or suspect now: they are listed, and do not " +
       "count as unreached. Those that return before the batch expires run it all the same.",
-    commands: [...SEND, "keys"],
+    commands: [...SEND, "keys", "tags"],
   },
   limit: {
     field: "limit",
@@ -338,12 +349,12 @@ export const CLIENT_FLAGS = {
     field: "expiresInMs",
     value: durationOrNever({ least: 1_000, most: BATCH_EXPIRES_MAX_MS }),
     unset: `${formatDuration(ROLLOUT_EXPIRES_DEFAULT_MS)} with -batch-size, ` +
-      `${formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)} for run, copy and if a check has an action, ` +
-      `else ${formatDuration(BATCH_EXPIRES_DEFAULT_MS)}`,
+      `${formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)} for run, copy, tags and if a check has an ` +
+      `action, else ${formatDuration(BATCH_EXPIRES_DEFAULT_MS)}`,
     meaning: "How long after it was sent a member may still start the batch.",
     tradeOff: "A longer time reaches members that return late; a shorter one keeps a new member " +
       "from running old batches.",
-    commands: SEND,
+    commands: [...SEND, "tags"],
   },
   ...SCHEDULE_FLAGS,
   ...SILENCE_FLAGS,
@@ -364,7 +375,7 @@ export const CLIENT_FLAGS = {
     meaning: "File with a private key from keygen -sign, which signs the batch: nodes with " +
       "-trusted-keys run only batches signed by one of these keys. The file must be readable by " +
       "its owner only, unless it is on a read-only mount.",
-    commands: [...SEND, "keys", "keygen", "silence", "schedule", "token"],
+    commands: [...SEND, "keys", "keygen", "silence", "schedule", "token", "forget", "tags"],
   },
   out: {
     field: "outFile",
@@ -399,6 +410,8 @@ export const CLIENT_FLAGS = {
       "token",
       "status",
       "history",
+      "forget",
+      "tags",
     ],
     ignoredElsewhere: true,
   },

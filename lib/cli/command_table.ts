@@ -4,6 +4,7 @@
  */
 import type { CommandDefinition } from "../config/help.ts";
 import { TOKEN_COMMAND } from "./access_flags.ts";
+import { MEMBER_COMMANDS } from "./member_commands.ts";
 import { SETUP_COMMANDS, type SetupCommand } from "./setup_flags.ts";
 
 /** The name of a command. */
@@ -14,6 +15,8 @@ export type CommandName =
   | "local-check"
   | "list-members"
   | "facts"
+  | "forget"
+  | "tags"
   | "results"
   | "cancel"
   | "pause"
@@ -84,6 +87,7 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
       "kernel, processors, memory and more, under the names that -target takes. Of members that are " +
       "not alive, the last known facts are shown. Exit status: as for list-members.",
   },
+  ...MEMBER_COMMANDS,
   results: {
     summary: "list recent batches, or show the results of one",
     details: "Without an ID, lists the batches that the daemon knows: the command or the checks, " +

@@ -45,7 +45,7 @@ const LACKING: Readonly<Record<Exclude<MemberReceipt["state"], "held">, string>>
   replaced: "a newer change replaces it",
   refused: "refused",
   unreached: "unreached; it follows when the member returns",
-  too_old: "too old for schedules; upgrade to 0.2.0 or later",
+  too_old: "too old for this change; upgrade to 0.2.0 or later",
 };
 
 /** The output of `schedule list`. */

@@ -38,6 +38,8 @@ const ACCEPTED: readonly [string[], Partial<DaemonSettings>][] = [
   [["-tags", "role=web, note=a=b,empty="], {
     tags: new Map([["role", "web"], ["note", "a=b"], ["empty", ""]]),
   }],
+  [["-forget-after", "2h"], { forgetAfterMs: 7_200_000 }],
+  [["-forget-after", "never"], { forgetAfterMs: Infinity }],
   [["-advertise-interval", "1m30s"], { advertiseIntervalMs: 90_000 }],
   [["-state-dir", "none"], { stateDirectory: "none" }],
   [["-state-dir=/srv/x"], { stateDirectory: "/srv/x" }],

@@ -17,6 +17,7 @@ import type { LogLevel } from "../runtime/runtime.ts";
 import {
   DIRECTORY_OR_NONE,
   durationBetween,
+  durationOrNever,
   FILE,
   integerBetween,
   LABEL,
@@ -31,11 +32,17 @@ import {
   wordList,
 } from "./value_kinds.ts";
 import { ACCESS_SETTINGS } from "./access_settings.ts";
-import type { FlagTable } from "./flag_table.ts";
+import type { FlagTable, ValueKind } from "./flag_table.ts";
 import { NOTIFY_SETTINGS } from "./notify_settings.ts";
 
 /** Where the configuration is, unless `-config` says otherwise. */
 export const DEFAULT_CONFIG_FOLDER = "/etc/gossipcheck";
+
+const KEPT = durationOrNever({ least: 60_000, most: 365 * 24 * 3_600_000 });
+const FORGET_AFTER: ValueKind<number> = {
+  ...KEPT,
+  parse: (text, earlier) => KEPT.parse(text, earlier) || Infinity,
+};
 
 const LOG_LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error"];
 
@@ -115,7 +122,17 @@ export const DAEMON_SETTINGS = {
     value: TAGS,
     default: "",
     meaning: "Tags of this node, which all members see. They must fit in the " +
-      `${META_MAX_BYTES} bytes of a node's metadata.`,
+      `${META_MAX_BYTES} bytes of a node's metadata. gcheck tags overrides single ones.`,
+  },
+  "forget-after": {
+    field: "forgetAfterMs",
+    value: FORGET_AFTER,
+    unset: "24h",
+    meaning:
+      "How long this node lists a member that is failed or has left. After that the member " +
+      "no longer counts in batches or in the status, and its alerts end. Give all nodes the same.",
+    tradeOff: "With never, a failure stays visible until gcheck forget; a shorter time suits " +
+      "machines that come and go.",
   },
   "advertise-interval": {
     field: "advertiseIntervalMs",

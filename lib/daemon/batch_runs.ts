@@ -10,6 +10,7 @@ import type { KeyOperation } from "../model/key_operation.ts";
 import { changesHost, compareRanks } from "../model/precedence.ts";
 import type { DoneProgress } from "../model/progress.ts";
 import { encodeReport, type Report, reportPassed } from "../model/report.ts";
+import { type TagChange, tagsReport } from "../model/tag_change.ts";
 import type { OriginView } from "../checks/check_type.ts";
 import { fillChecks, type NodeValues } from "../checks/variables/node.ts";
 import { HostError, StoreError } from "../base/errors.ts";
@@ -44,6 +45,8 @@ export interface BatchRunsOptions {
   readonly detached?: Pick<DetachedActions, "remove" | "keepOnly"> | undefined;
   /** Runs key operations on this node's keyring. */
   readonly keys: { run(operation: KeyOperation, batchId: BatchId): Promise<Report> };
+  /** Changes the tags of this node. */
+  readonly changeTags: (batch: Batch, changes: readonly TagChange[]) => Promise<Outcome>;
   readonly trust: Pick<Trust, "authorize" | "contextOf">;
   /** Whether this node's own client sent a batch. */
   readonly isOwn: (batchId: BatchId) => boolean;
@@ -273,6 +276,11 @@ export class BatchRuns {
       case "keys":
         if (!signal.aborted) return await keys.run(body.operation, batch.id);
         return uniformReport(body, { status: "skipped", reason: String(signal.reason) });
+      case "tags":
+        if (signal.aborted) {
+          return uniformReport(body, { status: "skipped", reason: String(signal.reason) });
+        }
+        return uniformReport(body, await this.#options.changeTags(batch, body.changes));
       case "checks":
       case "dry_run": {
         const checks = this.#filled(body.checks);
@@ -369,6 +377,8 @@ function uniformReport(body: ReadBody, outcome: Outcome): Report {
       return { type: "batch", outcome };
     case "keys":
       return { type: "keys", outcome };
+    case "tags":
+      return tagsReport(body.changes, outcome);
     case "checks":
     case "dry_run":
       return {

@@ -38,6 +38,7 @@ function bench(options: Partial<Pick<BatchRunsOptions, "store" | "trust">> = {})
     origins: { of: ({ origin: { name } }) => ({ name, clockOffset: () => Promise.reject() }) },
     events,
     isOwn: () => false,
+    changeTags: () => Promise.resolve({ status: "pass" }),
     runner: {
       resume: () => Promise.resolve(undefined),
       run: (options) =>

@@ -27,6 +27,9 @@ import { ClientAccess } from "./client_access.ts";
 import { Followers, LineSender } from "../api/followed_lines.ts";
 import { Steering } from "../api/steering.ts";
 import { StoredInputs } from "../api/stored_inputs.ts";
+import type { ForgottenMembers } from "../members/forgotten.ts";
+import { OwnTags } from "../members/own_tags.ts";
+import { changeTags, startForgetting } from "./members.ts";
 import { OriginClocks } from "./origin_clocks.ts";
 import { RequestHandler } from "../api/request_handler.ts";
 import { type DaemonEvents, logEvents } from "./events.ts";
@@ -66,6 +69,8 @@ export interface DaemonParts {
 export class Daemon {
   readonly #options: DaemonParts;
   readonly #node: Node;
+  readonly #tags: OwnTags;
+  readonly #forgotten: ForgottenMembers;
   readonly #runner: Runner;
   readonly #order: BatchOrder;
   readonly #runs: BatchRuns;
@@ -107,7 +112,7 @@ export class Daemon {
     const { local: listen } = bound.sockets.datagrams;
     const { stateMoved = false } = settings;
     const place = { listen, address: bound.address, stateMoved };
-    const state = openState({ name, place, runtime });
+    const state = openState({ name, place, runtime, failedKeptMs: settings.forgetAfterMs });
     cleanup.defer(() => void state.close());
     const listening = { bound: listen, clients: bound.clients?.local };
     const checkTypes = CHECK_TYPES;
@@ -131,28 +136,33 @@ export class Daemon {
     const { events } = this;
     this.#options = options;
     this.name = options.name;
-    this.#node = new Node({
-      name: this.name,
-      address: bound.address,
-      sockets: bound.sockets,
-      settings,
-      runtime,
-      envelope: clusterEnvelope(settings, runtime),
-      state,
-      facts: facts.facts,
-      admit: (batch) => {
-        // Send no refusal: the origin sees this node leave, and the node runs the batch when it is back.
-        if (this.#stopping) return { reason: "this node is stopping" };
-        const refusal = trust.admit(batch);
-        if (refusal?.toOrigin !== undefined) this.#order.queue.refused(batch.id);
-        return refusal;
-      },
-      onMemberChange: (name) => events.publish({ type: "member_changed", name }),
-      onGossipEvent: (event) =>
-        events.publish(
-          event.type === "batch_accepted" ? { ...event, body: readBody(event.batch.body) } : event,
-        ),
-    });
+    this.#tags = new OwnTags(settings.tags, state.records("tags"), log);
+    this.#node = this.#tags.withTags(settings.tags, (tags) =>
+      new Node({
+        name: this.name,
+        address: bound.address,
+        sockets: bound.sockets,
+        settings: { ...settings, tags },
+        runtime,
+        envelope: clusterEnvelope(settings, runtime),
+        state,
+        facts: facts.facts,
+        admit: (batch) => {
+          // Send no refusal: the origin sees this node leave, and the node runs the batch when it is back.
+          if (this.#stopping) return { reason: "this node is stopping" };
+          const refusal = trust.admit(batch);
+          if (refusal?.toOrigin !== undefined) this.#order.queue.refused(batch.id);
+          return refusal;
+        },
+        onMemberChange: (name) => events.publish({ type: "member_changed", name }),
+        onGossipEvent: (event) =>
+          events.publish(
+            event.type === "batch_accepted"
+              ? { ...event, body: readBody(event.batch.body) }
+              : event,
+          ),
+      }));
+    this.#tags.configure(settings.tags);
     const { membership: members, peers, dissemination } = this.#node;
     const { calls } = this.#node;
     this.replication = new Replication({
@@ -169,6 +179,7 @@ export class Daemon {
     const { replication } = this;
     this.alerts = new Alerts({ replication, peers, calls, runtime, fleet: () => this.fleet });
     this.tokens = openTokens({ node: this.#node, replication, trust, runtime });
+    this.#forgotten = startForgetting({ replication, membership: members, events, trust, runtime });
     const { checks } = shareFiles(runtime.openFilesMax);
     const maxParallel = settings.maxParallel ?? Math.min(PARALLEL_PER_CORE * runtime.cores, checks);
     const detached = runtime.detachedActions({ name: this.name });
@@ -213,6 +224,11 @@ export class Daemon {
       values: () => this.#values(),
       detached,
       keys: this.#node.keys,
+      changeTags: (batch, changes) => {
+        const publish = () => this.#publishTags();
+        const parts = { tags: this.#tags, node: this.#node, trust, log, publish };
+        return changeTags(parts, batch, changes);
+      },
       trust,
       isOwn: (id) => dissemination.progress(id) !== undefined,
       store: state.batches,
@@ -318,6 +334,7 @@ export class Daemon {
     facts.close();
     this.alerts.close();
     this.replication.close();
+    this.#forgotten.close();
     this.#requests.stop();
     this.#order.queue.close();
     this.#runner.close("this node is stopping");
@@ -350,9 +367,17 @@ export class Daemon {
   async reconfigure(settings: DaemonOptions): Promise<void> {
     const { trust, runtime: { readRulesFile } } = this.#options;
     const policy = nodePolicy(settings, { readRulesFile, knownTypes: CHECK_TYPES });
+    this.#tags.withTags(settings.tags, (tags) => this.#node.checkTags(tags));
     await this.#node.reconfigure(settings);
+    this.#tags.configure(settings.tags);
     trust.policy.replace(policy);
     this.alerts.configure(settings);
+    this.#publishTags();
+  }
+
+  /** Publishes the tags in effect, and finds the schedules that target this node with them. */
+  #publishTags(): void {
+    this.#node.updateTags(this.#tags.tags);
     this.schedules.refresh();
   }
 

@@ -41,6 +41,7 @@ function session(disk: Disk, detached: FakeDetached) {
     origins: { of: ({ origin: { name } }) => ({ name, clockOffset: () => Promise.reject() }) },
     events,
     isOwn: () => false,
+    changeTags: () => Promise.resolve({ status: "pass" }),
     runner,
     detached,
     keys: { run: () => Promise.resolve({ type: "keys", outcome: { status: "pass" } }) },

@@ -39,6 +39,7 @@ function bench() {
     origins: { of: ({ origin: { name } }) => ({ name, clockOffset: () => Promise.reject() }) },
     events,
     isOwn: () => false,
+    changeTags: () => Promise.resolve({ status: "pass" }),
     runner: new Runner({ host, clock: time, timers: time, maxParallel: 10 }),
     keys: { run: () => Promise.resolve({ type: "keys", outcome: { status: "pass" } }) },
     trust: { authorize() {}, contextOf: () => ({}) },

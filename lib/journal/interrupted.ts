@@ -6,6 +6,7 @@ import { readBody } from "../model/body.ts";
 import type { Batch } from "../model/batch.ts";
 import { type Check, type CheckResult, type Outcome, resultOf } from "../model/check.ts";
 import type { Report } from "../model/report.ts";
+import { tagsReport } from "../model/tag_change.ts";
 
 /** A run whose detached actions may still run: this session of the daemon waits for them. */
 export interface ResumableRun {
@@ -67,6 +68,8 @@ export function reportOfInterrupted(run: InterruptedRun): Report {
       return { type: "batch", outcome: UNDECIDED };
     case "keys":
       return { type: "keys", outcome: UNDECIDED };
+    case "tags":
+      return tagsReport(read.changes, UNDECIDED);
     case "checks":
     case "dry_run": {
       const results = new Map(run.ended.map((result) => [result.check, result]));

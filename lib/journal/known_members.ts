@@ -26,6 +26,8 @@ export interface KnownMembersOptions {
   readonly log: Log;
   /** Name of this node, which is not saved. */
   readonly self: string;
+  /** A failed member is kept for at least this time, which may be `Infinity`. Default 0. */
+  readonly failedKeptMs?: number | undefined;
 }
 
 interface Known {
@@ -152,7 +154,10 @@ export class KnownMembers {
 
   #deleteOld(): void {
     const sinceMs = this.#nowMs - KNOWN_MEMBERS_KEEP_MS;
-    for (const [name, { removedMs }] of this.#known) {
+    const failedSinceMs = this.#nowMs - (this.#options.failedKeptMs ?? 0);
+    for (const [name, { removedMs, failedMs }] of this.#known) {
+      // One that was failed at a restart counts as removed, but is still listed.
+      if (failedMs !== undefined && failedMs > failedSinceMs) continue;
       if (removedMs !== undefined && removedMs < sinceMs) this.#delete(name);
     }
   }

@@ -24,13 +24,14 @@ class Disk {
   readonly #runningTime = { nowMs: () => this.runningMs, save: () => {} };
   readonly time = new VirtualTime();
   runningMs = 1_000_000_000;
-  boot(): KnownMembers {
+  boot(failedKeptMs?: number): KnownMembers {
     return new KnownMembers({
       store: this.store,
       runningTime: this.#runningTime,
       timers: this.time,
       log: { write: () => {} },
       self: "me",
+      failedKeptMs,
     });
   }
   rows(): string[] {
@@ -163,4 +164,18 @@ Deno.test("if a write fails, the changes are written with the next change", asyn
   known.notice({ type: "member_joined", member: member("b") });
   await disk.time.pass(200);
   assertEquals(disk.rows().length, 2);
+});
+
+Deno.test("with -forget-after never, a failed member is known after any number of restarts", async () => {
+  using disk = new Disk();
+  let known = disk.boot(Infinity);
+  known.notice({ type: "member_joined", member: member("a") });
+  known.notice({ type: "member_failed", member: member("a"), by: "me" });
+  for (let restarts = 0; restarts < 3; restarts++) {
+    known.close();
+    await settle();
+    disk.runningMs += KNOWN_MEMBERS_KEEP_MS + 1;
+    known = disk.boot(Infinity);
+  }
+  assertEquals(known.former().map(({ name }) => name), ["a"]);
 });

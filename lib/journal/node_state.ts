@@ -77,6 +77,8 @@ export interface OpenStateOptions {
   readonly name: string;
   /** Where the node is, to recognize its state. Default: it is not checked. */
   readonly place?: NodePlace;
+  /** How long the membership keeps a failed member, if the operator has set that. */
+  readonly failedKeptMs?: number | undefined;
   readonly runtime: StateRuntime;
 }
 
@@ -116,7 +118,7 @@ export function openState(options: OpenStateOptions): NodeState {
     const endActions = endActionsOf(names, runtime);
     const timed = new TimedStore(store, runtime.clock);
     return {
-      ...stateIn(timed, { name, runtime, endActions }),
+      ...stateIn(timed, { ...options, endActions }),
       formerNames,
       watchCommits: (watcher) => timed.watch(watcher),
     };
@@ -157,13 +159,15 @@ function endActionsOf(names: readonly string[], { endActions }: StateRuntime): E
 
 function stateIn(
   store: Store,
-  { name, runtime, endActions }: OpenStateOptions & { readonly endActions: EndActions },
+  { name, runtime, endActions, failedKeptMs }: OpenStateOptions & {
+    readonly endActions: EndActions;
+  },
 ): Omit<NodeState, "formerNames"> {
   const { clock, timers, log } = runtime;
   const journal = new Journal({ store, clock, timers, log, endActions });
   const restored = [journal.restored()];
   const { runningTime } = journal;
-  const known = new KnownMembers({ store, runningTime, timers, log, self: name });
+  const known = new KnownMembers({ store, runningTime, timers, log, self: name, failedKeptMs });
   if (journal.interrupted > 0) {
     log.write(
       "warn",

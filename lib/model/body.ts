@@ -18,15 +18,18 @@ import {
 import { CHECK, type Check, META, type Meta } from "./check.ts";
 import { dependencyOrder, unknownDependencies } from "./dependencies.ts";
 import { KEY_OPERATION, type KeyOperation } from "./key_operation.ts";
+import { TAG_CHANGES, type TagChange, tagsLabel } from "./tag_change.ts";
 
 /**
- * What the nodes are to do: run checks with their actions; in a dry run, checks without them; or
- * change or list their encryption keys. A dry run is a kind of its own, and no setting of `checks`,
- * which earlier versions would ignore: a node that does not know it cannot read the body.
+ * What the nodes are to do: run checks with their actions; in a dry run, checks without them; change
+ * their tags; or change or list their encryption keys. A dry run is a kind of its own, and no setting
+ * of `checks`, which earlier versions would ignore: a node that does not know it cannot read the
+ * body.
  */
 export type BatchBody =
   | { readonly type: "checks"; readonly checks: readonly Check[] }
   | { readonly type: "dry_run"; readonly checks: readonly Check[] }
+  | { readonly type: "tags"; readonly changes: readonly TagChange[] }
   | { readonly type: "keys"; readonly operation: KeyOperation };
 
 const CHECKS = checked(list(CHECK, CHECKS_MAX), withValidNames);
@@ -36,7 +39,7 @@ const CHECKS = checked(list(CHECK, CHECKS_MAX), withValidNames);
  * would not run a check with a further setting.
  */
 type SentBody =
-  | Extract<BatchBody, { readonly type: "keys" }>
+  | Extract<BatchBody, { readonly type: "keys" | "tags" }>
   | { readonly type: "checks"; readonly checks: readonly Check[]; readonly metas?: Metas }
   | { readonly type: "dry_run"; readonly checks: readonly Check[]; readonly metas?: Metas };
 type Metas = readonly (Meta | undefined)[];
@@ -48,14 +51,15 @@ const BODY: Codec<BatchBody> = mapped<BatchBody, SentBody>(
     checks: WITH_CHECKS,
     dry_run: WITH_CHECKS,
     keys: { operation: KEY_OPERATION },
+    tags: { changes: TAG_CHANGES },
   }),
   {
     write: (body) =>
-      body.type !== "keys" && body.checks.some(({ meta }) => meta !== undefined)
+      "checks" in body && body.checks.some(({ meta }) => meta !== undefined)
         ? { ...body, metas: body.checks.map(({ meta }) => meta) }
         : body,
     read: (body) => {
-      if (body.type === "keys" || body.metas === undefined) return body;
+      if (!("checks" in body) || body.metas === undefined) return body;
       const { type, checks, metas } = body;
       const withMeta = (check: Check, meta?: Meta) => meta ? { ...check, meta } : check;
       return { type, checks: checks.map((check, index) => withMeta(check, metas[index])) };
@@ -95,6 +99,8 @@ export function summaryOf(body: ReadBody): BodySummary {
       return { type: "checks", names: body.checks.map(({ name }) => name) };
     case "dry_run":
       return { type: "checks", names: body.checks.map(({ name }) => name), dryRun: true };
+    case "tags":
+      return { type: "checks", names: [tagsLabel(body.changes)] };
     case "keys":
       return { type: "keys", step: body.operation.type };
     default:

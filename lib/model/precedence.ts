@@ -60,8 +60,9 @@ export function compareRanks(a: Ranked, b: Ranked): number {
   return rankOf(a) - rankOf(b) || (a.id < b.id ? -1 : Number(a.id > b.id));
 }
 
-/** Whether a batch may change a host: it has an action, or it is a command of `gcheck run`. */
+/** Whether a batch may change a host: by an action, a command of `gcheck run`, or tags. */
 export function changesHost(body: ReadBody): boolean {
+  if (body.type === "tags") return true;
   return body.type === "checks" &&
     body.checks.some(({ action, type, fields }) =>
       action !== undefined || (type === "command" && fields.output === true)

@@ -37,6 +37,13 @@ export interface AuditedToken extends Pick<AuditedBatch, "origin" | "signer"> {
   readonly role?: string;
 }
 
+/** A `gcheck forget` that this node has accepted. */
+export interface AuditedForgetting extends Pick<AuditedBatch, "origin" | "signer"> {
+  readonly member: string;
+  /** The local user, as `gcheck` states it. */
+  readonly user: string;
+}
+
 /** One record; `when`, the time in ISO 8601 UTC, is put before it. */
 export type AuditRecord =
   | AuditedBatch & {
@@ -67,6 +74,13 @@ export type AuditRecord =
   }
   | AuditedSchedule & { readonly event: "schedule_changed" }
   | AuditedToken & { readonly event: "token_changed" }
+  | AuditedForgetting & { readonly event: "member_forgotten" }
+  | AuditedBatch & {
+    /** A batch changes the tags of this node. */
+    readonly event: "tags_changed";
+    /** All its tags afterwards. */
+    readonly tags: Readonly<Record<string, string>>;
+  }
   | AuditedBatch & RunAuditEntry;
 
 /** Writes records, and rotates the file past its maximum size. */

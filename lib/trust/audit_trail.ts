@@ -13,6 +13,7 @@ import type { RunAudit, RunAuditEntry } from "../run/types.ts";
 import type { Clock, Log, Timers } from "../runtime/runtime.ts";
 import type {
   AuditedBatch,
+  AuditedForgetting,
   AuditedSchedule,
   AuditedToken,
   AuditLog,
@@ -115,6 +116,16 @@ export class AuditTrail {
   /** Records a change of a token. If that fails it is logged. */
   tokenChanged(change: AuditedToken): void {
     this.#try({ event: "token_changed", ...change });
+  }
+
+  /** Records that an operator has forgotten a member. If that fails it is logged. */
+  memberForgotten(forgetting: AuditedForgetting): void {
+    this.#try({ event: "member_forgotten", ...forgetting });
+  }
+
+  /** Records the tags that a batch is about to give this node. Raises `HostError`. */
+  tagsChanging(batch: Batch, tags: Readonly<Record<string, string>>): void {
+    this.#options.file?.record({ event: "tags_changed", ...this.#of(batch), tags });
   }
 
   #runAudit(subject: () => AuditedBatch): RunAudit {

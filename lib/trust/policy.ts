@@ -49,6 +49,12 @@ export class Policy {
     return "the command is not in this node's -allow-commands file";
   }
 
+  /** Why the tags may not be changed, which decide what runs here; `undefined` if they may. */
+  tagsRefusal(): string | undefined {
+    const { noActionsBecause, allowedActions } = this.#options;
+    return noActionsBecause ?? (allowedActions && "this node restricts actions (-allow-actions)");
+  }
+
   /** Whether checks of this type may run here. */
   checkTypeAllowed(type: string): boolean {
     return this.#options.allowedCheckTypes?.has(type) ?? true;

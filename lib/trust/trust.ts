@@ -201,6 +201,26 @@ export class Trust {
     this.#trail.tokenChanged(change);
   }
 
+  /** Records an entry of `gcheck forget`, whose key is the member. */
+  memberForgotten(
+    entry: Signed & { readonly key: string; readonly writer: string },
+    user: string,
+  ): void {
+    const signer = this.signerOf(entry);
+    const { key: member, writer: origin } = entry;
+    this.#trail.memberForgotten({ member, origin, user, ...(signer !== undefined && { signer }) });
+  }
+
+  /** Why a batch may not change this node's tags; `isOwn` as for `contextOf`. */
+  tagsRefusal(isOwn: boolean): string | undefined {
+    return this.policy.tagsRefusal() ?? (isOwn ? undefined : this.#networkActionsRefusal);
+  }
+
+  /** Records the tags that a batch is about to give this node. Raises `HostError`. */
+  tagsChanging(batch: Batch, tags: Readonly<Record<string, string>>): void {
+    this.#trail.tagsChanging(batch, tags);
+  }
+
   /** Records that a batch was accepted. */
   accepted(batch: Batch, details: AcceptedBatch): void {
     this.#trail.accepted(batch, details);

@@ -23,6 +23,8 @@ const RUNS: Readonly<Record<WorkingCommand, (context: CommandContext) => Promise
   "local-check": localCheck,
   "list-members": listMembers,
   facts,
+  forget: async (context) => (await import("./forget.ts")).forget(context),
+  tags: async (context) => (await import("./tags.ts")).tags(context),
   results,
   cancel,
   pause,

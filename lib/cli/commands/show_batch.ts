@@ -55,17 +55,18 @@ export async function showBatch(
   return printReport(context, withoutShownOutput(report, followed), { ...later, batchShown });
 }
 
-/** Says what to do about members whose release lacks a field that `run` or `copy` has sent. */
-function explainOldMembers({ printError }: CommandContext, { nodes }: BatchReport): void {
+/** Says what to do about members whose release lacks what `run`, `copy` or `tags` has sent. */
+function explainOldMembers({ printError, settings }: CommandContext, { nodes }: BatchReport): void {
+  const [refusal, needs] = settings.command === "tags"
+    ? [/^unsupported: this node cannot read the batch/, "tags needs"]
+    : [/^field \w+ is unknown for type command/, "copy, -script, -stdin and -follow need"];
   const old = nodes.filter((node) =>
-    node.state === "done" &&
-    /^field \w+ is unknown for type command/.test(node.results[0]?.outcome.reason ?? "")
+    node.state === "done" && refusal.test(node.results[0]?.outcome.reason ?? "")
   );
   if (old.length === 0) return;
   const names = foldNames(old.map(({ node }) => printable(node))).join(", ");
   printError(
-    `gcheck: nothing ran on ${names}: copy, -script, -stdin and -follow need gossipcheckd 0.2.0 ` +
-      "or later; upgrade it there\n",
+    `gcheck: nothing ran on ${names}: ${needs} gossipcheckd 0.2.0 or later; upgrade it there\n`,
   );
 }
 

@@ -35,6 +35,9 @@ const FLAG_VALUES: Readonly<Record<string, NameKind>> = {
 const ARGUMENT_VALUES: readonly (readonly [RegExp, Values])[] = [
   [/^(results|cancel|pause|resume)$/, "batches"],
   [/^schedule (?!list)\S+$/, "schedules"],
+  [/^forget\b/, "absent members"],
+  [/^tags set\b/, "tags"],
+  [/^tags unset\b/, "tag keys"],
   [/^history$/, "schedules and checks"],
   [/^silence remove$/, "silences"],
   [/^(copy|add (file|cert_file|mount)\b.*)$/, "files"],

@@ -3,6 +3,7 @@
  * @module
  */
 import type { Reply, Request } from "../../api/protocol.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { follow } from "../commands/daemon_replies.ts";
 
@@ -16,7 +17,10 @@ export interface Candidate {
 /** A kind of name that the daemon knows. */
 export type NameKind =
   | "members"
+  | "absent members"
   | "conditions"
+  | "tags"
+  | "tag keys"
   | "batches"
   | "schedules"
   | "checks"
@@ -25,7 +29,10 @@ export type NameKind =
 
 const REQUESTS: Readonly<Record<NameKind, Request>> = {
   members: { type: "members" },
+  "absent members": { type: "members" },
   conditions: { type: "members" },
+  tags: { type: "members" },
+  "tag keys": { type: "members" },
   batches: { type: "batches" },
   schedules: { type: "schedules" },
   checks: { type: "schedules" },
@@ -45,10 +52,7 @@ export async function fetchNames(context: CommandContext, kind: NameKind): Promi
 function namesIn(reply: Reply, kind: NameKind): Candidate[] {
   switch (reply.type) {
     case "members":
-      return reply.members.flatMap(({ name, state, tags, facts }): Candidate[] =>
-        kind === "members" ? [{ word: name, about: state }] : Object.entries({ ...facts, ...tags })
-          .map(([key, value]) => ({ word: `${key}=${value}` }))
-      );
+      return reply.members.flatMap((member) => namesOfMember(member, kind));
     case "batches":
       return reply.batches.map(({ batchId, command, origin }) => ({
         word: batchId,
@@ -67,4 +71,13 @@ function namesIn(reply: Reply, kind: NameKind): Candidate[] {
     default:
       return [];
   }
+}
+
+function namesOfMember({ name, state, tags, facts }: MemberInfo, kind: NameKind): Candidate[] {
+  if (kind === "members" || kind === "absent members") {
+    const isOffered = kind === "members" || state === "failed" || state === "left";
+    return isOffered ? [{ word: name, about: state }] : [];
+  }
+  return Object.entries(kind === "conditions" ? { ...facts, ...tags } : tags)
+    .map(([key, value]) => ({ word: kind === "tag keys" ? key : `${key}=${value}` }));
 }

@@ -32,7 +32,7 @@ export function logMemberEvent(
     case "member_left":
       return log.write("info", event.type, "member left", fieldsOf(event.member));
     case "member_forgotten":
-      return log.write("debug", event.type, "member forgotten", { member: event.name });
+      return log.write("info", event.type, "member forgotten", { member: event.name });
     case "member_degraded":
       return log.write("warn", event.type, degraded(event.member), fieldsOf(event.member));
     case "join_succeeded":

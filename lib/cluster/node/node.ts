@@ -6,7 +6,7 @@ import type { Batch } from "../../model/batch.ts";
 import { formatAddress, isLoopback } from "../../base/address.ts";
 import type { HttpEndpoint } from "../../base/http_endpoint.ts";
 import { shareFiles } from "../../runtime/file_shares.ts";
-import { IdentityError } from "../../base/errors.ts";
+import { IdentityError, UsageError } from "../../base/errors.ts";
 import type { Facts } from "../../model/facts.ts";
 import type { Dissemination } from "../../batches/dissemination.ts";
 import { newSession, type Session } from "../transport/header.ts";
@@ -17,7 +17,7 @@ import type { Peer } from "../../base/peers.ts";
 import type { Address } from "../../runtime/runtime.ts";
 import { LAN_SETTINGS, type SwimSettings } from "../swim/config.ts";
 import { Membership } from "../swim/membership.ts";
-import { encodeMeta, type Presence } from "../swim/meta.ts";
+import { decodeMeta, encodeMeta, type Presence } from "../swim/meta.ts";
 import { isSerfMessage } from "../swim/serf.ts";
 import type { StreamSender, SwimEvent } from "../swim/types.ts";
 import type { Envelope } from "../wire/envelope.ts";
@@ -115,12 +115,16 @@ export class Node {
     this.#swimHost = this.#makeSwimHost();
     const session = newSession(random);
     const { facts = new Map() } = options;
+    const { forgetAfterMs } = settings;
     this.#presence = { session, protocol: NODE_PROTOCOL, facts, version: VERSION };
     this.membership = new Membership({
       name: options.name,
       address: options.address,
       meta: encodeMeta(settings.tags, this.#presence),
-      settings: options.swimSettings ?? LAN_SETTINGS,
+      settings: {
+        ...options.swimSettings ?? LAN_SETTINGS,
+        ...(forgetAfterMs && { failedKeptMs: forgetAfterMs, leftKeptMs: forgetAfterMs }),
+      },
       envelope,
       effects: this.#swimHost,
       clock,
@@ -192,14 +196,24 @@ export class Node {
   }
 
   /**
-   * Applies new tags and peers, and reads the keyring file again. Rejects with `UsageError`; nothing
-   * has changed then.
+   * Applies new peers, and reads the keyring file again. Rejects with `UsageError`; nothing has
+   * changed then.
    */
-  async reconfigure({ tags, peers }: Pick<NodeSettings, "tags" | "peers">): Promise<void> {
+  async reconfigure({ peers }: Pick<NodeSettings, "peers">): Promise<void> {
     const { settings, runtime } = this.#options;
-    encodeMeta(tags, this.#presence);
     await this.keys.reload(() => clusterKeyring(settings, runtime));
     this.#finder.find(...peers);
+  }
+
+  /** Raises `UsageError` if tags cannot be published, or with `keepsFacts` only in place of the facts. */
+  checkTags(tags: ReadonlyMap<string, string>, { keepsFacts = false } = {}): void {
+    const { presence } = decodeMeta(encodeMeta(tags, this.#presence));
+    if (!keepsFacts || presence?.facts || !this.peers.self.facts) return;
+    throw new UsageError("the facts would not fit beside these tags; shorten or remove some");
+  }
+
+  /** Publishes tags that `checkTags` has accepted. */
+  updateTags(tags: ReadonlyMap<string, string>): void {
     if (JSON.stringify([...tags]) === JSON.stringify([...this.#tags])) return;
     this.#tags = tags;
     this.#publish({});

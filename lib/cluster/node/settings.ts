@@ -20,6 +20,8 @@ export interface NodeSettings {
   readonly peers: readonly Peer[];
   /** What is published to all members. */
   readonly tags: ReadonlyMap<string, string>;
+  /** How long failed and left members are kept; may be `Infinity`. Default: as in `LAN_SETTINGS`. */
+  readonly forgetAfterMs?: number;
   /** Period of anti-entropy. */
   readonly advertiseIntervalMs: number;
   /** The cluster's key in base64; absent if there is none or a file holds the keys. */

@@ -15,7 +15,7 @@ import { addFormerMembers, Reaper } from "./failed_members.ts";
 import { Answers, GossipRounds } from "./gossip_rounds.ts";
 import { Joiner } from "./joiner.ts";
 import { Leaver } from "./leaver.ts";
-import type { MemberRecord } from "./members.ts";
+import { isActive, type MemberRecord } from "./members.ts";
 import { NameCheck } from "./name_check.ts";
 import { Packets } from "./packets.ts";
 import { FailureDetector } from "./detection/probe.ts";
@@ -124,7 +124,7 @@ export class Membership {
     });
   }
 
-  /** Adds members from before a restart, as failed. To be called before `start`; emits nothing. */
+  /** Adds unknown members as failed, such as those from before a restart; emits nothing. */
   restore(former: readonly FormerMember[]): void {
     addFormerMembers(this.#node, former);
   }
@@ -182,6 +182,17 @@ export class Membership {
   /** Declares a member left that this node was before it was renamed; see `StateMessages`. */
   formerNameLeft(name: string, address: Address): void {
     if (!this.#node.leaving) this.#stateMessages.formerNameLeft(name, address);
+  }
+
+  /** Removes a member now if it is failed or has left. It joins again if it is alive after all. */
+  forget(name: string): void {
+    const record = this.#node.table.get(name);
+    if (record !== undefined && !isActive(record.member.state)) this.#stateMessages.forget(record);
+  }
+
+  /** When a member last acknowledged a ping of this node; `Infinity` for this node itself. */
+  lastAckMs(name: string): number {
+    return name === this.#node.name ? Infinity : this.#node.table.get(name)?.ackedMs ?? -Infinity;
   }
 
   /** Changes this node's metadata, at most 512 bytes, and broadcasts it. */

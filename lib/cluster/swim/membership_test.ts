@@ -347,3 +347,17 @@ Deno.test("stale timers are ignored", () => {
   for (const timer of fired) me.machine.fire(timer);
   assertEquals([me.packets, me.exchanges, me.events], [[], [], []]);
 });
+
+Deno.test("old gossip does not bring a forgotten member back, but its own refutation does", () => {
+  const me = Recorder.among(3);
+  me.machine.forget("peer-1");
+  assertEquals(me.state(1), "alive");
+  me.hear(1, { type: "dead", name: "peer-1", incarnation: 1, from: "peer-1" });
+  me.machine.forget("peer-1");
+  me.clear();
+  me.hear(2, aliveOf(1));
+  assertEquals(me.state(1), undefined);
+  assertEquals(me.takePacket("dead").to, addressOf(1));
+  me.hear(1, { ...aliveOf(1), incarnation: 2 });
+  assertEquals(me.state(1), "alive");
+});

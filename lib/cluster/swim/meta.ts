@@ -57,8 +57,9 @@ export interface Meta {
  * Raises `UsageError` if a tag has the reserved name or if the tags do not fit even then.
  */
 export function encodeMeta(tags: ReadonlyMap<string, string>, presence?: Presence): Uint8Array {
-  if (tags.has(RESERVED_TAG)) {
-    throw new UsageError(`tag "${RESERVED_TAG}" is reserved; choose another name`);
+  // The decoder refuses a map with the second one.
+  for (const name of [RESERVED_TAG, "__proto__"]) {
+    if (tags.has(name)) throw new UsageError(`tag "${name}" is reserved; choose another name`);
   }
   let bytes = 0;
   for (const value of presence === undefined ? [MARK] : valuesOf(presence)) {

@@ -6,6 +6,7 @@
  */
 import type { Address } from "../../runtime/runtime.ts";
 import { sameAddress } from "../../base/address.ts";
+import { BoundedMap } from "../../base/bounded_map.ts";
 import { encodeMessage } from "../wire/codec.ts";
 import type { Alive, Dead, NodeState, PacketMessage, Suspect } from "../wire/messages.ts";
 import type { Answers } from "./gossip_rounds.ts";
@@ -31,6 +32,9 @@ export interface StateMessagesOptions {
 
 /** A conflict over a name is reported at most once in this time. */
 const CONFLICT_INTERVAL_MS = 60_000;
+/** How long old alive messages about a forgotten member are expected: several push/pull intervals. */
+const FORGOTTEN_MS = 120_000;
+const FORGOTTEN_MAX = 4_096;
 /** The highest incarnation that can still be refuted. */
 const INCARNATION_MAX = 0xffff_fffe;
 
@@ -41,6 +45,9 @@ export class StateMessages {
   readonly #names: NameCheck;
   readonly #failedOrLeft: (record: MemberRecord) => void;
   readonly #answers: Answers;
+  readonly #forgotten = new BoundedMap<string, { record: MemberRecord; untilMs: number }>({
+    max: FORGOTTEN_MAX,
+  });
 
   constructor(options: StateMessagesOptions) {
     this.#node = options.node;
@@ -130,6 +137,15 @@ export class StateMessages {
     this.#setDeadOrLeft(record, { type: "dead", name, incarnation, from: name });
   }
 
+  /**
+   * Removes a failed or left member before its time. For a while it joins again only by a refutation:
+   * otherwise the nodes that still list it as alive would add it again.
+   */
+  forget(record: MemberRecord): void {
+    this.#forgotten.set(record.member.name, { record, untilMs: this.#node.nowMs() + FORGOTTEN_MS });
+    this.#node.remove(record);
+  }
+
   /** Declares a member failed whose suspicion has timed out. */
   expire(record: MemberRecord): void {
     const { name, incarnation } = record.member;
@@ -174,6 +190,11 @@ export class StateMessages {
 
   #add(message: Alive, source: MessageSource): void {
     const node = this.#node;
+    const { record: last, untilMs = 0 } = this.#forgotten.get(message.name) ?? {};
+    if (last && node.nowMs() < untilMs && message.incarnation <= last.member.incarnation) {
+      return void this.#sendAccusation(last, message.address);
+    }
+    this.#forgotten.delete(message.name);
     const { membersMax } = node.settings;
     if (node.table.size >= membersMax) {
       return node.drop("too_many", {

@@ -112,7 +112,7 @@ export class WorldDaemon {
   }
 
   /** Starts it, with what its disk and its files hold. Its peer is the first daemon by default. */
-  async start(options: { readonly peers?: DaemonOptions["peers"] } = {}): Promise<void> {
+  async start(options: Partial<DaemonOptions> = {}): Promise<void> {
     const first = this.#world.daemons[0]?.host.address ?? this.host.address;
     const { host } = this.host.address;
     const settings: DaemonOptions = {
@@ -120,7 +120,7 @@ export class WorldDaemon {
       bind: { hostname: host, port: NODE_PORT },
       clientBind: { hostname: host, port: CLIENT_PORT },
       gossipGroup: 5,
-      peers: options.peers ?? [{ hostname: first.host, port: first.port }],
+      peers: [{ hostname: first.host, port: first.port }],
       tags: new Map(),
       advertiseIntervalMs: 20_000,
       notifyWaitMs: 10_000,
@@ -128,6 +128,7 @@ export class WorldDaemon {
       label: "",
       // Without keys a node that others reach refuses actions of batches from the network.
       insecure: true,
+      ...options,
     };
     const runtime = this.#runtime(this.host.start());
     const daemon = await Daemon.start({ settings, runtime });

@@ -98,6 +98,7 @@ export const BODIES: { readonly [T in BatchBody["type"]]: readonly (BatchBody & 
     ...CHECKS.map(({ dependsOn: _, ...check }) => ({ type: "checks" as const, checks: [check] })),
   ],
   dry_run: [{ type: "dry_run", checks: CHECKS }],
+  tags: [{ type: "tags", changes: [{ key: "role", value: "web" }, { key: "zone" }] }],
   keys: Object.values(KEY_OPERATIONS).map((operation) => ({ type: "keys", operation })),
 };
 

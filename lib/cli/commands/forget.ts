@@ -1,0 +1,99 @@
+/**
+ * The command `forget`: removes failed and left members on all nodes.
+ * @module
+ */
+import type { MemberReceipt } from "../../api/entries.ts";
+import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { encodeMessage } from "../../base/msgpack_codec.ts";
+import { nearWord } from "../../base/near_word.ts";
+import { FORGETTING, FORGOTTEN, stillUp } from "../../members/forgotten.ts";
+import { isPattern, matchesPattern, parseNodePatterns } from "../../model/node_patterns.ts";
+import { compareNames, sortNames } from "../../status/name_list.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
+import type { ScheduleInfo } from "../../status/schedule_model.ts";
+import { printOutput } from "../output.ts";
+import { receiptsStatus, receiptsText } from "../schedule_output.ts";
+import { signerOf } from "../signed_submission.ts";
+import { warn } from "../slips.ts";
+import type { CommandContext } from "./context.ts";
+import { fetchMembers } from "./daemon_replies.ts";
+import { readEntry, writeEntry } from "./entries.ts";
+import { fetchSchedules } from "./schedule.ts";
+
+/** Forgets the members that the words name. Returns the exit status; raises `UsageError`. */
+export async function forget(context: CommandContext): Promise<number> {
+  const patterns = (context.settings.words ?? []).flatMap(parseNodePatterns);
+  const signer = await signerOf(context);
+  const schedules = await fetchSchedules(context);
+  const members = await fetchMembers(context);
+  if (schedules === undefined || members === undefined) return EXIT_STATUS.interrupted;
+  const names = sortNames(new Set(patterns.flatMap((pattern) => namesOf(pattern, members))));
+  // A name may be forgotten again, for the members that lacked or refused the entry.
+  for (const name of names.filter((name) => !members.some((each) => each.name === name))) {
+    const current = await readEntry(context, FORGOTTEN, name);
+    if (current === undefined) return EXIT_STATUS.interrupted;
+    if (current.entry === undefined) throw unknownMember(name, members);
+  }
+  const atMs = Math.floor(context.clock.wallMs());
+  const value = encodeMessage(FORGETTING, { atMs, user: context.user() });
+  const lines: { node: string; members: MemberReceipt[] }[] = [];
+  try {
+    for (const key of names) {
+      const current = await readEntry(context, FORGOTTEN, key);
+      const change = { collection: FORGOTTEN, key, value, signer };
+      const written = current && await writeEntry(context, current, change);
+      if (written === undefined) return EXIT_STATUS.interrupted;
+      const others = written.receipts.filter(({ node }) => !names.includes(node));
+      lines.push({ node: key, members: others.sort((a, b) => compareNames(a.node, b.node)) });
+    }
+  } finally {
+    // Also those before an error: they are forgotten.
+    if (lines.length > 0) {
+      printOutput(context, {
+        text: (options) =>
+          lines.map(({ node, members }) => receiptsText(`${node} forgotten`, members, options))
+            .join(""),
+        document: { forgotten: lines },
+        lines,
+      });
+    }
+  }
+  for (const schedule of schedules) warnOfArbiters(context, schedule, names);
+  return receiptsStatus(lines.flatMap(({ members }) => members));
+}
+
+/** A name as it is, or the failed and left members that a pattern matches. */
+function namesOf(pattern: string, members: readonly MemberInfo[]): string[] {
+  const matched = members.filter(({ name }) => matchesPattern(pattern, name));
+  const down = matched.filter(({ state }) => state === "failed" || state === "left");
+  if (down.length > 0) return down.map(({ name }) => name);
+  if (isPattern(pattern)) {
+    throw new UsageError(`no member that is failed or has left matches ${JSON.stringify(pattern)}`);
+  }
+  if (matched[0] !== undefined) throw new UsageError(stillUp(matched[0]));
+  return [pattern];
+}
+
+function unknownMember(name: string, members: readonly MemberInfo[]): UsageError {
+  const nearest = nearWord(name, members.map((member) => member.name));
+  const hint = nearest === undefined
+    ? '"gcheck list-members" shows all'
+    : `the nearest known one is ${JSON.stringify(nearest)}`;
+  return new UsageError(`no member is named ${JSON.stringify(name)}: ${hint}`);
+}
+
+/** Arbiters are part of a schedule's signed definition, so only `schedule add` changes them. */
+function warnOfArbiters(
+  context: CommandContext,
+  { name, brakes: { arbiters } }: ScheduleInfo,
+  forgotten: readonly string[],
+): void {
+  const lost = arbiters.filter((arbiter) => forgotten.includes(arbiter));
+  if (lost.length === 0) return;
+  const effect = 2 * lost.length < arbiters.length ? "" : ", so no member repairs";
+  warn(
+    context,
+    `schedule ${name} keeps ${lost.join(", ")} among its arbiters${effect}: name others with ` +
+      `"gcheck schedule add ${name} -arbiters"`,
+  );
+}

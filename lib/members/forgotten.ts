@@ -1,0 +1,198 @@
+/**
+ * `gcheck forget`: two replicated maps by the name of a member. An operator writes `forgotten`, and
+ * each node then removes the member whenever it is failed or has left. A node that gets an ack from the
+ * member writes `returned`, which ends that: its next failure counts again. Neither depends on sessions
+ * or incarnations, which a node that was down does not know.
+ * @module
+ */
+import { BoundedMap } from "../base/bounded_map.ts";
+import { WireError } from "../base/errors.ts";
+import { NAME_MAX_BYTES } from "../base/limits.ts";
+import {
+  type Codec,
+  count,
+  decodeMessage,
+  encodeMessage,
+  row,
+  text,
+} from "../base/msgpack_codec.ts";
+import type { Entry } from "../cluster/replication/entry.ts";
+import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
+import type { Replication } from "../cluster/replication/replication.ts";
+import type { Membership } from "../cluster/swim/membership.ts";
+import type { Member } from "../cluster/swim/types.ts";
+import type { Clock, Log, Timers } from "../runtime/runtime.ts";
+import { TimerSet } from "../runtime/timer_set.ts";
+
+/** The collection that operators write. */
+export const FORGOTTEN = "forgotten";
+/** How long entries are kept for nodes that are down. */
+const FORGOTTEN_KEPT_MS = 90 * 24 * 3_600_000;
+const SWEEP_MS = 1_000;
+/** A new node learns of failed members without an event, in the seconds after others have joined. */
+const SWEEPS_AFTER_CHANGE = 10;
+
+/** The value of an entry of `forgotten`. */
+export interface Forgetting {
+  /** By the operator's clock, in Unix milliseconds. */
+  readonly atMs: number;
+  /** The local user who ran `gcheck`. */
+  readonly user: string;
+}
+
+/** The value of an entry of `returned`: the time and the counter of the entry that it ends. */
+export interface Return {
+  readonly atMs: number;
+  readonly counter: number;
+}
+
+/** The encoding of a `Forgetting`. */
+export const FORGETTING: Codec<Forgetting> = row({
+  atMs: count(),
+  user: text({ max: NAME_MAX_BYTES }),
+});
+
+/** The encoding of a `Return`. */
+export const RETURN: Codec<Return> = row({ atMs: count(), counter: count() });
+
+/** Options of `ForgottenMembers`. */
+export interface ForgottenOptions {
+  readonly replication: Pick<Replication, "map">;
+  readonly membership: Pick<Membership, "member" | "forget" | "restore" | "lastAckMs">;
+  /** Called with each new entry of an operator. */
+  readonly onForget: (entry: Entry, forgetting: Forgetting) => void;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly log: Log;
+}
+
+/** Keeps the members that operators have forgotten out of one node's membership. */
+export class ForgottenMembers {
+  readonly #options: ForgottenOptions;
+  readonly #timers: TimerSet;
+  readonly #forgotten: ReplicatedMap;
+  readonly #returned: ReplicatedMap;
+  /** The forgotten members that are listed as alive or suspect, and since when this node knows both. */
+  readonly #upSinceMs = new Map<string, number>();
+  /** Removed members that this node knew only as failed: it may have missed their return. */
+  readonly #unheard = new BoundedMap<string, Member>({ max: KEYS_MAX });
+  #sweepsLeft = 0;
+
+  /** Opens the maps. Raises `StoreError` and `WireError`. */
+  constructor(options: ForgottenOptions) {
+    const { replication, membership, clock, onForget } = options;
+    this.#options = options;
+    this.#timers = new TimerSet(options.timers);
+    const rules = <T extends { readonly atMs: number }>(name: string, codec: Codec<T>) => ({
+      name,
+      maxKeys: KEYS_MAX,
+      refusal: (entry: Entry) => valueOf(entry, codec) ? undefined : "its value is malformed",
+      isObsolete: (entry: Entry) =>
+        (valueOf(entry, codec)?.atMs ?? Infinity) + FORGOTTEN_KEPT_MS < clock.wallMs(),
+    });
+    // Maps are exchanged in this order, so a new node knows of a return before it removes the member.
+    this.#returned = replication.map(rules("returned", RETURN));
+    this.#forgotten = replication.map({
+      ...rules(FORGOTTEN, FORGETTING),
+      byOperators: true,
+      writeRefusal: ({ key }) => {
+        const member = membership.member(key);
+        return member && isUp(member) ? stillUp(member) : undefined;
+      },
+    });
+    this.#returned.onChange(({ key }) => this.#restore(key));
+    this.#forgotten.onChange((entry) => {
+      onForget(entry, valueOf(entry, FORGETTING)!);
+      this.#upSinceMs.delete(entry.key);
+      this.#apply(entry.key);
+      this.#keepSweeping();
+    });
+    for (const { key } of this.#forgotten.entries()) {
+      if (membership.member(key) !== undefined) this.memberChanged(key);
+    }
+    this.#keepSweeping();
+  }
+
+  /** To be called when a member has changed in any way. */
+  memberChanged(name: string): void {
+    // The membership is in the middle of a change when it emits an event.
+    if (this.#isForgotten(name)) this.#timers.after(0, () => this.#apply(name));
+    this.#keepSweeping();
+  }
+
+  /** Removes no more members. */
+  close(): void {
+    this.#timers.close();
+  }
+
+  #isForgotten(name: string): boolean {
+    const entry = this.#forgotten.get(name);
+    return entry !== undefined &&
+      entry.counter > (valueOf(this.#returned.get(name), RETURN)?.counter ?? 0);
+  }
+
+  #apply(name: string): void {
+    const { membership, clock } = this.#options;
+    const member = membership.member(name);
+    const sinceMs = this.#upSinceMs.get(name) ?? clock.nowMs();
+    this.#upSinceMs.delete(name);
+    if (member === undefined || !this.#isForgotten(name)) return;
+    this.#unheard.delete(name);
+    if (!isUp(member)) {
+      if (member.incarnation === 0) this.#unheard.set(name, member);
+      membership.forget(name);
+    } else if (membership.lastAckMs(name) > sinceMs) this.#writeReturn(name);
+    // Old gossip makes a member seem alive. Each is probed about once a second, by any node.
+    else this.#upSinceMs.set(name, sinceMs);
+  }
+
+  #writeReturn(name: string): void {
+    const entry = this.#forgotten.get(name)!;
+    const value = { atMs: valueOf(entry, FORGETTING)!.atMs, counter: entry.counter };
+    this.#returned.write(name, encodeMessage(RETURN, value)).catch((error: Error) =>
+      this.#options.log.write("error", "store_failed", error.message, { member: name })
+    );
+  }
+
+  #restore(name: string): void {
+    const member = this.#unheard.get(name);
+    if (member === undefined || this.#isForgotten(name)) return;
+    this.#unheard.delete(name);
+    this.#options.membership.restore([{ ...member, goneMs: 0 }]);
+  }
+
+  #keepSweeping(): void {
+    if (this.#forgotten.digest === "") return;
+    if (this.#sweepsLeft === 0) this.#timers.after(SWEEP_MS, () => this.#sweep());
+    this.#sweepsLeft = SWEEPS_AFTER_CHANGE;
+  }
+
+  #sweep(): void {
+    for (const { key } of this.#forgotten.entries()) this.#apply(key);
+    if (this.#upSinceMs.size === 0) this.#sweepsLeft--;
+    if (this.#sweepsLeft > 0) this.#timers.after(SWEEP_MS, () => this.#sweep());
+  }
+}
+
+/** Why a member that is alive or suspect is not forgotten. */
+export function stillUp(
+  { name, state }: { readonly name: string; readonly state: string },
+): string {
+  const remedy = state === "suspect" ? "wait until it is failed" : "stop its daemon first";
+  return `member ${JSON.stringify(name)} is ${state}; only one that is failed or has left can be ` +
+    `forgotten: ${remedy}`;
+}
+
+function isUp({ state }: Member): boolean {
+  return state === "alive" || state === "suspect";
+}
+
+/** Undefined if there is no entry, or its value is missing or malformed. */
+function valueOf<T>(entry: Entry | undefined, codec: Codec<T>): T | undefined {
+  try {
+    return entry?.value && decodeMessage(entry.value, { codec, what: "an entry" });
+  } catch (error) {
+    if (error instanceof WireError) return undefined;
+    throw error;
+  }
+}

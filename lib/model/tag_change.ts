@@ -1,0 +1,37 @@
+/**
+ * A change of the tags of nodes, as the body of a batch holds it.
+ * @module
+ */
+import { CHECK_NAME_MAX_BYTES, META_MAX_BYTES } from "../base/limits.ts";
+import { type Codec, list, optional, row, text } from "../base/msgpack_codec.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
+import type { Outcome } from "./check.ts";
+import type { Report } from "./report.ts";
+
+/** Sets one tag, or removes it if there is no value. */
+export interface TagChange {
+  readonly key: string;
+  readonly value?: string;
+}
+
+/** The changes of one batch. */
+export const TAG_CHANGES: Codec<readonly TagChange[]> = list(
+  row<TagChange>({
+    key: text({ min: 1, max: META_MAX_BYTES }),
+    value: optional(text({ max: META_MAX_BYTES })),
+  }),
+  META_MAX_BYTES,
+);
+
+/** Stands in place of a check's name: `tags role=web, -zone`. */
+export function tagsLabel(changes: readonly TagChange[]): string {
+  const words = changes.map(({ key, value }) =>
+    value === undefined ? `-${key}` : `${key}=${value}`
+  );
+  return truncateUtf8(`tags ${words.join(", ")}`, CHECK_NAME_MAX_BYTES).text;
+}
+
+/** The report on a change. It has the form of one check's, which every release can show. */
+export function tagsReport(changes: readonly TagChange[], outcome: Outcome): Report {
+  return { type: "checks", results: [{ check: tagsLabel(changes), outcome, durationMs: 0 }] };
+}
