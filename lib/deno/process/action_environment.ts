@@ -4,6 +4,7 @@
  * @module
  */
 import { errorText, UsageError } from "../../base/errors.ts";
+import { VERSION } from "../../base/version.ts";
 
 /** Passed on if they are set. */
 const PASSED = ["PATH", "HOME", "LANG"];
@@ -34,7 +35,7 @@ export function readActionEnvironment(names: readonly string[]): ActionEnvironme
   try {
     const own = Deno.env.toObject();
     return {
-      variables: passedVariables(own, names),
+      variables: { ...passedVariables(own, names), GOSSIPCHECK_VERSION: VERSION },
       ofLinker: Object.keys(own).filter((name) => OF_LINKER.test(name)).sort(),
     };
   } catch (cause) {

@@ -25,7 +25,9 @@ Deno.test("an action has a small, defined environment, whatever that of its daem
     const variables = new Map(
       output.trim().split("\n").map((line) => line.split("=", 2) as [string, string]),
     );
-    const ours = ["BATCH", "CHECK", "MARK", "MESSAGE", "NODE"].map((each) => `GOSSIPCHECK_${each}`);
+    const ours = ["BATCH", "CHECK", "MARK", "MESSAGE", "NODE", "VERSION"].map((each) =>
+      `GOSSIPCHECK_${each}`
+    );
     const expected = ["HOME", "LANG", "PATH", "TZ", ...ours, ...more].sort();
     assertEquals([...variables.keys()].filter((each) => !each.endsWith("PWD")).sort(), expected);
     assertEquals(variables.get("PATH"), environment.PATH);
