@@ -10,7 +10,13 @@ import { CONFIG_MACHINE } from "../../deno/startup/config_machine.ts";
 import { exists } from "../../deno/storage/exists.ts";
 import { readSecretFile } from "../../deno/storage/secret_file.ts";
 import { SETUP_MACHINE } from "../../deno/host/setup_machine.ts";
-import { daemonLog, systemctl, UNIT, unitProperty } from "../../deno/host/systemd_unit.ts";
+import {
+  daemonLog,
+  reloadUnits,
+  systemctl,
+  UNIT,
+  unitProperty,
+} from "../../deno/host/systemd_unit.ts";
 import { formatDuration } from "../../base/duration.ts";
 import {
   errorText,
@@ -24,6 +30,7 @@ import type { MemberInfo } from "../../status/read_model.ts";
 import { decodeText } from "../../base/text_encoding.ts";
 import { formatKeyringFile, parseKeyringFile } from "../../cluster/wire/keyring.ts";
 import { formatJoinToken, type JoinToken, parseJoinToken } from "../join_token.ts";
+import { UNIT_TEXT } from "../service_unit.ts";
 import { warn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
 import { fetchMembers } from "./daemon_replies.ts";
@@ -33,6 +40,9 @@ const CLUSTER_FILE = `${PARTS_FOLDER}/cluster.yaml`;
 /** A folder of its own: a daemon without privileges must own it to replace its keys. */
 const KEYS_FOLDER = `${DEFAULT_CONFIG_FOLDER}/keys`;
 const KEYRING_FILE = `${KEYS_FOLDER}/keyring.json`;
+const UNIT_FILE = `/etc/systemd/system/${UNIT}`;
+/** Where systemd looks for the program of the unit. */
+const PROGRAM_FOLDERS = ["/usr/local/bin", "/usr/bin"];
 /** AES-256. */
 const CLUSTER_KEY_BYTES = 32;
 const TOKEN_PEERS_MAX = 5;
@@ -109,14 +119,33 @@ async function requireFreeHost(): Promise<void> {
   if (!exists("/run/systemd/system")) {
     throw new UsageError("systemd does not run here: start gossipcheckd with -keyring-file");
   }
-  if (await unitProperty("LoadState") !== "loaded") {
-    throw new UsageError(`${UNIT} is not installed, or masked: copy it to /etc/systemd/system`);
+}
+
+/** Installs the unit if the host has none. Raises `UsageError` if systemd could not start it. */
+async function provideUnit(context: CommandContext): Promise<void> {
+  const state = await unitProperty("LoadState");
+  if (state === "loaded") return;
+  if (state === "masked") throw new UsageError(`${UNIT} is masked: run systemctl unmask ${UNIT}`);
+  if (!PROGRAM_FOLDERS.some((folder) => exists(`${folder}/gossipcheckd`))) {
+    throw new UsageError(
+      `the service needs gossipcheckd in ${PROGRAM_FOLDERS.join(" or ")}: install the package, ` +
+        'or run install.sh or "deno task install" as root',
+    );
   }
+  if (state !== "not-found") {
+    throw new UsageError(`${UNIT} cannot be loaded (${state}): see systemctl status ${UNIT}`);
+  }
+  if (!exists(UNIT_FILE)) {
+    SETUP_MACHINE.createFile(UNIT_FILE, UNIT_TEXT);
+    context.printError(`installed ${UNIT_FILE}\n`);
+  }
+  await reloadUnits();
 }
 
 /** Writes key and configuration and starts the service; removes both if the node does not come up. */
 async function setUp(context: CommandContext, cluster: JoinToken): Promise<number> {
   const { interrupted, clock } = context;
+  await provideUnit(context);
   const wasActive = await unitProperty("ActiveState") === "active";
   const startedMs = clock.wallMs();
   await using undo = new AsyncDisposableStack();
@@ -191,7 +220,9 @@ async function awaitMembers(
 
 /** The line of the daemon's log that says why it has ended, or else why it cannot join. */
 function reasonIn(log: readonly string[]): string | undefined {
-  for (const pattern of [/^gossipcheckd: (.*)/, /cannot join through this peer yet: (.*)/]) {
+  for (
+    const pattern of [/^(?:\S*\/)?gossipcheckd: (.*)/, /cannot join through this peer yet: (.*)/]
+  ) {
     const reason = log.map((line) => pattern.exec(line)?.[1]).findLast(Boolean);
     if (reason !== undefined) return reason.replace("another -name", "another -node-name");
   }

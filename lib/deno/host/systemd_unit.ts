@@ -13,6 +13,11 @@ export function systemctl(...args: readonly string[]): Promise<string> {
   return run("systemctl", ...args, UNIT);
 }
 
+/** Makes systemd read the files of all units again. Rejects with `HostError`. */
+export async function reloadUnits(): Promise<void> {
+  await run("systemctl", "daemon-reload");
+}
+
 /** A property of the unit, such as `ActiveState`. Rejects with `HostError`. */
 export function unitProperty(name: string): Promise<string> {
   return systemctl("show", "--value", `--property=${name}`);

@@ -1,0 +1,36 @@
+/**
+ * The unit that `gcheck init` and `gcheck join` install on a host that has none.
+ * @module
+ */
+
+/** The settings of `packaging/gossipcheck.service`, whose comments give the reasons. */
+export const UNIT_TEXT = `[Unit]
+Description=gossipcheck: checks and repairs on every machine of a cluster
+Documentation=man:gossipcheckd(8)
+Wants=network-online.target
+After=network-online.target
+StartLimitIntervalSec=0
+
+[Service]
+Type=notify
+ExecStart=gossipcheckd
+ExecReload=/bin/sh -c 'exec gossipcheckd -check-config >/dev/null'
+ExecReload=/bin/sh -c 'kill -s HUP "$$MAINPID"'
+User=root
+StateDirectory=gossipcheck
+StateDirectoryMode=0700
+Restart=always
+RestartSec=2
+RestartPreventExitStatus=5
+WatchdogSec=60
+WatchdogSignal=SIGKILL
+LimitCORE=0:infinity
+TimeoutStopSec=45
+KillMode=process
+OOMPolicy=continue
+KeyringMode=private
+LockPersonality=yes
+
+[Install]
+WantedBy=multi-user.target
+`;
