@@ -1,16 +1,26 @@
 #!/bin/sh
-# Installs gossipcheckd and gcheck from a base URL that holds, for each platform, a folder with the
-# executable of both, gossipcheck, and its SHA256SUMS as `deno task compile` writes them:
+# Installs or upgrades gossipcheckd and gcheck, from a web server or from a git repository:
 #
 #   curl -fsSL "$URL/install.sh" | GOSSIPCHECK_BASE_URL="$URL" sh
+#   GOSSIPCHECK_GIT_URL="$URL" sh install.sh
 #
-#   GOSSIPCHECK_BASE_URL     base URL, such as https://host/path
+#   GOSSIPCHECK_BASE_URL     URL of a copy of dist/release/, such as https://host/path
+#   GOSSIPCHECK_SUMS         the release's SHA256SUMS as a local file, in place of that of the server
+#   GOSSIPCHECK_GIT_URL      repository to clone and build; needs git, and Deno or npx
+#   GOSSIPCHECK_GIT_REF      its branch or tag; default: the default branch
 #   GOSSIPCHECK_INSTALL_DIR  directory to install to; default /usr/local/bin for root, else ~/.local/bin
+#
+# If root runs it without GOSSIPCHECK_INSTALL_DIR on a host that has the .deb or the .rpm, it upgrades
+# that package from the web server. `deno task install` calls it with GOSSIPCHECK_BUILD: the path of the
+# executable, or of a folder with the bundle and its launcher.
 #
 # Nothing is installed before the file is downloaded, its checksum is verified and it has been started by
 # both names: an older version stays in place otherwise. The script is one function that the last line
 # calls, so that a partial download of the script does nothing.
 set -eu
+
+# The version of Deno for a host that has none.
+DENO_VERSION=2.9.6
 
 fail() {
   printf 'install.sh: %s\n' "$1" >&2
@@ -60,13 +70,25 @@ sha256_of() {
   fi
 }
 
-# Checks the SHA-256 of the downloaded file.
-verify() {
-  wanted=$(awk '$2 == "gossipcheck" || $2 == "*gossipcheck" { print $1 }' "$work/SHA256SUMS")
-  [ -n "$wanted" ] || fail "SHA256SUMS does not list gossipcheck: nothing was installed"
-  found=$(sha256_of "$work/gossipcheck")
+# fetch_sums PATH: gets the list of checksums, from this path on the server unless it is given
+fetch_sums() {
+  if [ -z "${GOSSIPCHECK_SUMS:-}" ]; then
+    fetch "$base/$1" "$work/SHA256SUMS"
+  else
+    cp "$GOSSIPCHECK_SUMS" "$work/SHA256SUMS" || fail "cannot read $GOSSIPCHECK_SUMS"
+  fi
+}
+
+# fetch_verified PATH: downloads a file of the release, and checks its SHA-256
+fetch_verified() {
+  name=${1##*/}
+  wanted=$(awk -v path="$1" -v name="$name" \
+    '{ sub(/^[*]/, "", $2) } $2 == path || $2 == name { print $1 }' "$work/SHA256SUMS")
+  [ -n "$wanted" ] || fail "SHA256SUMS does not list $name: nothing was installed"
+  fetch "$base/$1" "$work/$name"
+  found=$(sha256_of "$work/$name")
   [ "$found" = "$wanted" ] ||
-    fail "gossipcheck: its SHA-256 is $found, expected $wanted as in SHA256SUMS: nothing was installed"
+    fail "$name: its SHA-256 is $found, expected $wanted as in SHA256SUMS: nothing was installed"
 }
 
 # Whether the file is a script, or a program for this processor. A shell that cannot execute a file would
@@ -161,43 +183,142 @@ replace() {
   done
 }
 
-main() {
-  base=${GOSSIPCHECK_BASE_URL:-}
-  [ -n "$base" ] || fail "GOSSIPCHECK_BASE_URL is not set: set it to the URL of the executables"
-  if [ -n "${GOSSIPCHECK_INSTALL_DIR:-}" ]; then
-    directory=$GOSSIPCHECK_INSTALL_DIR
-  elif [ "$(id -u)" = 0 ]; then
-    directory=/usr/local/bin
-  else
-    directory=${HOME:?install.sh: HOME is not set: set GOSSIPCHECK_INSTALL_DIR}/.local/bin
-  fi
-  target=$(platform)
-
-  mkdir -p "$directory" || fail "cannot create $directory: set GOSSIPCHECK_INSTALL_DIR to a writable directory"
-  # In the destination directory, so that the rename stays within one file system.
-  work=$(mktemp -d "$directory/.gossipcheck-install.XXXXXX") ||
-    fail "cannot write to $directory: set GOSSIPCHECK_INSTALL_DIR to a writable directory"
-  trap 'rm -rf "$work"' EXIT
+# use_work TEMPLATE: creates the folder $work, which is removed at the end, as is an unused $bundle
+use_work() {
+  work=$(mktemp -d "$1") || return
+  bundle=
+  trap 'rm -rf "$work" ${bundle:+"$bundle"}' EXIT
   trap 'exit 130' INT
   trap 'exit 143' TERM HUP
+}
 
-  for name in SHA256SUMS gossipcheck; do
-    fetch "${base%/}/$target/$name" "$work/$name"
-  done
-  verify
+# Prints how the names of this host's package files end, if the package is installed.
+package_suffix() {
+  if [ "$(dpkg-query -W -f '${db:Status-Status}' gossipcheck 2>/dev/null)" = installed ]; then
+    dpkg-query -W -f '_${Architecture}.deb' gossipcheck
+  elif rpm -q gossipcheck >/dev/null 2>&1; then
+    rpm -q --queryformat '.%{ARCH}.rpm' gossipcheck
+  fi
+}
+
+# upgrade_package SUFFIX: upgrades the package, which restarts a running daemon
+upgrade_package() {
+  use_work "${TMPDIR:-/tmp}/gossipcheck-install.XXXXXX" || fail "cannot create a temporary folder"
+  fetch_sums SHA256SUMS
+  package=$(awk -v end="$1" \
+    'substr($2, length($2) - length(end) + 1) == end { print $2; exit }' "$work/SHA256SUMS")
+  [ -n "$package" ] || fail "SHA256SUMS lists no package *$1: nothing was installed"
+  fetch_verified "$package"
+  case $1 in
+    *.deb) dpkg --refuse-downgrade --install "$work/${package##*/}" ;;
+    *) rpm --upgrade --replacepkgs "$work/${package##*/}" ;;
+  esac </dev/null || fail "$package was not installed"
+}
+
+# Clones the repository and runs its task, which builds the programs and calls its own install.sh.
+build_from_git() {
+  command -v git >/dev/null 2>&1 || fail "git was not found: install it"
+  if command -v deno >/dev/null 2>&1; then
+    set -- deno
+  elif command -v npx >/dev/null 2>&1; then
+    set -- npx -y "deno@$DENO_VERSION"
+  else
+    fail "neither deno nor npx was found: install Deno, or Node with npm"
+  fi
+  use_work "${TMPDIR:-/tmp}/gossipcheck-install.XXXXXX" || fail "cannot create a temporary folder"
+  ref=${GOSSIPCHECK_GIT_REF:-}
+  git -c advice.detachedHead=false clone --quiet --depth=1 ${ref:+"--branch=$ref"} \
+    -- "$GOSSIPCHECK_GIT_URL" "$work/source" </dev/null ||
+    fail "cannot clone ${ref:+$ref of }the repository in GOSSIPCHECK_GIT_URL"
+  # The task takes a relative directory from where it was typed.
+  INIT_CWD=$PWD "$@" task --quiet --config "$work/source/deno.json" install </dev/null ||
+    fail "the task install has failed: nothing was installed"
+}
+
+download_executable() {
+  target=$(platform)
+  fetch_sums "$target/SHA256SUMS"
+  fetch_verified "$target/gossipcheck"
   is_executable ||
     fail "gossipcheck cannot be started: it is no program for $target: nothing was installed"
   chmod 755 "$work/gossipcheck"
+}
+
+# Each bundle gets a folder of its own: a running daemon loads further files from its folder.
+copy_build() {
+  if [ ! -d "$GOSSIPCHECK_BUILD" ]; then
+    cp "$GOSSIPCHECK_BUILD" "$work/gossipcheck"
+    chmod 755 "$work/gossipcheck"
+    return
+  fi
+  mkdir -p "$bundles" || fail "cannot create $bundles: set GOSSIPCHECK_INSTALL_DIR to another directory"
+  bundle=$(mktemp -d "$bundles/bundle.XXXXXX")
+  cp -R "$GOSSIPCHECK_BUILD/." "$bundle"
+  chmod -R a+rX,go-w "$bundle"
+  ln -s "$bundle/launcher" "$work/gossipcheck"
+}
+
+# remove_bundles KEPT: removes the other bundles, unless a process runs from them
+remove_bundles() {
+  for old in "$bundles"/bundle.*; do
+    [ "$old" = "$1" ] || grep -qsF "${old##*/}/" /proc/[0-9]*/cmdline || rm -rf "$old"
+  done
+}
+
+# Installs the download or the build in $directory.
+install_programs() {
+  mkdir -p "$directory" || fail "cannot create $directory: set GOSSIPCHECK_INSTALL_DIR to a writable directory"
+  directory=$(CDPATH='' cd "$directory" && pwd)
+  bundles=${directory%/bin}/lib/gossipcheck
+  # In the destination directory, so that the rename stays within one file system.
+  use_work "$directory/.gossipcheck-install.XXXXXX" ||
+    fail "cannot write to $directory: set GOSSIPCHECK_INSTALL_DIR to a writable directory"
+  if [ -n "${GOSSIPCHECK_BUILD:-}" ]; then copy_build; else download_executable; fi
   for name in gossipcheckd gcheck; do
     ln -s gossipcheck "$work/$name"
     start "$name"
   done
   replace gossipcheck gossipcheckd gcheck
+  installed=$bundle bundle=
+  if [ -d "$bundles" ]; then remove_bundles "$installed"; fi
 
   printf 'installed %s and %s\n' "$directory/gossipcheckd" "$directory/gcheck"
   case :${PATH:-}: in
     *":$directory:"*) ;;
     *) printf '%s is not on PATH: add it to your profile\n' "$directory" ;;
+  esac
+}
+
+main() {
+  umask 022
+  base=${GOSSIPCHECK_BASE_URL:-}
+  base=${base%/}
+  if [ -n "${GOSSIPCHECK_BUILD:-}" ]; then
+    source=build
+  elif [ -z "${GOSSIPCHECK_GIT_URL:-}" ]; then
+    [ -n "$base" ] ||
+      fail "GOSSIPCHECK_BASE_URL is not set: set it to the URL of a release, or set GOSSIPCHECK_GIT_URL"
+    source=web
+  else
+    [ -z "$base" ] || fail "both GOSSIPCHECK_BASE_URL and GOSSIPCHECK_GIT_URL are set: set one"
+    source=git
+  fi
+
+  suffix=
+  if [ -n "${GOSSIPCHECK_INSTALL_DIR:-}" ]; then
+    directory=$GOSSIPCHECK_INSTALL_DIR
+  elif [ "$(id -u)" = 0 ]; then
+    directory=/usr/local/bin
+    suffix=$(package_suffix)
+  else
+    directory=${HOME:?install.sh: HOME is not set: set GOSSIPCHECK_INSTALL_DIR}/.local/bin
+  fi
+
+  case $source:$suffix in
+    git:) build_from_git ;;
+    *:) install_programs ;;
+    web:*) upgrade_package "$suffix" ;;
+    *) fail "the package gossipcheck is installed: remove it first, or set GOSSIPCHECK_INSTALL_DIR" ;;
   esac
 }
 

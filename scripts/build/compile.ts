@@ -41,7 +41,7 @@ function explain(output: string, variable: string): BuildError {
   if (/Could not find denort/.test(output)) {
     return new NoRuntimeError(`the file in ${variable} does not exist; set it to ${needed}`);
   }
-  return new BuildError(`deno compile failed:\n${output}`);
+  return new BuildError(`deno compile failed: ${output}`);
 }
 
 /** Compiles the bundle that `compile` has written to the executable `path`. Raises `BuildError`. */

@@ -43,7 +43,7 @@ export async function run(
 /** As `run`, but returns only the output, and raises `BuildError` if the program fails. */
 export async function outputOf(...line: Parameters<typeof run>): Promise<string> {
   const { ok, output } = await run(...line);
-  if (!ok) throw new BuildError(`${line[0]} ${line[1].join(" ")} failed:\n${output.trim()}`);
+  if (!ok) throw new BuildError(`${line[0]} ${line[1].join(" ")} failed: ${output.trim()}`);
   return output;
 }
 

@@ -78,7 +78,7 @@ async function programsOf({ version, commit }: Release): Promise<Programs> {
     directory,
     command: (program, args) => {
       // As its task runs it, from its bundle if it has one.
-      const words: string[] = tasks[program].command.split(" ").slice(1, -1);
+      const words: string[] = tasks[program].command.split("deno ").at(-1).split(" ").slice(0, -1);
       const module = tasks.bundle === undefined ? SOURCES[program] : `dist/tests/${program}.js`;
       return {
         program: Deno.execPath(),

@@ -30,7 +30,11 @@ export function ownProgram(process: ProcessEntry): Program | undefined {
   );
   if (byName !== undefined || !programName(process).startsWith("deno")) return byName;
   return OWN_PROGRAMS.find((name) =>
-    words.includes(`-P=${name}`) || words.includes(`--permission-set=${name}`)
+    words.includes(`-P=${name}`) || words.includes(`--permission-set=${name}`) ||
+    // "deno install" passes its copy of the configuration, which has the program's name.
+    words.some((word) =>
+      word.endsWith(`/.${name}/deno.json`) || word.endsWith(`/.${name}.deno.json`)
+    )
   );
 }
 

@@ -1,6 +1,6 @@
 /** `scripts/install.sh` against a local HTTP server, in folders of its own. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { fromFileUrl, join } from "@std/path";
+import { join } from "@std/path";
 import {
   type Files,
   inWorld,
@@ -10,6 +10,7 @@ import {
   SCRIPT,
   TARGET,
 } from "../../support/hosts/installer.ts";
+import { PROJECT } from "../../support/programs.ts";
 
 const ignore = Deno.build.os !== "linux";
 
@@ -120,6 +121,16 @@ const REFUSALS: readonly Refusal[] = [
     name: "no base URL",
     environment: { GOSSIPCHECK_BASE_URL: "" },
     says: "GOSSIPCHECK_BASE_URL is not set",
+  },
+  {
+    name: "a web server and a git URL",
+    environment: { GOSSIPCHECK_GIT_URL: "/nonexistent" },
+    says: "both GOSSIPCHECK_BASE_URL and GOSSIPCHECK_GIT_URL are set",
+  },
+  {
+    name: "own checksums that do not list it",
+    environment: { GOSSIPCHECK_SUMS: "/dev/null" },
+    says: "SHA256SUMS does not list gossipcheck:",
   },
   {
     name: "a server that is not there",
@@ -331,6 +342,8 @@ Deno.test(
     }),
 );
 
+const PACKAGE_SCRIPTS = ["postinstall", "preremove", "postremove"];
+
 function hasShellcheck(): boolean {
   try {
     return new Deno.Command("shellcheck", { args: ["--version"] }).outputSync().success;
@@ -340,10 +353,14 @@ function hasShellcheck(): boolean {
 }
 
 Deno.test(
-  { name: "shellcheck finds nothing in it, nor in .ci/run", ignore: !hasShellcheck() },
+  {
+    name: "shellcheck finds nothing in it, in .ci/run, or in the scripts of the packages",
+    ignore: !hasShellcheck(),
+  },
   async () => {
     const { success, stdout } = await new Deno.Command("shellcheck", {
-      args: [SCRIPT, fromFileUrl(import.meta.resolve("../../../.ci/run"))],
+      args: [SCRIPT, ".ci/run", ...PACKAGE_SCRIPTS.map((name) => `packaging/${name}.sh`)],
+      cwd: PROJECT,
     }).output();
     assertEquals(success, true, new TextDecoder().decode(stdout));
   },

@@ -1,0 +1,71 @@
+/**
+ * `deno task install`: compiles the programs and lets `scripts/install.sh` install them. If the
+ * runtime for executables cannot be had, it installs the bundle, a copy of this Deno and a launcher.
+ * @module
+ */
+import { join, resolve } from "@std/path";
+import configuration from "../../deno.json" with { type: "json" };
+import { SCRIPT_FILES } from "./bundle.ts";
+import { BUNDLE, compile, EXECUTABLE, NoRuntimeError } from "./compile.ts";
+import { engineFlags } from "./engine_flags.ts";
+import { runTask } from "./steps.ts";
+import { printError } from "../print.ts";
+
+const LAUNCHED = "dist/launched";
+
+/** Selects the program as the executable does, and runs it under its permission set. */
+const LAUNCHER = `#!/bin/sh
+# Runs the bundle in the folder of this file as gossipcheckd or gcheck.
+launcher=$(readlink -f "$0") || exit
+folder=\${launcher%/*}
+case \${0##*/}:\${1:-} in
+  gossipcheckd:* | gcheck:*) program=\${0##*/} ;;
+  *:daemon) program=gossipcheckd && shift ;;
+  *) program=gcheck ;;
+esac
+export DENO_NO_UPDATE_CHECK=1 DENO_NO_PACKAGE_JSON=1
+exec "$folder/deno" run --quiet --no-prompt --no-lock --no-code-cache \\
+  ${engineFlags().join(" ")} \\
+  --config="$folder/deno.json" -P="$program" "$folder/$program.js" "$@"
+`;
+
+/** Writes a folder that runs the bundle and needs nothing else. */
+async function writeLaunched(): Promise<void> {
+  await Deno.remove(LAUNCHED, { recursive: true }).catch(() => {});
+  await Deno.mkdir(LAUNCHED);
+  const unused = SCRIPT_FILES.map((name) => `${name}.gz`);
+  for await (const { name, isFile } of Deno.readDir(BUNDLE)) {
+    if (!isFile || name.endsWith(".map") || unused.includes(name)) continue;
+    await Deno.copyFile(join(BUNDLE, name), join(LAUNCHED, name));
+  }
+  // The code caches are for this version of Deno, and npx keeps its copy only in a cache.
+  await Deno.copyFile(Deno.execPath(), join(LAUNCHED, "deno"));
+  const { unstable, permissions: { gossipcheckd, gcheck } } = configuration;
+  const settings = { unstable, permissions: { gossipcheckd, gcheck } };
+  await Deno.writeTextFile(join(LAUNCHED, "deno.json"), JSON.stringify(settings, null, 2));
+  await Deno.writeTextFile(join(LAUNCHED, "launcher"), LAUNCHER, { mode: 0o755 });
+}
+
+/** Builds the programs, and returns the path of the executable or of the folder with the launcher. */
+async function build(): Promise<string> {
+  try {
+    await compile();
+    return EXECUTABLE;
+  } catch (error) {
+    if (!(error instanceof NoRuntimeError)) throw error;
+    printError(`install: using the bundle with a launcher, because ${error.message}`);
+    await writeLaunched();
+    return LAUNCHED;
+  }
+}
+
+async function install(): Promise<void> {
+  const { code } = await new Deno.Command("/bin/sh", {
+    args: [resolve("scripts/install.sh")],
+    env: { GOSSIPCHECK_BUILD: resolve(await build()) },
+    cwd: Deno.env.get("INIT_CWD") ?? ".",
+  }).spawn().status;
+  Deno.exitCode = code;
+}
+
+if (import.meta.main) await runTask("install", install);
