@@ -1,12 +1,19 @@
-/** The unit, `gcheck init` and `gcheck join` on real systemd, with the executable of `GCHECK`. */
+/** The life of three hosts with the .deb of `dist/release/`, on real systemd. */
 import { assertEquals, assertMatch, assertNotEquals, assertStringIncludes } from "@std/assert";
 import { formatJoinToken, parseJoinToken } from "../../lib/cli/join_token.ts";
-import { Container, missingForContainer } from "../support/hosts/container.ts";
-import { eventually, mustRun } from "../support/process.ts";
-import { commandOf, PROJECT } from "../support/programs.ts";
+import { print } from "../../scripts/print.ts";
+import {
+  awaitMembers,
+  bootHosts,
+  connect,
+  gcheck,
+  property,
+  releaseFile,
+  testRelease,
+  WAIT,
+} from "../support/hosts/service_hosts.ts";
+import { eventually } from "../support/process.ts";
 
-const missing = Deno.env.get("GCHECK") ? await missingForContainer() : "the executable";
-const WAIT = { timeoutMs: 90_000 };
 const DROP_INS = "/etc/systemd/system/gossipcheck.service.d";
 
 /** A name server that answers every question with the SRV record `0 0 3505 192.0.2.1`. */
@@ -21,83 +28,58 @@ while True:
     server.sendto(query[:2] + bytes.fromhex("8580 0001 0001 0000 0000") + question + record, client)
 `;
 
-function install(host: Container): Promise<string> {
-  return host.sh(`
-    cp '${commandOf("gcheck", []).program}' /usr/local/bin/gcheck
-    ln -s gcheck /usr/local/bin/gossipcheckd
-    ln -s /usr/local/bin/gcheck /usr/bin/
-    cp '${PROJECT}packaging/gossipcheck.service' /etc/systemd/system/
-    mkdir ${DROP_INS}
-    systemctl daemon-reload`);
-}
+testRelease("three hosts with the .deb become a cluster of services", async (test) => {
+  await using hosts = await bootHosts(["web-1", "db-1", "web-2"]);
+  const [web, db, spare] = hosts.all;
+  const install = `dpkg --install ${releaseFile(".deb")}`;
 
-/** Connects two containers, as 192.0.2.1 and 192.0.2.2. */
-async function connect(one: Container, two: Container): Promise<void> {
-  const ip = (host: Container, command: string) =>
-    mustRun({ program: "nsenter", args: ["-n", "-t", host.pid, "ip", ...command.split(" ")] });
-  await ip(one, `link add eth0 type veth peer name eth0 netns ${two.pid}`);
-  for (const [index, host] of [one, two].entries()) {
-    await ip(host, `address add 192.0.2.${index + 1}/24 dev eth0`);
-    await ip(host, "link set eth0 up");
-  }
-}
-
-function gcheck(host: Container, args: string, input = "") {
-  return host.run({ program: "/usr/local/bin/gcheck", args: args.split(" ") }, input);
-}
-
-function property(host: Container, name: string): Promise<string> {
-  return host.sh(`systemctl show --value -p ${name} gossipcheck`);
-}
-
-Deno.test({
-  name: `two hosts become a cluster of services${missing ? ` (skipped: needs ${missing})` : ""}`,
-  ignore: missing !== undefined,
-}, async (test) => {
-  await using web = await Container.start({ boot: true });
-  await using db = await Container.start({ boot: true });
-  await Promise.all([install(web), install(db), connect(web, db)]);
-  assertStringIncludes(await web.sh("gcheck init -node-name web -label prod"), "a new cluster");
+  const startedMs = performance.now();
+  const installed = await Promise.all(hosts.all.map((host) => host.sh(install)));
+  assertStringIncludes(await web.sh("gcheck init -label prod -tags role=web"), "a new cluster");
   const token = await web.sh("gcheck join-token");
+  const joined = await gcheck(db, "join -tags role=db", token);
+  await spare.sh(`echo ${token} | gcheck join`);
+  await awaitMembers(web, 3);
+  const first = await web.sh("gcheck run hostname");
+  const seconds = (performance.now() - startedMs) / 1_000;
+  print(`from the install on three hosts to the first result: ${seconds.toFixed(1)} s`);
+  const batch = first.match(/^batch (\w+)/)?.[1];
 
-  await test.step("a join that fails says why, and leaves no configuration", async () => {
-    const changed = (changes: object) => formatJoinToken({ ...parseJoinToken(token), ...changes });
-    for (
-      const [flags, input, reason] of [
-        ["-node-name db -timeout 3s", changed({ keys: [new Uint8Array(32)] }), /cluster key/],
-        ["-node-name db -timeout 3s", changed({ peers: ["192.0.2.1:9"] }), /refused|listens/],
-        ["-node-name web -timeout 60s", token, /"web" is in use .* -node-name/],
-      ] as const
-    ) {
-      const { code, stderr } = await gcheck(db, `join ${flags}`, input);
-      assertMatch(stderr, reason);
-      assertEquals([code, await db.sh("find /etc/gossipcheck -type f")], [1, ""]);
-    }
-  });
-
-  await test.step("join waits for the cluster; neither command overwrites one", async () => {
-    const { stdout, stderr } = await gcheck(db, "join -node-name db -tags role=db", token);
-    assertEquals(stdout + stderr, "db has joined the cluster: 2 members are alive\n");
-    assertEquals(await property(db, "UnitFileState"), "enabled");
+  await test.step("the package starts nothing; join waits for the cluster", async () => {
+    assertStringIncludes(installed[0]!, 'start a cluster with "gcheck init"');
+    assertEquals(
+      joined.stdout + joined.stderr,
+      "db-1 has joined the cluster: 2 members are alive\n",
+    );
+    assertStringIncludes(first, "PASS  3 nodes answered");
     for (const command of ["init", "join"]) {
       assertStringIncludes((await gcheck(db, command)).stderr, "for a cluster already");
     }
   });
 
-  await test.step("a reload applies tags, and fails on a bad configuration", async () => {
+  await test.step("a reload applies tags and the log level, and fails on a bad file", async () => {
     const reload = (text: string) =>
       db.sh(`echo '${text}' >/etc/gossipcheck/config.yaml
         systemctl reload gossipcheck 2>/dev/null || echo failed`);
+    const debugLines = async () => {
+      await web.sh("gcheck -nodes db-1 run true");
+      return await db.sh("journalctl -u gossipcheck -o cat | grep -c 'Z debug' || true");
+    };
+    const pid = await property(db, "MainPID");
     assertEquals(await reload("tag: {zone: b}"), "failed");
-    assertEquals(await reload("tags: {zone: b}"), "");
+    assertEquals(await debugLines(), "0");
+    assertEquals(await reload("{tags: {zone: b}, log-level: debug}"), "");
     await eventually(async () => assertMatch(await web.sh("gcheck list-members"), /zone=b/), WAIT);
+    await eventually(async () => assertNotEquals(await debugLines(), "0"), WAIT);
+    assertEquals(await property(db, "MainPID"), pid);
   });
 
   await test.step("what a repair has started outlives a restart and the watchdog", async () => {
     const action = "sleep 999 >/dev/null 2>&1 & echo $! >/run/repaired";
     const checks = JSON.stringify({ up: { type: "file_exists", path: "/run/repaired", action } });
-    assertEquals((await gcheck(web, "-file - -nodes db check", checks)).code, 0);
-    await db.sh(`printf '[Service]\\nWatchdogSec=4\\n' >${DROP_INS}/watchdog.conf
+    assertEquals((await gcheck(web, "-file - -nodes db-1 check", checks)).code, 0);
+    await db.sh(`mkdir ${DROP_INS}
+      printf '[Service]\\nWatchdogSec=4\\n' >${DROP_INS}/watchdog.conf
       systemctl daemon-reload; systemctl restart gossipcheck`);
     const hung = await property(db, "MainPID");
     const watchdog = () => property(db, "WatchdogTimestampMonotonic");
@@ -110,12 +92,87 @@ Deno.test({
       assertEquals(await property(db, "SubState"), "running");
     }, WAIT);
     assertEquals(await db.sh("cat /proc/$(cat /run/repaired)/comm"), "sleep");
+    await db.sh("systemctl daemon-reload");
+  });
+
+  await test.step("a daemon that ends with status 5 is not restarted", async () => {
+    await spare.sh(`systemctl set-environment GOSSIPCHECK_NAME=web-1 GOSSIPCHECK_STATE_DIR=none
+      systemctl restart gossipcheck || true`);
+    await eventually(
+      async () => assertEquals(await property(spare, "ActiveState"), "failed"),
+      WAIT,
+    );
+    assertEquals(await property(spare, "ExecMainStatus"), "5");
+    assertEquals(await property(spare, "NRestarts"), "0");
+    await spare.sh(`systemctl unset-environment GOSSIPCHECK_NAME GOSSIPCHECK_STATE_DIR
+      systemctl start gossipcheck`);
+  });
+
+  await test.step("after a reboot the daemon starts before its network, and rejoins", async () => {
+    await spare.reboot();
+    await connect(hosts.all, spare);
+    await Promise.all([awaitMembers(web, 3), awaitMembers(spare, 3)]);
+    assertStringIncludes(await web.sh("gcheck -timeout 90s run true"), "PASS  3 nodes answered");
+  });
+
+  await test.step("an upgrade restarts a running daemon, and keeps its files", async () => {
+    const configuration = () => web.sh("find /etc/gossipcheck -type f | sort | xargs cat");
+    const [before, pid] = [await configuration(), await property(web, "MainPID")];
+    await web.sh(install);
+    const next = await property(web, "MainPID");
+    assertNotEquals(next, pid);
+    assertEquals(await web.sh(`readlink /proc/${next}/exe`), "/usr/bin/gossipcheck");
+    assertEquals(await configuration(), before);
+    assertStringIncludes(await web.sh(`gcheck results ${batch}`), "PASS  3 nodes answered");
+  });
+
+  await test.step("a command of the daemon upgrades without a restart, and cannot remove", async () => {
+    const pid = await property(spare, "MainPID");
+    assertStringIncludes(await spare.sh(`gcheck -nodes web-2 run ${install}`), "was not restarted");
+    const { stdout } = await gcheck(spare, "-nodes web-2 run dpkg --remove gossipcheck");
+    assertStringIncludes(stdout, "in a detached action");
+    assertEquals(await property(spare, "MainPID"), pid);
+  });
+
+  await test.step("an upgrade does not start a stopped daemon", async () => {
+    await spare.sh(`systemctl stop gossipcheck; ${install}`);
+    assertEquals(await property(spare, "ActiveState"), "inactive");
+  });
+
+  await test.step("a removal stops the daemon and keeps its state", async () => {
+    const pid = await property(web, "MainPID");
+    await web.sh(`dpkg --remove gossipcheck; test ! -e /proc/${pid}; test ! -e /usr/bin/gcheck`);
+    assertEquals(await web.sh("find /etc/systemd -name 'gossipcheck*'"), "");
+    assertStringIncludes(await web.sh(install), "systemctl enable --now gossipcheck");
+    await web.sh("systemctl enable --now gossipcheck");
+    assertStringIncludes(await web.sh(`gcheck results ${batch}`), "PASS  3 nodes answered");
+  });
+
+  await test.step("a purge deletes state, configuration and key", async () => {
+    await spare.sh("dpkg --purge gossipcheck");
+    assertEquals(await spare.sh("find /etc /var/lib /usr -name '*gossipcheck*' -prune"), "");
+    await spare.sh(install);
+  });
+
+  await test.step("a join that fails says why, and leaves no configuration", async () => {
+    const changed = (changes: object) => formatJoinToken({ ...parseJoinToken(token), ...changes });
+    for (
+      const [flags, input, reason] of [
+        ["-timeout 3s", changed({ keys: [new Uint8Array(32)] }), /cluster key/],
+        ["-timeout 3s", changed({ peers: ["192.0.2.1:9"] }), /refused|listens/],
+        ["-node-name web-1 -timeout 60s", token, /"web-1" is in use .* -node-name/],
+      ] as const
+    ) {
+      const { code, stderr } = await gcheck(spare, `join ${flags}`, input);
+      assertMatch(stderr, reason);
+      assertEquals([code, await spare.sh("find /etc/gossipcheck -type f")], [1, ""]);
+    }
   });
 
   await test.step("a node finds its peers by SRV records", async () => {
     await db.sh(`rm -f /etc/resolv.conf; echo nameserver 127.0.0.1 >/etc/resolv.conf
       systemd-run --quiet python3 -c '${NAME_SERVER}'
-      systemd-run --quiet /usr/local/bin/gossipcheckd -name found -bind 192.0.2.2:4000 -no-cli \\
+      systemd-run --quiet gossipcheckd -name found -bind 192.0.2.2:4000 -no-cli \\
         -state-dir none -peers srv:_gossipcheck._tcp.example.com`);
     await eventually(async () => assertMatch(await web.sh("gcheck list-members"), /found/), WAIT);
   });
@@ -124,14 +181,14 @@ Deno.test({
     await db.sh(`useradd --system gossipcheck
       systemctl stop gossipcheck
       chown -R gossipcheck /etc/gossipcheck/keys
-      cp '${PROJECT}packaging/check-only.conf' ${DROP_INS}/
+      cp /usr/share/gossipcheck/check-only.conf ${DROP_INS}/
       systemctl daemon-reload; systemctl start gossipcheck; systemctl reload gossipcheck`);
     assertMatch(await db.sh(`ps -o user:20= ${await property(db, "MainPID")}`), /^gossipcheck$/);
     const checks = JSON.stringify({
       init: { type: "file_exists", path: "/etc/passwd" },
       absent: { type: "file_exists", path: "/tmp/made", action: "touch /tmp/made" },
     });
-    const { stdout } = await gcheck(db, "-file - -nodes db check", checks);
+    const { stdout } = await gcheck(db, "-file - -nodes db-1 check", checks);
     assertStringIncludes(stdout, "runs no actions");
     assertEquals(parseJoinToken(await db.sh("gcheck join-token")).keys, parseJoinToken(token).keys);
   });

@@ -3,7 +3,7 @@
  * container has only a loopback interface, and its changes are lost when it ends.
  * @module
  */
-import { assertMatch, assertNotMatch } from "@std/assert";
+import { assertGreater, assertMatch, assertNotMatch } from "@std/assert";
 import { debianRoot } from "./debian_root.ts";
 import {
   type CommandLine,
@@ -18,24 +18,39 @@ import { commandOf, PROJECT } from "../programs.ts";
 const TIMEOUT_MS = 180_000;
 
 /**
- * Runs systemd-nspawn until stdin ends, so also until the test's process dies, and prints its pid.
- * Each container gets a cgroup of its own: two systemds in one would stop each other's units.
+ * Runs systemd-nspawn on an overlay of the root in `$1` until stdin ends, so also until the test's
+ * process dies. Prints its pid at each boot; status 133 asks for another one. Each container gets a
+ * cgroup of its own: two systemds in one would stop each other's units.
  */
 const SUPERVISOR = `
-  mount -t tmpfs run /run || exit
+  mount -t tmpfs run /run && mkdir /run/upper /run/work /run/root || exit
+  mount -t overlay -o "lowerdir=$1,upperdir=/run/upper,workdir=/run/work" root /run/root || exit
+  shift
   groups=$(findmnt -rn -t cgroup2 -o TARGET | head -n 1)$(sed -n 's/^0:://p' /proc/self/cgroup)
   [ ! -d /sys/fs/cgroup/systemd ] ||
     groups="$groups /sys/fs/cgroup/systemd$(sed -n 's/^[0-9]*:name=systemd://p' /proc/self/cgroup)"
+  remove_groups() {
+    for group in $groups; do find "$group/test-$$" -depth -type d -exec rmdir {} +; done
+  }
   (
-    for group in $groups; do mkdir "$group/test-$$" && echo 0 >"$group/test-$$/cgroup.procs"; done
-    SYSTEMD_NSPAWN_LOCK=0 exec systemd-nspawn --quiet --volatile=overlay --private-network \\
-      --register=no --keep-unit --console=passive --link-journal=no --machine=test "$@"
+    while :; do
+      (
+        for group in $groups; do mkdir -p "$group/test-$$" && echo 0 >"$group/test-$$/cgroup.procs"; done
+        SYSTEMD_NSPAWN_LOCK=0 exec systemd-nspawn --quiet --directory=/run/root --private-network \\
+          --register=no --keep-unit --console=passive --link-journal=no --machine=test "$@"
+      ) &
+      echo $! | tee /run/nspawn.pid
+      wait $!
+      [ $? = 133 ] && [ ! -e /run/ending ] || exit
+      remove_groups
+    done
   ) &
-  echo $!
   cat >/dev/null
-  kill -s KILL $(cat /proc/$!/task/$!/children)
+  touch /run/ending
+  nspawn=$(cat /run/nspawn.pid)
+  kill -s KILL $(cat /proc/$nspawn/task/$nspawn/children)
   wait
-  for group in $groups; do find "$group/test-$$" -depth -type d -exec rmdir {} +; done
+  remove_groups
 `;
 
 /** What is missing to start a container here; `undefined` if nothing is. */
@@ -68,7 +83,7 @@ export class Container implements AsyncDisposable {
   static async start({ boot = false, shared = [] }: ContainerOptions = {}): Promise<Container> {
     const programs = [Deno.execPath(), commandOf("gcheck", []).program];
     const args = [
-      `--directory=${await debianRoot()}`,
+      await debianRoot(),
       ...[...new Set([PROJECT, ...programs, ...shared])].map((path) => `--bind-ro=${path}`),
       `--bind=${await denoCache()}:/var/cache/deno`,
       ...(boot ? ["--boot"] : ["--as-pid2", "sleep", "infinity"]),
@@ -88,13 +103,24 @@ export class Container implements AsyncDisposable {
   }
 
   async #connect(boot: boolean): Promise<void> {
-    const [pid] = this.#supervisor.stdout.all;
+    const pid = this.#supervisor.stdout.all.at(-1);
     this.#firstPid = (await Deno.readTextFile(`/proc/${pid}/task/${pid}/children`)).trim();
     // Until the process has namespaces and a root of its own, a command would run on this machine.
     assertMatch(await Deno.readTextFile(`/proc/${this.#firstPid}/status`), /^NSpid:.*\t1$/m);
     await Deno.stat(`/proc/${this.#firstPid}/root/etc/dpkg/dpkg.cfg.d/tests`);
     assertNotMatch(await Deno.readTextFile(`/proc/${this.#firstPid}/comm`), /nspawn/);
     if (boot) await this.sh("systemctl is-system-running --wait | grep -x -e running -e degraded");
+  }
+
+  /** Reboots its systemd and waits until it is ready. Files are kept; network interfaces are not. */
+  async reboot(): Promise<void> {
+    const boots = this.#supervisor.stdout.all.length;
+    // The shutdown may end the command itself.
+    await this.run({ program: "systemctl", args: ["--no-block", "reboot"] });
+    await eventually(async () => {
+      assertGreater(this.#supervisor.stdout.all.length, boots);
+      await this.#connect(true);
+    }, { timeoutMs: TIMEOUT_MS });
   }
 
   /** The id of its first process, on this machine. */
@@ -105,7 +131,7 @@ export class Container implements AsyncDisposable {
   /** The command line that runs another one in the container, with an environment of its own. */
   inside({ program, args, environment, directory = "/" }: CommandLine): CommandLine {
     const variables = Object.entries({
-      PATH: "/usr/sbin:/usr/bin:/sbin:/bin",
+      PATH: "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
       HOME: "/root",
       DENO_DIR: "/var/cache/deno",
       ...environment,

@@ -9,7 +9,7 @@ import { mustRun } from "../process.ts";
 import { testCache } from "../test_cache.ts";
 
 const PACKAGES = [
-  ...["systemd", "systemd-sysv", "dbus", "procps", "libnss-extrausers", "needrestart"],
+  ...["systemd", "systemd-sysv", "dbus", "procps", "libnss-extrausers", "needrestart", "curl"],
   ...["rpm", "createrepo-c", "dnf", "zypper", "pacman-package-manager"],
   ...["python3-dateutil", "python3-dbus"], // for dnf-plugins-core
 ];
