@@ -87,7 +87,8 @@ async function readCluster(name: string, files: ClusterFiles): Promise<SettingsO
   );
 }
 
-function clusterNames(files: ClusterFiles): string[] {
+/** The names of the user's clusters. Raises `UsageError`. */
+export function clusterNames(files: ClusterFiles): string[] {
   const folder = clustersFolder(files);
   return (files.kindOf(folder) === "folder" ? files.list(folder) : [])
     .flatMap((file) => /^(.+)\.yaml$/.exec(file)?.[1] ?? []).sort();

@@ -100,7 +100,11 @@ export class ForgottenMembers {
         return member && isUp(member) ? stillUp(member) : undefined;
       },
     });
-    this.#returned.onChange(({ key }) => this.#restore(key));
+    this.#returned.onChange(({ key, writer }) => {
+      const fields = { member: key, by: writer };
+      options.log.write("info", "member_returned", "a forgotten member has returned", fields);
+      this.#restore(key);
+    });
     this.#forgotten.onChange((entry) => {
       onForget(entry, valueOf(entry, FORGETTING)!);
       this.#upSinceMs.delete(entry.key);

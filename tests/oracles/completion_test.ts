@@ -23,10 +23,14 @@ function lacks(tool: string): boolean {
 
 const ODD_NAME = "odd $(touch ran) `touch ran`;!x\\:y";
 
-/** Each shell's arguments, and the line that loads the script as the manual says. */
+/** Each shell's arguments, and the line that loads the script. */
 const SHELLS = {
   bash: [["--norc", "-i"], "source <(gcheck completion bash)"],
   zsh: [["-f", "-i"], "autoload -U compinit; compinit -u -D; source <(gcheck completion zsh)"],
+  "zsh from a package": [
+    ["-f", "-i"],
+    "gcheck completion zsh > bin/_gcheck; fpath+=~/bin; autoload -U compinit; compinit -u -D",
+  ],
   fish: [["--no-config", "-i"], "gcheck completion fish | source"],
 } as const;
 
@@ -52,6 +56,7 @@ Deno.test("completion: Tab in each shell", async (t) => {
   writeRecorder(cluster.directory);
   const server = `-server=${node.clientAddress}`;
   const nobody = `-server=127.0.0.1:${freePort()}`;
+  const patient = { timeoutMs: PATIENCE_MS };
   const cases = [
     ["gcheck sched\tsh\t", "schedule|show"],
     [
@@ -59,6 +64,7 @@ Deno.test("completion: Tab in each shell", async (t) => {
       "check|--dry-run|-output=junit|-file|base.json",
     ],
     ["gcheck check -file=bas\t", "check|-file=base.json"],
+    ["gossipcheckd -state-dir stat\t", "-state-dir|state"],
     ["gossipcheckd -log-l\tw\t", "-log-level|warn"],
     [`gcheck ${server} -nodes a,o\t`, `${server}|-nodes|a,${ODD_NAME}`],
     [`gcheck ${server} -nodes "o\t`, `${server}|-nodes|${ODD_NAME}`],
@@ -67,7 +73,8 @@ Deno.test("completion: Tab in each shell", async (t) => {
     [`gcheck ${server} schedule show n\t`, `${server}|schedule|show|nightly`],
     [`gcheck ${nobody} -nodes z\t`, `${nobody}|-nodes|z`],
   ] as const;
-  for (const [shell, [args, load]] of Object.entries(SHELLS)) {
+  for (const [name, [args, load]] of Object.entries(SHELLS)) {
+    const shell = name.split(" ")[0]!;
     const fn = async () => {
       const { directory } = cluster;
       Deno.writeTextFileSync(cluster.path("typed"), "");
@@ -75,19 +82,22 @@ Deno.test("completion: Tab in each shell", async (t) => {
       const line = { program: shell, args, directory, environment };
       await using session = new TerminalSession(line, { columns: 200 });
       const typed = () => Deno.readTextFileSync(cluster.path("typed")).split("\n").slice(0, -1);
-      for (
-        const [index, [keys, words]] of [[`${load}; gcheck ready`, "ready"], ...cases].entries()
-      ) {
+      const enter = async (keys: string) => {
+        const index = typed().length;
         await session.type(`${keys}\r`);
-        await eventually(() => assert(typed().length > index, session.screen), {
-          timeoutMs: PATIENCE_MS,
-        });
-        assertEquals(typed()[index], words);
+        await eventually(() => assert(typed().length > index, session.screen), patient);
+        // zsh takes back the slash after a directory.
+        return typed()[index]!.replace(/\/$/, "");
+      };
+      await enter(`${load}; gcheck ready`);
+      for (const [keys, words] of cases) {
+        // On a loaded machine the daemon may answer later than a Tab waits.
+        await eventually(async () => assertEquals(await enter(keys), words), patient);
       }
       assert(!exists(cluster.path("ran")));
       assert(!session.screen.includes("gcheck: "), session.screen);
     };
-    await t.step({ name: shell, ignore: lacks(shell), fn });
+    await t.step({ name, ignore: lacks(shell), fn });
   }
 });
 

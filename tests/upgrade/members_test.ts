@@ -32,5 +32,7 @@ testEachRelease("a member of %s refuses tags and forget, and is named", async (r
   await expect("new", "forget gone", 3, "old: too old");
   assertEquals([...(await fleet.node("new").members()).keys()], ["new", "old"]);
   await fleet.restart("gone", release);
-  await fleet.converged();
+  await fleet.node("new").events.wait(({ event }) => event === "member_returned", {
+    what: "the return of a member that cannot report it",
+  });
 }, { releases: RELEASES.filter(({ version }) => version === "0.1.0") });

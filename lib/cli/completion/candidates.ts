@@ -14,22 +14,26 @@ import type { Candidate, NameKind } from "./cluster_names.ts";
 /** The words that may be typed, or the kind of path that the shell completes by itself. */
 export type Candidates = readonly Candidate[] | "files" | "directories";
 
-/** Asks the daemon for names; `connection` has the flags of the line that select the daemon. */
+/** A kind of name that no table has: those of the daemon, and the user's clusters. */
+export type Names = NameKind | "clusters";
+
+/** Finds names; `connection` has the flags of the line that select the daemon. */
 export type NameSource = (
-  kind: NameKind,
+  kind: Names,
   connection: readonly string[],
 ) => Promise<readonly Candidate[]>;
 
-type Values = Candidates | NameKind;
+type Values = Candidates | Names;
 
-const FLAG_VALUES: Readonly<Record<string, NameKind>> = {
+const FLAG_VALUES: Readonly<Record<string, Names>> = {
+  cluster: "clusters",
   nodes: "members",
   arbiters: "members",
   target: "conditions",
   "failed-of": "batches",
   schedule: "schedules",
   check: "checks",
-} satisfies Partial<Record<keyof typeof CLIENT_FLAGS, NameKind>>;
+} satisfies Partial<Record<keyof typeof CLIENT_FLAGS, Names>>;
 
 /** The values of an argument, by the words before it. */
 const ARGUMENT_VALUES: readonly (readonly [RegExp, Values])[] = [
@@ -40,6 +44,7 @@ const ARGUMENT_VALUES: readonly (readonly [RegExp, Values])[] = [
   [/^tags unset\b/, "tag keys"],
   [/^history$/, "schedules and checks"],
   [/^silence remove$/, "silences"],
+  [/^token revoke$/, "tokens"],
   [/^(copy|add (file|cert_file|mount)\b.*)$/, "files"],
   [/^add$/, plain(ADDED_TYPES.keys())],
   [/^help$/, commands()],

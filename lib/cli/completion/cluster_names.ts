@@ -16,6 +16,7 @@ export interface Candidate {
 
 /** A kind of name that the daemon knows. */
 export type NameKind =
+  | "tokens"
   | "members"
   | "absent members"
   | "conditions"
@@ -38,6 +39,7 @@ const REQUESTS: Readonly<Record<NameKind, Request>> = {
   checks: { type: "schedules" },
   "schedules and checks": { type: "schedules" },
   silences: { type: "silences" },
+  tokens: { type: "tokens" },
 };
 
 /** The names that arrive within `-timeout`, each once. Raises the errors of the client. */
@@ -68,6 +70,8 @@ function namesIn(reply: Reply, kind: NameKind): Candidate[] {
     }
     case "silence":
       return [{ word: reply.silence.id, about: reply.silence.comment }];
+    case "tokens":
+      return reply.tokens.map(({ name, role }) => ({ word: name, about: role }));
     default:
       return [];
   }

@@ -6,11 +6,13 @@
  */
 import { GossipcheckError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
+import { CONFIG_MACHINE } from "../../deno/startup/config_machine.ts";
 import { readEnvironment } from "../../deno/terminal.ts";
 import { parseClientArguments } from "../client_settings.ts";
 import { contextOf } from "../run_client.ts";
-import { candidatesOf } from "./candidates.ts";
-import { type Candidate, fetchNames, type NameKind } from "./cluster_names.ts";
+import { clusterNames } from "../clusters.ts";
+import { candidatesOf, type Names } from "./candidates.ts";
+import { type Candidate, fetchNames } from "./cluster_names.ts";
 import { quoteForBash, splitLine, type TypedLine } from "./shell_line.ts";
 
 /** The longest time that a Tab waits for the daemon. */
@@ -20,7 +22,7 @@ const ABOUT_MAX_LENGTH = 80;
 /** The answer for a command line up to the cursor. */
 export async function complete([shell, text = "", breaks]: readonly string[]): Promise<string> {
   const line = splitLine(text, breaks);
-  const found = await candidatesOf(line.words, askDaemon);
+  const found = await candidatesOf(line.words, findNames);
   if (typeof found === "string") return `${found}\n`;
   const visible = found.filter(({ word }) => printable(word) === word);
   return ["words", ...visible.map((candidate) => lineOf(candidate, shell, line)), ""].join("\n");
@@ -38,10 +40,11 @@ function lineOf(
 }
 
 /** Finds no names if the daemon cannot be asked: an error would garble the line. */
-async function askDaemon(kind: NameKind, connection: readonly string[]): Promise<Candidate[]> {
+async function findNames(kind: Names, connection: readonly string[]): Promise<Candidate[]> {
   const { HOME = "~" } = readEnvironment();
   const flags = connection.map((flag) => flag.replace(/=~(?=\/)/, () => `=${HOME}`));
   try {
+    if (kind === "clusters") return clusterNames(CONFIG_MACHINE).map((word) => ({ word }));
     const settings = parseClientArguments([...flags, `-timeout=${PATIENCE}`, "list-members"]);
     return "help" in settings ? [] : await fetchNames(await contextOf(settings), kind);
   } catch (error) {
