@@ -79,16 +79,13 @@ export interface EntryChange {
   readonly key: string;
   /** `undefined` removes the key. */
   readonly value: Uint8Array | undefined;
-  /** Signs the content. Default: the entry is not signed. */
-  readonly sign?: ((content: Uint8Array) => Uint8Array) | undefined;
 }
 
-/** The entry for `put_entry` that follows the daemon's reply to `entry`. */
+/** The entry for `put_entry` that follows the daemon's reply to `entry`; not signed. */
 export function nextEntry(
   { node, entry }: EntryReply & { readonly type: "entry" },
-  { collection, key, value, sign }: EntryChange,
+  { collection, key, value }: EntryChange,
 ): Entry {
   const change = { collection, key, writer: node, ...(value && { value }) };
-  const content = encodeContent(nextContent(entry, change));
-  return entryOf(content, sign?.(content));
+  return entryOf(encodeContent(nextContent(entry, change)));
 }

@@ -372,9 +372,11 @@ export const CLIENT_FLAGS = {
     field: "signKeyFile",
     value: { ...INPUT_FILE, placeholder: "KEYFILE" },
     unset: "none",
-    meaning: "File with a private key from keygen -sign, which signs the batch: nodes with " +
-      "-trusted-keys run only batches signed by one of these keys. The file must be readable by " +
-      "its owner only, unless it is on a read-only mount.",
+    meaning:
+      "File with an Ed25519 key from keygen -sign or ssh-keygen, which signs the batch: nodes " +
+      "with -trusted-keys run only batches signed by one of these keys. For a .pub file, or a key " +
+      "with a passphrase, ssh-agent signs. The file of a private key must be readable by its owner " +
+      "only, unless it is on a read-only mount.",
     commands: [...SEND, "keys", "keygen", "silence", "schedule", "token", "forget", "tags"],
   },
   out: {

@@ -24,6 +24,7 @@ import {
   readInput,
 } from "../deno/storage/check_file.ts";
 import { localUser } from "../deno/host/local_user.ts";
+import { connectToAgent } from "../deno/net/agent_socket.ts";
 import { tlsNetwork } from "../deno/net/client_tls.ts";
 import { readCertificates } from "../deno/net/tls_identity.ts";
 import { CONFIG_MACHINE } from "../deno/startup/config_machine.ts";
@@ -120,8 +121,10 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
   let interrupted: AbortSignal | undefined;
   const writesFile = settings.outFile !== undefined || command === "add";
   const runsChecks = command === "local-check" || command === "add";
-  const readsKey = command !== "keygen" && (settings.signKeyFile ?? settings.keyFile) !== undefined;
+  const readsKey = command !== "keygen" &&
+    [settings.signKeyFile, settings.keyFile].some((path) => path && !path.endsWith(".pub"));
   const setsUp = SETUP_COMMAND_NAMES.some((name) => name === command);
+  const agent = settings.signKeyFile ? await connectToAgent(environment.SSH_AUTH_SOCK) : undefined;
   revokePermissions({ processes: runsChecks || readsKey || setsUp, files: writesFile || setsUp });
   return {
     settings,
@@ -165,6 +168,7 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
     readInput,
     stdinIsFile,
     readSecret: (path) => readSecret(path, { files: writesFile }),
+    ...(agent && { agent }),
     createSecret: createSecretFile,
     user: () => localUser(environment),
     random,

@@ -9,14 +9,29 @@ import type { RequestSource } from "../api/client.ts";
 import type { Order } from "../model/order.ts";
 import type { Precedence } from "../model/precedence.ts";
 import type { Request } from "../api/protocol.ts";
+import type { UsageError } from "../base/errors.ts";
 import { inFlag } from "../base/flag_errors.ts";
 import type { Clock, Random } from "../runtime/runtime.ts";
-import { signBatch } from "../trust/batch_signature.ts";
-import { parseSigningKey, type SigningKey } from "../trust/signing.ts";
+import type { AgentConnection } from "../trust/ssh_agent.ts";
+
+/** The key of `-sign`. */
+export interface OperatorKey {
+  readonly publicKey: Uint8Array;
+  /** The `signature` of a batch or an entry with this content. Rejects with `UsageError`. */
+  sign(content: Uint8Array): Promise<Uint8Array>;
+}
+
+/** Where the key of `-sign` comes from. */
+export interface KeySources {
+  readonly readSecret: (path: string) => Promise<string>;
+  readonly readInput: (path: string, maxBytes: number) => Promise<{ readonly bytes: Uint8Array }>;
+  /** The connection to ssh-agent, or why there is none; absent without `-sign`. */
+  readonly agent?: AgentConnection | UsageError;
+}
 
 /** The signing key, and the sources of the batch's id and time of issue. */
 export interface Signer {
-  readonly key: SigningKey;
+  readonly key: OperatorKey;
   readonly clock: Pick<Clock, "wallMs">;
   readonly random: Random;
   /** From the daemon, if the batch changes hosts. */
@@ -30,10 +45,10 @@ export type UnsignedOrder = Order & { readonly type: "unsigned" };
  * Signs an order for the origin `node`. The signature is valid for this batch only. `held`: whether
  * members wait for the origin before they start (stages, or a random sample).
  */
-export function signOrder(
+export async function signOrder(
   order: UnsignedOrder,
   options: Signer & { readonly node: string; readonly held: boolean },
-): Order {
+): Promise<Order> {
   const { body, target, expiresInMs, sender } = order;
   const { key, clock, random, node, held, precedence } = options;
   const issuedAtMs = Math.floor(clock.wallMs());
@@ -48,7 +63,7 @@ export function signOrder(
     ...(sender && { sender }),
     ...(precedence && { precedence }),
   });
-  return { type: "signed", content, signature: signBatch(content, key) };
+  return { type: "signed", content, signature: await key.sign(content) };
 }
 
 /**
@@ -63,10 +78,10 @@ export function batchRequest(
   const { order } = request;
   const held = request.limit !== undefined || request.rollout !== undefined;
   // The daemon cannot add the name of the token to signed content.
-  return ({ node, token }) => ({
+  return async ({ node, token }) => ({
     ...request,
     type: "check",
-    order: signOrder(
+    order: await signOrder(
       token === undefined ? order : { ...order, sender: { ...order.sender, token } },
       { ...signer, node, held },
     ),
@@ -74,16 +89,15 @@ export function batchRequest(
 }
 
 /** Reads the signing key of `-sign`; undefined without the flag. Raises `UsageError`. */
-export async function signerOf(context: {
-  readonly settings: { readonly signKeyFile?: string };
-  readonly readSecret: (path: string) => Promise<string>;
-  readonly clock: Pick<Clock, "wallMs">;
-  readonly random: Random;
-}): Promise<Signer | undefined> {
-  const { settings: { signKeyFile }, readSecret, clock, random } = context;
+export async function signerOf(
+  context: KeySources & {
+    readonly settings: { readonly signKeyFile?: string };
+    readonly clock: Pick<Clock, "wallMs">;
+    readonly random: Random;
+  },
+): Promise<Signer | undefined> {
+  const { settings: { signKeyFile }, clock, random } = context;
   if (signKeyFile === undefined) return undefined;
-  return await inFlag("-sign", async () => {
-    const text = await readSecret(signKeyFile);
-    return { key: parseSigningKey(text, { source: signKeyFile }), clock, random };
-  });
+  const { readOperatorKey } = await import("./signing_key.ts");
+  return { key: await inFlag("-sign", () => readOperatorKey(signKeyFile, context)), clock, random };
 }

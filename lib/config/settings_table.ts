@@ -221,8 +221,8 @@ export const DAEMON_SETTINGS = {
     value: FILE,
     unset: "none: batches need no signature",
     meaning: "File with public keys: only batches signed by one of them are run and forwarded. " +
-      "One key per line, NAME ssh-ed25519 BASE64, as in ssh's allowed signers file. SIGHUP " +
-      "reloads it.",
+      "One key per line, NAME ssh-ed25519 BASE64, as in ssh's allowed signers file, or the line " +
+      "of a .pub file. SIGHUP reloads it.",
   },
   "no-actions": {
     field: "noActions",

@@ -1,20 +1,17 @@
 /**
  * The file of `-trusted-keys`: the public keys whose batches run, in the form of ssh's allowed signers
- * (ssh-keygen(1), "ALLOWED SIGNERS"): `name ssh-ed25519 BASE64 [comment]`, one a line.
+ * (ssh-keygen(1), "ALLOWED SIGNERS"): `name ssh-ed25519 BASE64 [comment]`, one a line. The line of a `.pub` file
+ * is accepted too: the first word of its comment is then the name.
  * @module
  */
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { UsageError } from "../base/errors.ts";
 import { PUBLIC_KEY_BYTES } from "./signing.ts";
+import { SSH_ED25519 as KEY_TYPE, sshNumber, sshString } from "./ssh_wire.ts";
 
-const KEY_TYPE = "ssh-ed25519";
-/** The wire form of a public key (RFC 8709 section 4): two strings with a 32-bit length each. */
-const ENCODED_PREFIX = Buffer.concat([
-  lengthOf(KEY_TYPE.length),
-  Buffer.from(KEY_TYPE),
-  lengthOf(PUBLIC_KEY_BYTES),
-]);
+/** The wire form of a public key up to the key itself (RFC 8709 section 4). */
+const ENCODED_PREFIX = Buffer.concat([sshString(KEY_TYPE), sshNumber(PUBLIC_KEY_BYTES)]);
 
 /** A signer whose batches run. */
 export interface AllowedSigner {
@@ -56,8 +53,9 @@ export function parseAllowedSigners(text: string, options: { source: string }): 
 }
 
 function parseLine(words: readonly string[], where: string): AllowedSigner {
-  const [name, type, encoded] = words;
-  if (name === undefined || type === undefined || encoded === undefined || type !== KEY_TYPE) {
+  const isNamed = words[1] === KEY_TYPE;
+  const [type, encoded, comment] = isNamed ? words.slice(1) : words;
+  if (encoded === undefined || type !== KEY_TYPE) {
     throw new UsageError(
       `${where} is not "NAME ${KEY_TYPE} BASE64"; ssh's options and other key types are not supported`,
     );
@@ -70,11 +68,6 @@ function parseLine(words: readonly string[], where: string): AllowedSigner {
   ) {
     throw new UsageError(`${where} holds no whole ${KEY_TYPE} key; copy the line again`);
   }
-  return { name, publicKey: new Uint8Array(bytes.subarray(ENCODED_PREFIX.length)) };
-}
-
-function lengthOf(length: number): Buffer {
-  const bytes = Buffer.alloc(4);
-  bytes.writeUInt32BE(length);
-  return bytes;
+  const publicKey = new Uint8Array(bytes.subarray(ENCODED_PREFIX.length));
+  return { name: (isNamed ? words[0] : comment) ?? fingerprint(publicKey), publicKey };
 }

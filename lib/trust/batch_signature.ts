@@ -15,9 +15,14 @@ export interface BatchSignature {
 
 /** Signs a batch's content. Returns the batch's `signature`. */
 export function signBatch(content: Uint8Array, key: SigningKey): Uint8Array<ArrayBuffer> {
+  return batchSignatureOf({ publicKey: key.publicKey, signature: key.sign(content) });
+}
+
+/** Joins the parts of a batch's `signature`. */
+export function batchSignatureOf(parts: BatchSignature): Uint8Array<ArrayBuffer> {
   const bytes = new Uint8Array(PUBLIC_KEY_BYTES + SIGNATURE_BYTES);
-  bytes.set(key.publicKey);
-  bytes.set(key.sign(content), PUBLIC_KEY_BYTES);
+  bytes.set(parts.publicKey);
+  bytes.set(parts.signature, PUBLIC_KEY_BYTES);
   return bytes;
 }
 

@@ -20,6 +20,8 @@ export const PUBLIC_KEY_BYTES = 32;
 export const SIGNATURE_BYTES = 64;
 /** DER of SubjectPublicKeyInfo up to the key itself, for Ed25519 (RFC 8410 section 4). */
 const SUBJECT_PUBLIC_KEY_PREFIX = Buffer.from("302a300506032b6570032100", "hex");
+/** DER of PKCS #8 up to the seed, for Ed25519 (RFC 8410 section 7). */
+const PRIVATE_KEY_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
 
 /** A private key and its public half. */
 export interface SigningKey {
@@ -45,10 +47,19 @@ export function parseSigningKey(text: string, options: { source: string }): Sign
   }
   if (key?.asymmetricKeyType !== "ed25519") {
     throw new UsageError(
-      `${options.source} is not an Ed25519 private key in PKCS #8 PEM form; make one with "gcheck keygen -sign"`,
+      `${options.source} is not an Ed25519 private key in the form of PKCS #8 or OpenSSH; make one with "gcheck keygen -sign"`,
     );
   }
-  const privateKey = key;
+  return keyOf(key);
+}
+
+/** The key with a seed of 32 bytes (RFC 8032 section 5.1.5). */
+export function signingKeyOf(seed: Uint8Array): SigningKey {
+  const key = Buffer.concat([PRIVATE_KEY_PREFIX, seed]);
+  return keyOf(createPrivateKey({ key, format: "der", type: "pkcs8" }));
+}
+
+function keyOf(privateKey: KeyObject): SigningKey {
   const encoded = createPublicKey(privateKey).export({ type: "spki", format: "der" });
   return {
     publicKey: new Uint8Array(encoded.subarray(SUBJECT_PUBLIC_KEY_PREFIX.length)),

@@ -7,8 +7,9 @@ import type { LoadOptions } from "../../checks/files/load.ts";
 import type { NamedThing, PresentCheck } from "../../checks/present_state.ts";
 import type { RequestSource } from "../../api/client.ts";
 import type { Reply } from "../../api/protocol.ts";
-import type { Problem } from "../../base/errors.ts";
+import type { Problem, UsageError } from "../../base/errors.ts";
 import type { Clock, Random, Timers } from "../../runtime/runtime.ts";
+import type { AgentConnection } from "../../trust/ssh_agent.ts";
 import type { ClientSettings } from "../client_settings.ts";
 
 /** Sends requests to a daemon; `Client` of `lib/api` implements it. */
@@ -90,6 +91,8 @@ export interface CommandContext {
   readonly stdinIsFile: () => boolean;
   /** Reads a file with a secret, or stdin for `-`. Raises `UsageError`. */
   readonly readSecret: (path: string) => Promise<string>;
+  /** The connection to ssh-agent, or why there is none; absent without `-sign`. */
+  readonly agent?: AgentConnection | UsageError;
   /**
    * Creates a file with a secret, readable by this user only. Raises `UsageError`, also if it
    * exists.

@@ -5,8 +5,8 @@
 import { equals } from "@std/bytes";
 import { type EntryChange, type MemberReceipt, nextEntry } from "../../api/entries.ts";
 import type { Reply } from "../../api/protocol.ts";
-import type { Entry } from "../../cluster/replication/entry.ts";
-import { readBatchSignature, signBatch } from "../../trust/batch_signature.ts";
+import { type Entry, entryOf } from "../../cluster/replication/entry.ts";
+import { readBatchSignature } from "../../trust/batch_signature.ts";
 import type { Signer } from "../signed_submission.ts";
 import type { CommandContext } from "./context.ts";
 import { ask } from "./daemon_replies.ts";
@@ -30,14 +30,15 @@ export function readEntry(
 }
 
 /** Writes the version after `current` and waits for the members; undefined after Control-C. */
-export function writeEntry(
+export async function writeEntry(
   context: CommandContext,
   current: CurrentEntry,
-  change: Omit<EntryChange, "sign"> & { readonly signer: Signer | undefined },
+  change: EntryChange & { readonly signer: Signer | undefined },
 ): Promise<WrittenEntry | undefined> {
-  const { signer } = change;
-  const sign = signer && ((content: Uint8Array) => signBatch(content, signer.key));
-  return putEntry(context, nextEntry(current, { ...change, sign }));
+  const unsigned = nextEntry(current, change);
+  const { content } = unsigned;
+  const signature = await change.signer?.key.sign(content);
+  return await putEntry(context, signature ? entryOf(content, signature) : unsigned);
 }
 
 /** Sends an entry, which the daemon may hold already; undefined after Control-C. */

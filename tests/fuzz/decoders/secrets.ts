@@ -1,4 +1,5 @@
 /** Decoders of keys and of files about trust. @module */
+import { concat } from "@std/bytes";
 import { encode } from "@std/msgpack";
 import { StoreError, UsageError } from "../../../lib/base/errors.ts";
 import {
@@ -9,9 +10,18 @@ import {
 import { type BatchBody, decodeBody, encodeBody } from "../../../lib/model/body.ts";
 import { WireError } from "../../../lib/base/errors.ts";
 import { formatAllowedSigner, parseAllowedSigners } from "../../../lib/trust/allowed_signers.ts";
+import {
+  formatNamedToken,
+  type NamedToken,
+  parseNamedToken,
+} from "../../../lib/access/named_token.ts";
+import { decodeStoredToken, encodeStoredToken } from "../../../lib/access/token_entry.ts";
+import { readSignature } from "../../../lib/trust/ssh_agent.ts";
+import { parseSshKey } from "../../../lib/trust/ssh_keys.ts";
+import { SSH_ED25519, sshNumber, sshString } from "../../../lib/trust/ssh_wire.ts";
 import { parseToken } from "../../../lib/trust/token.ts";
 import { parseAllowedCommands } from "../../../lib/trust/policy.ts";
-import { generateSigningKey, parseSigningKey } from "../../../lib/trust/signing.ts";
+import { generateSigningKey, parseSigningKey, signingKeyOf } from "../../../lib/trust/signing.ts";
 import { parseKeyringFile } from "../../../lib/cluster/wire/keyring.ts";
 import { KEY_OPERATIONS } from "../../support/samples/check_samples.ts";
 import { type Subject, subject } from "../subject.ts";
@@ -65,6 +75,27 @@ function decodeKeyChange(bytes: Uint8Array): BatchBody {
     throw error;
   }
 }
+
+function namedToken(text: string): NamedToken {
+  const token = parseNamedToken(text);
+  if (token === undefined) throw new UsageError("no token");
+  return token;
+}
+
+function sshStrings(...values: (string | Uint8Array)[]): Uint8Array {
+  return concat(values.map((value) => sshString(value)));
+}
+
+const SSH_PUBLIC = sshStrings(SSH_ED25519, signingKeyOf(KEY).publicKey);
+const SSH_PRIVATE = concat([
+  encoder.encode("openssh-key-v1\0"),
+  sshStrings("none", "none", ""),
+  sshNumber(1),
+  sshStrings(
+    SSH_PUBLIC,
+    concat([new Uint8Array(8), SSH_PUBLIC, sshStrings(concat([KEY, KEY]), "")]),
+  ),
+]);
 
 /** All of them. */
 export const SECRET_DECODERS: readonly Subject[] = [
@@ -127,6 +158,61 @@ export const SECRET_DECODERS: readonly Subject[] = [
     samples: [encoder.encode(generateSigningKey())],
     decode: (bytes) => ({ publicKey: parseSigningKey(decoder.decode(bytes), SOURCE).publicKey }),
     errors: [UsageError],
+  }),
+  subject({
+    name: "keys of OpenSSH",
+    form: "text",
+    samples: [
+      `${SSH_ED25519} ${SSH_PUBLIC.toBase64()} ops@example\n`,
+      `-----BEGIN OPENSSH PRIVATE KEY-----\n${SSH_PRIVATE.toBase64()}\n-----END OPENSSH PRIVATE KEY-----\n`,
+    ].map((text) => encoder.encode(text)),
+    decode: (bytes) => ({ publicKey: parseSshKey(decoder.decode(bytes), SOURCE)?.publicKey }),
+    errors: [UsageError],
+  }),
+  subject({
+    name: "responses of ssh-agent",
+    form: "bytes",
+    samples: [
+      sshString(
+        concat([Uint8Array.of(14), sshString(sshStrings(SSH_ED25519, new Uint8Array(64)))]),
+      ),
+    ],
+    decode: (bytes) => {
+      let rest = bytes;
+      return readSignature({
+        read(buffer) {
+          const part = rest.subarray(0, buffer.length);
+          buffer.set(part);
+          rest = rest.subarray(part.length);
+          return Promise.resolve(part.length || undefined);
+        },
+      });
+    },
+    errors: [WireError],
+  }),
+  subject({
+    name: "named tokens",
+    form: "text",
+    samples: [encoder.encode(formatNamedToken({ name: "ci_1", secret: KEY }))],
+    decode: (bytes) => namedToken(decoder.decode(bytes)),
+    again: (token) => namedToken(formatNamedToken(token)),
+    errors: [UsageError],
+  }),
+  subject({
+    name: "entries of named tokens",
+    form: "msgpack",
+    samples: [
+      encodeStoredToken({
+        role: "view",
+        createdAtMs: 5,
+        author: "root",
+        storedKey: KEY,
+        serverKey: KEY,
+      }),
+    ],
+    decode: decodeStoredToken,
+    again: (token) => decodeStoredToken(encodeStoredToken(token)),
+    errors: [WireError],
   }),
   subject({
     name: "changes of keys",

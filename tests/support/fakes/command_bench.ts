@@ -90,12 +90,10 @@ export class CommandBench {
       timers: this.time,
       interrupted: this.#interrupt.signal,
       client: {
-        request: (source, options) => {
-          const request = typeof source === "function"
-            ? source({ node: "desk", release: "0.2.0" })
-            : source;
-          return this.#answer(request, options.signal);
-        },
+        request: (source, { signal }) =>
+          typeof source === "function"
+            ? this.#answerLater(source({ node: "desk", release: "0.2.0" }), signal)
+            : this.#answer(source, signal),
       },
       runner: {
         run: (checks, options) => this.#look(checks, options),
@@ -131,6 +129,13 @@ export class CommandBench {
   async interrupt(): Promise<void> {
     await settle();
     this.#interrupt.abort();
+  }
+
+  async *#answerLater(
+    request: Request | Promise<Request>,
+    signal: AbortSignal,
+  ): AsyncGenerator<Reply> {
+    yield* this.#answer(await request, signal);
   }
 
   async *#answer(request: Request, signal: AbortSignal): AsyncGenerator<Reply> {

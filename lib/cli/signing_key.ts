@@ -1,0 +1,53 @@
+/**
+ * The key of `-sign`: from a file of `gcheck keygen` or of OpenSSH, or in ssh-agent.
+ * @module
+ */
+import { UsageError } from "../base/errors.ts";
+import { inFlag } from "../base/flag_errors.ts";
+import { decodeText } from "../base/text_encoding.ts";
+import { batchSignatureOf, signBatch } from "../trust/batch_signature.ts";
+import { parseSigningKey } from "../trust/signing.ts";
+import { signWithAgent } from "../trust/ssh_agent.ts";
+import { isSshPublicKey, parseSshKey } from "../trust/ssh_keys.ts";
+import type { KeySources, OperatorKey } from "./signed_submission.ts";
+
+const PUBLIC_FILE_MAX_BYTES = 64 * 1024;
+
+/** Reads the key. Rejects with `UsageError`. */
+export async function readOperatorKey(source: string, sources: KeySources): Promise<OperatorKey> {
+  const text = await readKeyText(source, sources);
+  const key = parseSshKey(text, { source }) ?? parseSigningKey(text, { source });
+  const { publicKey } = key;
+  if (key.sign !== undefined) {
+    return {
+      publicKey,
+      sign: (content) => Promise.resolve(signBatch(content, key)),
+    };
+  }
+  const { agent = new UsageError("there is none") } = sources;
+  if (agent instanceof UsageError) {
+    const what = isSshPublicKey(text) ? "is a public key" : "has a passphrase";
+    throw new UsageError(`${source} ${what}, so ssh-agent must sign, but ${agent.message}`);
+  }
+  return {
+    publicKey,
+    sign: (content) =>
+      inFlag(
+        "-sign",
+        async () =>
+          batchSignatureOf({
+            publicKey,
+            signature: await signWithAgent(agent, publicKey, content),
+          }),
+      ),
+  };
+}
+
+/** Others may read the file of a public key. */
+async function readKeyText(path: string, { readInput, readSecret }: KeySources): Promise<string> {
+  if (path.endsWith(".pub")) {
+    const { text } = decodeText((await readInput(path, PUBLIC_FILE_MAX_BYTES)).bytes);
+    if (isSshPublicKey(text)) return text;
+  }
+  return await readSecret(path);
+}
