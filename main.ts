@@ -29,6 +29,7 @@ import { DenoNetwork } from "./lib/deno/net/network.ts";
 import { DenoTlsListener } from "./lib/deno/net/client_tls.ts";
 import { readTlsIdentity } from "./lib/deno/net/tls_identity.ts";
 import { groupFiles } from "./lib/deno/storage/group_file.ts";
+import { startHttpEngine } from "./lib/deno/net/http_engine.ts";
 import { listPeers } from "./lib/deno/net/peer_lists.ts";
 import { openServiceManager } from "./lib/deno/host/service_manager.ts";
 import { receiveBufferEnlarger } from "./lib/deno/net/receive_buffers.ts";
@@ -117,7 +118,8 @@ function remainingNeeds(settings: DaemonSettings, daemon: Daemon): RemainingNeed
   const keepsState = settings.stateDirectory !== "none";
   return {
     processes: needsProcesses(settings) || daemon.awaitsDetached,
-    files: keepsState || settings.keyringFile !== undefined,
+    // Connecting to the Unix socket of the HTTP engine counts as writing.
+    files: keepsState || (settings.keyringFile ?? settings.http) !== undefined,
     interfaces: needsInterfaces(settings),
   };
 }
@@ -157,6 +159,7 @@ function runtimeOf(
     },
     groupFiles: groupFiles(),
     listPeers,
+    startHttpEngine,
     readSecretFile,
     replaceSecretFile,
     createSecretFile,

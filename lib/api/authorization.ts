@@ -21,6 +21,7 @@ export const ROLE_NEEDED: Readonly<Record<Request["type"], Role>> = {
   status: "view",
   member_status: "view",
   history: "view",
+  login_link: "view",
   schedules: "view",
   silences: "view",
   entry: "view",

@@ -22,7 +22,7 @@ const READS = [
   "schedules",
   "silences",
   "entry",
-  "ui_link",
+  "login_link",
 ];
 const FILE: Check = { name: "a", type: "file_exists", fields: { path: "/a" }, actionTimeoutMs: 1 };
 const COMMAND = { type: "command", fields: { command: "true" } };

@@ -394,6 +394,7 @@ function isLast(request: Request, reply: Reply): boolean {
     case "entry":
     case "entry_put":
     case "notify_tested":
+    case "login_link":
     case "precedence":
     case "settled":
     case "batches":

@@ -62,6 +62,7 @@ import {
   TOKEN_PATH_MAX_BYTES,
 } from "./protocol.ts";
 import { ALERT_REPLIES, ALERT_REQUESTS } from "./alerts.ts";
+import { LINK_REPLIES, LINK_REQUESTS } from "./login_link.ts";
 import { SCHEDULE_INFO } from "./schedules.ts";
 import type {
   BatchEnd,
@@ -121,6 +122,7 @@ const REQUEST: Codec<Request> = tagged<Request, "type">("type", {
   cancel: { batchId: BATCH_ID_TEXT },
   put_input: PUT_INPUT_FIELDS,
   ...FLEET_REQUESTS,
+  ...LINK_REQUESTS,
   ...ALERT_REQUESTS,
   ...ENTRY_REQUESTS,
   schedules: {},
@@ -251,6 +253,7 @@ const REPLY: Codec<Reply> = tagged<Reply, "type">("type", {
   },
   error: { code: ERROR_CODE, message: freeText },
   ...FLEET_REPLIES,
+  ...LINK_REPLIES,
   ...ALERT_REPLIES,
   ...ENTRY_REPLIES,
   ...TOKEN_REPLIES,

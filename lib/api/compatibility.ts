@@ -32,6 +32,7 @@ const SINCE: { readonly [R in Request as R["type"]]: Readonly<Record<keyof R, st
   put_input: { type: "0.2.0", sha256: "0.2.0", index: "0.2.0", part: "0.2.0" },
   status: { type: "0.2.0", target: "0.2.0" },
   member_status: { type: "0.2.0", node: "0.2.0" },
+  login_link: { type: "0.2.0" },
   history: { type: "0.2.0", query: "0.2.0" },
   entry: { type: "0.2.0", collection: "0.2.0", key: "0.2.0" },
   put_entry: { type: "0.2.0", entry: "0.2.0", confirm: "0.2.0" },

@@ -37,6 +37,7 @@ import type { ScheduleInfo } from "../status/schedule_model.ts";
 import type { AlertReply, AlertRequest } from "./alerts.ts";
 import type { EntryReply, EntryRequest } from "./entries.ts";
 import type { FleetReply, FleetRequest } from "./fleet.ts";
+import type { LinkReply, LinkRequest } from "./login_link.ts";
 import type { LinesReply } from "./followed_lines.ts";
 
 /**
@@ -111,6 +112,7 @@ export type Request =
   | EntryRequest
   | FleetRequest
   | TokensRequest
+  | LinkRequest
   /**
    * Sends a batch. Replies: `accepted`, then (unless `wait` is false) `state`, `progress`… with
    * `state` again each time that it changed, and `settled`.
@@ -218,6 +220,7 @@ export type Reply =
   | FleetReply
   | LinesReply
   | TokensReply
+  | LinkReply
   /** The batch is known to the daemon; in reply to `check`, it was issued. */
   | {
     readonly type: "accepted";

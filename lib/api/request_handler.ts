@@ -35,6 +35,7 @@ import { fleetReplies } from "./fleet.ts";
 import type { Followers, LinesSubscription } from "./followed_lines.ts";
 import type { Steering } from "./steering.ts";
 import type { StoredInputs } from "./stored_inputs.ts";
+import { linkReply, type LinkService } from "./login_link.ts";
 import { memberReplies } from "./member_replies.ts";
 import {
   type CollectedResults,
@@ -71,6 +72,8 @@ export interface RequestHandlerOptions {
   readonly entries?: EntryService;
   /** Default: there are no named tokens. */
   readonly tokens?: Pick<Tokens, "list">;
+  /** Default: the daemon serves no page. */
+  readonly links?: LinkService;
   /** For `-follow`. Default: no lines arrive. */
   readonly followers?: Pick<Followers, "subscribe">;
   /** For large input of commands. Default: it is dropped. */
@@ -201,6 +204,8 @@ export class RequestHandler implements ClientService {
       case "member_status":
       case "history":
         return yield* fleetReplies(request, this.#options.fleet, signal);
+      case "login_link":
+        return yield linkReply(this.#options.links?.(caller));
       case "members":
         return yield* memberReplies(this.#options);
       case "batches":

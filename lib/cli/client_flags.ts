@@ -35,7 +35,7 @@ import {
 } from "../config/value_kinds.ts";
 import type { Flag, FlagTable, ValueKind } from "../config/flag_table.ts";
 import { FAILURE_LIMIT, STAGE_SIZES } from "./rollout_flags.ts";
-import { SINCE } from "./since.ts";
+import { parseSince, type Since } from "../status/since.ts";
 import { REPORT_FORMATS } from "../status/formats/registry.ts";
 import { SCHEDULE_FLAGS } from "./schedule_flags.ts";
 import { SILENCE_FLAGS } from "./silence_flags.ts";
@@ -74,6 +74,7 @@ const ASK_DAEMON = [
   "token",
   "status",
   "history",
+  "ui",
 ] as const;
 const SEND = ["check", "run", "copy"] as const;
 const READ_CHECKS = ["check", "local-check", "validate", "convert", "schedule"] as const;
@@ -99,6 +100,7 @@ const OBJECTS: ValueKind<readonly string[]> = {
   parse: (text) => [text],
   join: (lists) => lists.flat(),
 };
+const SINCE: ValueKind<Since> = { placeholder: "AGE|TIME", parse: parseSince };
 const BATCH: ValueKind<string> = { placeholder: "ID", parse: (text) => text };
 const AMOUNT: ValueKind<Amount> = { placeholder: "N|N%", parse: parseAmount };
 

@@ -24,6 +24,7 @@ export type CommandName =
   | "schedule"
   | "status"
   | "history"
+  | "ui"
   | "silence"
   | "notify"
   | "token"
@@ -147,6 +148,12 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
       "30 days. -v shows the output of repairs. Exit status: 0 the events are shown, 2 bad usage, " +
       "3 those of a member are missing because it does not answer, 4 no daemon.",
     argument: "[NAME]",
+  },
+  ui: {
+    summary: "print a link that logs in to the daemon's live page",
+    details: "The daemon needs -http. The link works once, within 5 minutes, and its session has " +
+      "the role of your token. Exit status: 0 the link is printed, 2 bad usage or no -http, 4 no " +
+      "daemon.",
   },
   silence: {
     summary: "hold alerts and repairs for a time, as for maintenance",

@@ -10,7 +10,11 @@ import { printable } from "../base/printable.ts";
 import { checkValues, type Difference, settingValues } from "../schedules/difference.ts";
 import { compareNames, describeNames } from "../status/name_list.ts";
 import type { ScheduleInfo } from "../status/schedule_model.ts";
-import { type ScheduleRecord, scheduleRecord } from "../status/schedule_records.ts";
+import {
+  scheduleDetailRecord,
+  type ScheduleRecord,
+  scheduleRecord,
+} from "../status/schedule_records.ts";
 import { plural } from "../status/text/counts.ts";
 import { paint, type Style, table, type TextOptions } from "../status/text/table.ts";
 import type { CommandContext } from "./commands/context.ts";
@@ -88,17 +92,13 @@ export function showOutput(schedule: ScheduleInfo, checks: readonly Check[]): Ou
     ...indented(settingValues(schedule)),
     ...checks.flatMap((check) => [`check ${check.name}`, ...indented(checkValues(check))]),
   ];
-  const values = checks.map((check) => Object.fromEntries(checkValues(check)));
   return {
     text: ({ color }) =>
       `schedule ${name}, version ${version}: ${
         paint(state, { style: STATE_STYLES[state], color })
       }\n` +
       lines.map((line) => `${printable(line)}\n`).join(""),
-    document: {
-      ...record,
-      checks: record.checks.map((check, index) => ({ ...check, values: values[index] })),
-    },
+    document: scheduleDetailRecord(schedule, checks.map(checkValues)),
   };
 }
 

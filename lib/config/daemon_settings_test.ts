@@ -90,6 +90,12 @@ const ACCEPTED: readonly [string[], Partial<DaemonSettings>][] = [
       { hostname: "::3", port: 4 },
     ],
   }],
+  [["-http=:1", "-http-url=https://Ops.example/a", "-http-hosts=a,b", "-http-open-metrics"], {
+    http: { hostname: "", port: 1 },
+    httpUrl: "https://ops.example/a/",
+    httpHosts: ["a", "b"],
+    httpOpenMetrics: true,
+  }],
   [["--"], {}],
 ];
 

@@ -33,6 +33,7 @@ import {
 } from "./value_kinds.ts";
 import { ACCESS_SETTINGS } from "./access_settings.ts";
 import type { FlagTable, ValueKind } from "./flag_table.ts";
+import { HTTP_SETTINGS } from "./http_settings.ts";
 import { NOTIFY_SETTINGS } from "./notify_settings.ts";
 
 /** Where the configuration is, unless `-config` says otherwise. */
@@ -266,6 +267,7 @@ export const DAEMON_SETTINGS = {
     meaning: "Check types that this node runs, separated by commas.",
   },
   ...NOTIFY_SETTINGS,
+  ...HTTP_SETTINGS,
   "log-level": {
     field: "logLevel",
     value: oneOf(LOG_LEVELS, { placeholder: "LEVEL" }),

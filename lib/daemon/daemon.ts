@@ -34,6 +34,7 @@ import { OriginClocks } from "./origin_clocks.ts";
 import { RequestHandler } from "../api/request_handler.ts";
 import { type DaemonEvents, logEvents } from "./events.ts";
 import { FactWatch } from "./fact_watch.ts";
+import type { HttpService } from "./http.ts";
 import { startFleet } from "./fleet.ts";
 import type { Fleet } from "../fleet/fleet.ts";
 import { clusterEnvelope } from "../cluster/node/keyring_source.ts";
@@ -63,6 +64,8 @@ export interface DaemonParts {
   readonly access?: ClientAccess;
   /** What is known of this host; `stop` closes it. */
   readonly facts: FactWatch;
+  /** The open address of `-http`; `stop` closes it. */
+  readonly http?: HttpService | undefined;
 }
 
 /** A running node, from `start` to `stop`. */
@@ -120,8 +123,11 @@ export class Daemon {
     cleanup.defer(() => trust.close());
     const access = await ClientAccess.open({ ...options, name, hasToken: !!trust.token });
     cleanup.defer(() => access.close());
+    const http = settings.http && await (await import("./http.ts")).HttpService
+      .open({ ...options, bind: settings.http, name, address: bound.address });
+    cleanup.defer(() => void http?.close());
     await facts.known;
-    const daemon = new Daemon({ ...options, bound, name, state, trust, access, facts });
+    const daemon = new Daemon({ ...options, bound, name, state, trust, access, facts, http });
     cleanup.move();
     return daemon;
   }
@@ -278,6 +284,7 @@ export class Daemon {
       store: state.batches,
       followers: new Followers(calls, clock),
       inputs,
+      links: (caller) => options.http?.link(caller),
       unstored: (id) => this.#runs.unstored(id),
       remote: { calls: this.#node.calls, timers },
       keys: this.#node.keys,
@@ -308,6 +315,7 @@ export class Daemon {
     });
     this.alerts.configure(settings);
     trust.logStart();
+    options.http?.serve({ requests: this.#requests, tokens: this.tokens, events });
     this.#logStart();
     this.#runs.resume(
       state.resumable ?? [],
@@ -336,6 +344,7 @@ export class Daemon {
     this.replication.close();
     this.#forgotten.close();
     this.#requests.stop();
+    this.#options.http?.stop();
     this.#order.queue.close();
     this.#runner.close("this node is stopping");
     log.write("info", "daemon_stopping", "waiting for running actions, then leaving the cluster", {
@@ -348,6 +357,7 @@ export class Daemon {
     await this.#node.leave(LEAVE_TIMEOUT_MS);
     this.#clients?.close();
     this.#node.close();
+    await this.#options.http?.close();
     await this.finished;
     trust.close();
     await this.#closeState();

@@ -10,6 +10,7 @@ import { CHECK_TYPES } from "../checks/registry.ts";
 import type { GroupFiles } from "../runtime/group_files.ts";
 import type { TlsServers } from "../runtime/tls.ts";
 import type { DetachedActions, Host } from "../runtime/host.ts";
+import type { HttpEngine, HttpEngineOptions } from "../runtime/http_engine.ts";
 import { needsProcesses as needsProcessesFor } from "../trust/node_policy.ts";
 import type { TrustRuntime } from "../trust/trust.ts";
 
@@ -31,6 +32,8 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   readonly groupFiles?: GroupFiles;
   /** For `-cli-tls-cert`. */
   readonly tls?: TlsServers;
+  /** For `-http`. Raises `HostError`. */
+  readonly startHttpEngine?: (options: HttpEngineOptions) => HttpEngine;
   readonly hostname: string;
   /** Number of processor cores. */
   readonly cores: number;

@@ -105,7 +105,15 @@ export interface HistoryRecord extends Pick<History, "unanswered" | "more"> {
 
 /** The document of a status. */
 export function statusRecord(status: FleetStatus): StatusRecord {
-  const report = fleetReport(status);
+  const nodes = status.members.map((member) => memberStatusRecord(member, status.schedules));
+  return { ...statusHead(status), nodes };
+}
+
+/** The document of a status without its members. */
+export function statusHead(status: FleetStatus): Omit<StatusRecord, "nodes"> {
+  // The counts include the checks that pass, so the report need not list them for each member.
+  const schedules = status.schedules.map((schedule) => ({ ...schedule, checks: [] }));
+  const report = fleetReport({ ...status, schedules });
   return {
     exit_status: report.exitStatus,
     summary: reportRecord({ ...report, nodes: [] }).summary,
@@ -113,9 +121,6 @@ export function statusRecord(status: FleetStatus): StatusRecord {
     collectors: status.collectors,
     schedules: status.schedules.map(scheduleRecord),
     ...(status.silences && { silences: status.silences.map(silenceRecord) }),
-    nodes: status.members.map((member) =>
-      memberStatusRecord(withRepairs(member), status.schedules)
-    ),
   };
 }
 
@@ -142,10 +147,12 @@ export function historyRecord({ events, unanswered, more }: History): HistoryRec
   return { events: events.map(eventRecord), unanswered, more };
 }
 
-function memberStatusRecord(
-  member: MemberStatus,
+/** The record of a member. Checks that its summary only counts are listed for those of `schedules`. */
+export function memberStatusRecord(
+  status: MemberStatus,
   schedules: readonly ScheduleInfo[],
 ): MemberStatusRecord {
+  const member = withRepairs(status);
   const { why, version, heardAtMs } = member;
   return {
     node: member.name,

@@ -6,7 +6,7 @@ import type { ActionResult, CheckResult, CommandOutput } from "../model/check.ts
 import { parsePerformance } from "../model/performance.ts";
 import { utf8Length } from "../base/utf8.ts";
 import type { RolloutStanding } from "../model/progress.ts";
-import type { BatchInfo, BatchState, MemberInfo, NameConflict } from "./read_model.ts";
+import type { BatchEnd, BatchInfo, BatchState, MemberInfo, NameConflict } from "./read_model.ts";
 import type { Target } from "../model/target.ts";
 import { parseExpression, type TargetExpression } from "../model/target_expression.ts";
 import { formatAddress } from "../base/address.ts";
@@ -19,6 +19,7 @@ import { skippedCount } from "./verdict.ts";
 import type {
   ActionRecord,
   BatchRecord,
+  CancelRecord,
   ConflictRecord,
   MemberRecord,
   NodeRecord,
@@ -138,6 +139,18 @@ export function reportRecord(report: BatchReport): ReportRecord {
     ...optional("elapsed_ms", round(report.elapsedMs)),
     ...(report.state === undefined ? {} : stateRecord(report.state)),
     nodes: report.nodes.map((progress) => nodeRecord(progress, report)),
+  };
+}
+
+/** The document of `cancel`. */
+export function cancelRecord(
+  { batchId, ended, origin }: { batchId: string; ended?: BatchEnd; origin?: string },
+): CancelRecord {
+  return {
+    batch: batchId,
+    cancelled: true,
+    ...(ended && { ended: true }),
+    ...optional("origin", origin),
   };
 }
 

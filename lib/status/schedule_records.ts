@@ -36,6 +36,13 @@ export interface ScheduleRecord {
   readonly nextRunAt?: string;
 }
 
+/** One schedule with the fields of its checks, as `gcheck schedule show` prints it. */
+export interface ScheduleDetailRecord extends ScheduleRecord {
+  readonly checks: readonly (ScheduledCheck & {
+    readonly values?: Readonly<Record<string, string>>;
+  })[];
+}
+
 /** `2` or `10%`. */
 export function amountText(amount: Amount): string {
   return amount.type === "count" ? String(amount.count) : `${amount.percent}%`;
@@ -64,4 +71,16 @@ export function scheduleRecord(schedule: ScheduleInfo): ScheduleRecord {
     ...(signer !== undefined && { signer }),
     ...(nextRunAtMs !== undefined && { nextRunAt: new Date(nextRunAtMs).toISOString() }),
   };
+}
+
+/** The record of a schedule, with the fields of each of its checks. */
+export function scheduleDetailRecord(
+  schedule: ScheduleInfo,
+  values: readonly ReadonlyMap<string, string>[],
+): ScheduleDetailRecord {
+  const checks = schedule.checks.map((check, index) => ({
+    ...check,
+    values: Object.fromEntries(values[index] ?? []),
+  }));
+  return { ...scheduleRecord(schedule), checks };
 }

@@ -10,18 +10,21 @@
  * @module
  */
 import { fromFileUrl, join, resolve } from "@std/path";
-import { LAZY_LIBRARIES, WRAPPER } from "../../lib/deno/startup/bundled_script.ts";
+import { LAZY_LIBRARIES, LAZY_SOURCES, WRAPPER } from "../../lib/deno/startup/bundled_script.ts";
 import { recordCodeCaches } from "./code_cache.ts";
 import { printError } from "../print.ts";
 
 const ROOT = fromFileUrl(new URL("../../", import.meta.url));
-const WITHOUT_LAZY = LAZY_LIBRARIES.map((name) => `--external=*/std/${name}.ts`);
+const LIBRARIES = LAZY_SOURCES.filter((path) => path.startsWith("std/"));
+const external = (path: string) => `--external=*/${path}.ts`;
+const WITHOUT_LAZY = LAZY_SOURCES.map(external);
 
 /** What is bundled, each by itself: no program loads a file that holds parts of the other one. */
 const BUNDLES = [
   ["--format=cjs", ...WITHOUT_LAZY, "main.ts"],
   ["--format=cjs", ...WITHOUT_LAZY, "cli.ts"],
-  ["--format=cjs", ...LAZY_LIBRARIES.map((name) => `lib/std/${name}.ts`)],
+  ["--format=cjs", ...LIBRARIES.map((path) => `lib/${path}.ts`)],
+  ["--format=cjs", ...LIBRARIES.map(external), "lib/http/server.ts"],
   ["lib/deno/startup/bundled_script.ts"],
   ["worker.ts"],
   ["--external=./main.ts", "--external=./cli.ts", "gossipcheck.ts"],

@@ -4,7 +4,7 @@
  */
 import { EXIT_STATUS } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
-import type { CancelRecord } from "../../status/json_types.ts";
+import { cancelRecord } from "../../status/json_records.ts";
 import type { BatchEnd } from "../../status/read_model.ts";
 import { type Output, printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";
@@ -34,14 +34,7 @@ export async function cancel(context: CommandContext): Promise<number> {
 
 /** The output of `cancel`. */
 export function cancelOutput(cancellation: Cancellation): Output {
-  const { batchId, ended, origin } = cancellation;
-  const document: CancelRecord = {
-    batch: batchId,
-    cancelled: true,
-    ...(ended && { ended: true }),
-    ...(origin !== undefined && { origin }),
-  };
-  return { text: () => cancelText(cancellation), document };
+  return { text: () => cancelText(cancellation), document: cancelRecord(cancellation) };
 }
 
 function cancelText({ batchId, ended, origin, seeLater }: Cancellation): string {

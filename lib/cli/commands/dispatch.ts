@@ -38,6 +38,7 @@ const RUNS: Readonly<Record<WorkingCommand, (context: CommandContext) => Promise
   join: async (context) => (await import("./setup.ts")).join(context),
   status: async (context) => (await import("./status.ts")).status(context),
   history: async (context) => (await import("./status.ts")).history(context),
+  ui: async (context) => (await import("./ui.ts")).ui(context),
   silence: async (context) => (await import("./silence.ts")).silence(context),
   notify: async (context) => (await import("./notify.ts")).notify(context),
   completion: async (context) => (await import("../completion/scripts.ts")).completion(context),

@@ -16,7 +16,7 @@ import type { NodeResults } from "../../status/node_results.ts";
 import type { CommandContext } from "./context.ts";
 import { fetchMembers, follow, silent } from "./daemon_replies.ts";
 import { batchIdOf, resumeCommand } from "./find_batch.ts";
-import { isTargeted } from "./list_members.ts";
+import { isTargeted } from "../../status/member_selection.ts";
 
 /** How a member did in a batch, in the words of the messages. */
 type MemberState =

@@ -2,8 +2,8 @@
  * The commands `list-members` and `facts`: show the members of the cluster as the daemon sees them.
  * @module
  */
-import { isPattern } from "../../model/node_patterns.ts";
-import { matchesTarget, type Target } from "../../model/target.ts";
+import { isTargeted, unknownName } from "../../status/member_selection.ts";
+import type { Target } from "../../model/target.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
 import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
 import { memberRecord } from "../../status/json_records.ts";
@@ -57,19 +57,9 @@ async function showMembers(
   return EXIT_STATUS.ok;
 }
 
-/** Whether a target names a member, as far as the daemon knows its tags and facts. */
-export function isTargeted({ name, tags, facts = {} }: MemberInfo, target: Target): boolean {
-  return matchesTarget(target, {
-    name,
-    tags: new Map(Object.entries(tags)),
-    facts: new Map(Object.entries(facts)),
-  });
-}
-
 /** Raises `UsageError` for a name that no member has: it must not look like an empty list. */
-export function requireKnownNames({ nodes = [] }: Target, members: readonly MemberInfo[]): void {
-  const names = new Set(members.map(({ name }) => name));
-  const unknown = nodes.find((name) => !isPattern(name) && !names.has(name));
+export function requireKnownNames(target: Target, members: readonly MemberInfo[]): void {
+  const unknown = unknownName(target, members);
   if (unknown === undefined) return;
   const shown = JSON.stringify(unknown);
   throw new UsageError(

@@ -15,7 +15,7 @@ import { printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";
 import { ask, fetchMembers } from "./daemon_replies.ts";
 import { batchIdOf, cancelCommand, resumeCommand } from "./find_batch.ts";
-import { isTargeted } from "./list_members.ts";
+import { isTargeted } from "../../status/member_selection.ts";
 
 /** Pauses the roll-out whose id begins with the argument. Returns the exit status. */
 export async function pause(context: CommandContext): Promise<number> {

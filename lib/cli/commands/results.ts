@@ -7,7 +7,7 @@ import { batchRecord } from "../../status/json_records.ts";
 import type { BatchInfo } from "../../status/read_model.ts";
 import { batchesText } from "../../status/text/batches.ts";
 import { type Output, printOutput } from "../output.ts";
-import { sinceTimeMs } from "../since.ts";
+import { sinceTimeMs } from "../../status/since.ts";
 import type { CommandContext } from "./context.ts";
 import { ask, fetchMembers } from "./daemon_replies.ts";
 import { batchIdOf } from "./find_batch.ts";

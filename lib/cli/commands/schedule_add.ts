@@ -27,7 +27,7 @@ import { invalidChecks, readChecks } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 import { fetchMembers } from "./daemon_replies.ts";
 import { needsSignature, putEntry, readEntry, writeEntry } from "./entries.ts";
-import { isTargeted } from "./list_members.ts";
+import { isTargeted } from "../../status/member_selection.ts";
 
 /** Adds the schedule `name`. Returns the exit status. */
 export async function addSchedule(context: CommandContext, name: string): Promise<number> {

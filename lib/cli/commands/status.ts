@@ -16,7 +16,7 @@ import { historyText } from "../../status/text/history.ts";
 import { timeText } from "../../status/text/times.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { formatOutput, printOutput } from "../output.ts";
-import { sinceTimeMs } from "../since.ts";
+import { sinceTimeMs } from "../../status/since.ts";
 import { mistypedCondition, warn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
 import { fetchMembers, follow, silent } from "./daemon_replies.ts";

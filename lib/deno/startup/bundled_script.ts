@@ -21,20 +21,24 @@ export const WRAPPER: { readonly head: string; readonly tail: string } = {
   tail: "\n})",
 };
 
-/** The files of `lib/std/` that are scripts of their own, without `.ts` and `.js`. */
-export const LAZY_LIBRARIES: readonly string[] = [
-  "aes_gcm",
-  "chacha",
-  "curves",
-  "croner",
-  "nodemailer",
-  "re2",
-  "rsa",
-  "string_width",
-  "toml",
-  "xpath",
-  "yaml",
+/** The files of `lib/` that are scripts of their own, with all that they import; without `.ts`. */
+export const LAZY_SOURCES: readonly string[] = [
+  "http/server",
+  "std/aes_gcm",
+  "std/chacha",
+  "std/curves",
+  "std/croner",
+  "std/nodemailer",
+  "std/re2",
+  "std/rsa",
+  "std/string_width",
+  "std/toml",
+  "std/xpath",
+  "std/yaml",
 ];
+
+/** The names of their scripts, without `.js`. */
+export const LAZY_LIBRARIES: readonly string[] = LAZY_SOURCES.map((path) => path.split("/")[1]!);
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
@@ -64,7 +68,7 @@ export function runBundledScript(url: URL): BundledScript {
     return exports;
   };
   const require = (path: string) => {
-    const library = /\/std\/(\w+)\.ts$/.exec(path)?.[1];
+    const library = /\/(\w+)\.ts$/.exec(path)?.[1];
     if (library === undefined) return process.getBuiltinModule(path);
     return new Proxy({}, { get: (_, key) => Reflect.get(load(library), key) });
   };

@@ -98,6 +98,7 @@ export const REQUESTS: {
   schedules: [{ type: "schedules" }],
   tokens: [{ type: "tokens" }],
   silences: [{ type: "silences" }],
+  login_link: [{ type: "login_link" }],
   notify_test: [{ type: "notify_test" }, { type: "notify_test", name: "ops" }],
   precedence: [{ type: "precedence" }],
   pause: [{ type: "pause", batchId: OTHER_ID }],
@@ -204,6 +205,7 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
       comment: "",
     },
   }],
+  login_link: [{ type: "login_link", url: "http://[::1]:3507/#login=code", expiresAtMs: 1 }],
   notify_tested: [{ type: "notify_tested", tests: [{ name: "ops", kind: "email", error: "why" }] }],
   entry_put: [{
     type: "entry_put",

@@ -2,7 +2,6 @@
  * The value of `-since`: an age or a time.
  * @module
  */
-import type { ValueKind } from "../config/flag_table.ts";
 import { parseDuration } from "../base/duration.ts";
 import { UsageError } from "../base/errors.ts";
 
@@ -12,18 +11,18 @@ const TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\
 /** A time in the past: an age, or Unix milliseconds. */
 export type Since = { readonly ageMs: number } | { readonly timeMs: number };
 
-/** An age such as `90m` or `7d`, or a date with an optional time, which is local without an offset. */
-export const SINCE: ValueKind<Since> = {
-  placeholder: "AGE|TIME",
-  parse(text) {
-    const since = ageOf(text) ?? timeOf(text);
-    if (since !== undefined) return since;
-    throw new UsageError(
-      `bad value ${JSON.stringify(text)}: expected an age such as 90m or 7d, or a time such as ` +
-        "2025-01-31 or 2025-01-31T14:00",
-    );
-  },
-};
+/**
+ * Parses an age such as `90m` or `7d`, or a date with an optional time, which is local without an
+ * offset. Raises `UsageError`.
+ */
+export function parseSince(text: string): Since {
+  const since = ageOf(text) ?? timeOf(text);
+  if (since !== undefined) return since;
+  throw new UsageError(
+    `bad value ${JSON.stringify(text)}: expected an age such as 90m or 7d, or a time such as ` +
+      "2025-01-31 or 2025-01-31T14:00",
+  );
+}
 
 /** The Unix time of a `Since`, in whole milliseconds and not before 1970. */
 export function sinceTimeMs(since: Since, nowMs: number): number {

@@ -1,0 +1,34 @@
+/**
+ * The command `ui`: prints a link that logs in to the daemon's page.
+ * @module
+ */
+import { isLoopback, splitHostPort } from "../../base/address.ts";
+import { EXIT_STATUS } from "../../base/errors.ts";
+import { printable } from "../../base/printable.ts";
+import { printOutput } from "../output.ts";
+import type { CommandContext } from "./context.ts";
+import { ask } from "./daemon_replies.ts";
+
+/** Prints the link. Returns the exit status. */
+export async function ui(context: CommandContext): Promise<number> {
+  const link = await ask(context, { type: "login_link" }, "login_link");
+  if (link === undefined) return EXIT_STATUS.interrupted;
+  const { url, expiresAtMs } = link;
+  printOutput(context, {
+    text: () => `${printable(url)}\n`,
+    document: { url, expires_at: new Date(expiresAtMs).toISOString() },
+  });
+  if (context.terminal && context.settings.output === "text") {
+    context.printError(`the link logs in once, within 5 minutes${tunnelHint(url)}\n`);
+  }
+  return EXIT_STATUS.ok;
+}
+
+/** How to reach a page on loopback from another machine. */
+function tunnelHint(url: string): string {
+  const { host, port } = URL.parse(url) ?? {};
+  if (!host || !port) return "";
+  const { hostname } = splitHostPort(host);
+  if (hostname !== "localhost" && !isLoopback(hostname)) return "";
+  return `; from another machine, first run: ssh -N -L ${port}:${host} HOST`;
+}

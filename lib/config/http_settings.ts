@@ -1,0 +1,66 @@
+/**
+ * The settings of `gossipcheckd` for its HTTP server.
+ * @module
+ */
+import { UsageError } from "../base/errors.ts";
+import type { ValueKind } from "./flag_table.ts";
+import { LISTEN_ADDRESS, wordList } from "./value_kinds.ts";
+
+const URL_MAX_LENGTH = 1_000;
+
+const PUBLIC_URL: ValueKind<string> = {
+  placeholder: "URL",
+  parse(text) {
+    const url = URL.parse(text);
+    const isPlain = url !== null && /^https?:$/.test(url.protocol) &&
+      url.href === url.origin + url.pathname && url.href.length <= URL_MAX_LENGTH;
+    if (isPlain) return url.href.replace(/\/?$/, "/");
+    // Not quoted: it may hold a password.
+    throw new UsageError(
+      "expected a URL without user and query, such as https://ops.example/fleet/",
+    );
+  },
+};
+
+const WORDS = wordList({ placeholder: "NAME,…" });
+const HOST_NAMES: ValueKind<readonly string[]> = {
+  ...WORDS,
+  parse(text, earlier) {
+    const names = WORDS.parse(text, earlier);
+    const bad = names.find((name) => !/^[\w.-]+$/.test(name));
+    if (bad === undefined) return names;
+    throw new UsageError(
+      `bad name ${JSON.stringify(bad)}: expected a host name without port and wildcards`,
+    );
+  },
+};
+
+/** Part of `DAEMON_SETTINGS`. */
+export const HTTP_SETTINGS = {
+  http: {
+    field: "http",
+    value: LISTEN_ADDRESS,
+    unset: "none: no HTTP",
+    meaning: "Address to serve the page, the JSON API, metrics and health on, such as " +
+      "127.0.0.1:3507. gcheck ui prints a link that logs in.",
+  },
+  "http-url": {
+    field: "httpUrl",
+    value: PUBLIC_URL,
+    unset: "the address of -http",
+    meaning: "Address at which browsers reach the page, as behind a proxy; for the link of " +
+      "gcheck ui.",
+  },
+  "http-hosts": {
+    field: "httpHosts",
+    value: HOST_NAMES,
+    unset: "none",
+    meaning: "Further host names to answer HTTP requests for. IP addresses, localhost, the names " +
+      "of this host and node, and those in -http, -http-url and -advertise are always accepted.",
+  },
+  "http-open-metrics": {
+    field: "httpOpenMetrics",
+    on: true,
+    meaning: "Serve /metrics and /sd without a token, also if -http is not a loopback address.",
+  },
+} as const;

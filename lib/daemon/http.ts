@@ -1,0 +1,152 @@
+/**
+ * Opens the address of `-http`, and connects the HTTP server with the other parts of a daemon. Only a
+ * daemon with that setting loads this file.
+ * @module
+ */
+import type { Caller } from "../access/caller.ts";
+import type { LoginLink } from "../api/login_link.ts";
+import {
+  type Address,
+  formatAddress,
+  type HostPort,
+  isLoopback,
+  isUnspecified,
+} from "../base/address.ts";
+import { UsageError } from "../base/errors.ts";
+import { bindListener } from "../cluster/node/bind.ts";
+import type { HttpContext, HttpSettings } from "../http/context.ts";
+import { Connections, HttpServer } from "../http/server.ts";
+import type { HttpEngine } from "../runtime/http_engine.ts";
+import type { StreamListener } from "../runtime/runtime.ts";
+import type { DaemonEvents } from "./events.ts";
+import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
+
+/** The events after which the list of batches may differ. */
+const BATCH_EVENTS = ["batch_accepted", "progress", "batch_settled", "batch_expired"] as const;
+
+/** Options of `HttpService.open`. */
+export interface HttpOptions {
+  readonly settings: DaemonOptions;
+  readonly runtime: DaemonRuntime;
+  /** The value of `-http`. */
+  readonly bind: HostPort;
+  /** The name of the node, and the address that it advertises. */
+  readonly name: string;
+  readonly address: Address;
+}
+
+/** The parts of a daemon that exist only after the address is open. */
+export interface HttpParts extends Pick<HttpContext, "requests" | "tokens"> {
+  readonly events: DaemonEvents;
+}
+
+/** The HTTP server of a daemon, from `open` to `close`. */
+export class HttpService {
+  readonly #options: HttpOptions;
+  readonly #engine: HttpEngine;
+  readonly #connections: Connections;
+  #server: HttpServer | undefined;
+
+  /** The address that it is bound to. */
+  readonly address: Address;
+  /** Whether it speaks TLS. */
+  readonly tls: boolean = false;
+
+  /** Binds the address. Rejects with `AddressError`, `UsageError` and `HostError`. */
+  static async open(options: HttpOptions): Promise<HttpService> {
+    const { bind, runtime: { network } } = options;
+    const listen = (local: Address) => network.listenStreams(local);
+    const listener = await bindListener(network, { bind, flag: "-http", listen });
+    try {
+      return new HttpService(options, listener);
+    } catch (error) {
+      listener.close();
+      throw error;
+    }
+  }
+
+  /** Accepts no connection before `serve`. */
+  constructor(options: HttpOptions, listener: StreamListener) {
+    const { runtime, name } = options;
+    if (runtime.startHttpEngine === undefined) throw new UsageError("this runtime has no HTTP");
+    this.#options = options;
+    this.address = listener.local;
+    this.#engine = runtime.startHttpEngine({
+      socketPath: runtime.stateFile({ name, file: "http.sock" }),
+      answer: async (request) =>
+        await this.#server?.answer(request) ?? new Response(null, { status: 503 }),
+    });
+    this.#connections = new Connections({ ...runtime, listener, engine: this.#engine });
+  }
+
+  /** Begins to answer requests. */
+  serve({ events, ...parts }: HttpParts): void {
+    const { name: node, runtime: { clock, timers, random, log }, settings } = this.#options;
+    const reached = this.#settings();
+    this.#server = new HttpServer({
+      ...parts,
+      node,
+      settings: reached,
+      needsSignatures: settings.trustedKeysFile !== undefined,
+      watch(changed) {
+        const ends = BATCH_EVENTS.map((type) => events.on(type, () => changed("batches")));
+        ends.push(events.on("member_changed", () => changed("members")));
+        return () => ends.forEach((end) => end());
+      },
+      clock,
+      timers,
+      random,
+      log,
+    });
+    void this.#connections.run();
+    const bind = formatAddress(this.address);
+    log.write("info", "http_started", 'serving HTTP; "gcheck ui" logs in', {
+      url: reached.url,
+      bind,
+    });
+    if (this.tls || isLoopback(this.address.host) || reached.url.startsWith("https:")) return;
+    const message = "tokens and results cross the network unencrypted over -http: give " +
+      "-http-tls-cert and -http-tls-key";
+    log.write("warn", "http_not_encrypted", message, { bind });
+  }
+
+  /** A link that logs a caller in. */
+  link(caller: Caller): LoginLink | undefined {
+    return this.#server?.link(caller);
+  }
+
+  /** Tells the open pages that the daemon stops. Other requests are answered until `close`. */
+  stop(): void {
+    this.#server?.stop();
+  }
+
+  /** Closes the address and all connections. */
+  async close(): Promise<void> {
+    this.#connections.close();
+    await this.#engine.close();
+  }
+
+  #settings(): HttpSettings {
+    const { settings, runtime, bind, name, address: advertised } = this.#options;
+    const { tls, address: { host, port } } = this;
+    const own = isUnspecified(host)
+      ? settings.advertise?.hostname ?? advertised.host
+      : bind.hostname;
+    const url = settings.httpUrl ??
+      `${tls ? "https" : "http"}://${formatAddress({ hostname: own, port })}/`;
+    const hosts = [
+      runtime.hostname,
+      name,
+      own,
+      settings.advertise?.hostname,
+      URL.parse(url)?.hostname,
+    ];
+    return {
+      port,
+      tls,
+      url,
+      hosts: [...hosts.filter((each) => each !== undefined), ...settings.httpHosts ?? []],
+      opensMetrics: settings.httpOpenMetrics === true || isLoopback(host),
+    };
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * `Deno.serve` on a Unix socket that only the daemon's user can reach. It can neither limit its
+ * connections nor close one, so it is not given the public address.
+ * @module
+ */
+import { dirname, join } from "@std/path";
+import { errorText, HostError, StreamError } from "../../base/errors.ts";
+import { utf8Length } from "../../base/utf8.ts";
+import type { HttpEngine, HttpEngineOptions } from "../../runtime/http_engine.ts";
+
+/** The room for a path in the address of a Unix socket, on Linux and the BSDs. */
+const SOCKET_PATH_MAX_BYTES = 103;
+
+/** Starts the engine. Raises `HostError`. */
+export function startHttpEngine({ socketPath, answer }: HttpEngineOptions): HttpEngine {
+  try {
+    const fits = socketPath !== undefined && utf8Length(socketPath) <= SOCKET_PATH_MAX_BYTES;
+    const path = fits ? socketPath : join(Deno.makeTempDirSync({ prefix: "gossipcheck-" }), "http");
+    // A crash leaves the socket behind.
+    remove(path);
+    const server = Deno.serve({ path, onListen: () => {} }, (request) => answer(request));
+    Deno.chmodSync(path, 0o600);
+    return {
+      connect: () => connect(path),
+      async close() {
+        await server.shutdown();
+        remove(fits ? path : dirname(path));
+      },
+    };
+  } catch (cause) {
+    const remedy = "it needs a -state-dir with a short path, or a TMPDIR that it can write";
+    throw new HostError(`cannot make the socket of -http: ${errorText(cause)}: ${remedy}`, {
+      cause,
+    });
+  }
+}
+
+function remove(path: string): void {
+  try {
+    Deno.removeSync(path, { recursive: true });
+  } catch {
+    // It does not exist, or the next start reports why it cannot be replaced.
+  }
+}
+
+async function connect(path: string): ReturnType<HttpEngine["connect"]> {
+  const fail = (cause: unknown): never => {
+    throw new StreamError(`cannot use the socket ${path}: ${errorText(cause)}`, { cause });
+  };
+  const connection = await Deno.connect({ transport: "unix", path }).catch(fail);
+  return {
+    read: async (buffer) => await connection.read(buffer).catch(fail) ?? undefined,
+    async write(bytes) {
+      for (let start = 0; start < bytes.length;) {
+        start += await connection.write(bytes.subarray(start)).catch(fail);
+      }
+    },
+    close: () => connection[Symbol.dispose](),
+  };
+}

@@ -1,0 +1,104 @@
+/**
+ * Sends the bodies of answers. A large one is compressed once however many clients get it, and is
+ * handed to each in pieces as it reads, so that a slow reader holds no copy.
+ * @module
+ */
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
+import { jsonText } from "../base/printable.ts";
+import type { Context } from "../std/hono.ts";
+import type { AppEnvironment } from "./context.ts";
+import { HttpError } from "./errors.ts";
+import { UNSENT_MAX_BYTES } from "./limits.ts";
+
+/** The media type of the API. */
+export const JSON_TYPE = "application/json";
+/** A smaller body is not worth compressing. */
+const COMPRESS_MIN_BYTES = 8 * 1024;
+const PIECE_BYTES = 64 * 1024;
+
+type Bytes = Uint8Array<ArrayBuffer>;
+
+/** A body that many answers may share. */
+export class Body {
+  #gzipped: Promise<Bytes> | undefined;
+  /** Not compressed. */
+  readonly bytes: Bytes;
+
+  /** Text is encoded as UTF-8. */
+  constructor(content: string | Bytes) {
+    this.bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
+  }
+
+  /** Compressed in another thread, at the first call. */
+  gzipped(): Promise<Bytes> {
+    return this.#gzipped ??= promisify(gzip)(this.bytes).then((bytes) => new Uint8Array(bytes));
+  }
+}
+
+/** Counts the large bodies that clients are reading. */
+export class Unsent {
+  readonly #readers = new Map<Bytes, number>();
+
+  /** The bytes as a stream. Raises `HttpError` if too many others are still being read. */
+  stream(bytes: Bytes): ReadableStream<Uint8Array> {
+    const held = this.#readers.keys().reduce((sum, { length }) => sum + length, 0);
+    if (held > UNSENT_MAX_BYTES && !this.#readers.has(bytes)) {
+      throw new HttpError("busy", "too many large answers are not read yet; try again in a minute");
+    }
+    let offset = 0;
+    // It counts from the first read on: the answer to HEAD is neither read nor cancelled.
+    return new ReadableStream({
+      pull: (controller) => {
+        if (offset === 0) this.#count(bytes, 1);
+        controller.enqueue(bytes.subarray(offset, offset += PIECE_BYTES));
+        if (offset < bytes.length) return;
+        this.#count(bytes, -1);
+        controller.close();
+      },
+      cancel: () => {
+        if (offset > 0 && offset < bytes.length) this.#count(bytes, -1);
+      },
+    }, { highWaterMark: 0 });
+  }
+
+  #count(bytes: Bytes, change: 1 | -1): void {
+    const readers = (this.#readers.get(bytes) ?? 0) + change;
+    if (readers === 0) this.#readers.delete(bytes);
+    else this.#readers.set(bytes, readers);
+  }
+}
+
+/** A value as JSON, with a line break. */
+export function jsonBody(value: unknown): Body {
+  return new Body(`${jsonText(value)}\n`);
+}
+
+/** Whether the client can decompress gzip. */
+export function acceptsGzip(c: Context): boolean {
+  return /\bgzip\b(?!\s*;\s*q=0(?:\.0*)?\s*(?:,|$))/i.test(c.req.header("accept-encoding") ?? "");
+}
+
+/** Answers with a body of a media type, compressed if it is large. */
+export async function send(
+  c: Context<AppEnvironment>,
+  content: Body | string | Bytes,
+  type: string,
+): Promise<Response> {
+  const body = content instanceof Body ? content : new Body(content);
+  const isGzipped = body.bytes.length >= COMPRESS_MIN_BYTES && acceptsGzip(c);
+  const bytes = isGzipped ? await body.gzipped() : body.bytes;
+  const headers = {
+    "content-type": type,
+    vary: "accept-encoding",
+    ...(isGzipped && { "content-encoding": "gzip" }),
+  };
+  return c.newResponse(bytes.length > PIECE_BYTES ? c.env.unsent.stream(bytes) : bytes, {
+    headers,
+  });
+}
+
+/** Answers with a value as JSON. */
+export function sendJson(c: Context<AppEnvironment>, value: unknown): Promise<Response> {
+  return send(c, jsonBody(value), JSON_TYPE);
+}

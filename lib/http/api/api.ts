@@ -1,0 +1,140 @@
+/**
+ * Mounts the routes of the API: authenticates each request, reads its input, and shares costly
+ * answers among the clients.
+ * @module
+ */
+import type { Caller } from "../../access/caller.ts";
+import type { FleetStatus } from "../../status/fleet_model.ts";
+import { type Context, Hono } from "../../std/hono.ts";
+import { Body, JSON_TYPE, jsonBody, send, sendJson } from "../answers.ts";
+import type { App, AppEnvironment, HttpContext } from "../context.ts";
+import { HttpError } from "../errors.ts";
+import { REQUESTS_MAX } from "../limits.ts";
+import type { Sessions } from "../sessions.ts";
+import { Changes } from "./changes.ts";
+import { Client } from "./client.ts";
+import { EventStreams } from "./events.ts";
+import { mustKnow, type Query, readBody, readCredential, readQuery } from "./input.ts";
+import { openApiDocument } from "./openapi.ts";
+import { fetchStatus, statusBody } from "./reads.ts";
+import { type Route, ROUTES, sessionRecord } from "./routes.ts";
+import { Shared } from "./shared.ts";
+import { whyNot } from "./writes.ts";
+
+/** Where the routes are. */
+export const API_PATH = "/api/v1";
+
+/** Reads what all clients share. Every role may read that. */
+const VIEWER: Caller = { role: "view" };
+
+/** The routes under `API_PATH`. */
+export class Api {
+  readonly #context: HttpContext;
+  readonly #sessions: Sessions;
+  readonly #viewer: Client;
+  readonly #bodies: Shared<Body>;
+  readonly #fleet: Shared<FleetStatus>;
+  readonly #streams: EventStreams;
+  #encoding: Promise<unknown> = Promise.resolve();
+  #answering = 0;
+
+  /** To be mounted at `API_PATH`. */
+  readonly app: App = new Hono();
+
+  constructor(context: HttpContext, sessions: Sessions) {
+    const { app } = this;
+    this.#context = context;
+    this.#sessions = sessions;
+    this.#viewer = new Client(context, VIEWER);
+    this.#bodies = new Shared(context.timers);
+    this.#fleet = new Shared(context.timers);
+    this.#streams = new EventStreams({ context, watch: () => this.#watch() });
+
+    for (const route of ROUTES) {
+      app.on(route.method, route.path.replace(/\{\w+\}/, ":key"), (c) => this.#answer(c, route));
+    }
+    app.get("/events", (c) => {
+      const headers = { "content-type": "text/event-stream", "x-accel-buffering": "no" };
+      return c.newResponse(this.#streams.open(sessions.authenticate(c)), { headers });
+    });
+    app.post("/session", async (c) => {
+      const visitor = sessions.logIn(c, readCredential(await readBody(c.req.raw)));
+      return await sendJson(c, sessionRecord(new Client(context, visitor.caller), visitor));
+    });
+    app.delete("/session", (c) => {
+      sessions.logOut(c);
+      return sendJson(c, {});
+    });
+    app.get("/openapi.json", async (c) => {
+      const document = () => Promise.resolve(jsonBody(openApiDocument()));
+      return await send(c, await this.#bodies.get("openapi", document), JSON_TYPE);
+    });
+  }
+
+  /** Ends the event streams, and refuses new ones. */
+  stop(): void {
+    this.#streams.stop();
+  }
+
+  async #answer(c: Context<AppEnvironment>, route: Route): Promise<Response> {
+    const visitor = this.#sessions.authenticate(c);
+    const client = new Client(this.#context, visitor.caller);
+    const refusal = route.needs && whyNot(client, route.needs);
+    if (refusal) throw new HttpError("forbidden", refusal);
+    const nowMs = this.#context.clock.wallMs();
+    const query = readQuery(c.req.queries(), { known: route.query ?? [], nowMs });
+    const body = route.method === "POST" ? await readBody(c.req.raw) : {};
+    if (route.body === undefined) mustKnow("field", Object.keys(body), []);
+    if (this.#answering >= REQUESTS_MAX) {
+      throw new HttpError("busy", `${REQUESTS_MAX} requests are being answered; try again`);
+    }
+    const key = c.req.param("key") ?? "";
+    const compute = async (client: Client) => {
+      const status = () => this.#status(query);
+      const result = await route.answer({ client, visitor, key, query, body, status });
+      return result instanceof Body ? result : jsonBody(result);
+    };
+    this.#answering++;
+    try {
+      const asked = () => JSON.stringify([route.path, key, c.req.queries()]);
+      const answer = route.isShared
+        ? await this.#bodies.get(asked(), () => compute(this.#viewer))
+        : await compute(client);
+      c.status(route.status ?? 200);
+      return await send(c, answer, JSON_TYPE);
+    } finally {
+      this.#answering--;
+      if (route.needs) { for (const shared of [this.#bodies, this.#fleet]) shared.clear(); }
+    }
+  }
+
+  async #status(query: Query): Promise<Body> {
+    const status = query.target || query.nodes
+      ? await fetchStatus(this.#viewer, query)
+      : await this.#wholeStatus();
+    // One at a time: that of a large fleet takes megabytes.
+    const body = this.#encoding.then(() => statusBody(this.#viewer, status, query));
+    this.#encoding = body.then(() => {}, () => {});
+    return await body;
+  }
+
+  #wholeStatus(): Promise<FleetStatus> {
+    return this.#fleet.get("", () => fetchStatus(this.#viewer, {}));
+  }
+
+  /** After an event, no reader gets an answer from before the change. */
+  #watch(): Pick<Changes, "poll" | "close"> {
+    const changes = new Changes(this.#viewer, () => {
+      this.#fleet.clear();
+      return this.#wholeStatus();
+    });
+    return {
+      close: changes.close,
+      poll: async () => {
+        const poll = await changes.poll();
+        if (poll.topics.length > 0) this.#bodies.clear();
+        return poll;
+      },
+    };
+  }
+}

@@ -1,0 +1,87 @@
+/**
+ * Finds out what has changed, once for all event streams. The status is polled, because other members
+ * do not tell this node of their changes; so are the batches of other origins.
+ * @module
+ */
+import { fingerprintOf } from "../../fleet/summary.ts";
+import type { FleetStatus } from "../../status/fleet_model.ts";
+import type { BatchInfo } from "../../status/read_model.ts";
+import type { Client } from "./client.ts";
+import { hashOf } from "../secrets.ts";
+import type { Topic } from "./types.ts";
+
+/** The least time between two polls. */
+const POLL_MS = 1_000;
+/** A poll visits every member, so a larger fleet than 2,000 is polled less often. */
+const POLL_MS_PER_MEMBER = 0.5;
+/** How often changes of mere times count, and batches are polled if none is under way. */
+const SLOW_MS = 10_000;
+
+/** The result of a poll. */
+export interface Poll {
+  readonly topics: readonly Topic[];
+  /** The time until the next one. */
+  readonly delayMs: number;
+}
+
+/** Compares each poll with the one before, from its construction to `close`. */
+export class Changes {
+  readonly #client: Client;
+  readonly #readStatus: () => Promise<FleetStatus>;
+  readonly #hashes = new Map<Topic, string>();
+  /** What the daemon has reported since the last poll. */
+  readonly #reported = new Set<Topic>();
+  #slowAtMs = -Infinity;
+  #isUnderWay = false;
+
+  /** Ends the subscription to the daemon's events. */
+  readonly close: () => void;
+
+  constructor(client: Client, readStatus: () => Promise<FleetStatus>) {
+    this.#client = client;
+    this.#readStatus = readStatus;
+    this.close = client.context.watch((topic) => this.#reported.add(topic));
+  }
+
+  /** The topics that have changed; the first poll names all that it has read. */
+  async poll(): Promise<Poll> {
+    const nowMs = this.#client.context.clock.nowMs();
+    const isSlow = nowMs - this.#slowAtMs >= SLOW_MS;
+    if (isSlow) this.#slowAtMs = nowMs;
+    const topics = new Set(this.#reported);
+    this.#reported.clear();
+    const [status, batches] = await Promise.all([
+      this.#readStatus(),
+      isSlow || this.#isUnderWay || topics.has("batches")
+        ? this.#client.one({ type: "batches" }, "batches")
+        : undefined,
+    ]);
+    const { members, schedules, silences, ...rest } = status;
+    const compare = (topic: Topic, value: unknown) => {
+      const hash = hashOf(JSON.stringify([value]));
+      if (hash !== this.#hashes.get(topic)) topics.add(topic);
+      this.#hashes.set(topic, hash);
+    };
+    const timeless = schedules.map((schedule) => ({ ...schedule, nextRunAtMs: 0 }));
+    const outcomes = members.map((member) => fingerprintOf(timelessMember(member), () => 1));
+    compare("status", [outcomes, timeless, silences, rest]);
+    compare("schedules", timeless);
+    compare("silences", silences);
+    if (batches !== undefined) {
+      compare("batches", batches);
+      this.#isUnderWay = batches.batches.some(isUnderWay);
+    }
+    if (isSlow && schedules.length > 0) topics.add("status").add("schedules");
+    const delayMs = Math.max(POLL_MS, members.length * POLL_MS_PER_MEMBER);
+    return { topics: [...topics], delayMs };
+  }
+}
+
+function timelessMember<T extends object>(member: T): T {
+  return { ...member, heardAtMs: 0 };
+}
+
+function isUnderWay({ counts }: BatchInfo): boolean {
+  if (counts === undefined) return false;
+  return counts.answered + counts.unreached + counts.skipped + counts.refused < counts.targeted;
+}

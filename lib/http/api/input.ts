@@ -1,0 +1,166 @@
+/**
+ * Reads the parameters and the bodies of requests. Every function raises `UsageError` or `HttpError`
+ * that names the parameter or the field.
+ * @module
+ */
+import { concat } from "@std/bytes";
+import { formatDuration, parseDuration } from "../../base/duration.ts";
+import { UsageError } from "../../base/errors.ts";
+import { withSource } from "../../base/flag_errors.ts";
+import { CHECK_NAME_MAX_BYTES, NAME_MAX_BYTES } from "../../base/limits.ts";
+import { parseSince, sinceTimeMs } from "../../status/since.ts";
+import { utf8Length } from "../../base/utf8.ts";
+import { CHECK_FILTER_MAX_BYTES } from "../../fleet/codec.ts";
+import { parseNodePatterns } from "../../model/node_patterns.ts";
+import { mustCompile } from "../../model/target.ts";
+import { parseExpression, withPlainSizes } from "../../model/target_expression.ts";
+import { COMMENT_MAX_BYTES, SILENCE_MAX_MS } from "../../notify/silences.ts";
+import type { SilenceScope } from "../../status/silence_model.ts";
+import { HttpError } from "../errors.ts";
+import { BODY_MAX_BYTES } from "../limits.ts";
+import type { Credential } from "../sessions.ts";
+
+/** The parameters of all routes. */
+export interface Query {
+  readonly target?: string;
+  readonly nodes?: readonly string[];
+  /** In Unix milliseconds. */
+  readonly since?: number;
+  readonly check?: string;
+  readonly passing?: boolean;
+}
+
+const PARAMETERS: { readonly [K in keyof Query]-?: (text: string, nowMs: number) => Query[K] } = {
+  target(text) {
+    const where = withPlainSizes(text);
+    parseExpression(where);
+    mustCompile({ where });
+    return where.trim();
+  },
+  nodes: (text) => parseNodePatterns(text),
+  since: (text, nowMs) => sinceTimeMs(parseSince(text), nowMs),
+  check: (text) => textUpTo(text, CHECK_FILTER_MAX_BYTES),
+  passing(text) {
+    if (text === "true" || text === "false") return text === "true";
+    throw new UsageError(`bad value ${quoted(text)}: expected true or false`);
+  },
+};
+
+/**
+ * Reads the parameters; an empty one counts as absent. An unknown one is an error, since a filter
+ * that is ignored gives a wrong answer.
+ */
+export function readQuery(
+  given: Readonly<Record<string, readonly string[]>>,
+  { known, nowMs }: { readonly known: readonly (keyof Query)[]; readonly nowMs: number },
+): Query {
+  mustKnow("parameter", Object.keys(given), known);
+  return Object.fromEntries(known.flatMap((name) => {
+    const [text = "", other] = given[name] ?? [];
+    if (other !== undefined) throw new UsageError(`parameter ${name} is given twice`);
+    if (text === "") return [];
+    return [[name, withSource(`parameter ${name}`, () => PARAMETERS[name](text, nowMs))]];
+  }));
+}
+
+/** The JSON object in the body of a request; an empty body counts as `{}`. */
+export async function readBody(request: Request): Promise<Readonly<Record<string, unknown>>> {
+  const chunks: Uint8Array[] = [];
+  let length = 0;
+  try {
+    for await (const chunk of request.body ?? []) {
+      if ((length += chunk.length) > BODY_MAX_BYTES) break;
+      chunks.push(chunk);
+    }
+  } catch (cause) {
+    throw new UsageError("the body is incomplete", { cause });
+  }
+  if (length > BODY_MAX_BYTES) {
+    throw new HttpError("too_large", `the body is too long; maximum ${BODY_MAX_BYTES} bytes`);
+  }
+  if (length === 0) return {};
+  // A form of another site cannot send this type.
+  if (!/^application\/json\s*(?:;|$)/i.test(request.headers.get("content-type") ?? "")) {
+    throw new HttpError("not_json", 'the body needs the header "Content-Type: application/json"');
+  }
+  return parseObject(concat(chunks));
+}
+
+/** Parses a JSON object. The error does not quote it: it may hold a token. */
+export function parseObject(bytes: Uint8Array): Readonly<Record<string, unknown>> {
+  let value: unknown;
+  try {
+    value = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
+  } catch {
+    throw new UsageError("the body is not valid JSON in UTF-8");
+  }
+  if (typeof value === "object" && value !== null && !Array.isArray(value)) return { ...value };
+  throw new UsageError("the body is not a JSON object");
+}
+
+/** Reads the body of a login. */
+export function readCredential(body: Readonly<Record<string, unknown>>): Credential {
+  const { code, token } = body;
+  if (Object.keys(body).length === 1) {
+    if (typeof code === "string") return { code };
+    if (typeof token === "string") return { token };
+  }
+  throw new UsageError('expected {"code": CODE} with the code of a link, or {"token": TOKEN}');
+}
+
+/** Reads a `NewSilence`. */
+export function readSilence(
+  body: Readonly<Record<string, unknown>>,
+): SilenceScope & { readonly durationMs: number; readonly comment: string } {
+  mustKnow("field", Object.keys(body), ["nodes", "schedule", "check", "for", "comment"]);
+  const field = <T>(name: string, read: (value: unknown) => T) =>
+    body[name] === undefined ? undefined : withSource(`field ${name}`, () => read(body[name]));
+  const nodes = field("nodes", nodeList);
+  const schedule = field("schedule", (value) => textUpTo(value, NAME_MAX_BYTES));
+  const check = field("check", (value) => textUpTo(value, CHECK_NAME_MAX_BYTES));
+  const comment = field(
+    "comment",
+    (value) => value === "" ? "" : textUpTo(value, COMMENT_MAX_BYTES),
+  );
+  const durationMs = field("for", silenceDuration);
+  if (!nodes && !schedule && !check) {
+    throw new UsageError('a silence needs nodes, schedule or check: "nodes": ["*"] silences all');
+  }
+  if (durationMs === undefined) throw new UsageError('a silence needs a time, such as "for": "2h"');
+  const scope = { ...(nodes && { nodes }), ...(schedule && { schedule }), ...(check && { check }) };
+  return { ...scope, durationMs, comment: comment ?? "" };
+}
+
+/** Raises `UsageError` for a name that is not known. */
+export function mustKnow(kind: string, names: readonly string[], known: readonly string[]): void {
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown === undefined) return;
+  throw new UsageError(
+    `unknown ${kind} ${quoted(unknown)}: expected ${known.join(", ") || "none"}`,
+  );
+}
+
+/** The start of a client's text, for an error. */
+export function quoted(text: string): string {
+  return JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}…` : text);
+}
+
+function nodeList(value: unknown): string[] {
+  if (!Array.isArray(value) || value.length === 0) {
+    throw new UsageError("expected a list of at least one name");
+  }
+  return parseNodePatterns(value.map((name) => textUpTo(name, NAME_MAX_BYTES)).join(","));
+}
+
+function silenceDuration(value: unknown): number {
+  const durationMs = typeof value === "string" ? parseDuration(value) ?? 0 : 0;
+  if (durationMs >= 1_000 && durationMs <= SILENCE_MAX_MS) return durationMs;
+  throw new UsageError(`expected a duration from "1s" to "${formatDuration(SILENCE_MAX_MS)}"`);
+}
+
+function textUpTo(value: unknown, maxBytes: number): string {
+  if (typeof value !== "string" || !value.isWellFormed()) throw new UsageError("expected a text");
+  const bytes = utf8Length(value);
+  if (bytes > 0 && bytes <= maxBytes) return value;
+  throw new UsageError(`it is ${bytes} bytes long; expected 1 to ${maxBytes}`);
+}

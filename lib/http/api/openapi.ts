@@ -1,0 +1,106 @@
+/**
+ * The OpenAPI 3.1 document of the API, made from its routes.
+ * @module
+ */
+import { ROLE_NEEDED } from "../../api/authorization.ts";
+import { VERSION } from "../../base/version.ts";
+import { JSON_TYPE } from "../answers.ts";
+import type { Query } from "./input.ts";
+import { BOOLEAN, named, type Schema, TEXT } from "./json_schema.ts";
+import { type Route, ROUTES } from "./routes.ts";
+import { SCHEMAS } from "./schemas.ts";
+import { TOPICS } from "./types.ts";
+import { REQUEST_OF } from "./writes.ts";
+
+const PARAMETERS: Readonly<Record<keyof Query, readonly [Schema, string]>> = {
+  target: [TEXT, "Only members whose tags and facts meet these conditions, as in -target."],
+  nodes: [TEXT, "Only members with these names or patterns, separated by commas, as in -nodes."],
+  since: [TEXT, "An age such as 90m or 7d, or a time such as 2025-01-31T14:00Z."],
+  check: [TEXT, "Only the events of CHECK, SCHEDULE or SCHEDULE/CHECK."],
+  passing: [BOOLEAN, "With false, results leaves out the checks that simply pass. Default true."],
+};
+
+const EVENTS =
+  `The event changed has the data {"topics": [...]}: the routes among ${
+    TOPICS.join(", ")
+  } that answer differently now. The event heartbeat, every 2 seconds, has {"now": TIME}. The last ` +
+  'event, end, has {"reason": "stopping"} or {"reason": "unauthorized"}.';
+
+/** The document. */
+export function openApiDocument(): object {
+  const paths: Record<string, Record<string, object>> = {};
+  const add = (method: string, path: string, operation: object) =>
+    (paths[path] ??= {})[method.toLowerCase()] = operation;
+  for (const route of ROUTES) add(route.method, route.path, operationOf(route));
+  add("POST", "/session", {
+    operationId: "logIn",
+    summary: "Begin a session with the code of a link or with a token, and get its cookie",
+    security: [],
+    requestBody: { required: true, content: json(named("Credential")) },
+    responses: responses(json(named("Session"))),
+  });
+  add("DELETE", "/session", {
+    operationId: "logOut",
+    summary: "End the session of the cookie",
+    security: [],
+    responses: responses(json({ type: "object" })),
+  });
+  add("GET", "/events", {
+    operationId: "followEvents",
+    summary: "Server-sent events that name what has changed",
+    description: EVENTS,
+    responses: responses({ "text/event-stream": { schema: TEXT } }),
+  });
+  add("GET", "/openapi.json", {
+    operationId: "getOpenApi",
+    summary: "This document",
+    security: [],
+    responses: responses(json({ type: "object" })),
+  });
+  return {
+    openapi: "3.1.0",
+    info: {
+      title: "gossipcheck",
+      version: VERSION,
+      description: "The documents are those of gcheck -output json. Later releases may add " +
+        "properties and values, and rename none.",
+    },
+    servers: [{ url: "." }],
+    security: [{ token: [] }],
+    paths,
+    components: {
+      securitySchemes: { token: { type: "http", scheme: "bearer" } },
+      schemas: SCHEMAS,
+    },
+  };
+}
+
+function operationOf(route: Route): object {
+  const { name, path, summary, query = [], body, response, status, needs } = route;
+  const inPath = /\{(\w+)\}/.exec(path)?.slice(1) ?? [];
+  return {
+    operationId: name,
+    summary,
+    description: `Needs the role ${needs ? ROLE_NEEDED[REQUEST_OF[needs]] : "view"}.`,
+    parameters: [
+      ...inPath.map((name) => ({ name, in: "path", required: true, schema: TEXT })),
+      ...query.map((name) => {
+        const [schema, description] = PARAMETERS[name];
+        return { name, in: "query", description, schema };
+      }),
+    ],
+    ...(body && { requestBody: { required: true, content: json(named(body)) } }),
+    responses: responses(json(named(response)), status),
+  };
+}
+
+function responses(content: object, status = 200): object {
+  return {
+    [status]: { description: "Success", content },
+    default: { description: "An error", content: json(named("Error")) },
+  };
+}
+
+function json(schema: Schema): object {
+  return { [JSON_TYPE]: { schema } };
+}

@@ -1,0 +1,187 @@
+/**
+ * The documents of the routes that read: the same that `gcheck -output json` prints.
+ * @module
+ */
+import { concat } from "@std/bytes";
+import { addReply } from "../../api/batch_replies.ts";
+import { readHistory, readRuns, readStatus } from "../../api/fleet.ts";
+import type { Request } from "../../api/protocol.ts";
+import { jsonText } from "../../base/printable.ts";
+import { isBatchId } from "../../model/id.ts";
+import type { Target } from "../../model/target.ts";
+import { decodeDefinition, DEFINITIONS } from "../../schedules/definition.ts";
+import { checkValues } from "../../schedules/difference.ts";
+import { ReportBuilder } from "../../status/batch_report.ts";
+import type { FleetStatus, MemberStatus } from "../../status/fleet_model.ts";
+import {
+  type HistoryRecord,
+  historyRecord,
+  memberStatusRecord,
+  statusHead,
+} from "../../status/fleet_records.ts";
+import { batchRecord, memberRecord, reportRecord } from "../../status/json_records.ts";
+import type { BatchRecord, MemberRecord, ReportRecord } from "../../status/json_types.ts";
+import { isTargeted, unknownName } from "../../status/member_selection.ts";
+import { compareNames } from "../../status/name_list.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
+import type { ScheduleInfo } from "../../status/schedule_model.ts";
+import {
+  type ScheduleDetailRecord,
+  scheduleDetailRecord,
+  type ScheduleRecord,
+  scheduleRecord,
+} from "../../status/schedule_records.ts";
+import type { SilenceInfo } from "../../status/silence_model.ts";
+import { Body } from "../answers.ts";
+import { HttpError } from "../errors.ts";
+import type { Client } from "./client.ts";
+import { type Query, quoted } from "./input.ts";
+import type { MemberDetailRecord } from "./types.ts";
+
+/** Members whose status is encoded in one turn of the event loop. */
+const MEMBERS_PER_TURN = 100;
+/** The default of `since` for the history. */
+const HISTORY_DEFAULT_MS = 24 * 3_600_000;
+
+/** The status of the members that a query selects. */
+export async function fetchStatus(client: Client, query: Query): Promise<FleetStatus> {
+  if (query.nodes) mustKnowNames(query, await fetchMembers(client));
+  return readStatus(await client.replies({ type: "status", target: targetOf(query) }));
+}
+
+/** A `StatusRecord`, encoded in parts: that of a large fleet would stall the daemon. */
+export async function statusBody(
+  client: Client,
+  status: FleetStatus,
+  { passing = true }: Query,
+): Promise<Body> {
+  const { members } = status;
+  const encoder = new TextEncoder();
+  // Passes are derived from the schedules.
+  const schedules = passing ? status.schedules : [];
+  const parts = [encoder.encode(`${jsonText(statusHead(status)).slice(0, -1)},"nodes":[`)];
+  for (let start = 0; start < members.length; start += MEMBERS_PER_TURN) {
+    if (start > 0) await client.pause();
+    const records = members.slice(start, start + MEMBERS_PER_TURN)
+      .map((member) => memberStatusRecord(member, schedules));
+    parts.push(encoder.encode((start > 0 ? "," : "") + jsonText(records).slice(1, -1)));
+  }
+  return new Body(concat([...parts, encoder.encode("]}\n")]));
+}
+
+/** The members that a query selects, in the order of their names. */
+export async function members(client: Client, query: Query): Promise<{ members: MemberRecord[] }> {
+  const all = await fetchMembers(client);
+  mustKnowNames(query, all);
+  const target = targetOf(query);
+  const selected = all.filter((member) => isTargeted(member, target));
+  return { members: selected.sort((a, b) => compareNames(a.name, b.name)).map(memberRecord) };
+}
+
+/** One member, which is asked for all its checks. */
+export async function member(client: Client, name: string): Promise<MemberDetailRecord> {
+  const info = (await fetchMembers(client)).find((each) => each.name === name);
+  if (info === undefined) throw new HttpError("not_found", `no member is named ${quoted(name)}`);
+  const fleet = readStatus(await client.replies({ type: "status", target: { nodes: [name] } }));
+  const summary = fleet.members.find((each) => each.name === name);
+  const status = summary && memberStatusRecord(await withDetails(client, summary), fleet.schedules);
+  return { member: memberRecord(info), ...(status && { status }) };
+}
+
+/** All schedules. */
+export async function schedules(client: Client): Promise<{ schedules: ScheduleRecord[] }> {
+  return { schedules: (await fetchSchedules(client)).map(scheduleRecord) };
+}
+
+/** One schedule; with the fields of its checks if the caller may read its definition. */
+export async function schedule(client: Client, name: string): Promise<ScheduleDetailRecord> {
+  const info = await findSchedule(client, name);
+  const request: Request = { type: "entry", collection: DEFINITIONS, key: name };
+  const { entry } = client.denial(request) ? {} : await client.one(request, "entry");
+  if (entry?.value === undefined || entry.counter !== info.version.counter) {
+    return scheduleRecord(info);
+  }
+  return scheduleDetailRecord(info, decodeDefinition(entry.value).checks.map(checkValues));
+}
+
+/** The schedule with a name. */
+export async function findSchedule(client: Client, name: string): Promise<ScheduleInfo> {
+  const info = (await fetchSchedules(client)).find((each) => each.name === name);
+  if (info !== undefined) return info;
+  throw new HttpError("not_found", `there is no schedule ${quoted(name)}`);
+}
+
+/** The newest batches; `more` if older ones are left out. */
+export async function batches(
+  client: Client,
+  { since, nodes }: Query,
+): Promise<{ batches: BatchRecord[]; more?: true }> {
+  const filter = { ...(since !== undefined && { sinceMs: since }), ...(nodes && { nodes }) };
+  const reply = await client.one({ type: "batches", ...filter }, "batches");
+  if (nodes && reply.batches.length === 0) mustKnowNames({ nodes }, await fetchMembers(client));
+  return { batches: reply.batches.map(batchRecord), ...(reply.more && { more: true }) };
+}
+
+/** The results of a batch as they are now. */
+export async function batch(client: Client, id: string): Promise<ReportRecord> {
+  const builder = new ReportBuilder();
+  for (const reply of await client.replies({ type: "results", batchId: batchIdOf(id) })) {
+    addReply(builder, reply);
+    if (reply.type === "progress") await client.pause();
+  }
+  return reportRecord(builder.report());
+}
+
+/** A whole batch id in either case, as the daemon knows it. */
+export function batchIdOf(text: string): string {
+  const id = text.replace(/[a-z]/g, (letter) => letter.toUpperCase());
+  if (isBatchId(id)) return id;
+  throw new HttpError("not_found", `${quoted(text)} is not a batch id: expected all 26 characters`);
+}
+
+/** The events that a query selects. */
+export async function history(
+  client: Client,
+  { since, nodes, check }: Query,
+): Promise<HistoryRecord> {
+  const sinceMs = since ?? Math.floor(client.context.clock.wallMs()) - HISTORY_DEFAULT_MS;
+  const query = { sinceMs, ...(nodes && { nodes }), ...(check && { check }) };
+  const found = readHistory(await client.replies({ type: "history", query }));
+  // A member that is no longer known may have events.
+  if (nodes && found.events.length === 0) mustKnowNames({ nodes }, await fetchMembers(client));
+  return historyRecord(found);
+}
+
+/** The silences in effect. */
+export async function fetchSilences(client: Client): Promise<SilenceInfo[]> {
+  return (await client.all({ type: "silences" }, "silence")).map(({ silence }) => silence);
+}
+
+async function fetchSchedules(client: Client): Promise<ScheduleInfo[]> {
+  return (await client.all({ type: "schedules" }, "schedule")).map(({ schedule }) => schedule);
+}
+
+async function fetchMembers(client: Client): Promise<MemberInfo[]> {
+  return (await client.all({ type: "members" }, "members")).flatMap(({ members }) => members);
+}
+
+async function withDetails(client: Client, member: MemberStatus): Promise<MemberStatus> {
+  if (member.stale) return member;
+  try {
+    const runs = readRuns(await client.replies({ type: "member_status", node: member.name }));
+    return { ...member, runs };
+  } catch (error) {
+    if (!(error instanceof HttpError) || error.code !== "busy") throw error;
+    return { ...member, standing: "unknown", why: "it does not answer", stale: true };
+  }
+}
+
+function targetOf({ target: where, nodes }: Query): Target {
+  return { ...(where && { where }), ...(nodes && { nodes }) };
+}
+
+function mustKnowNames(query: Query, all: readonly MemberInfo[]): void {
+  const name = unknownName(targetOf(query), all);
+  if (name === undefined) return;
+  throw new HttpError("bad_request", `parameter nodes: no member is named ${quoted(name)}`);
+}

@@ -1,0 +1,220 @@
+/**
+ * The routes of the API that answer with a JSON document. To add one, add an entry: its access rules,
+ * its parameters and its part of the OpenAPI document come from the entry.
+ * @module
+ */
+import { VERSION } from "../../base/version.ts";
+import { silenceRecord } from "../../status/silence_model.ts";
+import type { Body } from "../answers.ts";
+import type { Visitor } from "../context.ts";
+import type { Client } from "./client.ts";
+import type { Query } from "./input.ts";
+import * as reads from "./reads.ts";
+import type { SchemaName } from "./schemas.ts";
+import type { Ability, SessionRecord } from "./types.ts";
+import {
+  addSilence,
+  controlSchedule,
+  OWNER_NAME,
+  removeSilence,
+  REQUEST_OF,
+  steerBatch,
+  whyNot,
+} from "./writes.ts";
+
+/** An authenticated request, with its input read. */
+export interface Call {
+  readonly client: Client;
+  readonly visitor: Visitor;
+  /** The part of the path that is in braces. */
+  readonly key: string;
+  readonly query: Query;
+  readonly body: Readonly<Record<string, unknown>>;
+  /** The encoded status for `query`. */
+  readonly status: () => Promise<Body>;
+}
+
+/** One route. Each needs a token. */
+export interface Route {
+  /** Its `operationId`. */
+  readonly name: string;
+  readonly method: "GET" | "POST" | "DELETE";
+  /** With at most one part in braces. */
+  readonly path: string;
+  readonly summary: string;
+  readonly query?: readonly (keyof Query)[];
+  readonly body?: SchemaName;
+  readonly response: SchemaName;
+  /** Default 200. */
+  readonly status?: 201;
+  /** Present if it changes something. */
+  readonly needs?: Ability;
+  /** Whether all clients may get the same answer, up to `SHARED_MS` old. */
+  readonly isShared?: true;
+  readonly answer: (call: Call) => object | Promise<object>;
+}
+
+const SCHEDULE_STEPS = {
+  pause: "Stop the runs of a schedule",
+  resume: "Continue a schedule that is paused, or whose repairs are halted",
+  run: "Run a schedule at once, with its repairs",
+} as const;
+
+const BATCH_STEPS = {
+  pause: "Start no further stage of a roll-out",
+  resume: "Continue a roll-out that was paused or has stopped",
+  cancel: "Cancel a batch on every member",
+} as const;
+
+/** All routes but those of the event stream, of logging in and out, and of the OpenAPI document. */
+export const ROUTES: readonly Route[] = [
+  {
+    name: "getStatus",
+    method: "GET",
+    path: "/status",
+    summary: "What the schedules have found on each member",
+    query: ["target", "nodes", "passing"],
+    response: "Status",
+    isShared: true,
+    answer: ({ status }) => status(),
+  },
+  {
+    name: "listMembers",
+    method: "GET",
+    path: "/members",
+    summary: "The members, with their tags and facts",
+    query: ["target", "nodes"],
+    response: "Members",
+    isShared: true,
+    answer: ({ client, query }) => reads.members(client, query),
+  },
+  {
+    name: "getMember",
+    method: "GET",
+    path: "/members/{name}",
+    summary: "One member, with all its checks and their values",
+    response: "MemberDetail",
+    isShared: true,
+    answer: ({ client, key }) => reads.member(client, key),
+  },
+  {
+    name: "listSchedules",
+    method: "GET",
+    path: "/schedules",
+    summary: "The schedules",
+    response: "Schedules",
+    answer: ({ client }) => reads.schedules(client),
+  },
+  {
+    name: "getSchedule",
+    method: "GET",
+    path: "/schedules/{name}",
+    summary: "One schedule; with the fields of its checks if the role may read them",
+    response: "Schedule",
+    answer: ({ client, key }) => reads.schedule(client, key),
+  },
+  ...(["pause", "resume", "run"] as const).map((step): Route => ({
+    name: `${step}Schedule`,
+    method: "POST",
+    path: `/schedules/{name}/${step}`,
+    summary: SCHEDULE_STEPS[step],
+    response: "ScheduleChange",
+    needs: "schedules",
+    answer: ({ client, key }) => controlSchedule(client, key, step),
+  })),
+  {
+    name: "listBatches",
+    method: "GET",
+    path: "/batches",
+    summary: "The newest batches",
+    query: ["since", "nodes"],
+    response: "Batches",
+    isShared: true,
+    answer: ({ client, query }) => reads.batches(client, query),
+  },
+  {
+    name: "getBatch",
+    method: "GET",
+    path: "/batches/{id}",
+    summary: "The results of a batch so far",
+    response: "Report",
+    isShared: true,
+    answer: ({ client, key }) => reads.batch(client, key),
+  },
+  ...(["pause", "resume", "cancel"] as const).map((step): Route => ({
+    name: `${step}Batch`,
+    method: "POST",
+    path: `/batches/{id}/${step}`,
+    summary: BATCH_STEPS[step],
+    response: step === "cancel" ? "Cancellation" : "RolloutChange",
+    needs: step === "cancel" ? "cancel" : "pause",
+    answer: ({ client, key }) => steerBatch(client, key, step),
+  })),
+  {
+    name: "getHistory",
+    method: "GET",
+    path: "/history",
+    summary: "Changes of checks, repairs, and members that failed or returned",
+    query: ["since", "nodes", "check"],
+    response: "History",
+    isShared: true,
+    answer: ({ client, query }) => reads.history(client, query),
+  },
+  {
+    name: "listSilences",
+    method: "GET",
+    path: "/silences",
+    summary: "The silences in effect",
+    response: "Silences",
+    answer: async ({ client }) => ({
+      silences: (await reads.fetchSilences(client)).map(silenceRecord),
+    }),
+  },
+  {
+    name: "addSilence",
+    method: "POST",
+    path: "/silences",
+    summary: "Hold alerts and repairs for a time",
+    body: "NewSilence",
+    response: "SilenceChange",
+    status: 201,
+    needs: "silence",
+    answer: ({ client, body }) => addSilence(client, body),
+  },
+  {
+    name: "removeSilence",
+    method: "DELETE",
+    path: "/silences/{id}",
+    summary: "End a silence",
+    response: "SilenceChange",
+    needs: "silence",
+    answer: ({ client, key }) => removeSilence(client, key),
+  },
+  {
+    name: "getSession",
+    method: "GET",
+    path: "/session",
+    summary: "The daemon, and what the caller may do",
+    response: "Session",
+    answer: ({ client, visitor }) => sessionRecord(client, visitor),
+  },
+];
+
+/** The document of `/session`. */
+export function sessionRecord(client: Client, { expiresAtMs }: Visitor): SessionRecord {
+  const { caller, context: { node, clock } } = client;
+  const reasons = (Object.keys(REQUEST_OF) as Ability[])
+    .map((ability) => [ability, whyNot(client, ability)] as const);
+  return {
+    node,
+    version: VERSION,
+    name: caller.token ?? OWNER_NAME,
+    role: caller.role,
+    ...(expiresAtMs !== undefined && { expires_at: new Date(expiresAtMs).toISOString() }),
+    now: new Date(clock.wallMs()).toISOString(),
+    may: Object.fromEntries(
+      reasons.map(([ability, why]) => [ability, !why]),
+    ) as SessionRecord["may"],
+    why_not: Object.fromEntries(reasons.filter(([, why]) => why)),
+  };
+}

@@ -1,0 +1,127 @@
+/**
+ * Accepts the connections of HTTP clients, and passes their bytes to and from the engine. Their
+ * number is limited, each holds two small buffers, and one whose client neither asks nor reads is
+ * closed.
+ * @module
+ */
+import { errorText } from "../base/errors.ts";
+import { ConnectionLimit, EvictionPause } from "../runtime/connection_limit.ts";
+import type { HttpEngine } from "../runtime/http_engine.ts";
+import type { ByteStream, Clock, Log, StreamListener, Timers } from "../runtime/runtime.ts";
+import { CONNECTIONS_MAX, FILES_PER_CONNECTION, SILENCE_MAX_MS } from "./limits.ts";
+
+const REQUEST_BUFFER_BYTES = 4 * 1024;
+const ANSWER_BUFFER_BYTES = 32 * 1024;
+
+/** Options of `Connections`. */
+export interface ConnectionsOptions {
+  readonly listener: StreamListener;
+  readonly engine: Pick<HttpEngine, "connect">;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly log: Log;
+  /** How many files the process may have open. Default: no limit. */
+  readonly openFilesMax?: number | undefined;
+}
+
+type Pipe = Omit<ByteStream, "remote">;
+
+/** The connections of one listener. */
+export class Connections {
+  readonly #options: ConnectionsOptions;
+  readonly #limit: ConnectionLimit;
+  readonly #pause: EvictionPause;
+  /** By client: the other end. */
+  readonly #pipes = new Map<ByteStream, Pipe>();
+
+  /** Accepts nothing before `run`. */
+  constructor(options: ConnectionsOptions) {
+    const { openFilesMax = Infinity, timers } = options;
+    const max = Math.min(CONNECTIONS_MAX, Math.ceil(openFilesMax / FILES_PER_CONNECTION));
+    this.#options = options;
+    this.#limit = new ConnectionLimit({ max, maxPerHost: Math.ceil(max / 2) });
+    this.#pause = new EvictionPause({ timers });
+  }
+
+  /** Serves until `close`. */
+  async run(): Promise<void> {
+    for (let client; (client = await this.#options.listener.accept()) !== undefined;) {
+      const result = this.#limit.accept(client);
+      const dropped = result.type === "accepted" ? result.evicted : client;
+      if (result.type === "accepted") void this.#serve(client);
+      if (dropped === undefined) continue;
+      this.#end(dropped);
+      await this.#pause.evicted();
+    }
+  }
+
+  /** Stops listening, and closes all connections. */
+  close(): void {
+    this.#options.listener.close();
+    this.#pause.close();
+    for (const client of [...this.#limit.connections()]) this.#end(client);
+  }
+
+  async #serve(client: ByteStream): Promise<void> {
+    const { clock, timers } = this.#options;
+    let sentAtMs = clock.nowMs();
+    const endIfSilent = () => {
+      const leftMs = sentAtMs + SILENCE_MAX_MS - clock.nowMs();
+      if (leftMs <= 0) this.#end(client);
+      else cancel = timers.after(leftMs, endIfSilent);
+    };
+    let cancel = timers.after(SILENCE_MAX_MS, endIfSilent);
+    const pipe = await this.#connect(client);
+    if (pipe !== undefined) {
+      const answered = () => {
+        sentAtMs = clock.nowMs();
+        this.#limit.markActive(client);
+      };
+      // An engine that has refused a request reads no more of it, and its answer is still to be sent.
+      const requests = pass(client, pipe, REQUEST_BUFFER_BYTES);
+      void requests.then((end) => end === "source" && this.#end(client));
+      await pass(pipe, client, ANSWER_BUFFER_BYTES, answered);
+    }
+    cancel();
+    this.#end(client);
+  }
+
+  /** Undefined if it fails, or if the client was evicted meanwhile. */
+  async #connect(client: ByteStream): Promise<Pipe | undefined> {
+    const { engine, log } = this.#options;
+    try {
+      const pipe = await engine.connect();
+      this.#pipes.set(client, pipe);
+      return this.#limit.has(client) ? pipe : undefined;
+    } catch (error) {
+      if (this.#limit.has(client)) log.write("error", "http_failed", errorText(error));
+      return undefined;
+    }
+  }
+
+  #end(client: ByteStream): void {
+    this.#limit.remove(client);
+    client.close();
+    this.#pipes.get(client)?.close();
+    this.#pipes.delete(client);
+  }
+}
+
+/** Copies bytes until a side ends or fails, and returns which one. */
+async function pass(
+  source: Pipe,
+  sink: Pipe,
+  bufferBytes: number,
+  onPassed?: () => void,
+): Promise<"source" | "sink"> {
+  const buffer = new Uint8Array(bufferBytes);
+  for (let count; (count = await source.read(buffer).catch(() => undefined)) !== undefined;) {
+    try {
+      await sink.write(buffer.subarray(0, count));
+    } catch {
+      return "sink";
+    }
+    onPassed?.();
+  }
+  return "source";
+}

@@ -1,0 +1,59 @@
+/**
+ * What the routes get of their daemon.
+ *
+ * In a bundle, this module and all that it imports are a script of their own. So nothing here shares
+ * a class or a variable with the daemon: `instanceof` does not recognize the daemon's errors.
+ * @module
+ */
+import type { Caller } from "../access/caller.ts";
+import type { Tokens } from "../access/tokens.ts";
+import type { RequestHandler } from "../api/request_handler.ts";
+import type { Clock, Log, Random, Timers } from "../runtime/runtime.ts";
+import type { Hono } from "../std/hono.ts";
+import type { Unsent } from "./answers.ts";
+
+/** How the server is reached. */
+export interface HttpSettings {
+  readonly port: number;
+  readonly tls: boolean;
+  /** Where browsers reach it; ends with a slash. */
+  readonly url: string;
+  /** The names that it answers for, besides IP addresses and `localhost`. */
+  readonly hosts: readonly string[];
+  /** Whether `/metrics` and `/sd` need no token. */
+  readonly opensMetrics: boolean;
+}
+
+/** The parts of a daemon that the routes use. */
+export interface HttpContext {
+  /** The name of this node. */
+  readonly node: string;
+  readonly settings: HttpSettings;
+  readonly requests: Pick<RequestHandler, "handle" | "denial">;
+  readonly tokens: Pick<Tokens, "callerOf" | "isCatchingUp">;
+  /** Whether schedules and silences must be signed, which the daemon cannot do. */
+  readonly needsSignatures: boolean;
+  /** Calls back whenever a member or a batch has changed, until the returned function is called. */
+  readonly watch: (changed: (topic: "members" | "batches") => void) => () => void;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+  readonly log: Log;
+}
+
+/** The authenticated sender of a request. */
+export interface Visitor {
+  readonly caller: Caller;
+  /** The Unix time at which its session ends; absent if it has sent a token. */
+  readonly expiresAtMs?: number;
+  /** Whether its token, and its session if it has one, are still valid. */
+  readonly isValid: () => boolean;
+}
+
+/** What a handler finds in `c.env`. */
+export interface AppEnvironment {
+  readonly Bindings: { readonly unsent: Unsent };
+}
+
+/** A set of routes. */
+export type App = Hono<AppEnvironment>;

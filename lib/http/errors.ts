@@ -1,0 +1,44 @@
+/**
+ * The errors that HTTP clients get: a status, a stable code and one line.
+ * @module
+ */
+import { UsageError } from "../base/errors.ts";
+
+/** The HTTP status of each code. */
+export const ERROR_STATUS = {
+  bad_request: 400,
+  unauthorized: 401,
+  forbidden: 403,
+  not_found: 404,
+  bad_method: 405,
+  too_large: 413,
+  not_json: 415,
+  internal: 500,
+  busy: 503,
+} as const;
+
+/** The body of every error. */
+export interface ErrorRecord {
+  /** One line for people. */
+  readonly error: string;
+  /** Stable, for programs. */
+  readonly code: keyof typeof ERROR_STATUS;
+}
+
+/** A request cannot be answered. */
+export class HttpError extends Error {
+  /** Stable, for programs. */
+  readonly code: ErrorRecord["code"];
+
+  /** `message` says what failed, the value, what was expected and what to do. */
+  constructor(code: ErrorRecord["code"], message: string) {
+    super(message);
+    this.code = code;
+  }
+}
+
+/** What a client is told of an error; undefined for an internal one. */
+export function errorRecord(error: unknown): ErrorRecord | undefined {
+  if (error instanceof HttpError) return { error: error.message, code: error.code };
+  return error instanceof UsageError ? { error: error.message, code: "bad_request" } : undefined;
+}

@@ -1,0 +1,27 @@
+/**
+ * The bounds of the HTTP server.
+ * @module
+ */
+
+/** Open connections; half as many may come from one IP address. */
+export const CONNECTIONS_MAX = 512;
+/** A connection takes three open files, and all together take at most a tenth of the daemon's. */
+export const FILES_PER_CONNECTION = 30;
+/** A connection is closed if nothing could be sent on it for this long. */
+export const SILENCE_MAX_MS = 75_000;
+/** The body of a request. */
+export const BODY_MAX_BYTES: number = 32 * 1024;
+/** Requests with a token that are being answered at once, without event streams. */
+export const REQUESTS_MAX = 128;
+/** How long an answer waits for other members. */
+export const ANSWER_TIMEOUT_MS = 30_000;
+/** All large answers that clients have not read to their end. */
+export const UNSENT_MAX_BYTES: number = 64 * 1024 * 1024;
+/** Open event streams. */
+export const STREAMS_MAX = 128;
+/** How long a link of `gcheck ui` can be used. */
+export const LINK_MS: number = 5 * 60_000;
+/** How long a session lasts. */
+export const SESSION_MS: number = 12 * 3_600_000;
+/** Sessions of one token, and also its unused links; a further one evicts the oldest. */
+export const SESSIONS_PER_TOKEN_MAX = 64;

@@ -1,0 +1,92 @@
+/**
+ * The HTTP server of `-http`: which routes there are, and who may use them. It is the only file of
+ * this module that the daemon imports.
+ * @module
+ */
+import type { Caller } from "../access/caller.ts";
+import { errorText } from "../base/errors.ts";
+import { type Context, Hono, type MiddlewareHandler } from "../std/hono.ts";
+import { sendJson, Unsent } from "./answers.ts";
+import { Api, API_PATH } from "./api/api.ts";
+import type { App, AppEnvironment, HttpContext } from "./context.ts";
+import { ERROR_STATUS, errorRecord, HttpError } from "./errors.ts";
+import { crossSiteGuard, hostGuard, withSafeHeaders } from "./guards.ts";
+import { Sessions } from "./sessions.ts";
+
+export { Connections } from "./connections.ts";
+
+/** Load balancers ask for these with any `Host`, and they say nothing but a status. */
+const HEALTH_PATHS = /^\/(?:readyz|healthz(?:\/.*)?)$/s;
+
+/** Answers the HTTP requests of one daemon. */
+export class HttpServer {
+  readonly #context: HttpContext;
+  readonly #app: App = new Hono();
+  readonly #bindings = { unsent: new Unsent() };
+  readonly #sessions: Sessions;
+  readonly #api: Api;
+
+  /** Does no work until the first request. */
+  constructor(context: HttpContext) {
+    const { settings } = context;
+    const app = this.#app;
+    this.#context = context;
+    this.#sessions = new Sessions(context);
+    this.#api = new Api(context, this.#sessions);
+
+    const guardHost = hostGuard(settings.hosts);
+    const needsToken: MiddlewareHandler = (c, next) => {
+      this.#sessions.authenticate(c);
+      return next();
+    };
+    app.use((c, next) => HEALTH_PATHS.test(c.req.path) ? next() : guardHost(c, next));
+    app.use(`${API_PATH}/*`, crossSiteGuard(settings.url));
+    for (const path of settings.opensMetrics ? [] : ["/metrics", "/sd"]) app.use(path, needsToken);
+
+    app.route(API_PATH, this.#api.app);
+
+    app.notFound((c) => this.#fail(c, this.#unrouted(c)));
+    app.onError((error, c) => this.#fail(c, error));
+  }
+
+  /** Answers a request; never rejects. */
+  async answer(request: Request): Promise<Response> {
+    return withSafeHeaders(await this.#app.fetch(request, this.#bindings));
+  }
+
+  /** A link that logs a caller in once, until a Unix time. */
+  link(caller: Caller): { readonly url: string; readonly expiresAtMs: number } {
+    return this.#sessions.link(caller);
+  }
+
+  /** Ends the event streams, and refuses new ones. */
+  stop(): void {
+    this.#api.stop();
+  }
+
+  #unrouted(c: Context): HttpError {
+    const { method, path } = c.req;
+    const others = ["GET", "POST", "DELETE"].filter((other) =>
+      this.#app.router.match(other, path)[0].some(([[, route]]) => route.method === other)
+    );
+    const shown = JSON.stringify(path.slice(0, 200));
+    if (others.length === 0 || others.includes(method)) {
+      return new HttpError("not_found", `there is no route ${shown}: see ${API_PATH}/openapi.json`);
+    }
+    c.header("allow", others.join(", "));
+    return new HttpError("bad_method", `${shown} takes ${others.join(" or ")}, not ${method}`);
+  }
+
+  #fail(c: Context<AppEnvironment>, error: Error): Promise<Response> {
+    const record = errorRecord(error) ??
+      { error: "internal error; the daemon's log says more", code: "internal" };
+    if (record.code === "internal") {
+      const { method, path } = c.req;
+      this.#context.log.write("error", "http_failed", errorText(error), { method, path });
+    }
+    if (record.code === "unauthorized") c.header("www-authenticate", "Bearer");
+    if (record.code === "busy") c.header("retry-after", "1");
+    c.status(ERROR_STATUS[record.code]);
+    return sendJson(c, record);
+  }
+}

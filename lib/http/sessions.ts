@@ -1,0 +1,100 @@
+/**
+ * Authenticates requests, by a bearer token or by the cookie of a session. A session begins with a
+ * token or with the code of a link, and has the role of that token.
+ * @module
+ */
+import type { Caller } from "../access/caller.ts";
+import { type Context, deleteCookie, getCookie, setCookie } from "../std/hono.ts";
+import type { HttpContext, Visitor } from "./context.ts";
+import { HttpError } from "./errors.ts";
+import { LINK_MS, SESSION_MS } from "./limits.ts";
+import { hashOf, Secrets } from "./secrets.ts";
+
+/** What a session begins with. */
+export type Credential = { readonly code: string } | { readonly token: string };
+
+/** The links and sessions of one daemon; they end with it. */
+export class Sessions {
+  readonly #context: HttpContext;
+  readonly #links: Secrets;
+  readonly #sessions: Secrets;
+  /** Browsers do not tell the cookies of two ports apart, so each daemon has its own name. */
+  readonly #cookie: string;
+
+  /** Starts without sessions. */
+  constructor(context: HttpContext) {
+    const { clock, random, node, settings } = context;
+    this.#context = context;
+    this.#links = new Secrets({ clock, random, lifetimeMs: LINK_MS });
+    this.#sessions = new Secrets({ clock, random, lifetimeMs: SESSION_MS });
+    this.#cookie = `gossipcheck_${hashOf(`${node}:${settings.port}`).slice(0, 8)}`;
+  }
+
+  /** A link that logs in once. Its code is in the fragment, which no server or proxy gets to log. */
+  link(caller: Caller): { readonly url: string; readonly expiresAtMs: number } {
+    const { secret, expiresAtMs } = this.#links.issue(caller);
+    return { url: `${this.#context.settings.url}#login=${secret}`, expiresAtMs };
+  }
+
+  /** The sender of a request. Raises `HttpError`. */
+  authenticate(c: Context): Visitor {
+    const header = c.req.header("authorization") ?? "";
+    // Another scheme is for a proxy in front of the daemon.
+    const token = /^Bearer(?: +(.*))?$/i.exec(header);
+    if (token !== null) {
+      const caller = this.#callerOf(token[1] ?? "");
+      return { caller, isValid: () => !caller.revoked?.aborted };
+    }
+    const id = getCookie(c, this.#cookie);
+    const visitor = id === undefined ? undefined : this.#visitorOf(id);
+    if (visitor !== undefined) return visitor;
+    const what = id === undefined ? "this needs a token" : "the session has ended";
+    throw new HttpError(
+      "unauthorized",
+      `${what}: send "Authorization: Bearer TOKEN", or open the link that "gcheck ui" prints`,
+    );
+  }
+
+  /** Begins a session in place of the request's, and sets its cookie. Raises `HttpError`. */
+  logIn(c: Context, credential: Credential): Visitor {
+    const caller = "token" in credential
+      ? this.#callerOf(credential.token)
+      : this.#links.take(credential.code)?.caller;
+    if (caller === undefined) {
+      throw new HttpError(
+        "unauthorized",
+        'the link was used or has expired: run "gcheck ui" again',
+      );
+    }
+    this.#sessions.take(getCookie(c, this.#cookie) ?? "");
+    const { secret } = this.#sessions.issue(caller);
+    const { settings, log } = this.#context;
+    setCookie(c, this.#cookie, secret, {
+      httpOnly: true,
+      sameSite: "Strict",
+      secure: settings.tls || (c.req.header("origin") ?? "").startsWith("https:"),
+      maxAge: SESSION_MS / 1_000,
+    });
+    log.write("info", "http_login", "began a session", { token: caller.token, role: caller.role });
+    return this.#visitorOf(secret)!;
+  }
+
+  /** Ends the request's session, if it has one. */
+  logOut(c: Context): void {
+    this.#sessions.take(deleteCookie(c, this.#cookie) ?? "");
+  }
+
+  #visitorOf(id: string): Visitor | undefined {
+    const grant = this.#sessions.find(id);
+    return grant && { ...grant, isValid: () => this.#sessions.find(id) !== undefined };
+  }
+
+  #callerOf(text: string): Caller {
+    const { tokens } = this.#context;
+    const caller = tokens.callerOf(text.trim());
+    if (caller !== undefined) return caller;
+    throw tokens.isCatchingUp
+      ? new HttpError("busy", "this daemon has just started and has no tokens yet; try again")
+      : new HttpError("unauthorized", 'the token is wrong or was revoked: see "gcheck token list"');
+  }
+}

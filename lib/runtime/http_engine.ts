@@ -1,0 +1,22 @@
+/**
+ * The interface to an implementation of HTTP. It listens on no public address: the daemon accepts
+ * the connections, so that it can limit and close them, and passes their bytes on.
+ * @module
+ */
+import type { ByteStream } from "./runtime.ts";
+
+/** Options of an `HttpEngine`. */
+export interface HttpEngineOptions {
+  /** A path in a private folder that it may use for a socket. Default: a temporary folder. */
+  readonly socketPath: string | undefined;
+  /** Answers a request; never rejects. */
+  readonly answer: (request: Request) => Promise<Response>;
+}
+
+/** Parses requests, and writes their answers. */
+export interface HttpEngine {
+  /** Opens a connection for the bytes of one client. Rejects with `StreamError`. */
+  connect(): Promise<Omit<ByteStream, "remote">>;
+  /** Stops it, after its connections were closed. */
+  close(): Promise<void>;
+}
