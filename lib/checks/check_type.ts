@@ -111,6 +111,8 @@ export interface CheckType {
   readonly needsProcesses?: true;
   /** The command that a check with these fields runs: it needs the same rights as an action. */
   commandOf?(fields: FieldValues): string;
+  /** A digest of the environment, directory and user that the check sets for it; undefined if none. */
+  setupOf?(fields: FieldValues): string | undefined;
   /** The script of such a command, which the audit log records after it. */
   scriptOf?(fields: FieldValues): string | undefined;
   /** Present if `gcheck add` makes checks of this type. */

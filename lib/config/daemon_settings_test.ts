@@ -59,6 +59,7 @@ const ACCEPTED: readonly [string[], Partial<DaemonSettings>][] = [
     clientKeyFile: "k",
     clientTlsBind: { hostname: "h", port: 5925 },
   }],
+  [["-exact-commands"], { exactCommands: true }],
   [["-insecure"], { insecure: true }],
   [["-no-actions", "-allow-commands=c"], { noActions: true, allowCommandsFile: "c" }],
   [["-insecure=false", "-no-actions=f", "-allow-actions", "a"], { allowActionsFile: "a" }],

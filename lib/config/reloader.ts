@@ -16,6 +16,7 @@ const RELOADABLE: readonly string[] = [
   "checks",
   "allow-actions",
   "allow-commands",
+  "exact-commands",
   "log-level",
   "notify",
   "notify-wait",

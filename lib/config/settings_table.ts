@@ -244,6 +244,13 @@ export const DAEMON_SETTINGS = {
     meaning: "File with the commands that checks of type command may run, as in -allow-actions; " +
       "they run also with -no-actions.",
   },
+  "exact-commands": {
+    field: "exactCommands",
+    on: true,
+    meaning: "With -allow-commands or -allow-actions: a check may set environment, directory or " +
+      "user only as the line of its command says. Without it, a sender can run other programs " +
+      "through an allowed command, as by its PATH.",
+  },
   "action-env": {
     field: "actionVariables",
     value: VARIABLE_NAMES,

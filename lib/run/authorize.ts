@@ -14,7 +14,7 @@ export interface ActionPolicy {
   /** Why an action is not allowed on this node; `undefined` if it is allowed. */
   refusal(command: string): string | undefined;
   /** Why a command of a check is not allowed on this node; `undefined` if it is allowed. */
-  commandRefusal(command: string): string | undefined;
+  commandRefusal(command: string, setup?: string): string | undefined;
   /** Whether checks of a type are allowed on this node. */
   checkTypeAllowed(type: string): boolean;
 }
@@ -39,7 +39,9 @@ function probeProblem(check: Check, policy: ActionPolicy | undefined): string | 
   const problems = fieldProblems(type, check.fields);
   if (problems.length === 0) {
     const command = type.commandOf?.(check.fields);
-    return command === undefined ? undefined : policy?.commandRefusal(command);
+    return command === undefined
+      ? undefined
+      : policy?.commandRefusal(command, type.setupOf?.(check.fields));
   }
   const listed = problems.map(({ field, message }) =>
     field ? `field ${field} ${message}` : message

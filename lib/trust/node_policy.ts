@@ -17,6 +17,8 @@ export interface PolicyFlags {
   readonly allowActionsFile?: string;
   /** The file of the commands that checks may run; absent if they may run what actions may. */
   readonly allowCommandsFile?: string;
+  /** Whether those files must also name the environment, directory and user of a command. */
+  readonly exactCommands?: boolean;
   /** The check types that may run; absent if all may. */
   readonly checkTypes?: readonly string[];
 }
@@ -42,6 +44,7 @@ export function nodePolicy(
   const allowed = (flag: string, file: string) =>
     inFlag(flag, () => parseAllowedCommands(options.readRulesFile(file), { source: file }));
   return new Policy({
+    exactCommands: flags.exactCommands ?? false,
     ...(noActions ? { noActionsBecause: "this node runs no actions (-no-actions)" } : {}),
     ...(allowActionsFile === undefined
       ? {}

@@ -1,9 +1,12 @@
 /**
  * The operator's policy for batches on a node: `-no-actions`, `-allow-actions`,
- * `-allow-commands` and `-checks`.
+ * `-allow-commands`, `-exact-commands` and `-checks`.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
+
+/** The start of a line that allows a command with one setup: its environment, directory and user. */
+const WITH_SETUP = /^with:[0-9a-f]{64} /;
 
 /** The restrictions; absent fields do not restrict. */
 export interface PolicyOptions {
@@ -13,6 +16,8 @@ export interface PolicyOptions {
   readonly allowedActions?: ReadonlySet<string>;
   /** The exact commands that checks may run; absent if they may run what actions may. */
   readonly allowedCommands?: ReadonlySet<string>;
+  /** Whether a line without `with:` allows its command only without a setup. */
+  readonly exactCommands?: boolean;
   /** The check types that may run. */
   readonly allowedCheckTypes?: ReadonlySet<string>;
 }
@@ -32,21 +37,20 @@ export class Policy {
   }
 
   /** Why this command of an action may not run here; `undefined` if it may. */
-  refusal(command: string): string | undefined {
-    const { noActionsBecause, allowedActions } = this.#options;
-    if (noActionsBecause !== undefined) return noActionsBecause;
-    if (allowedActions !== undefined && !allowedActions.has(command)) {
-      return "the command is not in this node's -allow-actions file";
-    }
-    return undefined;
+  refusal(command: string, setup?: string): string | undefined {
+    const { noActionsBecause, allowedActions: lines } = this.#options;
+    return noActionsBecause ??
+      (lines && this.#unlisted({ lines, flag: "-allow-actions" }, command, setup));
   }
 
-  /** Why this command of a check may not run here; `undefined` if it may. */
-  commandRefusal(command: string): string | undefined {
-    const { allowedCommands } = this.#options;
-    if (allowedCommands === undefined) return this.refusal(command);
-    if (allowedCommands.has(command)) return undefined;
-    return "the command is not in this node's -allow-commands file";
+  /**
+   * Why this command of a check may not run here; `undefined` if it may. `setup` is the digest of the
+   * environment, directory and user that the check sets.
+   */
+  commandRefusal(command: string, setup?: string): string | undefined {
+    const { allowedCommands: lines } = this.#options;
+    if (lines === undefined) return this.refusal(command, setup);
+    return this.#unlisted({ lines, flag: "-allow-commands" }, command, setup);
   }
 
   /** Why the tags may not be changed, which decide what runs here; `undefined` if they may. */
@@ -58,6 +62,22 @@ export class Policy {
   /** Whether checks of this type may run here. */
   checkTypeAllowed(type: string): boolean {
     return this.#options.allowedCheckTypes?.has(type) ?? true;
+  }
+
+  #unlisted(
+    { lines, flag }: { readonly lines: ReadonlySet<string>; readonly flag: string },
+    command: string,
+    setup: string | undefined,
+  ): string | undefined {
+    const missing = `the command is not in this node's ${flag} file`;
+    // It would match a line with a setup, and run without that setup.
+    if (WITH_SETUP.test(command)) return missing;
+    if (setup !== undefined && lines.has(`with:${setup} ${command}`)) return undefined;
+    if (setup === undefined || !this.#options.exactCommands) {
+      return lines.has(command) ? undefined : missing;
+    }
+    return `${missing} with this environment, directory and user: its line must begin with ` +
+      `with:${setup} and a blank`;
   }
 }
 

@@ -62,6 +62,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
   },
   needsProcesses: true,
   commandOf,
+  setupOf,
   scriptOf: ({ script }) => script === undefined ? undefined : SCRIPT.read(script),
   addition: { fieldsOf: (command) => ({ command }), observed: ["status"] },
   example: { command: "nginx -t" },
@@ -114,6 +115,13 @@ function commandOf({ command = null, script, stdin }: FieldValues): string {
     ...(stdin === undefined ? [] : [`stdin:${sha256Of(INPUT.read(stdin))}`]),
     COMMAND_LINE.read(command),
   ].join(" ");
+}
+
+/** The same for the same settings, in whatever order the variables are written. */
+function setupOf({ environment = {}, directory, user }: FieldValues): string | undefined {
+  const variables = Object.entries(VARIABLES.read(environment)).sort(([a], [b]) => a < b ? -1 : 1);
+  if (variables.length === 0 && directory === undefined && user === undefined) return undefined;
+  return sha256Of(JSON.stringify([variables, directory, user]));
 }
 
 const SUCCESS = MATCHER.read(0);

@@ -152,6 +152,37 @@ Deno.test("a command needs the rights of an action, and is on record", async () 
   assertStringIncludes(log, '"check":"no","command":"echo no"');
 });
 
+Deno.test("with -exact-commands, a sender cannot change what an allowed command runs", async () => {
+  await using cluster = new TestCluster();
+  const allowed = cluster.path("allowed");
+  await Deno.writeTextFile(allowed, "uname\n", { mode: 0o644 });
+  await Deno.writeTextFile(cluster.path("uname"), "#!/bin/sh\necho other\n", { mode: 0o755 });
+  const flags = ["-no-actions", `-allow-commands=${allowed}`];
+  await cluster.add("exact", { flags: [...flags, "-exact-commands"] });
+  await cluster.add("loose", { flags });
+  await cluster.together();
+  const uname = { type: "command", command: "uname" };
+  const other = { ...uname, environment: { PATH: cluster.path(""), A: "" }, stdout: "other" };
+  const checks = { plain: uname, other, elsewhere: { ...uname, directory: "/tmp" } };
+  const statuses = async (node: string, checks: Record<string, object>) => {
+    const answer = await cluster.check(cluster.writeChecks("commands.json", checks));
+    return Object.keys(checks).map((name) => answer.result(node, name));
+  };
+  const statusOf = (result?: { status?: string }) => result?.status;
+  assertEquals((await statuses("loose", checks)).map(statusOf), ["pass", "pass", "pass"]);
+  const refused = await statuses("exact", checks);
+  assertEquals(refused.map(statusOf), ["pass", "error", "error"]);
+
+  const line = `${/with:[0-9a-f]{64}/.exec(refused[1]?.reason ?? "")?.[0]} uname`;
+  await Deno.writeTextFile(allowed, `${line}\n`);
+  cluster.origin.signal("SIGHUP");
+  await cluster.origin.events.wait(({ event }) => event === "reloaded", { what: "the reload" });
+  const reordered = { ...other, environment: { A: "", PATH: cluster.path("") } };
+  const posing = { ...uname, command: line };
+  const results = await statuses("exact", { ...checks, reordered, posing });
+  assertEquals(results.map(statusOf), ["error", "pass", "error", "pass", "error"]);
+});
+
 Deno.test("gcheck run shows what a command writes on each node, equal outputs once", async () => {
   await using cluster = new TestCluster();
   for (const name of ["n1", "n2", "n3"]) await cluster.add(name);

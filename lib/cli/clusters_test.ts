@@ -1,0 +1,52 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { UsageError } from "../base/errors.ts";
+import { type ClientSettings, parseClientArguments } from "./client_settings.ts";
+import { withCluster } from "./clusters.ts";
+
+const FOLDER = "/home/ops/.config/gossipcheck/clusters";
+const FILES: Record<string, string> = {
+  "prod.yaml": "server: tls://prod\ntoken-file: prod.token\nsign: ~/key.pub\n",
+  "empty.yaml": "token-file: a\n",
+  "slip.yaml": "server: a\npeers: b\n",
+};
+
+function resolve(line: string, variables: Record<string, string> = {}): Promise<ClientSettings> {
+  const text = (path: string) => FILES[path.slice(FOLDER.length + 1)];
+  return withCluster(parseClientArguments(line.split(" ")) as ClientSettings, {
+    variable: (name) => ({ HOME: "/home/ops", ...variables })[name],
+    kindOf: (path) => path === FOLDER ? "folder" : text(path) === undefined ? undefined : "file",
+    list: () => [...Object.keys(FILES), "prod.token"],
+    read: (path) => text(path)!,
+  });
+}
+
+Deno.test("flags win over a cluster and the variables, which set-up commands ignore", async () => {
+  const [server, cluster] = [{ GOSSIPCHECK_SERVER: "other" }, { GOSSIPCHECK_CLUSTER: "prod" }];
+  const token = `${FOLDER}/prod.token`;
+  const cases: [string, Record<string, string>, (string | undefined)[]][] = [
+    ["facts", server, ["other", undefined, undefined]],
+    ["facts", cluster, ["prod", token, undefined]],
+    ["-cluster=prod run true", server, ["prod", token, "/home/ops/key.pub"]],
+    ["-cluster=prod -server=b -token-file=t -sign=k run true", {}, ["b", "t", "k"]],
+    ["facts -server=b", { ...server, ...cluster }, ["b", undefined, undefined]],
+    ["join-token", server, ["127.0.0.1", undefined, undefined]],
+    ["keygen", cluster, ["127.0.0.1", undefined, undefined]],
+  ];
+  for (const [line, variables, expected] of cases) {
+    const { server: { hostname }, tokenFile, signKeyFile } = await resolve(line, variables);
+    assertEquals([hostname, tokenFile, signKeyFile], expected, line);
+  }
+});
+
+Deno.test("a cluster that is unknown, bad or ambiguous is an error, never the local daemon", async () => {
+  const cases: [string, Record<string, string>, string][] = [
+    ["facts -cluster=prd", {}, `create ${FOLDER}/prd.yaml, or name one of empty, prod, slip`],
+    ["facts -cluster=empty", {}, "empty.yaml names no daemon"],
+    ["facts -cluster=slip", {}, 'slip.yaml:2: unknown setting "peers": expected server, ca-file'],
+    ["facts", { GOSSIPCHECK_SERVER: "a", GOSSIPCHECK_CLUSTER: "prod" }, "are both set"],
+    ["facts", { GOSSIPCHECK_SERVER: "a:b" }, "GOSSIPCHECK_SERVER: bad"],
+  ];
+  for (const [line, variables, message] of cases) {
+    await assertRejects(() => resolve(line, variables), UsageError, message);
+  }
+});
