@@ -19,6 +19,7 @@ ExecReload=/bin/sh -c 'kill -s HUP "$$MAINPID"'
 User=root
 StateDirectory=gossipcheck
 StateDirectoryMode=0700
+RuntimeDirectory=gossipcheck
 Restart=always
 RestartSec=2
 RestartPreventExitStatus=5

@@ -1,5 +1,6 @@
 /** The life of three hosts with the .deb of `dist/release/`, on real systemd. */
 import { assertEquals, assertMatch, assertNotEquals, assertStringIncludes } from "@std/assert";
+import { basename } from "@std/path";
 import { formatJoinToken, parseJoinToken } from "../../lib/cli/join_token.ts";
 import { print } from "../../scripts/print.ts";
 import {
@@ -8,7 +9,9 @@ import {
   connect,
   gcheck,
   property,
+  RELEASE,
   releaseFile,
+  serve,
   testRelease,
   WAIT,
 } from "../support/hosts/service_hosts.ts";
@@ -31,10 +34,14 @@ while True:
 testRelease("three hosts with the .deb become a cluster of services", async (test) => {
   await using hosts = await bootHosts(["web-1", "db-1", "web-2"]);
   const [web, db, spare] = hosts.all;
-  const install = `dpkg --install ${releaseFile(".deb")}`;
+  const name = basename(releaseFile(".deb"));
+  const install = `dpkg --install /${name}`;
+  await serve(web, RELEASE);
 
+  // The quick start of the README.
   const startedMs = performance.now();
-  const installed = await Promise.all(hosts.all.map((host) => host.sh(install)));
+  const download = `curl -fsSO http://192.0.2.1:8000/${name}; apt install ./${name}`;
+  const installed = await Promise.all(hosts.all.map((host) => host.sh(download)));
   assertStringIncludes(await web.sh("gcheck init -label prod -tags role=web"), "a new cluster");
   const token = await web.sh("gcheck join-token");
   const joined = await gcheck(db, "join -tags role=db", token);
@@ -42,7 +49,7 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
   await awaitMembers(web, 3);
   const first = await web.sh("gcheck run hostname");
   const seconds = (performance.now() - startedMs) / 1_000;
-  print(`from the install on three hosts to the first result: ${seconds.toFixed(1)} s`);
+  print(`from the download on three hosts to the first result: ${seconds.toFixed(1)} s`);
   const batch = first.match(/^batch (\w+)/)?.[1];
 
   await test.step("the package starts nothing; join waits for the cluster", async () => {
@@ -55,6 +62,21 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
     for (const command of ["init", "join"]) {
       assertStringIncludes((await gcheck(db, command)).stderr, "for a cluster already");
     }
+  });
+
+  await test.step("an account of the group repairs all hosts, and no other account", async () => {
+    await web.sh(`groupadd operators; useradd --groups operators deployer; useradd guest
+      echo 'token-group: operators' >/etc/gossipcheck/config.yaml; systemctl restart gossipcheck`);
+    await awaitMembers(web, 3);
+    const motd = { type: "file_exists", path: "/etc/motd.new", action: "touch /etc/motd.new" };
+    const as = (user: string) => {
+      const args = `-u ${user} -- gcheck -file - -timeout 90s check`.split(" ");
+      return web.run({ program: "runuser", args }, JSON.stringify({ motd }));
+    };
+    assertEquals((await as("guest")).code, 4);
+    const { stdout, stderr } = await as("deployer");
+    assertStringIncludes(stdout, "3 repaired", stderr);
+    assertEquals(await db.sh("stat -c %U /etc/motd.new"), "root");
   });
 
   await test.step("a reload applies tags and the log level, and fails on a bad file", async () => {
@@ -155,6 +177,8 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
   });
 
   await test.step("a join that fails says why, and leaves no configuration", async () => {
+    // At its earlier address the members would find it by themselves.
+    await spare.sh("systemctl set-environment GOSSIPCHECK_BIND=192.0.2.3:4000");
     const changed = (changes: object) => formatJoinToken({ ...parseJoinToken(token), ...changes });
     for (
       const [flags, input, reason] of [
@@ -182,6 +206,8 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
       systemctl stop gossipcheck
       chown -R gossipcheck /etc/gossipcheck/keys
       cp /usr/share/gossipcheck/check-only.conf ${DROP_INS}/
+      printf '[Service]\\nSupplementaryGroups=users\\n' >${DROP_INS}/group.conf
+      echo 'token-group: users' >/etc/gossipcheck/config.yaml
       systemctl daemon-reload; systemctl start gossipcheck; systemctl reload gossipcheck`);
     assertMatch(await db.sh(`ps -o user:20= ${await property(db, "MainPID")}`), /^gossipcheck$/);
     const checks = JSON.stringify({
@@ -190,6 +216,7 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
     });
     const { stdout } = await gcheck(db, "-file - -nodes db-1 check", checks);
     assertStringIncludes(stdout, "runs no actions");
+    assertMatch(await db.sh("runuser -u nobody -g users -- gcheck list-members"), /db-1/);
     assertEquals(parseJoinToken(await db.sh("gcheck join-token")).keys, parseJoinToken(token).keys);
   });
 });
