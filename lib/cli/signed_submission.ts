@@ -9,25 +9,9 @@ import type { RequestSource } from "../api/client.ts";
 import type { Order } from "../model/order.ts";
 import type { Precedence } from "../model/precedence.ts";
 import type { Request } from "../api/protocol.ts";
-import type { UsageError } from "../base/errors.ts";
 import { inFlag } from "../base/flag_errors.ts";
 import type { Clock, Random } from "../runtime/runtime.ts";
-import type { AgentConnection } from "../trust/ssh_agent.ts";
-
-/** The key of `-sign`. */
-export interface OperatorKey {
-  readonly publicKey: Uint8Array;
-  /** The `signature` of a batch or an entry with this content. Rejects with `UsageError`. */
-  sign(content: Uint8Array): Promise<Uint8Array>;
-}
-
-/** Where the key of `-sign` comes from. */
-export interface KeySources {
-  readonly readSecret: (path: string) => Promise<string>;
-  readonly readInput: (path: string, maxBytes: number) => Promise<{ readonly bytes: Uint8Array }>;
-  /** The connection to ssh-agent, or why there is none; absent without `-sign`. */
-  readonly agent?: AgentConnection | UsageError;
-}
+import type { KeySources, OperatorKey } from "./signing_key.ts";
 
 /** The signing key, and the sources of the batch's id and time of issue. */
 export interface Signer {

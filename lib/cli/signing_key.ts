@@ -7,11 +7,25 @@ import { inFlag } from "../base/flag_errors.ts";
 import { decodeText } from "../base/text_encoding.ts";
 import { batchSignatureOf, signBatch } from "../trust/batch_signature.ts";
 import { parseSigningKey } from "../trust/signing.ts";
-import { signWithAgent } from "../trust/ssh_agent.ts";
+import { type AgentConnection, signWithAgent } from "../trust/ssh_agent.ts";
 import { isSshPublicKey, parseSshKey } from "../trust/ssh_keys.ts";
-import type { KeySources, OperatorKey } from "./signed_submission.ts";
 
 const PUBLIC_FILE_MAX_BYTES = 64 * 1024;
+
+/** The key of `-sign`. */
+export interface OperatorKey {
+  readonly publicKey: Uint8Array;
+  /** The `signature` of a batch or an entry with this content. Rejects with `UsageError`. */
+  sign(content: Uint8Array): Promise<Uint8Array>;
+}
+
+/** Where the key of `-sign` comes from. */
+export interface KeySources {
+  readonly readSecret: (path: string) => Promise<string>;
+  readonly readInput: (path: string, maxBytes: number) => Promise<{ readonly bytes: Uint8Array }>;
+  /** The connection to ssh-agent, or why there is none; absent without `-sign`. */
+  readonly agent?: AgentConnection | UsageError;
+}
 
 /** Reads the key. Rejects with `UsageError`. */
 export async function readOperatorKey(source: string, sources: KeySources): Promise<OperatorKey> {

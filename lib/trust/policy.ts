@@ -39,8 +39,8 @@ export class Policy {
   /** Why this command of an action may not run here; `undefined` if it may. */
   refusal(command: string, setup?: string): string | undefined {
     const { noActionsBecause, allowedActions: lines } = this.#options;
-    return noActionsBecause ??
-      (lines && this.#unlisted({ lines, flag: "-allow-actions" }, command, setup));
+    const missing = "the command is not in this node's -allow-actions file";
+    return noActionsBecause ?? (lines && this.#unlisted({ lines, missing }, command, setup));
   }
 
   /**
@@ -50,7 +50,8 @@ export class Policy {
   commandRefusal(command: string, setup?: string): string | undefined {
     const { allowedCommands: lines } = this.#options;
     if (lines === undefined) return this.refusal(command, setup);
-    return this.#unlisted({ lines, flag: "-allow-commands" }, command, setup);
+    const missing = "the command is not in this node's -allow-commands file";
+    return this.#unlisted({ lines, missing }, command, setup);
   }
 
   /** Why the tags may not be changed, which decide what runs here; `undefined` if they may. */
@@ -65,11 +66,10 @@ export class Policy {
   }
 
   #unlisted(
-    { lines, flag }: { readonly lines: ReadonlySet<string>; readonly flag: string },
+    { lines, missing }: { readonly lines: ReadonlySet<string>; readonly missing: string },
     command: string,
     setup: string | undefined,
   ): string | undefined {
-    const missing = `the command is not in this node's ${flag} file`;
     // It would match a line with a setup, and run without that setup.
     if (WITH_SETUP.test(command)) return missing;
     if (setup !== undefined && lines.has(`with:${setup} ${command}`)) return undefined;
