@@ -153,6 +153,7 @@ export class Daemon {
         envelope: clusterEnvelope(settings, runtime),
         state,
         facts: facts.facts,
+        http: options.http?.endpoint(),
         admit: (batch) => {
           // Send no refusal: the origin sees this node leave, and the node runs the batch when it is back.
           if (this.#stopping) return { reason: "this node is stopping" };
@@ -315,7 +316,20 @@ export class Daemon {
     });
     this.alerts.configure(settings);
     trust.logStart();
-    options.http?.serve({ requests: this.#requests, tokens: this.tokens, events });
+    options.http?.serve({
+      requests: this.#requests,
+      tokens: this.tokens,
+      events,
+      metrics: {
+        node: this.#node,
+        self,
+        state,
+        schedules: this.schedules,
+        fleet: this.fleet,
+        alerts: this.alerts,
+        isStopping: () => this.#stopping,
+      },
+    });
     this.#logStart();
     this.#runs.resume(
       state.resumable ?? [],

@@ -13,12 +13,14 @@ import {
   isUnspecified,
 } from "../base/address.ts";
 import { UsageError } from "../base/errors.ts";
+import type { HttpEndpoint } from "../base/http_endpoint.ts";
 import { bindListener } from "../cluster/node/bind.ts";
 import type { HttpContext, HttpSettings } from "../http/context.ts";
 import { Connections, HttpServer } from "../http/server.ts";
 import type { HttpEngine } from "../runtime/http_engine.ts";
 import type { StreamListener } from "../runtime/runtime.ts";
 import type { DaemonEvents } from "./events.ts";
+import { type MetricParts, metricSource, publishedHost } from "./metrics.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 
 /** The events after which the list of batches may differ. */
@@ -38,6 +40,7 @@ export interface HttpOptions {
 /** The parts of a daemon that exist only after the address is open. */
 export interface HttpParts extends Pick<HttpContext, "requests" | "tokens"> {
   readonly events: DaemonEvents;
+  readonly metrics: MetricParts;
 }
 
 /** The HTTP server of a daemon, from `open` to `close`. */
@@ -79,14 +82,26 @@ export class HttpService {
     this.#connections = new Connections({ ...runtime, listener, engine: this.#engine });
   }
 
+  /** What the node publishes of this server; undefined, with a warning, if no address of it is known. */
+  endpoint(): HttpEndpoint | undefined {
+    const { bind, address: advertised, runtime: { log } } = this.#options;
+    const hostname = publishedHost(bind, this.address, advertised);
+    if (hostname !== undefined) return { tls: this.tls, hostname, port: this.address.port };
+    const message = "-http is on IPv4 only and this node advertises an IPv6 address, so that /sd " +
+      `does not list it: use -http :${this.address.port}`;
+    log.write("warn", "http_not_published", message);
+    return undefined;
+  }
+
   /** Begins to answer requests. */
-  serve({ events, ...parts }: HttpParts): void {
+  serve({ events, metrics, ...parts }: HttpParts): void {
     const { name: node, runtime: { clock, timers, random, log }, settings } = this.#options;
     const reached = this.#settings();
     this.#server = new HttpServer({
       ...parts,
       node,
       settings: reached,
+      metrics: metricSource({ ...metrics, events, clock }),
       needsSignatures: settings.trustedKeysFile !== undefined,
       watch(changed) {
         const ends = BATCH_EVENTS.map((type) => events.on(type, () => changed("batches")));

@@ -11,6 +11,7 @@ import type { RequestHandler } from "../api/request_handler.ts";
 import type { Clock, Log, Random, Timers } from "../runtime/runtime.ts";
 import type { Hono } from "../std/hono.ts";
 import type { Unsent } from "./answers.ts";
+import type { MetricSource } from "./metrics/source.ts";
 
 /** How the server is reached. */
 export interface HttpSettings {
@@ -35,6 +36,7 @@ export interface HttpContext {
   readonly needsSignatures: boolean;
   /** Calls back whenever a member or a batch has changed, until the returned function is called. */
   readonly watch: (changed: (topic: "members" | "batches") => void) => () => void;
+  readonly metrics: MetricSource;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;

@@ -11,6 +11,7 @@ import { Api, API_PATH } from "./api/api.ts";
 import type { App, AppEnvironment, HttpContext } from "./context.ts";
 import { ERROR_STATUS, errorRecord, HttpError } from "./errors.ts";
 import { crossSiteGuard, hostGuard, withSafeHeaders } from "./guards.ts";
+import { mountMetrics } from "./metrics/routes.ts";
 import { Sessions } from "./sessions.ts";
 
 export { Connections } from "./connections.ts";
@@ -44,6 +45,7 @@ export class HttpServer {
     for (const path of settings.opensMetrics ? [] : ["/metrics", "/sd"]) app.use(path, needsToken);
 
     app.route(API_PATH, this.#api.app);
+    mountMetrics(app, context.metrics);
 
     app.notFound((c) => this.#fail(c, this.#unrouted(c)));
     app.onError((error, c) => this.#fail(c, error));

@@ -12,6 +12,7 @@ import { configSchema } from "../../lib/config/schema.ts";
 import { commandTableMarkdown, flagListMarkdown } from "../../lib/config/help.ts";
 import { fromFileUrl, join } from "@std/path";
 import { checkIndex, checkReference, commonFields, matcherReference } from "./check_reference.ts";
+import { metricBounds, metricsReference } from "./metrics_reference.ts";
 import {
   boundsReference,
   clientReference,
@@ -34,6 +35,8 @@ const GENERATED: Readonly<Record<string, () => string>> = {
   "matchers": matcherReference,
   "check reference": checkReference,
   "fields of the output": outputReference,
+  "metrics": metricsReference,
+  "bounds of the metrics": metricBounds,
   "messages of memberlist": swimReference,
   "messages of dissemination": gossipReference,
   "messages of gcheck": clientReference,

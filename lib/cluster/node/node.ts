@@ -70,6 +70,8 @@ export interface NodeOptions {
   readonly state: NodeStores;
   /** What is known of this host, to be published. Default: nothing. */
   readonly facts?: Facts;
+  /** Where this node serves HTTP, to be published. */
+  readonly http?: HttpEndpoint | undefined;
   /** Why a batch is refused; `undefined` accepts it. */
   readonly admit: (batch: Batch) => Refusal | undefined;
   /** Handles the events of dissemination. */
@@ -114,9 +116,15 @@ export class Node {
     this.drops = new Drops({ log, timers });
     this.#swimHost = this.#makeSwimHost();
     const session = newSession(random);
-    const { facts = new Map() } = options;
+    const { facts = new Map(), http } = options;
     const { forgetAfterMs } = settings;
-    this.#presence = { session, protocol: NODE_PROTOCOL, facts, version: VERSION };
+    this.#presence = {
+      session,
+      protocol: NODE_PROTOCOL,
+      facts,
+      version: VERSION,
+      ...(http && { http }),
+    };
     this.membership = new Membership({
       name: options.name,
       address: options.address,
@@ -180,6 +188,7 @@ export class Node {
     this.#disseminationHost.awake();
     this.membership.start();
     this.dissemination.start();
+    this.#warnOfUnpublishedHttp();
     this.#rejoin();
     this.#finder.find(...this.#options.settings.peers);
     const serving = Promise.all([this.#receivePackets(), this.#streams.run()]);
@@ -224,11 +233,6 @@ export class Node {
     this.#publish({ facts });
   }
 
-  /** Publishes where this node serves HTTP. */
-  publishHttp(http: HttpEndpoint): void {
-    this.#publish({ http });
-  }
-
   /** Leaves the cluster; resolves when the others were told, or after `timeoutMs`. */
   async leave(timeoutMs: number): Promise<void> {
     this.#finder.close();
@@ -251,6 +255,10 @@ export class Node {
   #publish(changes: Partial<Presence>): void {
     this.#presence = { ...this.#presence, ...changes };
     this.membership.updateMeta(encodeMeta(this.#tags, this.#presence));
+    this.#warnOfUnpublishedHttp();
+  }
+
+  #warnOfUnpublishedHttp(): void {
     if (this.#presence.http === undefined || this.peers.self.http !== undefined) return;
     const message = "the address of -http does not fit beside -tags in what this node publishes, " +
       "so that /sd does not list it: shorten some tags";

@@ -1,4 +1,4 @@
-/** Every file in examples/ is valid, names the JSON Schema, and can be decided on this host. */
+/** Every check file in examples/ is valid, names the JSON Schema, and can be decided on this host. */
 import { assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
 import { runCommand } from "../../support/process.ts";
@@ -14,7 +14,7 @@ const NEED_PLUGINS = hasPrograms("/usr/lib/nagios/plugins/check_disk")
 const ONLY_VALIDATED = [...NEED_INTERNET, ...NEED_PLUGINS];
 
 Deno.test("the examples run", async (test) => {
-  for (const { name } of Array.from(Deno.readDirSync(FOLDER))) {
+  for (const { name } of Array.from(Deno.readDirSync(FOLDER)).filter(({ isFile }) => isFile)) {
     const path = join(FOLDER, name);
     await test.step(name, async () => {
       assertStringIncludes(Deno.readTextFileSync(path), "../docs/checks.schema.json");

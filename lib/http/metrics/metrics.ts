@@ -1,0 +1,110 @@
+/**
+ * The metrics of one daemon in the text format of Prometheus. Counters of events rise as these happen.
+ * All other series are made anew from the daemon's state at each scrape, so none outlives its subject.
+ * @module
+ */
+import { COMMIT, VERSION } from "../../base/version.ts";
+import { reportPassed } from "../../model/report.ts";
+import { covers, type Silenced } from "../../status/silence_model.ts";
+import { Counter, Gauge, Histogram, Registry } from "../../std/prom_client.ts";
+import { type AddSample, FAMILIES, type Family, type FamilyName, PREFIX } from "./families.ts";
+import type { OwnSchedules } from "./own_schedules.ts";
+import { addSchedules } from "./schedule_samples.ts";
+import { isReady, type MetricSource } from "./source.ts";
+
+/** The media type of `Metrics.text`. */
+export const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
+
+/** The metrics of a daemon, since its construction. */
+export class Metrics {
+  readonly #source: MetricSource;
+  readonly #schedules: OwnSchedules;
+  readonly #registry = new Registry();
+  readonly #families = new Map<string, ReturnType<typeof metricOf>>();
+  /** The families that the last scrape has filled. */
+  readonly #filled = new Set<FamilyName>();
+
+  constructor(source: MetricSource, schedules: OwnSchedules) {
+    this.#source = source;
+    this.#schedules = schedules;
+    for (const [name, family] of Object.entries(FAMILIES)) {
+      const metric = metricOf(PREFIX + name, family);
+      this.#families.set(name, metric);
+      this.#registry.registerMetric(metric);
+    }
+    this.#add("build_info", { version: VERSION, commit: COMMIT ?? "" }, 1);
+    this.#add("start_time_seconds", {}, Math.floor(source.clock.wallMs()) / 1_000);
+    this.#countEvents();
+  }
+
+  /** The present values. */
+  text(): Promise<string> {
+    for (const name of this.#filled) this.#families.get(name)!.reset();
+    this.#filled.clear();
+    this.#addState((name, labels, value) => {
+      this.#filled.add(name);
+      this.#add(name, labels, value);
+    });
+    return this.#registry.metrics();
+  }
+
+  readonly #add: AddSample = (name, labels, value) => {
+    const metric = this.#families.get(name)!;
+    if (metric instanceof Gauge) metric.set(labels, Number(value));
+    else if (metric instanceof Counter) metric.inc(labels, Number(value));
+    else metric.observe(labels, Number(value));
+  };
+
+  #countEvents(): void {
+    const { events, peers, watchCommits } = this.#source;
+    const add = this.#add;
+    for (const outcome of ["pass", "fail"]) add("batch_runs_total", { outcome }, 0);
+    events.on("batch_accepted", ({ batch }) => {
+      add("batches_accepted_total", {}, 1);
+      if (batch.origin.name === peers.self.name) add("batches_issued_total", {}, 1);
+    });
+    events.on("batch_refused", () => add("batches_refused_total", {}, 1));
+    events.on("batch_done", ({ report, durationMs }) => {
+      add("batch_runs_total", { outcome: reportPassed(report) ? "pass" : "fail" }, 1);
+      add("batch_run_duration_seconds", {}, durationMs / 1_000);
+    });
+    events.on("rollout_stopped", () => add("rollouts_stopped_total", {}, 1));
+    watchCommits(({ durationMs, lazy, errors }) => {
+      if (!lazy) add("journal_commit_duration_seconds", {}, durationMs / 1_000);
+      add("journal_write_errors_total", {}, errors);
+    });
+  }
+
+  #addState(add: AddSample): void {
+    const source = this.#source;
+    const { self } = source.peers;
+    const silences = source.silences();
+    const covering = (subject: Omit<Silenced, "node">) =>
+      silences.filter((silence) => covers(silence, { node: self.name, ...subject }));
+    addSchedules(add, this.#schedules.all(), (check) => covering(check).length > 0);
+    const members = { alive: 0, suspect: 0, failed: 0, left: 0 };
+    for (const { state, runsGossipcheck, unsupported } of [self, ...source.peers.peers()]) {
+      if (runsGossipcheck || unsupported) members[state === "dead" ? "failed" : state]++;
+    }
+    for (const [state, count] of Object.entries(members)) add("members", { state }, count);
+    for (const { name: receiver, kind, sent, failed, queued, error } of source.receivers()) {
+      const labels = { receiver, kind };
+      add("notifications_sent_total", labels, sent);
+      add("notifications_failed_total", labels, failed);
+      add("notifications_queued", labels, queued);
+      add("receiver_failing", labels, error !== undefined);
+    }
+    add("silences", {}, silences.length);
+    const untilMs = Math.max(0, ...covering({}).map(({ endsAtMs }) => endsAtMs));
+    add("node_silenced_until_timestamp_seconds", {}, untilMs / 1_000);
+    for (const [reason, count] of source.drops()) add("inputs_dropped_total", { reason }, count);
+    add("ready", {}, isReady(source));
+  }
+}
+
+function metricOf(name: string, { type, labels, help, buckets = [] }: Family) {
+  // Without `registers`, a metric would join the library's global registry.
+  const options = { name, help, labelNames: labels, registers: [] };
+  if (type === "histogram") return new Histogram({ ...options, buckets: [...buckets] });
+  return type === "gauge" ? new Gauge(options) : new Counter(options);
+}

@@ -1,0 +1,106 @@
+/**
+ * What this node knows now of the schedules that target it: the one reading behind metrics and health.
+ * @module
+ */
+import { type CheckResult, isSuccess } from "../../model/check.ts";
+import type { CheckState, OwnState, RunState } from "../../status/fleet_model.ts";
+import type { ScheduledCheck, ScheduleInfo } from "../../status/schedule_model.ts";
+import type { MetricSource } from "./source.ts";
+
+/** `current`: its present version has run in time. `waiting`: it has not, and is not overdue yet. */
+export const SCHEDULE_STATES = ["current", "waiting", "overdue", "paused"] as const;
+
+/** One check of the present version of a schedule. */
+export interface OwnCheck extends ScheduledCheck {
+  /** Its newest result; absent unless the schedule is `current`. */
+  readonly result: CheckResult | undefined;
+  /** As the last run left it, however old that is. */
+  readonly last: CheckState | undefined;
+  readonly isRepairing: boolean;
+}
+
+/** One schedule that targets this node. */
+export interface OwnSchedule {
+  readonly info: ScheduleInfo;
+  readonly state: typeof SCHEDULE_STATES[number];
+  /** The last run, of any version. */
+  readonly run: RunState | undefined;
+  readonly checks: readonly OwnCheck[];
+  /** Whether a load balancer should use this node. */
+  readonly isHealthy: boolean;
+}
+
+/** Reads the schedules that target this node. */
+export class OwnSchedules {
+  readonly #source: MetricSource;
+  /** Kept until the schedules change: listing them copies all their checks. */
+  #infos: readonly ScheduleInfo[] | undefined;
+
+  constructor(source: MetricSource) {
+    this.#source = source;
+    source.events.on("schedules_changed", () => this.#infos = undefined);
+  }
+
+  /** All of them, in the order of their names. */
+  all(): OwnSchedule[] {
+    const own = this.#source.fleet.own();
+    return this.#targeting().map((info) => this.#read(info, own));
+  }
+
+  /** One by name; undefined if there is none or it does not target this node. */
+  get(name: string): OwnSchedule | undefined {
+    const info = this.#targeting().find((each) => each.name === name);
+    return info && this.#read(info, this.#source.fleet.own());
+  }
+
+  #targeting(): readonly ScheduleInfo[] {
+    const { schedules, appliesHere } = this.#source;
+    return this.#infos ??= schedules.list().filter(({ name }) => appliesHere(name));
+  }
+
+  #read(info: ScheduleInfo, own: OwnState): OwnSchedule {
+    const { schedules, clock, isStopping } = this.#source;
+    const run = own.runs.find(({ schedule }) => schedule === info.name);
+    const state = stateOf(info, own);
+    const results = newestResults(run, own);
+    const states = new Map(run?.checks.map((each) => [each.result.check, each]));
+    const repairing = own.repairing.filter(({ schedule }) => schedule === info.name);
+    const checks = info.checks.map((check) => ({
+      ...check,
+      result: state === "current" ? results.get(check.name) : undefined,
+      last: states.get(check.name),
+      isRepairing: repairing.some(({ result }) => result.check === check.name),
+    }));
+    // A new version reaches all members at once. Until it has run, health follows a recent run of the
+    // one before, or a load balancer would lose its whole pool.
+    const isRecent = state === "current" || state === "waiting" && run !== undefined &&
+        clock.wallMs() - run.atMs <= schedules.overdueAfterMs(info.name);
+    const isHealthy = isRecent && !isStopping() && areHealthy(results.values(), info);
+    return { info, state, run, checks, isHealthy };
+  }
+}
+
+function stateOf({ name, paused }: ScheduleInfo, own: OwnState): OwnSchedule["state"] {
+  if (paused) return "paused";
+  if (own.overdue.includes(name)) return "overdue";
+  const hasRun = own.runs.some(({ schedule }) => schedule === name);
+  return hasRun && !own.waiting.includes(name) ? "current" : "waiting";
+}
+
+/** The results of a run by check. A run under way shows only in its repairs, whose results are newer. */
+function newestResults(run: RunState | undefined, own: OwnState): Map<string, CheckResult> {
+  if (run === undefined) return new Map();
+  const ended = own.repairs.filter(({ atMs }) => atMs > run.atMs + run.durationMs);
+  const repairs = [...ended, ...own.repairing].filter(({ schedule }) => schedule === run.schedule);
+  return new Map([...run.checks, ...repairs].map(({ result }) => [result.check, result]));
+}
+
+/** Whether nothing is worse than a warning. A check of that severity cannot be, decided or not. */
+function areHealthy(results: Iterable<CheckResult>, { checks }: ScheduleInfo): boolean {
+  const minor = new Set(
+    checks.filter((each) => each.severity === "warning").map(({ name }) => name),
+  );
+  return Iterator.from(results).every(({ check, outcome }) =>
+    isSuccess(outcome) || outcome.status === "warning" || minor.has(check)
+  );
+}

@@ -1,0 +1,28 @@
+/**
+ * Generates the table of metrics and the list of their bounds.
+ * @module
+ */
+import { FAMILIES, PREFIX } from "../../lib/http/metrics/families.ts";
+import * as bounds from "../../lib/http/metrics/schedule_samples.ts";
+import { SCHEDULES_MAX } from "../../lib/schedules/definition.ts";
+
+/** Every metric family, as a table in Markdown. */
+export function metricsReference(): string {
+  const rows = Object.entries(FAMILIES).map(([name, { type, labels, help }]) => {
+    const names = labels.map((label) => `\`${label}\``).join(", ");
+    return `| \`${PREFIX}${name}\` | ${type} | ${names} | ${help} |`;
+  });
+  return ["| metric | type | labels | meaning |", "| --- | --- | --- | --- |", ...rows].join("\n");
+}
+
+/** The bounds on the series of one node, as a table in Markdown. */
+export function metricBounds(): string {
+  const rows = Object.entries({
+    "schedules": SCHEDULES_MAX,
+    "checks with series of their own": bounds.CHECKS_EXPORTED_MAX,
+    "measured values of one check": bounds.VALUES_PER_CHECK_MAX,
+    "measured values of all checks": bounds.VALUES_MAX,
+    "bytes of the `name` and the `unit` of a value": bounds.VALUE_LABEL_MAX_BYTES,
+  }).map(([what, max]) => `| ${what} | ${max.toLocaleString("en")} |`);
+  return ["| on one node | at most |", "| --- | --- |", ...rows].join("\n");
+}
