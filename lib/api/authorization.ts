@@ -64,6 +64,12 @@ export function denial(
   return excess && `${has}, but ${excess}: that needs the role admin`;
 }
 
+/** What a request changes, for the audit log; undefined if it only reads, or is recorded as a batch. */
+export function changedBy(request: Request): string | undefined {
+  if (request.type === "put_entry") return `${request.entry.collection}/${request.entry.key}`;
+  return "batchId" in request && request.type !== "results" ? request.batchId : undefined;
+}
+
 /** An unsigned order with the caller's token as its sender, whatever the client states. */
 export function withSender(order: Order, { token }: Caller): Order {
   if (order.type === "signed" || order.sender?.token === token) return order;

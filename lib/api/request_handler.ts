@@ -19,7 +19,7 @@ import type { BatchEnd, BatchState, NameConflict, NodeProgress } from "../status
 import type { FleetView } from "../status/fleet_model.ts";
 import type { ScheduleView } from "../status/schedule_model.ts";
 import { alertReplies, type AlertService } from "./alerts.ts";
-import { denial, withSender } from "./authorization.ts";
+import { changedBy, denial, withSender } from "./authorization.ts";
 import type { ClientService } from "./server.ts";
 import { BusyError, RefusedError, StoreError, UsageError, WireError } from "../base/errors.ts";
 import type { Dissemination } from "../batches/dissemination.ts";
@@ -74,6 +74,8 @@ export interface RequestHandlerOptions {
   readonly tokens?: Pick<Tokens, "list">;
   /** Default: the daemon serves no page. */
   readonly links?: LinkService;
+  /** Records that a token other than the daemon's own asks for a change that is no batch. */
+  readonly audit?: (change: { token: string; request: string; subject: string }) => void;
   /** For `-follow`. Default: no lines arrive. */
   readonly followers?: Pick<Followers, "subscribe">;
   /** For large input of commands. Default: it is dropped. */
@@ -175,6 +177,8 @@ export class RequestHandler implements ClientService {
   ): AsyncGenerator<Reply, void, undefined> {
     const message = this.denial(request, caller);
     if (message !== undefined) return yield { type: "error", code: "forbidden", message };
+    const [token, subject] = [caller.token, changedBy(request)];
+    if (token && subject) this.#options.audit?.({ token, request: request.type, subject });
     switch (request.type) {
       case "check":
         return yield* this.#issue({ ...request, order: withSender(request.order, caller) }, signal);

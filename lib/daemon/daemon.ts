@@ -268,6 +268,7 @@ export class Daemon {
     this.#requests = new RequestHandler({
       alerts: this.alerts,
       tokens: this.tokens,
+      audit: (change) => trust.changeRequested(change),
       fleet: this.fleet,
       schedules: this.schedules,
       members,

@@ -44,6 +44,15 @@ export interface AuditedForgetting extends Pick<AuditedBatch, "origin" | "signer
   readonly user: string;
 }
 
+/** A request of a named token to this daemon for a change that is no batch; it may still fail. */
+export interface AuditedRequest {
+  readonly token: string;
+  /** Its type, such as `cancel` or `put_entry`. */
+  readonly request: string;
+  /** The id of a batch, or an entry such as `schedules/base`. */
+  readonly subject: string;
+}
+
 /** One record; `when`, the time in ISO 8601 UTC, is put before it. */
 export type AuditRecord =
   | AuditedBatch & {
@@ -81,6 +90,7 @@ export type AuditRecord =
     /** All its tags afterwards. */
     readonly tags: Readonly<Record<string, string>>;
   }
+  | AuditedRequest & { readonly event: "change_requested" }
   | AuditedBatch & RunAuditEntry;
 
 /** Writes records, and rotates the file past its maximum size. */

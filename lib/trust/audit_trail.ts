@@ -14,6 +14,7 @@ import type { Clock, Log, Timers } from "../runtime/runtime.ts";
 import type {
   AuditedBatch,
   AuditedForgetting,
+  AuditedRequest,
   AuditedSchedule,
   AuditedToken,
   AuditLog,
@@ -126,6 +127,11 @@ export class AuditTrail {
   /** Records the tags that a batch is about to give this node. Raises `HostError`. */
   tagsChanging(batch: Batch, tags: Readonly<Record<string, string>>): void {
     this.#options.file?.record({ event: "tags_changed", ...this.#of(batch), tags });
+  }
+
+  /** Records a request of a named token. If that fails it is logged. */
+  changeRequested(request: AuditedRequest): void {
+    this.#try({ event: "change_requested", ...request });
   }
 
   #runAudit(subject: () => AuditedBatch): RunAudit {

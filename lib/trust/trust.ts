@@ -10,7 +10,13 @@ import type { BatchRefused, Refusal } from "../batches/types.ts";
 import { AUDIT_FILE_MAX_BYTES } from "../base/limits.ts";
 import type { RunContext } from "../run/types.ts";
 import type { Address, AppendFile, Clock, Log, Random, Timers } from "../runtime/runtime.ts";
-import { type AuditedBatch, type AuditedSchedule, type AuditedToken, AuditLog } from "./audit.ts";
+import {
+  type AuditedBatch,
+  type AuditedRequest,
+  type AuditedSchedule,
+  type AuditedToken,
+  AuditLog,
+} from "./audit.ts";
 import type { Policy } from "./policy.ts";
 import { type AcceptedBatch, AuditTrail } from "./audit_trail.ts";
 import { type ClientToken, clientToken } from "./client_token.ts";
@@ -219,6 +225,11 @@ export class Trust {
   /** Records the tags that a batch is about to give this node. Raises `HostError`. */
   tagsChanging(batch: Batch, tags: Readonly<Record<string, string>>): void {
     this.#trail.tagsChanging(batch, tags);
+  }
+
+  /** Records that a named token asks for a change that is no batch. */
+  changeRequested(request: AuditedRequest): void {
+    this.#trail.changeRequested(request);
   }
 
   /** Records that a batch was accepted. */

@@ -1,6 +1,5 @@
 /** Named tokens beside a member and a client of the last release. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import { runCommand } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
 import { CURRENT, testLastRelease } from "./programs.ts";
 
@@ -23,11 +22,10 @@ testLastRelease(
     assertStringIncludes(created.stderr, "on 1 of 2 members");
     const run = [`-token-file=${file}`, "run", "echo hello"];
     assertStringIncludes((await fleet.gcheck("new", run)).stdout, "\nnew, old:\n  | hello\nPASS");
-    const server = (name: string) => `-server=${fleet.node(name).clientAddress}`;
-    const refused = await runCommand(CURRENT.command("gcheck", [server("old"), ...run]));
+    const refused = await fleet.gcheck("old", run, CURRENT);
     assertEquals(refused.code, 4);
     assertStringIncludes(refused.stderr, "needs 0.2.0 or later");
-    const listed = await runCommand(release.command("gcheck", [server("new"), "results"]));
+    const listed = await fleet.gcheck("new", ["results"], release);
     assertStringIncludes(listed.stdout, "command");
   },
 );

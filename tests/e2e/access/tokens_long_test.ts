@@ -98,6 +98,10 @@ Deno.test("named tokens in a cluster", (t) =>
       await a.leave();
       await b.waitFor("left", { name: "a" });
       assertEnds(await b.gcheck([ops, "token", "revoke", "ops"]), 0, "token ops revoked");
+      assertStringIncludes(
+        Deno.readTextFileSync(`${stateDirectory}/b/audit.log`),
+        '"event":"change_requested","token":"ops","request":"put_entry","subject":"tokens/ops"',
+      );
       b.signal("SIGSTOP");
       await using back = await a.again();
       assertEnds(await back.gcheck([ops, "list-members"]), 4, "it has just started");
