@@ -14,6 +14,7 @@ scrape_configs:
       - url: http://web-1:3507/sd
         refresh_interval: 30s
         authorization:
+          type: Bearer # Prometheus 2.42 has no default for it here.
           credentials_file: gossipcheck.token
     # Leave out both authorizations for daemons on loopback or with -http-open-metrics.
     authorization:
