@@ -9,12 +9,15 @@ import { measurementsOf } from "../../model/performance.ts";
 import type { AddSample } from "./families.ts";
 import { type OwnCheck, type OwnSchedule, SCHEDULE_STATES } from "./own_schedules.ts";
 
-/** Checks with series of their own. Of more, those that have not succeeded come first. */
-export const CHECKS_EXPORTED_MAX = 2_000;
+/**
+ * Checks with series of their own; of more, those that have not succeeded come first. A scrape holds
+ * the event loop, and with these bounds for far less than the timeout of a probe.
+ */
+export const CHECKS_EXPORTED_MAX = 1_000;
 /** Measured values of one check. */
 export const VALUES_PER_CHECK_MAX = 64;
 /** Measured values of all checks. */
-export const VALUES_MAX = 5_000;
+export const VALUES_MAX = 2_000;
 /** The name and the unit of a value, in UTF-8. */
 export const VALUE_LABEL_MAX_BYTES = 128;
 
