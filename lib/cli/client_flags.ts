@@ -19,9 +19,9 @@ import {
   STAGE_DELAY_MAX_MS,
 } from "../base/limits.ts";
 import { FORMAT_NAMES } from "../checks/files/format_names.ts";
-import { TOKEN_FLAGS } from "./access_flags.ts";
+import { TOKEN_FLAGS } from "./access/token_flags.ts";
 import { COMMAND_FLAGS } from "./command_flags.ts";
-import { CLUSTER_NAME, SERVER_ADDRESS } from "./connection_flags.ts";
+import { CLUSTER_NAME, SERVER_ADDRESS } from "./access/connection_flags.ts";
 import type { WorkingCommand } from "./command_table.ts";
 import {
   durationBetween,

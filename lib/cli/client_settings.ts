@@ -24,7 +24,7 @@ import {
 } from "../config/command_line.ts";
 import { reportFormat } from "../status/formats/registry.ts";
 import { checkScheduleLine } from "./schedule_flags.ts";
-import { checkTokenLine } from "./access_flags.ts";
+import { checkTokenLine } from "./access/token_flags.ts";
 import { checkSilenceLine } from "./silence_flags.ts";
 import type { SettingsOf } from "../config/flag_table.ts";
 import { commandHelp, type HelpRequest, programHelp, versionText } from "../config/help.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import type { CommandDefinition } from "../config/help.ts";
-import { TOKEN_COMMAND } from "./access_flags.ts";
+import { TOKEN_COMMAND } from "./access/token_flags.ts";
 import { MEMBER_COMMANDS } from "./member_commands.ts";
 import { SETUP_COMMANDS, type SetupCommand } from "./setup_flags.ts";
 

@@ -11,7 +11,7 @@ import type { CommandContext, LocalRunner } from "./commands/context.ts";
 import { runCommand } from "./commands/dispatch.ts";
 import { takesFlag } from "./client_flags.ts";
 import type { ClientSettings } from "./client_settings.ts";
-import { withCluster } from "./clusters.ts";
+import { withCluster } from "./access/clusters.ts";
 import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./find_token.ts";
 import { GossFiles } from "./goss_files.ts";
 import { SETUP_COMMAND_NAMES } from "./setup_flags.ts";

@@ -11,7 +11,7 @@ import type { Precedence } from "../model/precedence.ts";
 import type { Request } from "../api/protocol.ts";
 import { inFlag } from "../base/flag_errors.ts";
 import type { Clock, Random } from "../runtime/runtime.ts";
-import type { KeySources, OperatorKey } from "./signing_key.ts";
+import type { KeySources, OperatorKey } from "./access/signing_key.ts";
 
 /** The signing key, and the sources of the batch's id and time of issue. */
 export interface Signer {
@@ -82,6 +82,6 @@ export async function signerOf(
 ): Promise<Signer | undefined> {
   const { settings: { signKeyFile }, clock, random } = context;
   if (signKeyFile === undefined) return undefined;
-  const { readOperatorKey } = await import("./signing_key.ts");
+  const { readOperatorKey } = await import("./access/signing_key.ts");
   return { key: await inFlag("-sign", () => readOperatorKey(signKeyFile, context)), clock, random };
 }

@@ -10,7 +10,7 @@ import { CONFIG_MACHINE } from "../../deno/startup/config_machine.ts";
 import { readEnvironment } from "../../deno/terminal.ts";
 import { parseClientArguments } from "../client_settings.ts";
 import { contextOf } from "../run_client.ts";
-import { clusterNames } from "../clusters.ts";
+import { clusterNames } from "../access/clusters.ts";
 import { candidatesOf, type Names } from "./candidates.ts";
 import { type Candidate, fetchNames } from "./cluster_names.ts";
 import { quoteForBash, splitLine, type TypedLine } from "./shell_line.ts";

@@ -3,13 +3,13 @@
  * `~/.config/gossipcheck/clusters/NAME.yaml` whose keys are the names of flags.
  * @module
  */
-import { UsageError } from "../base/errors.ts";
-import { withSource } from "../base/flag_errors.ts";
-import type { ConfigMachine } from "../config/configuration.ts";
-import { resolveSettings, type SettingsOf } from "../config/flag_table.ts";
-import { FILE } from "../config/value_kinds.ts";
-import { CLIENT_FLAGS, takesFlag } from "./client_flags.ts";
-import type { ClientSettings } from "./client_settings.ts";
+import { UsageError } from "../../base/errors.ts";
+import { withSource } from "../../base/flag_errors.ts";
+import type { ConfigMachine } from "../../config/configuration.ts";
+import { resolveSettings, type SettingsOf } from "../../config/flag_table.ts";
+import { FILE } from "../../config/value_kinds.ts";
+import { CLIENT_FLAGS, takesFlag } from "../client_flags.ts";
+import type { ClientSettings } from "../client_settings.ts";
 import { CLUSTER_NAME, SERVER_ADDRESS } from "./connection_flags.ts";
 
 const SERVER_VARIABLE = "GOSSIPCHECK_SERVER";
@@ -72,7 +72,7 @@ async function readCluster(name: string, files: ClusterFiles): Promise<SettingsO
     const which = /[0-9a-f]{32}/i.test(name) ? `${folder}/NAME.yaml` : path;
     throw new UsageError(`there is no such cluster: create ${which}${others}`);
   }
-  const { parseConfigFile } = await import("../config/config_file.ts");
+  const { parseConfigFile } = await import("../../config/config_file.ts");
   const given = await parseConfigFile(path, files.read(path), KEYS);
   // The default would send to the cluster of this host what is meant for another.
   if (!given.some(({ name }) => name === "server")) {

@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
-import { UsageError } from "../base/errors.ts";
-import { type ClientSettings, parseClientArguments } from "./client_settings.ts";
+import { UsageError } from "../../base/errors.ts";
+import { type ClientSettings, parseClientArguments } from "../client_settings.ts";
 import { withCluster } from "./clusters.ts";
 
 const FOLDER = "/home/ops/.config/gossipcheck/clusters";

@@ -2,11 +2,11 @@
  * The flags that say which daemon `gcheck` talks to, and how.
  * @module
  */
-import { formatAddress, type HostPort, splitHostPort } from "../base/address.ts";
-import { UsageError } from "../base/errors.ts";
-import { DEFAULT_CLIENT_PORT, DEFAULT_CLIENT_TLS_PORT } from "../base/limits.ts";
-import type { ValueKind } from "../config/flag_table.ts";
-import { REMOTE_ADDRESS } from "../config/value_kinds.ts";
+import { formatAddress, type HostPort, splitHostPort } from "../../base/address.ts";
+import { UsageError } from "../../base/errors.ts";
+import { DEFAULT_CLIENT_PORT, DEFAULT_CLIENT_TLS_PORT } from "../../base/limits.ts";
+import type { ValueKind } from "../../config/flag_table.ts";
+import { REMOTE_ADDRESS } from "../../config/value_kinds.ts";
 
 /** The address of a daemon. */
 export interface ServerAddress extends HostPort {

@@ -2,10 +2,10 @@
  * The command `token`: its help, its flag and the rules of its command line.
  * @module
  */
-import { ROLES } from "../access/caller.ts";
-import { UsageError } from "../base/errors.ts";
-import type { CommandDefinition } from "../config/help.ts";
-import { oneOf } from "../config/value_kinds.ts";
+import { ROLES } from "../../access/caller.ts";
+import { UsageError } from "../../base/errors.ts";
+import type { CommandDefinition } from "../../config/help.ts";
+import { oneOf } from "../../config/value_kinds.ts";
 
 /** Its entry in the table of commands. */
 export const TOKEN_COMMAND: CommandDefinition = {
