@@ -26,7 +26,7 @@ import { endActionsSync } from "./lib/deno/process/marked_processes.ts";
 import { StderrLog } from "./lib/deno/log.ts";
 import { LogOutput } from "./lib/deno/log_output.ts";
 import { DenoNetwork } from "./lib/deno/net/network.ts";
-import { DenoTlsListener } from "./lib/deno/net/client_tls.ts";
+import { DenoTlsListener } from "./lib/deno/net/tls_listener.ts";
 import { readTlsIdentity } from "./lib/deno/net/tls_identity.ts";
 import { groupFiles } from "./lib/deno/storage/group_file.ts";
 import { startHttpEngine } from "./lib/deno/net/http_engine.ts";

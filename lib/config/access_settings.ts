@@ -58,6 +58,11 @@ export function checkAccessSettings(sources: ReadonlyMap<string, string>): void 
     ["cli-tls-cert", "cli-tls-key"],
     ["cli-tls-key", "cli-tls-cert"],
     ["cli-tls-bind", "cli-tls-cert"],
+    ["http-tls-cert", "http-tls-key"],
+    ["http-tls-key", "http-tls-cert"],
+    ["http-tls-cert", "http"],
+    ["http-url", "http"],
+    ["http-hosts", "http"],
   ] as const;
   for (const [one, other] of needs) {
     if (!sources.has(one) || sources.has(other)) continue;

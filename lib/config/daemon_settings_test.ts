@@ -97,6 +97,11 @@ const ACCEPTED: readonly [string[], Partial<DaemonSettings>][] = [
     httpHosts: ["a", "b"],
     httpOpenMetrics: true,
   }],
+  [["-http=h:1", "-http-tls-cert=c", "-http-tls-key=k"], {
+    http: { hostname: "h", port: 1 },
+    httpCertFile: "c",
+    httpKeyFile: "k",
+  }],
   [["--"], {}],
 ];
 

@@ -4,7 +4,7 @@
  */
 import { UsageError } from "../base/errors.ts";
 import type { ValueKind } from "./flag_table.ts";
-import { LISTEN_ADDRESS, wordList } from "./value_kinds.ts";
+import { FILE, LISTEN_ADDRESS, wordList } from "./value_kinds.ts";
 
 const URL_MAX_LENGTH = 1_000;
 
@@ -43,6 +43,19 @@ export const HTTP_SETTINGS = {
     unset: "none: no HTTP",
     meaning: "Address to serve the page, the JSON API, metrics and health on, such as " +
       "127.0.0.1:3507. gcheck ui prints a link that logs in.",
+  },
+  "http-tls-cert": {
+    field: "httpCertFile",
+    value: FILE,
+    unset: "none: -http is not encrypted",
+    meaning: "File with a certificate and its chain in PEM: -http then speaks TLS only. SIGHUP " +
+      "reads it again.",
+  },
+  "http-tls-key": {
+    field: "httpKeyFile",
+    value: FILE,
+    unset: "none",
+    meaning: "File with the private key of -http-tls-cert in PEM, as for -cli-tls-key.",
   },
   "http-url": {
     field: "httpUrl",

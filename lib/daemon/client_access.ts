@@ -7,12 +7,11 @@ import type { GroupToken } from "../api/credentials.ts";
 import { formatAddress } from "../base/address.ts";
 import { UsageError } from "../base/errors.ts";
 import { inFlag } from "../base/flag_errors.ts";
-import { bindListener } from "../cluster/node/bind.ts";
 import { DualListener } from "../cluster/node/dual_sockets.ts";
 import type { StreamListener } from "../runtime/runtime.ts";
-import type { TlsFiles, TlsIdentity, TlsListener } from "../runtime/tls.ts";
 import { newTokenText, parseToken } from "../trust/token.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
+import { TlsPort } from "./tls_port.ts";
 
 /** What `ClientAccess` is opened with. */
 export interface AccessParts {
@@ -27,8 +26,7 @@ export interface AccessParts {
 /** The group's token and the TLS port of one daemon. */
 export class ClientAccess {
   readonly #parts: AccessParts;
-  /** One for each address family that is bound. */
-  readonly #sockets: TlsListener[] = [];
+  readonly #tls: TlsPort | undefined;
   #listener: StreamListener | undefined;
   #group: GroupToken | undefined;
 
@@ -51,6 +49,7 @@ export class ClientAccess {
   /** Opens nothing. */
   constructor(parts: AccessParts) {
     this.#parts = parts;
+    this.#tls = tlsPortOf(parts.settings, parts.runtime);
   }
 
   /** The token of `-token-group`. */
@@ -65,19 +64,7 @@ export class ClientAccess {
 
   /** Reads the certificate again; if it is bad, the earlier one stays. Never rejects on that. */
   async reload(): Promise<void> {
-    const { settings, runtime } = this.#parts;
-    const files = tlsFilesOf(settings);
-    if (files === undefined) return;
-    await Promise.all([files.certFile, files.keyFile].map(runtime.untilAnswered));
-    try {
-      const identity = identityOf(settings, runtime);
-      for (const socket of this.#sockets) if (identity) socket.renew(identity);
-      runtime.log.write("info", "client_certificate_read", `read ${files.certFile} again`);
-    } catch (error) {
-      if (!(error instanceof UsageError)) throw error;
-      const message = `${error.message}; the previous certificate stays in use`;
-      runtime.log.write("error", "client_certificate_failed", message);
-    }
+    await this.#tls?.reload();
   }
 
   /** Closes the port. */
@@ -86,19 +73,9 @@ export class ClientAccess {
   }
 
   async #listen(): Promise<void> {
-    const { settings, runtime } = this.#parts;
-    const { tls, network, log } = runtime;
-    const identity = identityOf(settings, runtime);
-    if (identity === undefined || tls === undefined) return;
-    this.#listener = await bindListener(network, {
-      bind: settings.clientTlsBind,
-      flag: "-cli-tls-bind",
-      listen: (local) => {
-        const socket = tls.listen(local, identity);
-        this.#sockets.push(socket);
-        return socket;
-      },
-    });
+    const { settings, runtime: { log } } = this.#parts;
+    if (this.#tls === undefined) return;
+    this.#listener = await this.#tls.listen(settings.clientTlsBind, "-cli-tls-bind");
     const address = formatAddress(this.#listener.local);
     log.write("info", "client_tls_started", "listening for gcheck with TLS", { address });
   }
@@ -108,7 +85,7 @@ export class ClientAccess {
 export function checkClientAccess(settings: DaemonOptions, runtime: DaemonRuntime): void {
   const { tokenGroup } = settings;
   if (tokenGroup) inFlag("-token-group", () => runtime.groupFiles?.idOf(tokenGroup));
-  identityOf(settings, runtime);
+  tlsPortOf(settings, runtime)?.read();
 }
 
 /** New at each start, so that a restart ends the access of those who have left the group. */
@@ -125,12 +102,7 @@ function groupToken({ settings, runtime, name }: AccessParts): GroupToken | unde
   return { name: `group:${group}`, token: parseToken(text, { source: file }), file };
 }
 
-function tlsFilesOf({ clientCertFile, clientKeyFile }: DaemonOptions): TlsFiles | undefined {
-  if (clientCertFile === undefined || clientKeyFile === undefined) return undefined;
-  return { certFile: clientCertFile, keyFile: clientKeyFile };
-}
-
-function identityOf(settings: DaemonOptions, { tls }: DaemonRuntime): TlsIdentity | undefined {
-  const files = tlsFilesOf(settings);
-  return files && inFlag("-cli-tls-cert", () => tls?.readIdentity(files));
+function tlsPortOf(settings: DaemonOptions, runtime: DaemonRuntime): TlsPort | undefined {
+  const { clientCertFile: certFile, clientKeyFile: keyFile } = settings;
+  return TlsPort.of({ runtime, certFile, keyFile, flag: "-cli-tls-cert", name: "client" });
 }

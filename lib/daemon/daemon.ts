@@ -385,7 +385,7 @@ export class Daemon {
     this.replication.reconsider();
     this.tokens.reconsider();
     this.schedules.refresh();
-    await this.#options.access?.reload();
+    await Promise.all([this.#options.access?.reload(), this.#options.http?.reload()]);
   }
 
   /** Applies new tags, peers, policy, keys and receivers. Rejects with `UsageError`; nothing has changed then. */

@@ -22,6 +22,7 @@ import type { StreamListener } from "../runtime/runtime.ts";
 import type { DaemonEvents } from "./events.ts";
 import { type MetricParts, metricSource, publishedHost } from "./metrics.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
+import { httpTlsPort, type TlsPort } from "./tls_port.ts";
 
 /** The events after which the list of batches may differ. */
 const BATCH_EVENTS = ["batch_accepted", "progress", "batch_settled", "batch_expired"] as const;
@@ -48,20 +49,23 @@ export class HttpService {
   readonly #options: HttpOptions;
   readonly #engine: HttpEngine;
   readonly #connections: Connections;
+  readonly #tlsPort: TlsPort | undefined;
   #server: HttpServer | undefined;
 
   /** The address that it is bound to. */
   readonly address: Address;
   /** Whether it speaks TLS. */
-  readonly tls: boolean = false;
+  readonly tls: boolean;
 
   /** Binds the address. Rejects with `AddressError`, `UsageError` and `HostError`. */
   static async open(options: HttpOptions): Promise<HttpService> {
     const { bind, runtime: { network } } = options;
     const listen = (local: Address) => network.listenStreams(local);
-    const listener = await bindListener(network, { bind, flag: "-http", listen });
+    const tls = httpTlsPort(options.settings, options.runtime);
+    const listener = await tls?.listen(bind, "-http") ??
+      await bindListener(network, { bind, flag: "-http", listen });
     try {
-      return new HttpService(options, listener);
+      return new HttpService(options, listener, tls);
     } catch (error) {
       listener.close();
       throw error;
@@ -69,11 +73,13 @@ export class HttpService {
   }
 
   /** Accepts no connection before `serve`. */
-  constructor(options: HttpOptions, listener: StreamListener) {
+  constructor(options: HttpOptions, listener: StreamListener, tls: TlsPort | undefined) {
     const { runtime, name } = options;
     if (runtime.startHttpEngine === undefined) throw new UsageError("this runtime has no HTTP");
     this.#options = options;
     this.address = listener.local;
+    this.#tlsPort = tls;
+    this.tls = tls !== undefined;
     this.#engine = runtime.startHttpEngine({
       socketPath: runtime.stateFile({ name, file: "http.sock" }),
       answer: async (request) =>
@@ -130,6 +136,11 @@ export class HttpService {
     return this.#server?.link(caller);
   }
 
+  /** Reads the certificate again; if it is bad, the earlier one stays. */
+  async reload(): Promise<void> {
+    await this.#tlsPort?.reload();
+  }
+
   /** Tells the open pages that the daemon stops. Other requests are answered until `close`. */
   stop(): void {
     this.#server?.stop();
@@ -137,8 +148,7 @@ export class HttpService {
 
   /** Closes the address and all connections. */
   async close(): Promise<void> {
-    this.#connections.close();
-    await this.#engine.close();
+    await Promise.all([this.#connections.close(), this.#engine.close()]);
   }
 
   #settings(): HttpSettings {

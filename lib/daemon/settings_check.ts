@@ -9,11 +9,13 @@ import { TrustGate } from "../trust/gate.ts";
 import { nodePolicy } from "../trust/node_policy.ts";
 import { checkClientAccess } from "./client_access.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
+import { httpTlsPort } from "./tls_port.ts";
 
 /** Reads keys, token and policy as a start does, and writes nothing. Raises `UsageError`. */
 export function checkSettings(settings: DaemonOptions, runtime: DaemonRuntime): void {
   const { readRulesFile, clock, random } = runtime;
   checkNodeSettings(settings, runtime);
+  httpTlsPort(settings, runtime)?.read();
   nodePolicy(settings, { readRulesFile, knownTypes: CHECK_TYPES });
   new TrustGate({ file: settings.trustedKeysFile, readRulesFile, clock });
   checkClientAccess(settings, runtime);

@@ -8,14 +8,12 @@ import { gzip } from "node:zlib";
 import { jsonText } from "../base/printable.ts";
 import type { Context } from "../std/hono.ts";
 import type { AppEnvironment } from "./context.ts";
-import { HttpError } from "./errors.ts";
-import { UNSENT_MAX_BYTES } from "./limits.ts";
+import { PIECE_BYTES } from "./unsent.ts";
 
 /** The media type of the API. */
 export const JSON_TYPE = "application/json";
 /** A smaller body is not worth compressing. */
 const COMPRESS_MIN_BYTES = 8 * 1024;
-const PIECE_BYTES = 64 * 1024;
 
 type Bytes = Uint8Array<ArrayBuffer>;
 
@@ -33,39 +31,6 @@ export class Body {
   /** Compressed in another thread, at the first call. */
   gzipped(): Promise<Bytes> {
     return this.#gzipped ??= promisify(gzip)(this.bytes).then((bytes) => new Uint8Array(bytes));
-  }
-}
-
-/** Counts the large bodies that clients are reading. */
-export class Unsent {
-  readonly #readers = new Map<Bytes, number>();
-
-  /** The bytes as a stream. Raises `HttpError` if too many others are still being read. */
-  stream(bytes: Bytes): ReadableStream<Uint8Array> {
-    const held = this.#readers.keys().reduce((sum, { length }) => sum + length, 0);
-    if (held > UNSENT_MAX_BYTES && !this.#readers.has(bytes)) {
-      throw new HttpError("busy", "too many large answers are not read yet; try again in a minute");
-    }
-    let offset = 0;
-    // It counts from the first read on: the answer to HEAD is neither read nor cancelled.
-    return new ReadableStream({
-      pull: (controller) => {
-        if (offset === 0) this.#count(bytes, 1);
-        controller.enqueue(bytes.subarray(offset, offset += PIECE_BYTES));
-        if (offset < bytes.length) return;
-        this.#count(bytes, -1);
-        controller.close();
-      },
-      cancel: () => {
-        if (offset > 0 && offset < bytes.length) this.#count(bytes, -1);
-      },
-    }, { highWaterMark: 0 });
-  }
-
-  #count(bytes: Bytes, change: 1 | -1): void {
-    const readers = (this.#readers.get(bytes) ?? 0) + change;
-    if (readers === 0) this.#readers.delete(bytes);
-    else this.#readers.set(bytes, readers);
   }
 }
 

@@ -7,11 +7,14 @@
 import { errorText } from "../base/errors.ts";
 import { ConnectionLimit, EvictionPause } from "../runtime/connection_limit.ts";
 import type { HttpEngine } from "../runtime/http_engine.ts";
+import { passBytes } from "../runtime/pass_bytes.ts";
 import type { ByteStream, Clock, Log, StreamListener, Timers } from "../runtime/runtime.ts";
 import { CONNECTIONS_MAX, FILES_PER_CONNECTION, SILENCE_MAX_MS } from "./limits.ts";
 
 const REQUEST_BUFFER_BYTES = 4 * 1024;
 const ANSWER_BUFFER_BYTES = 32 * 1024;
+/** How long answers that are under way may take when the server closes. */
+const CLOSE_GRACE_MS = 500;
 
 /** Options of `Connections`. */
 export interface ConnectionsOptions {
@@ -33,6 +36,7 @@ export class Connections {
   readonly #pause: EvictionPause;
   /** By client: the other end. */
   readonly #pipes = new Map<ByteStream, Pipe>();
+  #onEmpty = () => {};
 
   /** Accepts nothing before `run`. */
   constructor(options: ConnectionsOptions) {
@@ -55,10 +59,16 @@ export class Connections {
     }
   }
 
-  /** Stops listening, and closes all connections. */
-  close(): void {
-    this.#options.listener.close();
+  /** Stops listening, lets the engine finish its answers for a moment, and closes all connections. */
+  async close(): Promise<void> {
+    const { listener, timers } = this.#options;
+    listener.close();
     this.#pause.close();
+    if (this.#limit.size > 0) {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      this.#onEmpty = resolve;
+      await promise.finally(timers.after(CLOSE_GRACE_MS, resolve));
+    }
     for (const client of [...this.#limit.connections()]) this.#end(client);
   }
 
@@ -73,14 +83,15 @@ export class Connections {
     let cancel = timers.after(SILENCE_MAX_MS, endIfSilent);
     const pipe = await this.#connect(client);
     if (pipe !== undefined) {
-      const answered = () => {
+      const write = async (bytes: Uint8Array) => {
+        await client.write(bytes);
         sentAtMs = clock.nowMs();
         this.#limit.markActive(client);
       };
       // An engine that has refused a request reads no more of it, and its answer is still to be sent.
-      const requests = pass(client, pipe, REQUEST_BUFFER_BYTES);
+      const requests = passBytes(client, pipe, REQUEST_BUFFER_BYTES);
       void requests.then((end) => end === "source" && this.#end(client));
-      await pass(pipe, client, ANSWER_BUFFER_BYTES, answered);
+      await passBytes(pipe, { write }, ANSWER_BUFFER_BYTES);
     }
     cancel();
     this.#end(client);
@@ -104,24 +115,6 @@ export class Connections {
     client.close();
     this.#pipes.get(client)?.close();
     this.#pipes.delete(client);
+    if (this.#limit.size === 0) this.#onEmpty();
   }
-}
-
-/** Copies bytes until a side ends or fails, and returns which one. */
-async function pass(
-  source: Pipe,
-  sink: Pipe,
-  bufferBytes: number,
-  onPassed?: () => void,
-): Promise<"source" | "sink"> {
-  const buffer = new Uint8Array(bufferBytes);
-  for (let count; (count = await source.read(buffer).catch(() => undefined)) !== undefined;) {
-    try {
-      await sink.write(buffer.subarray(0, count));
-    } catch {
-      return "sink";
-    }
-    onPassed?.();
-  }
-  return "source";
 }

@@ -10,7 +10,7 @@ import type { Tokens } from "../access/tokens.ts";
 import type { RequestHandler } from "../api/request_handler.ts";
 import type { Clock, Log, Random, Timers } from "../runtime/runtime.ts";
 import type { Hono } from "../std/hono.ts";
-import type { Unsent } from "./answers.ts";
+import type { Unsent } from "./unsent.ts";
 import type { MetricSource } from "./metrics/source.ts";
 
 /** How the server is reached. */

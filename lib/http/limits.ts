@@ -5,7 +5,7 @@
 
 /** Open connections; half as many may come from one IP address. */
 export const CONNECTIONS_MAX = 512;
-/** A connection takes three open files, and all together take at most a tenth of the daemon's. */
+/** A connection takes three open files, with TLS five: at most a sixth of the daemon's in all. */
 export const FILES_PER_CONNECTION = 30;
 /** A connection is closed if nothing could be sent on it for this long. */
 export const SILENCE_MAX_MS = 75_000;

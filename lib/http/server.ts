@@ -6,13 +6,14 @@
 import type { Caller } from "../access/caller.ts";
 import { errorText } from "../base/errors.ts";
 import { type Context, Hono, type MiddlewareHandler } from "../std/hono.ts";
-import { sendJson, Unsent } from "./answers.ts";
+import { sendJson } from "./answers.ts";
 import { Api, API_PATH } from "./api/api.ts";
 import type { App, AppEnvironment, HttpContext } from "./context.ts";
 import { ERROR_STATUS, errorRecord, HttpError } from "./errors.ts";
 import { crossSiteGuard, hostGuard, withSafeHeaders } from "./guards.ts";
 import { mountMetrics } from "./metrics/routes.ts";
 import { Sessions } from "./sessions.ts";
+import { Unsent } from "./unsent.ts";
 
 export { Connections } from "./connections.ts";
 

@@ -1,13 +1,12 @@
 /**
- * TLS for the client protocol: the daemon's listener, and the connections of `gcheck`.
+ * The connections of `gcheck` with TLS.
  * @module
  */
 import { formatAddress } from "../../base/address.ts";
 import { errorText, StreamError, UnreachableError } from "../../base/errors.ts";
-import type { Address, ByteStream, Network } from "../../runtime/runtime.ts";
-import type { TlsIdentity, TlsListener } from "../../runtime/tls.ts";
+import type { Network } from "../../runtime/runtime.ts";
 import { startTimer } from "../runtime.ts";
-import { DenoByteStream, type DenoNetwork, listenError } from "./network.ts";
+import { DenoByteStream, type DenoNetwork } from "./network.ts";
 
 /** The errors of the TLS library, which are names from its source, and what to do about them. */
 const FAILURES: readonly (readonly [RegExp, string])[] = [
@@ -70,55 +69,4 @@ export function tlsNetwork(
       }
     },
   };
-}
-
-/** Listens with TLS. The handshake is a part of the first read, and so has that read's deadline. */
-export class DenoTlsListener implements TlsListener {
-  /** Absent from `renew` until `accept` has bound the port again. */
-  #listener: Deno.TlsListener | undefined;
-  #identity: TlsIdentity;
-  #closed = false;
-  readonly local: Address;
-
-  /** Binds the address; port 0 binds a free port. Raises `AddressError`. */
-  constructor(local: Address, identity: TlsIdentity) {
-    this.#identity = identity;
-    this.#listener = this.#listen(local);
-    this.local = { host: local.host, port: this.#listener.addr.port };
-  }
-
-  /** The next connection; `undefined` once closed. */
-  async accept(): Promise<ByteStream | undefined> {
-    while (!this.#closed) {
-      try {
-        this.#listener ??= this.#listen(this.local);
-        return new DenoByteStream(await this.#listener.accept());
-      } catch {
-        // As for a listener without TLS, or after `renew`. The pause limits the load of the retries.
-        if (!this.#closed) await new Promise((resolve) => setTimeout(resolve, 10));
-      }
-    }
-    return undefined;
-  }
-
-  /** A listener of Deno keeps its certificate, so another one takes its port. */
-  renew(identity: TlsIdentity): void {
-    this.#identity = identity;
-    this.#listener?.close();
-    this.#listener = undefined;
-  }
-
-  /** Stops listening. */
-  close(): void {
-    this.#closed = true;
-    this.renew(this.#identity);
-  }
-
-  #listen(local: Address): Deno.TlsListener {
-    try {
-      return Deno.listenTls({ hostname: local.host, port: local.port, ...this.#identity });
-    } catch (error) {
-      throw listenError(error, { local, transport: "TCP" });
-    }
-  }
 }

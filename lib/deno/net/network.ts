@@ -296,7 +296,7 @@ function unmapped(host: string): string {
 }
 
 /** Says in plain words why an address cannot be bound. */
-export function listenError(
+function listenError(
   error: unknown,
   { local, transport }: { local: Address; transport: "UDP" | "TCP" },
 ): AddressError {

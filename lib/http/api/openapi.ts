@@ -2,7 +2,6 @@
  * The OpenAPI 3.1 document of the API, made from its routes.
  * @module
  */
-import { ROLE_NEEDED } from "../../api/authorization.ts";
 import { VERSION } from "../../base/version.ts";
 import { JSON_TYPE } from "../answers.ts";
 import type { Query } from "./input.ts";
@@ -10,7 +9,7 @@ import { BOOLEAN, named, type Schema, TEXT } from "./json_schema.ts";
 import { type Route, ROUTES } from "./routes.ts";
 import { SCHEMAS } from "./schemas.ts";
 import { TOPICS } from "./types.ts";
-import { REQUEST_OF } from "./writes.ts";
+import { ROLE_OF } from "./writes.ts";
 
 const PARAMETERS: Readonly<Record<keyof Query, readonly [Schema, string]>> = {
   target: [TEXT, "Only members whose tags and facts meet these conditions, as in -target."],
@@ -81,7 +80,7 @@ function operationOf(route: Route): object {
   return {
     operationId: name,
     summary,
-    description: `Needs the role ${needs ? ROLE_NEEDED[REQUEST_OF[needs]] : "view"}.`,
+    description: `Needs the role ${needs ? ROLE_OF[needs] : "view"}.`,
     parameters: [
       ...inPath.map((name) => ({ name, in: "path", required: true, schema: TEXT })),
       ...query.map((name) => {

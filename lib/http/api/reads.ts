@@ -51,7 +51,7 @@ export async function fetchStatus(client: Client, query: Query): Promise<FleetSt
 
 /** A `StatusRecord`, encoded in parts: that of a large fleet would stall the daemon. */
 export async function statusBody(
-  client: Client,
+  client: Pick<Client, "pause">,
   status: FleetStatus,
   { passing = true }: Query,
 ): Promise<Body> {

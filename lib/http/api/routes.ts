@@ -17,7 +17,7 @@ import {
   controlSchedule,
   OWNER_NAME,
   removeSilence,
-  REQUEST_OF,
+  ROLE_OF,
   steerBatch,
   whyNot,
 } from "./writes.ts";
@@ -203,7 +203,7 @@ export const ROUTES: readonly Route[] = [
 /** The document of `/session`. */
 export function sessionRecord(client: Client, { expiresAtMs }: Visitor): SessionRecord {
   const { caller, context: { node, clock } } = client;
-  const reasons = (Object.keys(REQUEST_OF) as Ability[])
+  const reasons = (Object.keys(ROLE_OF) as Ability[])
     .map((ability) => [ability, whyNot(client, ability)] as const);
   return {
     node,

@@ -3,9 +3,7 @@
  * @module
  */
 import { type EntryChange, type MemberReceipt, nextEntry } from "../../api/entries.ts";
-import type { Request } from "../../api/protocol.ts";
-import { hasRole } from "../../access/caller.ts";
-import { ROLE_NEEDED } from "../../api/authorization.ts";
+import { hasRole, type Role } from "../../access/caller.ts";
 import type { Entry } from "../../cluster/replication/entry.ts";
 import { encodeSilence, newSilenceId, removalOf, SILENCES } from "../../notify/silences.ts";
 import {
@@ -27,25 +25,24 @@ import type { Ability, ScheduleChangeRecord, SilenceChangeRecord } from "./types
 /** The name that stands for the daemon's own token. */
 export const OWNER_NAME = "owner";
 
-/** The request that each ability needs. */
-export const REQUEST_OF: Readonly<Record<Ability, Request["type"]>> = {
-  silence: "put_entry",
-  schedules: "put_entry",
-  pause: "pause",
-  cancel: "cancel",
+/** The role of the requests that each ability needs, which the request handler enforces. */
+export const ROLE_OF: Readonly<Record<Ability, Role>> = {
+  silence: "admin",
+  schedules: "admin",
+  pause: "check",
+  cancel: "check",
 };
 
 const DONE = { pause: "paused", resume: "resumed", run: "started" } as const;
 
 /** Why the caller lacks an ability; undefined if it has it. */
 export function whyNot({ caller, context }: Client, ability: Ability): string | undefined {
-  const request = REQUEST_OF[ability];
-  const needed = ROLE_NEEDED[request];
+  const needed = ROLE_OF[ability];
   if (!hasRole(caller.role, needed)) {
     const token = JSON.stringify(caller.token);
     return `token ${token} has the role ${caller.role}, and this needs the role ${needed}`;
   }
-  if (request !== "put_entry" || !context.needsSignatures) return undefined;
+  if (ability === "pause" || ability === "cancel" || !context.needsSignatures) return undefined;
   const command = ability === "silence" ? "silence" : "schedule";
   return `this cluster accepts only signed changes: use "gcheck ${command}" with -sign`;
 }

@@ -1,0 +1,84 @@
+/**
+ * A port with TLS, whose certificate is read again on a reload.
+ * @module
+ */
+import type { HostPort } from "../base/address.ts";
+import { UsageError } from "../base/errors.ts";
+import { inFlag } from "../base/flag_errors.ts";
+import { bindListener } from "../cluster/node/bind.ts";
+import type { StreamListener } from "../runtime/runtime.ts";
+import type { TlsFiles, TlsIdentity, TlsListener, TlsServers } from "../runtime/tls.ts";
+import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
+
+/** Options of a `TlsPort`. */
+export interface TlsPortOptions {
+  readonly runtime: DaemonRuntime;
+  readonly certFile: string | undefined;
+  readonly keyFile: string | undefined;
+  /** The flag that names the certificate. */
+  readonly flag: string;
+  /** The first word of its log events. */
+  readonly name: string;
+}
+
+/** The certificate of one port, and the sockets that present it. */
+export class TlsPort {
+  readonly #options: TlsPortOptions & TlsFiles;
+  readonly #tls: TlsServers;
+  /** One for each address family that is bound. */
+  readonly #sockets: TlsListener[] = [];
+
+  /** Undefined unless both files are named. */
+  static of(options: TlsPortOptions): TlsPort | undefined {
+    const { certFile, keyFile, runtime: { tls } } = options;
+    return certFile && keyFile && tls
+      ? new TlsPort({ ...options, certFile, keyFile }, tls)
+      : undefined;
+  }
+
+  /** Reads and binds nothing. */
+  constructor(options: TlsPortOptions & TlsFiles, tls: TlsServers) {
+    this.#options = options;
+    this.#tls = tls;
+  }
+
+  /** Reads the certificate and its key. Raises `UsageError`. */
+  read(): TlsIdentity {
+    return inFlag(this.#options.flag, () => this.#tls.readIdentity(this.#options));
+  }
+
+  /** Binds the address that a flag names. Rejects with `UsageError` and `AddressError`. */
+  async listen(bind: HostPort, flag: string): Promise<StreamListener> {
+    const identity = this.read();
+    return await bindListener(this.#options.runtime.network, {
+      bind,
+      flag,
+      listen: (local) => {
+        const socket = this.#tls.listen(local, identity);
+        this.#sockets.push(socket);
+        return socket;
+      },
+    });
+  }
+
+  /** Reads the certificate again; if it is bad, the earlier one stays. Never rejects on that. */
+  async reload(): Promise<void> {
+    const { certFile, keyFile, name, runtime: { untilAnswered, log } } = this.#options;
+    await Promise.all([certFile, keyFile].map(untilAnswered));
+    try {
+      const identity = this.read();
+      for (const socket of this.#sockets) socket.renew(identity);
+      log.write("info", `${name}_certificate_read`, `read ${certFile} again`);
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      const message = `${error.message}; the previous certificate stays in use`;
+      log.write("error", `${name}_certificate_failed`, message);
+    }
+  }
+}
+
+/** The port of `-http`, if that has a certificate. */
+export function httpTlsPort(settings: DaemonOptions, runtime: DaemonRuntime): TlsPort | undefined {
+  const { httpCertFile: certFile, httpKeyFile: keyFile } = settings;
+  return TlsPort.of({ runtime, certFile, keyFile, flag: "-http-tls-cert", name: "http" });
+}

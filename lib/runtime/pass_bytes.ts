@@ -1,0 +1,22 @@
+/**
+ * Copies one connection to another, no faster than that one takes the bytes.
+ * @module
+ */
+import type { ByteStream } from "./runtime.ts";
+
+/** Copies until one side ends or fails, and returns which one. It closes neither. */
+export async function passBytes(
+  source: Pick<ByteStream, "read">,
+  sink: Pick<ByteStream, "write">,
+  bufferBytes: number,
+): Promise<"source" | "sink"> {
+  const buffer = new Uint8Array(bufferBytes);
+  for (let count; (count = await source.read(buffer).catch(() => undefined)) !== undefined;) {
+    try {
+      await sink.write(buffer.subarray(0, count));
+    } catch {
+      return "sink";
+    }
+  }
+  return "source";
+}
