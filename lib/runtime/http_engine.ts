@@ -17,6 +17,6 @@ export interface HttpEngineOptions {
 export interface HttpEngine {
   /** Opens a connection for the bytes of one client. Rejects with `StreamError`. */
   connect(): Promise<Omit<ByteStream, "remote">>;
-  /** Stops it, after its connections were closed. */
+  /** Closes each connection after its present answer; resolves when none is open. */
   close(): Promise<void>;
 }

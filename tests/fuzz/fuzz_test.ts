@@ -6,6 +6,7 @@ import { CHECK_DECODERS } from "./decoders/checks.ts";
 import { CLIENT_DECODERS } from "./decoders/client.ts";
 import { ALERT_DECODERS } from "./decoders/alerts.ts";
 import { GOSSIP_DECODERS } from "./decoders/gossip.ts";
+import { HTTP_DECODERS } from "./decoders/http.ts";
 import { MEMBER_DECODERS } from "./decoders/members.ts";
 import { SCHEDULE_DECODERS } from "./decoders/schedules.ts";
 import { SECRET_DECODERS } from "./decoders/secrets.ts";
@@ -29,6 +30,7 @@ const SUBJECTS: readonly Subject[] = [
   ...CLIENT_DECODERS,
   ...CHECK_DECODERS,
   ...SCHEDULE_DECODERS,
+  ...HTTP_DECODERS,
   ...MEMBER_DECODERS,
   ...SECRET_DECODERS,
   ...SERVICE_DECODERS,

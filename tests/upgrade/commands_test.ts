@@ -40,9 +40,11 @@ testLastRelease(
 testEachRelease("a command that the daemon of %s cannot do names the version", async (release) => {
   await using fleet = await Fleet.create(release);
   await fleet.add("a", release);
-  const { code, stdout, stderr } = await fleet.gcheck("a", ["results", "-since=1h"], CURRENT);
-  assertMatch(stderr, /^gcheck: .*0\.2\.0.*\n$/);
-  assertEquals([code, stdout], [4, ""]);
+  for (const args of [["results", "-since=1h"], ["ui"]]) {
+    const { code, stdout, stderr } = await fleet.gcheck("a", args, CURRENT);
+    assertMatch(stderr, /^gcheck: .*0\.2\.0.*\n$/);
+    assertEquals([code, stdout], [4, ""]);
+  }
 }, { releases: RELEASES.filter(({ version }) => version === "0.1.0") });
 
 async function compare(cast: Cast, test: Deno.TestContext): Promise<void> {
