@@ -51,6 +51,7 @@ export interface TokensOptions {
   readonly judge: (
     entry: Entry,
   ) => { readonly refusal?: { readonly reason: string }; readonly signer?: string };
+  /** Called with each change, from this node or from another. */
   readonly onChange: (change: TokenChange) => void;
   readonly clock: Pick<Clock, "nowMs">;
 }

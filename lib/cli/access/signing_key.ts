@@ -21,7 +21,9 @@ export interface OperatorKey {
 
 /** Where the key of `-sign` comes from. */
 export interface KeySources {
+  /** Reads a file that only its owner can read, or stdin for `-`. */
   readonly readSecret: (path: string) => Promise<string>;
+  /** Reads any file. */
   readonly readInput: (path: string, maxBytes: number) => Promise<{ readonly bytes: Uint8Array }>;
   /** The connection to ssh-agent, or why there is none; absent without `-sign`. */
   readonly agent?: AgentConnection | UsageError;
