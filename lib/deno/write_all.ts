@@ -13,6 +13,7 @@ const BROKEN_PIPE_STATUS = 141;
 const WRITE_MAX_BYTES = 4096;
 /** Time until the next write to a non-blocking pipe that is full. */
 const RETRY_MS = 5;
+const LINE_FEED = 0x0a;
 
 /**
  * Writes a text as UTF-8, and waits for the reader of a full pipe, also of a non-blocking one: the
@@ -25,12 +26,21 @@ export function writeAll(
 ): void {
   for (let rest = new TextEncoder().encode(text); rest.length > 0;) {
     try {
-      rest = rest.subarray(target.writeSync(rest.subarray(0, WRITE_MAX_BYTES)));
+      rest = rest.subarray(target.writeSync(nextWrite(rest)));
     } catch (error) {
       if (!(error instanceof Deno.errors.WouldBlock)) throw error;
       sleep(RETRY_MS);
     }
   }
+}
+
+/**
+ * The bytes of the next write: whole lines if possible. Stdout is line-buffered, so it writes an
+ * unfinished last line separately, and may fail at that after it has written the others.
+ */
+function nextWrite(rest: Uint8Array): Uint8Array {
+  const bytes = rest.subarray(0, WRITE_MAX_BYTES);
+  return bytes.subarray(0, bytes.lastIndexOf(LINE_FEED) + 1 || bytes.length);
 }
 
 /**

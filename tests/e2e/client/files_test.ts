@@ -103,10 +103,12 @@ const LATE_READER = `
   pipe(my $reader, my $writer) or die;
   fcntl($writer, F_SETFL, O_WRONLY | O_NONBLOCK) or die;
   fcntl($writer, 1031, 4096) or die; # F_SETPIPE_SZ
+  syswrite($writer, "x"); # With it, the end of a write of 4096 bytes does not fit.
   my $pid = fork();
   if ($pid == 0) { open(STDOUT, ">&", $writer); close($reader); exec(@ARGV) or die; }
   close($writer);
   sleep(1);
+  getc($reader);
   print while <$reader>;
   waitpid($pid, 0);
   exit($? >> 8);
