@@ -11,13 +11,17 @@ import {
   testRelease,
 } from "../support/hosts/service_hosts.ts";
 import { mustRun, runCommand } from "../support/process.ts";
+import { inTemporaryFolder } from "../support/temporary_folder.ts";
 
 const INSTALL = "curl -fsS http://127.0.0.1:8000/install.sh | " +
   "GOSSIPCHECK_BASE_URL=http://127.0.0.1:8000 sh";
 
 testRelease("lintian finds no error in the .deb", async () => {
   const line = { program: "lintian", args: ["--fail-on=error", releaseFile(".deb")] };
-  const { code, stdout, stderr } = await runCommand(line, { timeoutMs: 400_000 });
+  // It leaves files in the temporary folder.
+  const { code, stdout, stderr } = await inTemporaryFolder((TMPDIR) =>
+    runCommand({ ...line, environment: { TMPDIR } }, { timeoutMs: 400_000 })
+  );
   assertEquals(code, 0, stdout + stderr);
 }, exists("/usr/bin/lintian") ? undefined : "lintian");
 

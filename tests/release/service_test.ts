@@ -83,16 +83,24 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
     const reload = (text: string) =>
       db.sh(`echo '${text}' >/etc/gossipcheck/config.yaml
         systemctl reload gossipcheck 2>/dev/null || echo failed`);
-    const debugLines = async () => {
-      await web.sh("gcheck -nodes db-1 run true");
+    // A node logs the new tags of a member at the level debug.
+    const debugLinesAfter = async (tag: string) => {
+      await web.sh(`gcheck tags set ${tag}`);
+      await eventually(
+        async () => assertStringIncludes(await db.sh("gcheck list-members"), tag),
+        WAIT,
+      );
       return await db.sh("journalctl -u gossipcheck -o cat | grep -c 'Z debug' || true");
     };
     const pid = await property(db, "MainPID");
     assertEquals(await reload("tag: {zone: b}"), "failed");
-    assertEquals(await debugLines(), "0");
+    assertEquals(await debugLinesAfter("round=1"), "0");
     assertEquals(await reload("{tags: {zone: b}, log-level: debug}"), "");
     await eventually(async () => assertMatch(await web.sh("gcheck list-members"), /zone=b/), WAIT);
-    await eventually(async () => assertNotEquals(await debugLines(), "0"), WAIT);
+    await eventually(
+      async () => assertNotEquals(await debugLinesAfter(`round=${Date.now()}`), "0"),
+      WAIT,
+    );
     assertEquals(await property(db, "MainPID"), pid);
   });
 
