@@ -8,14 +8,16 @@ rule_files:
 
 scrape_configs:
   - job_name: gossipcheck
-    # Any member lists all of them. If it is down, Prometheus keeps the last list until its own
-    # restart: name a second member here, and Prometheus merges their equal targets.
+    # Each member lists all of them, so one URL is enough. With a second one, discovery goes on while
+    # the first is down; Prometheus merges their equal targets.
     http_sd_configs:
       - url: http://web-1:3507/sd
         refresh_interval: 30s
-        authorization:
+        # Not needed for daemons on loopback or with -http-open-metrics.
+        authorization: &token
           type: Bearer # Prometheus 2.42 has no default for it here.
           credentials_file: gossipcheck.token
-    # Leave out both authorizations for daemons on loopback or with -http-open-metrics.
-    authorization:
-      credentials_file: gossipcheck.token
+      - url: http://web-2:3507/sd
+        refresh_interval: 30s
+        authorization: *token
+    authorization: *token
