@@ -27,13 +27,17 @@ export interface MetricSource {
   readonly clock: Clock;
   /** Whether a schedule exists and targets this node. */
   readonly appliesHere: (schedule: string) => boolean;
+  /** The receivers of this node. */
   readonly receivers: () => readonly ReceiverState[];
+  /** The silences in effect. */
   readonly silences: () => readonly SilenceInfo[];
+  /** Dropped input since the start, by reason. */
   readonly drops: () => ReadonlyMap<DropReason, number>;
   /** Sets the function that is called after each commit of the journal. */
   readonly watchCommits: (watcher: (commit: Commit) => void) => void;
   /** False while the node has peers to join and has never reached one. */
   readonly hasJoined: () => boolean;
+  /** True from the first step of the stop on. */
   readonly isStopping: () => boolean;
 }
 
