@@ -35,6 +35,7 @@ import { openServiceManager } from "./lib/deno/host/service_manager.ts";
 import { receiveBufferEnlarger } from "./lib/deno/net/receive_buffers.ts";
 import { replaceSecretFile } from "./lib/deno/storage/replace_secret.ts";
 import { keepReaping, openWaitCalls, type WaitCalls } from "./lib/deno/process/reaper.ts";
+import { readPage } from "./lib/deno/startup/page_files.ts";
 import { type RemainingNeeds, revokePermissions } from "./lib/deno/startup/permissions.ts";
 import {
   createSecretFile,
@@ -160,6 +161,7 @@ function runtimeOf(
     groupFiles: groupFiles(),
     listPeers,
     startHttpEngine,
+    readPage,
     readSecretFile,
     replaceSecretFile,
     createSecretFile,

@@ -114,6 +114,7 @@ export class HttpService {
         ends.push(events.on("member_changed", () => changed("members")));
         return () => ends.forEach((end) => end());
       },
+      page: this.#options.runtime.readPage?.(),
       clock,
       timers,
       random,

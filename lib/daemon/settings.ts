@@ -11,6 +11,7 @@ import type { GroupFiles } from "../runtime/group_files.ts";
 import type { TlsServers } from "../runtime/tls.ts";
 import type { DetachedActions, Host } from "../runtime/host.ts";
 import type { HttpEngine, HttpEngineOptions } from "../runtime/http_engine.ts";
+import type { PageFiles } from "../runtime/page.ts";
 import { needsProcesses as needsProcessesFor } from "../trust/node_policy.ts";
 import type { TrustRuntime } from "../trust/trust.ts";
 
@@ -34,6 +35,8 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   readonly tls?: TlsServers;
   /** For `-http`. Raises `HostError`. */
   readonly startHttpEngine?: (options: HttpEngineOptions) => HttpEngine;
+  /** For `-http`. Rejects with `Error`. */
+  readonly readPage?: () => Promise<PageFiles>;
   readonly hostname: string;
   /** Number of processor cores. */
   readonly cores: number;

@@ -8,6 +8,7 @@
 import type { Caller } from "../access/caller.ts";
 import type { Tokens } from "../access/tokens.ts";
 import type { RequestHandler } from "../api/request_handler.ts";
+import type { PageFiles } from "../runtime/page.ts";
 import type { Clock, Log, Random, Timers } from "../runtime/runtime.ts";
 import type { Hono } from "../std/hono.ts";
 import type { Unsent } from "./unsent.ts";
@@ -37,6 +38,8 @@ export interface HttpContext {
   /** Calls back whenever a member or a batch has changed, until the returned function is called. */
   readonly watch: (changed: (topic: "members" | "batches") => void) => () => void;
   readonly metrics: MetricSource;
+  /** Absent if the daemon has no page. */
+  readonly page?: Promise<PageFiles> | undefined;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;

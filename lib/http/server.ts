@@ -12,6 +12,7 @@ import type { App, AppEnvironment, HttpContext } from "./context.ts";
 import { ERROR_STATUS, errorRecord, HttpError } from "./errors.ts";
 import { crossSiteGuard, hostGuard, withSafeHeaders } from "./guards.ts";
 import { mountMetrics } from "./metrics/routes.ts";
+import { mountPage } from "./page_routes.ts";
 import { Sessions } from "./sessions.ts";
 import { Unsent } from "./unsent.ts";
 
@@ -47,6 +48,7 @@ export class HttpServer {
 
     app.route(API_PATH, this.#api.app);
     mountMetrics(app, context.metrics);
+    mountPage(app, context);
 
     app.notFound((c) => this.#fail(c, this.#unrouted(c)));
     app.onError((error, c) => this.#fail(c, error));

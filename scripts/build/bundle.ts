@@ -2,7 +2,7 @@
  * Bundles the programs: writes the daemon (`main.js`) and the client (`cli.js`) to a folder as one
  * minified script each, with V8's code cache (`code_cache.ts`) and a source map, their lazy libraries, and the modules that
  * run them: `gossipcheck.js`, which is the entry of the executable, `gossipcheckd.js` and `gcheck.js`.
- * They start faster than the sources and take less memory.
+ * They start faster than the sources and take less memory. The files of the page are beside them.
  *
  *     deno run --allow-all scripts/build/bundle.ts FOLDER
  *     deno run --config=deno.json -P=gossipcheckd FOLDER/gossipcheckd.js
@@ -11,6 +11,7 @@
  */
 import { fromFileUrl, join, resolve } from "@std/path";
 import { LAZY_LIBRARIES, LAZY_SOURCES, WRAPPER } from "../../lib/deno/startup/bundled_script.ts";
+import { buildPage } from "../../lib/deno/startup/page_files.ts";
 import { recordCodeCaches } from "./code_cache.ts";
 import { printError } from "../print.ts";
 
@@ -43,6 +44,7 @@ function modulesOf(commit: string | undefined): Record<string, string> {
     `import { runBundledScript } from "./bundled_script.js";
 globalThis.gossipcheckCommit = ${JSON.stringify(commit)};
 globalThis.gossipcheckWorker = import.meta.resolve("./worker.js");
+globalThis.gossipcheckPage = import.meta.resolve("./");
 export const { ${program} } = runBundledScript(new URL("${script}", import.meta.url)).exports;
 `;
   return {
@@ -76,6 +78,9 @@ export async function bundlePrograms(directory: string): Promise<void> {
   // In turn: the first one downloads the bundler, and two downloads at once break each other.
   for (const args of BUNDLES) {
     await bundle(["--minify", "--sourcemap=linked", `--outdir=${folder}`, ...args]);
+  }
+  for (const [name, bytes] of await buildPage()) {
+    await Deno.writeFile(join(folder, `${name}.gz`), bytes);
   }
   for (const name of ["main", "cli"]) await mustKeepDisposals(name, folder);
   for (const name of SCRIPTS) {

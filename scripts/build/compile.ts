@@ -5,6 +5,7 @@
  * @module
  */
 import { gzipSync } from "node:zlib";
+import { PAGE_TYPES } from "../../lib/runtime/page.ts";
 import { bundlePrograms, SCRIPT_FILES } from "./bundle.ts";
 import { engineFlags } from "./engine_flags.ts";
 import { BuildError, run, runTask, writeChecksums } from "./steps.ts";
@@ -56,7 +57,7 @@ export async function compileBundle(path: string, cross?: CrossTarget): Promise<
     "--no-code-cache",
     ...engineFlags(),
     ...(cross === undefined ? [] : [`--target=${cross.triple}`]),
-    ...files.map((name) => `--include=${BUNDLE}/${name}.gz`),
+    ...[...files, ...Object.keys(PAGE_TYPES)].map((name) => `--include=${BUNDLE}/${name}.gz`),
     `--include=${BUNDLE}/worker.js`,
     ...[`--output=${path}`, `${BUNDLE}/gossipcheck.js`],
   ], runtime === undefined ? {} : { DENORT_BIN: runtime });

@@ -92,6 +92,8 @@ async function lint(files: readonly string[]): Promise<readonly string[]> {
     .filter(({ code, place, text }) =>
       code !== "missing-jsdoc" || !(exempt.has(place) || CONSTRUCTOR.test(text))
     )
+    // Its components return types of Preact, which `deno doc` takes for private.
+    .filter(({ code, place }) => code !== "private-type-ref" || !place.includes("/lib/http/page/"))
     .map(({ text }) => text);
 }
 
@@ -100,7 +102,7 @@ function sourcesIn(folder: string): string[] {
   return [...Deno.readDirSync(folder)].flatMap(({ name, isDirectory }) => {
     const path = `${folder}/${name}`;
     if (isDirectory) return path === "lib/std" ? [] : sourcesIn(path);
-    return /(?<!_test|_bench)\.ts$/.test(name) ? [path] : [];
+    return /(?<!_test|_bench)\.tsx?$/.test(name) ? [path] : [];
   });
 }
 

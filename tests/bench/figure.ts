@@ -9,7 +9,7 @@ export interface Figure {
   readonly what: string;
   /** In `unit`. */
   readonly value: number;
-  readonly unit: "%" | "B" | "MB" | "ms" | "×";
+  readonly unit: "%" | "B" | "MB" | "ms" | "/s" | "×";
   /** What the same takes without gossipcheck, in the same unit: the value is a multiple of it. */
   readonly floor?: { readonly what: string; readonly value: number };
 }

@@ -18,6 +18,7 @@ import { CHECKS } from "./checks.ts";
 import { lineOf } from "./figure.ts";
 import { FILES } from "./files.ts";
 import { NETWORKS } from "./networks.ts";
+import { PAGE } from "./page.ts";
 import { PROGRAMS } from "./programs.ts";
 import { burstsBeside } from "./release.ts";
 import { REPAIR } from "./repair.ts";
@@ -32,7 +33,18 @@ if (clusters.length === 0) {
   Deno.exit(2);
 }
 const BURSTS = typeof release === "string" ? burstsBeside(release, clusters) : bursts(clusters);
-const SECTIONS = [PROGRAMS, BURSTS, NETWORKS, REPAIR, FILES, CHECKS, ANSWERS, SCHEDULES, STATUS];
+const SECTIONS = [
+  PROGRAMS,
+  BURSTS,
+  NETWORKS,
+  REPAIR,
+  FILES,
+  CHECKS,
+  ANSWERS,
+  SCHEDULES,
+  STATUS,
+  PAGE,
+];
 
 const wanted = names.length === 0 ? SECTIONS.map(({ name }) => name) : names.map(String);
 for (const name of wanted) {

@@ -22,7 +22,7 @@ function* walk(directory: string): Generator<string> {
 }
 
 const FILES = [...walk(".")].sort();
-const SOURCES = FILES.filter((path) => path.endsWith(".ts") && !NO_PRODUCT.test(path));
+const SOURCES = FILES.filter((path) => /\.tsx?$/.test(path) && !NO_PRODUCT.test(path));
 
 interface Import {
   readonly from: string;
@@ -105,7 +105,7 @@ Deno.test("Deno's standard library is imported by @std names, other libraries by
     if (named.includes(path) === isStd) continue;
     wrong.push(`${path} ${isStd ? "needs a" : "must not have a"} name in deno.json`);
   }
-  for (const path of FILES.filter((one) => one.endsWith(".ts"))) {
+  for (const path of FILES.filter((one) => /\.tsx?$/.test(one))) {
     for (const { to } of importsOf(path)) {
       if (named.includes(to)) wrong.push(`${path} imports ${to} by its path`);
     }
@@ -158,7 +158,7 @@ Deno.test("machines have at most eight effects", () => {
 
 Deno.test("no file is left out of the lint, and what is ignored has its reason beside it", () => {
   const wrong: string[] = [];
-  for (const path of FILES.filter((one) => one.endsWith(".ts"))) {
+  for (const path of FILES.filter((one) => /\.tsx?$/.test(one))) {
     const lines = text(path).split("\n");
     lines.forEach((line, index) => {
       const at = `${path}:${index + 1}`;

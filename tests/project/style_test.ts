@@ -173,7 +173,7 @@ function* sources(directory: string): Generator<string> {
   for (const { name, isDirectory } of Deno.readDirSync(join(ROOT, directory))) {
     const path = `${directory}/${name}`;
     if (isDirectory) yield* sources(path);
-    else if (/\.ts$/.test(name) && !/(?:_test|_bench|\.d)\.ts$/.test(name)) yield path;
+    else if (/\.tsx?$/.test(name) && !/(?:_test|_bench|\.d)\.ts$/.test(name)) yield path;
   }
 }
 

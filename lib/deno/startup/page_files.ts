@@ -1,0 +1,50 @@
+/**
+ * Reads the files of the page. A bundle and the executable hold them compressed; a daemon that runs
+ * from the sources has Deno bundle the page's script when it starts.
+ * @module
+ */
+import { PAGE_TYPES, type PageFiles } from "../../runtime/page.ts";
+
+/**
+ * The files of this program's page. From the sources it starts a process before it returns, so the
+ * permissions may be revoked while it is pending. Rejects with `Error`.
+ */
+export function readPage(): Promise<PageFiles> {
+  // `scripts/build/bundle.ts` sets it.
+  const folder = (globalThis as { gossipcheckPage?: string }).gossipcheckPage;
+  if (folder === undefined) return buildPage();
+  return eachFile((name) => Deno.readFile(new URL(`${name}.gz`, folder)));
+}
+
+/** Builds the files from the sources in `lib/http/page`. Rejects with `Error`. */
+export function buildPage(): Promise<PageFiles> {
+  const folder = new URL("../../http/page/", import.meta.url);
+  return eachFile(async (name) => {
+    const bytes = name === "page.js"
+      ? await bundleScript(folder)
+      : await Deno.readFile(new URL(`assets/${name}`, folder));
+    const stream = new Blob([bytes]).stream().pipeThrough(new CompressionStream("gzip"));
+    return new Uint8Array(await new Response(stream).arrayBuffer());
+  });
+}
+
+async function eachFile(
+  read: (name: string) => Promise<Uint8Array<ArrayBuffer>>,
+): Promise<PageFiles> {
+  const names = Object.keys(PAGE_TYPES);
+  return new Map(await Promise.all(names.map(async (name) => [name, await read(name)] as const)));
+}
+
+async function bundleScript(folder: URL): Promise<Uint8Array<ArrayBuffer>> {
+  const command = [Deno.execPath(), "bundle", "--quiet", "--minify", "--platform=browser"];
+  // The daemon's permission set lets it start a shell, and not Deno.
+  const { success, stdout, stderr } = await new Deno.Command("/bin/sh", {
+    args: ["-c", 'exec "$@"', "sh", ...command, "main.tsx"],
+    cwd: folder,
+    env: { NO_COLOR: "1" },
+    stdin: "null",
+  }).output();
+  if (success) return stdout;
+  const reason = new TextDecoder().decode(stderr).trim().replaceAll(/\s+/g, " ");
+  throw new Error(`deno bundle cannot build the page: ${reason}`);
+}

@@ -1,0 +1,161 @@
+/**
+ * The frame of the page: navigation, the state of the connection, dialogs, notices, and the view
+ * that the URL names.
+ * @module
+ */
+import { Fragment, h, useEffect, useMemo, useRef, useState, type VNode } from "../../std/preact.ts";
+import type { SessionRecord } from "../api/types.ts";
+import { Connection } from "./data/connection.ts";
+import { messageOf } from "./data/request.ts";
+import { href, parseRoute, type Route } from "./data/route.ts";
+import { SHELL, type Shell, useConnectionState, useShell } from "./data/shell.ts";
+import { toggleTheme } from "./data/theme.ts";
+import { Empty, Heading } from "./parts/layout.tsx";
+import { Mark } from "./parts/marks.tsx";
+import { Clock } from "./parts/time.tsx";
+import { BatchView } from "./views/batch.tsx";
+import { BatchesView } from "./views/batches.tsx";
+import { GridView } from "./views/grid.tsx";
+import { HistoryView } from "./views/history.tsx";
+import { MapView } from "./views/map.tsx";
+import { MemberView } from "./views/member.tsx";
+import { Overview } from "./views/overview.tsx";
+import { ScheduleView } from "./views/schedule.tsx";
+import { SchedulesView } from "./views/schedules.tsx";
+
+/** The time for which the result of an action that succeeded is shown. */
+const NOTICE_MS = 6_000;
+
+const CONNECTION_LABELS = { live: "Live from", waiting: "Connecting to", lost: "Lost" };
+
+/** The tabs. The filter is kept between those that have one. */
+const TABS = [
+  { view: "", label: "Overview", hasFilter: true },
+  { view: "members", label: "Map", hasFilter: true },
+  { view: "grid", label: "Grid", hasFilter: true },
+  { view: "schedules", label: "Schedules", hasFilter: false },
+  { view: "batches", label: "Batches", hasFilter: false },
+  { view: "history", label: "History", hasFilter: true },
+];
+
+/** The page of a session. `onEnd` is called with the reason when the session has ended. */
+export function App(
+  { session, onEnd }: { session: SessionRecord; onEnd: (reason: string) => void },
+): VNode {
+  const [route, setRoute] = useState(() => parseRoute(location.hash));
+  const [dialog, showDialog] = useState<VNode | undefined>(undefined);
+  const [notice, setNotice] = useState<{ text: string; kind: string } | undefined>(undefined);
+  const shell = useMemo((): Shell => ({
+    session,
+    connection: new Connection(session.now, () => onEnd("The session has ended.")),
+    showDialog,
+    notify: (text, kind) => setNotice({ text, kind }),
+  }), [session]);
+  const main = useRef<HTMLElement>(null);
+  const place = href({ ...route, query: {} });
+  useEffect(() => shell.connection.start(), [shell]);
+  useEffect(() => {
+    const follow = () => setRoute(parseRoute(location.hash));
+    addEventListener("hashchange", follow);
+    return () => removeEventListener("hashchange", follow);
+  }, []);
+  useEffect(() => {
+    scrollTo(0, 0);
+    main.current?.focus({ preventScroll: true });
+  }, [place]);
+  useEffect(() => {
+    if (notice?.kind !== "done") return undefined;
+    const timer = setTimeout(() => setNotice(undefined), NOTICE_MS);
+    return () => clearTimeout(timer);
+  }, [notice]);
+  const logOut = () =>
+    shell.connection.request("session", { method: "DELETE" }).then(
+      () => onEnd("You have logged out."),
+      (error) => shell.notify(messageOf(error), "problem"),
+    );
+  return (
+    <SHELL.Provider value={shell}>
+      <Header route={route} onLogOut={logOut} />
+      <main ref={main} tabIndex={-1} key={place}>{viewOf(route)}</main>
+      {dialog}
+      <div class="notices" role="status">
+        {notice && (
+          <p class="notice">
+            <Mark tone={notice.kind === "done" ? "pass" : "warning"} />
+            <span>{notice.text}</span>
+            <button type="button" class="link" onClick={() => setNotice(undefined)}>Dismiss</button>
+          </p>
+        )}
+      </div>
+    </SHELL.Provider>
+  );
+}
+
+function Header({ route, onLogOut }: { route: Route; onLogOut: () => void }): VNode {
+  const { session, connection } = useShell();
+  const state = useConnectionState(connection);
+  const { target, nodes } = route.query;
+  return (
+    <header>
+      <div class="bar">
+        <a class="brand" href="#/">
+          <img src="assets/icon.svg" alt="" width="24" height="24" />gossipcheck
+        </a>
+        <nav aria-label="Views">
+          {TABS.map(({ view, label, hasFilter }) => (
+            <a
+              key={view}
+              href={href({ view, query: hasFilter ? { target, nodes } : {} })}
+              aria-current={view === route.view ? "page" : undefined}
+            >
+              {label}
+            </a>
+          ))}
+        </nav>
+        <span
+          class={`connection ${state}`}
+          title={`Served by ${session.node}, version ${session.version}, for the token ` +
+            `${session.name} with the role ${session.role}`}
+        >
+          <span class="verb">{CONNECTION_LABELS[state]}</span> {session.node}
+        </span>
+        <button type="button" class="theme" aria-label="Change the theme" onClick={toggleTheme} />
+        <button type="button" class="link" onClick={onLogOut}>Log out</button>
+      </div>
+      {state === "lost" && (
+        <p class="lost-banner" role="alert">
+          <strong>The daemon on {session.node} does not answer.</strong>{" "}
+          Nothing below is current: it was last heard at{" "}
+          <Clock at={connection.heardAtMs} />. The page keeps trying.
+        </p>
+      )}
+    </header>
+  );
+}
+
+function viewOf(route: Route): VNode {
+  const { view, name } = route;
+  switch (view) {
+    case "":
+      return <Overview route={route} />;
+    case "members":
+      return name ? <MemberView name={name} route={route} /> : <MapView route={route} />;
+    case "grid":
+      return <GridView route={route} />;
+    case "schedules":
+      return name ? <ScheduleView name={name} route={route} /> : <SchedulesView />;
+    case "batches":
+      return name ? <BatchView id={name} /> : <BatchesView />;
+    case "history":
+      return <HistoryView route={route} />;
+    default:
+      return (
+        <>
+          <Heading title="No such view" />
+          <Empty>
+            This address names no view. <a href="#/">See the overview.</a>
+          </Empty>
+        </>
+      );
+  }
+}

@@ -1,0 +1,21 @@
+/**
+ * The choice between the light and the dark theme. Without one, the page follows the system.
+ * @module
+ */
+
+const KEY = "gossipcheck-theme";
+
+/** Applies the theme that was chosen in this browser, if one was. */
+export function applyStoredTheme(): void {
+  document.documentElement.style.colorScheme = localStorage.getItem(KEY) ?? "";
+}
+
+/** Changes to the other theme. If that is the system's, the page follows the system again. */
+export function toggleTheme(): void {
+  if (localStorage.getItem(KEY) !== null) localStorage.removeItem(KEY);
+  else {
+    const isDark = matchMedia("(prefers-color-scheme: dark)").matches;
+    localStorage.setItem(KEY, isDark ? "light" : "dark");
+  }
+  applyStoredTheme();
+}

@@ -1,0 +1,60 @@
+/**
+ * The entry of the page's script, which runs in the browser: shows the login, or the fleet.
+ * @module
+ */
+/// <reference lib="dom" />
+import { h, render, useEffect, useState, type VNode } from "../../std/preact.ts";
+import type { SessionRecord } from "../api/types.ts";
+import { App } from "./app.tsx";
+import { ApiError, messageOf, request } from "./data/request.ts";
+import { applyStoredTheme } from "./data/theme.ts";
+import { Login } from "./views/login.tsx";
+
+/** The fragment of a link of `gcheck ui`, before its code. */
+const LOGIN_PREFIX = "#login=";
+/** The time until the next attempt to reach the daemon. */
+const RETRY_MS = 2_000;
+
+type Access =
+  | { readonly type: "in"; readonly session: SessionRecord }
+  | { readonly type: "out" | "unreachable"; readonly reason: string };
+
+/** Logs in with the code of the URL, if it has one, or else asks for the session of the cookie. */
+async function enter(): Promise<Access> {
+  const { hash } = location;
+  let reason = "";
+  if (hash.startsWith(LOGIN_PREFIX)) {
+    history.replaceState(null, "", "#/");
+    const body = { code: hash.slice(LOGIN_PREFIX.length) };
+    await request("session", { method: "POST", body }).catch((error) => reason = messageOf(error));
+  }
+  try {
+    return { type: "in", session: await request<SessionRecord>("session") };
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 401) return { type: "out", reason };
+    return { type: "unreachable", reason: messageOf(error) };
+  }
+}
+
+function Root(): VNode | null {
+  const [access, setAccess] = useState<Access>();
+  const retry = () => enter().then(setAccess);
+  useEffect(() => {
+    retry();
+    addEventListener("hashchange", () => location.hash.startsWith(LOGIN_PREFIX) && retry());
+  }, []);
+  useEffect(() => {
+    if (access?.type !== "unreachable") return undefined;
+    const timer = setTimeout(retry, RETRY_MS);
+    return () => clearTimeout(timer);
+  }, [access]);
+  if (access === undefined) return null;
+  if (access.type !== "in") return <Login reason={access.reason} onLogin={retry} />;
+  // Requests that were under way may end the same session again.
+  const end = (reason: string) =>
+    setAccess((now) => now === access ? { type: "out", reason } : now);
+  return <App session={access.session} onEnd={end} />;
+}
+
+applyStoredTheme();
+render(<Root />, document.getElementById("app")!);

@@ -1,0 +1,108 @@
+/**
+ * The state of a batch and of its members, and its outputs grouped with their differences.
+ * @module
+ */
+import { structuredPatch } from "../../../std/diff.ts";
+import type { BatchRecord, NodeRecord, ReportRecord } from "../../../status/json_types.ts";
+import { compareTones, outcomeTone, succeeded, type Tone, TONES } from "./tones.ts";
+import { groupsOf } from "./words.ts";
+
+/** Outputs that differ in more lines are shown whole. */
+const DIFFERENCES_MAX_LINES = 200;
+
+/** A state, for a badge. */
+export interface Labelled {
+  readonly tone: Tone;
+  readonly label: string;
+}
+
+/** The state of a batch. `isOpen`: members may still run it. */
+export interface BatchState extends Labelled {
+  readonly isOpen: boolean;
+}
+
+/** The state of a batch, from its entry in the list. */
+export function batchState(
+  { cancelled, rollout, counts, expires_at }:
+    & Pick<
+      BatchRecord,
+      "rollout" | "counts" | "expires_at"
+    >
+    & { readonly cancelled?: boolean },
+): BatchState {
+  if (cancelled) return { tone: "skipped", label: "cancelled", isOpen: false };
+  if (counts === undefined) return { tone: "unknown", label: "origin unreached", isOpen: true };
+  const { targeted = 0, answered = 0, unreached = 0, owed = 0, skipped = 0, refused = 0 } = counts;
+  const isOpen = expires_at !== undefined;
+  const stage = rollout && `stage ${rollout.stage} of ${rollout.stages}`;
+  if (rollout?.paused) return { tone: "paused", label: `paused at ${stage}`, isOpen };
+  if (rollout?.stopped) return { tone: "fail", label: `stopped at ${stage}`, isOpen };
+  if (answered + unreached + skipped + refused < targeted && isOpen) {
+    return { tone: "busy", label: stage ?? "running", isOpen };
+  }
+  const ended = { isOpen: isOpen && owed > 0 };
+  if (counts.not_passing || refused) return { tone: "fail", label: "failed", ...ended };
+  if (answered < targeted || answered === 0) {
+    return { tone: "unknown", label: "incomplete", ...ended };
+  }
+  return { tone: "pass", label: "passed", ...ended };
+}
+
+/** The state of a batch, from its report. */
+export function reportState(report: ReportRecord): BatchState {
+  if (report.partial) return batchState(report);
+  const { nodes = 0, skipped_nodes = 0 } = report.summary;
+  const failing = report.nodes.filter(({ results }) => results?.some((each) => !succeeded(each)));
+  const counts = { targeted: nodes, skipped: skipped_nodes, not_passing: failing.length };
+  return batchState({ ...report, counts: { ...report.summary, ...counts } });
+}
+
+/** The state of one member in a batch. */
+export function nodeState({ state, results = [], skip_reason }: NodeRecord): Labelled {
+  if (state === "unanswered") return { tone: "unknown", label: "waiting" };
+  if (state === "unreached") return { tone: "down", label: "unreached" };
+  if (state === "refused") return { tone: "error", label: "refused" };
+  if (state === "skipped") {
+    const why = skip_reason?.replace("rollout", "roll-out").replaceAll("_", " ");
+    return { tone: "skipped", label: `skipped: ${why}` };
+  }
+  const tones = results.filter(({ planned }) => !planned).map(outcomeTone);
+  const tone = tones.sort(compareTones)[0] ?? (state === "done" ? "pass" : "unknown");
+  return { tone, label: tone === "pass" ? "passed" : tone === "fail" ? "failed" : TONES[tone] };
+}
+
+/** One result of a batch. */
+export type Result = NonNullable<NodeRecord["results"]>[number];
+
+/** Members with the same result and output of a check. */
+export interface ResultGroup {
+  readonly result: Result;
+  readonly nodes: readonly string[];
+}
+
+/** For each check, its distinct results: the most common first. */
+export function resultGroups(nodes: readonly NodeRecord[]): Map<string, ResultGroup[]> {
+  const all = nodes.flatMap(({ node, results = [] }) =>
+    results.map((result) => ({ node, result }))
+  );
+  const byCheck = Map.groupBy(all, ({ result }) => result.check ?? "");
+  return new Map(Array.from(byCheck, ([check, results]) => [
+    check,
+    groupsOf(results, ({ result: { status, reason, output, output_digest, action } }) => [
+      [status, reason, output_digest ?? output],
+      [action?.end, action?.code, action?.reason, action?.output],
+    ]).map((same) => ({ result: same[0].result, nodes: same.map(({ node }) => node) })),
+  ]));
+}
+
+/**
+ * The lines in which a text differs from the usual one, with their context, each behind `+`, `-` or a
+ * space; `…` stands between two places. Undefined if the texts are equal or have no line in common.
+ */
+export function differences(usual: string, text: string): string[] | undefined {
+  const ended = (lines: string) => lines.endsWith("\n") ? lines : `${lines}\n`;
+  const options = { context: 2, maxEditLength: DIFFERENCES_MAX_LINES };
+  const hunks = structuredPatch("", "", ended(usual), ended(text), "", "", options)?.hunks ?? [];
+  const lines = hunks.flatMap(({ lines }, index) => index === 0 ? lines : ["…", ...lines]);
+  return lines.some((line) => line.startsWith(" ")) ? lines : undefined;
+}

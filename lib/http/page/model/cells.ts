@@ -1,0 +1,56 @@
+/**
+ * The state of each check on each member, from a status that leaves out the checks that pass.
+ * @module
+ */
+import type { CheckStateRecord, MemberStatusRecord } from "../../../status/fleet_records.ts";
+import type { ScheduleRecord } from "../../../status/schedule_records.ts";
+import { isRepairing, outcomeTone, type Tone, TONES } from "./tones.ts";
+
+/** One check of a schedule. */
+export interface Column {
+  readonly schedule: ScheduleRecord;
+  readonly check: string;
+}
+
+/** One check on one member. */
+export interface Cell {
+  readonly tone: Tone;
+  readonly label: string;
+  /** Absent if the status only counts the check. */
+  readonly result?: CheckStateRecord;
+}
+
+/** The checks of the schedules. */
+export function columnsOf(schedules: readonly ScheduleRecord[]): Column[] {
+  return schedules.flatMap((schedule) =>
+    schedule.checks.map(({ name }) => ({ schedule, check: name }))
+  );
+}
+
+/** A check on a member; undefined if its schedule does not apply there. An old result is never `pass`. */
+export function cellOf(member: MemberStatusRecord, column: Column): Cell | undefined {
+  const { name, version, state } = column.schedule;
+  const run = member.runs.find(({ schedule }) => schedule === name);
+  if (run === undefined) {
+    return member.schedules.includes(name) ? { tone: "unknown", label: "no result" } : undefined;
+  }
+  const listed = member.results.filter(({ schedule }) => schedule === name);
+  const result = listed.find(({ check }) => check === column.check);
+  if (result === undefined) {
+    if (run.version !== version) return { tone: "unknown", label: "no result of this version" };
+    // A summary that is too long ends with one result that stands for the rest.
+    if (listed.some(({ check, status }) => check === "(more)" && status !== "pass")) {
+      return { tone: "unknown", label: "not in the member's summary" };
+    }
+  }
+  const tone = result === undefined ? "pass" : outcomeTone(result);
+  const known = result && { result };
+  const lastKnown = `last known: ${TONES[tone]}`;
+  if (member.stale) return { tone: "unknown", label: lastKnown, ...known };
+  if (result && isRepairing(member, result)) return { tone: "busy", label: TONES.busy, result };
+  if (tone !== "pass") return { tone, label: TONES[tone], ...known };
+  if (state === "paused") return { tone: "paused", label: `paused, ${lastKnown}`, ...known };
+  // The status does not say which of a member's schedules is overdue.
+  if (member.standing === "overdue") return { tone: "unknown", label: lastKnown, ...known };
+  return { tone, label: TONES[tone], ...known };
+}

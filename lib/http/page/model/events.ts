@@ -1,0 +1,106 @@
+/**
+ * The history as rows of a list, and as the periods of a timeline.
+ * @module
+ */
+import type { EventRecord, MemberStatusRecord } from "../../../status/fleet_records.ts";
+import { outcomeTone, succeeded, type Tone, TONES } from "./tones.ts";
+
+/** Members with the same event within this time share a row. */
+const SAME_ROW_MS = 60_000;
+
+/** What an event is, in a word or two. */
+export function eventLabel(record: EventRecord): { readonly tone: Tone; readonly label: string } {
+  const { event, change, action } = record;
+  if (event === "member") {
+    const isBack = change === "started" || change === "returned";
+    return { tone: isBack ? "pass" : "down", label: `member ${change}` };
+  }
+  if (event === "flapping") return { tone: "warning", label: "flapping" };
+  if (event === "held") return { tone: "paused", label: "repair held" };
+  const tone = outcomeTone(record);
+  if (event === "change" || succeeded(record)) return { tone, label: TONES[tone] };
+  return { tone: "fail", label: action?.code === 0 ? "repair did not help" : "repair failed" };
+}
+
+/** The same event on some members. */
+export interface EventRow {
+  readonly first: EventRecord;
+  readonly nodes: string[];
+}
+
+/** The rows of events, the newest first. An event joins a row only if its member's events stay in order. */
+export function eventRows(events: readonly EventRecord[]): EventRow[] {
+  const rows: EventRow[] = [];
+  const [rowOfKey, rowOfNode] = [new Map<string, number>(), new Map<string, number>()];
+  for (const event of events) {
+    const { node, at, schedule, check, reason, action } = event;
+    const key = JSON.stringify([eventLabel(event), schedule, check, reason, action?.output]);
+    let index = rowOfKey.get(key) ?? -1;
+    const isOpen = index > (rowOfNode.get(node) ?? -1) &&
+      Date.parse(at) - Date.parse(rows[index]!.first.at) <= SAME_ROW_MS;
+    if (!isOpen) index = rows.push({ first: event, nodes: [] }) - 1;
+    rows[index]!.nodes.push(node);
+    rowOfKey.set(key, index);
+    rowOfNode.set(node, index);
+  }
+  return rows.reverse();
+}
+
+/** A time in which a check did not succeed or a member was absent; a repair has no length. */
+export interface Period {
+  readonly node: string;
+  /** `SCHEDULE/CHECK`; empty for the member itself. */
+  readonly subject: string;
+  readonly tone: Tone;
+  /** `-Infinity` if it began before the events. */
+  readonly fromMs: number;
+  /** `Infinity` if it lasts. */
+  toMs: number;
+}
+
+/** The periods of events, the oldest first, and those of `members` that began before the events. */
+export function periodsOf(
+  events: readonly EventRecord[],
+  members: readonly Pick<MemberStatusRecord, "node" | "results" | "stale">[],
+): Period[] {
+  const periods: Period[] = [];
+  /** By member and subject: the open period, or undefined after its end. */
+  const latest = new Map<string, Period | undefined>();
+  const change = (node: string, subject: string, next: { tone?: Tone; atMs: number }) => {
+    const key = JSON.stringify([node, subject]);
+    const open = latest.get(key);
+    if (open !== undefined && open.tone === next.tone) return;
+    if (open !== undefined) open.toMs = next.atMs;
+    const period = next.tone &&
+      { node, subject, tone: next.tone, fromMs: next.atMs, toMs: Infinity };
+    if (period) periods.push(period);
+    latest.set(key, period);
+  };
+  const isNew = (node: string, subject: string) => !latest.has(JSON.stringify([node, subject]));
+  for (const event of events) {
+    const { node } = event;
+    const atMs = Date.parse(event.at);
+    const isMember = event.event === "member";
+    const subject = isMember ? "" : `${event.schedule}/${event.check}`;
+    const tone = isMember || event.event === "flapping"
+      ? eventLabel(event).tone
+      : outcomeTone(event);
+    const isGood = isMember ? tone === "pass" : event.event !== "flapping" && succeeded(event);
+    // A first success is not recorded, so this one ends a problem that is older than the events.
+    if (
+      isGood && isNew(node, subject) && (event.event === "change" || event.change === "returned")
+    ) {
+      change(node, subject, { tone: isMember ? "down" : "fail", atMs: -Infinity });
+    }
+    change(node, subject, isGood ? { atMs } : { tone, atMs });
+    if (tone === "repaired") periods.push({ node, subject, tone, fromMs: atMs, toMs: atMs });
+  }
+  for (const { node, results, stale } of members) {
+    for (const result of stale ? [] : results) {
+      const subject = `${result.schedule}/${result.check}`;
+      if (succeeded(result) || result.since === undefined || !isNew(node, subject)) continue;
+      change(node, subject, { tone: outcomeTone(result), atMs: Date.parse(result.since) });
+    }
+  }
+  return periods;
+}

@@ -1,0 +1,174 @@
+/** What the page derives from the documents of the API. */
+import { assertEquals } from "@std/assert";
+import { MEMBER_SAMPLE, RUN_SAMPLE } from "../../../../tests/support/samples/fleet_samples.ts";
+import type { MemberStatus } from "../../../status/fleet_model.ts";
+import { type EventRecord, statusRecord } from "../../../status/fleet_records.ts";
+import type { ScheduleInfo } from "../../../status/schedule_model.ts";
+import { href, parseRoute } from "../data/route.ts";
+import { batchState, differences, resultGroups } from "./batches.ts";
+import { cellOf, columnsOf } from "./cells.ts";
+import { eventRows, periodsOf } from "./events.ts";
+import { failingChecks, headlineOf } from "./problems.ts";
+import { memberTone } from "./tones.ts";
+import { spanText } from "./words.ts";
+
+const SCHEDULE: ScheduleInfo = {
+  name: "base",
+  version: RUN_SAMPLE.version,
+  timing: { type: "every", everyMs: 60_000 },
+  target: {},
+  brakes: { maxRepairs: 3, repairWindowMs: 3_600_000, arbiters: [] },
+  alertAfter: 1,
+  writer: "a",
+  paused: false,
+  checks: ["motd", "disk"].map((name) => (
+    { name, type: "file_exists", severity: "critical", hasAction: false }
+  )),
+};
+const PASSING_RUN = {
+  ...RUN_SAMPLE,
+  counts: { ...RUN_SAMPLE.counts, pass: 2, fail: 0 },
+  checks: [],
+};
+const HEALTHY: MemberStatus = { ...MEMBER_SAMPLE, standing: "ok", runs: [PASSING_RUN] };
+const FAILED = { state: "failed", standing: "failed", stale: true, why: "no answer" } as const;
+
+/** The status as the page reads it, without the checks that just pass. */
+function statusOf(members: MemberStatus[], schedules = [SCHEDULE]) {
+  const named = members.map((member, index) => ({ ...member, name: `n${index}` }));
+  const status = statusRecord({ members: named, schedules, collectors: [] });
+  const nodes = status.nodes.map((node) => (
+    { ...node, results: node.results.filter(({ status, since }) => status !== "pass" || since) }
+  ));
+  return { ...status, nodes };
+}
+
+function tonesOf(member: MemberStatus, schedule = SCHEDULE) {
+  const { nodes, schedules } = statusOf([member], [schedule]);
+  return columnsOf(schedules).map((column) => cellOf(nodes[0]!, column)?.tone);
+}
+
+Deno.test("a cell of the page passes only with a current result of the present version", () => {
+  assertEquals(tonesOf(HEALTHY), ["pass", "pass"]);
+  assertEquals(tonesOf(MEMBER_SAMPLE), ["fail", "pass"]);
+  assertEquals(tonesOf({ ...MEMBER_SAMPLE, repairing: MEMBER_SAMPLE.repairs }), ["busy", "pass"]);
+  assertEquals(tonesOf({ ...HEALTHY, runs: [], schedules: [] }), [undefined, undefined]);
+  assertEquals(tonesOf(HEALTHY, { ...SCHEDULE, paused: true }), ["paused", "paused"]);
+  const unknown = ["unknown", "unknown"];
+  assertEquals(tonesOf({ ...HEALTHY, ...FAILED }), unknown);
+  assertEquals(tonesOf({ ...HEALTHY, standing: "overdue", why: "late" }), unknown);
+  assertEquals(tonesOf({ ...HEALTHY, runs: [] }), unknown);
+  assertEquals(tonesOf(HEALTHY, { ...SCHEDULE, version: { counter: 2, hash: "cd" } }), unknown);
+  const cut = { ...RUN_SAMPLE, checks: [], omitted: 1 };
+  assertEquals(tonesOf({ ...MEMBER_SAMPLE, runs: [cut] }), unknown);
+});
+
+Deno.test("the page's headline is good only if the exit status of the status is 0", () => {
+  const unwatched = { ...HEALTHY, runs: [], schedules: [] };
+  const cases: [ReturnType<typeof statusOf>, string, string][] = [
+    [statusOf([HEALTHY, HEALTHY, unwatched]), "pass", "All checks pass on 2 members"],
+    [statusOf([HEALTHY, MEMBER_SAMPLE]), "fail", "1 check fails on 1 member"],
+    [statusOf([HEALTHY, { ...MEMBER_SAMPLE, ...FAILED }]), "down", "1 member is absent"],
+    [
+      statusOf([{ ...HEALTHY, standing: "overdue", why: "late" }]),
+      "unknown",
+      "1 member lacks current results",
+    ],
+    [statusOf([unwatched], []), "unknown", "Nothing is checked yet"],
+    [statusOf([unwatched]), "unknown", "The status is incomplete"],
+    [statusOf([]), "unknown", "No member is selected"],
+  ];
+  for (const [status, tone, text] of cases) {
+    assertEquals<object>(headlineOf(status), { tone, text });
+    assertEquals(status.exit_status === 0, tone === "pass", text);
+  }
+  assertEquals(memberTone(statusOf([unwatched]).nodes[0]!), "skipped");
+});
+
+Deno.test("the page groups a failing check by cause, the most common first", () => {
+  const state = RUN_SAMPLE.checks[0]!;
+  const result = { ...state.result, outcome: { status: "fail", reason: "it is empty" } } as const;
+  const runs = [{ ...RUN_SAMPLE, checks: [{ ...state, result, sinceMs: 5_000 }] }];
+  const { nodes } = statusOf([{ ...MEMBER_SAMPLE, runs }, MEMBER_SAMPLE, MEMBER_SAMPLE]);
+  const found = failingChecks(nodes).map((
+    { check, since, causes },
+  ) => [check, since, causes.map((cause) => cause.map(({ node }) => node))]);
+  assertEquals(found, [["motd", "1970-01-01T00:00:05.000Z", [["n1", "n2"], ["n0"]]]]);
+});
+
+function change(atMs: number, status: string, more: Partial<EventRecord> = {}): EventRecord {
+  const at = new Date(atMs).toISOString();
+  return { at, node: "a", event: "change", schedule: "base", check: "motd", status, ...more };
+}
+
+Deno.test("a timeline has the periods of problems, also those that began before its events", () => {
+  const events = [
+    change(10, "pass"),
+    change(20, "warning"),
+    change(30, "fail"),
+    change(35, "fail", { event: "held" }),
+    change(40, "repaired", { event: "repair" }),
+    { at: new Date(50).toISOString(), node: "a", event: "member", change: "failed" } as const,
+  ];
+  const periods = periodsOf(events, statusOf([MEMBER_SAMPLE]).nodes);
+  assertEquals(periods.map(({ node, tone, fromMs, toMs }) => [node, tone, fromMs, toMs]), [
+    ["a", "fail", -Infinity, 10],
+    ["a", "warning", 20, 30],
+    ["a", "fail", 30, 40],
+    ["a", "repaired", 40, 40],
+    ["a", "down", 50, Infinity],
+    ["n0", "fail", 8_000, Infinity],
+  ]);
+});
+
+Deno.test("events share a row of the page only if each member's events stay in order", () => {
+  const b = { node: "b" };
+  const rows = eventRows([
+    change(1, "fail"),
+    change(2, "fail", b),
+    change(3, "pass"),
+    change(4, "fail"),
+  ]);
+  assertEquals(rows.map(({ first, nodes }) => [first.status, ...nodes]), [
+    ["fail", "a"],
+    ["pass", "a"],
+    ["fail", "a", "b"],
+  ]);
+});
+
+Deno.test("the page shows a batch as passed only if all its members have passed", () => {
+  const labelOf = (counts: Record<string, number>, more: object = {}) =>
+    batchState({ counts: { targeted: 3, ...counts }, expires_at: null, ...more }).label;
+  const rollout = { stage: 1, stages: 2, failures: 0, max_failures: 0, stopped: false };
+  assertEquals(labelOf({ answered: 3 }), "passed");
+  assertEquals(labelOf({ answered: 3, not_passing: 1 }), "failed");
+  assertEquals(labelOf({ answered: 2, refused: 1 }), "failed");
+  assertEquals(labelOf({ answered: 2, unreached: 1 }), "incomplete");
+  assertEquals(labelOf({ answered: 2 }), "running");
+  assertEquals(labelOf({ answered: 2 }, { expires_at: undefined }), "incomplete");
+  assertEquals(labelOf({ answered: 1 }, { rollout }), "stage 1 of 2");
+  assertEquals(labelOf({}, { rollout: { ...rollout, stopped: true } }), "stopped at stage 1 of 2");
+  assertEquals(labelOf({}, { counts: undefined }), "origin unreached");
+});
+
+Deno.test("the page groups equal outputs, and shows others by their differences", () => {
+  const nodes = ["a\nb\n", "a\nc\n", "a\nc\n"].map((output, index) => (
+    { node: `n${index}`, state: "done", results: [{ check: "run", status: "pass", output }] }
+  ));
+  assertEquals(resultGroups(nodes).get("run")?.map(({ nodes }) => nodes), [["n1", "n2"], ["n0"]]);
+  assertEquals(differences("a\nc", "a\nb\n"), [" a", "-c", "+b"]);
+  assertEquals(differences("a", "a"), undefined);
+  assertEquals(differences("a\n", "b\n"), undefined);
+});
+
+Deno.test("a URL of the page keeps any name and filter", () => {
+  const route = { view: "members", name: "a/b?c&d=%+ é#", query: { target: 'role~"a+b", x!=1' } };
+  assertEquals(parseRoute(href(route)), route);
+  assertEquals(parseRoute("#/members/100%").name, "100%");
+  assertEquals(parseRoute(""), { view: "", name: undefined, query: {} });
+});
+
+Deno.test("the page writes a length of time in at most two units", () => {
+  const texts = [-5, 400, 59_000, 61_000, 3_600_000, 7_500_000, 90_000_000].map(spanText);
+  assertEquals(texts, ["0 s", "0 s", "59 s", "1 min", "1 h", "2 h 5 min", "1 d 1 h"]);
+});

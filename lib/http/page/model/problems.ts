@@ -1,0 +1,100 @@
+/**
+ * What is wrong in the fleet: failing checks by cause, members without current results, and the
+ * headline over both.
+ * @module
+ */
+import type {
+  CheckStateRecord,
+  MemberStatusRecord,
+  StatusRecord,
+} from "../../../status/fleet_records.ts";
+import {
+  compareTones,
+  isRepairing,
+  isWatched,
+  memberTone,
+  outcomeTone,
+  succeeded,
+  type Tone,
+} from "./tones.ts";
+import { counted, groupsOf } from "./words.ts";
+
+/** A check that does not succeed on one member. */
+export interface Failure {
+  readonly node: string;
+  readonly result: CheckStateRecord;
+  readonly isRepairing: boolean;
+}
+
+/** A check with the same outcome on some members. */
+export interface FailingCheck {
+  readonly schedule: string;
+  readonly check: string;
+  readonly tone: Tone;
+  /** The earliest of their times. */
+  readonly since: string | undefined;
+  readonly failures: readonly Failure[];
+  /** The failures by reason, the most common first. */
+  readonly causes: readonly (readonly Failure[])[];
+}
+
+/** The checks that do not succeed in current results: the worst outcome first, then the most common. */
+export function failingChecks(members: readonly MemberStatusRecord[]): FailingCheck[] {
+  const all = members.filter(({ stale }) => !stale).flatMap((member) =>
+    member.results.filter((result) => !succeeded(result))
+      .map((result) => ({ node: member.node, result, isRepairing: isRepairing(member, result) }))
+  );
+  return groupsOf(all, ({ result }) => [result.schedule, result.check, result.status])
+    .map((failures) => {
+      const { result } = failures[0];
+      return {
+        schedule: result.schedule,
+        check: result.check ?? "",
+        tone: outcomeTone(result),
+        since: failures.flatMap(({ result }) => result.since ?? []).sort()[0],
+        failures,
+        causes: groupsOf(failures, ({ result }) => [result.reason]),
+      };
+    }).sort((a, b) => compareTones(a.tone, b.tone));
+}
+
+/** The members whose results are missing or old, or that have failed, by standing and reason. */
+export function absences(
+  members: readonly MemberStatusRecord[],
+): [MemberStatusRecord, ...MemberStatusRecord[]][] {
+  const absent = members.filter((member) =>
+    member.standing === "failed" || (member.reason !== undefined && isWatched(member))
+  );
+  return groupsOf(absent, ({ standing, reason }) => [standing, reason])
+    .sort((a, b) => compareTones(memberTone(a[0]), memberTone(b[0])));
+}
+
+/** The answer to "is anything wrong?". */
+export interface Headline {
+  readonly tone: Tone;
+  readonly text: string;
+}
+
+/** The headline of a status. It is `pass` only if `gcheck status` would exit with 0. */
+export function headlineOf({ nodes, schedules, exit_status }: StatusRecord): Headline {
+  const checks = failingChecks(nodes);
+  const absent = absences(nodes).flat();
+  const down = absent.filter((member) => memberTone(member) === "down").length;
+  const failing = new Set(checks.flatMap(({ failures }) => failures.map(({ node }) => node))).size;
+  const names = new Set(checks.map(({ schedule, check }) => `${schedule}/${check}`)).size;
+  const parts = [
+    names > 0 && `${counted(names, "check fails", "checks fail")} on ${counted(failing, "member")}`,
+    down > 0 && `${counted(down, "member is", "members are")} absent`,
+    absent.length > down &&
+    `${counted(absent.length - down, "member lacks", "members lack")} current results`,
+  ].filter((part) => part !== false);
+  if (parts.length > 0) {
+    const tones: Tone[] = [...checks.map(({ tone }) => tone), down > 0 ? "down" : "unknown"];
+    return { tone: tones.sort(compareTones)[0]!, text: parts.join(", ") };
+  }
+  if (nodes.length === 0) return { tone: "unknown", text: "No member is selected" };
+  if (schedules.length === 0) return { tone: "unknown", text: "Nothing is checked yet" };
+  if (exit_status !== 0) return { tone: "unknown", text: "The status is incomplete" };
+  const watched = nodes.filter(isWatched).length;
+  return { tone: "pass", text: `All checks pass on ${counted(watched, "member")}` };
+}

@@ -1,0 +1,84 @@
+/**
+ * Tones: the states that the page shows, each with a colour and a shape of its own.
+ * @module
+ */
+import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
+import type { ResultRecord } from "../../../status/json_types.ts";
+
+/** The tones with their labels, the worst first. */
+export const TONES = {
+  fail: "failing",
+  error: "error",
+  down: "absent",
+  warning: "warning",
+  unknown: "unknown",
+  busy: "repairing",
+  paused: "paused",
+  skipped: "skipped",
+  repaired: "repaired",
+  pass: "passing",
+} as const;
+
+/** A key of `TONES`. */
+export type Tone = keyof typeof TONES;
+
+const ORDER = Object.keys(TONES) as Tone[];
+
+/** For sorting: below 0 if `a` is worse. */
+export function compareTones(a: Tone, b: Tone): number {
+  return ORDER.indexOf(a) - ORDER.indexOf(b);
+}
+
+/** How often each tone occurs, the worst first. */
+export function countTones(tones: readonly Tone[]): [Tone, number][] {
+  const counts = new Map<Tone, number>();
+  for (const tone of tones) counts.set(tone, (counts.get(tone) ?? 0) + 1);
+  return [...counts].sort(([a], [b]) => compareTones(a, b));
+}
+
+/** What decides the tone of a result. */
+export type Outcome = Partial<Pick<ResultRecord, "status" | "planned">>;
+
+/** The tone of an outcome. One that this release does not know is `unknown`. */
+export function outcomeTone({ status }: Outcome): Tone {
+  return (["pass", "repaired", "warning", "fail", "error", "skipped"] as const)
+    .find((known) => known === status) ?? "unknown";
+}
+
+/** Whether an outcome is a success. */
+export function succeeded({ status, planned }: Outcome): boolean {
+  return status === "pass" || status === "repaired" || (status === "skipped" && planned === true);
+}
+
+/** Whether a schedule applies to a member. Others do not count for the state of the fleet. */
+export function isWatched({ schedules, runs }: MemberStatusRecord): boolean {
+  return schedules.length + runs.length > 0;
+}
+
+/** The tone of a member. It is `pass` only if its standing is `ok` and a schedule applies to it. */
+export function memberTone(member: MemberStatusRecord): Tone {
+  const { standing, results, repairing } = member;
+  if (standing === "failed" || standing === "left") return "down";
+  if (standing === "ok") return isWatched(member) ? "pass" : "skipped";
+  if (standing !== "failing") return "unknown";
+  const tones = results.filter((result) => !succeeded(result) && !isRepairing(member, result))
+    .map((result) => result.status === "skipped" ? "unknown" : outcomeTone(result));
+  return tones.sort(compareTones)[0] ?? (repairing.length > 0 ? "busy" : "fail");
+}
+
+/** The label of a member's tone; for a member without current results, its standing. */
+export function memberLabel(member: MemberStatusRecord): string {
+  const tone = memberTone(member);
+  if (tone === "skipped") return "no schedule";
+  return member.standing === "ok" || member.standing === "failing"
+    ? TONES[tone]
+    : member.standing.replace("_", " ");
+}
+
+/** Whether a repair of a check runs on a member. */
+export function isRepairing(
+  { repairing, stale }: MemberStatusRecord,
+  { schedule, check }: { readonly schedule: string; readonly check?: string },
+): boolean {
+  return !stale && repairing.some((each) => each.schedule === schedule && each.check === check);
+}

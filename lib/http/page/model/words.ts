@@ -1,0 +1,94 @@
+/**
+ * Numbers, times and actions as text, and the order of names and groups.
+ * @module
+ */
+import { formatDuration } from "../../../base/duration.ts";
+import type { ActionRecord, PerformanceRecord } from "../../../status/json_types.ts";
+import type { ScheduleRecord } from "../../../status/schedule_records.ts";
+import type { SilenceScope } from "../../../status/silence_model.ts";
+
+const NUMBERS = new Intl.NumberFormat("en", { maximumFractionDigits: 3 });
+const UNITS = [["d", 86_400], ["h", 3_600], ["min", 60], ["s", 1]] as const;
+
+/** For sorting in natural order: `web-2` comes before `web-10`. */
+export const compareNames: (a: string, b: string) => number =
+  new Intl.Collator("en", { numeric: true }).compare;
+
+/** The items that have the same key, the largest group first. */
+export function groupsOf<T>(items: readonly T[], keyOf: (item: T) => unknown[]): [T, ...T[]][] {
+  const groups = Map.groupBy(items, (item) => JSON.stringify(keyOf(item)));
+  return ([...groups.values()] as [T, ...T[]][]).sort((a, b) => b.length - a.length);
+}
+
+/** `5,000`. */
+export function numberText(value: number): string {
+  return NUMBERS.format(value);
+}
+
+/** `1 member`, `5,000 members`. */
+export function counted(count: number, one: string, many = `${one}s`): string {
+  return `${numberText(count)} ${count === 1 ? one : many}`;
+}
+
+/** A length of time in its largest unit, and in the next one from an hour on: `40 s`, `2 h 5 min`. */
+export function spanText(durationMs: number): string {
+  const seconds = Math.max(0, Math.round(durationMs / 1_000));
+  const index = UNITS.findIndex(([, length]) => seconds >= length);
+  const [unit, length] = UNITS.at(index)!;
+  const whole = `${Math.floor(seconds / length)} ${unit}`;
+  if (length < 3_600) return whole;
+  const [nextUnit, nextLength] = UNITS[index + 1]!;
+  const rest = Math.floor(seconds % length / nextLength);
+  return rest === 0 ? whole : `${whole} ${rest} ${nextUnit}`;
+}
+
+/** A time in the local zone: `14:02:11`, with its date if that is not today. */
+export function clockText(timeMs: number, nowMs: number): string {
+  const time = new Date(timeMs);
+  const clock = time.toTimeString().slice(0, 8);
+  if (time.toDateString() === new Date(nowMs).toDateString()) return clock;
+  return `${time.toDateString().slice(4, 10)}, ${clock.slice(0, 5)}`;
+}
+
+/** A measured value with its unit; bytes in the largest binary unit that fits. */
+export function valueText({ value, unit = "" }: PerformanceRecord): string {
+  if (value === undefined) return "unknown";
+  if (unit !== "B") return `${numberText(value)} ${unit}`.trim();
+  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10));
+  const amount = Number((value / 1_024 ** power).toFixed(1));
+  return `${numberText(amount)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`;
+}
+
+/** How an action has ended: `exit 1`, `timed out`. */
+export function actionText(
+  { end, code, signal, reason, command, survivors }: ActionRecord,
+): string {
+  if (end === "exited") return `exit ${code}`;
+  if (end === "signaled") return `signal ${signal}`;
+  const detail = reason ?? command ?? (survivors && `still running: ${survivors}`);
+  return end.replace("_", " ") + (detail ? `: ${detail}` : "");
+}
+
+/** When a schedule runs. */
+export function timingText({ everyMs, cron, timeZone }: ScheduleRecord): string {
+  return everyMs === undefined ? `${cron} (${timeZone})` : `every ${formatDuration(everyMs)}`;
+}
+
+/** The members that a schedule or a batch is for. */
+export function targetText(
+  { where, nodes = [] }: { readonly where?: string; readonly nodes?: readonly string[] },
+): string {
+  return [where, listText(nodes)].filter((part) => part).join(" and ") || "all members";
+}
+
+/** What a silence covers. */
+export function scopeText({ nodes, schedule, check }: SilenceScope): string {
+  const what = schedule || check ? `${schedule ?? "*"}/${check ?? "*"}` : "everything";
+  return `${what} on ${nodes ? listText(nodes) : "all members"}`;
+}
+
+/** Up to five names, and the number of the others. */
+export function listText(names: readonly string[]): string {
+  const rest = names.length - 5;
+  return names.slice(0, 5).join(", ") + (rest > 0 ? ` and ${numberText(rest)} more` : "");
+}

@@ -1,0 +1,77 @@
+/**
+ * The controls that change the URL of a view: the filter, and choices.
+ * @module
+ */
+import { h, useEffect, useRef, type VNode } from "../../../std/preact.ts";
+import { hrefWith, type Query, type Route } from "../data/route.ts";
+
+/** The parameters for a filter: conditions as in `-target`, names as in `-nodes`, or a part of a name. */
+function filterQuery(text: string): Query {
+  if (/[=<>~]/.test(text)) return { target: text, nodes: undefined };
+  return { target: undefined, nodes: /^[^*?,[]+$/.test(text) ? `*${text}*` : text };
+}
+
+/** Selects members. The daemon parses the text, so it means what it means to `gcheck`. */
+export function Filter({ route }: { route: Route }): VNode {
+  const input = useRef<HTMLInputElement>(null);
+  const text = route.query.target ?? route.query.nodes ?? "";
+  const apply = () => location.hash = hrefWith(route, filterQuery(input.current!.value.trim()));
+  useEffect(() => {
+    input.current!.value = text;
+  }, [text]);
+  useEffect(() => {
+    const focus = (event: KeyboardEvent) => {
+      if (event.key !== "/" || event.target instanceof HTMLInputElement) return;
+      event.preventDefault();
+      input.current?.select();
+      input.current?.focus();
+    };
+    addEventListener("keydown", focus);
+    return () => removeEventListener("keydown", focus);
+  }, []);
+  return (
+    <form
+      class="filter"
+      role="search"
+      onSubmit={(event) => {
+        event.preventDefault();
+        apply();
+      }}
+    >
+      <input
+        ref={input}
+        type="search"
+        aria-label="Filter the members by a target or by names"
+        aria-keyshortcuts="/"
+        placeholder="Filter: role=web, cores>2 or web-*"
+        autocapitalize="off"
+        spellcheck={false}
+        onInput={({ currentTarget }) => currentTarget.value === "" && apply()}
+      />
+    </form>
+  );
+}
+
+/** Chooses the value of one parameter. Each option is a value and its label. */
+export function Choice(
+  { route, name, label, value, options }: {
+    route: Route;
+    name: string;
+    label: string;
+    value: string;
+    options: readonly (readonly [string, string])[];
+  },
+): VNode {
+  return (
+    <label class="choice">
+      {label}
+      <select
+        value={value}
+        onChange={({ currentTarget }) =>
+          location.hash = hrefWith(route, { [name]: currentTarget.value })}
+      >
+        {options.map(([each, text]) => <option key={each} value={each}>{text}</option>)}
+      </select>
+    </label>
+  );
+}

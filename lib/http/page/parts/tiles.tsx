@@ -1,0 +1,39 @@
+/**
+ * Members as tiles.
+ * @module
+ */
+import { h, type VNode } from "../../../std/preact.ts";
+import { href } from "../data/route.ts";
+import type { Tone } from "../model/tones.ts";
+import { Mark } from "./marks.tsx";
+
+/** With more members in a view, a tile has only a shape. */
+const LABELLED_MAX = 200;
+
+/** One member. */
+export interface Tile {
+  readonly name: string;
+  readonly tone: Tone;
+  readonly label: string;
+}
+
+/** Links to members. `total` is the number of members in the whole view. */
+export function Tiles({ tiles, total }: { tiles: readonly Tile[]; total: number }): VNode {
+  const isDense = total > LABELLED_MAX;
+  return (
+    <div class={isDense ? "dots" : "tiles"}>
+      {tiles.map(({ name, tone, label }) => {
+        const link = { href: href({ view: "members", name }), title: `${name}: ${label}` };
+        return isDense
+          ? <a key={name} class={`mark ${tone}`} {...link} />
+          : (
+            <a key={name} class={`tile ${tone}`} {...link}>
+              <Mark tone={tone} />
+              <b>{name}</b>
+              <span>{label}</span>
+            </a>
+          );
+      })}
+    </div>
+  );
+}

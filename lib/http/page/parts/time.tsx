@@ -1,0 +1,32 @@
+/**
+ * Times, in the browser's zone and relative to the daemon's clock.
+ * @module
+ */
+import { h, type VNode } from "../../../std/preact.ts";
+import { useNow, useShell } from "../data/shell.ts";
+import { clockText, spanText } from "../model/words.ts";
+
+/** A time in ISO 8601 or in Unix milliseconds. */
+interface TimeProps {
+  readonly at: string | number;
+}
+
+/** The time of day, with the date if that is not today. */
+export function Clock({ at }: TimeProps): VNode {
+  const time = new Date(at);
+  const text = clockText(time.getTime(), useShell().connection.now());
+  return <time title={time.toString()}>{text}</time>;
+}
+
+/** The time since `at`: `5 min`. */
+export function Elapsed({ at }: TimeProps): VNode {
+  const time = new Date(at);
+  return <time title={time.toString()}>{spanText(useNow(1_000) - time.getTime())}</time>;
+}
+
+/** The time until `at`: `in 5 min`. */
+export function Remaining({ at }: TimeProps): VNode {
+  const time = new Date(at);
+  const leftMs = time.getTime() - useNow(1_000);
+  return <time title={time.toString()}>{leftMs < 500 ? "due" : `in ${spanText(leftMs)}`}</time>;
+}

@@ -1,0 +1,262 @@
+/**
+ * One batch: its stages and progress, and its results and outputs grouped with their differences.
+ * @module
+ */
+import { printable } from "../../../base/printable.ts";
+import type { ReportRecord, RolloutRecord } from "../../../status/json_types.ts";
+import { Fragment, h, useMemo, useState, type VNode } from "../../../std/preact.ts";
+import { useResource } from "../data/resource.ts";
+import {
+  type BatchState,
+  differences,
+  nodeState,
+  reportState,
+  type ResultGroup,
+  resultGroups,
+} from "../model/batches.ts";
+import { outcomeTone, TONES } from "../model/tones.ts";
+import {
+  actionText,
+  compareNames,
+  counted,
+  groupsOf,
+  listText,
+  numberText,
+  targetText,
+} from "../model/words.ts";
+import { Action } from "../parts/actions.tsx";
+import { Card, Caution, Fields, Heading, Loaded, Members, Output, Some } from "../parts/layout.tsx";
+import { Badge, Counts, Mark, Shares } from "../parts/marks.tsx";
+import { Tiles } from "../parts/tiles.tsx";
+import { Clock } from "../parts/time.tsx";
+import { senderText } from "./batches.tsx";
+
+/** A roll-out with more stages has only the number of its stage. */
+const STEPS_MAX = 20;
+const LABELS = {
+  pass: "passed",
+  fail: "failed",
+  unknown: "waiting",
+  down: "unreached",
+  error: "error or refused",
+};
+
+/** The view `#/batches/ID`. */
+export function BatchView({ id }: { id: string }): VNode {
+  const resource = useResource<ReportRecord>(`batches/${encodeURIComponent(id)}`, ["batches"]);
+  const report = resource.data;
+  const state = report && reportState(report);
+  const badge = state && !resource.stale && <Badge {...state} />;
+  return (
+    <>
+      <Heading kind={report?.dry_run ? "Dry run" : "Batch"} title={id} {...badge && { badge }}>
+        {report && state?.isOpen && <Steps report={report} state={state} />}
+      </Heading>
+      <Loaded resource={resource}>
+        {(report) => (
+          <>
+            {cautionsOf(report).map((line) => <Caution key={line}>{line}</Caution>)}
+            <div class="columns">
+              <div class="stack">
+                <Progress report={report} state={state!} />
+                <Some of={[...resultGroups(report.nodes)]} first={20}>
+                  {([check, groups]) => (
+                    <Results
+                      key={check}
+                      title={report.command === undefined ? check : "Output"}
+                      groups={groups}
+                    />
+                  )}
+                </Some>
+              </div>
+              <Details report={report} />
+            </div>
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+function cautionsOf(report: ReportRecord): string[] {
+  const { partial, origin = "its origin", left, unjoined_peers, nodes } = report;
+  const notes = nodes.flatMap(({ node, reason, provisional, notes = [] }) =>
+    [
+      ...notes,
+      ...reason ? [`refused: ${reason}`] : [],
+      ...provisional ? ["the results could not be stored, and may change"] : [],
+    ].map((note) => ({ node, note }))
+  );
+  return [
+    partial && `These are only some of the results: ${origin} has all, and did not give them.`,
+    unjoined_peers && `The daemon has not joined its cluster: ${listText(unjoined_peers)}.`,
+    left && `Not asked, because they left the cluster: ${listText(left)}.`,
+    ...report.name_conflicts?.map(({ node }) => `Two live nodes are named ${node}.`) ?? [],
+    ...groupsOf(notes, ({ note }) => [note]).slice(0, 10)
+      .map((same) => `On ${listText(same.map(({ node }) => node))}: ${same[0].note}.`),
+  ].filter((line) => line !== undefined);
+}
+
+function Steps({ report, state }: { report: ReportRecord; state: BatchState }): VNode {
+  const path = `batches/${report.batch}`;
+  return (
+    <>
+      {report.rollout && state.tone === "busy" && (
+        <Action
+          right="pause"
+          label="Pause"
+          path={`${path}/pause`}
+          done="The roll-out is paused: running members finish, and no further stage starts."
+        />
+      )}
+      {report.rollout?.stopped && (
+        <Action
+          right="pause"
+          label="Resume"
+          path={`${path}/resume`}
+          question="The roll-out continues on the members that it has skipped."
+          done="The roll-out continues."
+        />
+      )}
+      <Action
+        right="cancel"
+        label="Cancel batch"
+        path={`${path}/cancel`}
+        question="Running actions are killed, and no further member starts. This cannot be undone."
+        done="The batch is cancelled."
+      />
+    </>
+  );
+}
+
+function Progress({ report, state }: { report: ReportRecord; state: BatchState }): VNode {
+  const tiles = report.nodes.map((node) => ({ name: node.node, ...nodeState(node) }))
+    .sort((a, b) => compareNames(a.name, b.name));
+  const tones = tiles.map(({ tone }) => tone);
+  const { answered = 0 } = report.summary;
+  const aside = (
+    <span class="muted">{numberText(answered)} of {numberText(tiles.length)} answered</span>
+  );
+  return (
+    <Card title="Progress" aside={aside}>
+      <div class="lines padded progress">
+        {report.command !== undefined && <Output text={`$ ${report.command}`} />}
+        {report.rollout && <Stages rollout={report.rollout} state={state} />}
+        <Shares tones={tones} />
+        <Counts tones={tones} labels={LABELS} />
+      </div>
+      <Tiles tiles={tiles} total={tiles.length} />
+    </Card>
+  );
+}
+
+function Stages({ rollout, state }: { rollout: RolloutRecord; state: BatchState }): VNode {
+  const { stage, stages } = rollout;
+  if (stages > STEPS_MAX) return <b>Stage {stage} of {stages}</b>;
+  const isOver = state.tone !== "busy" && !rollout.stopped && state.label !== "cancelled";
+  return (
+    <ol class="stages" aria-label="Stages">
+      {Array.from({ length: stages }, (_, index) => {
+        const isCurrent = index + 1 === stage && !isOver;
+        return (
+          <li
+            key={index}
+            class={isCurrent ? state.tone : index < stage ? "ended" : "ahead"}
+            aria-current={isCurrent ? "step" : undefined}
+          >
+            {isCurrent && <Mark tone={state.tone} />}
+            Stage {index + 1}
+          </li>
+        );
+      })}
+    </ol>
+  );
+}
+
+function Details({ report }: { report: ReportRecord }): VNode {
+  const { target, origin, expires_at, rollout } = report;
+  return (
+    <Card title="Details">
+      <Fields
+        of={{
+          Target: target && targetText(target),
+          Sender: senderText(report),
+          Origin: origin && <Members names={[origin]} />,
+          Expires: expires_at
+            ? <Clock at={expires_at} />
+            : expires_at === null
+            ? "never"
+            : "expired",
+          Failures: rollout && `${rollout.failures}; it stops above ${rollout.max_failures}`,
+        }}
+      />
+    </Card>
+  );
+}
+
+/** What the command of a check wrote, or else its action. */
+function outputOf({ result }: ResultGroup): string {
+  return result.output ?? result.action?.output ?? "";
+}
+
+function Results({ title, groups }: { title: string; groups: readonly ResultGroup[] }): VNode {
+  const usual = groups[0]!;
+  const aside = groups.length > 1 && <span class="muted">{groups.length} different results</span>;
+  return (
+    <Card title={title} aside={aside}>
+      <div class="rows">
+        <Some of={groups} first={10}>
+          {(group) => {
+            const { result, nodes } = group;
+            const { reason, action, output, dropped_bytes = action?.dropped_bytes } = result;
+            const tone = outcomeTone(result);
+            return (
+              <div class="item" key={nodes[0]}>
+                <Mark tone={tone} label={TONES[tone]} />
+                <div class="lines">
+                  <div class="inline">
+                    <h3>{counted(nodes.length, "member")}</h3>
+                    <Members names={nodes} />
+                  </div>
+                  {reason && <p>{reason}</p>}
+                  {action && <p class="muted">Action: {actionText(action)}</p>}
+                  {outputOf(group) && <Compared group={group} usual={usual} />}
+                  {output !== undefined && action?.output && <Output text={action.output} />}
+                  {!!dropped_bytes && (
+                    <p class="muted">{counted(dropped_bytes, "byte")} of output were not kept.</p>
+                  )}
+                </div>
+              </div>
+            );
+          }}
+        </Some>
+      </div>
+    </Card>
+  );
+}
+
+/** An output by its differences from the most common one, or whole. */
+function Compared({ group, usual }: { group: ResultGroup; usual: ResultGroup }): VNode {
+  const [isWhole, setWhole] = useState(false);
+  const [text, usualText] = [outputOf(group), outputOf(usual)];
+  const lines = useMemo(() => differences(usualText, text), [usualText, text]);
+  if (lines === undefined) return <Output text={text} />;
+  return (
+    <>
+      {isWhole ? <Output text={text} /> : (
+        <pre tabIndex={0} class="differences">
+          {lines.map((line, index) => {
+            const Line = line.startsWith("+") ? "ins" : line.startsWith("-") ? "del" : "span";
+            return <Line key={index}>{`${line[0]} ${printable(line.slice(1))}`}</Line>;
+          })}
+        </pre>
+      )}
+      <p class="muted">
+        {!isWhole && "Differences from the first output. "}
+        <button type="button" class="link" onClick={() => setWhole(!isWhole)}>
+          {isWhole ? "Show the differences" : "Show the whole output"}
+        </button>
+      </p>
+    </>
+  );
+}

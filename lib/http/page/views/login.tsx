@@ -1,0 +1,36 @@
+/**
+ * The view without a session.
+ * @module
+ */
+import { h, useState, type VNode } from "../../../std/preact.ts";
+import { messageOf, request } from "../data/request.ts";
+import { useTitle } from "../data/shell.ts";
+import { Caution } from "../parts/layout.tsx";
+
+/** Explains how to log in, and takes a token. `reason` says why there is no session, or is empty. */
+export function Login({ reason, onLogin }: { reason: string; onLogin: () => void }): VNode {
+  const [problem, setProblem] = useState("");
+  useTitle("Log in");
+  const logIn = (event: Event) => {
+    event.preventDefault();
+    const token = String(new FormData(event.target as HTMLFormElement).get("token")).trim();
+    request("session", { method: "POST", body: { token } })
+      .then(onLogin, (error) => setProblem(messageOf(error)));
+  };
+  return (
+    <main class="login">
+      <img src="assets/icon.svg" alt="" width="44" height="44" />
+      <h1>Log in to gossipcheck</h1>
+      <div role="alert">{(problem || reason) && <Caution>{problem || reason}</Caution>}</div>
+      <form class="card" onSubmit={logIn}>
+        <p>Run this on the node, and open the link that it prints:</p>
+        <pre>gcheck ui</pre>
+        <label>
+          Or paste a token
+          <input name="token" type="password" autocomplete="current-password" required />
+        </label>
+        <button type="submit" class="primary">Log in</button>
+      </form>
+    </main>
+  );
+}

@@ -1,0 +1,70 @@
+/**
+ * The map: all members, grouped by a tag.
+ * @module
+ */
+import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
+import { Fragment, h, type VNode } from "../../../std/preact.ts";
+import { useStatus } from "../data/resource.ts";
+import type { Route } from "../data/route.ts";
+import { memberLabel, memberTone } from "../model/tones.ts";
+import { compareNames, groupsOf } from "../model/words.ts";
+import { Choice, Filter } from "../parts/controls.tsx";
+import { Card, Empty, Heading, Loaded, Some } from "../parts/layout.tsx";
+import { Counts } from "../parts/marks.tsx";
+import { Tiles } from "../parts/tiles.tsx";
+
+/** The value of the parameter `by` for no grouping; no tag has this name. */
+const NO_TAG = "=";
+const LABELS = { skipped: "without a schedule" };
+
+/** The view `#/members`. */
+export function MapView({ route }: { route: Route }): VNode {
+  const resource = useStatus(route.query);
+  const keys = (resource.data?.nodes ?? []).flatMap(({ tags }) => Object.keys(tags));
+  const tags = groupsOf(keys, (key) => [key]).map(([key]) => key);
+  const by = route.query.by ?? (tags.includes("role") ? "role" : tags[0] ?? NO_TAG);
+  const options = [...new Set([...tags, by, NO_TAG])]
+    .map((tag) => [tag, tag === NO_TAG ? "nothing" : tag] as const);
+  return (
+    <>
+      <Heading title="Map">
+        <Choice route={route} name="by" label="Group by" value={by} options={options} />
+        <Filter route={route} />
+      </Heading>
+      <Loaded resource={resource}>
+        {({ nodes }) =>
+          nodes.length === 0
+            ? <Empty>No member is selected.</Empty>
+            : <Groups members={nodes} by={by} />}
+      </Loaded>
+    </>
+  );
+}
+
+function Groups({ members, by }: { members: readonly MemberStatusRecord[]; by: string }): VNode {
+  const sorted = members.toSorted((a, b) => compareNames(a.node, b.node));
+  const byValue = Map.groupBy(sorted, ({ tags }) => Object.hasOwn(tags, by) ? tags[by] : undefined);
+  // `sort` puts undefined last.
+  const values = [...byValue.keys()].sort((a, b) => compareNames(a!, b!));
+  return (
+    <Some of={values} first={100}>
+      {(value) => {
+        const tiles = byValue.get(value)!.map((member) => (
+          { name: member.node, tone: memberTone(member), label: memberLabel(member) }
+        ));
+        const title = value === undefined ? by === NO_TAG ? "All members" : `Without ${by}` : (
+          <>
+            <span class="muted">{by}=</span>
+            {value}
+          </>
+        );
+        const counts = <Counts tones={tiles.map(({ tone }) => tone)} labels={LABELS} />;
+        return (
+          <Card key={`${value}`} title={title} aside={counts}>
+            <Tiles tiles={tiles} total={members.length} />
+          </Card>
+        );
+      }}
+    </Some>
+  );
+}

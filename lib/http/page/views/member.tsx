@@ -1,0 +1,201 @@
+/**
+ * One member: its checks with their values, its facts, and its timeline.
+ * @module
+ */
+import type { MemberStatusRecord, RunRecord } from "../../../status/fleet_records.ts";
+import type { MemberRecord, PerformanceRecord } from "../../../status/json_types.ts";
+import type { SilenceRecord } from "../../../status/silence_model.ts";
+import { matchesPattern } from "../../../model/node_patterns.ts";
+import { Fragment, h, type VNode } from "../../../std/preact.ts";
+import type { MemberDetailRecord } from "../../api/types.ts";
+import { messageOf } from "../data/request.ts";
+import { useResource } from "../data/resource.ts";
+import { href, type Route } from "../data/route.ts";
+import { periodsOf } from "../model/events.ts";
+import {
+  compareTones,
+  isRepairing,
+  memberLabel,
+  memberTone,
+  outcomeTone,
+  TONES,
+} from "../model/tones.ts";
+import { actionText, valueText } from "../model/words.ts";
+import { Silence } from "../parts/actions.tsx";
+import { Events, Gaps, Range, Timeline, useHistory } from "../parts/history.tsx";
+import { Card, Caution, Empty, Fields, Heading, Loaded, Output, Some } from "../parts/layout.tsx";
+import { Badge, Mark } from "../parts/marks.tsx";
+import { Silences } from "../parts/silences.tsx";
+import { Elapsed } from "../parts/time.tsx";
+
+/** The view `#/members/NAME`. */
+export function MemberView({ name, route }: { name: string; route: Route }): VNode {
+  const path = `members/${encodeURIComponent(name)}`;
+  const resource = useResource<MemberDetailRecord>(path, ["status", "members"]);
+  const silences = useResource<{ silences: SilenceRecord[] }>("silences", ["silences"]).data
+    ?.silences.filter(({ nodes }) => nodes?.some((each) => matchesPattern(each, name)) ?? true);
+  const current = resource.stale ? undefined : resource.data?.status;
+  const badge = current && <Badge tone={memberTone(current)} label={memberLabel(current)} />;
+  return (
+    <>
+      <Heading kind="Member" title={name} {...badge && { badge }}>
+        {resource.data && <Silence scope={{ nodes: [name] }} />}
+      </Heading>
+      <Loaded resource={resource}>
+        {({ member, status }) => (
+          <>
+            {cautionsOf(member, status).map((line) => <Caution key={line}>{line}</Caution>)}
+            <div class="columns">
+              <div class="stack">
+                {status?.runs.map((run) => <Run key={run.schedule} member={status} run={run} />)}
+                {!status?.runs.length && (
+                  <Card title="Checks">
+                    <Empty>No result of a schedule is known.</Empty>
+                  </Card>
+                )}
+                {status && <History member={status} route={route} />}
+              </div>
+              <div class="stack">
+                <Facts member={member} />
+                <Silences silences={silences ?? []} />
+              </div>
+            </div>
+          </>
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+function cautionsOf(member: MemberRecord, status: MemberStatusRecord | undefined): string[] {
+  return [
+    status?.reason && `${status.stale ? "these are its last known results: " : ""}${status.reason}`,
+    member.unsupported ?? (!member.gossipcheck && "it does not run gossipcheck"),
+    member.degraded && `only ${member.degraded.toUpperCase()} reaches it`,
+    member.name_conflict && `the node at ${member.name_conflict} has the same name`,
+    ...status?.receivers.map(({ name, error }) =>
+      error && `its receiver ${name} is down: ${error}`
+    ) ??
+      [],
+  ].flatMap((line) => line ? [messageOf(line)] : []);
+}
+
+function Run({ member, run }: { member: MemberStatusRecord; run: RunRecord }): VNode {
+  const results = member.results.filter(({ schedule }) => schedule === run.schedule)
+    .sort((a, b) => compareTones(outcomeTone(a), outcomeTone(b)));
+  const title = <a href={href({ view: "schedules", name: run.schedule })}>{run.schedule}</a>;
+  const ran = (
+    <span class="muted">
+      Ran <Elapsed at={run.ran_at} /> ago
+    </span>
+  );
+  return (
+    <Card title={title} aside={ran}>
+      <div class="rows">
+        <Some of={results} first={30}>
+          {(result) => {
+            const { check, title, reason, description, action, performance = [], since } = result;
+            const tone = isRepairing(member, result) ? "busy" : outcomeTone(result);
+            const isOld = member.stale || (tone === "pass" && member.standing === "overdue");
+            const label = `${isOld ? "last known: " : ""}${TONES[tone]}`;
+            return (
+              <div class="item" key={check}>
+                <Mark tone={isOld ? "unknown" : tone} />
+                <div class="lines">
+                  <div class="inline">
+                    <h3>{check}</h3>
+                    {title && <span class="muted">{title}</span>}
+                    {result.flapping && <Badge tone="warning" label="flapping" />}
+                  </div>
+                  {reason && <p>{reason}</p>}
+                  {description && <p class="muted">{description}</p>}
+                  {performance.length > 0 && <Values values={performance} />}
+                  {result.output && <Output text={result.output} />}
+                  {action && <p class="muted">Action: {actionText(action)}</p>}
+                  {action?.output && <Output text={action.output} />}
+                </div>
+                <span class="muted side">
+                  {label}
+                  {since && !isOld && tone !== "repaired" && (
+                    <>
+                      {" "}for <Elapsed at={since} />
+                    </>
+                  )}
+                </span>
+              </div>
+            );
+          }}
+        </Some>
+      </div>
+    </Card>
+  );
+}
+
+function Values({ values }: { values: readonly PerformanceRecord[] }): VNode {
+  return (
+    <p class="values">
+      {values.map((each) => {
+        const { label, value, unit, minimum = 0, maximum = unit === "%" ? 100 : undefined } = each;
+        return (
+          <span key={label}>
+            <span class="muted">{label}</span> <b>{valueText(each)}</b>
+            {value !== undefined && maximum !== undefined && maximum > minimum && (
+              <span class="meter">
+                <span style={{ width: `${100 * (value - minimum) / (maximum - minimum)}%` }} />
+              </span>
+            )}
+          </span>
+        );
+      })}
+    </p>
+  );
+}
+
+function Facts({ member }: { member: MemberRecord }): VNode {
+  const tags = Object.entries(member.tags).map(([key, value]) => {
+    const target = [key, value].map((text) => /^[\w.-]+$/.test(text) ? text : quoted(text));
+    const link = href({ view: "members", query: { target: target.join("=") } });
+    return <a key={key} class="chip" href={link}>{key}={value}</a>;
+  });
+  return (
+    <Card title="Facts">
+      <Fields
+        of={{
+          Tags: tags.length > 0 && <span class="chips">{tags}</span>,
+          Address: member.address,
+          Membership: member.state,
+          Version: member.version,
+          ...member.facts,
+        }}
+      />
+    </Card>
+  );
+}
+
+/** A text in the quotes of a target. */
+function quoted(text: string): string {
+  return text.includes('"') ? `'${text}'` : `"${text}"`;
+}
+
+function History({ member, route }: { member: MemberStatusRecord; route: Route }): VNode {
+  const resource = useHistory(route, { nodes: member.node });
+  return (
+    <Card title="Timeline" aside={<Range route={route} />}>
+      <Loaded resource={resource}>
+        {(history) => {
+          const periods = Map.groupBy(periodsOf(history.events, [member]), (each) => each.subject);
+          const lanes = Array.from(periods, ([subject, periods]) => (
+            { label: subject || "member", periods }
+          ));
+          return (
+            <>
+              <Gaps history={history} />
+              <Timeline route={route} lanes={lanes} />
+              <Events events={history.events} first={10} ofOne />
+            </>
+          );
+        }}
+      </Loaded>
+    </Card>
+  );
+}

@@ -1,0 +1,135 @@
+/**
+ * The demo of the page: twelve daemons with schedules, failing checks, repairs, a roll-out, a silence
+ * and a member that has failed. The services are files in the demo's folder, which plugins read.
+ * @module
+ */
+import { join } from "@std/path";
+import { print } from "../print.ts";
+import type { DemoCluster, DemoNode } from "./cluster.ts";
+
+/** The time between two crashes of the application on a web server. */
+const CRASH_EVERY_MS = 45_000;
+const ROLES = { web: 6, db: 3, cache: 3 };
+
+/** The daemons; the first one serves the page. */
+export const FLEET_NODES: readonly DemoNode[] = Object.entries(ROLES).flatMap(([role, count]) =>
+  Array.from({ length: count }, (_, index) => {
+    const name = `${role}-${index + 1}`;
+    const page = name === "web-1" ? ["-http", "127.0.0.1:0"] : [];
+    return { name, flags: ["-tags", `role=${role},zone=${"abc"[index % 3]}`, ...page] };
+  })
+);
+
+/** The state of each service of a healthy node, as the exit status and the line of a plugin. */
+const HEALTHY = {
+  app: "0 The shop answers in 12 ms | response=12ms;200;1000;0",
+  certificate: "0 The certificate is valid for 71 days | days=71",
+  replication: "0 The replica is 0.2 s behind | lag=0.2s;10;60;0",
+  backup: "0 The last backup is 5 h old | age=5",
+};
+
+function serviceFile(demo: DemoCluster, node: string, service: keyof typeof HEALTHY): string {
+  return join(demo.directory, `${node}.${service}`);
+}
+
+async function mustRun(demo: DemoCluster, args: readonly string[]): Promise<string> {
+  const { code, output, errors } = await demo.gcheck(args);
+  if (code === 0) return output;
+  throw new Error(`gcheck ${args.join(" ")} ended with ${code}: ${(errors + output).trim()}`);
+}
+
+/** Adds three schedules, whose checks all pass. */
+export async function addSchedules(demo: DemoCluster): Promise<void> {
+  for (const { name } of FLEET_NODES) {
+    for (const [service, state] of Object.entries(HEALTHY)) {
+      Deno.writeTextFileSync(serviceFile(demo, name, service as keyof typeof HEALTHY), state);
+    }
+  }
+  const file = (service: keyof typeof HEALTHY) =>
+    `"${serviceFile(demo, "$GOSSIPCHECK_NODE", service)}"`;
+  const plugin = (service: keyof typeof HEALTHY, title: string) => ({
+    type: "command",
+    plugin: true,
+    title,
+    command: `read -r status line < ${file(service)}; echo "$line"; exit "$status"`,
+  });
+  const restart = `echo stopping the shop; sleep 6; echo '${HEALTHY.app}' > ${file("app")}; ` +
+    "echo the shop has started";
+  const add = (name: string, checks: object, flags: readonly string[]) =>
+    mustRun(demo, [
+      "schedule",
+      "add",
+      name,
+      "-file",
+      demo.writeChecks(`${name}.json`, checks),
+      ...flags,
+    ]);
+  await add("base", {
+    disk: { type: "disk", path: "/", free: ">1M", title: "Space on /" },
+    memory: { type: "memory", available: ">1M" },
+    load: { type: "load", load15: "<100" },
+    hosts_file: { type: "file_exists", path: "/etc/hosts" },
+  }, ["-every=1m"]);
+  await add("shop", {
+    app: { ...plugin("app", "The shop answers"), action: restart },
+    certificate: plugin("certificate", "TLS certificate"),
+  }, ["-every=5s", "-target=role=web", "-max-repairing=2", "-max-repairs=30"]);
+  await add("database", {
+    replication: plugin("replication", "Replication lag"),
+    backup: plugin("backup", "Nightly backup"),
+  }, ["-every=10s", "-target=role=db"]);
+  await demo.until("all checks pass", async () => (await demo.gcheck(["status"])).code === 0);
+}
+
+/** Stops the application on a web server, whose schedule then repairs it. */
+export function crashApplication(demo: DemoCluster, node: string): void {
+  Deno.writeTextFileSync(serviceFile(demo, node, "app"), "2 The shop refuses connections");
+}
+
+/** Sends two batches, makes checks fail, sets a silence and kills a member. */
+export async function addTrouble(demo: DemoCluster): Promise<void> {
+  const settings = 'printf "listen = 8080\\nworkers = 4\\n"; ' +
+    'case $GOSSIPCHECK_NODE in web-[25]) echo "timeout = 5s";; *) echo "timeout = 30s";; esac; ' +
+    'echo "log = journal"';
+  await mustRun(demo, ["-target=role=web", "run", settings]);
+  const release = { release: { type: "command", command: "sleep 2; echo 2.4.1", output: true } };
+  await mustRun(demo, [
+    ...["-file", demo.writeChecks("release.json", release), "-target=role!=cache"],
+    ...["-batch-size=1,2,3", "-stage-delay=40s", "-no-wait", "check"],
+  ]);
+  for (const node of ["db-2", "db-3"]) {
+    const state = "2 The replica is over 60 s behind its primary | lag=214s;10;60;0";
+    Deno.writeTextFileSync(serviceFile(demo, node, "replication"), state);
+  }
+  const expiring = "1 The certificate expires in 9 days | days=9";
+  Deno.writeTextFileSync(serviceFile(demo, "web-4", "certificate"), expiring);
+  await mustRun(demo, [
+    ...["silence", "add", "-nodes=web-4", "-check=certificate", "-for=8h"],
+    "-comment=The new certificate is ordered",
+  ]);
+  crashApplication(demo, "web-3");
+  await demo.kill("cache-3");
+}
+
+/** A link that logs in to the page once. */
+export async function loginLink(demo: DemoCluster): Promise<string> {
+  return JSON.parse(await mustRun(demo, ["-output=json", "ui"])).url;
+}
+
+/** Prints the link, and keeps the fleet busy until Control-C. */
+export async function serve(demo: DemoCluster): Promise<void> {
+  await addSchedules(demo);
+  await addTrouble(demo);
+  print(`\nOpen this link, which logs in once:\n\n    ${await loginLink(demo)}\n`);
+  print("Two replicas lag, a certificate expires, cache-3 is killed, and a roll-out runs. Every");
+  print(
+    `${CRASH_EVERY_MS / 1000} s the shop crashes on a web server, and its schedule repairs it.\n`,
+  );
+  print(`Another link:     deno task gcheck -server ${demo.server} ui`);
+  print(`In the terminal:  deno task gcheck -server ${demo.server} status`);
+  print("Control-C stops all daemons and removes their files.");
+  for (let crash = 0;; crash++) {
+    await demo.pause(CRASH_EVERY_MS);
+    crashApplication(demo, `web-${1 + crash % ROLES.web}`);
+  }
+}

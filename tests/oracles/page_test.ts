@@ -1,0 +1,260 @@
+/**
+ * The page of real daemons in Debian's Chromium, checked by axe-core. The steps share one cluster, in
+ * which a name, a tag, a check and an output contain markup.
+ * @module
+ */
+import { assert, assertEquals, assertLess, assertStringIncludes } from "@std/assert";
+import axe from "npm:axe-core@4.14.1";
+import { print } from "../../scripts/print.ts";
+import { hasChromium, type Page, startBrowser } from "../support/browser.ts";
+import { TestCluster } from "../support/cluster.ts";
+import { freePort } from "../support/free_port.ts";
+
+if (!hasChromium()) print("skipped: the page: chromium is not installed");
+
+const TIMEOUT_MS = 90_000;
+const MARKUP = "<marquee>x</marquee>";
+const ODD_NODE = "<marquee>&#%";
+const ODD_CHECK = `odd${MARKUP}`;
+
+/** Waits until the page shows a text. */
+function see(page: Page, text: string | RegExp) {
+  return page.getByText(text).first().waitFor();
+}
+
+function press(page: Page, name: string, where = "main") {
+  return page.locator(where).getByRole("button", { name, exact: true }).first().click();
+}
+
+/** Asserts that axe-core finds nothing, that markup has stayed text, and that the page fits. */
+async function audit(page: Page) {
+  await page.locator(".loading").first().waitFor({ state: "detached" });
+  for (const [colorScheme, width] of [["dark", 390], ["light", 1400]] as const) {
+    await page.emulateMedia({ colorScheme });
+    await page.setViewportSize({ width, height: 900 });
+    const where = `${page.url()} in ${colorScheme}`;
+    if (!await page.evaluate("'axe' in globalThis")) await page.evaluate(axe.source);
+    const { violations }: axe.AxeResults = await page.evaluate(
+      "axe.run({ preload: false, resultTypes: ['violations'] })",
+    );
+    const found = violations.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`));
+    assertEquals(found, [], where);
+    assertEquals(await page.evaluate("document.documentElement.scrollWidth"), width, where);
+  }
+  assertEquals(await page.locator("marquee").count(), 0, page.url());
+}
+
+Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) => {
+  await using cluster = new TestCluster();
+  const address = `127.0.0.1:${freePort()}`;
+  const origin = `http://${address}/`;
+  await cluster.add("web-1", { flags: [`-http=${address}`], tags: { role: "web" } });
+  await cluster.add("web-2", { tags: { role: "web" } });
+  await cluster.add(ODD_NODE, { tags: { role: MARKUP } });
+  await cluster.together();
+  const gcheck = async (...args: string[]) => {
+    const { code, stdout, stderr } = await cluster.origin.gcheck(args);
+    assertEquals(code, 0, stdout + stderr);
+    return stdout;
+  };
+  const newLink = async () => JSON.parse(await gcheck("-output=json", "ui")).url;
+
+  await using chromium = await startBrowser();
+  const requested: string[] = [];
+  const errors: string[] = [];
+  const newPage = async () => {
+    const page = await chromium.browser.newPage();
+    page.setDefaultTimeout(TIMEOUT_MS);
+    page.on("request", (request) => requested.push(request.url()));
+    page.on("pageerror", (error) => errors.push(String(error)));
+    page.on("console", (line) => /Security Policy/.test(line.text()) && errors.push(line.text()));
+    return page;
+  };
+  const page = await newPage();
+  const open = async (route: string, text: string | RegExp) => {
+    await page.goto(`${origin}#/${route}`);
+    await see(page, text);
+  };
+  const cell = (check: string, node: string, label: string) =>
+    page.getByRole("gridcell", { name: `base/${check} on ${node}: ${label}`, exact: true });
+  // Each step needs those before it.
+  const step = async (name: string, act: () => Promise<void>) => assert(await t.step(name, act));
+
+  await step("a link logs in once", async () => {
+    await open("", "gcheck ui");
+    await audit(page);
+    const link = await newLink();
+    await page.goto(link);
+    await see(page, "Nothing is checked yet");
+    assertEquals(page.url(), `${origin}#/`);
+    await audit(page);
+    const other = await newPage();
+    await other.goto(link);
+    await other.getByRole("alert").waitFor();
+    await other.getByLabel("Or paste a token").fill("not a token");
+    await press(other, "Log in");
+    await other.getByRole("alert").getByText(/token/).waitFor();
+    await other.close();
+  });
+
+  await step("a check fails and its cell turns", async () => {
+    const file = cluster.writeChecks("checks.json", {
+      data: { type: "file_exists", path: cluster.path("data-{{node.name}}") },
+      [ODD_CHECK]: { type: "command", command: `echo '${MARKUP}'`, output: true, title: MARKUP },
+    });
+    for (const name of cluster.names) Deno.writeTextFileSync(cluster.path(`data-${name}`), "");
+    await gcheck("schedule", "add", "base", "-every=2s", `-file=${file}`);
+    await see(page, "All checks pass on 3 members");
+    await page.getByRole("link", { name: "Grid" }).click();
+    await cell("data", "web-2", "passing").waitFor();
+    Deno.removeSync(cluster.path("data-web-2"));
+    await cell("data", "web-2", "failing").waitFor();
+    await cell(ODD_CHECK, ODD_NODE, "passing").waitFor();
+  });
+
+  await step("the keyboard selects a cell, opens its member, and filters", async () => {
+    await page.getByRole("grid").press("ArrowDown");
+    await see(page, "data-web-2 does not exist");
+    await audit(page);
+    await page.keyboard.press("Enter");
+    await page.getByRole("heading", { name: "web-2", level: 1 }).waitFor();
+    await open("members", `role=${MARKUP}`);
+    await page.keyboard.press("/");
+    await page.keyboard.type("role=web or db\n");
+    await see(page, 'at the end of the target "role=web or db"');
+    await page.getByRole("searchbox").fill("not role~^w, cores>=1");
+    await page.keyboard.press("Enter");
+    await page.locator(".tile").waitFor();
+    await page.reload();
+    await page.locator(".tile").waitFor();
+    assertEquals(await page.locator(".tile b").allTextContents(), [ODD_NODE]);
+    await page.locator(".tile").click();
+    await page.locator("pre").getByText(MARKUP).waitFor();
+    await audit(page);
+  });
+
+  await step("a silence is set and ended", async () => {
+    await open("", "1 check fails on 1 member");
+    await press(page, "Silence");
+    await page.getByLabel("Duration").fill("soon");
+    await press(page, "Add silence", "dialog");
+    await page.getByRole("alert").getByText("expected a duration").waitFor();
+    await audit(page);
+    await page.getByLabel("Duration").fill("1h");
+    await page.getByLabel("Comment").fill(MARKUP);
+    await press(page, "Add silence", "dialog");
+    await see(page, "base/data on web-2");
+    assertStringIncludes(await gcheck("silence", "list"), MARKUP);
+    await audit(page);
+    await press(page, "End silence");
+    await press(page, "End silence", "dialog");
+    await page.getByRole("heading", { name: "Silences" }).waitFor({ state: "detached" });
+  });
+
+  await step("a schedule is paused, run and resumed", async () => {
+    await open("schedules/base", "Next run");
+    await press(page, "Pause");
+    await see(page, "none, it is paused");
+    assertStringIncludes(await gcheck("schedule", "list"), "paused");
+    await press(page, "Run now");
+    await press(page, "Run now", "dialog");
+    await see(page, "A run of base is requested.");
+    await press(page, "Resume");
+    await press(page, "Resume", "dialog");
+    await page.getByRole("button", { name: "Pause" }).waitFor();
+    await audit(page);
+  });
+
+  await step(
+    "a token that may only view logs in, and its buttons say why they do nothing",
+    async () => {
+      const file = cluster.path("wall.token");
+      await gcheck("token", "create", "wall", "-role=view", `-out=${file}`);
+      const other = await newPage();
+      await other.goto(`${origin}#/schedules/base`);
+      await other.getByLabel("Or paste a token").fill(Deno.readTextFileSync(file).trim());
+      await press(other, "Log in");
+      await other.getByRole("button", { name: "Pause", disabled: true }).press("Enter");
+      await other.getByRole("status").getByText("role").waitFor();
+      await other.close();
+    },
+  );
+
+  await step("a roll-out advances, pauses and is cancelled", async () => {
+    const gate = cluster.path("gate");
+    const command = `until rmdir ${gate} 2>/dev/null; do sleep 0.1; done; ` +
+      `echo '${MARKUP}'; echo "on $GOSSIPCHECK_NODE"`;
+    await gcheck("-batch-size=1", "-no-wait", "run", command);
+    await open("batches", "stage 1 of 3");
+    await audit(page);
+    await page.getByRole("link", { name: "until rmdir" }).click();
+    await see(page, "0 of 3 answered");
+    Deno.mkdirSync(gate);
+    await see(page, "stage 2 of 3");
+    await press(page, "Pause");
+    await see(page, "paused at stage 2 of 3");
+    Deno.mkdirSync(gate);
+    await page.locator("ins").getByText("+ on ").waitFor();
+    await page.locator("pre").getByText(MARKUP).first().waitFor();
+    await audit(page);
+    await press(page, "Cancel batch");
+    await press(page, "Cancel batch", "dialog");
+    await page.locator(".badge").getByText("cancelled").waitFor();
+  });
+
+  await step("a member is killed and shows so", async () => {
+    await open("grid", "3 members, 2 checks");
+    await cluster.node(2).kill();
+    await cell("data", ODD_NODE, "last known: passing").waitFor();
+    for (
+      const [route, text] of [
+        ["", "1 member is absent"],
+        ["members", "1 absent"],
+        ["schedules", "every 2s"],
+        ["history", "member failed"],
+      ] as const
+    ) {
+      await open(route, text);
+      await audit(page);
+    }
+  });
+
+  await step("the page is at most 100 KB, and asks no other host", async () => {
+    const other = await newPage();
+    await other.goto(origin);
+    await see(other, "gcheck ui");
+    const sizes: number[] = await other.evaluate(
+      "performance.getEntries().flatMap((entry) => entry.encodedBodySize ?? [])",
+    );
+    await other.close();
+    const bytes = sizes.reduce((sum, size) => sum + size);
+    assertLess(10_000, bytes);
+    assertLess(bytes, 100_000);
+    assertEquals(requested.filter((url) => !url.startsWith(origin)), []);
+  });
+
+  await step("the page says so while its daemon hangs or has stopped", async () => {
+    const lost = page.getByRole("alert").getByText("The daemon on web-1 does not answer.");
+    await open("", "1 check fails on 1 member");
+    cluster.origin.signal("SIGSTOP");
+    await lost.waitFor();
+    await see(page, "The present state is not known");
+    cluster.origin.signal("SIGCONT");
+    await page.locator(".stale").waitFor({ state: "detached" });
+    await cluster.origin.leave();
+    await lost.waitFor();
+    await see(page, "Not current");
+    await audit(page);
+    await cluster.restart(0);
+    await see(page, "The session has ended.");
+  });
+
+  await step("logging out ends the session", async () => {
+    await page.goto(await newLink());
+    await press(page, "Log out", "header");
+    await see(page, "You have logged out.");
+    await page.reload();
+    await see(page, "gcheck ui");
+    assertEquals(errors, []);
+  });
+});
