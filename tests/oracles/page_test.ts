@@ -9,6 +9,7 @@ import { print } from "../../scripts/print.ts";
 import { hasChromium, type Page, startBrowser } from "../support/browser.ts";
 import { TestCluster } from "../support/cluster.ts";
 import { freePort } from "../support/free_port.ts";
+import { eventually } from "../support/process.ts";
 
 if (!hasChromium()) print("skipped: the page: chromium is not installed");
 
@@ -182,15 +183,17 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
 
   await step("a roll-out advances, pauses and is cancelled", async () => {
     const gate = cluster.path("gate");
-    const command = `until rmdir ${gate} 2>/dev/null; do sleep 0.1; done; ` +
+    const command = `echo >> ${cluster.path("runs")}; ` +
+      `until rmdir ${gate} 2>/dev/null; do sleep 0.1; done; ` +
       `echo '${MARKUP}'; echo "on $GOSSIPCHECK_NODE"`;
     await gcheck("-batch-size=1", "-no-wait", "run", command);
     await open("batches", "stage 1 of 3");
     await audit(page);
-    await page.getByRole("link", { name: "until rmdir" }).click();
+    await page.getByRole("link", { name: "echo >>" }).click();
     await see(page, "0 of 3 answered");
     Deno.mkdirSync(gate);
     await see(page, "stage 2 of 3");
+    await eventually(() => assertEquals(cluster.stamps().length, 2));
     await press(page, "Pause");
     await see(page, "paused at stage 2 of 3");
     Deno.mkdirSync(gate);
@@ -239,11 +242,12 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     cluster.origin.signal("SIGSTOP");
     await lost.waitFor();
     await see(page, "The present state is not known");
+    await see(page, "Not current");
     cluster.origin.signal("SIGCONT");
     await page.locator(".stale").waitFor({ state: "detached" });
     await cluster.origin.leave();
     await lost.waitFor();
-    await see(page, "Not current");
+
     await audit(page);
     await cluster.restart(0);
     await see(page, "The session has ended.");
