@@ -35,11 +35,11 @@ function copySources(folder: string): Promise<string> {
   ));
 }
 
-/** Runs a batch with relative paths in a folder; `prefix` precedes the names of both programs. */
+/** Runs a batch with relative paths, and loads the page; `prefix` precedes the names of both programs. */
 async function assertRunsBatch(directory: string, prefix: string): Promise<void> {
-  const [bind, server] = [`127.0.0.1:${freePort()}`, `127.0.0.1:${freePort()}`];
+  const [bind, server, http] = Array.from({ length: 3 }, () => `127.0.0.1:${freePort()}`);
   await Deno.writeTextFile(join(directory, "checks.json"), CHECKS);
-  const flags = `-config none -bind ${bind} -cli-bind ${server} -state-dir state`;
+  const flags = `-config none -bind ${bind} -cli-bind ${server} -http ${http} -state-dir state`;
   // Its own process ids: the check sees no other daemon, and none of its processes outlives it.
   const line = shell(directory, `${prefix}gossipcheckd ${flags}`);
   const alone = ["--pid", "--mount-proc", "--fork", "--kill-child", line.program, ...line.args];
@@ -48,6 +48,8 @@ async function assertRunsBatch(directory: string, prefix: string): Promise<void>
   const check = shell(directory, `${prefix}gcheck -server ${server} -file checks.json check`);
   assertStringIncludes(await mustRun(check), "PASS  1 node answered: 1 passed");
   await Deno.stat(join(directory, "state"));
+  const script = await fetch(`http://${http}/assets/page.js`);
+  assertEquals([script.status, (await script.text()).length > 10_000], [200, true]);
 }
 
 testRelease("deno task install compiles and installs", () =>
