@@ -15,7 +15,8 @@ export const JSON_TYPE = "application/json";
 /** A smaller body is not worth compressing. */
 const COMPRESS_MIN_BYTES = 8 * 1024;
 
-type Bytes = Uint8Array<ArrayBuffer>;
+/** Bytes that a `Response` accepts. */
+export type Bytes = Uint8Array<ArrayBuffer>;
 
 /** A body that many answers may share. */
 export class Body {

@@ -39,7 +39,8 @@ export const SCHEDULES: Section = {
   },
 };
 
-function twentyChecks({ directory, origin }: TestCluster): Record<string, unknown> {
+/** Twenty checks that pass, of files and of the machine. */
+export function twentyChecks({ directory, origin }: TestCluster): Record<string, unknown> {
   const files = Array.from({ length: 7 }, (_, index) => `${directory}/app-${index}.conf`);
   for (const path of files) Deno.writeTextFileSync(path, "port = 8080\n");
   const checks = [

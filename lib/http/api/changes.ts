@@ -63,7 +63,8 @@ export class Changes {
       this.#hashes.set(topic, hash);
     };
     const timeless = schedules.map((schedule) => ({ ...schedule, nextRunAtMs: 0 }));
-    const outcomes = members.map((member) => fingerprintOf(timelessMember(member), () => 1));
+    const outcomes = members.map((member) => ({ ...member, heardAtMs: 0 }))
+      .map((member) => fingerprintOf(member, () => 1));
     compare("status", [outcomes, timeless, silences, rest]);
     compare("schedules", timeless);
     compare("silences", silences);
@@ -75,10 +76,6 @@ export class Changes {
     const delayMs = Math.max(POLL_MS, members.length * POLL_MS_PER_MEMBER);
     return { topics: [...topics], delayMs };
   }
-}
-
-function timelessMember<T extends object>(member: T): T {
-  return { ...member, heardAtMs: 0 };
 }
 
 function isUnderWay({ counts }: BatchInfo): boolean {

@@ -21,7 +21,9 @@ const CODES: Readonly<Record<ReplyErrorCode, ErrorRecord["code"]>> = {
 
 /** The daemon as one caller sees it. An `error` reply is raised as `HttpError`. */
 export class Client {
+  /** The daemon. */
   readonly context: HttpContext;
+  /** Whose role applies. */
   readonly caller: Caller;
 
   constructor(context: HttpContext, caller: Caller) {

@@ -20,9 +20,10 @@ import {
   statusHead,
 } from "../../status/fleet_records.ts";
 import { batchRecord, memberRecord, reportRecord } from "../../status/json_records.ts";
-import type { BatchRecord, MemberRecord, ReportRecord } from "../../status/json_types.ts";
+import type { BatchRecord, MemberRecord } from "../../status/json_types.ts";
 import { isTargeted, unknownName } from "../../status/member_selection.ts";
 import { compareNames } from "../../status/name_list.ts";
+import type { NodeResults } from "../../status/node_results.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
 import type { ScheduleInfo } from "../../status/schedule_model.ts";
 import {
@@ -38,7 +39,7 @@ import type { Client } from "./client.ts";
 import { type Query, quoted } from "./input.ts";
 import type { MemberDetailRecord } from "./types.ts";
 
-/** Members whose status is encoded in one turn of the event loop. */
+/** Members that are encoded in one turn of the event loop. */
 const MEMBERS_PER_TURN = 100;
 /** The default of `since` for the history. */
 const HISTORY_DEFAULT_MS = 24 * 3_600_000;
@@ -49,21 +50,31 @@ export async function fetchStatus(client: Client, query: Query): Promise<FleetSt
   return readStatus(await client.replies({ type: "status", target: targetOf(query) }));
 }
 
-/** A `StatusRecord`, encoded in parts: that of a large fleet would stall the daemon. */
-export async function statusBody(
+/** A `StatusRecord`. */
+export function statusBody(
   client: Pick<Client, "pause">,
   status: FleetStatus,
   { passing = true }: Query,
 ): Promise<Body> {
-  const { members } = status;
-  const encoder = new TextEncoder();
   // Passes are derived from the schedules.
   const schedules = passing ? status.schedules : [];
-  const parts = [encoder.encode(`${jsonText(statusHead(status)).slice(0, -1)},"nodes":[`)];
-  for (let start = 0; start < members.length; start += MEMBERS_PER_TURN) {
+  const recordsOf = (part: MemberStatus[]) =>
+    part.map((each) => memberStatusRecord(each, schedules));
+  return bodyWithNodes(client, statusHead(status), status.members, recordsOf);
+}
+
+/** A document with the list `nodes`, encoded in parts: that of a large fleet would stall the daemon. */
+async function bodyWithNodes<T>(
+  client: Pick<Client, "pause">,
+  head: object,
+  nodes: readonly T[],
+  recordsOf: (part: T[]) => readonly object[],
+): Promise<Body> {
+  const encoder = new TextEncoder();
+  const parts = [encoder.encode(`${jsonText(head).slice(0, -1)},"nodes":[`)];
+  for (let start = 0; start < nodes.length; start += MEMBERS_PER_TURN) {
     if (start > 0) await client.pause();
-    const records = members.slice(start, start + MEMBERS_PER_TURN)
-      .map((member) => memberStatusRecord(member, schedules));
+    const records = recordsOf(nodes.slice(start, start + MEMBERS_PER_TURN));
     parts.push(encoder.encode((start > 0 ? "," : "") + jsonText(records).slice(1, -1)));
   }
   return new Body(concat([...parts, encoder.encode("]}\n")]));
@@ -122,14 +133,17 @@ export async function batches(
   return { batches: reply.batches.map(batchRecord), ...(reply.more && { more: true }) };
 }
 
-/** The results of a batch as they are now. */
-export async function batch(client: Client, id: string): Promise<ReportRecord> {
+/** The `ReportRecord` of a batch as it is now. */
+export async function batch(client: Client, id: string): Promise<Body> {
   const builder = new ReportBuilder();
   for (const reply of await client.replies({ type: "results", batchId: batchIdOf(id) })) {
     addReply(builder, reply);
     if (reply.type === "progress") await client.pause();
   }
-  return reportRecord(builder.report());
+  const report = builder.report();
+  const { nodes: _, ...head } = reportRecord({ ...report, nodes: [] });
+  const recordsOf = (nodes: NodeResults[]) => reportRecord({ ...report, nodes }).nodes;
+  return await bodyWithNodes(client, head, report.nodes, recordsOf);
 }
 
 /** A whole batch id in either case, as the daemon knows it. */

@@ -10,7 +10,6 @@ import type { Visitor } from "../context.ts";
 import type { Client } from "./client.ts";
 import type { Query } from "./input.ts";
 import * as reads from "./reads.ts";
-import type { SchemaName } from "./schemas.ts";
 import type { Ability, SessionRecord } from "./types.ts";
 import {
   addSilence,
@@ -43,14 +42,16 @@ export interface Route {
   readonly path: string;
   readonly summary: string;
   readonly query?: readonly (keyof Query)[];
-  readonly body?: SchemaName;
-  readonly response: SchemaName;
+  /** The names of its schemas in `SCHEMAS`. */
+  readonly body?: string;
+  readonly response: string;
   /** Default 200. */
   readonly status?: 201;
   /** Present if it changes something. */
   readonly needs?: Ability;
   /** Whether all clients may get the same answer, up to `SHARED_MS` old. */
   readonly isShared?: true;
+  /** Returns the document, or its `Body`. Raises `HttpError` and `UsageError`. */
   readonly answer: (call: Call) => object | Promise<object>;
 }
 

@@ -331,16 +331,8 @@ const OF_ACCESS = {
   Error: object<ErrorRecord>({ error: TEXT, code: oneOf(...Object.keys(ERROR_STATUS)) }),
 };
 
-/** The name of a schema. */
-export type SchemaName = keyof (
-  & typeof OF_BATCHES
-  & typeof OF_MEMBERS
-  & typeof OF_SCHEDULES
-  & typeof OF_ACCESS
-);
-
 /** All schemas by name. */
-export const SCHEMAS: Readonly<Record<SchemaName, Schema>> = {
+export const SCHEMAS: Readonly<Record<string, Schema>> = {
   ...OF_BATCHES,
   ...OF_MEMBERS,
   ...OF_SCHEDULES,

@@ -1,7 +1,14 @@
 /** The JSON API of real daemons, beside `gcheck` and its own OpenAPI document. */
-import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertGreater,
+  assertLess,
+  assertMatch,
+  assertStringIncludes,
+} from "@std/assert";
 import { PATIENCE_MS, withCluster } from "../../support/cluster.ts";
-import { ApiClient, bearer, type Json, ownToken } from "../../support/http_client.ts";
+import { ApiClient, bearer, connectHttp, type Json, ownToken } from "../../support/http_client.ts";
 import { eventually } from "../../support/process.ts";
 
 const patience = { timeoutMs: PATIENCE_MS };
@@ -12,10 +19,15 @@ function timeless(document: unknown): unknown {
   return JSON.parse(JSON.stringify(document, (key, value) => TIMES.test(key) ? undefined : value));
 }
 
+function residentMb(pid: number): number {
+  return Number(/^VmRSS:\s+(\d+)/m.exec(Deno.readTextFileSync(`/proc/${pid}/status`))![1]) / 1024;
+}
+
 Deno.test("the API shows and steers a cluster", (t) =>
   withCluster({ size: 2, flags: ["-http=127.0.0.1:0", "-tags=role=web"] }, async (cluster) => {
     const { origin } = cluster;
-    const api = new ApiClient(origin, ownToken(origin, cluster.path("state")));
+    const token = ownToken(origin, cluster.path("state"));
+    const api = new ApiClient(origin, token);
     const gcheck = async (...args: string[]): Promise<Json> =>
       JSON.parse((await origin.gcheck(["-output=json", ...args])).stdout);
     await using events = await api.follow();
@@ -161,6 +173,37 @@ Deno.test("the API shows and steers a cluster", (t) =>
       const form = { body: silence, headers: { "content-type": "text/plain" } };
       assertEquals((await api.call("POST", "/silences", form)).status, 415);
       assertEquals(await api.ok("GET", "/silences"), { silences: [] });
+    });
+
+    await t.step("readers that stall cost bounded memory, and the node goes on", async () => {
+      // In JSON, each of these bytes takes six.
+      const noisy = Array.from({ length: 18 }, (_, index) => [`c${index}`, {
+        type: "file_exists",
+        path: cluster.path("never"),
+        action: `printf %060000d ${index} | tr 0 '\\1'`,
+        recheck: "0",
+      }]);
+      const noise = cluster.writeChecks("noisy.json", Object.fromEntries(noisy));
+      const path = `/batches/${(await cluster.check(noise, ["-nodes=n00"])).report.batch}`;
+      assertGreater(JSON.stringify(await api.ok("GET", path)).length, 6e6);
+      const beforeMb = residentMb(origin.pid);
+      using stalled = new DisposableStack();
+      const head = `HTTP/1.1\r\nHost: localhost\r\nAuthorization: ${
+        token["authorization"]
+      }\r\n\r\n`;
+      await Promise.all(Array.from({ length: 100 }, async (_, index) => {
+        const connection = stalled.use(await connectHttp(origin));
+        const request = `GET /api/v1${index < 80 ? path : "/events"} ${head}`;
+        await connection.write(new TextEncoder().encode(request));
+        await connection.read(new Uint8Array(1));
+      }));
+      const beats = () => events.all.filter(({ event }) => event === "heartbeat").length;
+      const earlier = beats();
+      await eventually(() => assertGreater(beats(), earlier + 1), patience);
+      assertEquals((await cluster.node(1).gcheck(["run", "true"])).code, 0);
+      // A copy for each would be 480 MB.
+      assertLess(residentMb(origin.pid) - beforeMb, 240);
+      assertEquals(cluster.node(1).events.all.filter(({ event }) => event === "failed"), []);
     });
 
     await t.step("a member that leaves is announced, and so is the daemon's stop", async () => {

@@ -92,6 +92,7 @@ function withoutEmptyEnd(lines: readonly string[]): readonly string[] {
 
 /** What differs from one run to the next, and what stands for it when outputs are compared. */
 const VARYING: readonly (readonly [RegExp, string])[] = [
+  [/#login=[\w-]+/g, "#login=CODE"],
   [/\b\d{4}-\d\d-\d\dT[\d:.]+Z/g, "TIME"],
   [/\b[0-9A-HJKMNP-TV-Z]{26}\b/g, "BATCH"],
   [/\bSHA256:[\w+/]{43}/g, "FINGERPRINT"],
