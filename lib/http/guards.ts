@@ -4,7 +4,7 @@
  * @module
  */
 import { isIp } from "../base/address.ts";
-import type { MiddlewareHandler } from "../std/hono.ts";
+import type { Context, MiddlewareHandler } from "../std/hono.ts";
 import { HttpError } from "./errors.ts";
 
 const HEADERS = Object.entries({
@@ -31,8 +31,7 @@ export function withSafeHeaders(response: Response): Response {
 export function hostGuard(names: readonly string[]): MiddlewareHandler {
   const known = new Set(["localhost", ...names].map(plainName));
   return (c, next) => {
-    // Browsers always send one.
-    const host = c.req.header("host") ?? "localhost";
+    const host = hostOf(c);
     const name = plainName(
       /^(?:\[([^\]]*)\]|([^:]*))(?::\d*)?$/.exec(host)?.slice(1).join("") ?? "",
     );
@@ -56,7 +55,7 @@ export function crossSiteGuard(publicUrl: string | undefined): MiddlewareHandler
     // Browsers send `Sec-Fetch-Site` only over TLS and to loopback, and `Origin` with every write.
     const isOwn = site === undefined
       ? origin === undefined || origin === publicOrigin ||
-        URL.parse(origin)?.host === (c.req.header("host") ?? "")
+        URL.parse(origin)?.host === hostOf(c)
       : site === "same-origin" || site === "none";
     if (isOwn) return next();
     throw new HttpError(
@@ -64,6 +63,11 @@ export function crossSiteGuard(publicUrl: string | undefined): MiddlewareHandler
       "the request comes from a page of another site; behind a proxy, set -http-url to its address",
     );
   };
+}
+
+/** HTTP/2 has the host in the URL. A client of HTTP/1.0 may name none, and is then no browser. */
+function hostOf(c: Context): string {
+  return c.req.header("host") ?? /^[^/]*\/\/(?!%2F)([^/]*)/.exec(c.req.url)?.[1] ?? "localhost";
 }
 
 function plainName(name: string): string {

@@ -141,6 +141,7 @@ Deno.test("links, sessions and other sites", async (t) => {
     for (const host of ["localhost:9", "[::1]:9", "192.0.2.1", "ops.EXAMPLE.:443", "a"]) {
       assertEquals(await statusFor(host), "200", host);
     }
+    assertMatch(await rawRequest(node, ["GET http://other.example/ HTTP/1.0"]), /^HTTP\/1.0 403/);
     for (const host of ["other.example", "127.0.0.1.other.example", "localhost:1@other.example"]) {
       for (const path of [undefined, "/", "/metrics"]) {
         assertEquals(await statusFor(host, path), "403", host);
