@@ -20,6 +20,9 @@ interface Finding {
 /** A finding whose quoted source line starts a constructor. */
 const CONSTRUCTOR = /^\d+ \|[\s/]+constructor\(/m;
 
+/** A finding about a type that is exported, but by a library. */
+const LIBRARY_TYPE = /^ *\d+ \| export .*\n +\| +-+ this is the referenced type$/m;
+
 interface Finished {
   readonly ok: boolean;
   readonly stdout: string;
@@ -94,6 +97,7 @@ async function lint(files: readonly string[]): Promise<readonly string[]> {
     )
     // Its components return types of Preact, which `deno doc` takes for private.
     .filter(({ code, place }) => code !== "private-type-ref" || !place.includes("/lib/http/page/"))
+    .filter(({ code, text }) => code !== "private-type-ref" || !LIBRARY_TYPE.test(text))
     .map(({ text }) => text);
 }
 

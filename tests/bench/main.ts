@@ -17,6 +17,7 @@ import { bursts, CLUSTERS } from "./bursts.ts";
 import { CHECKS } from "./checks.ts";
 import { lineOf } from "./figure.ts";
 import { FILES } from "./files.ts";
+import { HTTP } from "./http.ts";
 import { NETWORKS } from "./networks.ts";
 import { PAGE } from "./page.ts";
 import { PROGRAMS } from "./programs.ts";
@@ -43,6 +44,7 @@ const SECTIONS = [
   ANSWERS,
   SCHEDULES,
   STATUS,
+  HTTP,
   PAGE,
 ];
 
