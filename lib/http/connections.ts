@@ -9,6 +9,7 @@ import { ConnectionLimit, EvictionPause } from "../runtime/connection_limit.ts";
 import type { HttpEngine } from "../runtime/http_engine.ts";
 import { passBytes } from "../runtime/pass_bytes.ts";
 import type { ByteStream, Clock, Log, StreamListener, Timers } from "../runtime/runtime.ts";
+import { BoundedInput } from "./bounded_input.ts";
 import { CONNECTIONS_MAX, FILES_PER_CONNECTION, SILENCE_MAX_MS } from "./limits.ts";
 
 const REQUEST_BUFFER_BYTES = 4 * 1024;
@@ -83,13 +84,15 @@ export class Connections {
     let cancel = timers.after(SILENCE_MAX_MS, endIfSilent);
     const pipe = await this.#connect(client);
     if (pipe !== undefined) {
+      const input = new BoundedInput(client, timers);
       const write = async (bytes: Uint8Array) => {
+        input.answered();
         await client.write(bytes);
         sentAtMs = clock.nowMs();
         this.#limit.markActive(client);
       };
       // An engine that has refused a request reads no more of it, and its answer is still to be sent.
-      const requests = passBytes(client, pipe, REQUEST_BUFFER_BYTES);
+      const requests = passBytes(input, pipe, REQUEST_BUFFER_BYTES);
       void requests.then((end) => end === "source" && this.#end(client));
       await passBytes(pipe, { write }, ANSWER_BUFFER_BYTES);
     }

@@ -73,3 +73,26 @@ Deno.test("with few open files, a new connection evicts the oldest one", async (
   await time.pass(1_000);
   assertEquals(pairs.flat().map(({ isClosed }) => +isClosed).join(""), "1111110000");
 });
+
+Deno.test("endless headers and HTTP/2 end a connection, and many answered requests do not", async () => {
+  const time = new VirtualTime();
+  const sending = (...parts: string[]) => {
+    const [client, pipe] = [new End(), new End()];
+    client.onWrite = pipe.onWrite = () => Promise.resolve();
+    client.onRead = (buffer) =>
+      new Promise((done) => {
+        const part = parts.shift();
+        if (part) time.after(10, () => done(new TextEncoder().encodeInto(part, buffer).written));
+      });
+    return [client, pipe] as const;
+  };
+  const long = Array<string>(40).fill("x".repeat(4_096));
+  const pairs = [sending(...long), sending("P", "RI * HTTP/2.0"), sending("P", "OST", ...long)];
+  pairs[2]![1].onRead = () => new Promise((done) => time.after(100, () => done(1)));
+  serve(time, pairs);
+  await time.pass(3_000);
+  assertEquals(pairs.map(([client]) => [client.reads, client.isClosed]), [[16, true], [2, true], [
+    43,
+    false,
+  ]]);
+});

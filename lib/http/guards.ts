@@ -65,7 +65,7 @@ export function crossSiteGuard(publicUrl: string | undefined): MiddlewareHandler
   };
 }
 
-/** HTTP/2 has the host in the URL. A client of HTTP/1.0 may name none, and is then no browser. */
+/** A client of HTTP/1.0 may name no host, and is then no browser; the URL then has a socket's path. */
 function hostOf(c: Context): string {
   return c.req.header("host") ?? /^[^/]*\/\/(?!%2F)([^/]*)/.exec(c.req.url)?.[1] ?? "localhost";
 }

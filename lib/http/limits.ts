@@ -9,6 +9,8 @@ export const CONNECTIONS_MAX = 512;
 export const FILES_PER_CONNECTION = 30;
 /** A connection is closed if nothing could be sent on it for this long. */
 export const SILENCE_MAX_MS = 75_000;
+/** A request with its headers. */
+export const REQUEST_MAX_BYTES: number = 64 * 1024;
 /** The body of a request. */
 export const BODY_MAX_BYTES: number = 32 * 1024;
 /** Requests with a token that are being answered at once, without event streams. */

@@ -162,6 +162,15 @@ Deno.test("links, sessions and other sites", async (t) => {
     },
   );
 
+  await t.step("streams are limited, and one whose reader is gone frees its place", async () => {
+    {
+      await using streams = new AsyncDisposableStack();
+      for (let count = 0; count < 128; count++) streams.use(await owner.follow());
+      assertEquals((await owner.call("GET", "/events")).body.code, "busy");
+    }
+    await eventually(async () => await (await owner.follow())[Symbol.asyncDispose](), patience);
+  });
+
   await t.step("no code, session or token is in the log", () => {
     const log = node.lines.all.join("\n");
     assertStringIncludes(log, "http_login");
