@@ -307,7 +307,8 @@ export class Daemon {
       log,
       timers,
       random,
-      openFilesMax: runtime.openFilesMax,
+      // A connection with TLS takes three open files.
+      openFilesMax: (runtime.openFilesMax ?? Infinity) / (settings.clientCertFile ? 3 : 1),
       drop: (input) => this.#node.drops.add(input),
       ...(token === undefined ? {} : { token: token.token, tokenFile: token.file }),
     });
