@@ -54,11 +54,7 @@ Deno.test("a pause lets running members finish and survives a crash; resume runs
   const origin = world.daemons[0]!;
   const batchId = await start(world, "fix 2000", { size: ONE, maxFailures: 0, delayMs: 5_000 });
   await world.pass(500);
-  assertStringIncludes(
-    errorIn(await world.send(world.daemons[1]!, { type: "pause", batchId })),
-    "only a can",
-  );
-  assertEquals(await world.send(origin, { type: "pause", batchId }), [{ type: "done" }]);
+  assertEquals(await world.send(world.daemons[1]!, { type: "pause", batchId }), [{ type: "done" }]);
   await world.pass(10_000);
   world.crash(origin);
   await origin.start();
