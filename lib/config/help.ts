@@ -36,6 +36,8 @@ export interface ProgramText {
 }
 
 const WIDTH = 80;
+/** A longer command or flag gets a line of its own. */
+const HEAD_MAX = 23;
 
 /** The help text of a program, which `-help` prints. */
 export function programHelp(flags: FlagTable, text: ProgramText): string {
@@ -160,14 +162,15 @@ function sentence(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 }
 
-/** Two columns: each head, and its body wrapped beside it. */
+/** Two columns: each head, and its body wrapped beside it; below it if the head is long. */
 function definitionList(entries: readonly Entry[]): string[] {
-  const column = Math.max(...entries.map((entry) => entry.head.length)) + 4;
-  return entries.flatMap((entry) =>
-    wrap(entry.body, WIDTH - column).map((line, index) =>
-      (index === 0 ? `  ${entry.head}` : "").padEnd(column) + line
-    )
-  );
+  const fitting = entries.map(({ head }) => head.length).filter((length) => length <= HEAD_MAX);
+  const column = Math.max(0, ...fitting) + 4;
+  return entries.flatMap(({ head, body }) => {
+    const lines = wrap(body, WIDTH - column);
+    if (head.length > HEAD_MAX) lines.unshift("");
+    return lines.map((line, index) => ((index === 0 ? `  ${head}` : "").padEnd(column) + line));
+  });
 }
 
 function wrap(text: string, width: number): string[] {
