@@ -34,7 +34,7 @@ interface Known {
   readonly address: Address;
   /** Its metadata, with its tags. */
   readonly meta: Uint8Array;
-  /** When it failed, or at a restart when it was last a member, by the running time. */
+  /** When it failed or left, or at a restart when it was last a member, by the running time. */
   readonly failedMs: number | undefined;
   /** Whether it has left the cluster. */
   readonly left: boolean;
@@ -66,7 +66,7 @@ export class KnownMembers {
       this.#known.set(name, {
         address: { host: textOf(row.host), port: numberOf(row.port) },
         meta: bytesOf(row.meta),
-        failedMs: failedMs ?? (wasMember && !left ? nowMs : undefined),
+        failedMs: failedMs ?? (wasMember ? nowMs : undefined),
         left,
         removedMs: wasMember ? nowMs : numberOf(row.removed_ms),
       });
@@ -92,12 +92,19 @@ export class KnownMembers {
     return found.map(({ address }) => address);
   }
 
-  /** The members before the restart that had not left. To be called before any of them joins. */
+  /** The members before the restart, in any state. To be called before any of them joins. */
   former(): FormerMember[] {
     const nowMs = this.#nowMs;
-    return [...this.#known].flatMap(([name, { address, meta, failedMs }]) =>
-      failedMs === undefined ? [] : [{ name, address, meta, goneMs: Math.max(0, nowMs - failedMs) }]
-    );
+    return [...this.#known].flatMap(([name, { address, meta, failedMs, left }]) => {
+      if (failedMs === undefined) return [];
+      return [{
+        name,
+        address,
+        meta,
+        goneMs: Math.max(0, nowMs - failedMs),
+        ...(left && { left }),
+      }];
+    });
   }
 
   /** Handles an event of the membership. To be called with every event. */
@@ -108,7 +115,7 @@ export class KnownMembers {
       case "member_failed":
         return this.#update(event.member.name, { failedMs: this.#nowMs });
       case "member_left":
-        return this.#update(event.member.name, { left: true, failedMs: undefined });
+        return this.#update(event.member.name, { left: true, failedMs: this.#nowMs });
       case "member_joined":
       case "member_updated":
         return this.#joined(event.member);

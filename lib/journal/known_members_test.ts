@@ -106,6 +106,7 @@ Deno.test("members that had not left are former members after a restart, with th
   assertEquals(later.former(), [
     { name: "alive", address, meta, goneMs: 0 },
     { name: "failed", address, meta, goneMs: 1_000 },
+    { name: "left", address, meta, goneMs: 1_000, left: true },
     { name: "back", address, meta, goneMs: 0 },
   ]);
   later.notice({ type: "member_joined", member: member("failed") });
@@ -115,6 +116,8 @@ Deno.test("members that had not left are former members after a restart, with th
   assertEquals(disk.boot().former().map(({ name, goneMs }) => [name, goneMs]), [
     ["alive", 1_000],
     ["failed", 0],
+    ["left", 2_000],
+    ["back", 1_000],
   ]);
 });
 

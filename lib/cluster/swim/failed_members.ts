@@ -6,20 +6,21 @@ import type { LocalNode } from "./local_node.ts";
 import type { FormerMember } from "./types.ts";
 
 /**
- * Adds members from before a restart, or failed ones that another node lists, as failed and with
- * incarnation 0: every message about one is newer. Serf does not list such members, but a verdict
- * without them would be false. Leaves out members that failed longer ago than `failedKeptMs`.
+ * Adds members from before a restart, or failed ones that another node lists, as failed or left and
+ * with incarnation 0: every message about one is newer. Serf does not list such members, but a
+ * verdict without them would be false. Leaves out those that the reaper would remove.
  */
 export function addFormerMembers(node: LocalNode, former: readonly FormerMember[]): void {
   const { table, settings, self: { member: { versions } } } = node;
   const nowMs = node.nowMs();
   // The oldest first, as the reaper needs them.
-  for (const { goneMs, ...member } of former.toSorted((a, b) => b.goneMs - a.goneMs)) {
+  for (const { goneMs, left, ...member } of former.toSorted((a, b) => b.goneMs - a.goneMs)) {
     if (table.size >= settings.membersMax) return;
-    if (table.get(member.name) !== undefined || goneMs > settings.failedKeptMs) continue;
+    const keptMs = left ? settings.leftKeptMs : settings.failedKeptMs;
+    if (table.get(member.name) !== undefined || goneMs > keptMs) continue;
     // Each may have restarted at another address meanwhile.
     const stateSinceMs = nowMs - Math.max(goneMs, settings.deadNodeReclaimMs + 1);
-    table.add({ ...member, state: "dead", incarnation: 0, versions, stateSinceMs });
+    table.add({ ...member, state: left ? "left" : "dead", incarnation: 0, versions, stateSinceMs });
   }
 }
 

@@ -35,6 +35,22 @@ Deno.test("members from before a restart are failed until they are heard of", ()
   assertEquals(states()[2], "peer-3 alive");
 });
 
+Deno.test("a member that left before a restart stays listed, but no other node is told so", () => {
+  const me = new Recorder({});
+  me.machine.restore([{ ...former(2, 0), left: true }, {
+    ...former(3, 25 * 3_600_000),
+    left: true,
+  }]);
+  me.machine.start();
+  const states = () => [...me.machine.members()].map(({ name, state }) => `${name} ${state}`);
+  assertEquals(states(), ["me alive", "peer-2 left"]);
+  const reply = me.stream(1, pushPullOf([nodeOf(1), nodeOf(2, { state: "dead", incarnation: 0 })]));
+  assert(reply?.type === "pushPull");
+  assertEquals(reply.nodes.filter(({ name }) => name === "peer-2"), []);
+  me.hear(2, aliveOf(2));
+  assert(states().includes("peer-2 alive"));
+});
+
 Deno.test("a node that holds a member failed is told that it left, however long ago", () => {
   const me = new Recorder({});
   me.machine.start();

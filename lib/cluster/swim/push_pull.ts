@@ -77,8 +77,11 @@ export class StateExchange {
     const nodes = [stateOf(self)];
     for (const record of table.active()) nodes.push(this.#presented(record));
     for (const record of inactive) {
-      if (!isActive(record.member.state) && table.get(record.member.name) === record) {
-        if (record !== self) nodes.push(this.#presented(record));
+      const { name, state, incarnation } = record.member;
+      // A member that left before this node's restart may have returned and failed since.
+      if (state === "left" && incarnation === 0) continue;
+      if (!isActive(state) && table.get(name) === record && record !== self) {
+        nodes.push(this.#presented(record));
       }
     }
     return { type: "pushPull", join, nodes, userState: new Uint8Array() };

@@ -31,6 +31,8 @@ export interface Member {
 export interface FormerMember extends Pick<Member, "name" | "address" | "meta"> {
   /** How long ago it was last known alive, in milliseconds. */
   readonly goneMs: number;
+  /** Present if it has left the cluster. */
+  readonly left?: true;
 }
 
 /** What a TCP request and its reply are for. */

@@ -63,6 +63,22 @@ Deno.test("forget removes a member everywhere, ends its alert, and needs a signa
   ]);
 });
 
+Deno.test("a member that left keeps the status from green after a restart, until it is forgotten", async () => {
+  await using cluster = new TestCluster();
+  const [first, gone] = [await cluster.add("stays"), await cluster.add("gone")];
+  await cluster.together();
+  const file = cluster.writeChecks("root.json", { root: { type: "file_exists", path: "/" } });
+  await gcheck(first, `schedule add base -file=${file} -every=1s`);
+  await eventually(() => gcheck(first, "status"));
+  await gone.leave();
+  await first.waitFor("left", { name: "gone" });
+  await first.leave();
+  const restarted = await cluster.restart(0);
+  assertMatch(await gcheck(restarted, "status", 3), /^left, .*: gone;/);
+  await gcheck(restarted, "forget gone");
+  await eventually(() => gcheck(restarted, "status"));
+});
+
 Deno.test("tags are changed by a batch", async (t) => {
   await using cluster = new TestCluster();
   const { flag, sign } = trusting(cluster);
