@@ -9,7 +9,7 @@ import { statusBody } from "../../lib/http/api/reads.ts";
 import { PAGE_TYPES, type PageFiles } from "../../lib/runtime/page.ts";
 import type { FleetStatus, MemberStatus } from "../../lib/status/fleet_model.ts";
 import type { ScheduleInfo } from "../../lib/status/schedule_model.ts";
-import { hasChromium, startBrowser } from "../support/browser.ts";
+import { type Browser, hasChromium, startBrowser } from "../support/browser.ts";
 import { MEMBER_SAMPLE, RUN_SAMPLE } from "../support/samples/fleet_samples.ts";
 import { median, type Section } from "./figure.ts";
 
@@ -18,19 +18,19 @@ const CHECKS = 20;
 /** One in this many members has a failing check. */
 const FAILING_EVERY = 20;
 const CHANGE_MS = 2_000;
+const SCROLL_MS = 10_000;
 const ROUNDS = 5;
 
 /** What each view has when it is usable. */
 const VIEWS = { overview: ["", ".cause"], map: ["members", ".dots a"], grid: ["grid", ".cell"] };
 
-/** Scrolls the grid by two rows in each frame for six seconds; resolves with the frames a second. */
+/** Scrolls the grid by two rows in each frame for `SCROLL_MS`; resolves with their number. */
 const SCROLL = `new Promise((resolve) => {
   const [grid, startMs] = [document.querySelector(".grid"), performance.now()];
   const frame = (frames) => {
     grid.scrollTop += 68;
-    const elapsedMs = performance.now() - startMs;
-    if (elapsedMs < 6000) requestAnimationFrame(() => frame(frames + 1));
-    else resolve(1000 * frames / elapsedMs);
+    if (performance.now() - startMs > ${SCROLL_MS}) resolve(frames);
+    else requestAnimationFrame(() => frame(frames + 1));
   };
   frame(0);
 })`;
@@ -60,10 +60,23 @@ export const PAGE: Section = {
       const what = `until the ${name} shows ${fleet}, median of ${ROUNDS}`;
       tell({ what, value: median(timesMs), unit: "ms" });
     }
-    const value: number = await page.evaluate(SCROLL);
-    tell({ what: `frames while the grid of ${fleet} scrolls`, value, unit: "/s" });
+    const beforeMs = await processorMs(chromium.browser);
+    const frames: number = await page.evaluate(SCROLL);
+    const usedMs = await processorMs(chromium.browser) - beforeMs;
+    tell({ what: "frames while that grid scrolls", value: 1_000 * frames / SCROLL_MS, unit: "/s" });
+    tell({
+      what: "processor time of all of Chromium for a frame",
+      value: usedMs / frames,
+      unit: "ms",
+    });
   },
 };
+
+async function processorMs(browser: Browser): Promise<number> {
+  const session = await browser.newBrowserCDPSession();
+  const { processInfo } = await session.send("SystemInfo.getProcessInfo");
+  return 1_000 * processInfo.reduce((sum, { cpuTime }) => sum + cpuTime, 0);
+}
 
 /** Serves the page, and as much of the API as its views of the fleet need. */
 export function serveFleet(files: PageFiles): Deno.HttpServer<Deno.NetAddr> {

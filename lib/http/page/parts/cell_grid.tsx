@@ -26,8 +26,10 @@ const ROW_HEIGHT = 34;
 const COLUMN_WIDTH = { min: 34, max: 160 };
 /** About the width of a character of a name. */
 const CHARACTER_WIDTH = 7;
-/** Rows and columns that are rendered beyond each edge of the view. */
+/** Columns that are rendered beyond each edge of the view. */
 const MARGIN = 4;
+/** Rows are rendered in blocks of this many, so that most frames of a scroll only move a layer. */
+const BLOCK_ROWS = 8;
 
 /** The selected cell. It follows its member when the order changes. */
 interface Selection {
@@ -49,16 +51,19 @@ export function CellGrid(
   { members, columns }: { members: readonly MemberStatusRecord[]; columns: readonly Column[] },
 ): VNode {
   const scroller = useRef<HTMLDivElement>(null);
-  const [view, setView] = useState({ top: 0, left: 0, width: 0 });
+  const [view, setView] = useState({ block: 0, left: 0, width: 0, height: 0 });
   const [selection, select] = useState<Selection | undefined>(undefined);
   const measure = () => {
-    const { scrollTop: top, scrollLeft: left, clientWidth: width } = scroller.current!;
-    setView({ top, left, width });
+    const { scrollTop, scrollLeft: left, clientWidth: width, clientHeight: height } = scroller
+      .current!;
+    const next = { block: Math.floor(scrollTop / ROW_HEIGHT / BLOCK_ROWS), left, width, height };
+    setView((last) => JSON.stringify(last) === JSON.stringify(next) ? last : next);
   };
   useLayoutEffect(() => {
     measure();
-    addEventListener("resize", measure);
-    return () => removeEventListener("resize", measure);
+    const observer = new ResizeObserver(measure);
+    observer.observe(scroller.current!);
+    return () => observer.disconnect();
   }, []);
 
   const [longestName, longestCheck, tones] = useMemo(() => [
@@ -77,8 +82,9 @@ export function CellGrid(
     () => ({ nameWidth, columnWidth, firstColumn, columns: columns.slice(firstColumn, endColumn) }),
     [nameWidth, columnWidth, firstColumn, endColumn, columns],
   );
-  const pageRows = Math.ceil(innerHeight / ROW_HEIGHT);
-  const firstRow = Math.max(0, Math.floor(view.top / ROW_HEIGHT) - MARGIN);
+  const pageRows = Math.floor((view.height - headHeight) / ROW_HEIGHT);
+  const firstRow = Math.max(0, (view.block - 1) * BLOCK_ROWS);
+  const endRow = (view.block + 2) * BLOCK_ROWS + pageRows;
   const row = members.findIndex(({ node }) => node === selection?.node);
   const column = Math.min(selection?.column ?? 0, columns.length - 1);
 
@@ -86,7 +92,7 @@ export function CellGrid(
     if (event.key === "Enter" && selection) {
       location.hash = href({ view: "members", name: selection.node });
     }
-    const [down, right] = stepOf(event.key, pageRows >> 1) ?? [];
+    const [down, right] = stepOf(event.key, pageRows) ?? [];
     if (down === undefined || right === undefined || event.altKey) return;
     event.preventDefault();
     const toRow = Math.min(Math.max(row + down, 0), members.length - 1);
@@ -95,12 +101,12 @@ export function CellGrid(
     const box = scroller.current!;
     const [top, left] = [toRow * ROW_HEIGHT, toColumn * columnWidth];
     box.scrollTo(
-      Math.min(left, Math.max(view.left, left + columnWidth + nameWidth - box.clientWidth)),
-      Math.min(top, Math.max(view.top, top + ROW_HEIGHT + headHeight - box.clientHeight)),
+      Math.min(left, Math.max(box.scrollLeft, left + columnWidth + nameWidth - box.clientWidth)),
+      Math.min(top, Math.max(box.scrollTop, top + ROW_HEIGHT + headHeight - box.clientHeight)),
     );
   };
   const width = `${nameWidth + columns.length * columnWidth}px`;
-  const isInView = row >= firstRow && row < firstRow + pageRows + 2 * MARGIN &&
+  const isInView = row >= firstRow && row < endRow &&
     column >= firstColumn && column < endColumn;
   return (
     <section class="card">
@@ -129,7 +135,7 @@ export function CellGrid(
           <Head layout={layout} />
         </div>
         <div class="grid-body" style={{ width, height: `${members.length * ROW_HEIGHT}px` }}>
-          {members.slice(firstRow, firstRow + pageRows + 2 * MARGIN).map((member, offset) => (
+          {members.slice(firstRow, endRow).map((member, offset) => (
             <Row
               key={member.node}
               member={member}

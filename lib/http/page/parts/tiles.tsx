@@ -24,8 +24,10 @@ export function Tiles({ tiles, total }: { tiles: readonly Tile[]; total: number 
     <div class={isDense ? "dots" : "tiles"}>
       {tiles.map(({ name, tone, label }) => {
         const link = { href: href({ view: "members", name }), title: `${name}: ${label}` };
+        // Among thousands, the Tab key stops only at the members with a problem.
+        const tabIndex = tone === "pass" ? -1 : undefined;
         return isDense
-          ? <a key={name} class={`mark ${tone}`} {...link} />
+          ? <a key={name} class={`mark ${tone}`} tabIndex={tabIndex} {...link} />
           : (
             <a key={name} class={`tile ${tone}`} {...link}>
               <Mark tone={tone} />
