@@ -20,6 +20,11 @@ export function groupsOf<T>(items: readonly T[], keyOf: (item: T) => unknown[]):
   return ([...groups.values()] as [T, ...T[]][]).sort((a, b) => b.length - a.length);
 }
 
+/** About the width of the longest name, in pixels. */
+export function widestPx(names: readonly string[]): number {
+  return 7.5 * names.reduce((most, { length }) => Math.max(most, length), 0);
+}
+
 /** `5,000`. */
 export function numberText(value: number): string {
   return NUMBERS.format(value);
@@ -65,6 +70,8 @@ export function actionText(
 ): string {
   if (end === "exited") return `exit ${code}`;
   if (end === "signaled") return `signal ${signal}`;
+  // The reason of a brake says so itself.
+  if (reason?.startsWith("held: ")) return reason;
   const detail = reason ?? command ?? (survivors && `still running: ${survivors}`);
   return end.replace("_", " ") + (detail ? `: ${detail}` : "");
 }

@@ -16,7 +16,7 @@ import {
 import { href } from "../data/route.ts";
 import { cellOf, type Column } from "../model/cells.ts";
 import { memberLabel, memberTone } from "../model/tones.ts";
-import { counted } from "../model/words.ts";
+import { counted, widestPx } from "../model/words.ts";
 import { CheckName, Members } from "./layout.tsx";
 import { Badge, Counts, Mark } from "./marks.tsx";
 import { Elapsed } from "./time.tsx";
@@ -24,8 +24,8 @@ import { Elapsed } from "./time.tsx";
 /** Sizes in pixels. */
 const ROW_HEIGHT = 34;
 const COLUMN_WIDTH = { min: 34, max: 160 };
-/** About the width of a character of a name. */
-const CHARACTER_WIDTH = 7;
+/** The name of a check is cut in its middle to this many characters. */
+const LABEL_MAX = 20;
 /** Columns that are rendered beyond each edge of the view. */
 const MARGIN = 4;
 /** Rows are rendered in blocks of this many, so that most frames of a scroll only move a layer. */
@@ -67,15 +67,15 @@ export function CellGrid(
   }, []);
 
   const [longestName, longestCheck, tones] = useMemo(() => [
-    longest(members.map(({ node }) => node)),
-    longest(columns.map(({ check }) => check)),
+    widestPx(members.map(({ node }) => node)),
+    widestPx(columns.map(labelOf)),
     members.map(memberTone),
   ], [members, columns]);
   const nameWidth = Math.min(Math.max(longestName + 64, 120), view.width * 0.4);
   const share = Math.floor((view.width - nameWidth) / columns.length);
   const columnWidth = Math.min(Math.max(share, COLUMN_WIDTH.min), COLUMN_WIDTH.max);
   const isUpright = longestCheck + 8 > columnWidth;
-  const headHeight = isUpright ? Math.min(longestCheck, 130) + 50 : 64;
+  const headHeight = isUpright ? longestCheck + 44 : 64;
   const firstColumn = Math.max(0, Math.floor(view.left / columnWidth) - MARGIN);
   const endColumn = Math.ceil((view.left + view.width) / columnWidth) + MARGIN;
   const layout = useMemo(
@@ -132,7 +132,7 @@ export function CellGrid(
           aria-rowindex={1}
           style={{ width, height: `${headHeight}px` }}
         >
-          <Head layout={layout} />
+          <Head layout={layout} firstInView={Math.ceil(view.left / columnWidth)} />
         </div>
         <div class="grid-body" style={{ width, height: `${members.length * ROW_HEIGHT}px` }}>
           {members.slice(firstRow, endRow).map((member, offset) => (
@@ -156,9 +156,10 @@ export function CellGrid(
   );
 }
 
-/** The width of the longest name. */
-function longest(names: readonly string[]): number {
-  return names.reduce((most, { length }) => Math.max(most, length), 0) * CHARACTER_WIDTH;
+function labelOf({ check }: Column): string {
+  const characters = [...check];
+  if (characters.length <= LABEL_MAX) return check;
+  return [...characters.slice(0, 6), "…", ...characters.slice(7 - LABEL_MAX)].join("");
 }
 
 /** The rows and columns by which a key moves the selection. */
@@ -184,26 +185,29 @@ function startsSchedule({ schedule, check }: Column): boolean {
   return schedule.checks[0]?.name === check;
 }
 
-function Head({ layout }: { layout: Layout }): VNode {
+/** The name of a schedule stands over the first of its checks that is in view. */
+function Head({ layout, firstInView }: { layout: Layout; firstInView: number }): VNode {
   const { columns, columnWidth, firstColumn } = layout;
   return (
     <>
       <div role="columnheader" aria-colindex={1} class="name" style={nameStyle(layout)}>Member</div>
       {columns.map((column, offset) => {
-        const { schedule: { name, checks }, check } = column;
+        const { schedule: { name }, check } = column;
+        const index = firstColumn + offset;
+        const isNamed = index === firstInView || (index > firstInView && startsSchedule(column));
+        const spanned = () =>
+          columns.slice(offset).filter(({ schedule }) => schedule.name === name).length;
         return (
           <div
             key={`${name}/${check}`}
             role="columnheader"
-            aria-colindex={firstColumn + offset + 2}
+            aria-colindex={index + 2}
             class={startsSchedule(column) ? "first" : undefined}
             title={`${name}/${check}`}
             style={{ width: `${columnWidth}px` }}
           >
-            {startsSchedule(column) && (
-              <b style={{ maxWidth: `${checks.length * columnWidth - 8}px` }}>{name}</b>
-            )}
-            <span>{check}</span>
+            {isNamed && <b style={{ maxWidth: `${spanned() * columnWidth - 8}px` }}>{name}</b>}
+            <span>{labelOf(column)}</span>
           </div>
         );
       })}

@@ -5,6 +5,7 @@
 import { h, type VNode } from "../../../std/preact.ts";
 import { href } from "../data/route.ts";
 import type { Tone } from "../model/tones.ts";
+import { widestPx } from "../model/words.ts";
 import { Mark } from "./marks.tsx";
 
 /** With more members in a view, a tile has only a shape. */
@@ -20,8 +21,9 @@ export interface Tile {
 /** Links to members. `total` is the number of members in the whole view. */
 export function Tiles({ tiles, total }: { tiles: readonly Tile[]; total: number }): VNode {
   const isDense = total > LABELLED_MAX;
+  const nameWidth = widestPx(tiles.map(({ name }) => name));
   return (
-    <div class={isDense ? "dots" : "tiles"}>
+    <div class={isDense ? "dots" : "tiles"} style={{ "--name-width": `${nameWidth}px` }}>
       {tiles.map(({ name, tone, label }) => {
         const link = { href: href({ view: "members", name }), title: `${name}: ${label}` };
         // Among thousands, the Tab key stops only at the members with a problem.

@@ -26,7 +26,7 @@ import { Badge, Counts, Mark, Shares } from "../parts/marks.tsx";
 import { Silences } from "../parts/silences.tsx";
 import { Clock, Elapsed } from "../parts/time.tsx";
 
-import { FirstSchedule, PauseOrResume } from "./schedules.tsx";
+import { FirstSchedule, Resume } from "./schedules.tsx";
 
 /** Repairs that ended longer ago are only in the history. */
 const RECENT_MS = 24 * 3_600_000;
@@ -168,8 +168,8 @@ function Check(
 /** What was done about a failure; empty if its check has no action. */
 function remedyOf({ isRepairing, result: { action, held } }: Failure): string {
   if (isRepairing) return "A repair is under way";
-  if (held !== undefined) return `Repair held: ${action?.reason ?? held.replace("_", " ")}`;
-  if (action === undefined) return "";
+  if (action === undefined) return held ? `Repair held: ${held.replace("_", " ")}` : "";
+  if (action.end === "refused") return `Repair ${actionText(action)}`;
   return action.code === 0 ? "The repair did not help" : `Repair failed: ${actionText(action)}`;
 }
 
@@ -310,7 +310,7 @@ function Brakes({ status }: { status: StatusRecord }): VNode | null {
                   : `No repair starts: repairs failed on ${listText(schedule.haltedBy ?? [])}.`}
               </p>
             </div>
-            <PauseOrResume schedule={schedule} />
+            <Resume name={schedule.name} />
           </div>
         ))}
       </div>

@@ -5,13 +5,14 @@
 import { formatDuration } from "../../../base/duration.ts";
 import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
 import type { ScheduleRecord } from "../../../status/schedule_records.ts";
-import { covers } from "../../../status/silence_model.ts";
+import { matchesPattern } from "../../../model/node_patterns.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useStatus } from "../data/resource.ts";
 import { href, type Route } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import { cellOf } from "../model/cells.ts";
 import { periodsOf } from "../model/events.ts";
+import { failingChecks } from "../model/problems.ts";
 import { compareNames, counted, listText, targetText, timingText } from "../model/words.ts";
 import { Action, Silence } from "../parts/actions.tsx";
 import { Events, Gaps, Range, Timeline, useHistory } from "../parts/history.tsx";
@@ -19,7 +20,7 @@ import { Card, Caution, Empty, Fields, Heading, Loaded, Some } from "../parts/la
 import { Counts, Shares } from "../parts/marks.tsx";
 import { Silences } from "../parts/silences.tsx";
 import { Remaining } from "../parts/time.tsx";
-import { PauseOrResume, ScheduleState } from "./schedules.tsx";
+import { Resume, ScheduleState } from "./schedules.tsx";
 
 interface Props {
   readonly schedule: ScheduleRecord;
@@ -32,6 +33,7 @@ export function ScheduleView({ name, route }: { name: string; route: Route }): V
   const resource = useStatus({});
   const schedule = resource.data?.schedules.find((each) => each.name === name);
   const members = resource.data?.nodes.filter(({ schedules }) => schedules.includes(name)) ?? [];
+  const path = `schedules/${encodeURIComponent(name)}`;
   const badge = schedule && <ScheduleState schedule={schedule} />;
   return (
     <>
@@ -41,12 +43,20 @@ export function ScheduleView({ name, route }: { name: string; route: Route }): V
             <Action
               right="schedules"
               label="Run now"
-              path={`schedules/${encodeURIComponent(name)}/run`}
+              path={`${path}/run`}
               question={`The checks of ${name} run once on ${counted(members.length, "member")}, ` +
                 "with their repairs as far as the brakes allow."}
               done={`A run of ${name} is requested.`}
             />
-            <PauseOrResume schedule={schedule} />
+            {schedule.state !== "paused" && (
+              <Action
+                right="schedules"
+                label="Pause"
+                path={`${path}/pause`}
+                done={`${name} is paused.`}
+              />
+            )}
+            {schedule.state !== "active" && <Resume name={name} />}
             <Silence scope={{ schedule: name }} />
           </>
         )}
@@ -70,7 +80,7 @@ export function ScheduleView({ name, route }: { name: string; route: Route }): V
                   <Settings schedule={schedule} />
                   <Silences
                     silences={silences.filter(({ schedule }) =>
-                      schedule && covers({ schedule }, { node: "", schedule: name })
+                      schedule && matchesPattern(schedule, name)
                     )}
                   />
                 </div>
@@ -83,11 +93,19 @@ export function ScheduleView({ name, route }: { name: string; route: Route }): V
 }
 
 function Checks({ schedule, members }: Props): VNode {
+  const failing = new Set(
+    failingChecks(members).filter((each) => each.schedule === schedule.name).map(({ check }) =>
+      check
+    ),
+  );
+  const checks = schedule.checks.toSorted((a, b) =>
+    Number(failing.has(b.name)) - Number(failing.has(a.name))
+  );
   const grid = href({ view: "grid", query: { schedule: schedule.name } });
   return (
     <Card title="Checks" aside={<a href={grid}>See {counted(members.length, "member")}</a>}>
       <div class="rows">
-        <Some of={schedule.checks} first={30}>
+        <Some of={checks} first={30}>
           {({ name, type, title, hasAction }) => {
             const column = { schedule, check: name };
             const tones = members.flatMap((member) => cellOf(member, column)?.tone ?? []);

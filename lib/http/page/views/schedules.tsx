@@ -71,19 +71,13 @@ export function ScheduleState({ schedule: { state } }: { schedule: ScheduleRecor
     : <Badge tone="warning" label="repairs halted" />;
 }
 
-/** The button that pauses an active schedule, or resumes another one. */
-export function PauseOrResume({ schedule: { name, state } }: { schedule: ScheduleRecord }): VNode {
-  const path = `schedules/${encodeURIComponent(name)}`;
-  if (state === "active") {
-    return (
-      <Action right="schedules" label="Pause" path={`${path}/pause`} done={`${name} is paused.`} />
-    );
-  }
+/** The button that ends a pause and a halt. */
+export function Resume({ name }: { name: string }): VNode {
   return (
     <Action
       right="schedules"
       label="Resume"
-      path={`${path}/resume`}
+      path={`schedules/${encodeURIComponent(name)}/resume`}
       question={`The checks and repairs of ${name} run again, and its brakes count from zero.`}
       done={`${name} is resumed.`}
     />
