@@ -3,7 +3,13 @@
  * which a name, a tag, a check and an output contain markup.
  * @module
  */
-import { assert, assertEquals, assertLess, assertStringIncludes } from "@std/assert";
+import {
+  assert,
+  assertEquals,
+  assertLess,
+  assertNotEquals,
+  assertStringIncludes,
+} from "@std/assert";
 import axe from "npm:axe-core@4.14.1";
 import { print } from "../../scripts/print.ts";
 import { hasChromium, type Page, startBrowser } from "../support/browser.ts";
@@ -253,8 +259,14 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await see(page, "The session has ended.");
   });
 
-  await step("logging out ends the session", async () => {
+  await step("the theme is kept over a reload, and logging out ends the session", async () => {
     await page.goto(await newLink());
+    const background = () => page.evaluate("getComputedStyle(document.body).backgroundColor");
+    const light = await background();
+    await press(page, "Change the theme", "header");
+    await page.reload();
+    await see(page, "Overview");
+    assertNotEquals(await background(), light);
     await press(page, "Log out", "header");
     await see(page, "You have logged out.");
     await page.reload();
