@@ -125,8 +125,9 @@ export async function serve(demo: DemoCluster): Promise<void> {
   print(
     `${CRASH_EVERY_MS / 1000} s the shop crashes on a web server, and its schedule repairs it.\n`,
   );
-  print(`Another link:     deno task gcheck -server ${demo.server} ui`);
-  print(`In the terminal:  deno task gcheck -server ${demo.server} status`);
+  const deno = Deno.env.get("npm_command") === "exec" ? `npx -y deno@${Deno.version.deno}` : "deno";
+  print(`Another link:     ${deno} task gcheck -server ${demo.server} ui`);
+  print(`In the terminal:  ${deno} task gcheck -server ${demo.server} status`);
   print("Control-C stops all daemons and removes their files.");
   for (let crash = 0;; crash++) {
     await demo.pause(CRASH_EVERY_MS);
