@@ -50,7 +50,7 @@ export function cellOf(member: MemberStatusRecord, column: Column): Cell | undef
   if (result && isRepairing(member, result)) return { tone: "busy", label: TONES.busy, result };
   if (tone !== "pass") return { tone, label: TONES[tone], ...known };
   if (state === "paused") return { tone: "paused", label: `paused, ${lastKnown}`, ...known };
-  // The status does not say which of a member's schedules is overdue.
-  if (member.standing === "overdue") return { tone: "unknown", label: lastKnown, ...known };
+  // One of its runs is old or missing, and only the text of the reason says which.
+  if (member.reason !== undefined) return { tone: "unknown", label: lastKnown, ...known };
   return { tone, label: TONES[tone], ...known };
 }

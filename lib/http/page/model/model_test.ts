@@ -57,6 +57,8 @@ Deno.test("a cell of the page passes only with a current result of the present v
   const unknown = ["unknown", "unknown"];
   assertEquals(tonesOf({ ...HEALTHY, ...FAILED }), unknown);
   assertEquals(tonesOf({ ...HEALTHY, standing: "overdue", why: "late" }), unknown);
+  assertEquals(tonesOf({ ...HEALTHY, standing: "unknown", why: "no recent run" }), unknown);
+  assertEquals(tonesOf({ ...MEMBER_SAMPLE, why: "no recent run" }), ["fail", "unknown"]);
   assertEquals(tonesOf({ ...HEALTHY, runs: [] }), unknown);
   assertEquals(tonesOf(HEALTHY, { ...SCHEDULE, version: { counter: 2, hash: "cd" } }), unknown);
   const cut = { ...RUN_SAMPLE, checks: [], omitted: 1 };

@@ -96,7 +96,7 @@ function Run({ member, run }: { member: MemberStatusRecord; run: RunRecord }): V
           {(result) => {
             const { check, title, reason, description, action, performance = [], since } = result;
             const tone = isRepairing(member, result) ? "busy" : outcomeTone(result);
-            const isOld = member.stale || (tone === "pass" && member.standing === "overdue");
+            const isOld = member.stale || (tone === "pass" && member.reason !== undefined);
             const label = `${isOld ? "last known: " : ""}${TONES[tone]}`;
             return (
               <div class="item" key={check}>
