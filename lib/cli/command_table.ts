@@ -115,7 +115,7 @@ export const COMMANDS: Readonly<Record<CommandName, CommandDefinition>> = {
       "checks, also one that joins later. Under an existing name it replaces the schedule and " +
       "shows the difference; the same schedule changes nothing. list and show read; pause stops " +
       "the runs; resume starts them again and releases all brakes; run runs once now; remove ends " +
-      "the schedule. After pause or remove, /healthz/NAME tells load balancers 503 on every node; " +
+      "the schedule. After pause or remove, /healthz/NAME answers with 503 on every node; " +
       "a silence holds only the repairs. Exit status: 0 all members have the change, 1 a member refuses it, 2 bad " +
       "usage or file (nothing was sent), 3 a member is unreached or too old, 4 no daemon.",
     argument: "add|list|show|pause|resume|run|remove [NAME]",
