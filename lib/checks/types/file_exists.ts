@@ -37,7 +37,7 @@ const HOME: Kind<string> = {
   schema: { type: "string", pattern: "^~" },
   read(value) {
     if (typeof value === "string" && /^~[^/\0]*$/.test(value)) return value.slice(1);
-    throw new UsageError(`is ${JSON.stringify(value)}; expected "~" or such as "~alice"`);
+    throw new UsageError(`is ${JSON.stringify(value)}; expected "~" or such as "~deploy"`);
   },
 };
 
@@ -52,7 +52,7 @@ export const FILE_EXISTS: CheckType = defineCheckType({
     path: required(PATH, "Absolute path to test."),
     home: optional(
       HOME,
-      "If given, `path` is below a home directory: `~alice`, or `~` for the user of the daemon.",
+      "If given, `path` is below a home directory: `~deploy`, or `~` for the user of the daemon.",
     ),
     filetype: optional(
       MATCHER,
