@@ -1,0 +1,144 @@
+/**
+ * Validates the batches of clients, submits them, and waits until they are durable.
+ * @module
+ */
+import { type Batch, decodeBatchContent } from "../model/batch.ts";
+import { decodeBody } from "../model/body.ts";
+import { type BatchId, issueTimeOf } from "../model/id.ts";
+import { changesHost, type Precedence } from "../model/precedence.ts";
+import type { Target } from "../model/target.ts";
+import type { Order } from "../model/order.ts";
+import type { Reply, Request } from "./protocol.ts";
+import { BusyError, RefusedError, StoreError, UsageError, WireError } from "../base/errors.ts";
+import type { Dissemination } from "../batches/dissemination.ts";
+import type { Submission } from "../batches/types.ts";
+import { KEY_OPERATION_EXPIRES_MS } from "../base/limits.ts";
+import type { KeyChanges } from "../cluster/node/key_changes.ts";
+
+/** Options of a `BatchIssuer`. */
+export interface BatchIssuerOptions {
+  readonly batches: Pick<Dissemination, "submit">;
+  /** The precedence of the next batch that changes hosts. Default: batches state none. */
+  readonly precedence?: () => Precedence;
+  /** Whether too many batches that change hosts wait for their turn on this node. */
+  readonly isQueueFull?: () => boolean;
+  /** Validates key operations; absent if the node has no cluster keys. */
+  readonly keys?: Pick<KeyChanges, "refusal" | "latest">;
+}
+
+/** A reply that refuses a request. */
+export type ErrorReply = Reply & { type: "error" };
+
+/** Issues the batches of this node's clients. */
+export class BatchIssuer {
+  readonly #options: BatchIssuerOptions;
+  /** Callbacks for batches that are not durable yet; called on issue, or with why it failed. */
+  readonly #issuing = new Map<BatchId, (failure: string | undefined) => void>();
+  #stopping = false;
+
+  constructor(options: BatchIssuerOptions) {
+    this.#options = options;
+  }
+
+  /** Submits a batch, or says why not. */
+  submit(request: Request & { type: "check" }): Batch | ErrorReply {
+    if (this.#stopping) {
+      return { type: "error", code: "busy", message: "this daemon is stopping; try another one" };
+    }
+    const { type: _, wait: _wait, follow: _follow, ...submission } = request;
+    try {
+      return this.#options.batches.submit({ ...submission, ...this.#validate(request) });
+    } catch (error) {
+      const { message } = error instanceof Error ? error : { message: "" };
+      if (error instanceof BusyError) return { type: "error", code: "busy", message };
+      if (error instanceof RefusedError) return { type: "error", code: "refused", message };
+      if (error instanceof UsageError || error instanceof WireError) {
+        return { type: "error", code: "bad_request", message };
+      }
+      throw error;
+    }
+  }
+
+  /** Resolves when the batch is issued. Rejects with `StoreError` if it could not be stored. */
+  async untilIssued(batchId: BatchId): Promise<void> {
+    const failure = await new Promise<string | undefined>((resolve) => {
+      this.#issuing.set(batchId, resolve);
+    });
+    if (failure !== undefined) throw new StoreError(failure);
+  }
+
+  /** To be called when a batch is durable, or could not be stored. */
+  issued(batchId: BatchId, failure: string | undefined): void {
+    this.#issuing.get(batchId)?.(failure);
+    this.#issuing.delete(batchId);
+  }
+
+  /** The precedence of the next batch that changes hosts. */
+  precedence(): Pick<Submission, "precedence"> {
+    const precedence = this.#options.precedence?.();
+    return precedence === undefined ? {} : { precedence };
+  }
+
+  /** Refuses new batches from now on. */
+  stop(): void {
+    this.#stopping = true;
+  }
+
+  /** Answers the clients whose batches are not recorded yet. To be called after `stop`. */
+  close(): void {
+    for (const batchId of [...this.#issuing.keys()]) {
+      const stops =
+        "the daemon stops before the disk has stored the batch: it may still send it, also " +
+        `when it starts again; "gcheck cancel ${batchId}" then ends it`;
+      this.issued(batchId, stops);
+    }
+  }
+
+  /**
+   * Validates a batch before it is issued, so that no batch is sent that nodes cannot decode. Returns
+   * its place among other batches: a precedence, or for a key operation an id. Raises `WireError`,
+   * `BusyError`, and `UsageError` for a key operation that is not for all members, or would not count
+   * as the newest.
+   */
+  #validate(
+    { order, limit, rollout }: Request & { type: "check" },
+  ): Pick<Submission, "after" | "precedence"> {
+    const { body, target, expiresInMs, id } = sentBatch(order);
+    const sent = decodeBody(body);
+    if (changesHost(sent)) {
+      if (!this.#options.isQueueFull?.()) return this.precedence();
+      throw new BusyError("too many batches wait on this node; send this one again in a moment");
+    }
+    if (sent.type !== "keys") return {};
+    const { keys } = this.#options;
+    const refusal = keys === undefined ? "this daemon has no keys to change" : keys.refusal();
+    if (refusal !== undefined) throw new UsageError(refusal);
+    const isForAll = Object.keys(target).length === 0 && limit === undefined &&
+      rollout === undefined;
+    if (!isForAll || expiresInMs !== KEY_OPERATION_EXPIRES_MS) {
+      throw new UsageError(
+        `a key operation must be for all members at once and expire after ${KEY_OPERATION_EXPIRES_MS} ms`,
+      );
+    }
+    const latest = keys?.latest;
+    if (sent.operation.type === "list" || latest === undefined) return {};
+    if (id === undefined || id > latest) return { after: latest };
+    throw new UsageError(
+      "an earlier key operation was signed by a clock that is ahead of yours: set the clocks right, " +
+        `and sign this one again after ${new Date(issueTimeOf(latest)).toISOString()}`,
+    );
+  }
+}
+
+/** The fields of a batch that the daemon validates. */
+function sentBatch(order: Order): {
+  readonly body: Uint8Array;
+  readonly target: Target;
+  readonly expiresInMs: number;
+  /** Absent if this node is to issue it. */
+  readonly id?: BatchId;
+} {
+  if (order.type === "unsigned") return order;
+  const { id, body, target, issuedAtMs, expiresAtMs } = decodeBatchContent(order.content);
+  return { id, body, target, expiresInMs: expiresAtMs === 0 ? 0 : expiresAtMs - issuedAtMs };
+}
