@@ -18,7 +18,7 @@ import { warn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
 import { fetchMembers } from "./daemon_replies.ts";
 import { readEntry, writeEntry } from "./entries.ts";
-import { fetchSchedules } from "./schedule.ts";
+import { fetchSchedules } from "./watch/schedule.ts";
 
 /** Forgets the members that the words name. Returns the exit status; raises `UsageError`. */
 export async function forget(context: CommandContext): Promise<number> {

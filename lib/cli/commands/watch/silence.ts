@@ -2,21 +2,25 @@
  * The command `silence`: adds, lists and removes silences.
  * @module
  */
-import { matchesPattern } from "../../model/node_patterns.ts";
-import { formatDuration } from "../../base/duration.ts";
-import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
-import { encodeSilence, newSilenceId, removalOf, SILENCES } from "../../notify/silences.ts";
-import { printable } from "../../base/printable.ts";
-import { foldNames } from "../../status/name_list.ts";
-import type { ScheduleInfo } from "../../status/schedule_model.ts";
-import { type SilenceInfo, silenceRecord, type SilenceScope } from "../../status/silence_model.ts";
-import { table } from "../../status/text/table.ts";
-import { printOutput } from "../output.ts";
-import { receiptsStatus, receiptsText } from "../schedule_output.ts";
-import { signerOf } from "../signed_submission.ts";
-import type { CommandContext } from "./context.ts";
-import { fetchMembers, follow, silent } from "./daemon_replies.ts";
-import { type CurrentEntry, readEntry, writeEntry } from "./entries.ts";
+import { matchesPattern } from "../../../model/node_patterns.ts";
+import { formatDuration } from "../../../base/duration.ts";
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { encodeSilence, newSilenceId, removalOf, SILENCES } from "../../../notify/silences.ts";
+import { printable } from "../../../base/printable.ts";
+import { foldNames } from "../../../status/name_list.ts";
+import type { ScheduleInfo } from "../../../status/schedule_model.ts";
+import {
+  type SilenceInfo,
+  silenceRecord,
+  type SilenceScope,
+} from "../../../status/silence_model.ts";
+import { table } from "../../../status/text/table.ts";
+import { printOutput } from "../../output.ts";
+import { receiptsStatus, receiptsText } from "../../schedule_output.ts";
+import { signerOf } from "../../signed_submission.ts";
+import type { CommandContext } from "../context.ts";
+import { fetchMembers, follow, silent } from "../daemon_replies.ts";
+import { type CurrentEntry, readEntry, writeEntry } from "../entries.ts";
 import { fetchSchedules } from "./schedule.ts";
 
 /** Carries out the step that the argument names. Returns the exit status. */

@@ -2,25 +2,25 @@
  * The commands `status` and `history`: what the schedules have found, now and in the past.
  * @module
  */
-import { readHistory, readRuns, readStatus } from "../../api/fleet.ts";
-import type { Reply, Request } from "../../api/protocol.ts";
-import { EXIT_STATUS, UnreachableError, UsageError } from "../../base/errors.ts";
-import { CHECK_FILTER_MAX_BYTES } from "../../fleet/codec.ts";
-import { printable } from "../../base/printable.ts";
-import type { FleetStatus, MemberStatus } from "../../status/fleet_model.ts";
-import { historyRecord, statusLines, statusRecord } from "../../status/fleet_records.ts";
-import { fleetReport } from "../../status/fleet_report.ts";
-import { reportFormat } from "../../status/formats/registry.ts";
-import { foldNames } from "../../status/name_list.ts";
-import { historyText } from "../../status/text/history.ts";
-import { timeText } from "../../status/text/times.ts";
-import { utf8Length } from "../../base/utf8.ts";
-import { formatOutput, printOutput } from "../output.ts";
-import { sinceTimeMs } from "../../status/since.ts";
-import { mistypedCondition, warn } from "../slips.ts";
-import type { CommandContext } from "./context.ts";
-import { fetchMembers, follow, silent } from "./daemon_replies.ts";
-import { requireKnownNames } from "./list_members.ts";
+import { readHistory, readRuns, readStatus } from "../../../api/fleet.ts";
+import type { Reply, Request } from "../../../api/protocol.ts";
+import { EXIT_STATUS, UnreachableError, UsageError } from "../../../base/errors.ts";
+import { CHECK_FILTER_MAX_BYTES } from "../../../fleet/codec.ts";
+import { printable } from "../../../base/printable.ts";
+import type { FleetStatus, MemberStatus } from "../../../status/fleet_model.ts";
+import { historyRecord, statusLines, statusRecord } from "../../../status/fleet_records.ts";
+import { fleetReport } from "../../../status/fleet_report.ts";
+import { reportFormat } from "../../../status/formats/registry.ts";
+import { foldNames } from "../../../status/name_list.ts";
+import { historyText } from "../../../status/text/history.ts";
+import { timeText } from "../../../status/text/times.ts";
+import { utf8Length } from "../../../base/utf8.ts";
+import { formatOutput, printOutput } from "../../output.ts";
+import { sinceTimeMs } from "../../../status/since.ts";
+import { mistypedCondition, warn } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import { fetchMembers, follow, silent } from "../daemon_replies.ts";
+import { requireKnownNames } from "../list_members.ts";
 
 /** The pause between two requests of `-watch`. */
 const WATCH_MS = 1_000;

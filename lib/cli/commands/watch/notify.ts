@@ -2,13 +2,13 @@
  * The command `notify test`: the daemon sends a test to its receivers.
  * @module
  */
-import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
-import { NAME_MAX_BYTES } from "../../base/limits.ts";
-import { printable } from "../../base/printable.ts";
-import { truncateUtf8 } from "../../base/utf8.ts";
-import { printOutput } from "../output.ts";
-import type { CommandContext } from "./context.ts";
-import { ask } from "./daemon_replies.ts";
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { NAME_MAX_BYTES } from "../../../base/limits.ts";
+import { printable } from "../../../base/printable.ts";
+import { truncateUtf8 } from "../../../base/utf8.ts";
+import { printOutput } from "../../output.ts";
+import type { CommandContext } from "../context.ts";
+import { ask } from "../daemon_replies.ts";
 
 /** Tests the receivers. Returns the exit status. */
 export async function notify(context: CommandContext): Promise<number> {

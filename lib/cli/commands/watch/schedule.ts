@@ -2,9 +2,9 @@
  * The command `schedule`: lists, shows, pauses, resumes, runs and removes schedules.
  * @module
  */
-import type { Entry } from "../../cluster/replication/entry.ts";
-import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
-import { nearWord } from "../../base/near_word.ts";
+import type { Entry } from "../../../cluster/replication/entry.ts";
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { nearWord } from "../../../base/near_word.ts";
 import {
   controlOf,
   CONTROLS,
@@ -13,15 +13,15 @@ import {
   decodeDefinition,
   DEFINITIONS,
   nameProblem,
-} from "../../schedules/definition.ts";
-import type { ScheduleInfo } from "../../status/schedule_model.ts";
-import { printOutput } from "../output.ts";
-import type { ScheduleStep } from "../schedule_flags.ts";
-import { listOutput, printChange, showOutput } from "../schedule_output.ts";
-import { signerOf } from "../signed_submission.ts";
-import type { CommandContext } from "./context.ts";
-import { follow, silent } from "./daemon_replies.ts";
-import { type CurrentEntry, needsSignature, putEntry, readEntry, writeEntry } from "./entries.ts";
+} from "../../../schedules/definition.ts";
+import type { ScheduleInfo } from "../../../status/schedule_model.ts";
+import { printOutput } from "../../output.ts";
+import type { ScheduleStep } from "../../schedule_flags.ts";
+import { listOutput, printChange, showOutput } from "../../schedule_output.ts";
+import { signerOf } from "../../signed_submission.ts";
+import type { CommandContext } from "../context.ts";
+import { follow, silent } from "../daemon_replies.ts";
+import { type CurrentEntry, needsSignature, putEntry, readEntry, writeEntry } from "../entries.ts";
 import { addSchedule } from "./schedule_add.ts";
 
 const DONE = { pause: "paused", resume: "resumed", run: "started" } as const;

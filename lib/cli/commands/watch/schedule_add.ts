@@ -2,10 +2,10 @@
  * The command `schedule add`: adds a schedule or replaces it, and shows the difference.
  * @module
  */
-import type { Check } from "../../model/check.ts";
-import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
-import { inFlag } from "../../base/flag_errors.ts";
-import { rendezvous } from "../../base/rendezvous.ts";
+import type { Check } from "../../../model/check.ts";
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { inFlag } from "../../../base/flag_errors.ts";
+import { rendezvous } from "../../../base/rendezvous.ts";
 import {
   ARBITERS_MAX,
   COUNT_MAX,
@@ -14,20 +14,20 @@ import {
   DEFINITIONS,
   encodeDefinition,
   needsArbiters,
-} from "../../schedules/definition.ts";
-import { differences } from "../../schedules/difference.ts";
-import { timetableOf } from "../../schedules/timing.ts";
-import type { MemberInfo } from "../../status/read_model.ts";
-import type { ScheduleSettings, Timing } from "../../status/schedule_model.ts";
-import { SCHEDULE_DEFAULTS } from "../schedule_flags.ts";
-import { printChange } from "../schedule_output.ts";
-import { signerOf } from "../signed_submission.ts";
-import { mistypedCondition, refuseOrWarn, warn } from "../slips.ts";
-import { invalidChecks, readChecks } from "./check_file.ts";
-import type { CommandContext } from "./context.ts";
-import { fetchMembers } from "./daemon_replies.ts";
-import { needsSignature, putEntry, readEntry, writeEntry } from "./entries.ts";
-import { isTargeted } from "../../status/member_selection.ts";
+} from "../../../schedules/definition.ts";
+import { differences } from "../../../schedules/difference.ts";
+import { timetableOf } from "../../../schedules/timing.ts";
+import type { MemberInfo } from "../../../status/read_model.ts";
+import type { ScheduleSettings, Timing } from "../../../status/schedule_model.ts";
+import { SCHEDULE_DEFAULTS } from "../../schedule_flags.ts";
+import { printChange } from "../../schedule_output.ts";
+import { signerOf } from "../../signed_submission.ts";
+import { mistypedCondition, refuseOrWarn, warn } from "../../slips.ts";
+import { invalidChecks, readChecks } from "../check_file.ts";
+import type { CommandContext } from "../context.ts";
+import { fetchMembers } from "../daemon_replies.ts";
+import { needsSignature, putEntry, readEntry, writeEntry } from "../entries.ts";
+import { isTargeted } from "../../../status/member_selection.ts";
 
 /** Adds the schedule `name`. Returns the exit status. */
 export async function addSchedule(context: CommandContext, name: string): Promise<number> {

@@ -2,12 +2,12 @@
  * The command `ui`: prints a link that logs in to the daemon's page.
  * @module
  */
-import { isLoopback, splitHostPort } from "../../base/address.ts";
-import { EXIT_STATUS } from "../../base/errors.ts";
-import { printable } from "../../base/printable.ts";
-import { printOutput } from "../output.ts";
-import type { CommandContext } from "./context.ts";
-import { ask } from "./daemon_replies.ts";
+import { isLoopback, splitHostPort } from "../../../base/address.ts";
+import { EXIT_STATUS } from "../../../base/errors.ts";
+import { printable } from "../../../base/printable.ts";
+import { printOutput } from "../../output.ts";
+import type { CommandContext } from "../context.ts";
+import { ask } from "../daemon_replies.ts";
 
 /** Prints the link. Returns the exit status. */
 export async function ui(context: CommandContext): Promise<number> {
