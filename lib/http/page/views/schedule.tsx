@@ -53,6 +53,8 @@ export function ScheduleView({ name, route }: { name: string; route: Route }): V
                 right="schedules"
                 label="Pause"
                 path={`${path}/pause`}
+                question={`No member runs ${name} until you resume it, and /healthz/${name} ` +
+                  "answers 503 to load balancers on all. A silence holds only alerts and repairs."}
                 done={`${name} is paused.`}
               />
             )}
