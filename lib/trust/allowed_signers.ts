@@ -69,5 +69,9 @@ function parseLine(words: readonly string[], where: string): AllowedSigner {
     throw new UsageError(`${where} holds no whole ${KEY_TYPE} key; copy the line again`);
   }
   const publicKey = new Uint8Array(bytes.subarray(ENCODED_PREFIX.length));
-  return { name: (isNamed ? words[0] : comment) ?? fingerprint(publicKey), publicKey };
+  const name = isNamed ? words[0] : comment;
+  return {
+    name: name === undefined || name.startsWith("#") ? fingerprint(publicKey) : name,
+    publicKey,
+  };
 }

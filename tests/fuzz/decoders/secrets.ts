@@ -138,6 +138,11 @@ export const SECRET_DECODERS: readonly Subject[] = [
     ].map((text) => encoder.encode(text)),
     decode: (bytes) => parseAllowedSigners(decoder.decode(bytes), SOURCE),
     again: (signers) => parseAllowedSigners(signers.map(formatAllowedSigner).join("\n"), SOURCE),
+    regressions: {
+      "a key without a name, and a remark": encoder.encode(
+        `${formatAllowedSigner({ name: "", publicKey: new Uint8Array(32) })} # laptop`,
+      ),
+    },
     errors: [UsageError],
     costly: {
       "empty lines": (bytes) => encoder.encode("\r\n".repeat(bytes / 2)),
