@@ -78,7 +78,11 @@ Deno.test("completion: Tab in each shell", async (t) => {
     const fn = async () => {
       const { directory } = cluster;
       Deno.writeTextFileSync(cluster.path("typed"), "");
-      const environment = { HOME: directory, PATH: `${directory}/bin:/usr/bin:/bin` };
+      const environment = {
+        HOME: directory,
+        TMPDIR: directory,
+        PATH: `${directory}/bin:/usr/bin:/bin`,
+      };
       const line = { program: shell, args, directory, environment };
       await using session = new TerminalSession(line, { columns: 200 });
       const typed = () => Deno.readTextFileSync(cluster.path("typed")).split("\n").slice(0, -1);

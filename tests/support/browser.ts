@@ -3,6 +3,7 @@
  * @module
  */
 import { type Browser, chromium } from "npm:playwright-core@1.65.2";
+import { removeFolder } from "./temporary_folder.ts";
 
 export type { Browser, Page } from "npm:playwright-core@1.65.2";
 
@@ -36,7 +37,7 @@ export async function startBrowser(): Promise<{ browser: Browser } & AsyncDispos
     browser,
     async [Symbol.asyncDispose]() {
       await browser.close();
-      await Deno.remove(folder, { recursive: true });
+      await removeFolder(folder);
     },
   };
 }

@@ -8,6 +8,7 @@ import { withDefaults } from "./flags.ts";
 import { GossipcheckNode, type GossipcheckNodeOptions } from "./gossipcheck_node.ts";
 import { type CommandLine, type CommandResult, eventually } from "./process.ts";
 import { PATIENCE_MS } from "./process_events.ts";
+import { removeFolder } from "./temporary_folder.ts";
 
 export { PATIENCE_MS };
 
@@ -153,7 +154,7 @@ export class TestCluster implements AsyncDisposable {
   /** Kills every daemon and removes the folder. */
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.nodes.map((node) => node[Symbol.asyncDispose]()));
-    await Deno.remove(this.directory, { recursive: true });
+    await removeFolder(this.directory);
   }
 }
 

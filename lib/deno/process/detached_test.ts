@@ -3,6 +3,7 @@ import { join } from "@std/path";
 import { HostError } from "../../base/errors.ts";
 import type { DetachedResult, DetachedWait } from "../../runtime/host.ts";
 import { DenoDetachedActions } from "./detached.ts";
+import { removeFolder } from "../../../tests/support/temporary_folder.ts";
 
 const ID = "01ARZ3NDEKTSV4RRFFQ69G5FAV-0";
 const BOOT = "00000000-0000-0000-0000-000000000000";
@@ -37,7 +38,7 @@ async function withActions(
       },
     });
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await removeFolder(folder);
   }
 }
 

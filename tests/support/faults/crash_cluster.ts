@@ -7,6 +7,7 @@ import { CrashLedger, isFinal } from "./crash_ledger.ts";
 import { CrashNode } from "./crash_node.ts";
 import { eventually } from "../process.ts";
 import { SmallDisk } from "./small_disk.ts";
+import { removeFolder } from "../temporary_folder.ts";
 
 /** Number of log lines of each node in an error. */
 const LOG_LINES = 25;
@@ -124,6 +125,6 @@ export class CrashCluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all(this.nodes.map((node) => node[Symbol.asyncDispose]()));
     await Promise.all(this.nodes.map(({ disk }) => disk?.[Symbol.asyncDispose]()));
-    await Deno.remove(this.directory, { recursive: true });
+    await removeFolder(this.directory);
   }
 }

@@ -12,6 +12,7 @@ import { GossipcheckNode } from "../gossipcheck_node.ts";
 import { type NetworkHost, TestNetwork } from "../hosts/namespaces.ts";
 import { type CommandLine, eventually } from "../process.ts";
 import { runs } from "../programs.ts";
+import { removeFolder } from "../temporary_folder.ts";
 
 /** Number of daemons that start at the same time. */
 const STARTS_AT_ONCE = 2;
@@ -152,7 +153,7 @@ export class FaultCluster implements AsyncDisposable {
     await Promise.all(this.nodes.map((node) => node[Symbol.asyncDispose]()));
     await this.#bare?.[Symbol.asyncDispose]();
     await this.network[Symbol.asyncDispose]();
-    await Deno.remove(this.#directory, { recursive: true });
+    await removeFolder(this.#directory);
   }
 
   async #startAll(): Promise<void> {

@@ -4,6 +4,7 @@
  */
 import { fromFileUrl, join } from "@std/path";
 import { createHash } from "node:crypto";
+import { removeFolder } from "../temporary_folder.ts";
 
 /** The path of the script. */
 export const SCRIPT: string = fromFileUrl(import.meta.resolve("../../../scripts/install.sh"));
@@ -84,7 +85,7 @@ export async function inWorld(files: Files, body: (world: World) => Promise<void
     });
   } finally {
     await server.shutdown();
-    await Deno.remove(directory, { recursive: true });
+    await removeFolder(directory);
   }
 }
 
