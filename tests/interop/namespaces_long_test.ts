@@ -1,8 +1,8 @@
 import { assertEquals, assertGreater, assertLess } from "@std/assert";
-import { GoPeer } from "../../interop/support/go_peer.ts";
-import { buildGoTool, missingForGo } from "../go_tools.ts";
-import { missingForNetwork, type NetworkHost, TestNetwork } from "./namespaces.ts";
-import { eventually, mustRun } from "../process.ts";
+import { GoPeer } from "./support/go_peer.ts";
+import { buildGoTool, missingForGo } from "../support/go_tools.ts";
+import { missingForNetwork, type NetworkHost, TestNetwork } from "../support/hosts/namespaces.ts";
+import { eventually, mustRun } from "../support/process.ts";
 
 const missing = await missingForNetwork() ?? await missingForGo();
 const ignore = missing !== undefined;
