@@ -135,13 +135,6 @@ export function statusLines({ nodes, problems }: StatusRecord): object[] {
   ];
 }
 
-/** A run with its checks. */
-export function runRecord(run: RunState): RunRecord & { readonly results: CheckStateRecord[] } {
-  const { schedule, checks } = run;
-  const results = checks.map((state) => checkRecord({ schedule, result: state.result, state }));
-  return { ...runHead(run), results };
-}
-
 /** The document of a history. */
 export function historyRecord({ events, unanswered, more }: History): HistoryRecord {
   return { events: events.map(eventRecord), unanswered, more };
