@@ -3,7 +3,8 @@
  * @module
  */
 import type { Replication } from "../cluster/replication/replication.ts";
-import type { Peer, PeerView } from "../batches/types.ts";
+import type { PeerView } from "../batches/types.ts";
+import { isUp } from "../fleet/members.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { Notifier, type NotifySettings, type ReceiverTest } from "../notify/notifier.ts";
 import { observe } from "../notify/observation.ts";
@@ -37,7 +38,6 @@ export class Alerts {
   constructor({ replication, peers, calls, runtime, fleet }: AlertParts) {
     const { clock, timers, random, log, host } = runtime;
     const self = peers.self.name;
-    const isUp = (peer: Peer | undefined) => peer?.state === "alive" || peer?.state === "suspect";
     this.silences = new Silences(replication, clock, log);
     this.#notifier = new Notifier({
       members: {

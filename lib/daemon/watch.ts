@@ -3,7 +3,7 @@
  * @module
  */
 import { endText } from "../model/check.ts";
-import type { Peer } from "../batches/types.ts";
+import { isUp } from "../fleet/members.ts";
 import type { Node } from "../cluster/node/node.ts";
 import type { Log } from "../runtime/runtime.ts";
 import { Schedules, type SchedulesOptions } from "../schedules/schedules.ts";
@@ -28,7 +28,6 @@ export interface WatchParts extends
 export function startSchedules({ node, self, events, runtime, ...parts }: WatchParts): Schedules {
   const { clock, timers, random, log, endActions } = runtime;
   const { peers, calls } = node;
-  const isUp = (peer: Peer | undefined) => peer?.state === "alive" || peer?.state === "suspect";
   logRepairs(events, log);
   return new Schedules({
     ...parts,

@@ -19,6 +19,7 @@ import {
 import type { Entry } from "../cluster/replication/entry.ts";
 import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
+import { isActive } from "../cluster/swim/members.ts";
 import type { Membership } from "../cluster/swim/membership.ts";
 import type { Member } from "../cluster/swim/types.ts";
 import type { Clock, Log, Timers } from "../runtime/runtime.ts";
@@ -97,7 +98,7 @@ export class ForgottenMembers {
       byOperators: true,
       writeRefusal: ({ key }) => {
         const member = membership.member(key);
-        return member && isUp(member) ? stillUp(member) : undefined;
+        return member && isActive(member.state) ? stillUp(member) : undefined;
       },
     });
     this.#returned.onChange(({ key, writer }) => {
@@ -142,7 +143,7 @@ export class ForgottenMembers {
     this.#upSinceMs.delete(name);
     if (member === undefined || !this.#isForgotten(name)) return;
     this.#unheard.delete(name);
-    if (!isUp(member)) {
+    if (!isActive(member.state)) {
       if (member.incarnation === 0) this.#unheard.set(name, member);
       membership.forget(name);
     } else if (membership.lastAckMs(name) > sinceMs) this.#writeReturn(name);
@@ -185,10 +186,6 @@ export function stillUp(
   const remedy = state === "suspect" ? "wait until it is failed" : "stop its daemon first";
   return `member ${JSON.stringify(name)} is ${state}; only one that is failed or has left can be ` +
     `forgotten: ${remedy}`;
-}
-
-function isUp({ state }: Member): boolean {
-  return state === "alive" || state === "suspect";
 }
 
 /** Undefined if there is no entry, or its value is missing or malformed. */
