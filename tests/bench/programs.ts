@@ -26,6 +26,11 @@ export const PROGRAMS: Section = {
     const version = commandOf("gcheck", ["version"]);
     tell({ what: "gcheck version", ...await empty.beside(() => mustRun(version)) });
     {
+      await using cluster = await startCluster({ size: 3 });
+      const list = commandOf("gcheck", [`-server=${cluster.origin.clientAddress}`, "list-members"]);
+      tell({ what: "gcheck list-members", ...await empty.beside(() => mustRun(list)) });
+    }
+    {
       await using cluster = new TestCluster();
       const start = await empty.beside((round) => cluster.add(`start${round}`, { join: [] }));
       tell({ what: "daemon, from its start until it listens", ...start });
