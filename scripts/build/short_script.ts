@@ -55,6 +55,8 @@ export function shortImportMap(): object {
       [url("lib/cli/definitions/")]: leftOut([...commands, "lib/cli/completion/scripts.ts"]),
       [url("lib/cli/signed_submission.ts")]: leftOut(["lib/access/confinement.ts"]),
       [url("lib/cli/run_client.ts")]: leftOut(FOR_CHECKS),
+      // The template engine. The configuration is read only for a hint, which a failure leaves out.
+      [url("lib/config/configuration.ts")]: leftOut(["lib/notify/receivers/body.ts"]),
     },
   };
 }

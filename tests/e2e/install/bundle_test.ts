@@ -34,7 +34,7 @@ Deno.test({
 });
 
 /** What `gcheck run` may load at its start: its script and the code cache of that. */
-const RUN_BUDGET_BYTES = 1_100_000;
+const RUN_BUDGET_BYTES = 1_050_000;
 
 Deno.test({
   name: "gcheck run loads no more than its budget",
