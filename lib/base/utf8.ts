@@ -8,6 +8,7 @@ const ENCODER = new TextEncoder();
 const DECODER = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /** Length up to which the loops are faster. */
 const SHORT_BYTES = 32;
+const NOT_ASCII = /[^\p{ASCII}]/u;
 
 /** Encodes a text as UTF-8. */
 export function encodeUtf8(text: string): Uint8Array<ArrayBuffer> {
@@ -23,7 +24,7 @@ export function encodeUtf8(text: string): Uint8Array<ArrayBuffer> {
 
 /** The length of a text in bytes of UTF-8. */
 export function utf8Length(text: string): number {
-  return encodeUtf8(text).length;
+  return NOT_ASCII.test(text) ? encodeUtf8(text).length : text.length;
 }
 
 /** Decodes UTF-8; `undefined` if the bytes are not UTF-8. */
