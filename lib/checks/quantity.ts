@@ -19,6 +19,8 @@ export interface Quantity {
   readonly expected: string;
   /** Whether what was measured is as expected. */
   matches(actual: Measured): boolean;
+  /** Absent for a matcher. */
+  readonly comparisons?: readonly Comparison[];
   /** The threshold of the check's `warn`. If the check has no other, `expected` is empty. */
   readonly warn?: Quantity | undefined;
 }
@@ -73,6 +75,9 @@ const PORTABLE: Readonly<Record<Unit, RegExp>> = {
 const AT_LEAST = /free$|^available$|^days_left$/;
 const AT_MOST = /used$|^load\d+$|^(?:latency|offset|list_age|age|pending|security)$/;
 
+/** Fields whose plain number need not be whole. */
+const FRACTIONAL = /^load\d+$/;
+
 /**
  * Reads comparisons, separated by commas. A number without a unit must have one meaning: `5` is no
  * size if it could be a percentage. Raises `UsageError`.
@@ -81,6 +86,7 @@ export function parseQuantity(text: string, units: readonly Unit[]): Quantity {
   const comparisons = comparisonsOf(text, units);
   return {
     expected: text,
+    comparisons,
     matches: (actual) =>
       comparisons.every(({ unit, operator, bound }) => {
         const value = actual[unit];
@@ -119,6 +125,24 @@ export function quantityWarning(
   if (!isLimit || (bound === 0 && !AT_LEAST.test(field))) return undefined;
   return `is ${amount}, which means exactly ${amount}; write ${remedies.join(", ")}, ` +
     `or "=${amount}" if that is meant`;
+}
+
+/** Whether some value of a field may meet `limit` and miss `warn`. A matcher may. */
+export function canWarn(field: string, warn: Quantity, limit: Quantity | undefined): boolean {
+  return warn.comparisons?.some(({ unit, operator, bound }) => {
+    const limits = limit?.comparisons?.filter((each) => each.unit === unit) ?? [];
+    const isWhole = unit === "bytes" || unit === "number" && !FRACTIONAL.test(field);
+    const step = isWhole ? 1 : 1e-4;
+    // The outcome changes only at a bound.
+    return [bound, ...limits.map((each) => each.bound)]
+      .map((each) => isWhole ? Math.round(each) : each)
+      .flatMap((each) => [each - step, each, each + step])
+      .filter((value) => value >= 0 && (unit !== "percent" || value <= 100))
+      .some((value) =>
+        !HOLDS[operator]!(value, bound) &&
+        limits.every((each) => HOLDS[each.operator]!(value, each.bound))
+      );
+  }) ?? true;
 }
 
 function comparisonsOf(text: string, units: readonly Unit[]): Comparison[] {

@@ -1,12 +1,15 @@
 /**
- * The client's last look at the valid fields of a check: it refuses patterns that never match,
+ * The client's last look at the valid fields of a check: it refuses patterns that never match and
+ * thresholds that never warn,
  * warns of values that are hardly meant so, and rewrites spellings that nodes of 0.1.0 would refuse or misread.
  * @module
  */
+import { quote } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
 import type { CheckType, FieldValues } from "../check_type.ts";
 import type { FieldProblem } from "../fields.ts";
 import { COMMAND } from "../kinds.ts";
+import { canWarn, type Quantity } from "../quantity.ts";
 import {
   lineProblem,
   lineWarning,
@@ -34,13 +37,11 @@ export interface ReviewOptions {
 /** The fields as they are sent: the same object if none is rewritten. */
 export function reviewFields(fields: FieldValues, options: ReviewOptions): FieldValues {
   const entries = Object.entries(fields).map(([field, value]) => {
-    const { kind, required, default: absent } = options.type.fields[field]!;
+    const { kind } = options.type.fields[field]!;
     const warn = (message: string | undefined) => {
       if (message !== undefined) options.warn({ field, message });
     };
-    const isAttribute = !required && absent === undefined && ATTRIBUTE_KINDS.includes(kind.name);
-    const byDefault = isAttribute && fields.absent === true ? WITH_ABSENT : undefined;
-    const why = options.type.whyIgnored ? options.type.whyIgnored(field, fields) : byDefault;
+    const why = whyIgnored(field, fields, options.type);
     if (why !== undefined) warn(`has no effect ${why}; remove it`);
     const reviewLine = (sought: SoughtLine) => {
       const message = lineProblem(sought);
@@ -51,6 +52,10 @@ export function reviewFields(fields: FieldValues, options: ReviewOptions): Field
       for (const expression of [value].flat()) reviewLine({ expression: String(expression) });
     }
     if (field === "warn" && !options.isTemplate(field)) {
+      for (const name of Object.keys(value as FieldValues)) {
+        const problem = whyNeverWarns(name, fields, options);
+        if (problem !== undefined) options.refuse({ field, message: `${name} ${problem}` });
+      }
       const inner = (each: FieldProblem) => warn(`${each.field} ${each.message}`);
       return [field, reviewFields(value as FieldValues, { ...options, warn: inner })] as const;
     }
@@ -67,6 +72,36 @@ export function reviewFields(fields: FieldValues, options: ReviewOptions): Field
   });
   const isSame = entries.every(([field, value]) => value === fields[field]);
   return isSame ? fields : Object.fromEntries(entries);
+}
+
+/** What makes a field useless, such as `with "absent"`. */
+function whyIgnored(field: string, fields: FieldValues, type: CheckType): string | undefined {
+  if (type.whyIgnored) return type.whyIgnored(field, fields);
+  const { kind, required, default: absent } = type.fields[field]!;
+  const isAttribute = !required && absent === undefined && ATTRIBUTE_KINDS.includes(kind.name);
+  return isAttribute && fields.absent === true ? WITH_ABSENT : undefined;
+}
+
+/** Why the threshold that `warn` has for a field is useless; it follows the name of the field. */
+function whyNeverWarns(
+  field: string,
+  fields: FieldValues,
+  { type, isTemplate }: ReviewOptions,
+): string | undefined {
+  const why = whyIgnored(field, fields, type);
+  if (why !== undefined) return `can never warn ${why}; remove it`;
+  const { kind, default: absent } = type.fields[field]!;
+  const read = (value: FieldValue) => kind.read(value) as Quantity;
+  const warn = read((fields.warn as FieldValues)[field]!);
+  const given = isTemplate(field) ? undefined : fields[field] ?? absent;
+  const limit = given === undefined ? undefined : read(given);
+  if (canWarn(field, warn, limit)) return undefined;
+  const cause = limit
+    ? `every value that misses it also misses ${quote(limit.expected)} and fails`
+    : "every value meets it";
+  return `is ${
+    quote(warn.expected)
+  }, which can never warn: ${cause}; make it stricter, or remove it`;
 }
 
 /** The value with the flags of each pattern of lines inside its expression. */

@@ -70,6 +70,35 @@ Deno.test("a limit without an operator gets a warning with its likely meaning", 
   for (const fields of meant) assertEquals((await load(fields)).warnings, [], fields);
 });
 
+Deno.test("a threshold of warn that can never warn is refused", async () => {
+  const never = {
+    'type: disk, path: /, free: ">20%", warn: {free: ">10%"}':
+      'free is ">10%", which can never warn: every value that misses it also misses ">20%" and ' +
+      "fails; make it stricter, or remove it",
+    'type: load, load1: "<4", warn: {load1: "<4"}': "load1 is",
+    'type: uptime, time: ">1h,<7d", warn: {time: ">=60m,!=8d"}': "time is",
+    'type: process_running, comm: a, count: ">0", warn: {count: ">=1"}': "count is",
+    'type: disk, path: /, free: ">1%", warn: {used: "<=100%"}': "used is",
+    'type: clock, warn: {offset: "<1h"}': "offset is",
+    'type: file_exists, path: /a, absent: true, warn: {size: ">1M"}':
+      'size can never warn with "absent"; remove it',
+    'type: port, port: 22, open: false, warn: {latency: "<1s"}': "latency can never warn with",
+  };
+  for (const [fields, start] of Object.entries(never)) {
+    const { problems } = await assertRejects(() => load(fields), CheckFileError, "", fields);
+    assertEquals(problems.map(({ message }) => message.slice(0, start.length)), [start]);
+  }
+  const possible = [
+    'type: disk, path: /, free: ">20%", warn: {free: ">1G", used: "<50%"}',
+    'type: load, load1: ">0", warn: {load1: ">=1"}',
+    'type: load, load1: "<=4", warn: {load1: "<4"}',
+    'type: uptime, time: ">1h,<7d", warn: {time: ">1m,<6d"}',
+    'type: load, load1: {lt: 4}, warn: {load1: "<3"}',
+    'type: load, load1: "<{{tags.most}}", warn: {load1: "<3"}',
+  ];
+  for (const fields of possible) assertEquals((await load(fields)).warnings, [], fields);
+});
+
 Deno.test("a comma in a number is refused with the number that is meant", async () => {
   for (const [size, meant] of [["<1,5M", "<1.5M"], [">1,000,000", ">1000000"]]) {
     const fields = `type: file_exists, path: /, size: "${size}"`;
