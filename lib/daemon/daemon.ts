@@ -142,7 +142,10 @@ export class Daemon {
         if (!silences.matches({ node: name }, "drain")) guarded.endFailed();
       },
     );
-    const drains = this.drains = new Drains(common.replication);
+    const drains = this.drains = new Drains(
+      common.replication,
+      (member) => member === name || node.membership.member(member) !== undefined,
+    );
     const guarded: GuardedRuns = this.#guarded = new GuardedRuns({
       ...common,
       self: name,

@@ -11,19 +11,19 @@ import type { Guard } from "../model/guard.ts";
 import type { BatchId } from "../model/id.ts";
 import { mayChangeHost } from "../model/precedence.ts";
 import { type Report, reportPassed } from "../model/report.ts";
-import type { Drains } from "../notify/drains.ts";
+import type { Drains, StoredDrain } from "../notify/drains.ts";
 import type { Runner } from "../run/runner.ts";
 import type { Run } from "../run/types.ts";
 import { backoffMs } from "../runtime/backoff.ts";
 import { abortReason, LinkedAbort, onAbort, pause } from "../runtime/on_abort.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { Schedules } from "../schedules/schedules.ts";
-import type { Drain } from "../status/fleet_model.ts";
 
 /** Shown in place of a check's name if a member has not passed the schedule. */
 const HEALTHY_LABEL = "(healthy)";
 /** The same if it is still drained. */
 const DRAIN_LABEL = "(drain)";
+const STOPPED_IN_DRAIN = "the daemon stopped during the drain, before the change started";
 const STAYS_DRAINED: Outcome = {
   status: "warning",
   reason: 'stays drained until it passes a roll-out with -drain, or "gcheck maintenance end"',
@@ -79,7 +79,7 @@ export class GuardedRuns {
     if (objection !== undefined) return notChanged(run.checks, objection);
     let drained: Promise<string | undefined> | undefined;
     const hold = () => drained ??= this.#drain(run);
-    return await this.resume(run, async () => {
+    return await this.#finish(run, async () => {
       const commands = run.refusal === undefined ? run.checks.filter(isRunCommand) : [];
       const allowed = await Promise.all(commands.map((check) => runner().allows(check)));
       const failure = allowed.includes(true) ? await hold() : undefined;
@@ -87,18 +87,11 @@ export class GuardedRuns {
     });
   }
 
-  /** Waits for the change, which an earlier session may have begun, and then for the schedule. */
-  async resume(run: GuardedRun, work: () => Ending): Ending {
-    this.#running.add(run.id);
-    const report = await work();
-    if (report?.type !== "checks" || this.#closing.signal.aborted) return undefined;
-    const failure = reportPassed(report) ? await this.#untilHealthy(run) : undefined;
-    if (this.#closing.signal.aborted) return undefined;
-    const results = [...report.results, ...failure ? [failure] : []];
-    const outcome = await this.#endDrain(run, results);
-    this.#running.delete(run.id);
-    if (outcome) results.push({ check: DRAIN_LABEL, outcome, durationMs: 0 });
-    return { ...report, results };
+  /** Ends a run of an earlier session. `work` waits for its change, if that may have started. */
+  resume(run: GuardedRun, work: () => Ending): Ending {
+    const { drains, self } = this.#options;
+    if (!drains.of(self)?.isWaiting) return this.#finish(run, work);
+    return this.#finish(run, () => Promise.resolve(notChanged(run.checks, STOPPED_IN_DRAIN)));
   }
 
   /** Lets a drain of this node alert if no run is going to end it: the journal was lost. */
@@ -119,16 +112,35 @@ export class GuardedRuns {
     this.#closing.abort("this node is stopping");
   }
 
+  /** Waits for the change, and then for the schedule. */
+  async #finish(run: GuardedRun, work: () => Ending): Ending {
+    this.#running.add(run.id);
+    const report = await work();
+    if (report?.type !== "checks" || this.#closing.signal.aborted) return undefined;
+    const failure = reportPassed(report) ? await this.#untilHealthy(run) : undefined;
+    if (this.#closing.signal.aborted) return undefined;
+    const results = [...report.results, ...failure ? [failure] : []];
+    const outcome = await this.#endDrain(run, results);
+    this.#running.delete(run.id);
+    if (outcome) results.push({ check: DRAIN_LABEL, outcome, durationMs: 0 });
+    return { ...report, results };
+  }
+
   /** Resolves with why the change must not start, if it must not. */
   async #drain({ id, guard: { drainMs }, signal }: GuardedRun): Promise<string | undefined> {
     const { drains, log, self, timers } = this.#options;
     if (drainMs === undefined || signal.aborted) return undefined;
-    const failure = await this.#store({ ...drains.of(self), isChanging: true });
-    if (failure !== undefined) return `this node could not record its drain: ${failure}`;
+    const record = async (isWaiting: boolean) => {
+      const error = await this.#store({ ...drains.of(self), isChanging: true, isWaiting });
+      return error && `this node could not record its drain: ${error}`;
+    };
+    const failure = await record(true);
+    if (failure !== undefined) return failure;
     log.write("info", "drain_started", "drained this node for a roll-out", { batch: id });
     using stopping = new LinkedAbort([this.#closing.signal, signal]);
     if (!stopping.signal.aborted) await pause(drainMs, timers, stopping.signal);
-    return undefined;
+    if (this.#closing.signal.aborted) return STOPPED_IN_DRAIN;
+    return signal.aborted ? undefined : await record(false);
   }
 
   /** Runs the schedule until it passes. Resolves with a result that says why it has not. */
@@ -175,7 +187,7 @@ export class GuardedRuns {
     );
     // If nothing was changed, the node is as it was before: drained by an earlier failure, or not.
     const failure = failed &&
-      (isChanged && drain.isChanging
+      (isChanged && drain.isChanging && !drain.isWaiting
         ? `roll-out ${id} failed: ${failed.outcome.reason}`
         : drain.failure);
     const error = await this.#store(failure ? { isChanging: false, failure } : undefined);
@@ -191,7 +203,7 @@ export class GuardedRuns {
   }
 
   /** Resolves with the reason if the drain could not be stored. */
-  async #store(drain: Drain | undefined): Promise<string | undefined> {
+  async #store(drain: StoredDrain | undefined): Promise<string | undefined> {
     try {
       await this.#options.drains.set(this.#options.self, drain);
       return undefined;

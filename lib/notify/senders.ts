@@ -3,7 +3,11 @@
  * in a replicated list, and only these read the status. They are ranked by rendezvous hashing.
  * @module
  */
-import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
+import {
+  KEYS_MAX,
+  type MapRules,
+  type ReplicatedMap,
+} from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
 import { WireError } from "../base/errors.ts";
 import { NAME_MAX_BYTES } from "../base/limits.ts";
@@ -36,8 +40,10 @@ export function openMap(
   replication: Pick<Replication, "map">,
   name: string,
   decode: (value: Uint8Array) => unknown,
+  rules?: Pick<MapRules, "isObsolete" | "needs">,
 ): ReplicatedMap {
   return replication.map({
+    ...rules,
     name,
     maxKeys: KEYS_MAX,
     refusal: ({ value }) => {

@@ -30,7 +30,7 @@ Deno.test("a member is drained before its change, and the next waits for its hea
   const drainedAtMs = new Map();
   for (const { name, daemon } of world.daemons) {
     daemon.drains.onChange((changed) => {
-      if (changed === name && daemon.drains.of(name)) drainedAtMs.set(name, world.nowMs);
+      if (changed === name && daemon.drains.of(name)?.isWaiting) drainedAtMs.set(name, world.nowMs);
     });
   }
   const { status, stdout } = await n0.gcheck(`${GUARD} -file c.json check`, { file });
@@ -151,4 +151,41 @@ Deno.test("a roll-out outlives gcheck, its origin and a restart of a drained mem
   await members[0].start();
   await world.pass(180_000);
   assert(!n0.daemon.drains.of("n1")?.isChanging);
+});
+
+Deno.test("a daemon that stops in its drain starts nothing, and says so", async () => {
+  using world = await fleet();
+  const [n0, n1] = world.daemons;
+  const stops = [() => n1.cutPower(), () => n1.shutDown()];
+  for (const [index, change] of ["run repair patch", "-file c.json check"].entries()) {
+    for (const stop of stops.slice(index)) {
+      const sent = await n0.gcheck(`${GUARD} -nodes n1 -no-wait ${change}`, { file });
+      await world.pass(3_000);
+      assertEquals(drained(world), ["n1"]);
+      await stop();
+      await n1.start();
+      await world.pass(20_000);
+      const { status, stdout } = await n0.gcheck(`results ${sent.stdout.trim()}`);
+      assertStringIncludes(stdout, "not changed: the daemon stopped during the drain");
+      assertEquals([status, drained(world), world.repairs], [1, [], []]);
+    }
+  }
+  const sent = await n0.gcheck(`${GUARD} -nodes n1 -no-wait run repair patch`);
+  await world.pass(13_000);
+  n1.cutPower();
+  await n1.start();
+  await world.pass(20_000);
+  assertStringIncludes((await n0.gcheck(`results ${sent.stdout.trim()}`)).stdout, "may have run");
+  assertEquals(drained(world), ["n1"]);
+
+  // The drain of a forgotten member is deleted, and alerts again if the member returns.
+  await n1.shutDown();
+  await n0.gcheck("forget n1");
+  await world.pass(120_000);
+  assertEquals(world.running.map((each) => each.daemon.drains.of("n1")), [undefined, undefined]);
+  world.web.take();
+  await n1.start();
+  await world.pass(120_000);
+  assertEquals(drained(world), ["n1"]);
+  assertStringIncludes(told(world), "member_drained");
 });

@@ -45,6 +45,8 @@ export interface MapRules {
   writeRefusal?(entry: Entry): string | undefined;
   /** Whether an entry is no longer needed and is deleted everywhere. Default: all are kept. */
   isObsolete?(entry: Entry): boolean;
+  /** Whether this node has a use for a key now. It deletes the others, and fetches them when it has. */
+  needs?(key: string): boolean;
   /**
    * If the owner of the map merges concurrent versions itself: the value that holds for a key, which
    * clients read. It logs lost edits itself, and a client may raise `removals` to overrule all versions
@@ -183,7 +185,8 @@ export class ReplicatedMap {
 
   /** Whether a version that a peer holds is worth fetching. */
   lacks(version: Version): boolean {
-    return isNewer(version, this.get(version.key)) && this.#refused.get(version.hash) === undefined;
+    return isNewer(version, this.get(version.key)) &&
+      this.#refused.get(version.hash) === undefined && this.#rules.needs?.(version.key) !== false;
   }
 
   /** Whether this node still trusts an operator's entry that it holds: its keys may have changed. */
@@ -207,10 +210,10 @@ export class ReplicatedMap {
     return this.#digest;
   }
 
-  /** Deletes the obsolete entries. */
+  /** Deletes the entries that are obsolete or not needed. */
   prune(): void {
     for (const entry of this.#entries.values()) {
-      if (!this.#rules.isObsolete?.(entry)) continue;
+      if (!this.#rules.isObsolete?.(entry) && this.#rules.needs?.(entry.key) !== false) continue;
       this.#entries.delete(entry.key);
       this.#digest = undefined;
       void this.#host.records.put(entry.key, undefined, { lazy: true });
