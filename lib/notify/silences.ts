@@ -3,6 +3,7 @@
  * entry until its time is over, so that it does not come back and the map does not fill up.
  * @module
  */
+import { decodeMessage, encodeMessage, row } from "../base/msgpack_codec.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
 import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
@@ -12,6 +13,7 @@ import type { OpenRecords } from "../runtime/records.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 import type { FleetStatus } from "../status/fleet_model.ts";
+import { SILENCE_INFO_FIELDS } from "../status/silence_codec.ts";
 import {
   covers,
   type Effect,
@@ -19,7 +21,8 @@ import {
   type SilenceInfo,
   withEffect,
 } from "../status/silence_model.ts";
-import { problemsIn } from "../status/silence_scope.ts";
+import { type OpenProblems, openProblemsOf } from "../status/silence_scope.ts";
+import { openMap } from "./senders.ts";
 import { SilenceAges } from "./silence_ages.ts";
 import {
   periodAt,
@@ -39,6 +42,16 @@ const ASK_MAX_MS = 30_000;
 const SAME_TIME_MS = 5_000;
 /** A status may be older than an acknowledgement of less than this age. */
 const FRESH_ACK_MS = 3_000;
+
+const OPEN_PROBLEMS = row<OpenProblems>({
+  nodes: SILENCE_INFO_FIELDS.nodes,
+  problems: SILENCE_INFO_FIELDS.problems,
+});
+
+/** Decodes an entry of the map `acks.open`. Raises `WireError`. */
+export function decodeOpenProblems(value: Uint8Array): OpenProblems {
+  return decodeMessage(value, { codec: OPEN_PROBLEMS, what: "the problems of an acknowledgement" });
+}
 
 /** Options of `Silences`. */
 export interface SilencesOptions extends Runtime {
@@ -84,6 +97,8 @@ interface Counted {
 export class Silences {
   readonly #options: SilencesOptions;
   readonly #maps: readonly ReplicatedMap[];
+  /** By the id of an acknowledgement of which some problems are resolved: what it still covers. */
+  readonly #open: ReplicatedMap;
   readonly #ages: SilenceAges;
   readonly #timers: TimerSet;
   /** By entry: the silence, or why it is not valid. */
@@ -114,6 +129,9 @@ export class Silences {
         },
       })
     );
+    this.#open = openMap(options.replication, "acks.open", decodeOpenProblems, {
+      needs: (id) => this.#maps.some((map) => map.get(id) !== undefined),
+    });
     for (const map of this.#maps) {
       for (const { key: id } of map.entries()) ages.learn({ id, ageMs: 0, isExact: false });
       map.onChange((entry, isLocal) => this.#changed(entry, isLocal));
@@ -139,18 +157,30 @@ export class Silences {
 
   /**
    * Ends the acknowledgements whose problems are resolved in a status of the whole fleet, by raising
-   * their ages: a daemon cannot sign a removal. The peers learn that as they learn any age.
+   * their ages: a daemon cannot sign a removal. The peers learn that as they learn any age. The others
+   * lose their resolved problems, so that one which comes back is not acknowledged.
    */
   endResolved(status: FleetStatus): void {
+    if (status.collectors.length === 0 || status.unjoinedPeers !== undefined) return;
+    const { log } = this.#options;
     const acks = this.#counted().filter(({ held, ageMs }) =>
       held.silence.kind === "ack" && ageMs >= FRESH_ACK_MS
     );
     const listed = new Map(acks.length === 0 ? [] : this.list().map((each) => [each.id, each]));
     for (const { entry: { key: id }, held } of acks) {
-      const found = listed.has(id) && problemsIn(listed.get(id)!, status);
-      if (!found || !found.isComplete || found.nodes.length > 0) continue;
-      this.#ages.learn({ id, ageMs: durationOf(held), isExact: true });
-      this.#options.log.write("info", "silence_ended", `the problem of silence ${id} is resolved`);
+      const ack = listed.get(id);
+      if (ack === undefined) continue;
+      const open = openProblemsOf(ack, status);
+      if (open === undefined) {
+        this.#ages.learn({ id, ageMs: durationOf(held), isExact: true });
+        log.write("info", "silence_ended", `the problem of silence ${id} is resolved`);
+        continue;
+      }
+      const value = encodeMessage(OPEN_PROBLEMS, open);
+      if (value.length === encodeMessage(OPEN_PROBLEMS, ack).length) continue;
+      this.#open.write(id, value).catch((error: Error) =>
+        log.write("error", "store_failed", error.message, { silence: id })
+      );
     }
   }
 
@@ -178,7 +208,9 @@ export class Silences {
         matched: candidates().filter((each) => matchesTarget(held.target, each))
           .map(({ name }) => name).sort(),
       };
-      return [{ id: entry.key, ...fields, ...times, ...period, ...matched }];
+      const value = fields.kind === "ack" ? this.#open.get(entry.key)?.value : undefined;
+      const open = value && decodeOpenProblems(value);
+      return [{ id: entry.key, ...fields, ...open, ...times, ...period, ...matched }];
     }).sort((a, b) => a.endsAtMs - b.endsAtMs);
   }
 

@@ -3,7 +3,7 @@
  * @module
  */
 import { isSuccess } from "../model/check.ts";
-import { matchesPattern } from "../model/node_patterns.ts";
+import { isPattern, matchesPattern } from "../model/node_patterns.ts";
 import type { FleetStatus, MemberStatus } from "./fleet_model.ts";
 import { isTargeted } from "./member_selection.ts";
 import { findingsOf } from "./outcomes.ts";
@@ -59,12 +59,12 @@ export function unmatchedOf(
   return [`none of these members runs ${found.map(({ name }) => name).join(" or ")} now`];
 }
 
-/** The problems within a scope, their members, and whether there may be others. */
+/** The problems within a scope, their members, and the runs whose problems are `unknown`. */
 export function problemsIn(
   scope: ListedScope,
-  { members, schedules, collectors, unjoinedPeers }: FleetStatus,
-): { readonly problems: Silenced[]; readonly nodes: string[]; readonly isComplete: boolean } {
-  let isComplete = collectors.length > 0 && unjoinedPeers === undefined;
+  { members, schedules }: FleetStatus,
+): { readonly problems: Silenced[]; readonly nodes: string[]; readonly unknown: Silenced[] } {
+  const unknown: Silenced[] = [];
   const infos = covered(scope, schedules).filter(({ name }) =>
     scope.problems?.some(({ schedule }) => schedule === name) ?? true
   );
@@ -78,7 +78,7 @@ export function problemsIn(
     if (!applies) return whole;
     const run = runs.find((each) => each.schedule === schedule);
     const found = run && findingsOf(run, info);
-    if (stale || !found?.isComplete) isComplete = false;
+    if (stale || !found?.isComplete) unknown.push({ node, schedule });
     const failing = found?.findings.filter((each) => each.flapping || !isSuccess(each.outcome));
     return [...whole, ...(failing ?? []).map(({ check }) => ({ node, schedule, check }))];
   };
@@ -86,7 +86,30 @@ export function problemsIn(
     ...!isUp(member) || member.drain?.failure ? [{ node: member.name }] : [],
     ...infos.flatMap((info) => problemsOf(member, info)),
   ]).filter((problem) => covers(scope, problem));
-  return { problems, nodes: [...new Set(problems.map(({ node }) => node))], isComplete };
+  return { problems, nodes: [...new Set(problems.map(({ node }) => node))], unknown };
+}
+
+/** What an acknowledgement still covers. */
+export type OpenProblems = Pick<ListedScope, "nodes" | "problems">;
+
+/**
+ * The members and problems of an acknowledgement without those that a status of the whole fleet shows
+ * to be resolved; undefined if all are.
+ */
+export function openProblemsOf(ack: ListedScope, status: FleetStatus): OpenProblems | undefined {
+  const { problems: found, unknown } = problemsIn(ack, status);
+  const open = [...found, ...unknown];
+  const names = new Set(open.map(({ node }) => node));
+  const nodes = ack.nodes?.filter((name) => isPattern(name) || names.has(name));
+  const problems = ack.problems?.flatMap(({ schedule, check, nodes }) => {
+    const having = new Set(
+      [...found.filter((each) => each.check === check), ...unknown]
+        .filter((each) => each.schedule === schedule).map(({ node }) => node),
+    );
+    const left = nodes?.filter((name) => having.has(name));
+    return (left?.length ?? having.size) === 0 ? [] : [{ schedule, check, nodes: left }];
+  });
+  return (problems ?? open).length === 0 ? undefined : { nodes, problems };
 }
 
 /** The schedules that match the scope, and have a check that does. */

@@ -122,6 +122,33 @@ Deno.test("an acknowledgement outlasts drains and silences, and covers no later 
   assertEquals((await world.listed()).map(({ kind }) => kind), ["accept"]);
 });
 
+Deno.test("a problem that comes back is no longer acknowledged, though others last", async () => {
+  for (const scope of ["base/c", "-nodes n1,n2,n3"]) {
+    using world = await started({ ...check("c"), ...check("d") }, { repeat: "2m" });
+    const [n0, n1, n2] = world.daemons;
+    const n3 = await world.add();
+    for (const each of [n1, n2, n3]) each.break("c");
+    await world.after(MINUTE);
+    await n0.gcheck(`ack ${scope}`);
+    // The problem of a member that is away has not recovered.
+    await n0.gcheck("maintenance start -nodes n3");
+    n3.kill();
+    n1.mend("c");
+    assertEquals(await world.after(3 * MINUTE), "");
+    await n0.shutDown();
+    await n0.start();
+    for (const each of [n0, n2]) {
+      assertMatch(
+        (await each.gcheck("status")).stdout,
+        /acknowledges base\/c on n(2, n3|\[2-3\]) /,
+      );
+    }
+    n1.break("c");
+    assertMatch(await world.after(MINUTE), /^\[CRITICAL.*base\/c.*n1/);
+    assertStringIncludes(await world.after(2 * MINUTE), "REMINDER] base/c");
+  }
+});
+
 Deno.test("an accepted finding is green, listed with its reason, and fails again after its time", async () => {
   using world = await started({ ...check("rule"), ...repaired("motd") });
   const [n0, n1] = world.daemons;

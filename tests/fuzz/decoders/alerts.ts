@@ -7,6 +7,7 @@ import { decodeLedger, encodeLedger } from "../../../lib/notify/ledger.ts";
 import { decodeFiring } from "../../../lib/notify/receivers/alertmanager.ts";
 import { DeliveryError } from "../../../lib/notify/receivers/attempt.ts";
 import { SmtpDialogue } from "../../../lib/notify/receivers/smtp.ts";
+import { decodeOpenProblems } from "../../../lib/notify/silences.ts";
 import { decodeMatch } from "../../../lib/notify/match.ts";
 import { decodeSenders } from "../../../lib/notify/senders.ts";
 import { decodeSilence, encodeSilence } from "../../../lib/notify/silence_entry.ts";
@@ -46,7 +47,18 @@ export const ALERT_DECODERS: readonly Subject[] = [
     decode: decodeLedger,
     again: (ledger) => decodeLedger(encodeLedger(ledger)),
   }),
-  subject({ ...common, name: "drains", samples: [encode([false, "failed"])], decode: decodeDrain }),
+  subject({
+    ...common,
+    name: "drains",
+    samples: [encode([false, "failed", true])],
+    decode: decodeDrain,
+  }),
+  subject({
+    ...common,
+    name: "open problems of an acknowledgement",
+    samples: [encode([["a"], [["base", "disk", ["a"]]]])],
+    decode: decodeOpenProblems,
+  }),
   subject({ ...common, name: "senders", samples: [encode(["a", "b"])], decode: decodeSenders }),
   subject({
     ...common,
