@@ -87,8 +87,11 @@ export class ApiClient {
   }
 
   /** The batches that belong to the timeline of a query: none if it names a check. */
-  async batchesSince({ sinceMs, nodes, check }: HistoryQuery): Promise<readonly BatchInfo[]> {
-    return check === undefined ? (await this.ask({ type: "batches", sinceMs, nodes })).batches : [];
+  async batchesSince(
+    { sinceMs, nodes, check, timeline }: HistoryQuery,
+  ): Promise<readonly BatchInfo[]> {
+    if (!timeline || check !== undefined) return [];
+    return (await this.ask({ type: "batches", sinceMs, nodes })).batches;
   }
 
   /** The newest version of a key of a replicated map. */

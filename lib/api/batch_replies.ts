@@ -2,8 +2,9 @@
  * Turns a daemon's replies about a batch into its report.
  * @module
  */
-import { matchesNames } from "../model/node_patterns.ts";
-import type { ReportBuilder } from "../status/batch_report.ts";
+import { UsageError } from "../base/errors.ts";
+import { isPattern, matchesNames } from "../model/node_patterns.ts";
+import type { BatchReport, ReportBuilder } from "../status/batch_report.ts";
 import { nodeResults } from "../status/node_results.ts";
 import type { ArrivedResults } from "../status/report_format.ts";
 import type { Reply } from "./protocol.ts";
@@ -34,4 +35,18 @@ export function replyAbout(nodes: readonly string[], reply: Reply): Reply {
   if (reply.type !== "state") return reply;
   const left = reply.state.left?.filter(isSelected);
   return { ...reply, state: { ...reply.state, left: left?.length ? left : undefined } };
+}
+
+/** Raises `UsageError` if a member that `source` names has no part in a stored batch. */
+export function requireParts(
+  { batchId, state, nodes: parts }: BatchReport,
+  nodes: readonly string[] | undefined,
+  source: string,
+): void {
+  if (state === undefined || state.partial) return;
+  const known = new Set([...parts.map(({ node }) => node), ...state.left ?? []]);
+  const unknown = nodes?.find((name) => !isPattern(name) && !known.has(name));
+  if (unknown === undefined) return;
+  const problem = `batch ${batchId} was not for ${JSON.stringify(unknown)}`;
+  throw new UsageError(`${source}: ${problem}: leave it out to see its members`);
 }

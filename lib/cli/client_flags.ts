@@ -323,6 +323,12 @@ export const CLIENT_FLAGS = {
     meaning: "List only the events before then: an age or a time, as in -since, whose default is " +
       "then 24h earlier.",
   },
+  timeline: {
+    field: "timeline",
+    on: true,
+    meaning: "List batches and changes of schedules and silences in JSON too, as the text does. " +
+      "These events have no check.",
+  },
   watch: {
     field: "watch",
     on: true,

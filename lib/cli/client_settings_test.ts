@@ -58,6 +58,7 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     rollout: { size: { type: "count", count: 1 }, maxFailures: 0, healthy: "web" },
   }],
   [["history", "-until=1h"], { command: "history", until: { ageMs: 3_600_000 } }],
+  [["history", "-timeline"], { command: "history", timeline: true }],
   [["apply", "fleet.yaml", "-prune"], { command: "apply", argument: "fleet.yaml", prunes: true }],
   [["silence", "add", "-schedule=a", "-for=1h", "-from=2h", "-hold=repairs"], {
     command: "silence",

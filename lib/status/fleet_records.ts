@@ -106,8 +106,9 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly at: Time;
   readonly node: string;
   /**
-   * `change`, `flapping`, `held` or `repair` of a check; `member`; `edit_lost` of a schedule; `edit` of a
-   * schedule or a silence; or `batch`, which has its verdict as `status` and its command as `reason`.
+   * `change`, `flapping`, `held` or `repair` of a check, or `member`. Only with `-timeline`:
+   * `edit_lost` of a schedule; `edit` of a schedule or a silence; or `batch`, which has its
+   * verdict as `status` and its command as `reason`.
    */
   readonly event: string;
   readonly schedule?: string;

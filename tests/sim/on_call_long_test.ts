@@ -117,10 +117,15 @@ Deno.test("one timeline has each change once, also if its origin is down", async
   await world.pass(30_000);
   n2.kill();
   await world.pass(60_000);
-  const history = async (flags = "") =>
-    JSON.parse((await n1.gcheck(`history -output json ${flags}`.trim())).stdout).events;
+  const history = async (flags = "", all = " -timeline") =>
+    JSON.parse((await n1.gcheck(`history${all} -output json ${flags}`.trim())).stdout).events;
   const kinds = (events) =>
     events.map(({ event, subject, change }) => [event, subject, change].join());
+  // A script for 0.2.0 gets only the events that it knows.
+  assertEquals(kinds(await history("", "")), ["repair,,", "member,,failed"]);
+  assertEquals(kinds(await history("base", "")), ["repair,,"]);
+  assertEquals((await n1.gcheck("history -nodes n9")).status, 2);
+  assertMatch((await n1.gcheck("history base/mtod")).stderr, /no present schedule or check/);
   const events = await history();
   const all = ["edit,schedule,added", "batch,,roll-out", "edit,silence,added", "repair,,"];
   assertEquals(kinds(events), [...all, "member,,failed"]);

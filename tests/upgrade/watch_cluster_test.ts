@@ -47,9 +47,7 @@ testLastRelease("nodes of %s and of this version watch together", async (release
     await told(firing);
     for (const [node] of SIDES) {
       const { events, unanswered } = await fleet.json(node, ["history", "base"]);
-      const failed = events.filter(({ event }: Json) => event !== "edit").map((
-        { node, check }: Json,
-      ) => `${node} base/${check} fail`);
+      const failed = events.map(({ node, check }: Json) => `${node} base/${check} fail`);
       assertEquals([failed.sort(), unanswered], [FAILING, []]);
     }
   });

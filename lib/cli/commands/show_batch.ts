@@ -2,12 +2,10 @@
  * Follows a batch at the daemon: streams its results, draws the progress line, prints its report.
  * @module
  */
-import { addReply, replyAbout } from "../../api/batch_replies.ts";
+import { addReply, replyAbout, requireParts } from "../../api/batch_replies.ts";
 import type { RequestSource } from "../../api/client.ts";
 import type { Check } from "../../model/check.ts";
-import { isPattern } from "../../model/node_patterns.ts";
-import type { Target } from "../../model/target.ts";
-import { UnreachableError, UsageError } from "../../base/errors.ts";
+import { UnreachableError } from "../../base/errors.ts";
 import { STAGE_DELAY_MAX_MS } from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
 import { type BatchReport, mayChange, ReportBuilder } from "../../status/batch_report.ts";
@@ -46,7 +44,8 @@ export async function showBatch(
   if (builder.batchId === undefined) throw silent(context);
   const see = seeLater(context, builder.batchId);
   const report = builder.report(sends ? { elapsedMs: clock.nowMs() - startMs, dryRun } : {});
-  if (context.settings.command === "results") requireParts(context.settings.target, report);
+  const { command, target } = context.settings;
+  if (command === "results") requireParts(report, target.nodes, "flag -nodes");
   if (sends && context.settings.command !== "check") explainOldMembers(context, report);
   const later = mayChange(report) ? { seeLater: see } : {};
   return printReport(context, withoutShownOutput(report, followed), { ...later, batchShown });
@@ -80,19 +79,6 @@ export function untilRolloutEnds(context: CommandContext): CommandContext {
   if (settings.waitsForMissing) return context;
   const timeoutMs = STAGE_DELAY_MAX_MS;
   return { ...context, settings: { ...settings, timeoutMs, waitsForMissing: true } };
-}
-
-/** Raises `UsageError` if `-nodes` names a member that has no part in a stored batch. */
-function requireParts({ nodes = [] }: Target, { batchId, state, nodes: parts }: BatchReport): void {
-  if (state === undefined || state.partial) return;
-  const known = new Set([...parts.map(({ node }) => node), ...state.left ?? []]);
-  const unknown = nodes.find((name) => !isPattern(name) && !known.has(name));
-  if (unknown === undefined) return;
-  throw new UsageError(
-    `flag -nodes: batch ${batchId} was not for ${
-      JSON.stringify(unknown)
-    }: leave the flag out to see its members`,
-  );
 }
 
 /** Adds the daemon's replies to `builder`; prints what can be shown at once. */

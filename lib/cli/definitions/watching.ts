@@ -128,7 +128,7 @@ export const WATCH_COMMANDS: Commands = {
     examples: ["history -since 7d web"],
     argument: "[NAME]",
     completes: "schedules and checks",
-    flags: ["since", "until", "nodes", "v", ...ASKING],
+    flags: ["since", "until", "timeline", "nodes", "v", ...ASKING],
     run: async (context) => (await import("../commands/watch/status.ts")).history(context),
   }),
   silence: defineCommand({

@@ -39,6 +39,9 @@ export interface Query {
   readonly schedule?: string;
   readonly check?: string;
   readonly passing?: boolean;
+  readonly strict?: boolean;
+  readonly timeline?: boolean;
+  readonly comment?: string;
 }
 
 const PARAMETERS: { readonly [K in keyof Query]-?: (text: string, nowMs: number) => Query[K] } = {
@@ -61,10 +64,10 @@ const PARAMETERS: { readonly [K in keyof Query]-?: (text: string, nowMs: number)
   },
   schedule: (text) => textUpTo(text, NAME_MAX_BYTES),
   check: (text) => textUpTo(text, CHECK_FILTER_MAX_BYTES),
-  passing(text) {
-    if (text === "true" || text === "false") return text === "true";
-    throw new UsageError(`bad value ${quote(text)}: expected true or false`);
-  },
+  passing: booleanOf,
+  strict: booleanOf,
+  timeline: booleanOf,
+  comment: (text) => textUpTo(text, COMMENT_MAX_BYTES),
 };
 
 /**
@@ -161,6 +164,12 @@ export function readSilence(
   return order;
 }
 
+/** Reads a `CommentRecord`. */
+export function readComment(body: Readonly<Record<string, unknown>>): string | undefined {
+  mustKnow("field", Object.keys(body), ["comment"]);
+  return withSource("field comment", () => SILENCE.comment(body.comment ?? "")) || undefined;
+}
+
 /** Raises `UsageError` for a name that is not known. */
 export function mustKnow(kind: string, names: readonly string[], known: readonly string[]): void {
   const unknown = names.find((name) => !known.includes(name));
@@ -168,6 +177,11 @@ export function mustKnow(kind: string, names: readonly string[], known: readonly
   throw new UsageError(
     `unknown ${kind} ${quote(unknown)}: expected ${known.join(", ") || "none"}`,
   );
+}
+
+function booleanOf(text: string): boolean {
+  if (text === "true" || text === "false") return text === "true";
+  throw new UsageError(`bad value ${quote(text)}: expected true or false`);
 }
 
 function nodeList(value: unknown): string[] {

@@ -33,6 +33,9 @@ const PARAMETERS: Readonly<Record<keyof Query, readonly [object, string]>> = {
     "Only this check of the schedule; in the history, CHECK, SCHEDULE or SCHEDULE/CHECK.",
   ],
   passing: [BOOLEAN, "With false, results leaves out the checks that simply pass. Default true."],
+  strict: [BOOLEAN, "With true, a repair counts as a failure, as with -strict."],
+  timeline: [BOOLEAN, "With true, also batches and changes of schedules and silences."],
+  comment: [TEXT, "Why the change is made, as in -comment."],
 };
 
 const EVENTS =
@@ -104,7 +107,7 @@ function operationOf(route: Route): object {
         return { name, in: "query", description, schema };
       }),
     ],
-    requestBody: body && { required: true, content: json(named(body)) },
+    requestBody: body && { required: body !== "Comment", content: json(named(body)) },
     responses: responses(json(named(response)), status),
   };
 }

@@ -3,7 +3,7 @@
  * @module
  */
 import { concat } from "@std/bytes";
-import { addReply } from "../../api/batch_replies.ts";
+import { addReply, replyAbout, requireParts } from "../../api/batch_replies.ts";
 import { jsonText } from "../../base/printable.ts";
 import { quote } from "../../base/quote.ts";
 import { statusOfCheck, statusOfSchedule } from "../../fleet/selection.ts";
@@ -151,13 +151,18 @@ export async function batches(
 }
 
 /** The `ReportRecord` of a batch as it is now. */
-export async function batch(client: Client, id: string): Promise<Body> {
-  const builder = new ReportBuilder();
+export async function batch(
+  client: Client,
+  id: string,
+  { nodes, strict = false }: Query,
+): Promise<Body> {
+  const builder = new ReportBuilder({ strict });
   for (const reply of await client.replies({ type: "results", batchId: batchIdOf(id) })) {
-    addReply(builder, reply);
+    addReply(builder, nodes ? replyAbout(nodes, reply) : reply);
     if (reply.type === "progress") await client.pause();
   }
   const report = builder.report();
+  requireParts(report, nodes, "parameter nodes");
   const { nodes: _, ...head } = reportRecord({ ...report, nodes: [] });
   const recordsOf = (nodes: NodeResults[]) => reportRecord({ ...report, nodes }).nodes;
   return await bodyWithNodes(client, head, report.nodes, recordsOf);
@@ -173,15 +178,17 @@ export function batchIdOf(text: string): string {
 /** The events that a query selects. */
 export async function history(
   client: Client,
-  { since, until, limit, nodes, check }: Query,
+  { since, until, limit, nodes, check, timeline }: Query,
 ): Promise<HistoryRecord> {
   const [from, to] = [since, until].map((timeMs) => timeMs === undefined ? timeMs : { timeMs });
   const period = periodOf(client.context.clock.wallMs(), from, to);
-  const query = { ...period, edits: true, timeline: true, nodes, check };
+  const query = { ...period, edits: timeline, timeline, nodes, check };
   const [events, batches] = await Promise.all([client.history(query), client.batchesSince(query)]);
   const found = timelineOf(events, batches, { ...period, limit });
-  // A member that is no longer known may have events.
-  if (nodes && found.events.length === 0) mustKnowNames({ nodes }, await client.members());
+  // A member that is no longer known may have events. Edits are listed for any name.
+  if (nodes && found.events.every(({ type }) => type === "edited")) {
+    mustKnowNames({ nodes }, await client.members());
+  }
   return historyRecord(found);
 }
 

@@ -9,7 +9,7 @@ import { isoTime } from "../../status/text/times.ts";
 import type { Body } from "../answers.ts";
 import type { Visitor } from "../context.ts";
 import type { Client } from "./client.ts";
-import type { Query } from "./input.ts";
+import { type Query, readComment } from "./input.ts";
 import * as reads from "./reads.ts";
 import type { Ability, SessionRecord } from "./types.ts";
 import {
@@ -121,9 +121,10 @@ export const ROUTES: readonly Route[] = [
     method: "POST",
     path: `/schedules/{name}/${step}`,
     summary: SCHEDULE_STEPS[step],
+    body: "Comment",
     response: "ScheduleChange",
     needs: "schedules",
-    answer: ({ client, key }) => controlSchedule(client, key, step),
+    answer: ({ client, key, body }) => controlSchedule(client, key, step, readComment(body)),
   })),
   {
     name: "listBatches",
@@ -140,9 +141,10 @@ export const ROUTES: readonly Route[] = [
     method: "GET",
     path: "/batches/{id}",
     summary: "The results of a batch so far",
+    query: ["nodes", "strict"],
     response: "Report",
     isShared: true,
-    answer: ({ client, key }) => reads.batch(client, key),
+    answer: ({ client, key, query }) => reads.batch(client, key, query),
   },
   ...(["pause", "resume", "cancel"] as const).map((step): Route => ({
     name: `${step}Batch`,
@@ -158,7 +160,7 @@ export const ROUTES: readonly Route[] = [
     method: "GET",
     path: "/history",
     summary: "Failures, repairs, roll-outs, and changes of members, schedules and silences",
-    query: ["since", "until", "limit", "nodes", "check"],
+    query: ["since", "until", "limit", "nodes", "check", "timeline"],
     response: "History",
     isShared: true,
     answer: ({ client, query }) => reads.history(client, query),
@@ -199,9 +201,10 @@ export const ROUTES: readonly Route[] = [
     method: "DELETE",
     path: "/silences/{id}",
     summary: "End a silence",
+    query: ["comment"],
     response: "SilenceChange",
     needs: "silence",
-    answer: ({ client, key }) => removeSilence(client, key),
+    answer: ({ client, key, query }) => removeSilence(client, key, query.comment),
   },
   {
     name: "endMaintenance",

@@ -56,6 +56,11 @@ export interface NewSilenceRecord extends SilenceScope {
   readonly comment?: string;
 }
 
+/** Why a change is made. */
+export interface CommentRecord {
+  readonly comment?: string;
+}
+
 /** The members whose maintenance ends. Default: the one that answers. */
 export interface MaintenanceEndRecord {
   readonly nodes?: readonly string[];

@@ -56,10 +56,14 @@ export async function addSilence(
 }
 
 /** Removes the silence with an id. */
-export async function removeSilence(client: Client, id: string): Promise<SilenceChangeRecord> {
+export async function removeSilence(
+  client: Client,
+  id: string,
+  comment: string | undefined,
+): Promise<SilenceChangeRecord> {
   const found = (await client.silences()).find((silence) => silence.id === id);
   if (found === undefined) throw new HttpError("not_found", `there is no silence ${quote(id)}`);
-  return silenceChangeRecord(await changesOf(client).remove(found));
+  return silenceChangeRecord(await changesOf(client, comment).remove(found));
 }
 
 /** Ends the maintenance of the members in the body of a request. */
@@ -84,6 +88,7 @@ export async function controlSchedule(
   client: Client,
   key: string,
   step: ControlStep,
+  comment: string | undefined,
 ): Promise<ScheduleChangeRecord> {
   const { entry: definition } = await client.entry(DEFINITIONS, key);
   if (definition?.value === undefined) {
@@ -91,7 +96,7 @@ export async function controlSchedule(
   }
   const wallMs = client.context.clock.wallMs();
   const members = membersOf(
-    await writerOf(client).controlSchedule(definition, step, wallMs),
+    await writerOf(client, comment).controlSchedule(definition, step, wallMs),
   );
   const warnings = step === "pause" ? [pauseWarning(key)] : undefined;
   return { schedule: key, version: definition.counter, change: STEP_DONE[step], members, warnings };

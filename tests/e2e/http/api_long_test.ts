@@ -64,6 +64,8 @@ Deno.test("the API shows and steers a cluster", (t) =>
         "/schedules/base": ["schedule", "show", "base"],
         "/batches?since=1h": ["results"],
         [`/batches/${batch.toLowerCase()}`]: ["results", batch],
+        [`/batches/${batch}?nodes=n01&strict=true`]: ["results", batch, "-nodes=n01", "-strict"],
+        "/history?timeline=true": ["history", "-timeline"],
         "/history?check=base/made&nodes=n01": ["history", "base/made", "-nodes=n01"],
       };
       for (const [path, args] of Object.entries(same)) {
@@ -91,10 +93,12 @@ Deno.test("the API shows and steers a cluster", (t) =>
         };
         assertEquals(await ofCheck("data"), [1, ["data pass", "data fail"]]);
         assertEquals(await ofCheck("disk"), [0, ["disk pass", "disk pass"]]);
-        const { events } = await api.ok("GET", "/history");
+        const plain = (await api.ok("GET", "/history")).events;
+        assertEquals(plain.filter(({ check, event }: Json) => !check && event !== "member"), []);
+        const { events } = await api.ok("GET", "/history?timeline=true");
         const paged: Json[] = [];
         for (let until = "0s", pages = 0; until !== undefined && pages < 20; pages++) {
-          const page = await api.ok("GET", `/history?limit=2&until=${until}`);
+          const page = await api.ok("GET", `/history?timeline=true&limit=2&until=${until}`);
           paged.unshift(...page.events);
           until = page.next_until;
         }
@@ -126,15 +130,18 @@ Deno.test("the API shows and steers a cluster", (t) =>
         for: "1h",
       });
       assertEquals([schedule, warnings], ["base", ['there is no check "dta" now']]);
-      await api.ok("DELETE", `/silences/${id}`);
+      await api.ok("DELETE", `/silences/${id}?comment=mistyped`);
       const { kind, effects } = await api.ok("POST", "/silences", { kind: "maintenance" });
       assertEquals([kind, effects], ["maintenance", ["alerts", "repairs", "drain"]]);
       assertEquals((await api.ok("POST", "/maintenance/end", {})).silences[0].change, "removed");
       assertEquals(await api.ok("GET", "/silences"), { silences: [] });
       for (const [step, state] of [["pause", "paused"], ["resume", "active"]]) {
-        await api.ok("POST", `/schedules/base/${step}`);
+        await api.ok("POST", `/schedules/base/${step}`, { comment: `why ${step}` });
         assertEquals((await api.ok("GET", "/status")).schedules[0].state, state);
       }
+      const { events } = await gcheck("history", "-timeline");
+      const comments = events.map(({ author }: Json) => author?.comment).filter(Boolean);
+      assertEquals(comments.slice(-3), ["mistyped", "why pause", "why resume"]);
       Deno.writeTextFileSync(cluster.path("data-n01"), "");
       await announced("status", () => api.ok("POST", "/schedules/base/run", {}));
       await eventually(
@@ -196,6 +203,8 @@ Deno.test("the API shows and steers a cluster", (t) =>
         ["GET /batches/01", undefined, 404, /not a batch id/],
         [`POST /batches/${"0".repeat(26)}/cancel`, {}, 404, /does not know batch/],
         [`POST /batches/${batch}/pause`, {}, 400, /pause/],
+        [`GET /batches/${batch}?nodes=n09`, undefined, 400, /^parameter nodes: .* not for "n09"/],
+        ["POST /schedules/base/pause", { comment: 1 }, 400, /^field comment: expected a text/],
         ["DELETE /silences/0", undefined, 404, /no silence "0"/],
         ["POST /batches", { command: "true" }, 405, /takes GET, not POST/],
         ["GET /run", undefined, 404, /no route "\/api\/v1\/run"/],

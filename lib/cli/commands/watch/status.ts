@@ -55,13 +55,16 @@ export async function history(context: CommandContext): Promise<number> {
     throw new UsageError(`the name is ${length} bytes long; maximum ${CHECK_FILTER_MAX_BYTES}`);
   }
   const period = periodOf(context.clock.wallMs(), since, until);
-  const query = { ...period, edits: true, timeline: true, nodes, ...(check && { check }) };
+  // Scripts for release 0.2.0 expect only events of checks and members.
+  const timeline = context.settings.timeline || context.settings.output === "text";
+  const query = { ...period, edits: timeline, timeline, nodes, ...(check && { check }) };
   const api = apiOf(context);
   const found = timelineOf(await api.history(query), await api.batchesSince(query), query);
   const { events, unanswered, more } = found;
-  // A member that is no longer known may have events.
-  if (events.length === 0) await checkTarget(context);
-  if (events.length === 0 && check) await warnOfUnknownName(context, check);
+  // A member that is no longer known may have events. Edits are listed for any name.
+  const isEmpty = events.every(({ type }) => type === "edited");
+  if (isEmpty) await checkTarget(context);
+  if (isEmpty && check) await warnOfUnknownName(context, check);
   const document = historyRecord(found);
   const text = historyText.bind(undefined, events);
   printOutput(context, { text, document, lines: document.events });

@@ -51,7 +51,7 @@ export function useHistory(route: Route, query: Query): Resource<HistoryRecord> 
   const { until } = route.query;
   const { since, durationMs } = rangeOf(route);
   const from = new Date(Date.parse(until ?? "") - durationMs).toJSON() ?? since;
-  const path = withQuery("history", { since: from, until, ...query });
+  const path = withQuery("history", { since: from, until, timeline: "true", ...query });
   return useResource(path, ["status", "batches"], HISTORY_PAUSE_MS);
 }
 
