@@ -215,7 +215,7 @@ export class RequestHandler implements ClientService {
   async #silences(allKinds = false): Promise<ReplyOf<"silence">[]> {
     const { alerts: { silences }, fleet } = this.#options;
     if (silences.list().some(({ kind }) => kind === "ack")) {
-      silences.endResolved(await fleet.status());
+      await silences.endResolved(await fleet.status());
     }
     return silences.list().filter((silence) => allKinds || collectionOf(silence) === SILENCES)
       .map((silence) => ({ type: "silence", silence }));

@@ -159,7 +159,7 @@ export class Daemon {
       host: runtime.host,
       fleet: () => this.fleet,
       silences: (status) => {
-        silences.endResolved(status);
+        void silences.endResolved(status);
         return silences.list();
       },
       forgotten: () => this.#forgotten.names,

@@ -160,13 +160,14 @@ export class Silences {
    * their ages: a daemon cannot sign a removal. The peers learn that as they learn any age. The others
    * lose their resolved problems, so that one which comes back is not acknowledged.
    */
-  endResolved(status: FleetStatus): void {
+  async endResolved(status: FleetStatus): Promise<void> {
     if (status.collectors.length === 0 || status.unjoinedPeers !== undefined) return;
     const { log } = this.#options;
     const acks = this.#counted().filter(({ held, ageMs }) =>
       held.silence.kind === "ack" && ageMs >= FRESH_ACK_MS
     );
     const listed = new Map(acks.length === 0 ? [] : this.list().map((each) => [each.id, each]));
+    const writes = [];
     for (const { entry: { key: id }, held } of acks) {
       const ack = listed.get(id);
       if (ack === undefined) continue;
@@ -178,10 +179,13 @@ export class Silences {
       }
       const value = encodeMessage(OPEN_PROBLEMS, open);
       if (value.length === encodeMessage(OPEN_PROBLEMS, ack).length) continue;
-      this.#open.write(id, value).catch((error: Error) =>
-        log.write("error", "store_failed", error.message, { silence: id })
+      writes.push(
+        this.#open.write(id, value).catch((error: Error) =>
+          log.write("error", "store_failed", error.message, { silence: id })
+        ),
       );
     }
+    await Promise.all(writes);
   }
 
   /** Stores the ages, and asks for none from now on. */
