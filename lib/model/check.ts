@@ -125,6 +125,8 @@ export interface Check {
    * no file, variable or secret of the daemon.
    */
   readonly confinedTo?: readonly string[];
+  /** Whether this node keeps its output although its file does not ask for that; not sent. */
+  readonly isOutputUnasked?: boolean;
   /** Why this node cannot run it; not sent. */
   readonly problem?: string;
   /** What this node has made it of, if it names secrets or variables of the daemon; not sent. */
@@ -371,7 +373,7 @@ const PROBED = {
   fields: dictionary(FIELD_VALUE),
 };
 
-type SentCheck = Omit<Check, "problem" | "meta" | "source"> & {
+type SentCheck = Omit<Check, "problem" | "meta" | "source" | "isOutputUnasked"> & {
   /** Earlier releases refuse a check with this item. They would take a placeholder for the value. */
   readonly hasSecrets?: boolean;
 };

@@ -110,7 +110,7 @@ export class ScheduledRun {
     await runner.run({
       ...contextOf(this.#subject),
       id: this.#subject.runId,
-      checks: fill(checks).map(withOutput),
+      checks: fill(checks.map(withOutput)),
       mode: "repair",
       signal,
       onRepair,
@@ -241,7 +241,8 @@ async function resultAfterRestart(
 
 /** A command that does not pass keeps its output, for whoever looks for the cause. */
 function withOutput(check: Check): Check {
-  return check.type === "command" ? { ...check, fields: { ...check.fields, output: true } } : check;
+  if (check.type !== "command" || check.fields.output === true) return check;
+  return { ...check, fields: { ...check.fields, output: true }, isOutputUnasked: true };
 }
 
 function endRepair(

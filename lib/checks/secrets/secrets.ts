@@ -196,9 +196,9 @@ export class Revealed {
     return redact(text, this.#secrets, { isCut: true });
   }
 
-  /** The same for output as it arrives. */
+  /** The same for output as it arrives. Output that nobody asked for also loses the passwords. */
   stream(write: (chunk: Uint8Array) => void): RedactedStream {
-    return new RedactedStream(this.#secrets, write);
+    return new RedactedStream(this.check.isOutputUnasked ? this.#all() : this.#secrets, write);
   }
 
   /** The secrets, the values of `{{env.NAME}}`, and the private values of the check. */

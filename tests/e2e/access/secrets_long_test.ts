@@ -181,6 +181,8 @@ Deno.test(`a secret stays on its node (SECRET_SEED=${SEED})`, async (t) => {
         await gcheck(...args, output);
       }
     }
+    const { nodes } = JSON.parse(await gcheck("status", "-nodes=b", "-output=json"));
+    assertStringIncludes(nodes[0].results.find(({ check }) => check === "long").output, PW);
   });
 
   await t.step("a password in a check is warned of, and shown to an admin only", async () => {
@@ -209,6 +211,8 @@ Deno.test(`a secret stays on its node (SECRET_SEED=${SEED})`, async (t) => {
         await gcheck(token, "schedule", "show", "db"),
         await gcheck(token, "status", "db", "-v"),
         await get("schedules/db"),
+        await get("status?schedule=db&check=dump"),
+        await gcheck(token, "history", "db", "-output=json"),
         await get("batches"),
       ]
     ) {
