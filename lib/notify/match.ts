@@ -7,7 +7,7 @@ import { type Codec, decodeMessage, list, optional, record, text } from "../base
 import { matchesPattern } from "../model/node_patterns.ts";
 import { matchesTarget, TARGET, type Target, type TargetedMember } from "../model/target.ts";
 import type { MemberStatus } from "../status/fleet_model.ts";
-import type { ScheduleInfo } from "../status/schedule_model.ts";
+import { allChecks, type ScheduleInfo } from "../status/schedule_model.ts";
 import type { Alert, Case, Observation, Subject } from "./alert.ts";
 
 /** Maximum patterns of one key. */
@@ -36,12 +36,14 @@ export function decodeMatch(value: Uint8Array): Match {
 
 /** Whether a match selects a check of a schedule; without `check`, any of them. */
 export function matchesSchedule(match: Match, info: ScheduleInfo, check?: string): boolean {
-  const has = (patterns: Match["check"], name: string) =>
-    patterns?.some((pattern) => matchesPattern(pattern, name)) ?? true;
-  return has(match.schedule, info.name) &&
-    (check === undefined
-      ? info.checks.some(({ name }) => has(match.check, name))
-      : has(match.check, check));
+  // The name of a check may have a slash too, so a pattern with one is tried in both ways.
+  const hasCheck = (name: string) =>
+    match.check?.some((pattern) =>
+      matchesPattern(pattern, name) ||
+      pattern.includes("/") && matchesPattern(pattern, `${info.name}/${name}`)
+    ) ?? true;
+  return (match.schedule?.some((pattern) => matchesPattern(pattern, info.name)) ?? true) &&
+    (check === undefined ? allChecks(info).some(({ name }) => hasCheck(name)) : hasCheck(check));
 }
 
 /**

@@ -194,14 +194,14 @@ function parseMatch(value: unknown): Match {
     const what = unknown === undefined ? "" : `unknown key ${JSON.stringify(unknown)}: `;
     throw new UsageError(`${what}expected a map with any of ${known.join(", ")}`);
   }
-  const patterns = (key: string) => {
-    const all = [match[key]].flat().map((each) => field({ [key]: each }, key, parsePattern));
+  const patterns = (key: string, parse: (text: string) => string) => {
+    const all = [match[key]].flat().map((each) => field({ [key]: each }, key, parse));
     if (all.length > 0 && all.length <= PATTERNS_MAX) return all;
     throw new UsageError(`${key} has ${all.length} patterns; expected 1 to ${PATTERNS_MAX}`);
   };
   return {
-    ...("schedule" in match && { schedule: patterns("schedule") }),
-    ...("check" in match && { check: patterns("check") }),
+    ...("schedule" in match && { schedule: patterns("schedule", parseSchedulePattern) }),
+    ...("check" in match && { check: patterns("check", parsePattern) }),
     ...("target" in match && { target: field(match, "target", parseTarget) }),
   };
 }
@@ -209,6 +209,14 @@ function parseMatch(value: unknown): Match {
 function parsePattern(text: string): string {
   if (utf8Length(text) <= NAME_MAX_BYTES) return text;
   throw new UsageError(`a pattern is ${utf8Length(text)} bytes long; maximum ${NAME_MAX_BYTES}`);
+}
+
+function parseSchedulePattern(text: string): string {
+  if (/^[\w.*?-]+$/.test(text)) return parsePattern(text);
+  throw new UsageError(
+    `no schedule can match ${JSON.stringify(text)}: expected a name, which may have * and ?, ` +
+      'or a list such as [web, "db-*"]',
+  );
 }
 
 function parseTarget(text: string): Target {
@@ -227,8 +235,11 @@ function parseHeaders(value: unknown): Record<string, string> {
         throw new UsageError(`${shown} is not the name of a header that can be set`);
       }
       const text = typeof each === "number" ? String(each) : each;
-      if (typeof text === "string" && /^[ -~]+$/.test(text)) return [name.toLowerCase(), text];
-      throw new UsageError(`${name}: expected one line of ASCII characters`);
+      if (typeof text !== "string" || !/^[ -~]+$/.test(text)) {
+        throw new UsageError(`${name}: expected one line of ASCII characters`);
+      }
+      if (!/\{\{.*\}\}/.test(text)) return [name.toLowerCase(), text];
+      throw new UsageError(`${name}: expected a plain text: only body is a template`);
     }),
   );
 }

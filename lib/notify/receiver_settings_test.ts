@@ -26,6 +26,8 @@ Deno.test("a bad receiver is refused without its secrets", () => {
     [[{ ...HOOK, match: {} }], "match: expected a map with any of schedule, check, target"],
     [[{ ...HOOK, match: { nodes: "a" } }], 'match: unknown key "nodes"'],
     [[{ ...HOOK, match: { check: [] } }], "check has 0 patterns"],
+    [[{ ...HOOK, match: { schedule: "web,db" } }], 'schedule: no schedule can match "web,db"'],
+    [[{ ...HOOK, headers: { Title: "hidden {{ .cluster }}" } }], "only body is a template"],
     [[{ ...HOOK, match: { target: "a~(" } }], "match: target: "],
     [[{ ...HOOK, headers: { "X-Key": "hidden\r\nA: b" } }], "X-Key: expected one line"],
     [[{ ...HOOK, headers: { "X-Key: hidden": "a" } }], "not the name of a header"],

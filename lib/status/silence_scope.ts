@@ -8,7 +8,7 @@ import type { FleetStatus, MemberStatus } from "./fleet_model.ts";
 import { isTargeted } from "./member_selection.ts";
 import { findingsOf } from "./outcomes.ts";
 import { isUp, type MemberInfo } from "./read_model.ts";
-import type { ScheduleInfo } from "./schedule_model.ts";
+import { allChecks, type ScheduleInfo } from "./schedule_model.ts";
 import {
   covers,
   coversMember,
@@ -117,8 +117,8 @@ function covered(
   { schedule = "*", check }: SilenceScope,
   schedules: readonly ScheduleInfo[],
 ): ScheduleInfo[] {
-  return schedules.filter(({ name, checks }) =>
-    matchesPattern(schedule, name) &&
-    (check === undefined || checks.some((each) => matchesPattern(check, each.name)))
+  return schedules.filter((info) =>
+    matchesPattern(schedule, info.name) &&
+    (check === undefined || allChecks(info).some((each) => matchesPattern(check, each.name)))
   );
 }
