@@ -12,6 +12,7 @@ import { Schedules } from "../schedules/schedules.ts";
 import { authorRecord } from "../status/author.ts";
 import { coversMember } from "../status/silence_model.ts";
 import { silenceText } from "../status/text/silences.ts";
+import { isoSeconds } from "../status/text/times.ts";
 import type { Batches } from "./batches.ts";
 import type { Core } from "./core.ts";
 import { logRepairs } from "./events.ts";
@@ -42,13 +43,14 @@ export function openSilences(
     onChange,
     onEdit(entry, silence, change) {
       const { key: name, hash: id, writer: origin } = entry;
-      const { createdAtMs: atMs, author: user, comment, schedule } = silence;
+      const { createdAtMs: atMs, author: user, comment, schedule, check } = silence;
       // A client of release 0.2.0 names the author only in a silence that it adds.
       const inValue = { atMs, user: user || undefined, comment: comment || undefined };
       const author = entry.author ?? (change === "added" ? inValue : undefined);
       const { signer } = trust.judgeEntry(entry);
-      const detail = silenceText({ ...silence, comment: "" });
-      const edit = { name, change, id, origin, signer, author, schedule, detail };
+      // The text is stored, and read in other time zones.
+      const detail = silenceText({ ...silence, comment: "" }, isoSeconds);
+      const edit = { name, change, id, origin, signer, author, schedule, check, detail };
       events.publish({ type: "edited", kind: "silence", ...edit });
       const by = { origin, signer, author: author && authorRecord(author) };
       trust.silenceChanged({ change, silence: name, detail, ...by });

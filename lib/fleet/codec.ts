@@ -130,6 +130,7 @@ export const EVENT: Codec<HistoryEvent> = taggedRow<HistoryEvent, "type">("type"
     author: optional(AUTHOR),
     schedule: optional(line),
     detail: optional(line),
+    check: optional(line),
   },
 });
 

@@ -92,8 +92,10 @@ function isSelected(event: HistoryEvent, { nodes, check, edits, timeline }: Hist
   if (event.type === "edited") {
     // A change concerns the members that its schedule or its silence names, which an event does not say.
     const pattern = event.kind === "schedule" ? event.name : event.schedule ?? "*";
-    return timeline === true &&
-      (check === undefined || matchesPattern(pattern, check.split("/")[0]!));
+    if (check === undefined) return timeline === true;
+    const [schedule = "", ...rest] = check.split("/");
+    return timeline === true && matchesPattern(pattern, schedule) &&
+      (rest.length === 0 || matchesPattern(event.check ?? "*", rest.join("/")));
   }
   if (nodes !== undefined && !matchesNames(nodes, event.node)) return false;
   if (event.type === "edit_lost") {

@@ -18,6 +18,8 @@ export interface Edited {
   readonly version?: number;
   /** The schedule that a silence names. */
   readonly schedule?: string;
+  /** The check that a silence names. */
+  readonly check?: string;
   /** One line that says what has changed. */
   readonly detail?: string;
   /** The hash of the entry, which is the same on all nodes. */

@@ -129,10 +129,15 @@ Deno.test("one timeline has each change once, also if its origin is down", async
   const events = await history();
   const all = ["edit,schedule,added", "batch,,roll-out", "edit,silence,added", "repair,,"];
   assertEquals(kinds(events), [...all, "member,,failed"]);
+  assertMatch(events[2].reason, /until \S+Z: move/);
   assertEquals(kinds(await history(`-until ${events[3].at}`)), all.slice(0, 3));
   assertEquals(kinds(await history("base/motd")), all.toSpliced(1, 1));
   assertMatch((await n1.gcheck("history")).stdout, /n2 +base +silence added +.*move/);
   assertMatch((await n1.gcheck("history -since 1h -until 2h")).stderr, /until is .*before since/);
+  await n1.gcheck("silence add -check base/motd -for 1h");
+  const silences = async (check: string) =>
+    (await history(check)).filter(({ subject }) => subject === "silence").length;
+  assertEquals([await silences("base/motd"), await silences("base/other")], [2, 1]);
   // A client or a member of 0.2.0 does not ask for what it cannot decode.
   assert((await n1.history()).events.every(({ type }) => type !== "edited"));
 });

@@ -20,7 +20,7 @@ export function membersText({ nodes, target }: SilenceScope): string {
 }
 
 /** What a silence does, when and why, without a subject: `drains web-2 and holds … until …: deploy`. */
-export function silenceText(silence: SilenceInfo): string {
+export function silenceText(silence: SilenceInfo, time = timeText): string {
   const { kind, schedule = "*", check = "*", comment } = silence;
   const members = membersText(silence);
   const scope = `${schedule}/${check} on ${members}`;
@@ -31,7 +31,7 @@ export function silenceText(silence: SilenceInfo): string {
     : kind === "ack"
     ? `acknowledges ${silence.problems ? problemsText(silence) : scope}`
     : `holds ${effectsOf(silence).join(" and ")} of ${scope}`;
-  return `${what} ${periodText(silence)}${comment && `: ${comment}`}`;
+  return `${what} ${periodText(silence, time)}${comment && `: ${comment}`}`;
 }
 
 /** The first problems of an acknowledgement: `web/nginx on web-2; the absence or drain of db-1`. */
@@ -63,10 +63,10 @@ export function silenceNotes(
 }
 
 /** When a silence is in effect: `until TIME`, `from TIME until TIME`, or its windows. */
-export function periodText(silence: SilenceInfo): string {
+export function periodText(silence: SilenceInfo, time = timeText): string {
   const { kind, windows, nextAtMs, endsAtMs, untilMs = endsAtMs } = silence;
-  const from = nextAtMs === undefined ? "" : `from ${timeText(nextAtMs)} `;
-  const until = `${from}until ${timeText(untilMs)}`;
+  const from = nextAtMs === undefined ? "" : `from ${time(nextAtMs)} `;
+  const until = `${from}until ${time(untilMs)}`;
   if (kind === "ack") return `until it is resolved, at most ${until}`;
   if (windows === undefined) return until;
   const { cron, zone, durationMs } = windows;
