@@ -8,7 +8,7 @@ import { type AuthorRecord, authorRecord } from "./author.ts";
 import { describeNames } from "./name_list.ts";
 import type { Integer, ReceiptRecord, Time } from "./json_types.ts";
 import { withOldNames } from "./old_names.ts";
-import { lacksMajority, type ScheduleInfo } from "./schedule_model.ts";
+import { lacksMajority, type ScheduledCheck, type ScheduleInfo } from "./schedule_model.ts";
 import { isoTime } from "./text/times.ts";
 
 /** One schedule. It has `every_ms`, or `cron` and `time_zone`. */
@@ -54,6 +54,8 @@ export interface ScheduleRecord {
   readonly control_author?: AuthorRecord;
   /** During a roll-out: the members that run the new version. The other fields are of the old one. */
   readonly staged_nodes?: readonly string[];
+  /** The checks that those members run. */
+  readonly staged_checks?: readonly ScheduledCheckRecord[];
   /** The next run on the node that answers. */
   readonly next_run_at?: Time;
 }
@@ -161,16 +163,7 @@ export function scheduleRecord(schedule: ScheduleInfo): ScheduleRecord {
       ? { every_ms: timing.everyMs }
       : { cron: timing.cron, time_zone: timing.zone }),
     target: schedule.target,
-    checks: schedule.checks.map(({ name, type, title, description, severity, hasAction }) =>
-      withOldNames("ScheduledCheck", {
-        name,
-        type,
-        title,
-        description,
-        severity,
-        has_action: hasAction,
-      })
-    ),
+    checks: schedule.checks.map(checkRecord),
     max_repairing: brakes.maxRepairing && amountText(brakes.maxRepairing),
     max_repairs: brakes.maxRepairs,
     repair_window_ms: brakes.repairWindowMs,
@@ -187,8 +180,14 @@ export function scheduleRecord(schedule: ScheduleInfo): ScheduleRecord {
     author: schedule.author && authorRecord(schedule.author),
     control_author: schedule.controlAuthor && authorRecord(schedule.controlAuthor),
     staged_nodes: schedule.stage?.nodes,
+    staged_checks: schedule.stage?.checks.map(checkRecord),
     next_run_at: nextRunAtMs === undefined ? undefined : isoTime(nextRunAtMs),
   });
+}
+
+function checkRecord(check: ScheduledCheck): ScheduledCheckRecord {
+  const { name, type, title, description, severity, hasAction: has_action } = check;
+  return withOldNames("ScheduledCheck", { name, type, title, description, severity, has_action });
 }
 
 function stateOf(schedule: ScheduleInfo): ScheduleRecord["state"] {

@@ -31,7 +31,8 @@ Deno.test({ name: "on call in Chromium", ignore: !hasChromium() }, async (t) => 
   const address = `127.0.0.1:${freePort()}`;
   const origin = `http://${address}/`;
   const config = cluster.path("config.json");
-  const notify = [{ name: "ops", webhook: `http://127.0.0.1:${webhook.addr.port}/` }];
+  const match = { check: ["audit/*", `web/${CHECK}`] };
+  const notify = [{ name: "ops", webhook: `http://127.0.0.1:${webhook.addr.port}/`, match }];
   Deno.writeTextFileSync(config, JSON.stringify({ "notify-wait": "1s", notify }), { mode: 0o600 });
   const flags = [`-config=${config}`, `-http-url=${origin}`];
   await cluster.add("web-1", { flags: [...flags, `-http=${address}`] });
@@ -62,7 +63,8 @@ Deno.test({ name: "on call in Chromium", ignore: !hasChromium() }, async (t) => 
   await gcheck("schedule", "add", "web", "-every=2s", `-file=${file}`);
 
   await using chromium = await startBrowser();
-  const page = await chromium.browser.newPage();
+  const context = await chromium.browser.newContext();
+  const page = await context.newPage();
   const errors: string[] = [];
   page.setDefaultTimeout(TIMEOUT_MS);
   page.on("pageerror", (error) => errors.push(String(error)));
@@ -82,7 +84,10 @@ Deno.test({ name: "on call in Chromium", ignore: !hasChromium() }, async (t) => 
     });
     await page.goto(link);
     await see(page, "gcheck ui");
-    await page.goto(JSON.parse(await gcheck("-output=json", "ui")).url);
+    const tab = await context.newPage();
+    await tab.goto(JSON.parse(await gcheck("-output=json", "ui")).url);
+    await tab.getByRole("heading", { name: CHECK, level: 1 }).waitFor();
+    await tab.close();
     await page.getByRole("heading", { name: CHECK, level: 1 }).waitFor();
     assertEquals(page.url(), link);
     for (const [width, height] of [[390, 700], [1280, 600]] as const) {
@@ -102,6 +107,10 @@ Deno.test({ name: "on call in Chromium", ignore: !hasChromium() }, async (t) => 
   });
 
   await step("the overview has the outage first, and the audit in one line", async () => {
+    await page.goto(`${origin}#/members/web-2`);
+    assertEquals(await page.locator(".item h3").first().textContent(), CHECK);
+    await page.getByRole("link", { name: "Grid" }).click();
+    await page.getByRole("columnheader").nth(1).getByText(CHECK).waitFor();
     await page.getByRole("link", { name: "Overview" }).click();
     await see(page, "300 findings");
     assertEquals(await page.locator(".problem h3").allTextContents(), [CHECK]);
@@ -111,7 +120,12 @@ Deno.test({ name: "on call in Chromium", ignore: !hasChromium() }, async (t) => 
       await page.getByRole("img", { name: `Availability in the last ${period}: 0 %` }).waitFor();
     }
     await audit(page);
-    for (const [text, check] of [["rule_217", "rule_217"], ["refused by", CHECK]]) {
+    for (
+      const [text, check] of [["rule_217", "rule_217"], ["rule*218", "rule_218"], [
+        "refused by",
+        CHECK,
+      ]]
+    ) {
       await page.getByRole("searchbox").fill(text!);
       await page.keyboard.press("Enter");
       await page.locator(".problem h3").getByText(check!).waitFor();
@@ -144,6 +158,11 @@ Deno.test({ name: "on call in Chromium", ignore: !hasChromium() }, async (t) => 
     Deno.removeSync(broken);
     await page.locator(".heading").getByText("passing").waitFor();
     await page.getByRole("heading", { name: "Silences" }).waitFor({ state: "detached" });
+    const lonely = cluster.writeChecks("lonely.json", { root: { type: "file_exists", path: "/" } });
+    await gcheck("schedule", "add", "lonely", "-every=2s", `-file=${lonely}`);
+    await page.goto(`${origin}#/schedules/lonely`);
+    await see(page, "No receiver matches this schedule");
+    await page.goto(link);
     await page.evaluate(`Object.defineProperty(document, "hidden", { value: true });
       document.dispatchEvent(new Event("visibilitychange"))`);
     await gcheck("schedule", "remove", "audit");

@@ -116,6 +116,12 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await open("", "1 check fails on 1 member");
     await page.getByRole("link", { name: "data", exact: true }).click();
     await press(page, "Silence");
+    await page.locator("input[name=comment]:focus").waitFor();
+    await page.goBack();
+    await page.getByRole("dialog").waitFor({ state: "detached" });
+    await page.goForward();
+    await see(page, "Fails on 1 of 3 members");
+    await press(page, "Silence");
     await page.getByLabel("Duration").fill("soon");
     await press(page, "Add silence", "dialog");
     await page.getByRole("alert").getByText("expected a duration").waitFor();
@@ -136,6 +142,8 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await press(page, "Maintenance");
     await press(page, "Start maintenance", "dialog");
     await see(page, "The maintenance has started.");
+    await page.locator(".heading").getByText("in maintenance").waitFor();
+    await open("members", "failing, in maintenance");
     await open("", "In maintenance");
     await press(page, "End maintenance");
     await press(page, "End maintenance", "dialog");
@@ -218,6 +226,13 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
       await open(route, text);
       await audit(page);
     }
+    await open("", "1 member is absent");
+    await page.locator(".columns .card").first().getByText("1 member: failed").waitFor();
+    await open(`members/${encodeURIComponent(ODD_NODE)}`, "Facts");
+    await press(page, "Acknowledge");
+    await see(page, "until it is resolved");
+    await page.getByRole("button", { name: "Acknowledge" }).waitFor({ state: "detached" });
+    assertStringIncludes(await gcheck("silence", "list"), "ack");
   });
 
   await step("the page is under 60 KB, and asks no other host", async () => {

@@ -62,6 +62,7 @@ export function App(
     return () => removeEventListener("hashchange", follow);
   }, []);
   useEffect(() => {
+    showDialog(undefined);
     scrollTo(0, 0);
     main.current?.focus({ preventScroll: true });
   }, [place]);

@@ -45,6 +45,8 @@ function Root(): VNode | null {
   useEffect(() => {
     retry();
     addEventListener("hashchange", () => location.hash.startsWith(LOGIN_PREFIX) && retry());
+    // Another tab has logged in.
+    addEventListener("storage", ({ key, newValue }) => key === WANTED_KEY && !newValue && retry());
   }, []);
   useEffect(() => {
     if (access?.type !== "unreachable") return undefined;

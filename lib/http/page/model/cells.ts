@@ -3,7 +3,7 @@
  * @module
  */
 import type { CheckStateRecord, MemberStatusRecord } from "../../../status/fleet_records.ts";
-import type { ScheduleRecord } from "../../../status/schedule_records.ts";
+import type { ScheduledCheckRecord, ScheduleRecord } from "../../../status/schedule_records.ts";
 import { compareTones, isRepairing, outcomeTone, succeeded, type Tone, TONES } from "./tones.ts";
 
 /** One check of a schedule. */
@@ -20,16 +20,25 @@ export interface Cell {
   readonly result?: CheckStateRecord;
 }
 
+/** The checks of a schedule, and the further ones of a version that is being rolled out. */
+export function checksOf(
+  { checks, staged_checks }: ScheduleRecord,
+): readonly ScheduledCheckRecord[] {
+  if (staged_checks === undefined) return checks;
+  const names = new Set(checks.map(({ name }) => name));
+  return [...checks, ...staged_checks.filter(({ name }) => !names.has(name))];
+}
+
 /** The checks of the schedules. */
 export function columnsOf(schedules: readonly ScheduleRecord[]): Column[] {
   return schedules.flatMap((schedule) =>
-    schedule.checks.map(({ name }) => ({ schedule, check: name }))
+    checksOf(schedule).map(({ name }) => ({ schedule, check: name }))
   );
 }
 
-/** A check on a member; undefined if its schedule does not apply there. An old result is never `pass`. */
+/** A check on a member; undefined if it does not apply there. An old result is never `pass`. */
 export function cellOf(member: MemberStatusRecord, column: Column): Cell | undefined {
-  const { name, version, state, staged_nodes } = column.schedule;
+  const { name, version, state, checks, staged_nodes, staged_checks } = column.schedule;
   const run = member.runs.find(({ schedule }) => schedule === name);
   if (run === undefined) {
     return member.schedules.includes(name) ? { tone: "unknown", label: "no result" } : undefined;
@@ -38,9 +47,9 @@ export function cellOf(member: MemberStatusRecord, column: Column): Cell | undef
   const result = listed.find(({ check }) => check === column.check);
   if (result === undefined) {
     if (run.version !== version) return { tone: "unknown", label: "no result of this version" };
-    // The record has the checks of the old version, which this member may no longer run.
-    if (column.check !== "" && staged_nodes?.includes(member.node)) {
-      return { tone: "unknown", label: "runs the next version" };
+    if (column.check !== "" && staged_nodes) {
+      const own = staged_nodes.includes(member.node) ? staged_checks : checks;
+      if (!own?.some(({ name }) => name === column.check)) return undefined;
     }
     // A summary that is too long ends with one result that stands for the rest.
     if (listed.some(({ check, status }) => check === "(more)" && status !== "pass")) {

@@ -70,7 +70,8 @@ export function eventRows(events: readonly HistoryEventRecord[]): EventRow[] {
 /** The rows in groups. The changes of many checks of a schedule in one second are one group. */
 export function foldedRows(rows: readonly EventRow[]): EventRow[][] {
   const keyOf = ({ first }: EventRow) =>
-    first.event === "change" && [first.at.slice(0, 19), first.schedule, first.status].join();
+    ["change", "flapping", "held"].includes(first.event) &&
+    [first.at.slice(0, 19), first.schedule, eventLabel(first).label].join();
   const groups = Map.groupBy(rows, keyOf);
   return rows.flatMap((row) => {
     const key = keyOf(row);

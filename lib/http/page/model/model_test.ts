@@ -11,7 +11,7 @@ import { href, parseRoute } from "../data/route.ts";
 import { batchState, differences, reportState, resultGroups } from "./batches.ts";
 import { cellOf, columnsOf, scheduleTone } from "./cells.ts";
 import { eventRows, foldedRows, periodsOf } from "./events.ts";
-import { sectionsOf } from "./overview.ts";
+import { flappingTexts, sectionsOf } from "./overview.ts";
 import { failingChecks, headlineOf } from "./problems.ts";
 import { filterQuery } from "./search.ts";
 import { memberTone } from "./tones.ts";
@@ -68,14 +68,11 @@ Deno.test("a cell of the page passes only with a current result of the present v
   assertEquals(tonesOf({ ...MEMBER_SAMPLE, why: "no recent run" }), ["fail", "unknown"]);
   assertEquals(tonesOf({ ...HEALTHY, runs: [] }), unknown);
   assertEquals(tonesOf(HEALTHY, { ...SCHEDULE, version: { counter: 2, hash: "cd" } }), unknown);
-  const stage = { nodes: ["n0"], checks: [] };
-  assertEquals(
-    cellOf(statusOf([HEALTHY]).nodes[0]!, {
-      schedule: statusOf([], [{ ...SCHEDULE, stage }]).schedules[0]!,
-      check: "motd",
-    })?.tone,
-    "unknown",
-  );
+  const checks = [SCHEDULE.checks[0]!, { ...SCHEDULE.checks[0]!, name: "new" }];
+  const inStage = (node: string) =>
+    tonesOf(HEALTHY, { ...SCHEDULE, stage: { nodes: [node], checks } });
+  assertEquals(inStage("n0"), ["pass", undefined, "pass"]);
+  assertEquals(inStage("n1"), ["pass", "pass", undefined]);
   const cut = { ...RUN_SAMPLE, checks: [], omitted: 1 };
   assertEquals(tonesOf({ ...MEMBER_SAMPLE, runs: [cut] }), unknown);
 });
@@ -125,7 +122,7 @@ Deno.test("the overview lists what is new, critical and unacknowledged first, an
     audit: [...rules, ["sshd", 5_000, "fail"]],
     db: [["disk", 9_000, "warning"], ["lag", 2_000, "error"]],
     idle: [],
-    mail: [["queue", 9_000, "fail"]],
+    mail: [["queue", 9_000, "fail"], ["relay", 9_000, "skipped"]],
     web: [["nginx", 3_000, "fail"]],
   } as const;
   const schedules = Object.entries(failing).map(([name, checks]) => {
@@ -162,7 +159,16 @@ Deno.test("the overview lists what is new, critical and unacknowledged first, an
     sectionsOf(status, nowMs, text).map(({ schedule, listed }) =>
       [schedule.name, ...listed.map(({ check }) => check)].join(" ")
     );
-  assertEquals(lines(10_000), ["audit sshd", "web nginx", "db lag disk", "mail queue", "idle"]);
+  const acknowledged = "mail queue relay";
+  assertEquals(lines(10_000), ["audit sshd", "web nginx", "db lag disk", acknowledged, "idle"]);
+  assertEquals(sectionsOf(status, 0, "relay")[0]!.failing[0]!.isKnown, true);
+  assertEquals(lines(10_000, "rule*9"), ["audit rule_9 rule_19"]);
+  const flapping = status.nodes[0]!.results.filter(({ schedule }) => /audit|web/.test(schedule))
+    .map((result) => ({ ...result, flapping: true as const }));
+  assertEquals(flappingTexts(flapping), [
+    "21 checks of audit are flapping",
+    "web/nginx is flapping",
+  ]);
   assertEquals(lines(2 * DAY_MS)[0], "audit");
   assertEquals(lines(10_000, "no RULE_7"), ["audit rule_7"]);
   assertEquals(lines(10_000, "idle/fi"), ["idle"]);
@@ -170,9 +176,11 @@ Deno.test("the overview lists what is new, critical and unacknowledged first, an
 });
 
 Deno.test("the filter of the page tells conditions, names and plain text apart", () => {
-  const kinds = ["role=web", "web-*, db-[1-3]", "nginx", "refused, try again"]
-    .map((text) => Object.entries(filterQuery(text)).find(([, value]) => value)![0]);
-  assertEquals(kinds, ["target", "nodes", "text", "text"]);
+  const kinds = ["role=web", "web-*, db-[1-3]", "nginx", "refused, try again", "rule_2*", "a[,"]
+    .map((text) =>
+      Object.entries(filterQuery(text, [{ node: "db-2" }])).find(([, value]) => value)![0]
+    );
+  assertEquals(kinds, ["target", "nodes", "text", "text", "text", "text"]);
 });
 
 Deno.test("the page escapes control characters, and isolates text from right to left", () => {
@@ -235,6 +243,8 @@ Deno.test("the page folds the changes of an audit, and no other event", () => {
   const rules = Array.from({ length: 9 }, (_, index) => change(1, "fail", { check: `r${index}` }));
   const events = [...rules, change(2, "fail", { schedule: "web" }), change(1_000, "fail")];
   assertEquals(foldedRows(eventRows(events)).map(({ length }) => length), [1, 1, 9]);
+  const flapping = rules.map((each) => ({ ...each, event: "flapping" }));
+  assertEquals(foldedRows(eventRows([...rules, ...flapping])).map(({ length }) => length), [9, 9]);
 });
 
 Deno.test("the page shows a batch as passed only if all its members have passed", () => {

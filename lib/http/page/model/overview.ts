@@ -2,13 +2,13 @@
  * The overview: each schedule with its problems, the most urgent first.
  * @module
  */
-import type { StatusRecord } from "../../../status/fleet_records.ts";
+import type { CheckStateRecord, StatusRecord } from "../../../status/fleet_records.ts";
 import type { ScheduledCheckRecord, ScheduleRecord } from "../../../status/schedule_records.ts";
-import { scheduleTone } from "./cells.ts";
+import { checksOf, scheduleTone } from "./cells.ts";
 import { compareUrgency, type FailingCheck, failingChecks } from "./problems.ts";
 import { finds } from "./search.ts";
 import { compareTones, type Tone } from "./tones.ts";
-import { compareNames, groupsOf } from "./words.ts";
+import { compareNames, counted, groupsOf } from "./words.ts";
 
 /** A schedule with more failing checks is an audit: only its counts are shown. */
 const LISTED_MAX = 8;
@@ -55,7 +55,7 @@ export function sectionsOf(status: StatusRecord, nowMs: number, text?: string): 
       failing,
       listed: failing.length > LISTED_MAX ? newOnes(failing, nowMs) : failing,
       accepted: new Set(accepted.map(({ check }) => check)).size,
-      others: schedule.checks.filter(({ name: check, title }) =>
+      others: checksOf(schedule).filter(({ name: check, title }) =>
         !names.has(check) && finds(text, { schedule: name, check, title })
       ),
     };
@@ -65,6 +65,16 @@ export function sectionsOf(status: StatusRecord, nowMs: number, text?: string): 
       Number(a.tone === "skipped") - Number(b.tone === "skipped") || compareTones(a.tone, b.tone) ||
       compareNames(a.schedule.name, b.schedule.name);
   });
+}
+
+/** A line for each check that flaps; for many of a schedule, one line. */
+export function flappingTexts(results: readonly CheckStateRecord[]): string[] {
+  return groupsOf(results.filter(({ flapping }) => flapping), ({ schedule }) => [schedule])
+    .flatMap((same) =>
+      same.length > LISTED_MAX
+        ? `${counted(same.length, "check")} of ${same[0].schedule} are flapping`
+        : same.map(({ schedule, check }) => `${schedule}/${check} is flapping`)
+    );
 }
 
 /** The checks that began to fail lately on a member, in a later run than most of its findings. */

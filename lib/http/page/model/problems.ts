@@ -39,7 +39,7 @@ export interface FailingCheck {
   readonly since: string | undefined;
   /** The latest of the times of those without a silence; empty if none is known. */
   readonly newest: string;
-  /** Whether each failure has a silence. */
+  /** Whether none of the failures is open. */
   readonly isKnown: boolean;
   readonly failures: readonly Failure[];
   /** The failures by reason, the most common first. */
@@ -63,7 +63,7 @@ export function failingChecks(
   return groupsOf(all, ({ result }) => [result.schedule, result.check, result.status])
     .map((failures) => {
       const { result } = failures[0];
-      const open = failures.filter(({ silence }) => silence === undefined);
+      const open = failures.filter(isOpen);
       return {
         schedule: result.schedule,
         check: result.check ?? "",
@@ -75,6 +75,21 @@ export function failingChecks(
         causes: groupsOf(failures, ({ result }) => [result.reason]),
       };
     }).sort(compareUrgency);
+}
+
+/** Whether a failure waits for someone. A skipped check does not: its cause is another failure. */
+export function isOpen({ silence, result }: Failure): boolean {
+  return silence === undefined && result.status !== "skipped";
+}
+
+/** The members that have failed or left, and whose absence no silence covers. */
+export function openAbsences(
+  members: readonly MemberStatusRecord[],
+  silences: readonly SilenceRecord[] = [],
+): string[] {
+  return absences(members).flat()
+    .filter((member) => memberTone(member) === "down" && !silenceOf(silences, member))
+    .map(({ node }) => node);
 }
 
 /** For sorting: without a silence before with one, critical before warnings, then the newest first. */

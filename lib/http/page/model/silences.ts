@@ -11,6 +11,7 @@ import {
   type Silenced,
   type SilenceRecord,
 } from "../../../status/silence_model.ts";
+import { checksOf } from "./cells.ts";
 
 /** For each kind: the state of what it covers, and the button that ends it. */
 export const KINDS = {
@@ -31,15 +32,22 @@ export function silenceOf(
   );
 }
 
+/** Whether a member is in maintenance now. */
+export function isInMaintenance(silences: readonly SilenceRecord[], node: string): boolean {
+  return silences.some((each) =>
+    each.kind === "maintenance" && each.active && coversMember(each, node)
+  );
+}
+
 /** The silences that cover a check of a schedule on one of these members. */
 export function silencesOf(
   silences: readonly SilenceRecord[],
-  { name, checks }: ScheduleRecord,
+  schedule: ScheduleRecord,
   members: readonly MemberStatusRecord[],
 ): SilenceRecord[] {
   return silences.filter((silence) =>
-    matchesPattern(silence.schedule ?? "*", name) &&
-    checks.some((check) => matchesPattern(silence.check ?? "*", check.name)) &&
+    matchesPattern(silence.schedule ?? "*", schedule.name) &&
+    checksOf(schedule).some((check) => matchesPattern(silence.check ?? "*", check.name)) &&
     members.some(({ node }) => coversMember(silence, node))
   );
 }

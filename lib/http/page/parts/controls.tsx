@@ -4,13 +4,16 @@
  */
 import { h, useEffect, useRef, type VNode } from "../../../std/preact.ts";
 import { hrefWith, type Route } from "../data/route.ts";
+import { useStatus } from "../data/status.tsx";
 import { filterQuery } from "../model/search.ts";
 
 /** Finds a text, or selects members. The daemon parses conditions and names as `gcheck` does. */
 export function Filter({ route }: { route: Route }): VNode {
   const input = useRef<HTMLInputElement>(null);
   const text = route.query.target ?? route.query.nodes ?? route.query.text ?? "";
-  const apply = () => location.hash = hrefWith(route, filterQuery(input.current!.value.trim()));
+  const members = useStatus({}).data?.nodes ?? [];
+  const apply = () =>
+    location.hash = hrefWith(route, filterQuery(input.current!.value.trim(), members));
   useEffect(() => {
     input.current!.value = text;
   }, [text]);

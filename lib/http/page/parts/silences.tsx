@@ -6,7 +6,7 @@ import { parseNodePatterns } from "../../../model/node_patterns.ts";
 import type { SilenceRecord, SilenceScope } from "../../../status/silence_model.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useShell } from "../data/shell.ts";
-import type { Failure } from "../model/problems.ts";
+import { type Failure, isOpen } from "../model/problems.ts";
 import { KINDS } from "../model/silences.ts";
 import { groupsOf, scopeText } from "../model/words.ts";
 import { Action, Dialog, Guarded, send } from "./actions.tsx";
@@ -120,9 +120,9 @@ export function SilenceBadges({ failures }: { failures: readonly Failure[] }): V
   );
 }
 
-/** Acknowledges the failures of one check; nothing if each has a silence. */
+/** Acknowledges the failures of one check; nothing if none is open. */
 export function Acknowledge({ failures }: { failures: readonly Failure[] }): VNode | null {
-  const open = failures.filter(({ silence }) => silence === undefined);
+  const open = failures.filter(isOpen);
   if (open[0] === undefined) return null;
   const { schedule, check } = open[0].result;
   const nodes = open.length <= NAMED_MAX ? open.map(({ node }) => node) : undefined;
@@ -134,6 +134,20 @@ export function Acknowledge({ failures }: { failures: readonly Failure[] }): VNo
       body={{ kind: "ack", schedule, check, nodes }}
       question={nodes ? undefined : `Reminders stop on all members where ${check} fails now.`}
       done="Acknowledged: reminders stop until it is resolved, and repairs go on."
+    />
+  );
+}
+
+/** Acknowledges that members are absent; nothing for none, or for too many to name. */
+export function AcknowledgeAbsence({ nodes }: { nodes: readonly string[] }): VNode | null {
+  if (nodes.length === 0 || nodes.length > NAMED_MAX) return null;
+  return (
+    <Action
+      right="silence"
+      label="Acknowledge"
+      path="silences"
+      body={{ kind: "ack", nodes }}
+      done="Acknowledged: reminders stop until it is resolved."
     />
   );
 }
@@ -156,7 +170,13 @@ export function Silence(
   const input = (label: string, name: string, value = "", hint = "all") => (
     <label>
       {label}
-      <input name={name} defaultValue={value} placeholder={hint} autocomplete="off" />
+      <input
+        name={name}
+        defaultValue={value}
+        placeholder={hint}
+        autocomplete="off"
+        autofocus={name === "comment"}
+      />
     </label>
   );
   const open = () =>

@@ -8,7 +8,7 @@ import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useResource } from "../data/resource.ts";
 import { href, type Route } from "../data/route.ts";
 import { useCheckStatus } from "../data/status.tsx";
-import { type Cell, cellOf } from "../model/cells.ts";
+import { type Cell, cellOf, checksOf } from "../model/cells.ts";
 import { failingChecks, type Failure } from "../model/problems.ts";
 import { silencesOf } from "../model/silences.ts";
 import { compareTones, type Tone } from "../model/tones.ts";
@@ -42,7 +42,8 @@ export function CheckView(
   const past = useAvailability(route, { schedule: name, check });
   const { nodes = [], silences = [], schedules = [] }: Partial<StatusRecord> = resource.data ?? {};
   const schedule = schedules.find((each) => each.name === name);
-  const { title, description } = schedule?.checks.find((each) => each.name === check) ?? {};
+  const { title, description } =
+    (schedule && checksOf(schedule).find((each) => each.name === check)) ?? {};
   const places = nodes.flatMap((member): Place[] => {
     const cell = schedule && cellOf(member, { schedule, check });
     return cell ? [{ ...cell, member }] : [];
@@ -194,7 +195,8 @@ function Group(
 /** What a check does. The daemon gives its fields only to a role that may read them. */
 function Definition({ schedule, check }: { schedule: ScheduleRecord; check: string }): VNode {
   const path = `schedules/${encodeURIComponent(schedule.name)}`;
-  const { checks } = useResource<ScheduleRecord>(path, ["schedules"]).data ?? schedule;
+  const checks = checksOf(useResource<ScheduleRecord>(path, ["schedules"]).data ?? schedule);
+  const isOld = schedule.staged_nodes && schedule.checks.length > 0;
   const { type, severity, has_action, values = {} } = checks.find(({ name }) => name === check) ??
     {};
   const fields = Object.entries(values).filter(([name]) => !SHOWN_ELSEWHERE.includes(name))
@@ -207,7 +209,7 @@ function Definition({ schedule, check }: { schedule: ScheduleRecord; check: stri
         : <code key={name}>{value}</code>,
     ]);
   return (
-    <Card title="Definition">
+    <Card title={isOld ? "Definition before the roll-out" : "Definition"}>
       <Fields
         of={{
           Type: type,

@@ -3,12 +3,13 @@
  * @module
  */
 import type { StatusRecord } from "../../../status/fleet_records.ts";
+import type { ScheduleRecord } from "../../../status/schedule_records.ts";
 import { Fragment, h, useMemo, type VNode } from "../../../std/preact.ts";
 import { useStatus } from "../data/status.tsx";
 import type { Route } from "../data/route.ts";
 import { columnsOf } from "../model/cells.ts";
 import { finds, foundMembers } from "../model/search.ts";
-import { compareTones, memberTone } from "../model/tones.ts";
+import { compareTones, memberTone, succeeded } from "../model/tones.ts";
 import { compareNames } from "../model/words.ts";
 import { CellGrid } from "../parts/cell_grid.tsx";
 import { Choice, Filter } from "../parts/controls.tsx";
@@ -48,9 +49,15 @@ function Grid(
   },
 ): VNode {
   const { columns, members } = useMemo(() => {
-    const all = columnsOf(
-      status.schedules.filter(({ name }) => schedule === "" || name === schedule),
+    const shown = status.schedules.filter(({ name }) => schedule === "" || name === schedule);
+    const troubled = new Set(
+      status.nodes.flatMap(({ results }) => results.filter((each) => !succeeded(each)))
+        .map((each) => each.schedule),
     );
+    // Of those with problems the small ones come first, so that an audit hides no other.
+    const rank = ({ name, checks }: ScheduleRecord) =>
+      troubled.has(name) ? checks.length : Number.MAX_SAFE_INTEGER;
+    const all = columnsOf(byName ? shown : shown.sort((a, b) => rank(a) - rank(b)));
     // A text selects checks if it finds one and names no member, and otherwise members.
     const found = all.filter(({ schedule, check }) =>
       finds(text, { schedule: schedule.name, check })

@@ -3,10 +3,12 @@
  * @module
  */
 import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
+import type { SilenceRecord } from "../../../status/silence_model.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useStatus } from "../data/status.tsx";
 import type { Route } from "../data/route.ts";
 import { foundMembers } from "../model/search.ts";
+import { isInMaintenance } from "../model/silences.ts";
 import { compareNames, groupsOf } from "../model/words.ts";
 import { Choice, Filter } from "../parts/controls.tsx";
 import { Card, Empty, Heading, Loaded, Some } from "../parts/layout.tsx";
@@ -32,13 +34,21 @@ export function MapView({ route }: { route: Route }): VNode {
         <Filter route={route} />
       </Heading>
       <Loaded resource={resource}>
-        {({ nodes }) => <Groups members={foundMembers(route.query.text, nodes)} by={by} />}
+        {({ nodes, silences = [] }) => (
+          <Groups members={foundMembers(route.query.text, nodes)} silences={silences} by={by} />
+        )}
       </Loaded>
     </>
   );
 }
 
-function Groups({ members, by }: { members: readonly MemberStatusRecord[]; by: string }): VNode {
+function Groups(
+  { members, silences, by }: {
+    members: readonly MemberStatusRecord[];
+    silences: readonly SilenceRecord[];
+    by: string;
+  },
+): VNode {
   if (members.length === 0) return <Empty>No member is selected.</Empty>;
   const sorted = members.toSorted((a, b) => compareNames(a.node, b.node));
   const byValue = Map.groupBy(sorted, ({ tags }) => Object.hasOwn(tags, by) ? tags[by] : undefined);
@@ -47,7 +57,11 @@ function Groups({ members, by }: { members: readonly MemberStatusRecord[]; by: s
   return (
     <Some of={values} first={100}>
       {(value) => {
-        const tiles = byValue.get(value)!.map(memberTile);
+        const tiles = byValue.get(value)!.map(memberTile).map((tile) =>
+          isInMaintenance(silences, tile.name)
+            ? { ...tile, label: `${tile.label}, in maintenance` }
+            : tile
+        );
         const title = value === undefined ? by === NO_TAG ? "All members" : `Without ${by}` : (
           <>
             <span class="muted">{by}=</span>

@@ -2,9 +2,17 @@
  * One member: its checks with their values, its facts, and its timeline.
  * @module
  */
-import type { MemberStatusRecord, RunRecord } from "../../../status/fleet_records.ts";
+import type {
+  CheckStateRecord,
+  MemberStatusRecord,
+  RunRecord,
+} from "../../../status/fleet_records.ts";
 import type { MemberRecord } from "../../../status/json_types.ts";
-import { coversMember, receiverProblems } from "../../../status/silence_model.ts";
+import {
+  coversMember,
+  receiverProblems,
+  type SilenceRecord,
+} from "../../../status/silence_model.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import type { MemberDetailRecord } from "../../api/types.ts";
 import { messageOf } from "../data/request.ts";
@@ -12,6 +20,8 @@ import { useResource } from "../data/resource.ts";
 import { href, type Route } from "../data/route.ts";
 import { useStatus } from "../data/status.tsx";
 import { periodsOf } from "../model/events.ts";
+import { failingChecks, openAbsences } from "../model/problems.ts";
+import { isInMaintenance } from "../model/silences.ts";
 import {
   compareTones,
   isRepairing,
@@ -35,8 +45,11 @@ import {
 } from "../parts/layout.tsx";
 import { Badge, Mark } from "../parts/marks.tsx";
 import { Values } from "../parts/results.tsx";
-import { Silence, Silences } from "../parts/silences.tsx";
+import { AcknowledgeAbsence, Silence, Silences } from "../parts/silences.tsx";
 import { Elapsed } from "../parts/time.tsx";
+
+/** A run with more checks shows only its first ones, so that it hides no other. */
+const LISTED_MAX = 30;
 
 /** The view `#/members/NAME`. */
 export function MemberView({ name, route }: { name: string; route: Route }): VNode {
@@ -44,13 +57,20 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
   const resource = useResource<MemberDetailRecord>(path, ["status", "members"]);
   const silences = useStatus({}).data?.silences?.filter((each) => coversMember(each, name)) ?? [];
   const current = resource.stale ? undefined : resource.data?.status;
-  const badge = current && <Badge tone={memberTone(current)} label={memberLabel(current)} />;
+  const inMaintenance = isInMaintenance(silences, name);
+  const badge = current && (
+    <>
+      <Badge tone={memberTone(current)} label={memberLabel(current)} />
+      {inMaintenance && <Badge tone="paused" label="in maintenance" />}
+    </>
+  );
   return (
     <>
       <Heading kind="Member" title={name} {...badge && { badge }}>
         {resource.data && (
           <>
-            <Silence kind="maintenance" scope={{ nodes: [name] }} />
+            {current && <AcknowledgeAbsence nodes={openAbsences([current], silences)} />}
+            {!inMaintenance && <Silence kind="maintenance" scope={{ nodes: [name] }} />}
             <Silence scope={{ nodes: [name] }} />
           </>
         )}
@@ -61,7 +81,7 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
             {cautionsOf(member, status).map((line) => <Caution key={line}>{line}</Caution>)}
             <div class="columns">
               <div class="stack">
-                {status?.runs.map((run) => <Run key={run.schedule} member={status} run={run} />)}
+                {status && <Runs member={status} silences={silences} />}
                 {!status?.runs.length && (
                   <Card title="Checks">
                     <Empty>No result of a schedule is known.</Empty>
@@ -92,9 +112,36 @@ function cautionsOf(member: MemberRecord, status: MemberStatusRecord | undefined
   ].flatMap((line) => line ? [messageOf(line)] : []);
 }
 
-function Run({ member, run }: { member: MemberStatusRecord; run: RunRecord }): VNode {
-  const results = member.results.filter(({ schedule }) => schedule === run.schedule)
-    .sort((a, b) => compareTones(outcomeTone(a), outcomeTone(b)));
+/** The runs and their checks, the most urgent first. */
+function Runs(
+  { member, silences }: { member: MemberStatusRecord; silences: readonly SilenceRecord[] },
+): VNode {
+  const urgent = failingChecks([member], silences).map(({ failures }) => failures[0]!.result);
+  const others = member.results.toSorted((a, b) => compareTones(outcomeTone(a), outcomeTone(b)));
+  const results = Map.groupBy(new Set([...urgent, ...others]), ({ schedule }) => schedule);
+  const order = [...results.keys()];
+  return (
+    <>
+      {member.runs.toSorted((a, b) => order.indexOf(a.schedule) - order.indexOf(b.schedule))
+        .map((run) => (
+          <Run
+            key={run.schedule}
+            member={member}
+            run={run}
+            results={results.get(run.schedule) ?? []}
+          />
+        ))}
+    </>
+  );
+}
+
+function Run(
+  { member, run, results }: {
+    member: MemberStatusRecord;
+    run: RunRecord;
+    results: readonly CheckStateRecord[];
+  },
+): VNode {
   const title = <a href={href({ view: "schedules", name: run.schedule })}>{run.schedule}</a>;
   const ran = (
     <span class="muted">
@@ -104,7 +151,7 @@ function Run({ member, run }: { member: MemberStatusRecord; run: RunRecord }): V
   return (
     <Card title={title} aside={ran}>
       <div class="rows">
-        <Some of={results} first={30}>
+        <Some of={results} first={results.length > LISTED_MAX ? 5 : LISTED_MAX}>
           {(result) => {
             const { check, title, reason, description, action, performance, since } = result;
             const tone = isRepairing(member, result) ? "busy" : outcomeTone(result);

@@ -11,8 +11,8 @@ import type { Resource } from "../data/resource.ts";
 import { href, type Route } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import { useStatus } from "../data/status.tsx";
-import { type Section, sectionsOf } from "../model/overview.ts";
-import { absences, type FailingCheck, headlineOf } from "../model/problems.ts";
+import { flappingTexts, type Section, sectionsOf } from "../model/overview.ts";
+import { absences, type FailingCheck, headlineOf, openAbsences } from "../model/problems.ts";
 import { finds, foundMembers } from "../model/search.ts";
 import { memberLabel, memberTone, type Tone, TONES } from "../model/tones.ts";
 import { counted, groupsOf, numberText, timingText } from "../model/words.ts";
@@ -31,7 +31,14 @@ import {
 } from "../parts/layout.tsx";
 import { Counts, Mark, Shares } from "../parts/marks.tsx";
 import { Remedies, Repairs } from "../parts/results.tsx";
-import { Acknowledge, NAMED_MAX, Silence, SilenceBadges, Silences } from "../parts/silences.tsx";
+import {
+  Acknowledge,
+  AcknowledgeAbsence,
+  NAMED_MAX,
+  Silence,
+  SilenceBadges,
+  Silences,
+} from "../parts/silences.tsx";
 import { memberTile, type Tile, Tiles } from "../parts/tiles.tsx";
 import { Clock, Since } from "../parts/time.tsx";
 import { Rollouts } from "./batches.tsx";
@@ -98,7 +105,7 @@ function Headline({ status, stale }: { status: StatusRecord; stale: boolean }): 
   );
 }
 
-/** The schedules with problems that nobody has seen, the problems of members, and the other schedules. */
+/** The absences and schedules that nobody has seen, the other problems of members, and the other schedules. */
 function Sections(
   { status, text, past }: { status: StatusRecord; text: string | undefined; past: Past },
 ): VNode {
@@ -110,6 +117,8 @@ function Sections(
   ));
   const members = foundMembers(text, status.nodes);
   const named = text ? members.filter(({ node }) => finds(text, { node })) : [];
+  const open = openAbsences(members, status.silences);
+  const absent = <Absences key="/absences" members={members} open={open} />;
   return (
     <div class="stack">
       {named.length > 0 && (
@@ -117,12 +126,8 @@ function Sections(
           <Tiles tiles={named.map(memberTile)} total={named.length} />
         </Card>
       )}
-      {cards.toSpliced(
-        urgent,
-        0,
-        <Absences key="/absences" members={members} />,
-        <Troubles key="/troubles" members={members} />,
-      )}
+      {cards.toSpliced(urgent, 0, <Troubles key="/troubles" members={members} />)
+        .toSpliced(open.length > 0 ? 0 : urgent, 0, absent)}
       {sections.length > 0 && <Legend of={past} />}
       {text && sections.length + members.length === 0 && (
         <Empty>No check, reason or member has this text.</Empty>
@@ -174,7 +179,9 @@ function Schedule(
         <div class="inline audit">
           <b>{counted(rest.length, listed.length > 0 ? "other finding" : "finding")}</b>
           <Counts
-            tones={rest.map(({ tone, isKnown }): Tone => isKnown ? "paused" : tone)}
+            tones={rest.map(({ tone, isKnown }): Tone =>
+              isKnown && tone !== "skipped" ? "paused" : tone
+            )}
             labels={{ paused: "silenced" }}
           />
           <button
@@ -228,7 +235,9 @@ function Check({ failing }: { failing: FailingCheck }): VNode {
   );
 }
 
-function Absences({ members }: { members: readonly MemberStatusRecord[] }): VNode | null {
+function Absences(
+  { members, open }: { members: readonly MemberStatusRecord[]; open: readonly string[] },
+): VNode | null {
   const groups = absences(members);
   if (groups.length === 0) return null;
   return (
@@ -258,7 +267,12 @@ function Absences({ members }: { members: readonly MemberStatusRecord[] }): VNod
                   </p>
                   <Members names={nodes} />
                 </div>
-                {nodes.length <= NAMED_MAX && <Silence scope={{ nodes }} />}
+                {nodes.length <= NAMED_MAX && (
+                  <div class="controls">
+                    <AcknowledgeAbsence nodes={nodes.filter((node) => open.includes(node))} />
+                    <Silence scope={{ nodes }} />
+                  </div>
+                )}
               </div>
             );
           }}
@@ -287,8 +301,7 @@ function Drained({ members }: { members: readonly MemberStatusRecord[] }): VNode
 function Troubles({ members }: { members: readonly MemberStatusRecord[] }): VNode | null {
   const all = members.filter(({ stale }) => !stale).flatMap(({ node, results, receivers }) =>
     [
-      ...results.filter(({ flapping }) => flapping)
-        .map(({ schedule, check }) => `${schedule}/${check} is flapping`),
+      ...flappingTexts(results),
       ...receivers.flatMap(receiverProblems).map((text) => `The ${text}`),
     ].map((text) => ({ node, text }))
   );

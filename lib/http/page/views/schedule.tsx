@@ -9,7 +9,7 @@ import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useStatus } from "../data/status.tsx";
 import { href, type Route } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
-import { cellOf } from "../model/cells.ts";
+import { cellOf, checksOf } from "../model/cells.ts";
 import { failingChecks } from "../model/problems.ts";
 import { silencesOf } from "../model/silences.ts";
 import { counted, targetText, timingText } from "../model/words.ts";
@@ -88,7 +88,7 @@ function Checks({ schedule, members, route }: Props): VNode {
       check
     ),
   );
-  const checks = schedule.checks.toSorted((a, b) =>
+  const checks = checksOf(schedule).toSorted((a, b) =>
     Number(failing.has(b.name)) - Number(failing.has(a.name))
   );
   const grid = href({ view: "grid", query: { schedule: schedule.name } });

@@ -80,16 +80,21 @@ export function ScheduleState({ schedule: { state } }: { schedule: ScheduleRecor
     : <Badge tone="warning" label={`repairs ${state}`} />;
 }
 
-/** Says why a schedule does not run or repair, or that it has two versions; otherwise nothing. */
+/** Says why a schedule does not run, repair or alert, or that it has two versions; otherwise nothing. */
 export function Brake({ schedule }: { schedule: ScheduleRecord }): VNode | null {
-  const { name, state, missing_arbiters = [], halted_by = [], staged_nodes } = schedule;
-  if (state === "active" && staged_nodes === undefined) return null;
-  const text = {
-    active: `A new version is rolled out, and runs only on ${listText(staged_nodes ?? [])}.`,
+  const { name, state, missing_arbiters = [], halted_by = [], staged_nodes, unmatched } = schedule;
+  const brake = {
+    active: "",
     paused: "Paused: its checks do not run, and their results may be old.",
     blocked: `No repair starts: it lacks the arbiters ${listText(missing_arbiters)}.`,
     halted: `No repair starts until it is resumed: repairs failed on ${listText(halted_by)}.`,
   }[state];
+  const text = [
+    brake,
+    staged_nodes && `A new version is being rolled out: it runs only on ${listText(staged_nodes)}.`,
+    unmatched && "No receiver matches this schedule, so its problems alert nobody.",
+  ].filter(Boolean).join(" ");
+  if (text === "") return null;
   return (
     <div class="item brake">
       <Mark tone="warning" />
