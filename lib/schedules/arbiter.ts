@@ -5,7 +5,8 @@
  * lease, this arbiter has only missed the release, and drops it. If it is overdue for a majority, it
  * counts for a halt. In between it holds further repairs and halts none. It keeps its slot until its
  * holder releases or disowns it, or an operator resumes the schedule or forgets the holder: a slot that
- * time freed would take the members down one after another.
+ * time freed would take the members down one after another. The lease of a forgotten holder expires
+ * at once, and still counts as a failed repair.
  * @module
  */
 import { BoundedMap } from "../base/bounded_map.ts";
@@ -174,7 +175,7 @@ export class Arbiter {
     }
     if (this.#isChanging(schedule, request.roster)) return { ...refusal, changing: true };
     if (!seats.isSeated(schedule)) return refusal;
-    this.#dropForgotten(schedule.name);
+    this.#expireForgotten(schedule.name);
     const all = this.#leasesOf(schedule.name).filter((lease) => lease.key !== key);
     const others = all.filter(({ expired }) => !expired);
     const late = all.filter((lease) => lease.expired && this.#keepsSlot(lease));
@@ -238,9 +239,11 @@ export class Arbiter {
     return schedule?.epoch === epoch && schedule.definition.brakes.maxFailures !== undefined;
   }
 
-  #keepsSlot({ request, isDisowned }: StoredLease & Pick<HeldLease, "isDisowned">): boolean {
+  #keepsSlot(lease: StoredLease & Pick<HeldLease, "isDisowned">): boolean {
+    const { request, holder, isDisowned } = lease;
     const schedule = this.#options.catalog.get(request.schedule);
-    return !isDisowned && schedule?.epoch === request.epoch && request.slot !== undefined;
+    return !isDisowned && !this.#isGone(holder) && schedule?.epoch === request.epoch &&
+      request.slot !== undefined;
   }
 
   /** Whether a lease has an effect after it has expired. */
@@ -248,10 +251,14 @@ export class Arbiter {
     return this.#counts(lease.request) || this.#keepsSlot(lease);
   }
 
-  #dropForgotten(name: string): void {
-    const { isForgotten, isUp } = this.#options;
-    for (const { key, holder } of this.#leasesOf(name)) {
-      if (!isUp(holder) && isForgotten(holder)) void this.#drop(key);
+  #isGone(holder: string): boolean {
+    return !this.#options.isUp(holder) && this.#options.isForgotten(holder);
+  }
+
+  #expireForgotten(name: string): void {
+    for (const lease of this.#leasesOf(name).filter(({ holder }) => this.#isGone(holder))) {
+      if (!this.#outlasts(lease)) void this.#drop(lease.key);
+      else if (!lease.expired) void this.#store({ ...lease, expired: true });
     }
   }
 
@@ -315,7 +322,7 @@ export class Arbiter {
   /** Compares the expired leases of a schedule with the other arbiters, for as long as it has any. */
   async #review(name: string): Promise<void> {
     const { calls, catalog, isUp, rosters, seats, timers } = this.#options;
-    this.#dropForgotten(name);
+    this.#expireForgotten(name);
     await Promise.all(this.#expiredOf(name).map((lease) => this.#askHolder(lease)));
     const [schedule, expired] = [catalog.get(name), this.#expiredOf(name)];
     if (schedule === undefined || expired.length === 0) return void this.#reviewed.delete(name);
@@ -330,7 +337,12 @@ export class Arbiter {
         );
         const failed = new Set([...ledger.failed, ...overdue.map(({ holder }) => holder)]);
         catalog.haltIfFailed(name, schedule.epoch, failed);
-        await this.#learn(schedule, ledger, expired);
+        // No release can follow from a forgotten holder, so its failure is final.
+        const final = overdue.filter(({ holder }) => this.#isGone(holder));
+        await this.#learn(schedule, {
+          leases: ledger.leases.filter((lease) => !final.includes(lease)),
+          failed: [...ledger.failed, ...final.map(({ holder }) => holder)],
+        }, expired);
       }
     }
     timers.after(REVIEW_MS, () => void this.#review(name));

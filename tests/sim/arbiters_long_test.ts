@@ -195,6 +195,25 @@ Deno.test("failed repairs count on under other arbiters, also one that took its 
   assertEquals(new Set(world.repairs.map(({ node }) => node)).size, 3);
 });
 
+Deno.test("a repair that took its member down counts as failed when that is forgotten", async () => {
+  using world = await worldWith(3, `${ONE_AT_A_TIME} -max-failures 2`, SLOW);
+  const workers = [];
+  while (workers.length < 3) workers.push(await join(world));
+  for (const worker of workers) {
+    worker.machine.repairMs = () => MINUTE;
+    worker.break("motd");
+    await world.pass(30_000);
+    worker.cutPower();
+    await world.pass(20_000);
+    await world.daemons[0].gcheck(`forget ${worker.name}`);
+  }
+  await world.pass(2 * MINUTE);
+  assertEquals(world.repairs.map(({ node }) => node), ["n3", "n4"]);
+  assertEquals((await shown(world.daemons[0])).halted_by, ["n3", "n4"]);
+  await world.daemons[0].gcheck("schedule resume base");
+  await assertRepairs(world, world.daemons[1]);
+});
+
 Deno.test("a change is finished by others, wherever the arbiter that began it is killed", async () => {
   for (const step of ["seal", "copy", "accept"]) {
     using world = await worldWith(6, ONE_AT_A_TIME, SLOW);
