@@ -3,7 +3,7 @@
  * every daemon is up, and the needed repairs have run.
  * @module
  */
-import { Beliefs, MEMBER_DOWN } from "./beliefs.ts";
+import { Beliefs, MEMBER_DOWN, subjectOf } from "./beliefs.ts";
 import {
   type Calm,
   type Evidence,
@@ -19,6 +19,8 @@ import { checkSubject, isDecidable, type Problem, Truth } from "./truth.ts";
 const FLAP_WINDOW_MS = 10 * 60_000;
 /** From the effect of a repair to the release of its lease. */
 const RELEASE_MS = 10_000;
+/** From the arrival of a notification until its sender has recorded it. */
+const RECORD_MS = 200;
 
 /** The truth at a calm. */
 interface Moment {
@@ -128,10 +130,27 @@ function untoldRecoveries(
     const open = truth.possible(subject)
       .filter((each) => holds(each, absent.includes(each.node) ? -Infinity : sinceMs, atMs));
     if (open.length > 0 && (!receiver.perMember || hasFlapped(subject))) return [];
-    const over = told.nodes(subject).filter((node) => !open.some((each) => each.node === node));
+    const over = told.nodes(subject).filter((node) =>
+      !open.some((each) => each.node === node) && !isUnrecorded(receiver, subject, node, evidence)
+    );
     return over.map((node) => `${subject} on ${node}`);
   });
   return listed(`${receiver.name} was not told of the end of`, texts);
+}
+
+/** Whether the sender of the last alert about a member died as it sent that, so that no node knows of it. */
+function isUnrecorded(
+  { name }: ReceiverRule,
+  subject: string,
+  node: string,
+  { notices, outages }: Evidence,
+): boolean {
+  const { atMs, sender } = notices.findLast((each) =>
+    each.receiver === name && subjectOf(each) === subject && each.nodes.includes(node)
+  )!;
+  return outages.some(({ node, kind, fromMs }) =>
+    node === sender && kind === "down" && atMs <= fromMs && fromMs < atMs + RECORD_MS
+  );
 }
 
 /** One line with the first few items; none if there are no items. */

@@ -62,6 +62,14 @@ Deno.test("the judge wants a recovery, unless the member is down or the alert fl
   ]);
 });
 
+Deno.test("the judge wants no recovery of an alert whose sender died as it sent it", () => {
+  const told = { failures: [{ ...FAILURE, untilMs: 30 }], calms: [calm(900)] };
+  const notices = [notice(20, "firing", ["a"], { sender: "b" })];
+  const diedAt = (fromMs) => [{ node: "b", kind: "down", fromMs, untilMs: 800 }];
+  assertEquals(verdict({ ...told, notices, outages: diedAt(25) }), []);
+  assertEquals(verdict({ ...told, notices, outages: diedAt(700) }).length, 1);
+});
+
 Deno.test("the judge wants the recovery of one member only where each has its own alert", () => {
   const failures = [{ ...FAILURE, untilMs: 30 }, { ...FAILURE, node: "b" }];
   const told = { failures, notices: [notice(20, "firing", ["a", "b"])], calms: [calm(50)] };
