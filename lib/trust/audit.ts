@@ -71,11 +71,11 @@ export type AuditRecord =
     /** A batch was accepted, to be run here or only to be forwarded. */
     readonly event: "batch_accepted";
     /** Whether it runs here at once; a held one may run later. */
-    readonly runsHere: boolean;
+    readonly runs_here: boolean;
     /** The names of its checks, if it holds checks. */
     readonly checks?: readonly string[];
     /** Whether it is a dry run, which starts no action. */
-    readonly dryRun?: boolean;
+    readonly dry_run?: boolean;
     /** Which change of the cluster's keys it is, if it is one: `install`, `use`, `remove` or `list`. */
     readonly keys?: string;
   }
@@ -125,7 +125,9 @@ export class AuditLog {
   record(record: AuditRecord): void {
     if (this.#bytes >= this.#maxBytes) this.#file.rotate();
     const when = new Date(this.#clock.wallMs()).toISOString();
-    this.#bytes = this.#file.append(`${jsonText({ when, ...record })}\n`);
+    const oldNames = record.event === "batch_accepted" &&
+      { runsHere: record.runs_here, dryRun: record.dry_run };
+    this.#bytes = this.#file.append(`${jsonText({ when, ...record, ...oldNames })}\n`);
   }
 
   /** Opens the file again after something else has moved it away (SIGHUP). */

@@ -168,9 +168,9 @@ export class AuditTrail {
     this.#options.file?.record({
       event: "batch_accepted",
       ...this.#of(batch),
-      runsHere,
+      runs_here: runsHere,
       ...(summary.type === "checks" ? { checks: summary.names } : {}),
-      ...(summary.type === "checks" && summary.dryRun ? { dryRun: true } : {}),
+      ...(summary.type === "checks" && summary.dryRun ? { dry_run: true } : {}),
       ...(summary.type === "keys" && summary.step !== undefined ? { keys: summary.step } : {}),
     });
   }

@@ -64,7 +64,7 @@ Deno.test("a batch and its action are recorded, with the signer where there is o
   trail.ofRun(BATCH).before(STARTED);
   trail.ofRun(BATCH).after(ENDED);
   assertEquals(records, [
-    { event: "batch_accepted", ...of, runsHere: true, checks: ["a"] },
+    { event: "batch_accepted", ...of, runs_here: true, checks: ["a"] },
     { event: "action_started", ...of, ...action },
     { event: "action_ended", ...of, ...action, outcome: "exit 3" },
   ]);
@@ -83,7 +83,7 @@ Deno.test("a batch of checks is recorded with all their names, in order", () => 
   const body: BatchBody = { type: "checks", checks };
   const event = "batch_accepted";
   const names = ["b", "a", "c"];
-  assertEquals(recordOf(encodeBody(body)), { event, ...OF_BATCH, runsHere: true, checks: names });
+  assertEquals(recordOf(encodeBody(body)), { event, ...OF_BATCH, runs_here: true, checks: names });
 });
 
 Deno.test("a change of keys is recorded by its step without the key, and what cannot be read with neither", () => {
@@ -98,9 +98,9 @@ Deno.test("a change of keys is recorded by its step without the key, and what ca
   ];
   for (const operation of operations) {
     const record = recordOf(encodeBody({ type: "keys", operation }));
-    assertEquals(record, { event, ...OF_BATCH, runsHere: true, keys: operation.type });
+    assertEquals(record, { event, ...OF_BATCH, runs_here: true, keys: operation.type });
   }
-  assertEquals(recordOf(Uint8Array.of(0xc1), false), { event, ...OF_BATCH, runsHere: false });
+  assertEquals(recordOf(Uint8Array.of(0xc1), false), { event, ...OF_BATCH, runs_here: false });
 });
 
 Deno.test("what cannot be recorded does not run, and does once it can", () => {
@@ -117,7 +117,7 @@ Deno.test("what cannot be recorded does not run, and does once it can", () => {
   disk.full = false;
   trail.starting(BATCH);
   trail.starting(BATCH);
-  assertEquals(records, [{ event: "batch_accepted", ...OF_BATCH, runsHere: true, checks: ["a"] }]);
+  assertEquals(records, [{ event: "batch_accepted", ...OF_BATCH, runs_here: true, checks: ["a"] }]);
 });
 
 Deno.test("a thousand batches that could not be recorded are recorded before they run", () => {

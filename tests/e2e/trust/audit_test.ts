@@ -51,7 +51,13 @@ Deno.test("batches and actions are on record: who sent and signed them, and how 
   const reason = `it is not signed by a key in this node's trusted keys (${trusted})`;
   assertEquals(lines.slice(0, 2), [
     { event: "batch_refused", origin: "n1", reason },
-    { event: "batch_accepted", ...of, runsHere: true, checks: ["passes", "mends", "hangs"] },
+    {
+      event: "batch_accepted",
+      ...of,
+      runs_here: true,
+      runsHere: true,
+      checks: ["passes", "mends", "hangs"],
+    },
   ]);
   const byCheck = (check: string) => lines.filter((line) => line["check"] === check);
   const mends = { ...of, check: "mends", command: `exit 3 # ${UNSAFE}` };
