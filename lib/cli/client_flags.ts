@@ -115,15 +115,20 @@ export const CLIENT_FLAGS = {
     field: "files",
     value: INPUT_FILES,
     unset: "none",
-    meaning:
-      "Check file in JSON, YAML or TOML, or a directory of them; - is stdin. It may be a FIFO. For " +
-      "add: the file to add to.",
+    meaning: "Check file in JSON, YAML or TOML, or a directory of them; - is stdin. It may be " +
+      "a FIFO.",
+    variants: {
+      "add": { meaning: "The file to add to.", unset: "stdout" },
+    },
   },
   format: {
     field: "format",
     value: oneOf(FORMAT_NAMES, { placeholder: "FORMAT" }),
-    unset: "by the name of each file, or else by its content; yaml for add",
+    unset: "by the name of each file, or else by its content",
     meaning: `Format of the check files: ${FORMAT_NAMES.join(", ")}.`,
+    variants: {
+      "add": { unset: "that of -file, or else yaml" },
+    },
   },
   var: {
     field: "variables",
@@ -270,19 +275,32 @@ export const CLIENT_FLAGS = {
     field: "timeoutMs",
     value: durationBetween({ least: 1, most: 7 * 24 * 3_600_000 }),
     default: formatDuration(RESULTS_TIMEOUT_DEFAULT_MS),
-    meaning: "How long check, run, copy and keys wait for results, and other commands for the " +
-      "daemon's answer. Unless it is given, check, run and copy wait on while members run the " +
-      "batch, as long as its own limits allow. If it is given, results ID waits that long for missing results. The batch " +
-      "continues after that.",
+    meaning: "How long to wait for the daemon's answer.",
     ignoredElsewhere: true,
+    variants: {
+      "check, run, copy, reboot": {
+        meaning: "How long to wait for results; the batch continues after that. Unless it is " +
+          "given, gcheck waits on while members run the batch, as long as its own limits " +
+          "allow.",
+      },
+      "keys, tags": { meaning: "How long to wait for results." },
+      "results": {
+        meaning: "How long to wait for the daemon's answer and, if it is given with an ID, for " +
+          "missing results.",
+      },
+      "join": { meaning: "How long to wait until the node has joined." },
+    },
   },
   "dry-run": {
     field: "dryRun",
     on: true,
     off: false,
-    meaning: "Start no action, and for run not the command: show which members are meant, which " +
-      "actions would run, and what the policy of each node would refuse. Checks run, all at once. " +
-      "For schedule and apply: only show the difference.",
+    meaning: "Start no action, and for run not the command: show which members are meant, " +
+      "which actions would run, and what the policy of each node would refuse. Checks " +
+      "run, all at once.",
+    variants: {
+      "schedule, apply": { meaning: "Only show the difference." },
+    },
   },
   "no-wait": {
     field: "wait",
@@ -294,34 +312,41 @@ export const CLIENT_FLAGS = {
   target: {
     field: "where",
     value: TARGET,
-    unset: "all members; for maintenance, this host",
-    meaning: "Only members whose tags and facts meet the conditions, such as role=web, " +
-      "zone!=b or 'os=debian, memory>=4G, not (zone=a or zone=b)'. The other members forward the " +
-      "batch and do not run it. gcheck facts shows the facts.",
+    unset: "all members",
+    meaning: "Only members whose tags and facts meet the conditions, such as role=web, zone!=b " +
+      "or 'os=debian, memory>=4G, not (zone=a or zone=b)'. gcheck facts shows the " +
+      "facts.",
+    variants: {
+      "maintenance": { unset: "the daemon's node" },
+    },
   },
   nodes: {
     field: "targetNodes",
     value: NODES,
-    unset: "all members; for maintenance, this host",
-    meaning: "Only members with these names; * stands for any characters, ? for any one, and " +
-      "web-[08-10,12] for web-08, web-09, web-10 and web-12, as in the lists that gcheck prints. A " +
-      "name without wildcards must be that of a member; one that left counts as unreached, as each " +
-      "failed or suspect member does. With -target, both must match. For results: only the " +
-      "batches and the results of these members. Without it, tags changes the daemon's node only.",
+    unset: "all members",
+    meaning: "Only members with these names, as in the lists that gcheck prints: * stands for " +
+      "any characters, ? for any one, and web-[08-10,12] for web-08, web-09, web-10 and " +
+      "web-12. With -target, both must match.",
+    variants: {
+      "maintenance, tags": { unset: "the daemon's node" },
+    },
   },
   since: {
     field: "since",
     value: SINCE,
-    unset: `the newest ${BATCH_LINES_MAX} batches, or for history 24h`,
-    meaning: "List the batches or the events since then: an age such as 90m or 7d, or a time " +
-      "such as 2025-01-31 or 2025-01-31T14:00, which is local unless it ends in Z or an offset.",
+    unset: `the newest ${BATCH_LINES_MAX} batches`,
+    meaning: "List only what has happened since then: an age such as 90m or 7d, or a time such " +
+      "as 2025-01-31 or 2025-01-31T14:00, which is local unless it ends in Z or an " +
+      "offset.",
+    variants: {
+      "history": { unset: "24h before -until" },
+    },
   },
   until: {
     field: "until",
     value: SINCE,
     unset: "now",
-    meaning: "List only the events before then: an age or a time, as in -since, whose default is " +
-      "then 24h earlier.",
+    meaning: "List only the events before then: an age or a time, as in -since.",
   },
   timeline: {
     field: "timeline",
@@ -359,24 +384,36 @@ export const CLIENT_FLAGS = {
   "batch-size": {
     field: "batchSize",
     value: STAGE_SIZES,
-    unset: "all members at once; 1 with -healthy and for reboot",
-    meaning:
-      "Roll out in stages of N members, or N percent of all, in random order. Of a list such as " +
-      "1,10%,50% the last size repeats. A stage " +
-      "starts when all members of the one before have reported, refused or failed. For a schedule: " +
-      "try a new version on each stage, and take it back from all if it fails on a member.",
+    unset: "all members at once; 1 with -healthy",
+    meaning: "Roll out in stages of N members, or N percent of all, in random order. Of a list " +
+      "such as 1,10%,50% the last size repeats. A stage starts when all members of the " +
+      "one before have reported, refused or failed.",
     tradeOff: "Larger stages finish sooner; smaller ones break fewer members before the roll-out " +
       "stops.",
+    variants: {
+      "reboot": { unset: "1" },
+      "schedule, apply": {
+        meaning:
+          "Try a new version in stages of N members, or N percent of all, and take it back " +
+          "from all if it fails on a member. Of a list such as 1,10%,50% the last size " +
+          "repeats.",
+        unset: "all members at once",
+      },
+    },
   },
   "max-failures": {
     field: "maxFailures",
     value: FAILURE_LIMIT,
     default: "0",
-    meaning:
-      "With -batch-size: start no further stage if more members than this, or than this share of all, " +
-      "were " +
-      "unreached, refused the batch, or have a check that failed or was not decided; a warning does not count. " +
-      "For a schedule: halt all repairs when repairs have failed on this many members; without the flag, never.",
+    meaning: "With -batch-size: start no further stage if more members than this, or than this " +
+      "share of all, were unreached, refused the batch, or have a check that failed or " +
+      "was not decided; a warning does not count.",
+    variants: {
+      "schedule": {
+        meaning: "Halt all repairs when repairs have failed on this many members.",
+        unset: "never",
+      },
+    },
   },
   "stage-delay": {
     field: "stageDelayMs",
@@ -410,8 +447,10 @@ export const CLIENT_FLAGS = {
     field: "strict",
     on: true,
     off: false,
-    meaning: "Exit with status 1 also if a check was repaired. Stages continue after a repair. " +
-      "For apply -dry-run: exit with 1 if a schedule would change.",
+    meaning: "Exit with status 1 also if a check was repaired. Stages continue after a repair.",
+    variants: {
+      "apply": { meaning: "With -dry-run: exit with status 1 if a schedule would change." },
+    },
   },
   expires: {
     field: "expiresInMs",
@@ -419,10 +458,12 @@ export const CLIENT_FLAGS = {
     unset: `${formatDuration(ROLLOUT_EXPIRES_DEFAULT_MS)} with -batch-size, ` +
       `${formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)} for run, copy, tags and if a check has an ` +
       `action, else ${formatDuration(BATCH_EXPIRES_DEFAULT_MS)}`,
-    meaning: "How long after it was sent a member may still start the batch. For token " +
-      "create: how long the token is valid; by default for ever.",
+    meaning: "How long after it was sent a member may still start the batch.",
     tradeOff: "A longer time reaches members that return late; a shorter one keeps a new member " +
       "from running old batches.",
+    variants: {
+      "token": { meaning: "How long the token is valid.", unset: "never" },
+    },
   },
   ...SCHEDULE_FLAGS,
   prune: {
@@ -486,11 +527,11 @@ export const CLIENT_FLAGS = {
     field: "signKeyFile",
     value: { ...INPUT_FILE, placeholder: "KEYFILE" },
     unset: "none",
-    meaning:
-      "File with an Ed25519 key from keygen -sign or ssh-keygen, which signs the batch: nodes " +
-      "with -trusted-keys run only batches signed by one of these keys. For a .pub file, or a key " +
-      "with a passphrase, ssh-agent signs. The file of a private key must be readable by its owner " +
-      "only, unless it is on a read-only mount.",
+    meaning: "File with an Ed25519 key from keygen -sign or ssh-keygen, which signs the batch " +
+      "or change: nodes with -trusted-keys accept only what one of these keys has " +
+      "signed. For a .pub file, or a key with a passphrase, ssh-agent signs. The file " +
+      "of a private key must be readable by its owner only, unless it is on a read-only " +
+      "mount.",
   },
   out: {
     field: "outFile",

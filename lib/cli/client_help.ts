@@ -2,9 +2,17 @@
  * The help texts of `gcheck`, from the definitions of its commands.
  * @module
  */
-import { definitionList, flagEntries, programHelp, withArgument, wrap } from "../config/help.ts";
-import { CLIENT_FLAGS } from "./client_flags.ts";
-import { COMMAND_GROUPS, COMMANDS, flagsOf } from "./command_table.ts";
+import {
+  definitionList,
+  flagEntries,
+  inCommand,
+  programHelp,
+  withArgument,
+  wrap,
+} from "../config/help.ts";
+import { CLIENT_FLAGS, type FlagName } from "./client_flags.ts";
+import { COMMAND_GROUPS, COMMANDS, flagsOf, takesFlag } from "./command_table.ts";
+import { flagsOfSteps } from "./definitions/command.ts";
 
 const USAGE = "gcheck [flags] COMMAND";
 const NAME_WIDTH = 14;
@@ -36,26 +44,49 @@ export function fullHelp(): string {
   });
 }
 
-/** `gcheck help COMMAND`: its examples and own flags, then its details and the common flags. */
-export function commandHelp(name: string): string {
+/**
+ * `gcheck help COMMAND [STEP]`: its examples and own flags, then its details and the common flags.
+ * With a step, the examples and flags of the other steps are left out.
+ */
+export function commandHelp(name: string, word = ""): string {
   const command = COMMANDS[name]!;
-  const { summary, details, examples, aliases } = command;
+  const { summary, details, examples, aliases, steps = {} } = command;
+  const step = Object.hasOwn(steps, word) ? steps[word] : undefined;
+  const ofOtherSteps = step
+    ? flagsOfSteps(steps).filter((flag) => !step.flags?.includes(flag))
+    : [];
   const flagList = (heading: string, { common }: { common: boolean }) => {
     const flags = Object.entries(flagsOf(name))
-      .filter(([, { ignoredElsewhere = false }]) => ignoredElsewhere === common);
+      .filter(([flag]) => !ofOtherSteps.includes(flag as FlagName))
+      .filter(([, { ignoredElsewhere = false }]) => ignoredElsewhere === common)
+      .map(([flag, text]) => [
+        flag,
+        flag === "output" && !takesFlag(name, "quiet")
+          ? { ...text, meaning: "Format: text, json or jsonl." }
+          : inCommand(name, text),
+      ]);
     if (flags.length === 0) return [];
     return ["", heading, ...definitionList(flagEntries(Object.fromEntries(flags)))];
   };
   return [
     ...wrap(`${summary.charAt(0).toUpperCase()}${summary.slice(1)}:`),
-    ...examples.map((example) => `  gcheck ${example}`),
+    ...examples.filter((example) => !step || example.split(" ")[1] === word)
+      .map((example) => `  gcheck ${example}`),
     "",
-    ...wrap(`Usage: gcheck [flags] ${withArgument(name, command)}`),
+    ...usageOf(name),
     ...aliases ? [`Aliases: ${aliases.join(", ")}`] : [],
-    ...flagList("Flags:", { common: false }),
+    ...flagList(step ? `Flags of ${word}:` : "Flags:", { common: false }),
     "",
     ...wrap(details),
     ...flagList("Common flags:", { common: true }),
     "",
   ].join("\n");
+}
+
+function usageOf(name: string): string[] {
+  const command = COMMANDS[name]!;
+  const usage = `Usage: gcheck [flags] ${withArgument(name, command)}`;
+  if (command.steps === undefined) return [usage];
+  const steps = Object.keys(command.steps);
+  return [usage.replace(steps.join("|"), "STEP"), `Steps: ${steps.join(", ")}`];
 }

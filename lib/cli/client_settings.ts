@@ -3,6 +3,7 @@
  * @module
  */
 import { UsageError } from "../base/errors.ts";
+import { COMMIT, VERSION } from "../base/version.ts";
 import { firstArgument, parseFlags } from "../config/command_line.ts";
 import { type HelpRequest, versionText } from "../config/help.ts";
 import {
@@ -27,18 +28,19 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
   const [word, ...args] = parsed.positional;
   if (parsed.request !== undefined) {
     if (parsed.request === "version") return { help: versionText("gcheck") };
-    return helpOn(word, words.includes("-h") ? overviewHelp : fullHelp);
+    return helpOn(parsed.positional, words.includes("-h") ? overviewHelp : fullHelp);
   }
   const name = readCommand(word);
   const { maxArguments, steps } = COMMANDS[name]!;
   if (name === "help" && args.length === 2 && commandsWithStep(args[1]!).includes(args[0]!)) {
-    return helpOn(args[0], overviewHelp);
+    return helpOn(args, overviewHelp);
   }
-  if (args.length > maxArguments) {
-    throw new UsageError(`unexpected argument ${JSON.stringify(args[maxArguments])} after ${name}`);
+  if (args.length > maxArguments) throw unexpectedArgument(name, args[maxArguments]!);
+  if (name === "version") {
+    if (!["json", "jsonl"].includes(parsed.settings.output)) return { help: versionText("gcheck") };
+    return { help: `${JSON.stringify({ version: VERSION, commit: COMMIT })}\n` };
   }
-  if (name === "version") return { help: versionText("gcheck") };
-  if (name === "help") return helpOn(args[0], overviewHelp);
+  if (name === "help") return helpOn(args, overviewHelp);
   if (args[0] === "ls" && steps?.list) args[0] = "list";
   const { given, settings, hasTerminator } = parsed;
   checkLine({ name, args, given, settings });
@@ -59,8 +61,19 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
   };
 }
 
-function helpOn(command: string | undefined, general: () => string): HelpRequest {
-  return { help: command === undefined ? general() : commandHelp(readCommand(command)) };
+function helpOn([command, step]: readonly string[], general: () => string): HelpRequest {
+  return { help: command === undefined ? general() : commandHelp(readCommand(command), step) };
+}
+
+/** The error for an argument too many. It names the flag that was probably left out. */
+function unexpectedArgument(name: string, argument: string): UsageError {
+  const flag = COMMANDS[name]!.maxArguments > 0
+    ? undefined
+    : (["file", "nodes"] as const).find((flag) => takesFlag(name, flag));
+  const hint = flag === undefined
+    ? `see "gcheck help ${name}"`
+    : `${flag === "file" ? "a check file needs" : "names of members need"} the flag -${flag}`;
+  return new UsageError(`unexpected argument ${JSON.stringify(argument)} after ${name}: ${hint}`);
 }
 
 /** Raises `UsageError` unless the line is as the definition of its command says. */
@@ -71,7 +84,11 @@ function checkLine(line: TypedLine): void {
   const unused = [...given].find((flag) =>
     !flags[flag]!.ignoredElsewhere && !takesFlag(name, flag)
   );
-  if (unused) throw new UsageError(`flag -${unused} does not apply to ${name}: leave it out`);
+  if (unused) {
+    const isArgument = argument?.match(/\w+/)?.[0] === unused.toUpperCase();
+    const hint = isArgument ? `write "gcheck ${name} ${argument}"` : "leave it out";
+    throw new UsageError(`flag -${unused} does not apply to ${name}: ${hint}`);
+  }
   if (steps) checkStep(steps, line);
   checkCombinations(line);
   checkStdin(settings);

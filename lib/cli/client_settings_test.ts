@@ -302,9 +302,15 @@ Deno.test("flags of gcheck are accepted before and after the command", () => {
 
 /** Command lines that are refused, and a part of the message. */
 const REFUSED: readonly [string[], string][] = [
-  [[], "no command given: expected check,"],
+  [[], 'no command given: "gcheck help" lists the commands'],
   [["chek"], 'unknown command "chek": the nearest known one is check'],
-  [["toString"], 'unknown command "toString": expected check, run, '],
+  [["toString"], 'unknown command "toString": "gcheck help" lists the commands'],
+  [["validate", "a.yaml"], "after validate: a check file needs the flag -file"],
+  [["ls", "web-1"], "after list-members: names of members need the flag -nodes"],
+  [["apply", "-file", "f"], 'does not apply to apply: write "gcheck apply FILE"'],
+  [["status", "-schedule", "web"], 'write "gcheck status [SCHEDULE]"'],
+  [["ls", "--json"], "unknown flag -json: write -o json"],
+  [["ls", "-ojson"], "unknown flag -ojson: write -o json"],
   [["check"], "command check needs checks: give -file FILE"],
   [["copy", "a", "/b", "-mode=u+x"], 'flag -mode: bad value "u+x": expected an octal mode'],
   [["-script=-", "-stdin", "run"], "flags -script and -stdin both read stdin"],

@@ -44,14 +44,13 @@ export function commandsWithStep(word: string): string[] {
 export function readCommand(word: string | undefined): string {
   const found = findCommand(word ?? "");
   if (found !== undefined) return found;
-  const names = Object.keys(COMMANDS);
-  const expected = `expected ${names.join(", ")}`;
+  const expected = '"gcheck help" lists the commands';
   if (word === undefined) throw new UsageError(`no command given: ${expected}`);
   const helps = commandsWithStep(word).map((name) => `"gcheck help ${name}"`).join(" or ");
   if (helps !== "") {
     throw new UsageError(`unknown command "${word}": it is a step of a command; see ${helps}`);
   }
-  const nearest = nearWord(word, names);
+  const nearest = nearWord(word, Object.keys(COMMANDS));
   const hint = nearest === undefined ? expected : `the nearest known one is ${nearest}`;
   throw new UsageError(`unknown command ${JSON.stringify(word)}: ${hint}`);
 }
@@ -74,6 +73,8 @@ export async function runCommand(context: CommandContext): Promise<number> {
   try {
     return await COMMANDS[command]!.run!(context);
   } catch (error) {
+    const isUnsigned = error instanceof Error && error.message.includes("it is not signed by ");
+    if (isUnsigned && takesFlag(command, "sign")) error.message += ": give -sign KEYFILE";
     if (!(error instanceof Interrupted)) throw error;
     if (error.message !== "") context.printError(`gcheck: ${error.message}\n`);
     return EXIT_STATUS.interrupted;

@@ -8,7 +8,8 @@ import { nearWord } from "../base/near_word.ts";
 import { quote } from "../base/quote.ts";
 import type { SourceNode, SourceText } from "../checks/files/source.ts";
 import { parseDocument, settingsIn } from "../config/config_file.ts";
-import { resolveSettings, type ValueKind } from "../config/flag_table.ts";
+import { type Flag, resolveSettings, type ValueKind } from "../config/flag_table.ts";
+import { inCommand } from "../config/help.ts";
 import { schemaOfTable } from "../config/schema.ts";
 import { SCHEDULES_MAX } from "../schedules/definition.ts";
 import { nameProblem } from "../status/schedule_codec.ts";
@@ -32,6 +33,11 @@ function writtenAs<F extends { readonly value: ValueKind<unknown> }>(
   return { ...flag, value: { ...flag.value, inFile } };
 }
 
+/** The flag with the description that it has for schedules. */
+function ofSchedule<F extends Flag>(flag: F): F {
+  return { ...flag, meaning: inCommand("schedule", flag).meaning };
+}
+
 const FLEET_KEYS = {
   file: writtenAs("path", CLIENT_FLAGS.file),
   format: CLIENT_FLAGS.format,
@@ -41,8 +47,8 @@ const FLEET_KEYS = {
   target: CLIENT_FLAGS.target,
   nodes: CLIENT_FLAGS.nodes,
   ...SCHEDULE_FLAGS,
-  "max-failures": CLIENT_FLAGS["max-failures"],
-  "batch-size": CLIENT_FLAGS["batch-size"],
+  "max-failures": ofSchedule(CLIENT_FLAGS["max-failures"]),
+  "batch-size": ofSchedule(CLIENT_FLAGS["batch-size"]),
   "stage-delay": CLIENT_FLAGS["stage-delay"],
 } as const;
 

@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { VERSION } from "../base/version.ts";
 import { CLIENT_FLAGS } from "./client_flags.ts";
 import { parseClientArguments } from "./client_settings.ts";
@@ -34,6 +34,7 @@ Deno.test("every usual spelling of the help and version flags works", () => {
   for (const args of [["version"], ["-version"], ["--version"]]) {
     assertEquals(parseClientArguments(args), { help: `gcheck ${VERSION}\n` });
   }
+  assertEquals(JSON.parse(helpOf("version", "-o", "json")), { version: VERSION });
   assertEquals(parseDaemonArguments(["-version"]), { help: `gossipcheckd ${VERSION}\n` });
   assertEquals(parseDaemonArguments(["-h=false"]), parseDaemonArguments([]));
 });
@@ -112,9 +113,38 @@ Deno.test("the help of a command has valid examples, then its own flags, then th
   }
   const help = helpOf("help", "copy");
   assert(/^Flags:\n +-mode [^]*^Common flags:[^]*^ +-server /m.test(help));
-  assertEquals(helpOf("help", "schedule", "rollback"), helpOf("help", "schedule"));
-  assertEquals(helpOf("help", "silence", "add"), helpOf("help", "silence"));
   assertEquals(helpOf("help", "ls"), helpOf("list-members", "-h"));
+});
+
+Deno.test("the help of a step has an example and the flags of that step only", () => {
+  for (const [name, { steps = {} }] of Object.entries(COMMANDS)) {
+    for (const step of Object.keys(steps)) {
+      const examples = helpOf("help", name, step).match(/^ {2}gcheck \S+ \S+/gm);
+      assertEquals(new Set(examples), new Set([`  gcheck ${name} ${step}`]));
+      assertEquals(helpOf(name, step, "-h"), helpOf("help", name, step));
+    }
+  }
+  const flags = helpOf("help", "schedule", "rollback").split("Common flags")[0].match(
+    /^ {2}-\S+/gm,
+  );
+  assertEquals(flags, ["  -dry-run", "  -comment", "  -sign"]);
+});
+
+Deno.test("a flag is described as it applies to the command, and the reference has all cases", () => {
+  const textOf = (...args: string[]) => helpOf(...args).replace(/\s+/g, " ");
+  assertMatch(
+    textOf("help", "tags"),
+    /-nodes [^]*?add up. Default: the daemon's node. -alive-only/,
+  );
+  assertMatch(textOf("help", "schedule"), /-max-failures \S+ Halt all [^.]*\. Default: never\./);
+  assertMatch(textOf("help", "check"), /-max-failures \S+ With -batch-size[^.]*\. Default: 0\. -/);
+  assertStringIncludes(textOf("help", "ls"), "Format: text, json or jsonl.");
+  assertStringIncludes(textOf("-help"), "For token: How long the token is valid. Default: never.");
+  for (const [flag, { variants = {} }] of Object.entries(CLIENT_FLAGS)) {
+    for (const name of Object.keys(variants).flatMap((names) => names.split(", "))) {
+      assert(COMMANDS[name].flags.includes(flag), `${name} -${flag}`);
+    }
+  }
 });
 
 Deno.test("the list of flags has a line for each, with its default", () => {

@@ -96,7 +96,8 @@ export function showOutput(schedule: ScheduleInfo, versions: Versions): Output {
   const [{ checks }, { present, stage }] = [sharedOf(versions), versions];
   const staged = present && stage ? differences(present, stage.definition) : [];
   const record = scheduleRecord(schedule);
-  const { name, version, state, origin, signer, halted_by, next_run_at } = record;
+  const { name, version, state, origin, signer, halted_by } = record;
+  const { nextRunAtMs } = schedule;
   const indented = (values: ReadonlyMap<string, string>) =>
     Array.from(values, ([key, value]) => `  ${key}: ${value}`);
   const lines = [
@@ -110,7 +111,7 @@ export function showOutput(schedule: ScheduleInfo, versions: Versions): Output {
       ]
       : []),
     ...[...arbiterNotes(schedule), ...stageNotes(schedule)].map((note) => `  ${note}`),
-    ...(next_run_at ? [`  next run on this node: ${next_run_at}`] : []),
+    ...(nextRunAtMs ? [`  next run on this node: ${timeText(nextRunAtMs)}`] : []),
     ...indented(settingValues(schedule)),
     ...checks.flatMap((check) => [`check ${check.name}`, ...indented(checkValues(check))]),
   ];

@@ -48,9 +48,14 @@ export const SCHEDULE_FLAGS = {
     field: "cron",
     value: CRON,
     unset: "none",
-    meaning:
-      "Times of the schedule, as in a crontab: '30 4 * * 1-5' or @daily. The members start " +
-      "within 30 seconds of each time. Of a silence: the starts of its windows.",
+    meaning: "Times of the schedule, as in a crontab: '30 4 * * 1-5' or @daily. The members " +
+      "start within 30 seconds of each time.",
+    variants: {
+      "silence, maintenance": {
+        meaning: "The times at which a window of -for begins, as in a crontab: '0 3 * * 0' or " +
+          "@daily.",
+      },
+    },
   },
   "time-zone": {
     field: "timeZone",
@@ -127,7 +132,11 @@ function textUpTo(maxBytes: number, placeholder: string): ValueKind<string> {
 
 const NAME: ValueKind<string> = textUpTo(NAME_MAX_BYTES, "NAME");
 const COMMENT: ValueKind<string> = textUpTo(COMMENT_MAX_BYTES, "TEXT");
-const DURATION: ValueKind<number> = durationBetween({ least: 1_000, most: ACCEPT_MAX_MS });
+/** Help shows no range, because the maximum depends on the command. */
+const DURATION: ValueKind<number> = {
+  ...durationBetween({ least: 1_000, most: ACCEPT_MAX_MS }),
+  range: undefined,
+};
 const FROM: ValueKind<From> = { placeholder: "TIME", parse: parseFrom };
 const HOLD: ValueKind<Hold> = {
   placeholder: HOLDS.join("|"),
@@ -155,9 +164,16 @@ export const SILENCE_FLAGS = {
   for: {
     field: "silenceMs",
     value: DURATION,
-    unset: "1h for maintenance, 30d for ack",
-    meaning: "How long the silence lasts, or with -cron each of its windows: at most 30d, and a " +
-      "year for accept.",
+    unset: "none",
+    meaning: "How long the silence lasts, or with -cron each of its windows: at most 30d.",
+    variants: {
+      "maintenance": { unset: "1h" },
+      "ack": {
+        meaning: "How long the acknowledgement lasts if the problem is not resolved: at most 30d.",
+        unset: "30d",
+      },
+      "accept": { meaning: "How long the finding is accepted: at most 366d." },
+    },
   },
   from: {
     field: "from",

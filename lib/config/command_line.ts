@@ -162,6 +162,12 @@ function isKnown(name: string, flags: FlagTable): boolean {
 }
 
 function unknownFlag(name: string, flags: FlagTable): UsageError {
+  // A value in place of its flag, or joined to it: `-json`, `-ojson`.
+  for (const [known, flag] of Object.entries(flags).reverse()) {
+    const choices = "value" in flag ? flag.value.choices : undefined;
+    const value = choices?.find((choice) => name === choice || name === known + choice);
+    if (value) return new UsageError(`unknown flag -${name}: write -${known} ${value}`);
+  }
   const nearest = nearWord(name, [...Object.keys(flags), "help", "version"]);
   const hint = nearest === undefined ? "-help shows all" : `the nearest known one is -${nearest}`;
   return new UsageError(`unknown flag -${name}: ${hint}`);

@@ -16,7 +16,11 @@ export const ACCESS_COMMANDS: Commands = {
       "see which members know of that. Exit status: 0 all members have the change, 1 a member " +
       "refuses it, 2 bad usage (nothing was changed), 3 a member is unreached or too old, 4 no " +
       "daemon, or the role is not admin.",
-    examples: ["token create ci -role check -paths /srv -expires 90d -out ci.token"],
+    examples: [
+      "token create ci -role check -paths /srv -expires 90d -out ci.token",
+      "token list",
+      "token revoke ci",
+    ],
     argument: "[NAME]",
     steps: {
       create: {
@@ -46,7 +50,12 @@ export const ACCESS_COMMANDS: Commands = {
       "list shows, or by -key-file. Each node needs a -keyring-file to store the keys. Exit " +
       "status: 0 every node did it, 1 a node could not, 2 bad usage or no encryption (nothing " +
       "was sent), 3 a member is failed or suspect or did not report, 4 no daemon.",
-    examples: ["keys install -key-file new.key", "keys list"],
+    examples: [
+      "keys install -key-file new.key",
+      "keys use -key-file new.key",
+      "keys remove 5773803236cab701",
+      "keys list",
+    ],
     argument: "[FINGERPRINT]",
     steps: {
       install: {},
@@ -90,15 +99,15 @@ export const ACCESS_COMMANDS: Commands = {
     brief: "explain a command",
     summary: "list the commands, or explain one",
     details: "-h is the same; -help without a command shows all commands and all flags.",
-    examples: ["help check"],
+    examples: ["help check", "help schedule add"],
     argument: "[COMMAND]",
     flags: [],
   }),
   version: defineCommand({
     brief: "show the version",
     summary: "show the version, and the commit of the build",
-    details: "The same as -version.",
+    details: "The same as -version. JSON has the fields version and commit.",
     examples: ["version"],
-    flags: [],
+    flags: OUTPUT,
   }),
 };

@@ -37,7 +37,7 @@ export const CLUSTER_COMMANDS: Commands = {
     details: "set takes KEY=VALUE, unset takes KEY. A change survives restarts and reloads, " +
       "until the node's configuration changes the same tag. Nodes that restrict actions " +
       "(-no-actions) refuse it. Exit status as for check.",
-    examples: ["tags set role=web -nodes web-1"],
+    examples: ["tags set role=web -nodes web-1", "tags unset role"],
     argument: "TAG…",
     maxArguments: Infinity,
     steps: {

@@ -54,7 +54,7 @@ export interface Command extends CommandText {
   readonly brief: string;
   /** The rest of `gcheck help COMMAND`. */
   readonly details: string;
-  /** Command lines after `gcheck`, at least one. */
+  /** Command lines after `gcheck`: at least one, and one for each step. */
   readonly examples: readonly string[];
   /** Other names that are accepted. */
   readonly aliases?: readonly string[];
@@ -110,7 +110,8 @@ export function checkStep(
   if (unused) throw new UsageError(`flag -${unused} does not apply to ${step}: leave it out`);
 }
 
-function flagsOfSteps(steps: Readonly<Record<string, Step>>): FlagName[] {
+/** The flags that only some steps of a command take. */
+export function flagsOfSteps(steps: Readonly<Record<string, Step>>): FlagName[] {
   return Object.values(steps).flatMap(({ flags = [] }) => flags);
 }
 

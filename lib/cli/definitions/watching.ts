@@ -29,7 +29,18 @@ export const WATCH_COMMANDS: Commands = {
       "refuses it, a stage has failed or an export is not exact, 2 bad usage or file (nothing " +
       "was sent), 3 a member is unreached or too old, " +
       "4 no daemon.",
-    examples: ["schedule add web -file web.yaml -every 1m", "schedule list"],
+    examples: [
+      "schedule add web -file web.yaml -every 1m",
+      "schedule add web -file web.yaml -cron @daily -target role=web",
+      "schedule list",
+      "schedule show web",
+      "schedule pause web -comment 'new release'",
+      "schedule resume web",
+      "schedule run web",
+      "schedule remove web",
+      "schedule rollback web -dry-run",
+      "schedule export backup",
+    ],
     argument: "[NAME]",
     steps: {
       add: {
@@ -141,6 +152,8 @@ export const WATCH_COMMANDS: Commands = {
     examples: [
       "silence add -nodes db-1 -for 2h -comment 'new disk'",
       "silence add -target role=db -cron '0 3 * * 0' -for 2h",
+      "silence list",
+      "silence remove 5f0c",
     ],
     argument: "[ID]",
     steps: {

@@ -66,6 +66,7 @@ Deno.test("gcheck: what a trusted key signed runs everywhere, and nothing else i
   const unsigned = await cluster.origin.gcheck([`-file=${file}`, "check"]);
   assertEquals([unsigned.code, unsigned.stdout], [4, ""]);
   assertStringIncludes(unsigned.stderr, "this node refuses the batch: it is not signed by a key");
+  assertStringIncludes(unsigned.stderr, ": give -sign KEYFILE");
   assertStringIncludes(unsigned.stderr, cluster.trustedKeys);
 
   const stranger = await cluster.origin.gcheck([
