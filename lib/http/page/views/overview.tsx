@@ -247,6 +247,7 @@ function Absences(
           {(same) => {
             const [first] = same;
             const nodes = same.map(({ node }) => node);
+            const unseen = nodes.filter((node) => open.includes(node));
             const heard = same.flatMap(({ stale, heard_at }) => stale ? heard_at ?? [] : []).sort();
             const isFailing = first.standing === "failing";
             return (
@@ -267,12 +268,9 @@ function Absences(
                   </p>
                   <Members names={nodes} />
                 </div>
-                {nodes.length <= NAMED_MAX && (
-                  <div class="controls">
-                    <AcknowledgeAbsence nodes={nodes.filter((node) => open.includes(node))} />
-                    <Silence scope={{ nodes }} />
-                  </div>
-                )}
+                {unseen.length > 0
+                  ? <AcknowledgeAbsence nodes={unseen} />
+                  : nodes.length <= NAMED_MAX && <Silence scope={{ nodes }} />}
               </div>
             );
           }}
