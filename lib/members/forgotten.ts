@@ -65,7 +65,10 @@ export const RETURN: Codec<Return> = row({ atMs: count(), counter: count() });
 /** Options of `ForgottenMembers`. */
 export interface ForgottenOptions extends Runtime {
   readonly replication: Pick<Replication, "map">;
-  readonly membership: Pick<Membership, "member" | "forget" | "restore" | "lastAckMs">;
+  readonly membership: Pick<
+    Membership,
+    "self" | "size" | "member" | "forget" | "restore" | "lastAckMs"
+  >;
   /** Called with each new entry of an operator. */
   readonly onForget: (entry: Entry, forgetting: Forgetting) => void;
 }
@@ -81,6 +84,8 @@ export class ForgottenMembers {
   /** Removed members that this node knew only as failed: it may have missed their return. */
   readonly #unheard = new BoundedMap<string, Member>({ max: KEYS_MAX });
   #sweepsLeft = 0;
+  /** Whether this node has asked to be forgotten in this session. */
+  #isLeaving = false;
   /** The time of the oldest entry that is kept; absent if that must be computed. */
   #horizonMs: number | undefined;
 
@@ -111,8 +116,9 @@ export class ForgottenMembers {
       options.log.write("info", "member_returned", "a forgotten member has returned", fields);
       this.#restore(key);
     });
-    this.#forgotten.onChange((entry) => {
+    this.#forgotten.onChange((entry, isLocal) => {
       this.#horizonMs = undefined;
+      if (isLocal && entry.key === membership.self().name) this.#isLeaving = true;
       onForget(entry, valueOf(entry, FORGETTING)!);
       this.#upSinceMs.delete(entry.key);
       this.#apply(entry.key);
@@ -168,7 +174,9 @@ export class ForgottenMembers {
     this.#upSinceMs.delete(name);
     if (member === undefined || !this.#isForgotten(name)) return;
     this.#unheard.delete(name);
-    const graceMs = this.hasRetired(name) ? LEAVING_MS : 0;
+    // Only the member itself knows that it has started again, and is back among the others.
+    const isBack = name === membership.self().name && !this.#isLeaving && membership.size > 1;
+    const graceMs = this.hasRetired(name) && !isBack ? LEAVING_MS : 0;
     const ackedMs = Math.min(membership.lastAckMs(name), clock.nowMs());
     if (!isActive(member.state)) {
       if (member.incarnation === 0) this.#unheard.set(name, member);
