@@ -48,6 +48,8 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
     /** Whether there are receivers, and none gets the alerts of a schedule. */
     isUnmatched?(schedule: ScheduleInfo): boolean;
   };
+  /** Whether a member can open a TCP connection to this node. */
+  readonly connectsBack: (member: string) => Promise<boolean>;
   readonly entries: EntryService;
   readonly tokens: Pick<Tokens, "list">;
   /** Makes a link; undefined if the daemon serves no page. */
@@ -106,6 +108,11 @@ export class RequestHandler implements ClientService {
       const runs = await this.#options.fleet.member(node);
       if (runs) return [...runs.map((run) => ({ type: "run" as const, run })), SETTLED];
       const message = `the member ${JSON.stringify(node)} does not answer`;
+      return { type: "error", code: "busy", message };
+    },
+    connect_back: async ({ node }) => {
+      if (await this.#options.connectsBack(node)) return { type: "done" };
+      const message = `the member ${JSON.stringify(node)} does not reach this node`;
       return { type: "error", code: "busy", message };
     },
     history: async ({ query }, signal) => {

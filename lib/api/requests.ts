@@ -186,6 +186,12 @@ export const REQUESTS = {
     replies: ["run"],
     last: "settled",
   }),
+  /** Asks a member to connect to the daemon's node over TCP. Error: `busy`, if it cannot. */
+  connect_back: request({
+    role: "admin",
+    fields: { "0.3.0": { node: NODE_NAME } },
+    last: "done",
+  }),
   /** Reads the events of members and schedules. */
   history: request({
     role: "view",

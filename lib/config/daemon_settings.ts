@@ -3,6 +3,7 @@
  * @module
  */
 import { UsageError } from "../base/errors.ts";
+import { DEFAULT_NODE_PORT } from "../base/limits.ts";
 import { checkAccessSettings } from "./access_settings.ts";
 import { DAEMON_SETTINGS } from "./settings_table.ts";
 import { resolveSettings, type SettingsOf } from "./flag_table.ts";
@@ -12,6 +13,11 @@ import { fromFlags, type Given } from "./sources.ts";
 
 /** The settings of `gossipcheckd`: each field comes from an entry of `DAEMON_SETTINGS`. */
 export type DaemonSettings = SettingsOf<typeof DAEMON_SETTINGS>;
+
+/** The name of a node without `-name`. */
+export function defaultName(hostname: string, port: number): string {
+  return port === DEFAULT_NODE_PORT ? hostname : `${hostname}:${port}`;
+}
 
 /** Reads a command line. Raises `UsageError` that names the flag. */
 export function readDaemonFlags(args: readonly string[]): Given[] | HelpRequest {

@@ -4,12 +4,7 @@
  */
 import type { Tokens } from "../access/tokens.ts";
 import { formatAddress } from "../base/address.ts";
-import {
-  DEFAULT_NODE_PORT,
-  LEAVE_TIMEOUT_MS,
-  REPORT_GRACE_MS,
-  STATE_GRACE_MS,
-} from "../base/limits.ts";
+import { LEAVE_TIMEOUT_MS, REPORT_GRACE_MS, STATE_GRACE_MS } from "../base/limits.ts";
 import { formatPeer } from "../base/peers.ts";
 import type { Refusal } from "../batches/types.ts";
 import { CHECK_TYPES } from "../checks/registry.ts";
@@ -18,6 +13,7 @@ import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { Fleet } from "../fleet/fleet.ts";
 import { openState } from "../journal/node_state.ts";
 import type { ClusterIdentity } from "../members/cluster_identity.ts";
+import { defaultName } from "../config/daemon_settings.ts";
 import { ForgottenMembers } from "../members/forgotten.ts";
 import type { Batch } from "../model/batch.ts";
 import { bindAll } from "../node/bind.ts";
@@ -328,8 +324,4 @@ export class Daemon {
       "-target cannot select it by them: shorten some tags";
     log.write("warn", "facts_not_published", message);
   }
-}
-
-function defaultName(hostname: string, port: number): string {
-  return port === DEFAULT_NODE_PORT ? hostname : `${hostname}:${port}`;
 }

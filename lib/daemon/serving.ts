@@ -9,6 +9,7 @@ import { RequestHandler } from "../api/request_handler.ts";
 import { ClientServer } from "../api/server.ts";
 import { Steering } from "../api/steering.ts";
 import type { Fleet } from "../fleet/fleet.ts";
+import { serveConnectBack } from "../members/connect_back.ts";
 import type { Notifier } from "../notify/notifier.ts";
 import type { Silences } from "../notify/silences.ts";
 import type { Schedules } from "../schedules/schedules.ts";
@@ -87,6 +88,7 @@ export class Serving {
       fleet,
       schedules,
       members: node.membership,
+      connectsBack: serveConnectBack(calls, node.membership),
       peers,
       batches: dissemination,
       precedence: () => order.predecessors.next(),

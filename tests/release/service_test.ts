@@ -76,7 +76,8 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
         [web, "init -label prod -tags role=web", "", 0, "nothing was changed"],
         [web, "join", token, 0, "nothing was changed"],
         [db, "join -tags role=db", token, 0, "nothing was changed"],
-        [web, "init -label test", "", 2, "its label is another"],
+        [db, "join -node-name db-1", token, 0, "nothing was changed"],
+        [web, "init", "", 2, 'its label is another: to stay in it, give -label "prod"'],
         [db, "init -label prod", "", 2, "it has joined one"],
         [db, "join -tags role=web", token, 2, "-tags differs"],
         [db, "join", foreign, 2, "the token is of another one"],
@@ -103,6 +104,8 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
 
   await test.step("a host that leaves is forgotten, and can join again", async () => {
     await awaitMembers(web, 3);
+    const sent = await gcheck(web, "-nodes web-2 run gcheck leave");
+    assertStringIncludes(sent.stdout, "the daemon runs this command");
     assertStringIncludes(await spare.sh("gcheck leave"), "web-2 forgotten");
     assertEquals(await property(spare, "ActiveState"), "inactive");
     assertEquals(await property(spare, "UnitFileState"), "disabled");
@@ -254,6 +257,22 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
       assertMatch(stderr, reason);
       assertEquals([code, await spare.sh("find /etc/gossipcheck -type f")], [1, ""]);
     }
+  });
+
+  await test.step("a copy of the first host, which has no peers, has not joined", async () => {
+    await spare.sh(`rm -r /var/lib/gossipcheck; umask 077
+      echo '${await web.sh(
+      "cat /etc/gossipcheck/keys/keyring.json",
+    )}' >/etc/gossipcheck/keys/keyring.json
+      printf 'keyring-file: ../keys/keyring.json\nlabel: prod\nbind: 192.0.2.3:4001\nname: copy' \\
+        >/etc/gossipcheck/config.d/cluster.yaml
+      systemctl unset-environment GOSSIPCHECK_BIND`);
+    const joined = await gcheck(spare, "join", token);
+    assertStringIncludes(joined.stderr, `add 'peers: ["192.0.2.1:3505"]'`);
+    await spare.sh("systemctl stop gossipcheck");
+    const left = await gcheck(spare, "leave");
+    assertStringIncludes(left.stderr, '"gcheck forget copy"');
+    assertEquals([joined.code, left.code], [1, 3]);
   });
 
   await test.step("a node finds its peers by SRV records", async () => {

@@ -122,3 +122,34 @@ Deno.test("a node that joins while a member is suspect does not take it for forg
   await world.pass(30_000);
   await assertState(world, "abcd", "failed");
 });
+
+Deno.test("a member that retires, joins again and soon fails is not forgotten", async () => {
+  using world = new DaemonWorld({ seed: 1 });
+  const [, , x] = await start(world);
+  for (const isWiped of [false, true]) {
+    const value = encodeMessage(FORGETTING, { atMs: 1, user: "", leaving: true });
+    await world.until(x.daemon.replication.find(FORGOTTEN).write("x", value), 5_000);
+    await world.pass(5_000);
+    await world.until(x.stop({ graceMs: 0 }), 30_000);
+    await world.pass(1_000);
+    await assertState(world, "abc", undefined);
+    if (isWiped) x.wipe();
+    await x.start();
+    await world.pass(3_000);
+    x.kill();
+    await world.pass(20_000);
+    await assertState(world, "abc", "failed");
+    await x.start();
+    await world.pass(3_000);
+  }
+});
+
+Deno.test("a node learns that a member which answers over UDP cannot connect to it", async () => {
+  using world = new DaemonWorld({ seed: 1 });
+  const [a, , x] = await start(world);
+  const reply = async () =>
+    (await world.until(x.ask({ type: "connect_back", node: "a" }), 10_000))[0]?.type;
+  assertEquals(await reply(), "done");
+  world.network.cutStreams(a.host.address);
+  assertEquals(await reply(), "error");
+});

@@ -5,8 +5,10 @@
 import { UsageError } from "../../base/errors.ts";
 import { parseKeyringFile } from "../../cluster/wire/keyring.ts";
 import { type Configuration, loadConfiguration } from "../../config/configuration.ts";
+import { defaultName } from "../../config/daemon_settings.ts";
 import { DEFAULT_CONFIG_FOLDER } from "../../config/settings_table.ts";
 import { SETUP_MACHINE } from "../../deno/host/setup_machine.ts";
+import { hostname } from "../../deno/host/systemd_unit.ts";
 import { CONFIG_MACHINE } from "../../deno/startup/config_machine.ts";
 import { exists } from "../../deno/storage/exists.ts";
 import { readSecretFile } from "../../deno/storage/secret_file.ts";
@@ -33,6 +35,11 @@ export function keysOf({ settings }: Configuration): readonly Uint8Array[] | und
   const { keyringFile, encryptionKey } = settings;
   const keyring = keyringFile ? readSecretFile(keyringFile, { rootReadsAll: true }) : encryptionKey;
   return keyring === undefined ? undefined : parseKeyringFile(keyring);
+}
+
+/** The name of the node that the service runs. */
+export async function nameOf({ settings }: Configuration): Promise<string> {
+  return settings.name ?? defaultName(await hostname(), (settings.advertise ?? settings.bind).port);
 }
 
 /** Where a configuration names a key or peers; undefined if it is for no cluster. */

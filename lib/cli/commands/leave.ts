@@ -7,7 +7,7 @@ import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
 import { encodeMessage } from "../../base/msgpack_codec.ts";
 import { printable } from "../../base/printable.ts";
 import { SETUP_MACHINE } from "../../deno/host/setup_machine.ts";
-import { systemctl, unitProperty } from "../../deno/host/systemd_unit.ts";
+import { runsInUnit, systemctl, unitProperty } from "../../deno/host/systemd_unit.ts";
 import { exists } from "../../deno/storage/exists.ts";
 import { FORGETTING, FORGOTTEN } from "../../members/forgotten.ts";
 import { receiptsText } from "../schedule_output.ts";
@@ -22,6 +22,7 @@ import {
   clusterSource,
   configuration,
   KEYRING_FILE,
+  nameOf,
   requireRoot,
   requireSystemd,
 } from "./host_service.ts";
@@ -45,6 +46,12 @@ export async function leave(context: CommandContext): Promise<number> {
     context.print("this host has left already: its service is stopped and disabled\n");
     return EXIT_STATUS.ok;
   }
+  if (!isStopped && await runsInUnit()) {
+    throw new UsageError(
+      "the daemon runs this command, and would end it halfway: run leave on the host, as by ssh",
+    );
+  }
+  const name = await configuration().then(nameOf, () => "NAME");
   const isTold = state === "active" && await announce(context);
   if (await unitProperty("LoadState") === "loaded") await systemctl("disable", "--now");
   for (const path of files) SETUP_MACHINE.remove(path);
@@ -56,7 +63,7 @@ export async function leave(context: CommandContext): Promise<number> {
   }
   if (isTold) return EXIT_STATUS.ok;
   const why = state === "active" ? "no other member has the change" : "the daemon did not run";
-  warn(context, `${why}: run "gcheck forget" with the name of this node on another member`);
+  warn(context, `${why}: run "gcheck forget ${printable(name)}" on another member`);
   return EXIT_STATUS.unanswered;
 }
 
@@ -72,7 +79,12 @@ async function announce(context: CommandContext): Promise<boolean> {
   const change = { collection: FORGOTTEN, key, value };
   const written = await writerOf(context, signer).write(current, change);
   const others = written.receipts.filter(({ node }) => node !== key);
-  if (others.length === 0) return true;
+  if (members.every(({ self, runsGossipcheck }) => self || !runsGossipcheck)) {
+    context.print(`${printable(key)} was the last member of its cluster\n`);
+    return true;
+  }
+  // The receipts would say that the change follows later, but this daemon is about to stop.
+  if (others.every(({ state }) => state === "unreached")) return false;
   context.print(receiptsText(`${printable(key)} forgotten`, others, context));
   for (const schedule of schedules) {
     const missingArbiters = [...schedule.missingArbiters ?? [], key];

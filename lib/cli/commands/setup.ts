@@ -45,6 +45,7 @@ import {
   KEYRING_FILE,
   KEYS_FOLDER,
   keysOf,
+  nameOf,
   PARTS_FOLDER,
   requireRoot,
   requireSystemd,
@@ -70,9 +71,16 @@ export async function init(context: CommandContext): Promise<number> {
     return await setUp(context, { peers: [], label, keys });
   }
   const { settings } = present.configuration;
-  if (settings.peers.length > 0) throw configuredAlready(present, "it has joined one");
-  if (label !== settings.label) throw configuredAlready(present, "its label is another");
-  return await keepRunning(context, present);
+  if (settings.peers.length > 0) {
+    throw configuredAlready(present, "it has joined one", 'run "gcheck join" in place of init');
+  }
+  if (label !== settings.label) {
+    const stay = settings.label
+      ? `give -label ${JSON.stringify(settings.label)}`
+      : "give no -label";
+    throw configuredAlready(present, "its label is another", stay);
+  }
+  return await keepRunning(context, present, []);
 }
 
 /** Joins the cluster of the token on stdin. Returns the exit status; raises as `init` does. */
@@ -85,8 +93,9 @@ export async function join(context: CommandContext): Promise<number> {
   if (present === undefined) return await setUp(context, token);
   const isSame = token.label === present.configuration.settings.label &&
     present.keys.some((key) => token.keys.some((other) => equals(key, other)));
-  if (isSame) return await keepRunning(context, present);
-  throw configuredAlready(present, "the token is of another one, or older than its key");
+  if (isSame) return await keepRunning(context, present, token.peers);
+  const difference = "the token is of another one, or older than its key";
+  throw configuredAlready(present, difference, "get a new token from a member");
 }
 
 /** Prints a join token. Returns the exit status; raises `UsageError` and `UnreachableError`. */
@@ -131,24 +140,34 @@ async function presentCluster(): Promise<PresentCluster | undefined> {
   const present = source === undefined
     ? undefined
     : { configuration: configured, source, keys: keysOf(configured) ?? [] };
-  if (present?.keys.length === 0) throw configuredAlready(present, "it uses no key");
+  if (present?.keys.length === 0) throw configuredAlready(present, "it uses no key", "do nothing");
   requireSystemd("start gossipcheckd with -keyring-file");
   return present;
 }
 
-function configuredAlready({ source }: PresentCluster, difference: string): UsageError {
+/** `stay` is what to do if the host is to stay in its cluster. */
+function configuredAlready(
+  { source }: PresentCluster,
+  difference: string,
+  stay: string,
+): UsageError {
+  const isOwn = source === CLUSTER_FILE || source === KEYRING_FILE;
   return new UsageError(
-    `this host is configured for a cluster already (${source}), and ${difference}: run ` +
-      '"gcheck leave" first',
+    `this host is configured for a cluster already (${source}), and ${difference}: to stay in it, ` +
+      `${stay}; else run "gcheck leave" ${isOwn ? "first" : "and remove that setting"}`,
   );
 }
 
 /** For a host that is configured as the flags say: starts and enables its service if that is not so. */
-async function keepRunning(context: CommandContext, present: PresentCluster): Promise<number> {
+async function keepRunning(
+  context: CommandContext,
+  present: PresentCluster,
+  tokenPeers: readonly string[],
+): Promise<number> {
   const { nodeName, nodeTags, advertise, ephemeral } = context.settings;
   const { settings } = present.configuration;
   const differences = {
-    "-node-name": nodeName !== undefined && nodeName !== settings.name,
+    "-node-name": nodeName !== undefined && nodeName !== await nameOf(present.configuration),
     "-tags": nodeTags?.entries().some(([name, value]) => settings.tags.get(name) !== value),
     "-advertise": advertise !== undefined &&
       formatAddress(advertise) !== (settings.advertise && formatAddress(settings.advertise)),
@@ -164,14 +183,32 @@ async function keepRunning(context: CommandContext, present: PresentCluster): Pr
   await provideUnit(context);
   exemptFromNeedrestart(context);
   const isEnabled = await unitProperty("UnitFileState") === "enabled";
-  if (isEnabled && await unitProperty("ActiveState") === "active") {
-    context.print("this host is in the cluster already: nothing was changed\n");
-    return EXIT_STATUS.ok;
-  }
-  await start(context, { step: "start", isFirst: settings.peers.length === 0 });
-  await systemctl("enable");
-  context.print("this host is in the cluster already: its service now runs, and is enabled\n");
+  const isUnchanged = isEnabled && await unitProperty("ActiveState") === "active";
+  const isFirst = settings.peers.length === 0;
+  if (!isUnchanged) await start(context, { step: "start", isFirst });
+  if (isFirst && tokenPeers.length > 0) await requireOthers(context, present, tokenPeers);
+  if (!isUnchanged) await systemctl("enable");
+  const change = isUnchanged ? "nothing was changed" : "its service now runs, and is enabled";
+  context.print(`this host is in the cluster already: ${change}\n`);
   return EXIT_STATUS.ok;
+}
+
+/**
+ * Raises `HostError` if a node without peers knows none of the members that a token names, as on a copy
+ * of the host that ran `init`.
+ */
+async function requireOthers(
+  context: CommandContext,
+  { source }: PresentCluster,
+  tokenPeers: readonly string[],
+): Promise<void> {
+  const members = await apiOf(context).members();
+  const peers = tokenPeers.filter((peer) => peer !== formatAddress(members[0]!.address));
+  if (members.length > 1 || peers.length === 0) return;
+  throw new HostError(
+    "this node has not joined: it has the cluster's key, but no peers, and knows no member; add " +
+      `'peers: ${JSON.stringify(peers)}' to ${source}, and restart the service`,
+  );
 }
 
 /** Installs the unit if the host has none. Raises `UsageError` if systemd could not start it. */
@@ -258,8 +295,8 @@ async function start(
 }
 
 /**
- * Raises `HostError` unless a member reaches this node. A join needs only a connection from here, but
- * a member sends its answer to a call to the address that this node advertises.
+ * Raises `HostError` unless a member can connect to the address that this node advertises. A join needs
+ * only a connection from here.
  */
 async function requireReached(
   context: CommandContext,
@@ -269,7 +306,7 @@ async function requireReached(
   const asked = members.filter(({ self, version }) => !self && version).slice(0, ASKED_MAX);
   const isAnswered = async ({ name: node }: MemberInfo) => {
     try {
-      return await follow(context, { type: "member_status", node }, () => {});
+      return await follow(context, { type: "connect_back", node }, () => {});
     } catch (error) {
       if (error instanceof UnreachableError) return false;
       throw error;

@@ -26,7 +26,7 @@ import { StateMessages } from "./state_messages.ts";
 import { Streams } from "./streams.ts";
 import type { Exchange, FormerMember, Member, StreamSender, SwimTimer } from "./types.ts";
 import { SuspicionTimers } from "./detection/suspicion_timers.ts";
-import { type Verified, Verifier } from "./verifier.ts";
+import { STREAM_TIMEOUT_MS, type Verified, Verifier } from "./verifier.ts";
 
 export type { MembershipOptions } from "./local_node.ts";
 
@@ -282,6 +282,13 @@ export class Membership {
   verify(name: string, done: Verified): void {
     const record = this.#node.table.get(name);
     if (record !== undefined) this.#verifier.verify(record, done);
+  }
+
+  /** Pings a member over TCP, and calls `done` with whether it has answered; false if it is unknown. */
+  pingStream(name: string, done: (ok: boolean) => void): void {
+    const record = this.#node.table.get(name);
+    if (record === undefined) done(false);
+    else this.#streams.ping({ record, timeoutMs: STREAM_TIMEOUT_MS, verified: done });
   }
 
   /** Handles a timer. Late and repeated timers are ignored if they are stale. */

@@ -10,7 +10,7 @@ import type { Streams } from "./streams.ts";
 /** Wait for the ack over UDP. */
 const PACKET_TIMEOUT_MS = 300;
 /** Wait for the ack over TCP, which sends three SYNs in this time. */
-const STREAM_TIMEOUT_MS = 3_500;
+export const STREAM_TIMEOUT_MS = 3_500;
 
 /** Called with the protocol over which the member has answered; `undefined` if it has not. */
 export type Verified = (over: "udp" | "tcp" | undefined) => void;

@@ -23,6 +23,17 @@ export function unitProperty(name: string): Promise<string> {
   return systemctl("show", "--value", `--property=${name}`);
 }
 
+/** Whether this process is part of the unit, as a command of the daemon is. Rejects with `HostError`. */
+export async function runsInUnit(): Promise<boolean> {
+  // Deno reads below /proc only with all permissions.
+  return `${await run("cat", "/proc/self/cgroup")}\n`.includes(`/${UNIT}\n`);
+}
+
+/** The name of this host. Rejects with `HostError`. */
+export function hostname(): Promise<string> {
+  return run("uname", "-n");
+}
+
 /** The last lines that the daemon has logged since a time. Rejects with `HostError`. */
 export async function daemonLog(sinceMs: number): Promise<string[]> {
   await run("journalctl", "--sync");

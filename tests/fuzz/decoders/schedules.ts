@@ -8,6 +8,7 @@ import {
   RECEIPT,
   VERSIONS,
 } from "../../../lib/cluster/replication/methods.ts";
+import { CONNECT_BACK } from "../../../lib/members/connect_back.ts";
 import { RECOLLECT } from "../../../lib/members/missed_forgetting.ts";
 import { UsageError, WireError } from "../../../lib/base/errors.ts";
 import { BARS } from "../../../lib/fleet/availability.ts";
@@ -105,6 +106,7 @@ const publication = { session: "1f", sequence: 1, validMs: 9, summary: Uint8Arra
 /** All of them. */
 export const SCHEDULE_DECODERS: readonly Subject[] = [
   call(CURRENCY, true, "ready"),
+  call(CONNECT_BACK, true, true),
   call(RECOLLECT, ["a"], { unlisted: ["a"], witnessed: [], runningMs: 1, keptMs: 1 }),
   call(COMPARE, [{ name: key.name, digest: entry.hash }], [key.name]),
   call(VERSIONS, key.name, [entry]),

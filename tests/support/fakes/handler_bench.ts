@@ -137,6 +137,7 @@ export const BARE_NODE = {
   entries: { replication: { find: () => undefined } },
   tokens: { list: () => [] },
   links: () => undefined,
+  connectsBack: () => true,
   audit: () => {},
   inputs: { put: () => {} },
 };

@@ -93,6 +93,7 @@ export const REQUESTS: {
 } = {
   status: [{ type: "status" }, { type: "status", target: { where: "role=web" } }],
   member_status: [{ type: "member_status", node: "a" }],
+  connect_back: [{ type: "connect_back", node: "a" }],
   history: [{ type: "history", query: QUERY_SAMPLE }],
   entry: [{ type: "entry", collection: "schedules", key: "base" }],
   schedules: [{ type: "schedules" }],

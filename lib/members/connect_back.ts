@@ -1,0 +1,30 @@
+/**
+ * Finds out whether a member can open a TCP connection to this node, for `gcheck join`. An answer over
+ * UDP does not show that: NAT and stateful firewalls let it in for a while after this node has sent.
+ * @module
+ */
+import { boolean } from "../base/msgpack_codec.ts";
+import type { Membership } from "../cluster/swim/membership.ts";
+import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
+
+/** Asks a member to ping the caller over TCP. The response is whether the caller has answered. */
+export const CONNECT_BACK: Method<boolean, boolean> = {
+  name: "members.connect_back",
+  request: boolean,
+  response: boolean,
+};
+
+/**
+ * Serves the call, and returns the function that makes it. A member of 0.2.0 counts as connected if it
+ * answers that it lacks the method.
+ */
+export function serveConnectBack(
+  calls: PeerCalls,
+  membership: Pick<Membership, "pingStream">,
+): (member: string) => Promise<boolean> {
+  calls.serve(CONNECT_BACK, (_, from) => new Promise((done) => membership.pingStream(from, done)));
+  return async (member) => {
+    const result = await calls.call(member, CONNECT_BACK, true);
+    return result.ok ? result.response : result.failure === "unsupported";
+  };
+}
