@@ -67,6 +67,10 @@ function helpOn([command, step]: readonly string[], general: () => string): Help
 
 /** The error for an argument too many. It names the flag that was probably left out. */
 function unexpectedArgument(name: string, argument: string): UsageError {
+  // The argument may be the token, which is a secret.
+  if (name === "join") {
+    return new UsageError("join takes no argument: it reads the token from stdin");
+  }
   const flag = COMMANDS[name]!.maxArguments > 0
     ? undefined
     : (["file", "nodes"] as const).find((flag) => takesFlag(name, flag));

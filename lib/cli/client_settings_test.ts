@@ -319,6 +319,7 @@ const REFUSED: readonly [string[], string][] = [
   [["check", "-file", "-output", "json"], "flag -file needs a value"],
   [["check", "-file="], "flag -file: no path"],
   [["check", "-file", "f", "extra"], 'unexpected argument "extra" after check'],
+  [["join", "gossipcheck-join-1.e30"], "join takes no argument: it reads the token from stdin"],
   [["results", "a", "b"], 'unexpected argument "b" after results'],
   [["list-members", "-no-wait"], "flag -no-wait does not apply to list-members"],
   [["results", "-file", "f"], "flag -file does not apply to results"],
