@@ -100,11 +100,13 @@ export class ForgottenMembers {
       refusal: (entry: Entry) => valueOf(entry, codec) ? undefined : "its value is malformed",
       isObsolete: (entry: Entry) => (valueOf(entry, codec)?.atMs ?? Infinity) < this.#horizon(),
     });
-    // Maps are exchanged in this order, so a new node knows of a return before it removes the member.
     this.#returned = replication.map(rules("returned", RETURN));
     this.#forgotten = replication.map({
       ...rules(FORGOTTEN, FORGETTING),
       byOperators: true,
+      // So a node knows of a return before it removes the member, and has all else that a peer holds
+      // before it stops waiting for the member (`catch_up.ts`).
+      isLast: true,
       writeRefusal: (entry) => {
         if (entry.writer === entry.key && valueOf(entry, FORGETTING)?.leaving) return undefined;
         const member = membership.member(entry.key);

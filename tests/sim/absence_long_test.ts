@@ -36,6 +36,33 @@ Deno.test("nodes that were off together run no removed repair, and accept no rev
   assertEquals(world.repairs, []);
 });
 
+Deno.test("nodes that hear of a forgetting before an exchange is cut run no removed repair", async () => {
+  using world = await DaemonWorld.of(3, { seed: SEED });
+  const [gone, ...rack] = world.daemons;
+  await gone.addSchedule("old", "-every 2s", repaired("motd"));
+  for (const node of rack) node.kill();
+  const later = await world.add("later", { peers: [gone.peer] });
+  await world.pass(20_000);
+  gone.kill();
+  await world.pass(20_000);
+  await later.gcheck("schedule remove old");
+  await later.gcheck(`forget ${gone.name}`);
+  world.partition([later]);
+  for (const node of rack) await node.start();
+  await world.pass(5_000);
+  for (const node of rack) node.break("motd");
+  // The network is cut again as soon as one of them has heard of the forgetting.
+  world.heal();
+  const hasHeard = ({ daemon }) => daemon.replication.find(FORGOTTEN).get(gone.name);
+  for (const node of world.running) {
+    node.callsPass = ({ to }) => ![node.name, to].includes(later.name) || !rack.some(hasHeard);
+  }
+  await world.passUntil(() => rack.some(hasHeard), 120_000);
+  world.partition([later]);
+  await world.pass(120_000);
+  assertEquals(world.repairs, []);
+});
+
 Deno.test("a cluster that lost power repairs as soon as its members are back", async () => {
   using world = await DaemonWorld.of(12, { seed: SEED });
   const [gone, late, ...others] = world.daemons.toReversed();

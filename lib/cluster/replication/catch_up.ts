@@ -62,8 +62,10 @@ export class CatchUp {
   /** Fetches from a member, and notes what that proves. Resolves with false if it does not answer. */
   async fetch(peer: string): Promise<boolean> {
     if (this.#isCurrent) return await this.#options.fetch(peer);
+    // An exchange that makes this node ready may have begun before the peer had all.
+    const wasReady = this.#currency() === "ready";
     const theirs = await this.#fetchFrom(peer);
-    if (theirs === "ready" && this.#currency() === "ready") void this.#sweep(peer);
+    if (theirs === "ready" && wasReady && this.#currency() === "ready") void this.#sweep(peer);
     return theirs !== undefined;
   }
 
