@@ -79,7 +79,9 @@ export function startSalt({ hosts, folder, inside }: Site): { minionPids: readon
   const start = (kind: string, name: string, settings: object) => {
     const root = join(folder, name);
     Deno.mkdirSync(root);
-    Deno.writeTextFileSync(join(root, kind), JSON.stringify({ root_dir: root, ...settings }));
+    // In the default folder, the path of a socket would be longer than Linux allows.
+    const folders = { root_dir: root, sock_dir: join(root, "s") };
+    Deno.writeTextFileSync(join(root, kind), JSON.stringify({ ...folders, ...settings }));
     return new TestProcess(inside({ program: `salt-${kind}`, args: ["-c", root] })).pid;
   };
   start("master", "master", { interface: "127.0.0.1", auto_accept: true, ...FEW_GRAINS });
