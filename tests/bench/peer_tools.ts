@@ -79,14 +79,13 @@ export function startSalt({ hosts, folder, inside }: Site): { minionPids: readon
   const start = (kind: string, name: string, settings: object) => {
     const root = join(folder, name);
     Deno.mkdirSync(root);
-    // In the default folder, the path of a socket would be longer than Linux allows.
-    const folders = { root_dir: root, sock_dir: join(root, "s") };
-    Deno.writeTextFileSync(join(root, kind), JSON.stringify({ ...folders, ...settings }));
+    Deno.writeTextFileSync(join(root, kind), JSON.stringify({ root_dir: root, ...settings }));
     return new TestProcess(inside({ program: `salt-${kind}`, args: ["-c", root] })).pid;
   };
   start("master", "master", { interface: "127.0.0.1", auto_accept: true, ...FEW_GRAINS });
   const settings = { master: "127.0.0.1", acceptance_wait_time: 2, ...FEW_GRAINS };
-  return { minionPids: hosts.map((id) => start("minion", `minion-${id}`, { id, ...settings })) };
+  // With a longer name of its folder, the path of a minion's socket would exceed Linux's limit.
+  return { minionPids: hosts.map((id, at) => start("minion", `m${at}`, { id, ...settings })) };
 }
 
 /** Leaves out the facts that Salt would ask the network for. */
