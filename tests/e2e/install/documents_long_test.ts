@@ -1,6 +1,6 @@
 /**
  * Runs the commands of the user documents on hosts of their own, and compares the output with the
- * one that the document shows. `deno test --allow-all tests/e2e/install/documents_test.ts -- --update`
+ * one that the document shows. `deno test -A tests/e2e/install/documents_long_test.ts -- --update`
  * writes the real output into the documents: read the difference.
  */
 import { assertEquals, assertGreater } from "@std/assert";
