@@ -23,6 +23,8 @@ const HOLD_MS = 15_000;
 const ROUND_MS = 40_000;
 /** A calm ends as soon as all is as expected, so this costs time only if the drill fails. */
 const PATIENCE_MS = 180_000;
+/** Alertmanager itself ends an alert that only a former sender knew, after 5 minutes. */
+const TIMEOUT_PATIENCE_MS = 360_000;
 const SHOWN_OF_A_RULE = 6;
 
 const [seed, minutes, folder] = Deno.args as [string, string, string];
@@ -50,11 +52,14 @@ function* rounds(): Generator<Fault[]> {
 async function calm(lab: Lab, features: readonly Feature[]): Promise<string[]> {
   const startMs = Date.now();
   while (true) {
-    const isLate = Date.now() - startMs > PATIENCE_MS;
+    const wrong = unsettled(lab.evidence, { atMs: Date.now(), views: [] });
+    const awaitsTimeout = wrong.length > 0 &&
+      wrong.every(({ text }) => text.startsWith("alertmanager was not told of the end"));
+    const isLate = Date.now() - startMs > (awaitsTimeout ? TIMEOUT_PATIENCE_MS : PATIENCE_MS);
     const lacking = async () =>
       (await Promise.all(features.map((each) => each.lacks?.() ?? []))).flat();
     // The status is costly to read, so it is asked last.
-    if (isLate || unsettled(lab.evidence, { atMs: Date.now(), views: [] }).length === 0) {
+    if (isLate || wrong.length === 0) {
       const lacks = await lacking();
       const views = features.flatMap((each) => each.views?.() ?? []);
       // What is still recorded in this millisecond is after the calm.
