@@ -75,8 +75,8 @@ interface Seen {
 /** Sends notifications to one receiver. */
 export class Dispatcher implements Channel {
   readonly #host: DispatcherHost;
-  /** The hash of the entry that `#ledger` comes from. */
-  #hash: string | undefined;
+  /** The entry that `#ledger` comes from. */
+  #entry: Entry | undefined;
   #ledger: Ledger = { serial: 0, told: [] };
   /** The entry that this node had at its start, until another one replaces it. */
   #restored: Entry | undefined;
@@ -156,7 +156,7 @@ export class Dispatcher implements Channel {
     if (this.#isSending) return;
     if (this.#queue.some(({ notification }) => notification)) this.#drop();
     // A former sender may hold what the ledger of the other side of a partition lacks.
-    if (this.#hash !== undefined) this.#readLedger();
+    if (this.#entry !== undefined) this.#readLedger();
   }
 
   /** Sends what is queued, unless a retry is not due yet. Never rejects. */
@@ -282,7 +282,7 @@ export class Dispatcher implements Channel {
   async #record(ledger: Ledger): Promise<void> {
     const { ledgers, log } = this.#host;
     try {
-      this.#hash = (await ledgers.write(this.receiver.name, encodeLedger(ledger))).hash;
+      this.#entry = await ledgers.write(this.receiver.name, encodeLedger(ledger));
     } catch (error) {
       log.write("error", "store_failed", (error as Error).message);
     }
@@ -297,19 +297,20 @@ export class Dispatcher implements Channel {
       return;
     }
     this.#restored = undefined;
-    if (this.#hash !== undefined || !isConcurrent(entry, restored)) return;
-    this.#hash = restored.hash;
+    if (this.#entry !== undefined || !isConcurrent(entry, restored)) return;
+    this.#entry = restored;
     this.#ledger = decodeLedger(restored.value);
   }
 
   /** Takes over a ledger that another node has written; what waited here was based on the old one. */
   #readLedger(): void {
     const entry = this.#host.ledgers.get(this.receiver.name);
-    if (entry?.value === undefined || entry.hash === this.#hash) return;
-    this.#hash = entry.hash;
+    if (entry?.value === undefined || entry.hash === this.#entry?.hash) return;
+    const concurrent = this.#entry !== undefined && isConcurrent(entry, this.#entry);
+    this.#entry = entry;
     const won = decodeLedger(entry.value);
     this.#readSerial = won.serial;
-    const merged = reconciled(won, this.#ledger);
+    const merged = reconciled(won, this.#ledger, { concurrent });
     // A serial is part of an id, so none that the other side of a partition has used may return.
     const { serial } = this.#ledger;
     const ledger = this.#ledger = serial > merged.serial ? { ...merged, serial } : merged;

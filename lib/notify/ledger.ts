@@ -90,17 +90,28 @@ export function markOf({ node, atMs }: Omit<Case, "reason">): number {
 /**
  * The ledger that has won, with what only this node's own one knows; `won` itself if that is nothing.
  * After a partition, an alert of the other side still needs its recovery, and one that the other side
- * has resolved must be sent again if it fires.
+ * has resolved must be sent again if it fires. If the two are `concurrent`, an alert of both has the
+ * members of both.
  */
-export function reconciled(won: Ledger, own: Ledger): Ledger {
+export function reconciled(won: Ledger, own: Ledger, { concurrent = false } = {}): Ledger {
   const records = new Map(won.told.map((told) => [keyOf(told), told]));
   for (const told of own.told) {
     const other = records.get(keyOf(told));
-    if (other !== undefined) records.set(keyOf(told), joined(other, told));
-    else if (told.state !== "resolved" && told.kind !== "repair") records.set(keyOf(told), told);
+    if (other !== undefined) {
+      const isShared = concurrent && other.state !== "resolved" && told.state !== "resolved";
+      records.set(keyOf(told), isShared ? united(other, told) : joined(other, told));
+    } else if (told.state !== "resolved" && told.kind !== "repair") records.set(keyOf(told), told);
   }
   const told = [...records.values()].slice(0, RECORDS_MAX);
   return told.every((each, index) => each === won.told[index]) ? won : { ...won, told };
+}
+
+/** The receiver was told of the members of both, so the recovery must wait for all of them. */
+function united(won: NotifiedAlert, own: NotifiedAlert): NotifiedAlert {
+  const marks = [...new Set([...won.marks, ...own.marks])];
+  const isExact = !isSampled(won) && !isSampled(own) && marks.length <= MARKS_MAX;
+  const grows = won.kind !== "repair" && isExact && marks.length > won.marks.length;
+  return grows ? { ...won, count: marks.length, marks } : won;
 }
 
 /** If an alert and its recovery do not follow from each other, nobody knows which arrived last. */

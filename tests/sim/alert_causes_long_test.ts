@@ -95,6 +95,32 @@ for (const [why, end] of Object.entries(ENDS)) {
   });
 }
 
+Deno.test("an alert that both sides of a partition have sent waits for the members of both", async () => {
+  using world = await watched(4);
+  const [witness, away, other, mended] = world.daemons;
+  world.partition([witness, away]);
+  for (const member of [away, mended]) member.break("disk");
+  await world.pass(2 * MINUTE);
+  // The ledger of the other side changes more often, and so wins.
+  for (const step of ["break", "mend", "break", "mend"]) {
+    other[step]("disk");
+    await world.pass(2 * MINUTE);
+  }
+  // The other side gets no results of a member, and only the losing ledger says that it fails.
+  away.kill();
+  for (const node of world.running) {
+    node.callsPass = ({ to, method }) =>
+      !method.startsWith("fleet.") || (node === witness) === (to === witness.name);
+  }
+  world.heal();
+  await world.after(2 * MINUTE);
+  mended.mend("disk");
+  assertEquals((await world.after(2 * MINUTE)).filter((line) => line.includes("base/disk")), []);
+  away.mend("disk");
+  await away.start();
+  assertMatch((await world.after(2 * MINUTE)).join(), /RESOLVED\] base\/disk/);
+});
+
 Deno.test("one side of a partition tells of no recovery of the other side", async () => {
   using world = await watched(7);
   const { collectors } = await world.daemons[0].status();
