@@ -84,7 +84,7 @@ export class ForgottenMembers {
   /** Removed members that this node knew only as failed: it may have missed their return. */
   readonly #unheard = new BoundedMap<string, Member>({ max: KEYS_MAX });
   #sweepsLeft = 0;
-  /** Whether this node has asked to be forgotten in this session. */
+  /** Whether this node has asked to be forgotten since its start. */
   #isLeaving = false;
   /** The time of the oldest entry that is kept; absent if that must be computed. */
   #horizonMs: number | undefined;

@@ -40,7 +40,7 @@ export function openMap(
   replication: Pick<Replication, "map">,
   name: string,
   decode: (value: Uint8Array) => unknown,
-  rules?: Pick<MapRules, "isObsolete" | "needs">,
+  rules?: Pick<MapRules, "needs">,
 ): ReplicatedMap {
   return replication.map({
     ...rules,

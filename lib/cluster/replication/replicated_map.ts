@@ -128,6 +128,11 @@ export class ReplicatedMap {
     return this.#rules.byOperators ?? false;
   }
 
+  /** See `MapRules`. */
+  get isLast(): boolean {
+    return this.#rules.isLast ?? false;
+  }
+
   /** What this node has made of a version. */
   receipt(version: Version): Receipt {
     const held = this.get(version.key);

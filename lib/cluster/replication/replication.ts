@@ -51,8 +51,6 @@ export class Replication {
   readonly #options: ReplicationOptions;
   readonly #timers: TimerSet;
   readonly #maps = new Map<string, ReplicatedMap>();
-  /** The names of the maps with `isLast`. */
-  readonly #last = new Set<string>();
   readonly #catchUp: CatchUp;
   #hasFetched = false;
 
@@ -105,7 +103,6 @@ export class Replication {
     const map = new ReplicatedMap(rules, host);
     if (rules.byOperators) map.onChange(() => this.#options.onOperatorEntry?.());
     this.#maps.set(rules.name, map);
-    if (rules.isLast) this.#last.add(rules.name);
     return map;
   }
 
@@ -168,8 +165,8 @@ export class Replication {
     const digests = Array.from(this.#maps, ([name, { digest }]) => ({ name, digest }));
     const compared = await this.#options.calls.call(peer, COMPARE, digests);
     if (!compared.ok) return false;
-    const isLast = (name: string) => Number(this.#last.has(name));
-    for (const [name, map] of [...this.#maps].sort(([a], [b]) => isLast(a) - isLast(b))) {
+    const maps = [...this.#maps].sort(([, a], [, b]) => Number(a.isLast) - Number(b.isLast));
+    for (const [name, map] of maps) {
       if (compared.response.includes(name) && !await this.#syncMap(peer, name, map)) return false;
     }
     return true;
