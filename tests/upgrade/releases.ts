@@ -15,6 +15,7 @@ export const RELEASES: readonly Release[] = [
   { version: "07511d8", commit: "07511d8576dc233c18c9b70c80237c8d548a9334" },
   { version: "0.1.0", commit: "fa1ded030f9cd1c0b02155e64c224c3717c5c5f9" },
   { version: "0.2.0", commit: "379293e7f74da5e74d324fb936af05261c25f8e2" },
+  { version: "0.3.0", commit: "4c63e9fa72f9d26eedd4747f048bfc5bab94d9a1" },
 ];
 
 /** The releases from this version on. */
