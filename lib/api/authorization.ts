@@ -7,6 +7,7 @@ import { confinedBody } from "../access/confinement.ts";
 import { effectOf } from "../access/read_only.ts";
 import { TOKENS } from "../access/token_entry.ts";
 import { WireError } from "../base/errors.ts";
+import { firstReleaseWith } from "../base/features.ts";
 import { type Batch, type BatchContent, decodeBatchContent } from "../model/batch.ts";
 import { readBody } from "../model/body.ts";
 import type { BatchId } from "../model/id.ts";
@@ -54,7 +55,8 @@ export function denial(
     : undefined;
   if (excess !== undefined) return `${has}, but ${excess}: that needs the role admin`;
   if (content === undefined || confinedBody(content.body, paths) === content.body) return undefined;
-  return `${has}, but the signed checks are not confined: send them with gcheck 0.3.0 or later`;
+  return `${has}, but the signed checks are not confined: send them with gcheck ` +
+    `${firstReleaseWith("confined_checks")} or later`;
 }
 
 function neededRole(request: Request): NeededRole {

@@ -3,6 +3,7 @@
  * @module
  */
 import { type NamedToken, tokenProof, verifierOf } from "../access/named_token.ts";
+import { FIRST_RELEASE, firstReleaseWith, isOlder } from "../base/features.ts";
 import type { Address, ByteStream, Network, Random, Timers } from "../runtime/runtime.ts";
 import { formatAddress, type HostPort } from "../base/address.ts";
 import {
@@ -15,7 +16,7 @@ import {
 import { CLIENT_FRAME_MAX_BYTES, CLIENT_HANDSHAKE_MAX_BYTES } from "../base/limits.ts";
 import { Channel } from "./channel.ts";
 import { decodeHandshake, decodeReply, encodeHandshake, encodeRequest } from "./codec.ts";
-import { FIRST_RELEASE, isOlder, releaseNeededBy } from "./compatibility.ts";
+import { releaseNeededBy } from "./compatibility.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
 import { isProof, proofOf, type SessionSecrets } from "./proof.ts";
 import {
@@ -28,9 +29,6 @@ import {
   type Request,
 } from "./protocol.ts";
 import { REQUESTS } from "./requests.ts";
-
-/** The first release whose daemon knows named tokens. */
-const NAMED_TOKENS_SINCE = "0.2.0";
 
 /** Options of `Client`. */
 export interface ClientOptions {
@@ -217,7 +215,7 @@ export class Client {
     const nonces = { clientNonce, daemonNonce: hello.nonce };
     const named = this.#named;
     if (named !== undefined && hello.token === undefined) {
-      this.#requireRelease({ node, release: FIRST_RELEASE }, NAMED_TOKENS_SINCE);
+      this.#requireRelease({ node, release: FIRST_RELEASE }, firstReleaseWith("named_tokens"));
     }
     if (hello.proof === undefined) {
       if (this.#options.token === undefined) return { answer: { type: "proof" }, node };

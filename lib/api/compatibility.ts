@@ -8,13 +8,10 @@
  * or a new state only in answer to a request or a field that is as new.
  * @module
  */
-import { compareValues } from "../model/target_values.ts";
+import { FIRST_RELEASE, isOlder } from "../base/features.ts";
 import { ROLLOUT_FIELDS } from "./message_parts.ts";
 import type { Request } from "./protocol.ts";
 import { type Codecs, REQUESTS } from "./requests.ts";
-
-/** The release of a daemon that names none. */
-export const FIRST_RELEASE = "0.1.0";
 
 /** The oldest release whose daemon knows a request and all the fields that it sets. */
 export function releaseNeededBy(request: Request): string {
@@ -34,9 +31,4 @@ function releasesOf(
   return Object.keys(fields).filter((release, index) =>
     index === 0 || Object.keys(fields[release]!).some((name) => values[name] !== undefined)
   );
-}
-
-/** Whether `release` precedes `other`. A release that is no version number precedes all. */
-export function isOlder(release: string, other: string): boolean {
-  return (compareValues(release, other) ?? -1) < 0;
 }

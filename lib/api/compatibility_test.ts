@@ -17,16 +17,8 @@ import { UnreachableError } from "../base/errors.ts";
 import { VERSION } from "../base/version.ts";
 import { Client } from "./client.ts";
 import { decodeReply, encodeReply } from "./codec.ts";
-import { isOlder } from "./compatibility.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
 import type { Handshake } from "./protocol.ts";
-
-Deno.test("releases are ordered by their numbers", () => {
-  assertEquals(isOlder("0.9.0", "0.10.0"), true);
-  assertEquals(isOlder("1.0.0", "0.10.0"), false);
-  assertEquals(isOlder("0.2.0", "0.2.0"), false);
-  assertEquals(isOlder("nightly", "0.1.0"), true);
-});
 
 Deno.test("gcheck learns the daemon's release, and works with a later one", async () => {
   for (const token of [{}, { token: "secret" }]) {

@@ -3,6 +3,7 @@
  * @module
  */
 import { UsageError } from "../base/errors.ts";
+import { firstReleaseWith, supports } from "../base/features.ts";
 import { ACCEPT_MAX_MS, SILENCE_MAX_MS } from "../base/limits.ts";
 import { isPattern } from "../model/node_patterns.ts";
 import { collectionOf, newSilenceId, periodAt, SILENCES } from "../notify/silence_entry.ts";
@@ -24,7 +25,6 @@ import { type From, fromTimeMs } from "../status/since.ts";
 import { membersText } from "../status/text/silences.ts";
 import { isoTime } from "../status/text/times.ts";
 import type { ApiClient } from "./api_client.ts";
-import { FIRST_RELEASE, isOlder } from "./compatibility.ts";
 import type { EntryWriter } from "./entry_changes.ts";
 
 const DAY_MS = 86_400_000;
@@ -37,8 +37,6 @@ const DEFAULT_MS: Readonly<Partial<Record<SilenceKind, number>>> = {
 const RECURRING_MS = 100 * 365 * DAY_MS;
 /** What an acknowledgement lists fits in its entry. With more, it lists less and covers more. */
 const ACK_MAX_BYTES = 12_000;
-/** The first release that honors more than a plain silence. */
-const KINDS_RELEASE = "0.3.0";
 
 /** A silence as an operator asks for it. The names are those of the flags, and of the API's fields. */
 export interface SilenceOrder extends SilenceScope {
@@ -209,7 +207,8 @@ export class SilenceChanges {
     const self = members.find(({ self }) => self)?.name ?? "";
     if (!isPlain && old.includes(self)) {
       throw new UsageError(
-        `the daemon ${self} is too old for this silence: upgrade it to ${KINDS_RELEASE} or later`,
+        `the daemon ${self} is too old for this silence: upgrade it to ` +
+          `${firstReleaseWith("silence_kinds")} or later`,
       );
     }
     const { kind } = silence;
@@ -230,7 +229,7 @@ export class SilenceChanges {
 
 /** The names of the members that know only plain silences, or none. */
 function oldOf(members: readonly MemberInfo[]): string[] {
-  return members.filter(({ version = FIRST_RELEASE }) => isOlder(version, KINDS_RELEASE))
+  return members.filter((member) => !supports(member, "silence_kinds"))
     .map(({ name }) => name);
 }
 

@@ -2,6 +2,7 @@
  * Makes a batch of an operator's submission: its id, its sample of members and its stages.
  * @module
  */
+import { firstReleaseWith, supports } from "../base/features.ts";
 import type { Order } from "../model/order.ts";
 import { resolveAmount } from "../model/amount.ts";
 import { type Batch, batchOf, encodeBatchContent, lifetimeMs } from "../model/batch.ts";
@@ -15,12 +16,8 @@ import type { NodeState } from "../cluster/wire/messages.ts";
 import type { Collection, Peer, PeerView, RestoredCollection, Submission } from "./types.ts";
 import { type GossipContext, isGone, mayJoinSoon } from "./context.ts";
 import { newBatchId } from "../model/id.ts";
-import { compareValues } from "../model/target_values.ts";
 import { isPattern } from "../model/node_patterns.ts";
 import { matchesTarget, mustCompile, type Target } from "../model/target.ts";
-
-/** The first release that has guards and `gcheck reboot`. */
-const GUARDS_SINCE = "0.3.0";
 
 /** A batch and the members whose reports it waits for. */
 export interface IssuedBatch {
@@ -56,11 +53,13 @@ export function issueBatch(context: GossipContext, submission: Submission): Issu
   }
   const { peers } = context;
   const what = rollout.reboots ? "reboot" : "-healthy";
-  const tooOld = new Map(members.flatMap((name) => {
-    const { version = "0.1.0" } = peers.peer(name)!;
-    const reason = `not changed: ${what} needs gossipcheckd ${GUARDS_SINCE} or later; upgrade it`;
-    return (compareValues(version, GUARDS_SINCE) ?? -1) < 0 ? [[name, reason] as const] : [];
-  }));
+  const needed = firstReleaseWith("guarded_rollouts");
+  const reason = `not changed: ${what} needs gossipcheckd ${needed} or later; upgrade it`;
+  const tooOld = new Map(
+    members.filter((name) => !supports(peers.peer(name)!, "guarded_rollouts")).map((
+      name,
+    ) => [name, reason]),
+  );
   // Members that are too old or not alive come after the origin, so that they stop no roll-out.
   const placeOf = (name: string) => {
     if (tooOld.has(name)) return 3;

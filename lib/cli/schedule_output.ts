@@ -3,6 +3,7 @@
  * @module
  */
 import type { MemberReceipt } from "../api/message_parts.ts";
+import { firstReleaseWith } from "../base/features.ts";
 import type { Author } from "../model/sender.ts";
 import { formatDuration } from "../base/duration.ts";
 import { EXIT_STATUS } from "../base/errors.ts";
@@ -60,7 +61,7 @@ const LACKING: Readonly<Record<Exclude<MemberReceipt["state"], "held">, string>>
   replaced: "a newer change replaces it",
   refused: "refused",
   unreached: "unreached; it follows when the member returns",
-  too_old: "too old for this change; upgrade to 0.2.0 or later",
+  too_old: `too old for this change; upgrade to ${firstReleaseWith("calls")} or later`,
 };
 
 /** The output of `schedule list`. */

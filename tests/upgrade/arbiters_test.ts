@@ -29,7 +29,10 @@ testRelease("0.2.0", "arbiters of %s are replaced once no member runs it", async
   await fleet.node("gone").leave();
   await eventually(async () => {
     const { stderr } = await fleet.gcheck("a", [...fleet.signing, "forget", "gone"]);
-    assertStringIncludes(stderr, "keeps gone among its arbiters until no member runs 0.2.0");
+    assertStringIncludes(
+      stderr,
+      "keeps gone among its arbiters until its members run 0.3.0 or later",
+    );
   });
   await repaired("new");
   assertEquals(await arbiters(), ["a", "b", "gone"]);

@@ -4,11 +4,11 @@
  */
 import type { MemberReceipt } from "../../api/message_parts.ts";
 import { UsageError } from "../../base/errors.ts";
+import { firstReleaseWith, supports } from "../../base/features.ts";
 import { encodeMessage } from "../../base/msgpack_codec.ts";
 import { nearWord } from "../../base/near_word.ts";
 import { FORGETTING, FORGOTTEN, stillUp } from "../../members/forgotten.ts";
 import { isPattern, matchesPattern, parseNodePatterns } from "../../model/node_patterns.ts";
-import { OLD_RELEASE } from "../../schedules/rosters.ts";
 import { isTargeted } from "../../status/member_selection.ts";
 import { compareNames, sortNames } from "../../status/name_list.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
@@ -90,15 +90,18 @@ export function warnOfArbiters(
   const { name, arbitersNamed, brakes: { arbiters }, target } = schedule;
   const lost = arbiters.filter((arbiter) => forgotten.includes(arbiter));
   if (lost.length === 0) return;
-  // A daemon of release 0.2.0 does not say which arbiters are missing.
+  // A daemon without `arbiter_succession` does not say which arbiters are missing.
   const info = { missingArbiters: lost, ...schedule };
   if (lacksMajority(info)) return warn(context, blockedText(info));
   const keeps = `schedule ${name} keeps ${lost.join(", ")} among its arbiters`;
   const hasOldMember = members.some((member) =>
-    member.version === OLD_RELEASE && member.state === "alive" &&
+    !supports(member, "arbiter_succession") && member.state === "alive" &&
     (arbiters.includes(member.name) || isTargeted(member, target))
   );
   if (arbitersNamed) {
     warn(context, `${keeps}: name others with "gcheck schedule add ${name} -arbiters"`);
-  } else if (hasOldMember) warn(context, `${keeps} until no member runs ${OLD_RELEASE}`);
+  } else if (hasOldMember) {
+    const needed = firstReleaseWith("arbiter_succession");
+    warn(context, `${keeps} until its members run ${needed} or later`);
+  }
 }

@@ -2,6 +2,7 @@
  * Sends the batch of `check`, `run` or `copy`, and shows its results.
  * @module
  */
+import { isOlder } from "../../base/features.ts";
 import { type BatchBody, encodeBody } from "../../model/body.ts";
 import type { Check } from "../../model/check.ts";
 import type { Target } from "../../model/target.ts";
@@ -32,7 +33,7 @@ import { apiOf, repliesTo, silent } from "./daemon_replies.ts";
 import { warnOfExpiry } from "./pause.ts";
 import { interruptedEarly, showBatch, untilRolloutEnds } from "./show_batch.ts";
 import { ifInterrupted } from "./interrupted.ts";
-import { isOlder, releaseNeededBy } from "../../api/compatibility.ts";
+import { releaseNeededBy } from "../../api/compatibility.ts";
 
 /** Sends checks and, without `-no-wait`, waits for their results. Returns the exit status. */
 export async function sendChecks(

@@ -4,6 +4,7 @@
  */
 import { equals } from "@std/bytes";
 import { formatAddress, isLoopback } from "../../base/address.ts";
+import { supports } from "../../base/features.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { DEFAULT_CONFIG_FOLDER } from "../../config/settings_table.ts";
 import { readCheckFile } from "../../deno/storage/check_file.ts";
@@ -302,8 +303,10 @@ async function requireReached(
   context: CommandContext,
   members: readonly MemberInfo[],
 ): Promise<void> {
-  // Members of 0.1.0 publish no version, and answer no calls.
-  const asked = members.filter(({ self, version }) => !self && version).slice(0, ASKED_MAX);
+  const asked = members.filter((member) => !member.self && supports(member, "calls")).slice(
+    0,
+    ASKED_MAX,
+  );
   const isAnswered = async ({ name: node }: MemberInfo) => {
     try {
       return await follow(context, { type: "connect_back", node }, () => {});

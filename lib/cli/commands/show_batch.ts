@@ -4,6 +4,7 @@
  */
 import { addReply, replyAbout, requireParts } from "../../api/batch_replies.ts";
 import type { RequestSource } from "../../api/client.ts";
+import { firstReleaseWith } from "../../base/features.ts";
 import type { Check } from "../../model/check.ts";
 import { UnreachableError } from "../../base/errors.ts";
 import { STAGE_DELAY_MAX_MS } from "../../base/limits.ts";
@@ -53,16 +54,22 @@ export async function showBatch(
 
 /** Says what to do about members whose release lacks what `run`, `copy` or `tags` has sent. */
 function explainOldMembers({ printError, settings }: CommandContext, { nodes }: BatchReport): void {
-  const [refusal, needs] = settings.command === "tags"
-    ? [/^unsupported: this node cannot read the batch/, "tags needs"]
-    : [/^field \w+ is unknown for type command/, "copy, -script, -stdin and -follow need"];
+  const [refusal, needs, feature] = settings.command === "tags"
+    ? [/^unsupported: this node cannot read the batch/, "tags needs", "tag_changes"] as const
+    : [
+      /^field \w+ is unknown for type command/,
+      "copy, -script, -stdin and -follow need",
+      "command_inputs",
+    ] as const;
   const old = nodes.filter((node) =>
     node.state === "done" && refusal.test(node.results[0]?.outcome.reason ?? "")
   );
   if (old.length === 0) return;
   const names = foldNames(old.map(({ node }) => printable(node))).join(", ");
   printError(
-    `gcheck: nothing ran on ${names}: ${needs} gossipcheckd 0.2.0 or later; upgrade it there\n`,
+    `gcheck: nothing ran on ${names}: ${needs} gossipcheckd ${
+      firstReleaseWith("calls")
+    } or later; upgrade it there\n`,
   );
 }
 

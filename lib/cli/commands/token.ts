@@ -11,8 +11,8 @@ import {
   verifierOf,
 } from "../../access/named_token.ts";
 import { encodeStoredToken, sentGrant, TOKENS } from "../../access/token_entry.ts";
-import { isOlder } from "../../api/compatibility.ts";
 import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { firstReleaseWith, supports } from "../../base/features.ts";
 import { printable } from "../../base/printable.ts";
 import { tokenRecord } from "../../status/json_records.ts";
 import type { TokenChangeRecord } from "../../status/json_types.ts";
@@ -86,14 +86,18 @@ async function create(
   return receiptsStatus(members);
 }
 
-/** Members of 0.1.0 publish no version; their receipts say that they are too old. */
+/** Members without `named_tokens` are not named here: their receipts say that they are too old. */
 async function warnOfOlderDaemons(context: CommandContext): Promise<void> {
   const older = (await apiOf(context).members())
-    .filter(({ state, version }) => state !== "left" && version && isOlder(version, "0.3.0"));
+    .filter((member) => member.state !== "left" && !supports(member, "scoped_tokens"));
   if (older.length === 0) return;
   const others = older.length === 1 ? "" : ` and ${older.length - 1} more`;
   const names = printable(older[0]!.name) + others;
-  warn(context, `daemons before 0.3.0 cannot enforce this token and do not accept it: ${names}`);
+  const needed = firstReleaseWith("scoped_tokens");
+  warn(
+    context,
+    `daemons before ${needed} cannot enforce this token and do not accept it: ${names}`,
+  );
 }
 
 async function revoke(

@@ -3,6 +3,7 @@
  * @module
  */
 import { UsageError } from "../../../base/errors.ts";
+import { supports } from "../../../base/features.ts";
 import { ARBITERS_MAX } from "../../../status/schedule_codec.ts";
 import { type ArbiterChoice, areNamed, type Definition } from "../../../schedules/definition.ts";
 import { chooseArbiters, majorityOf } from "../../../schedules/rosters.ts";
@@ -37,8 +38,7 @@ export interface FirstArbiters {
  */
 export function arbitersOf(context: CommandContext, facts: ArbiterFacts): FirstArbiters {
   const { name, version, before, info } = facts;
-  // Release 0.1.0 publishes no version.
-  const able = facts.members.filter((each) => each.runsGossipcheck && each.version !== undefined);
+  const able = facts.members.filter((each) => each.runsGossipcheck && supports(each, "calls"));
   const alive = able.filter(({ state }) => state === "alive");
   const isAlive = (arbiter: string) => alive.some((member) => member.name === arbiter);
   const given = [...new Set(context.settings.arbiters)].sort();

@@ -3,8 +3,8 @@
  * from all if it fails on one. Each step is one entry, so a roll-out that was killed can go on.
  * @module
  */
-import { isOlder } from "../../../api/compatibility.ts";
 import { UsageError } from "../../../base/errors.ts";
+import { firstReleaseWith, supports } from "../../../base/features.ts";
 import { rendezvous } from "../../../base/rendezvous.ts";
 import { resolveRollout, sizeOfStage } from "../../../model/stage_sizes.ts";
 import { pause } from "../../../runtime/on_abort.ts";
@@ -32,8 +32,6 @@ import {
 } from "./schedule_plan.ts";
 import { judgeStage, stopsRollout } from "./stage_verdict.ts";
 
-/** The first release whose members can be in a stage. */
-const STAGES_SINCE = "0.3.0";
 /** The width of a list of members in a line. */
 const NAMES = { maxColumns: 60 };
 
@@ -48,14 +46,15 @@ export function stagedMembers(plan: Plan, { members, schedules }: ClusterFacts):
   const targeted = members.filter((each) =>
     each.runsGossipcheck && each.state !== "left" && isTargeted(each, definition.target)
   );
-  const able = targeted.filter(({ state, version = "" }) =>
-    state === "alive" && !isOlder(version, STAGES_SINCE)
+  const able = targeted.filter((each) =>
+    each.state === "alive" && supports(each, "schedule_stages")
   );
+  const needed = firstReleaseWith("schedule_stages");
   const isPaused = schedules.some((each) => each.name === name && each.paused);
   if (isPaused || able.length === 0) {
     const why = isPaused
       ? "it is paused: resume it"
-      : `its target has no alive member of release ${STAGES_SINCE} or later: correct that`;
+      : `its target has no alive member of release ${needed} or later: correct that`;
     throw new UsageError(
       `no member can try schedule ${name}, since ${why}, or leave out -batch-size; nothing was sent`,
     );
@@ -67,7 +66,7 @@ export function stagedMembers(plan: Plan, { members, schedules }: ClusterFacts):
   if (others.length > 0) {
     warn(
       context,
-      `members that are not alive or older than ${STAGES_SINCE} are in no stage, and get the new ` +
+      `members that are not alive or older than ${needed} are in no stage, and get the new ` +
         `version of ${name} only when all others have passed: ${describeNames(others, NAMES)}`,
     );
   }

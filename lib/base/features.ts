@@ -1,0 +1,87 @@
+/**
+ * The features that not every release has, and the one question about them: `supports`.
+ *
+ * Code that treats an older member or daemon differently asks `supports`, and its comments name the
+ * feature. So a search for a feature finds all that can go once its release is the oldest one that
+ * must work with this one. Two neighbours of this table: `lib/api/requests.ts` lists the fields of a
+ * client's requests by release, and `NODE_PROTOCOL` says which kinds of messages a member can decode.
+ * @module
+ */
+
+/** The release of a daemon that names none. */
+export const FIRST_RELEASE = "0.1.0";
+
+/** A row of `FEATURES`. */
+interface FeatureRow {
+  /** The first release that has the feature. */
+  readonly since: string;
+  /**
+   * Whether a member that publishes no version counts as having the feature. Such a member runs the
+   * first release, or its tags leave no room for the version. Set this if the question matters only
+   * for members that run schedules or hold replicated maps, which the first release does not.
+   */
+  readonly isAssumed?: boolean;
+}
+
+const FEATURES = {
+  /** Answers calls, and so holds replicated maps, runs schedules and serves its results to peers. */
+  calls: { since: "0.2.0" },
+  /** Accepts the named tokens of `gcheck token`. */
+  named_tokens: { since: "0.2.0" },
+  /** Changes its tags by `gcheck tags`. */
+  tag_changes: { since: "0.2.0" },
+  /** Runs `gcheck copy`, and commands with `-script`, `-stdin` or `-follow`. */
+  command_inputs: { since: "0.2.0" },
+  /** Enforces the roles and limits that a token has in `later`; see `lib/access/token_entry.ts`. */
+  scoped_tokens: { since: "0.3.0", isAssumed: true },
+  /** Marks the checks of the role `check` that could reach a daemon's files, and confines them. */
+  confined_checks: { since: "0.3.0" },
+  /** Runs `gcheck reboot`, and changes that are guarded by `-healthy`. */
+  guarded_rollouts: { since: "0.3.0" },
+  /** Runs the new version of a schedule as a member of a stage. */
+  schedule_stages: { since: "0.3.0" },
+  /** Follows the arbiters of a schedule when they are replaced, and can be a successor. */
+  arbiter_succession: { since: "0.3.0", isAssumed: true },
+  /** Honors maintenance, acknowledgements and accepted findings, and not only plain silences. */
+  silence_kinds: { since: "0.3.0" },
+  /** Sends and reads the outcomes of all checks in a summary, also of those without details. */
+  summary_outcomes: { since: "0.3.0", isAssumed: true },
+} as const satisfies Record<string, FeatureRow>;
+
+/** The name of a feature that not every release has. */
+export type Feature = keyof typeof FEATURES;
+
+/**
+ * Whether a member's release has a feature. A member is anything with the `version` that it publishes.
+ *
+ * ```ts
+ * supports({ version: "0.2.0" }, "schedule_stages"); // false
+ * ```
+ */
+export function supports(
+  member: { readonly version?: string | undefined },
+  feature: Feature,
+): boolean {
+  const { since, isAssumed = false }: FeatureRow = FEATURES[feature];
+  return member.version === undefined ? isAssumed : !isOlder(member.version, since);
+}
+
+/** The first release that has a feature, for a message that asks for an upgrade. */
+export function firstReleaseWith(feature: Feature): string {
+  return FEATURES[feature].since;
+}
+
+/**
+ * Whether `release` precedes `other`. A suffix such as `-rc1` does not count, and a release that is
+ * no version number precedes all.
+ */
+export function isOlder(release: string, other: string): boolean {
+  const [numbers, otherNumbers] = [parseRelease(release), parseRelease(other)];
+  if (numbers === undefined || otherNumbers === undefined) return true;
+  const index = numbers.findIndex((number, index) => number !== otherNumbers[index]);
+  return index >= 0 && numbers[index]! < otherNumbers[index]!;
+}
+
+function parseRelease(release: string): number[] | undefined {
+  return /^(\d+)\.(\d+)\.(\d+)/.exec(release)?.slice(1).map(Number);
+}
