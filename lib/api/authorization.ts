@@ -13,7 +13,7 @@ import { readBody } from "../model/body.ts";
 import type { BatchId } from "../model/id.ts";
 import type { Order } from "../model/order.ts";
 import type { Sender } from "../model/sender.ts";
-import { SILENCE_COLLECTIONS } from "../notify/silence_entry.ts";
+import { SILENCE_COLLECTIONS } from "../silences/entry.ts";
 import { CONTROLS } from "../schedules/definition.ts";
 import type { Request } from "./protocol.ts";
 import { REQUESTS } from "./requests.ts";

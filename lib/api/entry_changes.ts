@@ -7,7 +7,7 @@
  */
 import { encodeContent, type Entry, entryOf, nextContent } from "../cluster/replication/entry.ts";
 import type { Author } from "../model/sender.ts";
-import { collectionOf, encodeSilence, removalOf } from "../notify/silence_entry.ts";
+import { collectionOf, encodeSilence, removalOf } from "../silences/entry.ts";
 import { controlOf, CONTROLS, type ControlStep, controlValue } from "../schedules/definition.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
 import type { ApiClient } from "./api_client.ts";

@@ -57,7 +57,7 @@ import {
 import { AUTHOR, SENDER } from "../model/sender.ts";
 import { STAGE_SIZES_MAX } from "../model/stage_sizes.ts";
 import { TARGET } from "../model/target.ts";
-import { SILENCE_INFO_FIELDS } from "../status/silence_codec.ts";
+import { SILENCE_INFO_FIELDS } from "../silences/codec.ts";
 import type { Address } from "../runtime/runtime.ts";
 import { SCHEDULE_NAME, SETTINGS_FIELDS, TOKEN } from "../status/schedule_codec.ts";
 import { type Drain, type MemberStatus, STANDINGS } from "../status/fleet_model.ts";
@@ -75,7 +75,8 @@ import type {
   ScheduleStage,
   ScheduleVersion,
 } from "../status/schedule_model.ts";
-import { RECEIVER_KINDS, type ReceiverKind, type SilenceInfo } from "../status/silence_model.ts";
+import { RECEIVER_KINDS, type ReceiverKind } from "../status/receiver_model.ts";
+import type { SilenceInfo } from "../status/silence_model.ts";
 
 /** The name of a member or of the daemon's own node. */
 export const NODE_NAME: Codec<string> = text({ min: 1, max: NAME_MAX_BYTES });

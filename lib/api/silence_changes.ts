@@ -6,7 +6,7 @@ import { UsageError } from "../base/errors.ts";
 import { firstReleaseWith, supports } from "../base/features.ts";
 import { ACCEPT_MAX_MS, SILENCE_MAX_MS } from "../base/limits.ts";
 import { isPattern } from "../model/node_patterns.ts";
-import { collectionOf, newSilenceId, periodAt, SILENCES } from "../notify/silence_entry.ts";
+import { collectionOf, newSilenceId, periodAt, SILENCES } from "../silences/entry.ts";
 import type { Clock, Random } from "../runtime/runtime.ts";
 import { isTargeted } from "../status/member_selection.ts";
 import type { MemberInfo } from "../status/read_model.ts";
@@ -20,7 +20,7 @@ import {
   type SilenceScope,
   withEffect,
 } from "../status/silence_model.ts";
-import { problemsIn, resolveScope, unmatchedOf } from "../status/silence_scope.ts";
+import { problemsIn, resolveScope, unmatchedOf } from "../silences/scope.ts";
 import { type From, fromTimeMs } from "../status/since.ts";
 import { membersText } from "../status/text/silences.ts";
 import { isoTime } from "../status/text/times.ts";

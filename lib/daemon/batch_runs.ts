@@ -29,7 +29,7 @@ import type { Trust } from "../trust/trust.ts";
 import type { DaemonEvents } from "./events.ts";
 import type { EarlierBatches } from "./earlier_batches.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
-import { withSilenceNotes } from "./silenced_runs.ts";
+import { withSilenceNotes } from "../silences/report_notes.ts";
 import type { GuardedRuns } from "./guarded_runs.ts";
 import { UnstoredReports } from "./unstored_reports.ts";
 import { within } from "../runtime/on_abort.ts";

@@ -11,7 +11,7 @@ import type { BatchAccepted, GossipEvent } from "../batches/types.ts";
 import type { Log } from "../runtime/runtime.ts";
 import type { Edited } from "../status/author.ts";
 import type { ScheduleEvent } from "../status/schedule_model.ts";
-import { SILENCED_NOTE } from "./silenced_runs.ts";
+import { SILENCED_NOTE } from "../silences/report_notes.ts";
 
 /** What happened to the run of a batch on this node. */
 export type RunEvent =

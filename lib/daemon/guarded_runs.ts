@@ -11,7 +11,7 @@ import type { Guard } from "../model/guard.ts";
 import type { BatchId } from "../model/id.ts";
 import { mayChangeHost } from "../model/precedence.ts";
 import { type Report, reportPassed } from "../model/report.ts";
-import type { Drains, StoredDrain } from "../notify/drains.ts";
+import type { Drains, StoredDrain } from "../silences/drains.ts";
 import type { Runner } from "../run/runner.ts";
 import type { Run } from "../run/types.ts";
 import { backoffMs } from "../runtime/backoff.ts";

@@ -11,7 +11,7 @@ import { Steering } from "../api/steering.ts";
 import type { Fleet } from "../fleet/fleet.ts";
 import { serveConnectBack } from "../members/connect_back.ts";
 import type { Notifier } from "../notify/notifier.ts";
-import type { Silences } from "../notify/silences.ts";
+import type { Silences } from "../silences/silences.ts";
 import type { Schedules } from "../schedules/schedules.ts";
 import type { Batches } from "./batches.ts";
 import type { Core } from "./core.ts";

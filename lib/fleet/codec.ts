@@ -33,7 +33,7 @@ import {
   type RunState,
 } from "../status/fleet_model.ts";
 import { HOLD_REASONS, type ScheduleVersion } from "../status/schedule_model.ts";
-import { RECEIVER_KINDS, type ReceiverState } from "../status/silence_model.ts";
+import { RECEIVER_KINDS, type ReceiverState } from "../status/receiver_model.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 
 /** Maximum length of the filter of a history query. */

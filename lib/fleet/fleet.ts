@@ -26,12 +26,13 @@ import {
   scheduleOn,
   type ScheduleView,
 } from "../status/schedule_model.ts";
-import type { ReceiverState, SilenceInfo } from "../status/silence_model.ts";
+import type { ReceiverState } from "../status/receiver_model.ts";
+import type { SilenceInfo } from "../status/silence_model.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 import type { Edited } from "../status/author.ts";
 import type { Availability, AvailabilityQuery } from "../status/availability.ts";
 import { BARS, gatherAvailability, ownBars } from "./availability.ts";
-import { withAccepted } from "./accepted.ts";
+import { withAccepted } from "../silences/accepted.ts";
 import { SUMMARY } from "./codec.ts";
 import { Collector } from "./collector.ts";
 import { checksPage, Details, fetchChecks } from "./details.ts";

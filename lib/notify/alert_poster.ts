@@ -5,7 +5,7 @@
  * knows of ends by Alertmanager's `resolve_timeout`.
  * @module
  */
-import type { ReceiverState } from "../status/silence_model.ts";
+import type { ReceiverState } from "../status/receiver_model.ts";
 import { keyOf, type Observation, UNMATCHED } from "./alert.ts";
 import type { Channel, DispatcherHost } from "./dispatcher.ts";
 import { labelChangesOf, type LabelSets } from "./label_changes.ts";

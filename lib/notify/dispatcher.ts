@@ -5,7 +5,7 @@
 import { type Entry, isConcurrent } from "../cluster/replication/entry.ts";
 import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Timers } from "../runtime/runtime.ts";
-import type { ReceiverState } from "../status/silence_model.ts";
+import type { ReceiverState } from "../status/receiver_model.ts";
 import { keyOf, type Notification, type Observation } from "./alert.ts";
 import { applied, type Change, changesOf } from "./changes.ts";
 import { DeferredMail } from "./deferred_mail.ts";

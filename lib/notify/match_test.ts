@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { unmatchedOf } from "../status/silence_scope.ts";
+import { unmatchedOf } from "../silences/scope.ts";
 import { matchesSchedule } from "./match.ts";
 
 const checks = (...names: string[]) => names.map((name) => ({ name }));

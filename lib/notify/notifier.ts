@@ -9,7 +9,7 @@ import type { Replication } from "../cluster/replication/replication.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import type { ScheduleInfo } from "../status/schedule_model.ts";
-import type { ReceiverKind, ReceiverState } from "../status/silence_model.ts";
+import type { ReceiverKind, ReceiverState } from "../status/receiver_model.ts";
 import type { Host } from "../runtime/host.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
@@ -22,7 +22,8 @@ import { type ClusterName, composeTest } from "./notification.ts";
 import { type ObservedFleet, Observer, type ObserverOptions } from "./observer.ts";
 import type { Receiver } from "./receiver_settings.ts";
 import { receiverClient } from "./receivers/deliver.ts";
-import { openMap, Senders, type UpMembers } from "./senders.ts";
+import { openMap } from "../cluster/replication/open_map.ts";
+import { Senders, type UpMembers } from "./senders.ts";
 import { Turns } from "./turns.ts";
 
 /** Time between two readings of the status. */

@@ -14,7 +14,8 @@ import {
   type ScheduleInfo,
 } from "../status/schedule_model.ts";
 import { blockedText } from "../status/schedule_records.ts";
-import { covers, type SilenceInfo, withEffect } from "../status/silence_model.ts";
+import { findHold } from "../silences/holds.ts";
+import type { SilenceInfo } from "../status/silence_model.ts";
 import type { Alert, Case, Observation } from "./alert.ts";
 import { Recoveries, type RecoveriesOptions } from "./recoveries.ts";
 import { isUp } from "../status/read_model.ts";
@@ -62,9 +63,6 @@ export function observe(
   const drained = members.flatMap(({ name: node, drain }) =>
     drain?.failure ? [{ node, reason: drain.failure }] : []
   );
-  const changing = new Set(
-    members.filter(({ drain }) => drain?.isChanging).map(({ name }) => name),
-  );
   const alerts: Alert[] = [
     ...alertOf({ kind: "member_failed", severity: "critical" }, failed),
     ...alertOf({ kind: "member_left", severity: "critical" }, missed),
@@ -74,8 +72,6 @@ export function observe(
         alert.kind === "brake" && repairing.includes(info.name)
           ? holding(alert, ({ reason }) => reason === BRAKES.no_lease)
           : alert
-      ).map((alert) =>
-        changing.size > 0 ? holding(alert, ({ node }) => changing.has(node)) : alert
       ),
       ...alertOfArbiters(info, expected),
     ]),
@@ -84,7 +80,7 @@ export function observe(
     receivers.filter(({ error }) => error)
   );
   return {
-    alerts: silences.length === 0 ? alerts : silenced(alerts, silences),
+    alerts: withHolds(alerts, silences, members),
     fates: new Recoveries(status, { alertsOfLeft: notBack !== undefined, isForgotten }),
     status,
     downReceivers: [...new Set(down.map(({ name }) => name))],
@@ -92,15 +88,22 @@ export function observe(
   };
 }
 
-/** The alerts with what silences do to them. */
-function silenced(alerts: readonly Alert[], silences: readonly SilenceInfo[]): Alert[] {
-  const [holds, acks] = [withEffect(silences, "alerts"), withEffect(silences, "reminders")];
+/** The alerts with what holds do to them. */
+function withHolds(
+  alerts: readonly Alert[],
+  silences: readonly SilenceInfo[],
+  members: readonly MemberStatus[],
+): Alert[] {
+  const byName = new Map(members.map((member) => [member.name, member]));
   return alerts.map((whole) => {
     const { schedule, check } = whole;
-    const isIn = (some: readonly SilenceInfo[]) => ({ node }: Case) =>
-      some.some((each) => covers(each, { node, schedule, check }));
-    const alert = holding(whole, isIn(holds));
-    const isAcknowledged = acks.length > 0 && alert.cases.every(isIn(acks));
+    const holdOf = ({ node, isWarning }: Case) => {
+      const severity = isWarning ? "warning" : whole.severity;
+      return findHold(silences, byName.get(node), { node, schedule, check, severity });
+    };
+    const alert = holding(whole, (each) => holdOf(each) === "alerts");
+    const isAcknowledged = alert.cases.length > 0 &&
+      alert.cases.every((each) => holdOf(each) === "reminders");
     return isAcknowledged ? { ...alert, isAcknowledged } : alert;
   });
 }

@@ -4,7 +4,7 @@
  */
 import { backoffMs } from "../runtime/backoff.ts";
 import type { Clock, Log, LogFields, Random } from "../runtime/runtime.ts";
-import type { ReceiverState } from "../status/silence_model.ts";
+import type { ReceiverState } from "../status/receiver_model.ts";
 import type { Failure } from "./receivers/attempt.ts";
 
 const RETRY = { firstMs: 2_000, maxMs: 60_000 };

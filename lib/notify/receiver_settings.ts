@@ -13,7 +13,7 @@ import { CUT_PASSWORD, hasCutPassword } from "../base/url_password.ts";
 import { utf8Length } from "../base/utf8.ts";
 import { mustCompile, type Target } from "../model/target.ts";
 import { parseExpression, withPlainSizes } from "../model/target_expression.ts";
-import { RECEIVER_KINDS, type ReceiverKind } from "../status/silence_model.ts";
+import { RECEIVER_KINDS, type ReceiverKind } from "../status/receiver_model.ts";
 import { type Match, PATTERNS_MAX } from "./match.ts";
 
 /** Maximum receivers of a node. */

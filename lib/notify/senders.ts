@@ -3,13 +3,9 @@
  * in a replicated list, and only these read the status. They are ranked by rendezvous hashing.
  * @module
  */
-import {
-  KEYS_MAX,
-  type MapRules,
-  type ReplicatedMap,
-} from "../cluster/replication/replicated_map.ts";
+import { openMap } from "../cluster/replication/open_map.ts";
+import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
-import { WireError } from "../base/errors.ts";
 import { NAME_MAX_BYTES } from "../base/limits.ts";
 import { decodeMessage, encodeMessage, list, text } from "../base/msgpack_codec.ts";
 import { rendezvous, weightOf } from "../base/rendezvous.ts";
@@ -33,29 +29,6 @@ export interface UpMembers {
 /** Decodes a list of senders. Raises `WireError`. */
 export function decodeSenders(value: Uint8Array): readonly string[] {
   return decodeMessage(value, { codec: NAMES, what: "the senders of a receiver" });
-}
-
-/** Opens a map that daemons write, whose values `decode` accepts. */
-export function openMap(
-  replication: Pick<Replication, "map">,
-  name: string,
-  decode: (value: Uint8Array) => unknown,
-  rules?: Pick<MapRules, "needs">,
-): ReplicatedMap {
-  return replication.map({
-    ...rules,
-    name,
-    maxKeys: KEYS_MAX,
-    refusal: ({ value }) => {
-      try {
-        if (value !== undefined) decode(value);
-        return undefined;
-      } catch (error) {
-        if (error instanceof WireError) return error.message;
-        throw error;
-      }
-    },
-  });
 }
 
 /** One node's part in the lists of senders. */

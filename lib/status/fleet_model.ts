@@ -9,7 +9,8 @@ import type { Edited } from "./author.ts";
 import type { Availability, AvailabilityQuery } from "./availability.ts";
 import type { BatchInfo, MemberInfo } from "./read_model.ts";
 import type { EditLost, HoldReason, ScheduleInfo, ScheduleVersion } from "./schedule_model.ts";
-import type { ReceiverState, SilenceInfo } from "./silence_model.ts";
+import type { ReceiverState } from "./receiver_model.ts";
+import type { SilenceInfo } from "./silence_model.ts";
 
 /** One check of a schedule on one member. */
 export interface CheckState {

@@ -22,7 +22,8 @@ import {
 import { outcomeRecord, reportRecord } from "./json_records.ts";
 import type { Integer, OutcomeRecord, Time } from "./json_types.ts";
 import type { ScheduleInfo } from "./schedule_model.ts";
-import { type ReceiverState, type SilenceRecord, silenceRecord } from "./silence_model.ts";
+import type { ReceiverState } from "./receiver_model.ts";
+import { type SilenceRecord, silenceRecord } from "./silence_model.ts";
 import { type ScheduleRecord, scheduleRecord } from "./schedule_records.ts";
 import { type AuthorRecord, authorRecord } from "./author.ts";
 import { batchSubject, editText } from "./timeline.ts";

@@ -18,7 +18,7 @@ import type { AnsweredNode } from "./node_results.ts";
 import { type Finding, findingsOf } from "./outcomes.ts";
 import { checkOf, lacksMajority, type ScheduleInfo, scheduleOfVersion } from "./schedule_model.ts";
 import { blockedText, stageNotes } from "./schedule_records.ts";
-import { receiverProblems } from "./silence_model.ts";
+import { receiverProblems } from "./receiver_model.ts";
 import { unjoinedLines } from "./text/batch_status.ts";
 import { countIfAny } from "./text/counts.ts";
 import { silenceText } from "./text/silences.ts";

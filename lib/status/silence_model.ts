@@ -1,9 +1,9 @@
 /**
- * Silences and the state of receivers, as clients and the status of the fleet see them.
+ * Silences, as clients and the status of the fleet see them.
  * @module
  */
 import { matchesNames, matchesPattern } from "../model/node_patterns.ts";
-import type { Integer, ReceiptRecord, Time } from "./json_types.ts";
+import type { ReceiptRecord, Time } from "./json_types.ts";
 import { compareNames } from "./name_list.ts";
 import { withOldNames } from "./old_names.ts";
 import { isoTime } from "./text/times.ts";
@@ -145,38 +145,6 @@ export interface Silenced {
   readonly node: string;
   readonly schedule?: string;
   readonly check?: string;
-}
-
-/** The kinds of receivers. */
-export const RECEIVER_KINDS = ["webhook", "alertmanager", "email", "command"] as const;
-
-/** One of `RECEIVER_KINDS`. */
-export type ReceiverKind = typeof RECEIVER_KINDS[number];
-
-/** A receiver on one node. It holds no secret. Counts are since the start of the daemon. */
-export interface ReceiverState {
-  readonly name: string;
-  readonly kind: ReceiverKind;
-  /** Notifications that wait for a retry. */
-  readonly queued: Integer;
-  /** Notifications that the receiver has accepted. */
-  readonly sent: Integer;
-  /** Attempts that have failed. */
-  readonly failed: Integer;
-  /** Why the last attempt failed; absent unless the receiver is down. */
-  readonly error?: string;
-  /** Notifications that were given up, or that a recipient did not get. Absent in version 0.2.0. */
-  readonly refused?: Integer;
-  /** When and why the last of these was refused: `at TIME: REASON`; absent after a day. */
-  readonly refusal?: string;
-}
-
-/** What is wrong with a receiver, as sentences that begin with `receiver NAME`. */
-export function receiverProblems({ name, error, refusal }: ReceiverState): string[] {
-  return [
-    ...error === undefined ? [] : [`receiver ${name} is down: ${error}`],
-    ...refusal === undefined ? [] : [`receiver ${name} refused a notification ${refusal}`],
-  ];
 }
 
 /** Whether a silence covers something, whatever its time and its effects. */

@@ -8,7 +8,8 @@ import { ROLE_OF } from "../../lib/http/api/writes.ts";
 import { ERROR_STATUS } from "../../lib/http/errors.ts";
 import { STANDINGS } from "../../lib/status/fleet_model.ts";
 import { newNameOf, OLD_NAMES } from "../../lib/status/old_names.ts";
-import { HOLDS, RECEIVER_KINDS, SILENCE_KINDS } from "../../lib/status/silence_model.ts";
+import { RECEIVER_KINDS } from "../../lib/status/receiver_model.ts";
+import { HOLDS, SILENCE_KINDS } from "../../lib/status/silence_model.ts";
 import { EXIT_STATUS_OF } from "../../lib/status/verdict.ts";
 import type { Declaration, DeclaredProperty } from "./declarations.ts";
 import { interfacesIn, table } from "./references.ts";
@@ -22,6 +23,7 @@ const SOURCES = [
   "lib/status/author.ts",
   "lib/status/schedule_records.ts",
   "lib/status/silence_model.ts",
+  "lib/status/receiver_model.ts",
   "lib/http/api/types.ts",
   "lib/http/errors.ts",
 ];

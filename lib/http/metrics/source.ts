@@ -10,7 +10,8 @@ import type { Report } from "../../model/report.ts";
 import type { Clock } from "../../runtime/runtime.ts";
 import type { FleetView } from "../../status/fleet_model.ts";
 import type { ScheduleEvent, ScheduleView } from "../../status/schedule_model.ts";
-import type { ReceiverState, SilenceInfo } from "../../status/silence_model.ts";
+import type { ReceiverState } from "../../status/receiver_model.ts";
+import type { SilenceInfo } from "../../status/silence_model.ts";
 
 /** The events of a daemon that are counted. */
 export type CountedEvent =

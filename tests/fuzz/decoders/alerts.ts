@@ -2,15 +2,15 @@
 import { ServiceError, WireError } from "../../../lib/base/errors.ts";
 import { decodeMessage, encodeMessage } from "../../../lib/base/msgpack_codec.ts";
 import { encodeUtf8 } from "../../../lib/base/utf8.ts";
-import { decodeDrain } from "../../../lib/notify/drains.ts";
+import { decodeDrain } from "../../../lib/silences/drains.ts";
 import { decodeLedger, encodeLedger } from "../../../lib/notify/ledger.ts";
 import { decodeFiring } from "../../../lib/notify/receivers/alertmanager.ts";
 import { DeliveryError } from "../../../lib/notify/receivers/attempt.ts";
 import { SmtpDialogue } from "../../../lib/notify/receivers/smtp.ts";
-import { decodeOpenProblems } from "../../../lib/notify/silences.ts";
+import { decodeOpenProblems } from "../../../lib/silences/silences.ts";
 import { decodeMatch } from "../../../lib/notify/match.ts";
 import { decodeSenders } from "../../../lib/notify/senders.ts";
-import { decodeSilence, encodeSilence } from "../../../lib/notify/silence_entry.ts";
+import { decodeSilence, encodeSilence } from "../../../lib/silences/entry.ts";
 import { TURN } from "../../../lib/notify/turns.ts";
 import { encode } from "@std/msgpack";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";

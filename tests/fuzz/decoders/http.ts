@@ -6,7 +6,7 @@ import {
   readQuery,
   readSilence,
 } from "../../../lib/http/api/input.ts";
-import { decodeSilence, encodeSilence } from "../../../lib/notify/silence_entry.ts";
+import { decodeSilence, encodeSilence } from "../../../lib/silences/entry.ts";
 import { type Subject, subject } from "../subject.ts";
 
 // A range of names expands to at most the names of a target.

@@ -24,7 +24,7 @@ import {
   encodeDefinition,
   encodeHalt,
 } from "../../../lib/schedules/definition.ts";
-import { AGES } from "../../../lib/notify/silence_ages.ts";
+import { AGES } from "../../../lib/silences/ages.ts";
 import { ACCEPT, COPY, INSPECT, SEAL } from "../../../lib/schedules/arbiter_calls.ts";
 import { END, HOLDS, LEASE, RELEASE } from "../../../lib/schedules/lease_calls.ts";
 import { STORED_ROSTER } from "../../../lib/schedules/rosters.ts";

@@ -8,11 +8,8 @@ import type {
   RunRecord,
 } from "../../../status/fleet_records.ts";
 import type { MemberRecord } from "../../../status/json_types.ts";
-import {
-  coversMember,
-  receiverProblems,
-  type SilenceRecord,
-} from "../../../status/silence_model.ts";
+import { receiverProblems } from "../../../status/receiver_model.ts";
+import { coversMember, type SilenceRecord } from "../../../status/silence_model.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import type { MemberDetailRecord } from "../../api/types.ts";
 import { messageOf } from "../data/request.ts";

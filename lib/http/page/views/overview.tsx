@@ -4,7 +4,7 @@
  */
 import type { AvailabilityRecord } from "../../../status/availability.ts";
 import type { MemberStatusRecord, StatusRecord } from "../../../status/fleet_records.ts";
-import { receiverProblems } from "../../../status/silence_model.ts";
+import { receiverProblems } from "../../../status/receiver_model.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../std/preact.ts";
 import { messageOf } from "../data/request.ts";
 import type { Resource } from "../data/resource.ts";

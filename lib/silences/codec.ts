@@ -17,7 +17,7 @@ import {
   SILENCE_KINDS,
   type SilenceInfo,
   type Windows,
-} from "./silence_model.ts";
+} from "../status/silence_model.ts";
 
 const NAME = text({ min: 1, max: NAME_MAX_BYTES });
 const CHECK = text({ min: 1, max: CHECK_NAME_MAX_BYTES });

@@ -4,18 +4,18 @@
  */
 import { isSuccess } from "../model/check.ts";
 import { isPattern, matchesPattern } from "../model/node_patterns.ts";
-import type { FleetStatus, MemberStatus } from "./fleet_model.ts";
-import { isTargeted } from "./member_selection.ts";
-import { findingsOf } from "./outcomes.ts";
-import { isUp, type MemberInfo } from "./read_model.ts";
-import { allChecks, type ScheduleInfo } from "./schedule_model.ts";
+import type { FleetStatus, MemberStatus } from "../status/fleet_model.ts";
+import { isTargeted } from "../status/member_selection.ts";
+import { findingsOf } from "../status/outcomes.ts";
+import { isUp, type MemberInfo } from "../status/read_model.ts";
+import { allChecks, type ScheduleInfo } from "../status/schedule_model.ts";
 import {
   covers,
   coversMember,
   type ListedScope,
   type Silenced,
   type SilenceScope,
-} from "./silence_model.ts";
+} from "../status/silence_model.ts";
 
 /**
  * The scope with `SCHEDULE/CHECK` as its check divided into both. The name of a check may have a slash

@@ -16,7 +16,7 @@ import { truncateUtf8 } from "../base/utf8.ts";
 import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
 import type { Drain } from "../status/fleet_model.ts";
-import { openMap } from "./senders.ts";
+import { openMap } from "../cluster/replication/open_map.ts";
 
 /** A drain as its member stores it. */
 export interface StoredDrain extends Drain {

@@ -11,7 +11,7 @@ import type { Entry } from "../cluster/replication/entry.ts";
 import { mustCompile } from "../model/target.ts";
 import type { Random } from "../runtime/runtime.ts";
 import { cronTimes } from "../schedules/cron.ts";
-import { SILENCE_FIELDS } from "../status/silence_codec.ts";
+import { SILENCE_FIELDS } from "./codec.ts";
 import { effectsOf, HOLDS, type Silence } from "../status/silence_model.ts";
 
 /** The collection that release 0.2.0 has too. */

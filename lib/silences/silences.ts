@@ -13,7 +13,7 @@ import type { OpenRecords } from "../runtime/records.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 import type { FleetStatus } from "../status/fleet_model.ts";
-import { SILENCE_INFO_FIELDS } from "../status/silence_codec.ts";
+import { SILENCE_INFO_FIELDS } from "./codec.ts";
 import {
   covers,
   type Effect,
@@ -21,15 +21,10 @@ import {
   type SilenceInfo,
   withEffect,
 } from "../status/silence_model.ts";
-import { type OpenProblems, openProblemsOf } from "../status/silence_scope.ts";
-import { openMap } from "./senders.ts";
-import { SilenceAges } from "./silence_ages.ts";
-import {
-  periodAt,
-  readSilenceEntry,
-  SILENCE_COLLECTIONS,
-  type StoredSilence,
-} from "./silence_entry.ts";
+import { type OpenProblems, openProblemsOf } from "./scope.ts";
+import { openMap } from "../cluster/replication/open_map.ts";
+import { SilenceAges } from "./ages.ts";
+import { periodAt, readSilenceEntry, SILENCE_COLLECTIONS, type StoredSilence } from "./entry.ts";
 
 /** Maximum silences that have not ended. */
 export const SILENCES_MAX = 1_000;

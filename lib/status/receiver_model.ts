@@ -1,0 +1,37 @@
+/**
+ * The state of receivers, as clients and the status of the fleet see it.
+ * @module
+ */
+import type { Integer } from "./json_types.ts";
+
+/** The kinds of receivers. */
+export const RECEIVER_KINDS = ["webhook", "alertmanager", "email", "command"] as const;
+
+/** One of `RECEIVER_KINDS`. */
+export type ReceiverKind = typeof RECEIVER_KINDS[number];
+
+/** A receiver on one node. It holds no secret. Counts are since the start of the daemon. */
+export interface ReceiverState {
+  readonly name: string;
+  readonly kind: ReceiverKind;
+  /** Notifications that wait for a retry. */
+  readonly queued: Integer;
+  /** Notifications that the receiver has accepted. */
+  readonly sent: Integer;
+  /** Attempts that have failed. */
+  readonly failed: Integer;
+  /** Why the last attempt failed; absent unless the receiver is down. */
+  readonly error?: string;
+  /** Notifications that were given up, or that a recipient did not get. Absent in version 0.2.0. */
+  readonly refused?: Integer;
+  /** When and why the last of these was refused: `at TIME: REASON`; absent after a day. */
+  readonly refusal?: string;
+}
+
+/** What is wrong with a receiver, as sentences that begin with `receiver NAME`. */
+export function receiverProblems({ name, error, refusal }: ReceiverState): string[] {
+  return [
+    ...error === undefined ? [] : [`receiver ${name} is down: ${error}`],
+    ...refusal === undefined ? [] : [`receiver ${name} refused a notification ${refusal}`],
+  ];
+}
