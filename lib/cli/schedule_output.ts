@@ -10,11 +10,11 @@ import { EXIT_STATUS } from "../base/errors.ts";
 import { printable } from "../base/printable.ts";
 import {
   checkValues,
-  type Difference,
-  differences,
+  type DefinitionChange,
+  diffDefinitions,
   settingValues,
 } from "../schedules/difference.ts";
-import { sharedOf, type Versions } from "../schedules/versions.ts";
+import { type DefinitionVersions, sharedDefinition } from "../schedules/versions.ts";
 import { authorText } from "../status/author.ts";
 import { compareNames, describeNames } from "../status/name_list.ts";
 import { withOldNames } from "../status/old_names.ts";
@@ -40,7 +40,7 @@ export interface ScheduleChange {
   readonly version: number;
   readonly change: ScheduleChangeRecord["change"];
   /** Of `add`. */
-  readonly differences?: readonly Difference[];
+  readonly differences?: readonly DefinitionChange[];
   /** Whether `printDifference` has printed them. */
   readonly isDifferenceShown?: true;
   /** Why a roll-out was taken back. */
@@ -93,9 +93,9 @@ export function listOutput(schedules: readonly ScheduleInfo[]): Output {
 }
 
 /** The output of `schedule show`. */
-export function showOutput(schedule: ScheduleInfo, versions: Versions): Output {
-  const [{ checks }, { present, stage }] = [sharedOf(versions), versions];
-  const staged = present && stage ? differences(present, stage.definition) : [];
+export function showOutput(schedule: ScheduleInfo, versions: DefinitionVersions): Output {
+  const [{ checks }, { present, stage }] = [sharedDefinition(versions), versions];
+  const staged = present && stage ? diffDefinitions(present, stage.definition) : [];
   const record = scheduleRecord(schedule);
   const { name, version, state, origin, signer, halted_by } = record;
   const { nextRunAtMs } = schedule;
@@ -205,7 +205,7 @@ function shownDifference(change: ScheduleChange, color: boolean): string {
   return isLeftOut ? "" : differenceText(change.differences ?? [], color);
 }
 
-function differenceText(differences: readonly Difference[], color: boolean): string {
+function differenceText(differences: readonly DefinitionChange[], color: boolean): string {
   const line = (sign: "-" | "+", name: string, value: string | undefined) => {
     if (value === undefined) return "";
     const style = sign === "+" ? "green" : "red";

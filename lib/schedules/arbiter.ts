@@ -1,12 +1,16 @@
 /**
  * The arbiter's side of repair leases (`lease_calls.ts`): it leases slots and counts failed repairs.
  *
- * An arbiter that holds an expired lease reads the ledgers of the others. If a majority lacks the
- * lease, this arbiter has only missed the release, and drops it. If it is overdue for a majority, it
- * counts for a halt. In between it holds further repairs and halts none. It keeps its slot until its
- * holder releases or disowns it, or an operator resumes the schedule or forgets the holder: a slot that
- * time freed would take the members down one after another. The lease of a forgotten holder expires
- * at once, and still counts as a failed repair.
+ * An arbiter that has an expired lease reads the lease tables of the other arbiters:
+ *
+ * - If a majority lacks the lease, this arbiter has only missed the release, and drops the lease.
+ * - If the lease is overdue at a majority, it counts as a failed repair towards a halt.
+ * - Otherwise the lease delays further repairs, but does not halt them.
+ *
+ * An expired lease keeps its slot until its holder releases or disowns it, or an operator resumes the
+ * schedule or forgets the holder. If a timeout freed the slot, a repair that takes a member down would
+ * take down one member after another. The lease of a forgotten holder expires at once, and still
+ * counts as a failed repair.
  * @module
  */
 import { BoundedMap } from "../base/bounded_map.ts";
@@ -16,10 +20,18 @@ import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { boolean, decodeMessage, encodeMessage, row } from "../base/msgpack_codec.ts";
 import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
-import { callAll, INSPECT, joinLedgers, leaseKey, type Ledger, scopeOf } from "./arbiter_calls.ts";
+import {
+  callAll,
+  callScope,
+  INSPECT,
+  leaseKey,
+  type LeaseTable,
+  mergeLeaseTables,
+} from "./arbiter_calls.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../status/schedule_codec.ts";
 import {
+  countSlots,
   END,
   HOLDS,
   LEASE,
@@ -30,9 +42,8 @@ import {
   RELEASE,
   type Release,
   SLOTS_MAX,
-  slotsOf,
 } from "./lease_calls.ts";
-import { majorityOf, type Rosters } from "./rosters.ts";
+import { quorumSize, type Rosters } from "./rosters.ts";
 import type { Seats } from "./seats.ts";
 
 /** A lease lasts this much longer here than at its holder, whose clock may be slower. */
@@ -42,19 +53,19 @@ const OVERDUE_MS = 45_000;
 /** How often expired leases are compared with the other arbiters. */
 const REVIEW_MS = 15_000;
 
-interface StoredLease {
+interface GrantedLease {
   readonly request: LeaseRequest;
   readonly holder: string;
-  /** It counts as a failed repair until it is released: its holder may be down. */
+  /** An expired lease counts as a failed repair until it is released: its holder may be down. */
   readonly expired: boolean;
 }
 
-interface HeldLease extends StoredLease {
+interface HeldLease extends GrantedLease {
   readonly key: string;
-  /** When it was last stored or restored. */
+  /** The monotonic time at which the lease was last stored or restored. */
   readonly sinceMs: number;
   readonly disarm: () => void;
-  /** Whether it has expired, and its holder has said that it no longer has it. */
+  /** Whether the lease has expired, and its holder has answered that it no longer has it. */
   isDisowned?: boolean;
 }
 
@@ -64,19 +75,23 @@ interface Failure {
   readonly member: string;
 }
 
-const STORED_LEASE = row<StoredLease>({ request: LEASE_REQUEST, holder: MEMBER, expired: boolean });
+const STORED_LEASE = row<GrantedLease>({
+  request: LEASE_REQUEST,
+  holder: MEMBER,
+  expired: boolean,
+});
 const FAILURE = row<Failure>({ schedule: SCHEDULE_NAME, epoch: TOKEN, member: MEMBER });
 
 /** Options of an `Arbiter`. */
 export interface ArbiterOptions {
   readonly catalog: Pick<Catalog, "get" | "haltIfFailed">;
-  readonly rosters: Pick<Rosters, "of">;
-  readonly seats: Pick<Seats, "scheduleOf" | "isSeated" | "sealOf">;
+  readonly rosters: Pick<Rosters, "current">;
+  readonly seats: Pick<Seats, "matchingSchedule" | "isVoter" | "currentSeal">;
   /** Whether a member is alive or suspect. */
   readonly isUp: (name: string) => boolean;
   /** Whether an operator has forgotten a member. */
   readonly isForgotten: (name: string) => boolean;
-  /** The number of members that a schedule is for, and that have not failed. */
+  /** Counts the members that a schedule targets and that have not failed. */
   readonly targeted: (schedule: Schedule) => number;
   readonly calls: PeerCalls;
   readonly records: OpenRecords;
@@ -89,28 +104,31 @@ export class Arbiter {
   readonly #options: ArbiterOptions;
   readonly #leaseRecords: Records;
   readonly #failureRecords: Records;
-  /** By holder and id. */
+  /** The granted leases, by holder and id. */
   readonly #leases = new Map<string, HeldLease>();
-  /** By schedule and member. */
+  /** The reported failures, by schedule and member. */
   readonly #failures = new Map<string, Failure>();
-  /** A request may arrive after the release of its lease. */
+  /** Recently released leases: a request may arrive after the release of its lease. */
   readonly #released = new BoundedMap<string, true>({ max: 1_000 });
   /** The schedules for which `#review` runs. */
   readonly #reviewed = new Set<string>();
 
-  /** Stored leases last their whole duration again. Raises `StoreError` and `WireError`. */
+  /**
+   * Restores the stored leases, which last their whole duration again. Raises `StoreError` and
+   * `WireError`.
+   */
   constructor(options: ArbiterOptions) {
     this.#options = options;
     this.#leaseRecords = options.records("schedules.granted");
     this.#failureRecords = options.records("schedules.failures");
     for (const [key, bytes] of this.#leaseRecords.list()) {
-      this.#hold(key, decodeMessage(bytes, { codec: STORED_LEASE, what: "a stored lease" }));
+      this.#track(key, decodeMessage(bytes, { codec: STORED_LEASE, what: "a stored lease" }));
     }
     for (const [key, bytes] of this.#failureRecords.list()) {
       this.#failures.set(key, decodeMessage(bytes, { codec: FAILURE, what: "a stored failure" }));
     }
     const { calls, catalog, seats } = options;
-    calls.serve(LEASE, (request, from) => this.#lease(request, from));
+    calls.serve(LEASE, (request, from) => this.#grant(request, from));
     calls.serve(RELEASE, (release, from) => this.#release(release, from));
     calls.serve(END, async (release, from) => {
       const failed = await this.#release(release, from);
@@ -118,45 +136,45 @@ export class Arbiter {
       return { failed, changing: !!schedule && this.#isChanging(schedule, release.roster) };
     });
     calls.serve(INSPECT, (scope) => {
-      const schedule = seats.scheduleOf(scope);
-      return schedule && seats.isSeated(schedule) ? this.ledger(schedule) : undefined;
+      const schedule = seats.matchingSchedule(scope);
+      return schedule && seats.isVoter(schedule) ? this.leaseTable(schedule) : undefined;
     });
   }
 
   /** Deletes the failures and the expired leases of epochs that have ended. */
   prune(): void {
     for (const [key, failure] of this.#failures) {
-      if (this.#counts(failure)) continue;
+      if (this.#countsFailures(failure)) continue;
       this.#failures.delete(key);
       void this.#failureRecords.put(key, undefined, { lazy: true });
     }
     for (const [key, lease] of this.#leases) {
-      if (lease.expired && !this.#outlasts(lease)) void this.#drop(key);
+      if (lease.expired && !this.#mattersAfterExpiry(lease)) void this.#drop(key);
     }
   }
 
-  /** What this node knows of the repairs of a schedule. */
-  ledger({ name, epoch }: Schedule): Ledger {
+  /** Returns this arbiter's leases and reported failures for a schedule. */
+  leaseTable({ name, epoch }: Schedule): LeaseTable {
     const nowMs = this.#options.clock.nowMs();
     return {
-      leases: this.#leasesOf(name).map(({ request, holder, expired, sinceMs }) => ({
+      leases: this.#listLeases(name).map(({ request, holder, expired, sinceMs }) => ({
         ...request,
         holder,
         expired,
         overdue: expired && nowMs - sinceMs >= OVERDUE_MS,
       })),
-      failed: this.#reported({ schedule: name, epoch }),
+      failed: this.#reportedFailures({ schedule: name, epoch }),
     };
   }
 
   /**
-   * Stores the joined ledger of a sealed majority. Its leases last their whole duration again.
+   * Stores the merged lease table of a sealed majority. Its leases last their whole duration again.
    * Resolves with whether all of it is durable.
    */
-  async adopt(schedule: Schedule, ledger: Ledger): Promise<boolean> {
-    if (this.#leases.size + ledger.leases.length > 2 * LEASES_MAX) return false;
-    const learned = this.#learn(schedule, ledger, this.#expiredOf(schedule.name));
-    const stored = ledger.leases.filter((lease) => !this.#released.get(leaseKey(lease)))
+  async adopt(schedule: Schedule, table: LeaseTable): Promise<boolean> {
+    if (this.#leases.size + table.leases.length > 2 * LEASES_MAX) return false;
+    const learned = this.#applyMergedTable(schedule, table, this.#listExpired(schedule.name));
+    const stored = table.leases.filter((lease) => !this.#released.get(leaseKey(lease)))
       .map(({ holder, expired, ...lease }) => {
         const request = { ...lease, schedule: schedule.name, version: schedule.entry.hash };
         const held = this.#leases.get(leaseKey({ holder, id: lease.id }));
@@ -165,7 +183,7 @@ export class Arbiter {
     return !(await Promise.all(stored)).some(Boolean) && await learned;
   }
 
-  async #lease(request: LeaseRequest, holder: string): Promise<LeaseResponse> {
+  async #grant(request: LeaseRequest, holder: string): Promise<LeaseResponse> {
     const { catalog, seats } = this.#options;
     const key = leaseKey({ holder, id: request.id });
     const schedule = catalog.get(request.schedule);
@@ -174,24 +192,24 @@ export class Arbiter {
       return refusal;
     }
     if (this.#isChanging(schedule, request.roster)) return { ...refusal, changing: true };
-    if (!seats.isSeated(schedule)) return refusal;
+    if (!seats.isVoter(schedule)) return refusal;
     this.#expireForgotten(schedule.name);
-    const all = this.#leasesOf(schedule.name).filter((lease) => lease.key !== key);
+    const all = this.#listLeases(schedule.name).filter((lease) => lease.key !== key);
     const others = all.filter(({ expired }) => !expired);
     const late = all.filter((lease) => lease.expired && this.#keepsSlot(lease));
     const slots = [...others, ...late].map((lease) => lease.request.slot);
     const { maxFailures = Infinity } = schedule.definition.brakes;
-    const holders = this.#counts(request) ? others : [];
+    const holders = this.#countsFailures(request) ? others : [];
     const known = {
       ...refusal,
       taken: slots.filter((slot) => slot !== undefined).slice(0, SLOTS_MAX),
-      failed: this.#failed(request),
-      reported: this.#reported(request),
+      failed: this.#failedOrExpired(request),
+      reported: this.#reportedFailures(request),
       holders: holders.slice(0, SCHEDULE_COUNT_MAX).map((lease) => lease.holder),
       late: late.slice(0, SCHEDULE_COUNT_MAX).map((lease) => lease.holder),
     };
     const mayGrant = known.failed.length < maxFailures &&
-      this.#isFree(schedule, request.slot, slots) &&
+      this.#isSlotFree(schedule, request.slot, slots) &&
       this.#released.get(key) === undefined && this.#leases.size < LEASES_MAX;
     if (!mayGrant) return known;
     const error = await this.#store({ request, holder, expired: false });
@@ -202,19 +220,23 @@ export class Arbiter {
   /** A caller without a roster is of release 0.2.0, and counts the arbiters of the definition. */
   #isChanging(schedule: Schedule, roster: string | undefined): boolean {
     const { rosters, seats } = this.#options;
-    const { id, seats: present } = rosters.of(schedule);
+    const { id, seats: present } = rosters.current(schedule);
     const { arbiters } = schedule.definition.brakes;
     const isSame = roster === undefined
       ? present.length === arbiters.length && present.every(({ name }) => arbiters.includes(name))
       : roster === id;
-    return !isSame || seats.sealOf(schedule) !== undefined;
+    return !isSame || seats.currentSeal(schedule) !== undefined;
   }
 
   /** Leases from a version with more slots, or with no bound, take the place of the last slots. */
-  #isFree(schedule: Schedule, slot: number | undefined, others: (number | undefined)[]): boolean {
+  #isSlotFree(
+    schedule: Schedule,
+    slot: number | undefined,
+    others: (number | undefined)[],
+  ): boolean {
     const { maxRepairing } = schedule.definition.brakes;
     if (maxRepairing === undefined) return true;
-    const slots = slotsOf(maxRepairing, () => this.#options.targeted(schedule));
+    const slots = countSlots(maxRepairing, () => this.#options.targeted(schedule));
     const beyond = others.filter((other) => other === undefined || other >= slots).length;
     return slot !== undefined && slot < slots - beyond && !others.includes(slot);
   }
@@ -223,92 +245,101 @@ export class Arbiter {
     const key = leaseKey({ holder: member, id: release.id });
     this.#released.set(key, true);
     // If the failure is not stored, the lease stays, and counts as a failure when it expires.
-    const error = release.failed && this.#counts(release) && await this.#fail(release, member);
+    const error = release.failed && this.#countsFailures(release) &&
+      await this.#recordFailure(release, member);
     if (!error && this.#leases.has(key)) await this.#drop(key);
-    return this.#reported(release);
+    return this.#reportedFailures(release);
   }
 
-  #fail({ schedule, epoch }: Omit<Failure, "member">, member: string): ReturnType<Records["put"]> {
+  #recordFailure(
+    { schedule, epoch }: Omit<Failure, "member">,
+    member: string,
+  ): ReturnType<Records["put"]> {
     const [key, failure] = [`${schedule}/${member}`, { schedule, epoch, member }];
     this.#failures.set(key, failure);
     return this.#failureRecords.put(key, encodeMessage(FAILURE, failure));
   }
 
-  #counts({ schedule: name, epoch }: Omit<Failure, "member">): boolean {
+  #countsFailures({ schedule: name, epoch }: Omit<Failure, "member">): boolean {
     const schedule = this.#options.catalog.get(name);
     return schedule?.epoch === epoch && schedule.definition.brakes.maxFailures !== undefined;
   }
 
-  #keepsSlot(lease: StoredLease & Pick<HeldLease, "isDisowned">): boolean {
+  #keepsSlot(lease: GrantedLease & Pick<HeldLease, "isDisowned">): boolean {
     const { request, holder, isDisowned } = lease;
     const schedule = this.#options.catalog.get(request.schedule);
-    return !isDisowned && !this.#isGone(holder) && schedule?.epoch === request.epoch &&
+    return !isDisowned && !this.#isForgotten(holder) && schedule?.epoch === request.epoch &&
       request.slot !== undefined;
   }
 
   /** Whether a lease has an effect after it has expired. */
-  #outlasts(lease: StoredLease): boolean {
-    return this.#counts(lease.request) || this.#keepsSlot(lease);
+  #mattersAfterExpiry(lease: GrantedLease): boolean {
+    return this.#countsFailures(lease.request) || this.#keepsSlot(lease);
   }
 
-  #isGone(holder: string): boolean {
+  #isForgotten(holder: string): boolean {
     return !this.#options.isUp(holder) && this.#options.isForgotten(holder);
   }
 
   #expireForgotten(name: string): void {
-    for (const lease of this.#leasesOf(name).filter(({ holder }) => this.#isGone(holder))) {
-      if (!this.#outlasts(lease)) void this.#drop(lease.key);
+    for (const lease of this.#listLeases(name).filter(({ holder }) => this.#isForgotten(holder))) {
+      if (!this.#mattersAfterExpiry(lease)) void this.#drop(lease.key);
       else if (!lease.expired) void this.#store({ ...lease, expired: true });
     }
   }
 
-  /** A holder may have lost its state, or given up a release. One of release 0.2.0 cannot say. */
+  /**
+   * Asks whether a holder still has an expired lease: it may have lost its state, or stopped
+   * retrying the release. A holder that does not support the call counts as having disowned it.
+   */
   async #askHolder(lease: HeldLease): Promise<void> {
     const { calls, isUp } = this.#options;
     if (!isUp(lease.holder) || !this.#keepsSlot(lease)) return;
     const answer = await calls.call(lease.holder, HOLDS, lease.request.id);
     lease.isDisowned = answer.ok ? !answer.response : answer.failure === "unsupported";
-    if (!this.#outlasts(lease) && this.#leases.get(lease.key) === lease) {
+    if (!this.#mattersAfterExpiry(lease) && this.#leases.get(lease.key) === lease) {
       await this.#drop(lease.key);
     }
   }
 
-  #reported(of: Omit<Failure, "member">): string[] {
+  #reportedFailures(of: Omit<Failure, "member">): string[] {
     return [...this.#failures.values()]
       .filter(({ schedule, epoch }) => schedule === of.schedule && epoch === of.epoch)
       .map(({ member }) => member).slice(0, SCHEDULE_COUNT_MAX);
   }
 
-  #failed(of: Omit<Failure, "member">): string[] {
-    const presumed = this.#expiredOf(of.schedule)
-      .filter(({ request }) => request.epoch === of.epoch && this.#counts(request)).map((
+  #failedOrExpired(of: Omit<Failure, "member">): string[] {
+    const presumed = this.#listExpired(of.schedule)
+      .filter(({ request }) => request.epoch === of.epoch && this.#countsFailures(request)).map((
         { holder },
       ) => holder);
-    return [...new Set([...this.#reported(of), ...presumed])].slice(0, SCHEDULE_COUNT_MAX);
+    return [...new Set([...this.#reportedFailures(of), ...presumed])].slice(0, SCHEDULE_COUNT_MAX);
   }
 
-  #leasesOf(name: string): HeldLease[] {
+  #listLeases(name: string): HeldLease[] {
     return [...this.#leases.values()].filter(({ request }) => request.schedule === name);
   }
 
-  #expiredOf(name: string): HeldLease[] {
-    return this.#leasesOf(name).filter(({ expired }) => expired);
+  #listExpired(name: string): HeldLease[] {
+    return this.#listLeases(name).filter(({ expired }) => expired);
   }
 
   /** Requests and copies may arrive out of order, and must not shorten a lease. */
-  #store({ request, holder, expired }: StoredLease): ReturnType<Records["put"]> {
+  #store({ request, holder, expired }: GrantedLease): ReturnType<Records["put"]> {
     const key = leaseKey({ holder, id: request.id });
     const durationMs = Math.max(request.durationMs, this.#leases.get(key)?.request.durationMs ?? 0);
     const lease = { request: { ...request, durationMs }, holder, expired };
-    this.#hold(key, lease);
+    this.#track(key, lease);
     return this.#leaseRecords.put(key, encodeMessage(STORED_LEASE, lease));
   }
 
-  #hold(key: string, lease: StoredLease): void {
+  #track(key: string, lease: GrantedLease): void {
     const { clock, timers } = this.#options;
     const { request, expired } = lease;
     const expire = () =>
-      void (this.#outlasts(lease) ? this.#store({ ...lease, expired: true }) : this.#drop(key));
+      void (this.#mattersAfterExpiry(lease)
+        ? this.#store({ ...lease, expired: true })
+        : this.#drop(key));
     this.#leases.get(key)?.disarm();
     const disarm = expired
       ? () => {}
@@ -323,25 +354,25 @@ export class Arbiter {
   async #review(name: string): Promise<void> {
     const { calls, catalog, isUp, rosters, seats, timers } = this.#options;
     this.#expireForgotten(name);
-    await Promise.all(this.#expiredOf(name).map((lease) => this.#askHolder(lease)));
-    const [schedule, expired] = [catalog.get(name), this.#expiredOf(name)];
+    await Promise.all(this.#listExpired(name).map((lease) => this.#askHolder(lease)));
+    const [schedule, expired] = [catalog.get(name), this.#listExpired(name)];
     if (schedule === undefined || expired.length === 0) return void this.#reviewed.delete(name);
-    if (schedule.haltedBy === undefined && seats.isSeated(schedule)) {
-      const roster = rosters.of(schedule);
+    if (schedule.haltedBy === undefined && seats.isVoter(schedule)) {
+      const roster = rosters.current(schedule);
       const asked = roster.seats.map((seat) => seat.name).filter(isUp);
-      const ledgers = await callAll(calls, asked, INSPECT, scopeOf(schedule, roster));
-      if (ledgers.size >= majorityOf(roster.seats)) {
-        const ledger = joinLedgers([...ledgers.values()], roster);
-        const overdue = ledger.leases.filter((each) =>
+      const tables = await callAll(calls, asked, INSPECT, callScope(schedule, roster));
+      if (tables.size >= quorumSize(roster.seats)) {
+        const table = mergeLeaseTables([...tables.values()], roster);
+        const overdue = table.leases.filter((each) =>
           each.overdue && each.epoch === schedule.epoch
         );
-        const failed = new Set([...ledger.failed, ...overdue.map(({ holder }) => holder)]);
+        const failed = new Set([...table.failed, ...overdue.map(({ holder }) => holder)]);
         catalog.haltIfFailed(name, schedule.epoch, failed);
         // No release can follow from a forgotten holder, so its failure is final.
-        const final = overdue.filter(({ holder }) => this.#isGone(holder));
-        await this.#learn(schedule, {
-          leases: ledger.leases.filter((lease) => !final.includes(lease)),
-          failed: [...ledger.failed, ...final.map(({ holder }) => holder)],
+        const final = overdue.filter(({ holder }) => this.#isForgotten(holder));
+        await this.#applyMergedTable(schedule, {
+          leases: table.leases.filter((lease) => !final.includes(lease)),
+          failed: [...table.failed, ...final.map(({ holder }) => holder)],
         }, expired);
       }
     }
@@ -349,15 +380,19 @@ export class Arbiter {
   }
 
   /**
-   * Stores the failures of a joined ledger, and then drops those of `expired` that it lacks: they were
-   * released, perhaps with a failure. Resolves with whether the failures are durable.
+   * Stores the failures of a merged lease table, and then drops those of `expired` that it lacks:
+   * they were released, perhaps with a failure. Resolves with whether the failures are durable.
    */
-  async #learn({ name, epoch }: Schedule, ledger: Ledger, expired: HeldLease[]): Promise<boolean> {
+  async #applyMergedTable(
+    { name, epoch }: Schedule,
+    table: LeaseTable,
+    expired: HeldLease[],
+  ): Promise<boolean> {
     const of = { schedule: name, epoch };
-    const failed = this.#counts(of) ? ledger.failed : [];
-    const errors = await Promise.all(failed.map((member) => this.#fail(of, member)));
+    const failed = this.#countsFailures(of) ? table.failed : [];
+    const errors = await Promise.all(failed.map((member) => this.#recordFailure(of, member)));
     if (errors.some(Boolean)) return false;
-    const kept = new Set(ledger.leases.map(leaseKey));
+    const kept = new Set(table.leases.map(leaseKey));
     for (const lease of expired) {
       if (!kept.has(lease.key) && this.#leases.get(lease.key) === lease) void this.#drop(lease.key);
     }

@@ -17,25 +17,26 @@ import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { Schedule } from "./catalog.ts";
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../status/schedule_codec.ts";
 import { LEASE_MAX_MS, type LeaseRequest, LEASES_MAX, SLOTS_MAX } from "./lease_calls.ts";
-import { majorityOf, type Roster, type Seat, SEATS } from "./rosters.ts";
+import { quorumSize, type Roster, type Seat, SEATS } from "./rosters.ts";
 
-/** What the caller knows of a schedule. A member that knows something else refuses the call. */
-export interface Scope extends Pick<LeaseRequest, "schedule" | "version" | "epoch"> {
+/** The caller's version, epoch and roster of a schedule. A member that has others refuses the call. */
+export interface CallScope extends Pick<LeaseRequest, "schedule" | "version" | "epoch"> {
   /** The id of the roster. */
   readonly roster: string;
 }
 
 /** A lease that an arbiter holds. */
-export interface LedgerLease extends Pick<LeaseRequest, "id" | "epoch" | "slot" | "durationMs"> {
+export interface LeaseTableEntry
+  extends Pick<LeaseRequest, "id" | "epoch" | "slot" | "durationMs"> {
   readonly holder: string;
   readonly expired: boolean;
-  /** Whether it expired so long ago that a holder that is up would have released it. */
+  /** Whether the lease expired so long ago that a holder that is up would have released it. */
   readonly overdue: boolean;
 }
 
-/** All that an arbiter knows of the repairs of a schedule. */
-export interface Ledger {
-  readonly leases: readonly LedgerLease[];
+/** An arbiter's leases and reported failures for one schedule. */
+export interface LeaseTable {
+  readonly leases: readonly LeaseTableEntry[];
   /** The members that have reported a failed repair in this epoch. */
   readonly failed: readonly string[];
 }
@@ -47,32 +48,32 @@ export interface Proposal {
 }
 
 /** Asks an arbiter to grant no more leases, and to accept no proposal with a lower ballot. */
-export interface SealRequest extends Scope {
+export interface SealRequest extends CallScope {
   readonly ballot: number;
-  /** Random: of two attempts with the same ballot, an arbiter follows one. */
+  /** A random id. Of two attempts with the same ballot, an arbiter follows only the first. */
   readonly attempt: string;
 }
 
 /** An arbiter's answer to a `SealRequest`. */
 export interface SealResponse {
-  /** The highest ballot that it has seen. */
+  /** The highest ballot that the arbiter has seen. */
   readonly ballot: number;
-  /** Present if the seal with the caller's ballot is durable. */
-  readonly ledger?: Ledger | undefined;
-  /** The last proposal that it has accepted. */
+  /** The arbiter's lease table; present if the seal with the caller's ballot is durable. */
+  readonly ledger?: LeaseTable | undefined;
+  /** The last proposal that the arbiter has accepted. */
   readonly accepted?: Proposal | undefined;
 }
 
-const SCOPE: Fields<Scope> = {
+const SCOPE: Fields<CallScope> = {
   schedule: SCHEDULE_NAME,
   version: TOKEN,
   epoch: TOKEN,
   roster: TOKEN,
 };
 
-const LEDGER = row<Ledger>({
+const LEASE_TABLE = row<LeaseTable>({
   leases: list(
-    row<LedgerLease>({
+    row<LeaseTableEntry>({
       holder: MEMBER,
       id: TOKEN,
       epoch: TOKEN,
@@ -89,45 +90,52 @@ const LEDGER = row<Ledger>({
 /** A proposal, in a call and on an arbiter's disk. */
 export const PROPOSAL: Codec<Proposal> = row<Proposal>({ ballot: count(), seats: SEATS });
 
-/** Reads the ledger of an arbiter. */
-export const INSPECT: Method<Scope, Ledger | undefined> = {
+/** Reads the lease table of an arbiter. */
+export const INSPECT: Method<CallScope, LeaseTable | undefined> = {
   name: "arbiters.inspect",
-  request: row<Scope>(SCOPE),
-  response: optional(LEDGER),
+  request: row<CallScope>(SCOPE),
+  response: optional(LEASE_TABLE),
 };
 
-/** The first phase of Paxos. */
+/** Seals an arbiter: the first phase of Paxos. */
 export const SEAL: Method<SealRequest, SealResponse | undefined> = {
   name: "arbiters.seal",
   request: row<SealRequest>({ ...SCOPE, ballot: count(), attempt: TOKEN }),
   response: optional(
-    row<SealResponse>({ ballot: count(), ledger: optional(LEDGER), accepted: optional(PROPOSAL) }),
+    row<SealResponse>({
+      ballot: count(),
+      ledger: optional(LEASE_TABLE),
+      accepted: optional(PROPOSAL),
+    }),
   ),
 };
 
 /**
- * Gives a ledger to a future arbiter, which answers with the id of its state when both are durable.
- * Without a ledger it shows whether the member can be an arbiter.
+ * Sends a lease table to a future arbiter, which answers with the id of its state when both are
+ * durable. Without a table, the call shows whether the member can be an arbiter.
  */
-export const COPY: Method<Scope & { readonly ledger?: Ledger | undefined }, string | undefined> = {
+export const COPY: Method<
+  CallScope & { readonly ledger?: LeaseTable | undefined },
+  string | undefined
+> = {
   name: "arbiters.copy",
-  request: row({ ...SCOPE, ledger: optional(LEDGER) }),
+  request: row({ ...SCOPE, ledger: optional(LEASE_TABLE) }),
   response: optional(TOKEN),
 };
 
 /** The second phase of Paxos; the response is true if the proposal is accepted and durable. */
-export const ACCEPT: Method<Scope & { readonly proposal: Proposal }, boolean> = {
+export const ACCEPT: Method<CallScope & { readonly proposal: Proposal }, boolean> = {
   name: "arbiters.accept",
   request: row({ ...SCOPE, proposal: PROPOSAL }),
   response: boolean,
 };
 
-/** The scope of calls about a schedule. */
-export function scopeOf({ name, entry, epoch }: Schedule, roster: Roster): Scope {
+/** Builds the scope of a call about a schedule. */
+export function callScope({ name, entry, epoch }: Schedule, roster: Roster): CallScope {
   return { schedule: name, version: entry.hash, epoch, roster: roster.id };
 }
 
-/** Calls members at once. Resolves with the responses of those that did not refuse, by name. */
+/** Calls members in parallel. Resolves with the responses of those that did not refuse, by name. */
 export async function callAll<Request, Response>(
   calls: PeerCalls,
   names: readonly string[],
@@ -143,25 +151,25 @@ export async function callAll<Request, Response>(
 }
 
 /** The key of a lease among those of all members. */
-export function leaseKey({ holder, id }: Pick<LedgerLease, "holder" | "id">): string {
+export function leaseKey({ holder, id }: Pick<LeaseTableEntry, "holder" | "id">): string {
   return `${holder}/${id}`;
 }
 
 /**
- * What the ledgers of some arbiters of a roster say together. A lease that a majority lacks is left
- * out: it was released, or never granted. A lease is overdue if it is so for a majority.
+ * Merges the lease tables of some arbiters of a roster. A lease that a majority lacks is left
+ * out: it was released, or never granted. A lease is overdue if it is overdue at a majority.
  */
-export function joinLedgers(ledgers: readonly Ledger[], { seats }: Roster): Ledger {
-  const majority = majorityOf(seats);
-  const silent = seats.length - ledgers.length;
-  const copies = [...Map.groupBy(ledgers.flatMap(({ leases }) => leases), leaseKey).values()];
+export function mergeLeaseTables(tables: readonly LeaseTable[], { seats }: Roster): LeaseTable {
+  const majority = quorumSize(seats);
+  const unanswered = seats.length - tables.length;
+  const copies = [...Map.groupBy(tables.flatMap(({ leases }) => leases), leaseKey).values()];
   return {
-    leases: copies.filter(({ length }) => length + silent >= majority).map((each) => ({
+    leases: copies.filter(({ length }) => length + unanswered >= majority).map((each) => ({
       ...each[0]!,
       durationMs: Math.max(...each.map(({ durationMs }) => durationMs)),
       expired: each.every(({ expired }) => expired),
       overdue: each.filter(({ overdue }) => overdue).length >= majority,
     })),
-    failed: [...new Set(ledgers.flatMap(({ failed }) => failed))].slice(0, SCHEDULE_COUNT_MAX),
+    failed: [...new Set(tables.flatMap(({ failed }) => failed))].slice(0, SCHEDULE_COUNT_MAX),
   };
 }

@@ -19,7 +19,7 @@ export class AuditedCommands {
     this.#keys = new Set(this.#records.list().map(([key]) => key));
   }
 
-  /** The audit log of a run, without the commands that it has for this version, which is a hash. */
+  /** Wraps the audit log of a run so that it skips commands already logged for the hash `version`. */
   once(audit: RunAudit, schedule: string, version: string): RunAudit {
     return {
       after: (entry) => audit.after(entry),
@@ -36,7 +36,7 @@ export class AuditedCommands {
     };
   }
 
-  /** To be called when a schedule was replaced or removed. */
+  /** Deletes the records of a schedule that was replaced or removed. */
   forget(schedule: string): void {
     for (const key of this.#keys) if (key.startsWith(`${schedule}/`)) this.#keys.delete(key);
     // "0" follows "/".

@@ -1,6 +1,6 @@
 /**
- * What a boot of the machine means for schedules: results from before it do not count, and while it
- * lasts, a failing check may be that of a service which has not been started yet.
+ * Tracks the boot of the machine. Results from an earlier boot do not count. Repairs wait until the
+ * boot has finished, because a check may fail only because its service has not started yet.
  * @module
  */
 import { HostError } from "../base/errors.ts";
@@ -10,21 +10,24 @@ import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Log, Timers } from "../runtime/runtime.ts";
 import { formatDuration } from "../base/duration.ts";
 import { SCHEDULE_NAME, TOKEN } from "../status/schedule_codec.ts";
-import type { Hold } from "./repair_log.ts";
+import type { RepairHold } from "./repair_log.ts";
 
 /** The longest wait for the end of a boot: a unit may hang, or wait for a repair. */
 export const BOOT_WAIT_MS: number = 10 * 60_000;
 /** Without systemd, a boot has finished at this uptime. */
 export const BOOTED_UPTIME_MS: number = 2 * 60_000;
 const POLL_MS = 2_000;
-/** The test for systemd is that of sd_booted(3). With `--wait`, systemctl would wait without a bound. */
+/**
+ * The test for systemd is that of sd_booted(3). With `--wait`, systemctl would wait without a
+ * bound.
+ */
 const ASK_SYSTEMD = '[ -d /run/systemd/system ] && exec systemctl "$1" 2>/dev/null';
 /** The answers of `systemctl is-system-running` during a boot, and after it. */
 const BOOTING = ["initializing", "starting"];
 const BOOTED = ["running", "degraded", "maintenance", "stopping"];
 
 /** The hold of all repairs during a boot. */
-export const BOOT_HOLD: Hold = {
+export const BOOT_HOLD: RepairHold = {
   why: "booting",
   reason: `the machine is still booting; repairs wait for up to ${formatDuration(BOOT_WAIT_MS)}`,
 };
@@ -49,7 +52,7 @@ const STATE = row<BootState>({
 export interface BootOptions {
   /** The kernel's id of this boot, if it is known. */
   readonly bootId?: string | undefined;
-  /** Default: the machine is not asked, and has finished booting. */
+  /** Without a host, the boot counts as finished. */
   readonly host?: Pick<Host, "inspect" | "kernelText">;
   readonly records: OpenRecords;
   readonly timers: Timers;
@@ -75,7 +78,7 @@ export class Boot {
     this.#state = stored?.id === id
       ? stored
       : { id, isFinished: host === undefined, isReboot, notRun: isReboot ? schedules : [] };
-    if (this.#state !== stored && schedules.length > 0) this.#change({});
+    if (this.#state !== stored && schedules.length > 0) this.#save({});
   }
 
   /** Resolves when a boot that `isBooting` has reported is finished. */
@@ -83,7 +86,7 @@ export class Boot {
     return this.#finished.promise;
   }
 
-  /** Whether the machine is still booting. The first call asks it. Never rejects. */
+  /** Whether the machine is still booting. The first call asks systemd. Never rejects. */
   async isBooting(): Promise<boolean> {
     if (!this.#state.isFinished) await (this.#firstAnswer ??= this.#watch());
     return !this.#state.isFinished;
@@ -94,15 +97,15 @@ export class Boot {
     return this.#state.notRun.includes(schedule);
   }
 
-  /** Notes that a schedule has run. */
-  ran(schedule: string): void {
+  /** Records that a schedule has run. */
+  recordRun(schedule: string): void {
     if (!this.awaitsRun(schedule)) return;
-    this.#change({ notRun: this.#state.notRun.filter((name) => name !== schedule) });
+    this.#save({ notRun: this.#state.notRun.filter((name) => name !== schedule) });
   }
 
   async #watch(): Promise<void> {
     const { log, timers } = this.#options;
-    this.#change({});
+    this.#save({});
     await this.#poll();
     if (this.#state.isFinished) return;
     log.write("info", "boot_awaited", "repairs wait until the machine has finished booting");
@@ -118,29 +121,32 @@ export class Boot {
   async #poll(): Promise<void> {
     const { host, timers } = this.#options;
     if (this.#state.isFinished || host === undefined) return;
-    const answer = await orNothing(host.inspect(ASK_SYSTEMD, { args: ["is-system-running"] }));
+    const answer = await ignoreHostError(
+      host.inspect(ASK_SYSTEMD, { args: ["is-system-running"] }),
+    );
     const state = answer?.output.trim() ?? "";
     if (BOOTING.includes(state)) return void timers.after(POLL_MS, () => this.#poll());
     // A node that is installed on a running machine, or in a container, has no boot to wait for.
     if (BOOTED.includes(state) || !this.#state.isReboot) return this.#finish();
-    const uptimeMs = 1_000 * parseFloat(await orNothing(host.kernelText("/proc/uptime")) ?? "");
+    const uptimeMs = 1_000 *
+      parseFloat(await ignoreHostError(host.kernelText("/proc/uptime")) ?? "");
     if (uptimeMs < BOOTED_UPTIME_MS) {
       timers.after(BOOTED_UPTIME_MS - uptimeMs, () => this.#finish());
     } else this.#finish();
   }
 
   #finish(): void {
-    this.#change({ isFinished: true });
+    this.#save({ isFinished: true });
     this.#finished.resolve();
   }
 
-  #change(changes: Partial<BootState>): void {
+  #save(changes: Partial<BootState>): void {
     this.#state = { ...this.#state, ...changes };
     void this.#records.put("boot", encodeMessage(STATE, this.#state), { lazy: true });
   }
 }
 
-async function orNothing<T>(answer: Promise<T>): Promise<T | undefined> {
+async function ignoreHostError<T>(answer: Promise<T>): Promise<T | undefined> {
   try {
     return await answer;
   } catch (error) {

@@ -24,28 +24,33 @@ import {
   type Definition,
   DEFINITIONS,
   encodeHalt,
-  epochOf,
+  formatEpoch,
   HALTS,
   SCHEDULES_MAX,
 } from "./definition.ts";
 import { type Timetable, timetableOf } from "./timing.ts";
-import { decodeVersions, definitionOn, sharedOf, type Versions } from "./versions.ts";
+import {
+  decodeVersions,
+  definitionForMember,
+  type DefinitionVersions,
+  sharedDefinition,
+} from "./versions.ts";
 
 /** The newest version of a schedule with its state. Each change makes a new object. */
 export interface Schedule {
   readonly name: string;
-  /** Of the definition. */
+  /** The replicated entry of the definition. */
   readonly entry: Entry;
-  readonly versions: Versions;
-  /** What this node runs, if the schedule applies to it. */
+  readonly versions: DefinitionVersions;
+  /** The definition that this node runs if the schedule targets it. */
   readonly definition: Definition;
-  /** Whether that is the version which is being rolled out. */
+  /** Whether `definition` is the version that is being rolled out. */
   readonly isStaged: boolean;
-  /** That of this node's runs. */
+  /** The version that this node reports with its runs. */
   readonly version: ScheduleVersion;
   readonly timetable: Timetable;
   readonly control: Control;
-  /** Absent if nobody has paused, resumed or run the schedule. */
+  /** The entry of `control`; absent if nobody has paused, resumed or run the schedule. */
   readonly controlEntry: Entry | undefined;
   readonly epoch: string;
   /** The members whose failed repairs have halted all repairs; undefined if they are not halted. */
@@ -55,9 +60,9 @@ export interface Schedule {
 /** A new entry of one of the three maps, and the schedule before and after it. */
 export interface CatalogChange {
   readonly entry: Entry;
-  /** Whether it was written on this node. */
+  /** Whether the entry was written on this node. */
   readonly isLocal: boolean;
-  /** The concurrent entry that it replaces. */
+  /** The concurrent entry that `entry` replaces. */
   readonly lost: Entry | undefined;
   readonly before: Schedule | undefined;
   readonly after: Schedule | undefined;
@@ -82,7 +87,8 @@ export class Catalog {
     const rules = (name: string, read: (value: Uint8Array) => unknown) => ({
       name,
       maxKeys: KEYS_MAX,
-      refusal: ({ key, value }: Entry) => nameProblem(key) ?? problemOf(() => value && read(value)),
+      refusal: ({ key, value }: Entry) =>
+        nameProblem(key) ?? catchMessage(() => value && read(value)),
     });
     // Maps are exchanged in this order, so a new node knows of a pause before it has the checks.
     this.#halts = replication.map(rules(HALTS, decodeHalt));
@@ -92,13 +98,14 @@ export class Catalog {
       ...definitions,
       byOperators: true,
       // Both sides of a partition may have added schedules up to the limit.
-      refusal: (entry) => this.#excess(entry, 2 * SCHEDULES_MAX) ?? definitions.refusal(entry),
-      writeRefusal: (entry) => this.#excess(entry, SCHEDULES_MAX),
+      refusal: (entry) =>
+        this.#limitRefusal(entry, 2 * SCHEDULES_MAX) ?? definitions.refusal(entry),
+      writeRefusal: (entry) => this.#limitRefusal(entry, SCHEDULES_MAX),
     });
-    for (const { key } of this.#definitions.entries()) this.#join(key);
+    for (const { key } of this.#definitions.entries()) this.#rebuild(key);
     const changed: ChangeListener = (entry, isLocal, lost) => {
       const before = this.get(entry.key);
-      this.#join(entry.key);
+      this.#rebuild(entry.key);
       onChange({ entry, isLocal, lost, before, after: this.get(entry.key) });
     };
     for (const map of [this.#halts, this.#controls, this.#definitions]) map.onChange(changed);
@@ -136,26 +143,27 @@ export class Catalog {
     return true;
   }
 
-  #excess({ key, value }: Entry, max: number): string | undefined {
+  #limitRefusal({ key, value }: Entry, max: number): string | undefined {
     const { size } = this.#schedules;
     if (value === undefined || this.#schedules.has(key) || size < max) return undefined;
     return `there are ${size} schedules; maximum ${SCHEDULES_MAX}: remove one, or put the checks ` +
       "into one that exists";
   }
 
-  #join(name: string): void {
+  #rebuild(name: string): void {
     const entry = this.#definitions.get(name);
     const before = this.get(name);
     this.#schedules.delete(name);
     const value = entry?.value;
     if (entry === undefined || value === undefined) return;
-    const problem = problemOf(() => {
-      const own = before?.entry === entry ? before : this.#ownPart(entry, readVersions(value));
+    const problem = catchMessage(() => {
+      const own = before?.entry === entry ? before : this.#localView(entry, readVersions(value));
       const written = this.#controls.get(name);
       const control = controlOf(entry, written);
-      const isOfIt = written?.value && decodeControl(written.value).removals === entry.removals;
-      const controlEntry = isOfIt ? written : undefined;
-      const epoch = epochOf(control);
+      const isForThisDefinition = written?.value &&
+        decodeControl(written.value).removals === entry.removals;
+      const controlEntry = isForThisDefinition ? written : undefined;
+      const epoch = formatEpoch(control);
       const stored = this.#halts.get(name)?.value;
       const halt = stored && decodeHalt(stored);
       const haltedBy = halt?.epoch === epoch ? halt.members : undefined;
@@ -166,19 +174,25 @@ export class Catalog {
     this.#log.write("error", "schedule_unreadable", message, { schedule: name });
   }
 
-  #ownPart(
+  #localView(
     { counter, hash }: Entry,
-    versions: Versions,
+    versions: DefinitionVersions,
   ): Pick<Schedule, "versions" | "definition" | "isStaged" | "version" | "timetable"> {
-    const definition = definitionOn(versions, this.#self) ?? sharedOf(versions);
+    const definition = definitionForMember(versions, this.#self) ?? sharedDefinition(versions);
     const isStaged = versions.stage?.nodes.includes(this.#self) ?? false;
     const version = isStaged ? stagedVersion({ counter, hash }) : { counter, hash };
-    return { versions, definition, isStaged, version, timetable: timetableOf(definition.timing) };
+    return {
+      versions,
+      definition,
+      isStaged,
+      version,
+      timetable: timetableOf(definition.timing),
+    };
   }
 }
 
-/** Also raises for a timing that this node cannot follow. */
-function readVersions(value: Uint8Array): Versions {
+/** Decodes an entry. Also raises for a cron expression or time zone that this node does not know. */
+function readVersions(value: Uint8Array): DefinitionVersions {
   const versions = decodeVersions(value);
   for (const each of [versions.present, versions.stage?.definition]) {
     if (each !== undefined) timetableOf(each.timing);
@@ -186,7 +200,7 @@ function readVersions(value: Uint8Array): Versions {
   return versions;
 }
 
-function problemOf(read: () => unknown): string | undefined {
+function catchMessage(read: () => unknown): string | undefined {
   try {
     read();
     return undefined;

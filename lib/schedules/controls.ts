@@ -1,5 +1,5 @@
 /**
- * The control that holds for each schedule, so that only `resume` ends a pause.
+ * Decides which control is in effect for each schedule, so that only `resume` ends a pause.
  *
  * A replicated map keeps the version with the most writes behind it, which may be a `run` from a node
  * that did not know of a pause. So controls have an order of their own, their _rank_, and a second map
@@ -48,29 +48,29 @@ export class Controls {
       name: RANKED,
       maxKeys: KEYS_MAX,
       refusal: (copy) => {
-        const control = originalOf(copy);
+        const control = fromRankedCopy(copy);
         if (control === undefined) return "it is no copy of a control";
         return this.#written.trusts(control) ? rules.refusal(control) : "its signer is not trusted";
       },
     });
     const merged = (key: string) => this.get(key)?.value;
     this.#written = replication.map({ ...rules, byOperators: true, merged });
-    for (const copy of this.#ranked.entries()) this.#take(originalOf(copy));
-    for (const control of this.#written.entries()) this.#take(control);
+    for (const copy of this.#ranked.entries()) this.#adopt(fromRankedCopy(copy));
+    for (const control of this.#written.entries()) this.#adopt(control);
     this.#ranked.onChange((copy) => {
-      const control = originalOf(copy)!;
+      const control = fromRankedCopy(copy)!;
       const best = this.get(control.key);
       if (best !== undefined && !outranks(control, best)) return;
-      this.#take(control);
+      this.#adopt(control);
       this.#listener(control, false);
     });
     this.#written.onChange((control, isLocal, lost) => {
-      if (!this.#take(control)) this.#restore(control);
+      if (!this.#adopt(control)) this.#restore(control);
       this.#listener(control, isLocal, lost);
     });
   }
 
-  /** The entry of the control that holds. */
+  /** The entry of the control that is in effect. */
   get(name: string): Entry | undefined {
     return this.#best.get(name);
   }
@@ -80,20 +80,20 @@ export class Controls {
     this.#listener = listener;
   }
 
-  /** Returns whether the control holds now. */
-  #take(control: Entry | undefined): boolean {
+  /** Adopts a control unless a known one outranks it. Returns whether it is in effect now. */
+  #adopt(control: Entry | undefined): boolean {
     if (control?.value === undefined || !isReadable(control)) return false;
     const best = this.get(control.key);
     if (best !== undefined && outranks(best, control)) return false;
     this.#best.set(control.key, control);
-    const copy = copyOf(control);
+    const copy = toRankedCopy(control);
     const held = this.#ranked.get(control.key);
     const isHigher = isNewer({ ...copy, hash: "" }, held);
     if (isHigher && this.#written.trusts(control)) void this.#ranked.merge(copy);
     return true;
   }
 
-  /** All nodes that know the better control make the same entry, and anti-entropy spreads it. */
+  /** Rewrites an unsigned control that lost in the first map. All nodes derive the same entry. */
   #restore(winner: Entry): void {
     const { key, writer, value, signature } = this.get(winner.key) ?? winner;
     if (value === undefined || signature.length > 0) return;
@@ -104,10 +104,10 @@ export class Controls {
 }
 
 /**
- * The rank of a control as the version of an entry. What counts first is the removals of its schedule,
- * then the pauses that overruled, then the resumes; of the rest, one that is paused comes first.
+ * The rank of a control as the version of an entry. Controls are compared by the removals of their
+ * schedule, then by the pauses that overruled, then by the resumes. In a tie, a paused control wins.
  */
-function rankOf(entry: Entry): Pick<Entry, "removals" | "counter"> {
+function computeRank(entry: Entry): Pick<Entry, "removals" | "counter"> {
   const { removals, resumes, paused } = decodeControl(entry.value!);
   const steps = Math.min(entry.removals, COUNT_LIMIT) * COUNT_LIMIT +
     Math.min(resumes, COUNT_LIMIT);
@@ -115,28 +115,30 @@ function rankOf(entry: Entry): Pick<Entry, "removals" | "counter"> {
 }
 
 function outranks(control: Entry, other: Entry): boolean {
-  const [a, b] = [rankOf(control), rankOf(other)];
+  const [a, b] = [computeRank(control), computeRank(other)];
   return a.removals === b.removals ? a.counter > b.counter : a.removals > b.removals;
 }
 
-function copyOf(control: Entry): Entry {
+function toRankedCopy(control: Entry): Entry {
   const { key, writer, content, signature } = control;
   const value = encodeMessage(ENTRY, entryOf(content, signature));
-  return entryOf(encodeContent({ collection: RANKED, key, writer, value, ...rankOf(control) }));
+  return entryOf(
+    encodeContent({ collection: RANKED, key, writer, value, ...computeRank(control) }),
+  );
 }
 
-/** The control in a copy; undefined if the entry is not the one that `copyOf` makes of it. */
-function originalOf({ value = new Uint8Array(), hash }: Entry): Entry | undefined {
+/** The control in a copy; undefined if the entry is not the one that `toRankedCopy` makes of it. */
+function fromRankedCopy({ value = new Uint8Array(), hash }: Entry): Entry | undefined {
   return unlessMalformed(() => {
     const control = decodeMessage(value, { codec: ENTRY, what: "a control" });
     const isCopy = control.collection === CONTROLS && control.value &&
-      copyOf(control).hash === hash;
+      toRankedCopy(control).hash === hash;
     return isCopy ? control : undefined;
   });
 }
 
 function isReadable(control: Entry): boolean {
-  return unlessMalformed(() => rankOf(control)) !== undefined;
+  return unlessMalformed(() => computeRank(control)) !== undefined;
 }
 
 function unlessMalformed<T>(read: () => T): T | undefined {

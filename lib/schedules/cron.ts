@@ -17,16 +17,17 @@ const SHIFT_MAX_MS = 3 * 3_600_000;
 
 /** The times of an expression, in Unix milliseconds; `undefined` if there is none. */
 export interface CronTimes {
+  /** Whether the expression has a field for seconds. */
   readonly hasSeconds: boolean;
-  /** The first one after a time. */
+  /** Returns the first time after `wallMs`. */
   after(wallMs: number): number | undefined;
-  /** The last one before a time. */
+  /** Returns the last time before `wallMs`. */
   before(wallMs: number): number | undefined;
 }
 
 /** Parses an expression. Raises `UsageError` if it or the time zone is invalid. */
 export function cronTimes(expression: string, zone: string): CronTimes {
-  const offsetAt = offsetsOf(zone);
+  const offsetAt = zoneOffsets(zone);
   const fields = expression.trim().split(/\s+/);
   const hasSeconds = fields.length > 5;
   const [minute, hour, day, , weekday] = fields.slice(hasSeconds ? 1 : 0)
@@ -46,13 +47,13 @@ export function cronTimes(expression: string, zone: string): CronTimes {
 }
 
 /** The offset of a zone from UTC at a time, in milliseconds. */
-export type Offsets = (wallMs: number) => number;
+export type ZoneOffsets = (wallMs: number) => number;
 
 /**
  * Croner 11.0.0 takes February 31 for March 3, and so skips the first days of March. Its later
  * versions refuse expressions such as `0 0 5L * *`, which stored schedules may have.
  */
-function nextRun(cron: Cron, wallMs: number, offsetAt: Offsets): number | undefined {
+function nextRun(cron: Cron, wallMs: number, offsetAt: ZoneOffsets): number | undefined {
   const after = (ms: number) => cron.nextRun(new Date(ms))?.getTime() ?? Infinity;
   let nextMs = after(wallMs);
   if (nextMs === Infinity) return undefined;
@@ -64,7 +65,7 @@ function nextRun(cron: Cron, wallMs: number, offsetAt: Offsets): number | undefi
 }
 
 /** Fixed local times, each at the first moment at which the zone's clock has reached it. */
-function inZone(local: CronTimes, offsetAt: Offsets): CronTimes {
+function inZone(local: CronTimes, offsetAt: ZoneOffsets): CronTimes {
   return {
     ...local,
     after(wallMs) {
@@ -87,7 +88,7 @@ function inZone(local: CronTimes, offsetAt: Offsets): CronTimes {
   };
 }
 
-function firstReached(localMs: number, offsetAt: Offsets): number {
+function firstReached(localMs: number, offsetAt: ZoneOffsets): number {
   const [oldMs, newMs] = [offsetAt(localMs - DAY_MS), offsetAt(localMs + DAY_MS)];
   if (oldMs === newMs || offsetAt(localMs - oldMs) === oldMs) return localMs - oldMs;
   let [earlyMs, lateMs] = [localMs - newMs, localMs - oldMs];
@@ -101,8 +102,8 @@ function firstReached(localMs: number, offsetAt: Offsets): number {
   return lateMs;
 }
 
-/** The offsets of a zone. Raises `UsageError` if it is unknown. */
-export function offsetsOf(timeZone: string): Offsets {
+/** Returns the function that gives the UTC offsets of a zone. Raises `UsageError` if it is unknown. */
+export function zoneOffsets(timeZone: string): ZoneOffsets {
   let format: Intl.DateTimeFormat;
   try {
     format = new Intl.DateTimeFormat("en", { timeZone, timeZoneName: "longOffset" });
@@ -128,7 +129,7 @@ function parse(
     // Croner would take the range from Sunday to Sunday for the whole week.
     return new Cron(expression.replace(/\b(sun|0)-sun\b/gi, "0-0"), options);
   } catch (error) {
-    const why = flawOf(expression) ?? errorText(error);
+    const why = describeSyntaxError(expression) ?? errorText(error);
     throw new UsageError(
       `${JSON.stringify(expression)} is no cron expression (${why}); expected ` +
         'minute, hour, day, month and weekday, as in "30 4 * * 1-5"',
@@ -136,8 +137,8 @@ function parse(
   }
 }
 
-/** What is wrong with an expression that Croner refuses, where its own words would mislead. */
-function flawOf(expression: string): string | undefined {
+/** Explains why Croner refuses an expression, if Croner's own message would mislead. */
+function describeSyntaxError(expression: string): string | undefined {
   const fields = expression.match(/\S+/g) ?? [];
   if (fields.length === 0) return "it is empty";
   if (/^\s*@|:|\s#/.test(expression)) return undefined;

@@ -2,7 +2,8 @@
  * The replicated values of a schedule, their encodings and their limits.
  *
  * A schedule is three entries under its name. Its definition has the checks. Its control says whether
- * it is paused, and is apart so that `pause` signs no commands. Its halt is written by the nodes.
+ * it is paused, and is a separate entry so that `pause` signs no commands. The nodes write its halt
+ * when too many repairs have failed.
  * @module
  */
 import { decodeBody, encodeBody } from "../model/body.ts";
@@ -38,27 +39,27 @@ export const HALTS = "schedule_halts";
 export const SCHEDULES_MAX = 100;
 /** Maximum size of an encoded definition. */
 export const SCHEDULE_MAX_BYTES: number = 256 * 1024;
-/** How the arbiters of a definition came about. */
+/** How the arbiters of a definition were chosen. */
 export interface ArbiterChoice {
-  /** Whether an operator has named them. */
+  /** Whether an operator has named the arbiters. */
   readonly named: boolean;
-  /** The counter of the version that replaced earlier arbiters by them; 0 if none did. */
+  /** The counter of the version that last replaced the arbiters; 0 if none did. */
   readonly since: number;
 }
 
-/** What `schedule add` writes. `brakes.arbiters` are the first arbiters (`rosters.ts`). */
+/** The checks and settings of a schedule. `brakes.arbiters` are the first arbiters (`rosters.ts`). */
 export interface Definition extends ScheduleSettings {
   readonly checks: readonly Check[];
-  /** Absent without arbiters, and from release 0.2.0. */
+  /** How the arbiters were chosen; absent without arbiters, and if release 0.2.0 wrote it. */
   readonly choice?: ArbiterChoice;
 }
 
-/** What `schedule pause`, `resume` and `run` write. */
+/** The state of a schedule that `schedule pause`, `resume` and `run` change. */
 export interface Control {
-  /** Those of the definition: a schedule that is removed and added again has a new control. */
+  /** How often the definition was removed: a schedule that is added again gets a new control. */
   readonly removals: number;
   readonly paused: boolean;
-  /** How often it was resumed. */
+  /** How often the schedule was resumed. */
   readonly resumes: number;
   /** When a run was last asked for, in Unix milliseconds by the operator's clock; 0 if never. */
   readonly runAtMs: number;
@@ -67,9 +68,9 @@ export interface Control {
 /** A change of the control of a schedule. */
 export type ControlStep = "pause" | "resume" | "run";
 
-/** That repairs have failed on too many members. */
+/** The record that repairs have failed on too many members. */
 export interface Halt {
-  /** It holds until the schedule has another epoch. */
+  /** The halt lasts until the schedule has another epoch. */
   readonly epoch: string;
   readonly members: readonly string[];
 }
@@ -103,7 +104,7 @@ export const DEFINITION: Codec<Definition> = {
   },
 };
 
-/** An encoded definition with an item at an index of the row of its timing. */
+/** Sets an item in the timing row of an encoded definition, where older releases ignore it. */
 export function withTimingItem(definition: ValueType, index: number, item: ValueType): ValueType {
   const [timing, ...rest] = definition as [ValueType[], ValueType];
   return [[...Array.from({ length: index }, (_, at) => timing[at] ?? null), item], ...rest];
@@ -118,8 +119,11 @@ const CONTROL = exactRow<Control>({
 
 const HALT = row<Halt>({ epoch: TOKEN, members: list(MEMBER, SCHEDULE_COUNT_MAX) });
 
-/** Whether an operator has named the arbiters. Release 0.2.0 did not say, and never chose two or four. */
-export function areNamed({ brakes, choice }: Definition): boolean {
+/**
+ * Whether an operator has named the arbiters. Release 0.2.0 did not say, and never chose two or
+ * four.
+ */
+export function hasNamedArbiters({ brakes, choice }: Definition): boolean {
   return choice?.named ?? [2, 4].includes(brakes.arbiters.length);
 }
 
@@ -133,7 +137,7 @@ export function encodeDefinition(definition: Definition): Uint8Array {
   );
 }
 
-/** Decodes a definition; of an entry, the one that release 0.2.0 reads. Raises `WireError`. */
+/** Decodes a definition; from an entry with several versions, the shared one. Raises `WireError`. */
 export function decodeDefinition(value: Uint8Array): Definition {
   const what = "the schedule";
   return decodeMessage(value, { codec: DEFINITION, what, maxBytes: SCHEDULE_MAX_BYTES });
@@ -144,14 +148,17 @@ export function decodeControl(value: Uint8Array): Control {
   return decodeMessage(value, { codec: CONTROL, what: "the control", maxBytes: 64 });
 }
 
-/** The control that holds for a definition, from the entry in `CONTROLS`. Raises `WireError`. */
+/**
+ * Returns the control in effect for a definition, given its entry in `CONTROLS`. Raises
+ * `WireError`.
+ */
 export function controlOf({ removals }: Entry, entry: Entry | undefined): Control {
   const control = entry?.value && decodeControl(entry.value);
   if (control?.removals === removals) return control;
   return { removals, paused: false, resumes: 0, runAtMs: 0 };
 }
 
-/** The value for `CONTROLS` that follows a control after a step at the time `wallMs`. */
+/** Encodes the control that results from a step at the time `wallMs`. */
 export function controlValue(control: Control, step: ControlStep, wallMs: number): Uint8Array {
   const changes = {
     pause: { paused: true },
@@ -161,8 +168,8 @@ export function controlValue(control: Control, step: ControlStep, wallMs: number
   return encodeMessage(CONTROL, { ...control, ...changes[step] });
 }
 
-/** Failed repairs and repairs in a window are counted per epoch; `resume` and `remove` end one. */
-export function epochOf({ removals, resumes }: Control): string {
+/** Names the epoch of a control. Brakes count repairs per epoch; `resume` and `remove` end one. */
+export function formatEpoch({ removals, resumes }: Control): string {
   return `${removals}.${resumes}`;
 }
 

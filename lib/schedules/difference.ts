@@ -8,11 +8,11 @@ import { hiddenCheck } from "../model/passwords.ts";
 import { formatDuration } from "../base/duration.ts";
 import type { ScheduleSettings } from "../status/schedule_model.ts";
 import { amountText } from "../status/schedule_records.ts";
-import { areNamed, type Definition } from "./definition.ts";
+import { type Definition, hasNamedArbiters } from "./definition.ts";
 
 /** One value that differs. It was added if it has no `before`, and removed if it has no `after`. */
-export interface Difference {
-  /** The check that it belongs to; absent for a setting of the schedule. */
+export interface DefinitionChange {
+  /** The check that the value belongs to; absent for a setting of the schedule. */
   readonly check?: string;
   /** The flag, or the field of the check file. */
   readonly name: string;
@@ -20,13 +20,13 @@ export interface Difference {
   readonly after?: string;
 }
 
-/** Texts by name. */
-export type Values = ReadonlyMap<string, string>;
+/** Formatted values, by the name of their flag or field. */
+export type NamedValues = ReadonlyMap<string, string>;
 
 /** The settings that are set, by the names of their flags. */
-export function settingValues(settings: ScheduleSettings): Values {
+export function settingValues(settings: ScheduleSettings): NamedValues {
   const { timing, target, brakes, alertAfter, alertWhen } = settings;
-  return valuesOf({
+  return formatValues({
     ...(timing.type === "every"
       ? { every: formatDuration(timing.everyMs) }
       : { cron: timing.cron, "time-zone": timing.zone }),
@@ -43,7 +43,7 @@ export function settingValues(settings: ScheduleSettings): Values {
 }
 
 /** All values of a check but its name, by the names that a check file has for them. */
-export function checkValues({ name: _, type, fields, ...common }: Check): Values {
+export function checkValues({ name: _, type, fields, ...common }: Check): NamedValues {
   const named = Object.entries(common).map(([key, value]) => {
     const name = key.replace(/Ms$/, "").replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
     return [name, key.endsWith("Ms") ? formatDuration(value as number) : value];
@@ -51,14 +51,17 @@ export function checkValues({ name: _, type, fields, ...common }: Check): Values
   const { action_timeout, recheck, ...others } = Object.fromEntries(named);
   const ofAction = common.action === undefined ? {} : { action_timeout, recheck };
   return new Map([
-    ...valuesOf({ type }),
-    ...valuesOf(fields),
-    ...valuesOf({ ...others, ...ofAction }),
+    ...formatValues({ type }),
+    ...formatValues(fields),
+    ...formatValues({ ...others, ...ofAction }),
   ]);
 }
 
-/** What a new definition changes; empty if it means the same. Private values are hidden. */
-export function differences(before: Definition | undefined, after: Definition): Difference[] {
+/** Lists what a new definition changes; empty if both are equivalent. Private values are hidden. */
+export function diffDefinitions(
+  before: Definition | undefined,
+  after: Definition,
+): DefinitionChange[] {
   const byName = (checks: readonly Check[] = []) =>
     new Map(checks.map((check) => [check.name, checkValues(check)]));
   const [old, next] = [byName(before?.checks), byName(after.checks)];
@@ -66,7 +69,7 @@ export function differences(before: Definition | undefined, after: Definition): 
   const nextShown = byName(after.checks.map(hiddenCheck));
   // Actions with the same `serial` run in the order of their checks.
   const [oldOrder, nextOrder] = [old, next].map((checks) =>
-    valuesOf({ order: [...checks.keys()].filter((name) => old.has(name) && next.has(name)) })
+    formatValues({ order: [...checks.keys()].filter((name) => old.has(name) && next.has(name)) })
   );
   return [
     ...compare(before && settingValues(before), settingValues(after)),
@@ -75,37 +78,37 @@ export function differences(before: Definition | undefined, after: Definition): 
     ...[...new Set([...old.keys(), ...next.keys()])].flatMap((check) =>
       compare(old.get(check), next.get(check)).map(({ name }) => ({
         check,
-        ...differenceOf(name, oldShown.get(check)?.get(name), nextShown.get(check)?.get(name)),
+        ...toChange(name, oldShown.get(check)?.get(name), nextShown.get(check)?.get(name)),
       }))
     ),
   ];
 }
 
-function choiceValues(definition: Definition): Values {
-  return valuesOf({
-    "arbiters named": areNamed(definition) || undefined,
+function choiceValues(definition: Definition): NamedValues {
+  return formatValues({
+    "arbiters named": hasNamedArbiters(definition) || undefined,
     "arbiters since version": definition.choice?.since || undefined,
   });
 }
 
-function compare(old: Values = new Map(), next: Values = new Map()): Difference[] {
+function compare(old: NamedValues = new Map(), next: NamedValues = new Map()): DefinitionChange[] {
   return [...new Set([...old.keys(), ...next.keys()])].flatMap((name) => {
     const [before, after] = [old.get(name), next.get(name)];
-    return before === after ? [] : differenceOf(name, before, after);
+    return before === after ? [] : toChange(name, before, after);
   });
 }
 
-function differenceOf(name: string, before?: string, after?: string): Difference {
+function toChange(name: string, before?: string, after?: string): DefinitionChange {
   return { name, ...(before !== undefined && { before }), ...(after !== undefined && { after }) };
 }
 
-function valuesOf(values: Readonly<Record<string, unknown>>): Values {
+function formatValues(values: Readonly<Record<string, unknown>>): NamedValues {
   const set = Object.entries(values).filter(([, value]) => value !== undefined);
-  return new Map(set.map(([name, value]) => [name, valueText(value)]));
+  return new Map(set.map(([name, value]) => [name, formatValue(value)]));
 }
 
 /** Different values have different texts: a text that could be read as JSON is quoted. */
-function valueText(value: unknown): string {
+function formatValue(value: unknown): string {
   const isPlain = typeof value === "string" &&
     !/^(?:["[{\s]|(?:true|false|null|-?[\d.e+-]*)$)|\n|\s$/.test(value);
   return isPlain ? value : JSON.stringify(value);

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { differences } from "./difference.ts";
+import { diffDefinitions } from "./difference.ts";
 
 const CHECK = {
   name: "motd",
@@ -18,7 +18,8 @@ const BASE = {
   alertAfter: 2,
   checks: [CHECK, OTHER],
 };
-const changed = (check) => differences(BASE, { ...BASE, checks: [{ ...CHECK, ...check }, OTHER] });
+const changed = (check) =>
+  diffDefinitions(BASE, { ...BASE, checks: [{ ...CHECK, ...check }, OTHER] });
 
 Deno.test("a difference names the flag or the field, with both values", () => {
   assertEquals(changed({}), []);
@@ -26,15 +27,18 @@ Deno.test("a difference names the flag or the field, with both values", () => {
     { check: "motd", name: "action_timeout", before: "30s", after: "1s" },
     { check: "motd", name: "serial", after: "apt" },
   ]);
-  assertEquals(differences(BASE, { ...BASE, target: { where: "a=b" }, checks: [OTHER, CHECK] }), [
-    { name: "target", after: "a=b" },
-    { name: "order", before: '["motd","other"]', after: '["other","motd"]' },
-  ]);
+  assertEquals(
+    diffDefinitions(BASE, { ...BASE, target: { where: "a=b" }, checks: [OTHER, CHECK] }),
+    [
+      { name: "target", after: "a=b" },
+      { name: "order", before: '["motd","other"]', after: '["other","motd"]' },
+    ],
+  );
 });
 
 Deno.test("values that differ only in their type are a difference", () => {
   const withValue = (value) => ({ ...BASE, checks: [{ ...CHECK, fields: { value } }] });
   for (const [one, other] of [[1, "1"], [true, "true"], [["a"], '["a"]'], ["a", "a "]]) {
-    assertEquals(differences(withValue(one), withValue(other)).length, 1);
+    assertEquals(diffDefinitions(withValue(one), withValue(other)).length, 1);
   }
 });

@@ -30,9 +30,9 @@ export interface LeaseRequest {
   /** The hash of the definition. An arbiter with another version or epoch refuses. */
   readonly version: string;
   readonly epoch: string;
-  /** Random; not used again after its release. */
+  /** A random id, which is not used again after its release. */
   readonly id: string;
-  /** From 0; absent without `maxRepairing`. */
+  /** The index of the slot, from 0; absent without `maxRepairing`. */
   readonly slot?: number;
   readonly durationMs: number;
   /** The id of the roster whose votes are counted; absent from release 0.2.0. */
@@ -47,13 +47,13 @@ export interface LeaseResponse {
   readonly taken: readonly number[];
   /** The members whose repairs have failed in this epoch, or whose leases have expired. */
   readonly failed: readonly string[];
-  /** Those of them that have reported their failure. */
+  /** The members in `failed` that have reported their failure. */
   readonly reported?: readonly string[];
   /** The holders of other leases, if failures are counted. */
   readonly holders?: readonly string[];
-  /** Whether it refuses because the arbiters are changing, or it knows another roster. */
+  /** Whether the arbiter refuses because the arbiters are changing, or it knows another roster. */
   readonly changing?: boolean;
-  /** Why it could not store the lease. */
+  /** Why the arbiter could not store the lease. */
   readonly problem?: string;
   /** The holders of expired leases that keep their slots. */
   readonly late?: readonly string[];
@@ -64,7 +64,7 @@ export interface Release {
   readonly schedule: string;
   readonly epoch: string;
   readonly id: string;
-  /** Whether a repair failed under it. */
+  /** Whether a repair failed under the lease. */
   readonly failed: boolean;
 }
 
@@ -72,7 +72,7 @@ export interface Release {
 export interface ReleaseResponse {
   /** The members that have reported a failed repair in the epoch. */
   readonly failed: readonly string[];
-  /** Whether it may have passed the lease to arbiters that the holder does not know yet. */
+  /** Whether the arbiter may have passed the lease to arbiters that the holder does not know yet. */
   readonly changing: boolean;
 }
 
@@ -127,8 +127,11 @@ export const RELEASE: Method<Release, readonly string[]> = {
   response: FAILED,
 };
 
-/** The number of slots. A share of the targeted members is rounded down, to at least 1. */
-export function slotsOf(maxRepairing: Amount, targeted: () => number): number {
+/**
+ * Counts the slots of `-max-repairing`. A share of the targeted members is rounded down, to at
+ * least 1.
+ */
+export function countSlots(maxRepairing: Amount, targeted: () => number): number {
   const slots = maxRepairing.type === "count"
     ? maxRepairing.count
     : Math.floor(Number((targeted() * maxRepairing.percent / 100).toFixed(6)));

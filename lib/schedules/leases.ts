@@ -7,7 +7,7 @@ import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { CHECK_NAME_MAX_BYTES } from "../base/limits.ts";
 import {
   boolean,
-  count as countOf,
+  count,
   decodeMessage,
   encodeMessage,
   list,
@@ -20,6 +20,7 @@ import type { Runtime } from "../runtime/runtime.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
 import { ARBITERS_MAX, MEMBER, SCHEDULE_NAME, TOKEN } from "../status/schedule_codec.ts";
 import {
+  countSlots,
   END,
   HOLDS,
   LEASE,
@@ -29,10 +30,9 @@ import {
   type Release,
   type ReleaseResponse,
   SLOTS_MAX,
-  slotsOf,
 } from "./lease_calls.ts";
-import { haltedHold, type Hold } from "./repair_log.ts";
-import { majorityOf, type Roster, type Rosters } from "./rosters.ts";
+import { haltedHold, type RepairHold } from "./repair_log.ts";
+import { quorumSize, type Roster, type Rosters } from "./rosters.ts";
 
 /** Added to a lease for the calls and for the durable record before the action. */
 const START_MS = 20_000;
@@ -44,23 +44,23 @@ const CHANGE_POLL_MS = 200;
 /** Releases that are retried at once; an arbiter that misses one lets the lease expire. */
 const RETRIED_MAX = 100;
 
-/** What a later session needs to release a lease. */
+/** The durable part of a lease, with which a later session releases it. */
 export interface StoredLease extends Release {
-  /** The arbiters that may hold it. */
+  /** The arbiters that may have granted the lease. */
   readonly arbiters: readonly string[];
-  /** Absent without `-max-repairing`, and once its release has begun. */
+  /** The leased slot; absent without `-max-repairing`, and once the release has begun. */
   slot?: number;
-  /** The check whose repair has rebooted the machine under it. */
+  /** The check whose repair has rebooted the machine under this lease. */
   rebootedBy?: string;
 }
 
 /** A lease of this node, from its first request to its release. */
 export interface Lease extends StoredLease {
   arbiters: readonly string[];
-  /** The id of the roster that `arbiters` are of; absent before a request, and after a restart. */
+  /** The id of the roster that `arbiters` belong to; absent before a request, and after a restart. */
   roster?: string;
   failed: boolean;
-  /** Until when a majority holds it, by this node's monotonic clock. */
+  /** The time until which a majority has granted the lease, by this node's monotonic clock. */
   untilMs: number;
 }
 
@@ -70,7 +70,7 @@ const STORED_LEASE = row<StoredLease>({
   id: TOKEN,
   failed: boolean,
   arbiters: list(MEMBER, ARBITERS_MAX),
-  slot: optional(countOf(SLOTS_MAX)),
+  slot: optional(count(SLOTS_MAX)),
   rebootedBy: optional(text({ max: CHECK_NAME_MAX_BYTES })),
 });
 
@@ -79,8 +79,8 @@ export interface LeasesOptions extends Runtime {
   /** The name of this node. */
   readonly self: string;
   readonly catalog: Pick<Catalog, "get" | "haltIfFailed">;
-  readonly rosters: Pick<Rosters, "of">;
-  /** The number of members that a schedule is for, and that have not failed. */
+  readonly rosters: Pick<Rosters, "current">;
+  /** Counts the members that a schedule targets and that have not failed. */
   readonly targeted: (schedule: Schedule) => number;
   /** Whether a member is alive or suspect. */
   readonly isUp: (name: string) => boolean;
@@ -88,7 +88,7 @@ export interface LeasesOptions extends Runtime {
   readonly records: OpenRecords;
 }
 
-/** What the arbiters have answered to one request. */
+/** The arbiters' responses to one request, added up. */
 interface Votes {
   granted: number;
   readonly taken: Set<number>;
@@ -124,7 +124,7 @@ export class Leases {
   }
 
   /**
-   * The lease of a schedule that is kept over a reboot, if there is one. `rebootedBy` is the check
+   * Returns the lease of a schedule that is kept over a reboot, if any. `rebootedBy` is the check
    * whose repair has just rebooted the machine.
    */
   keep(schedule: string, rebootedBy: string | undefined): Lease | undefined {
@@ -136,13 +136,13 @@ export class Leases {
   }
 
   /** Gets a lease that covers a repair of `repairMs`, or says why there is none now. */
-  async acquire(schedule: Schedule, repairMs: number): Promise<Lease | Hold> {
+  async acquire(schedule: Schedule, repairMs: number): Promise<Lease | RepairHold> {
     const { isUp, random, rosters, targeted } = this.#options;
     const { maxRepairing } = schedule.definition.brakes;
-    const roster = rosters.of(schedule);
+    const roster = rosters.current(schedule);
     const arbiters = roster.seats.map(({ name }) => name).filter(isUp);
-    if (arbiters.length < majorityOf(roster.seats)) return noMajority(roster);
-    const slots = maxRepairing && slotsOf(maxRepairing, () => targeted(schedule));
+    if (arbiters.length < quorumSize(roster.seats)) return noMajorityHold(roster);
+    const slots = maxRepairing && countSlots(maxRepairing, () => targeted(schedule));
     let free = Array.from({ length: slots ?? 0 }, (_, slot) => slot);
     for (let attempt = 1;; attempt++) {
       const slot = free[Math.floor(random.next() * free.length)];
@@ -157,7 +157,7 @@ export class Leases {
       };
       this.#held.add(lease.id);
       this.#store(lease);
-      const { hold, votes } = await this.#ask(schedule, lease, repairMs);
+      const { hold, votes } = await this.#request(schedule, lease, repairMs);
       if (hold === undefined) return lease;
       void this.release(lease);
       free = free.filter((other) => other !== slot && !votes.taken.has(other));
@@ -167,9 +167,13 @@ export class Leases {
   }
 
   /** Makes a lease cover a repair that starts now; resolves with the reason if it does not. */
-  async extend(schedule: Schedule, lease: Lease, repairMs: number): Promise<Hold | undefined> {
+  async extend(
+    schedule: Schedule,
+    lease: Lease,
+    repairMs: number,
+  ): Promise<RepairHold | undefined> {
     if (!lease.failed && this.covers(lease, repairMs + START_MS / 2)) return undefined;
-    return (await this.#ask(schedule, lease, repairMs)).hold;
+    return (await this.#request(schedule, lease, repairMs)).hold;
   }
 
   /** Whether a lease lasts for at least this time from now. */
@@ -177,7 +181,7 @@ export class Leases {
     return this.#options.clock.nowMs() + durationMs <= lease.untilMs;
   }
 
-  /** Notes that a repair has failed under a lease. */
+  /** Records that a repair has failed under a lease. */
   fail(lease: Lease): void {
     lease.failed = true;
     this.#store(lease);
@@ -191,9 +195,9 @@ export class Leases {
     delete lease.slot;
     if (this.#held.delete(lease.id)) this.#store(lease);
     const schedule = catalog.get(lease.schedule);
-    const roster = schedule && rosters.of(schedule);
+    const roster = schedule && rosters.current(schedule);
     if (roster !== undefined && roster.id !== lease.roster) {
-      // Their predecessors have passed the lease on, unless an operator has changed the arbiters.
+      // The former arbiters have passed the lease on, unless an operator has changed the arbiters.
       const former = attempt === 0 ? lease.arbiters.filter(isUp) : [];
       lease.arbiters = [...new Set([...roster.seats.map(({ name }) => name), ...former])];
       lease.roster = roster.id;
@@ -232,35 +236,35 @@ export class Leases {
     void this.#records.put(lease.id, encodeMessage(STORED_LEASE, stored), { lazy: true });
   }
 
-  /** A change of the arbiters takes a few round trips, so it is awaited for a moment. */
-  async #ask(
+  /** Requests a lease. Retries for `CHANGE_WAIT_MS` while the arbiters are changing. */
+  async #request(
     schedule: Schedule,
     lease: Lease,
     repairMs: number,
-  ): Promise<{ hold?: Hold; votes: Votes }> {
+  ): Promise<{ hold?: RepairHold; votes: Votes }> {
     const { clock, rosters, timers } = this.#options;
     const durationMs = Math.min(LEASE_MAX_MS, repairMs + START_MS);
-    const patientUntilMs = clock.nowMs() + CHANGE_WAIT_MS;
+    const deadlineMs = clock.nowMs() + CHANGE_WAIT_MS;
     for (;;) {
-      const [roster, sentMs] = [rosters.of(schedule), clock.nowMs()];
-      const votes = await this.#poll(schedule, roster, lease, durationMs);
+      const [roster, sentMs] = [rosters.current(schedule), clock.nowMs()];
+      const votes = await this.#collectVotes(schedule, roster, lease, durationMs);
       const hold = this.#failureHold(schedule, lease, votes);
       if (hold !== undefined) return { hold, votes };
-      if (votes.granted >= majorityOf(roster.seats)) {
+      if (votes.granted >= quorumSize(roster.seats)) {
         lease.untilMs = Math.max(lease.untilMs, sentMs + durationMs);
         return { votes };
       }
-      if (votes.late.size > 0) return { hold: slotsKept(schedule, votes.late), votes };
-      if (votes.taken.size > 0) return { hold: slotsTaken(), votes };
-      if (!votes.changing || clock.nowMs() >= patientUntilMs) {
-        return { hold: noMajority(roster, votes.problem), votes };
+      if (votes.late.size > 0) return { hold: slotsKeptHold(schedule, votes.late), votes };
+      if (votes.taken.size > 0) return { hold: slotsTakenHold(), votes };
+      if (!votes.changing || clock.nowMs() >= deadlineMs) {
+        return { hold: noMajorityHold(roster, votes.problem), votes };
       }
       await new Promise<void>((resolve) => timers.after(CHANGE_POLL_MS, resolve));
     }
   }
 
-  /** The hold of `-max-failures`. */
-  #failureHold(schedule: Schedule, lease: Lease, votes: Votes): Hold | undefined {
+  /** Returns the hold that `-max-failures` imposes, if any. */
+  #failureHold(schedule: Schedule, lease: Lease, votes: Votes): RepairHold | undefined {
     const { catalog, self, targeted } = this.#options;
     const { maxFailures = Infinity, maxRepairing } = schedule.definition.brakes;
     const { reported, failed, holders } = votes;
@@ -268,15 +272,20 @@ export class Leases {
     if (catalog.haltIfFailed(schedule.name, schedule.epoch, reported)) {
       return haltedHold(schedule, [...reported].sort());
     }
-    if (failed.size >= maxFailures) return unreported(schedule, failed.difference(reported));
+    if (failed.size >= maxFailures) return unreportedHold(schedule, failed.difference(reported));
     // One arbiter may count a lease as running whose slot the others have leased again.
-    const slots = maxRepairing ? slotsOf(maxRepairing, () => targeted(schedule)) : Infinity;
+    const slots = maxRepairing ? countSlots(maxRepairing, () => targeted(schedule)) : Infinity;
     const reached = failed.union(holders).add(self).size;
-    return reached >= maxFailures + slots ? slotsTaken() : undefined;
+    return reached >= maxFailures + slots ? slotsTakenHold() : undefined;
   }
 
   /** Resolves as soon as a majority has granted the lease, or no longer can. */
-  #poll({ entry }: Schedule, roster: Roster, lease: Lease, durationMs: number): Promise<Votes> {
+  #collectVotes(
+    { entry }: Schedule,
+    roster: Roster,
+    lease: Lease,
+    durationMs: number,
+  ): Promise<Votes> {
     const asked = roster.seats.map(({ name }) => name).filter(this.#options.isUp);
     if (lease.roster !== roster.id) {
       // The lease may have been copied to all of them.
@@ -284,7 +293,7 @@ export class Leases {
       lease.roster = roster.id;
     }
     lease.arbiters = [...new Set([...lease.arbiters, ...asked])];
-    const majority = majorityOf(roster.seats);
+    const majority = quorumSize(roster.seats);
     const request = { ...lease, version: entry.hash, durationMs };
     const votes: Votes = {
       granted: 0,
@@ -303,7 +312,7 @@ export class Leases {
       open--;
       // Release 0.2.0 knows no rosters, and has a vote only in the first.
       if (answer.ok && (answer.response.changing !== undefined || roster.generation === 0)) {
-        count(votes, arbiter, answer.response);
+        addVote(votes, arbiter, answer.response);
       }
       if (votes.granted >= majority || votes.granted + open < majority) decided.resolve(votes);
     });
@@ -311,7 +320,7 @@ export class Leases {
   }
 }
 
-function count(votes: Votes, arbiter: string, response: LeaseResponse): void {
+function addVote(votes: Votes, arbiter: string, response: LeaseResponse): void {
   const { granted, taken, failed, reported = failed, holders = [], changing, problem } = response;
   if (granted) votes.granted++;
   if (changing) votes.changing = true;
@@ -323,25 +332,25 @@ function count(votes: Votes, arbiter: string, response: LeaseResponse): void {
   for (const member of response.late ?? []) votes.late.add(member);
 }
 
-function slotsTaken(): Hold {
+function slotsTakenHold(): RepairHold {
   return { why: "no_lease", reason: "other members are repairing (-max-repairing)" };
 }
 
-function slotsKept({ name }: Schedule, members: ReadonlySet<string>): Hold {
+function slotsKeptHold({ name }: Schedule, members: ReadonlySet<string>): RepairHold {
   const [first, ...more] = [...members].sort();
   const reason = `${first}${more.length > 0 ? ` and ${more.length} more` : ""} did not come back ` +
     `and pass after a repair (-max-repairing); "gcheck schedule resume ${name}" ends the wait`;
   return { why: "no_lease", reason };
 }
 
-function unreported({ name }: Schedule, members: ReadonlySet<string>): Hold {
+function unreportedHold({ name }: Schedule, members: ReadonlySet<string>): RepairHold {
   const [first, ...more] = [...members].sort();
   const reason = `${first}${more.length > 0 ? ` and ${more.length} more` : ""} did not report ` +
     `the end of a repair (-max-failures); "gcheck schedule resume ${name}" ends the wait`;
   return { why: "no_lease", reason };
 }
 
-function noMajority({ seats }: Roster, problem?: string): Hold {
+function noMajorityHold({ seats }: Roster, problem?: string): RepairHold {
   const arbiters = seats.map(({ name }) => name).join(", ");
   const reason = `no majority of the arbiters (${arbiters}) grants a lease`;
   return { why: "no_lease", reason: problem === undefined ? reason : `${reason}; ${problem}` };

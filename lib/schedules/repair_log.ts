@@ -27,13 +27,13 @@ import { MEMBER, SCHEDULE_NAME, TOKEN } from "../status/schedule_codec.ts";
 
 /** Longest back-off. */
 const BACK_OFF_MAX_MS = 3_600_000;
-/** Members that the reason of a halt names. */
+/** Maximum members that the reason of a halt names. */
 const NAMED_MAX = 5;
 
 /** Why an action does not start. */
-export interface Hold {
+export interface RepairHold {
   readonly why: HeldRepair["why"];
-  /** For people. It stays the same while the hold lasts, so that reports do not change. */
+  /** The text for users. It stays the same while the hold lasts, so that reports do not change. */
   readonly reason: string;
 }
 
@@ -44,7 +44,7 @@ export interface RunningRepair extends ResumedCheck {
   /** The writer and the counter of the definition, for the audit log. */
   readonly writer: string;
   readonly counter: number;
-  /** The id of the boot in which it started. */
+  /** The id of the boot in which the action started. */
   readonly boot?: string | undefined;
 }
 
@@ -56,7 +56,7 @@ interface History {
   /** The hash of the definition of the last repair. */
   readonly version: string;
   readonly startsMs: readonly number[];
-  /** Repairs since the check last passed. */
+  /** The number of repairs since the check last passed. */
   readonly tries: number;
   /** When the last repair ended. */
   readonly endMs: number;
@@ -86,17 +86,17 @@ const HISTORY = row<History>({
   content: optional(TOKEN),
 });
 
-const contents = new WeakMap<Check, string>();
+const checkHashes = new WeakMap<Check, string>();
 
-function contentOf(check: Check): string {
-  const content = contents.get(check) ??
+function hashCheck(check: Check): string {
+  const content = checkHashes.get(check) ??
     createHash("sha256").update(JSON.stringify([...checkValues(check)].sort())).digest("hex");
-  contents.set(check, content);
+  checkHashes.set(check, content);
   return content;
 }
 
 /** The hold of a schedule whose repairs have failed on these members. */
-export function haltedHold({ name }: Schedule, members: readonly string[]): Hold {
+export function haltedHold({ name }: Schedule, members: readonly string[]): RepairHold {
   const more = members.length > NAMED_MAX ? ` and ${members.length - NAMED_MAX} more` : "";
   const reason = `repairs have failed on ${members.slice(0, NAMED_MAX).join(", ")}${more} ` +
     `(-max-failures); all are halted until "gcheck schedule resume ${name}"`;
@@ -111,7 +111,7 @@ export class RepairLog {
   /** By schedule and check. */
   readonly #histories = new Map<string, History>();
 
-  /** The repairs that were running when the earlier session ended. Each needs its `ended`. */
+  /** The repairs that were running when the earlier session ended. Call `recordEnd` for each. */
   readonly interrupted: readonly RunningRepair[];
 
   /** Raises `StoreError` and `WireError`. */
@@ -121,7 +121,7 @@ export class RepairLog {
     this.#clock = clock;
     for (const [key, bytes] of this.#records.list()) {
       const stored = decodeMessage(bytes, { codec: HISTORY, what: "a stored repair" });
-      this.#histories.set(key, this.#mirrored(stored));
+      this.#histories.set(key, this.#swapTimesAndAges(stored));
     }
     this.interrupted = [...this.#histories.values()].flatMap(({ running }) => running ?? [])
       .map((repair) => ({
@@ -130,8 +130,8 @@ export class RepairLog {
       }));
   }
 
-  /** Why the check may not be repaired now; `undefined` if it may. */
-  hold(schedule: Schedule, check: string): Hold | undefined {
+  /** Returns the brake that forbids a repair of the check now, if any. */
+  findHold(schedule: Schedule, check: string): RepairHold | undefined {
     const { startsMs, tries, endMs } = this.#current(schedule, check);
     const { maxRepairs, repairWindowMs } = schedule.definition.brakes;
     if (startsMs.length >= maxRepairs) {
@@ -148,7 +148,7 @@ export class RepairLog {
   }
 
   /** Records that an action starts. Resolves when that is durable, or with the error. */
-  starting(schedule: Schedule, repair: RunningRepair): ReturnType<Records["put"]> {
+  recordStart(schedule: Schedule, repair: RunningRepair): ReturnType<Records["put"]> {
     const running = { ...repair, boot: this.#boot };
     const history = this.#current(schedule, running.check.name);
     const nowMs = this.#clock.nowMs();
@@ -157,14 +157,14 @@ export class RepairLog {
   }
 
   /** Records the end of an action whose check is to run again. */
-  acted(schedule: string, found: CheckResult): void {
+  recordActionEnd(schedule: string, found: CheckResult): void {
     const history = this.#histories.get(`${schedule}/${found.check}`);
     if (history?.running === undefined) return;
     void this.#store({ ...history, running: { ...history.running, found } }, { lazy: true });
   }
 
-  /** Records the end of a repair, with the result after its recheck. A refused one counts for no brake. */
-  ended(schedule: string, { check, outcome, action }: CheckResult): void {
+  /** Records the end of a repair, with the result after its recheck. Brakes ignore a refused one. */
+  recordEnd(schedule: string, { check, outcome, action }: CheckResult): void {
     const history = this.#histories.get(`${schedule}/${check}`);
     if (history === undefined) return;
     const { startsMs, tries } = history;
@@ -195,10 +195,13 @@ export class RepairLog {
     }
   }
 
-  /** The history that counts now: a new epoch or a changed check ends both brakes, a new version the back-off. */
+  /**
+   * The history that counts now: a new epoch or a changed check ends both brakes, a new version the
+   * back-off.
+   */
   #current({ name, epoch, entry, definition }: Schedule, check: string): History {
     const present = definition.checks.find((each) => each.name === check);
-    const content = present && contentOf(present);
+    const content = present && hashCheck(present);
     const none = {
       schedule: name,
       check,
@@ -224,11 +227,11 @@ export class RepairLog {
   #store(history: History, options?: { lazy: boolean }): ReturnType<Records["put"]> {
     const key = `${history.schedule}/${history.check}`;
     this.#histories.set(key, history);
-    return this.#records.put(key, encodeMessage(HISTORY, this.#mirrored(history)), options);
+    return this.#records.put(key, encodeMessage(HISTORY, this.#swapTimesAndAges(history)), options);
   }
 
   /** Turns times into ages, or ages into times. */
-  #mirrored(history: History): History {
+  #swapTimesAndAges(history: History): History {
     const nowMs = this.#clock.nowMs();
     const mirror = (ms: number) => Math.ceil(nowMs) - Math.ceil(ms);
     return { ...history, startsMs: history.startsMs.map(mirror), endMs: mirror(history.endMs) };

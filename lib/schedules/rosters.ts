@@ -29,7 +29,7 @@ import { ARBITERS_MAX, MEMBER, TOKEN } from "../status/schedule_codec.ts";
 export const OLD_RELEASE = "0.2.0";
 const ROSTERS = "schedule_arbiters";
 
-/** The place of one arbiter. */
+/** One arbiter in a roster. */
 export interface Seat {
   readonly name: string;
   /** The id of the member's state; absent in generation 0, and if the member has not answered yet. */
@@ -38,11 +38,11 @@ export interface Seat {
 
 /** One generation of the arbiters of a schedule. */
 export interface Roster {
-  /** Lineage and generation. */
+  /** `LINEAGE/GENERATION`. */
   readonly id: string;
   readonly lineage: string;
   readonly generation: number;
-  /** In the order of their names. */
+  /** The arbiters, sorted by name. */
   readonly seats: readonly Seat[];
 }
 
@@ -52,7 +52,7 @@ export interface StoredRoster extends Pick<Entry, "removals" | "counter"> {
 }
 
 /** A member that can be an arbiter. */
-export interface Candidate {
+export interface ArbiterCandidate {
   readonly name: string;
   readonly ephemeral?: boolean | undefined;
 }
@@ -70,8 +70,8 @@ export const STORED_ROSTER: Codec<StoredRoster> = row<StoredRoster>({
   seats: SEATS,
 });
 
-/** The number of votes that are a majority of so many seats. */
-export function majorityOf(seats: readonly unknown[]): number {
+/** The number of votes that make a majority of the seats. */
+export function quorumSize(seats: readonly unknown[]): number {
   return Math.floor(seats.length / 2) + 1;
 }
 
@@ -81,12 +81,12 @@ export function majorityOf(seats: readonly unknown[]): number {
  */
 export function chooseArbiters(
   schedule: string,
-  others: readonly Candidate[],
-  kept: readonly Candidate[] = [],
+  others: readonly ArbiterCandidate[],
+  kept: readonly ArbiterCandidate[] = [],
 ): string[] {
-  const hasLasting = [...kept, ...others].some(({ ephemeral }) => !ephemeral);
-  const names = (members: readonly Candidate[]) =>
-    members.filter(({ ephemeral }) => !(ephemeral && hasLasting)).map(({ name }) => name);
+  const hasPermanent = [...kept, ...others].some(({ ephemeral }) => !ephemeral);
+  const names = (members: readonly ArbiterCandidate[]) =>
+    members.filter(({ ephemeral }) => !(ephemeral && hasPermanent)).map(({ name }) => name);
   const ranked = [...new Set([...names(kept), ...rendezvous(schedule, names(others))])];
   return ranked.slice(0, [ARBITERS_MAX, 3].find((size) => size <= ranked.length) ?? 1).sort();
 }
@@ -96,7 +96,7 @@ export interface RostersOptions {
   /** The name of this node. */
   readonly self: string;
   readonly replication: Pick<Replication, "map">;
-  /** Not called by the constructor. */
+  /** Returns the catalog, which is created later; the constructor does not call this. */
   readonly catalog: () => Pick<Catalog, "get" | "entry">;
   /** Called with the name of a schedule whose roster has changed. */
   readonly onChange: (schedule: string) => void;
@@ -118,43 +118,43 @@ export class Rosters {
     this.#map = options.replication.map({
       name: ROSTERS,
       maxKeys: KEYS_MAX,
-      refusal: (entry) => this.#valueOf(entry) ? undefined : "its value is malformed",
+      refusal: (entry) => this.#decode(entry) ? undefined : "its value is malformed",
       isObsolete: (entry) => this.#isObsolete(entry),
     });
     this.#map.onChange(({ key }) => options.onChange(key.split("/")[0]!));
   }
 
   /** The newest roster of a schedule. It has no seats if no brake needs arbiters. */
-  of(schedule: Schedule): Roster {
-    const lineage = this.#lineageOf(schedule);
+  current(schedule: Schedule): Roster {
+    const lineage = this.#lineageId(schedule);
     const entry = this.#map.get(`${schedule.name}/${lineage}`);
     const generation = entry?.counter ?? 0;
-    const seats = (entry && this.#valueOf(entry)?.seats) ??
+    const seats = (entry && this.#decode(entry)?.seats) ??
       schedule.definition.brakes.arbiters.map((name) => ({ name }));
     return { id: `${lineage}/${generation}`, lineage, generation, seats };
   }
 
   /** The arbiters that do not vote even if they are up: their state is not that of their seat. */
   stateless(schedule: Schedule): string[] {
-    const { id, generation, seats } = this.of(schedule);
+    const { id, generation, seats } = this.current(schedule);
     return seats.filter(({ stateId }, index) =>
       generation > 0 && (!stateId || this.#map.get(`${schedule.name}/${id}/${index}`))
     ).map(({ name }) => name);
   }
 
   /** Publishes the seats that follow a roster. Rejects if they are known, or cannot be stored. */
-  async succeed(schedule: Schedule, roster: Roster, seats: readonly Seat[]): Promise<void> {
+  async publishNext(schedule: Schedule, roster: Roster, seats: readonly Seat[]): Promise<void> {
     await this.#put(schedule, { key: roster.lineage, counter: roster.generation + 1, seats });
   }
 
-  /** Publishes that this node has lost the state of its seat. Rejects as `succeed`. */
-  async disclaim(schedule: Schedule): Promise<void> {
-    const { id, seats } = this.of(schedule);
+  /** Publishes that this node has lost the state of its seat. Rejects as `publishNext`. */
+  async publishStateLoss(schedule: Schedule): Promise<void> {
+    const { id, seats } = this.current(schedule);
     const index = seats.findIndex(({ name }) => name === this.#options.self);
     await this.#put(schedule, { key: `${id}/${index}`, counter: 1, seats: [] });
   }
 
-  /** To be called when a definition has changed: it may be of a lineage that was obsolete. */
+  /** Looks again at obsolete entries after a definition has changed: their lineage may be back. */
   reconsider(): void {
     this.#map.reconsider();
   }
@@ -173,7 +173,7 @@ export class Rosters {
     })));
   }
 
-  #lineageOf({ entry, definition: { brakes, choice } }: Schedule): string {
+  #lineageId({ entry, definition: { brakes, choice } }: Schedule): string {
     const lineage = this.#lineages.get(entry) ?? createHash("sha256")
       .update(JSON.stringify([entry.removals, choice?.since ?? 0, brakes.arbiters]))
       .digest("hex").slice(0, 16);
@@ -185,22 +185,22 @@ export class Rosters {
     const [name = "", lineage, generation] = entry.key.split("/");
     const catalog = this.#options.catalog();
     const schedule = catalog.get(name);
-    if (schedule && this.#lineageOf(schedule) === lineage) {
-      return Number(generation) < this.of(schedule).generation;
+    if (schedule && this.#lineageId(schedule) === lineage) {
+      return Number(generation) < this.current(schedule).generation;
     }
     // An entry may arrive before its definition.
-    const [held, written] = [catalog.entry(name), this.#valueOf(entry)];
+    const [held, written] = [catalog.entry(name), this.#decode(entry)];
     if (held === undefined || written === undefined) return false;
     return (held.removals - written.removals || held.counter - written.counter) > 0;
   }
 
-  #valueOf(entry: Entry): StoredRoster | undefined {
+  #decode(entry: Entry): StoredRoster | undefined {
     if (!this.#decoded.has(entry)) this.#decoded.set(entry, decodeRoster(entry));
     return this.#decoded.get(entry);
   }
 }
 
-/** `undefined` if the value is missing or malformed. */
+/** Decodes an entry; `undefined` if the value is missing or malformed. */
 function decodeRoster({ key, value }: Entry): StoredRoster | undefined {
   const stored = value && tryDecode(STORED_ROSTER, value);
   const names = stored?.seats.map(({ name }) => name) ?? [];

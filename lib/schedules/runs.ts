@@ -1,16 +1,16 @@
 /**
  * The runs of one schedule on this node, which overlap while a repair lasts, and their joint results.
  *
- * A run is published once each of its checks is decided, is in repair or depends on one that is. The
- * next run may then start. It leaves out the checks whose actions have started, with their dependents,
- * and only looks at those whose actions wait for their turn. So each check belongs to one run until it
- * is decided, and only that run repairs it.
+ * A run is published once each of its checks is decided, is in repair or depends on one that is.
+ * The next run may then start. It leaves out the checks whose actions have started, with their
+ * dependents, and runs without their actions the checks whose actions wait for their turn. So each
+ * check belongs to one run until it is decided, and only that run repairs it.
  *
  * A member that has rebooted in a repair keeps its lease until a run passes, so that the next one does
  * not go down while a service is missing here. Its further repairs use that lease.
  *
- * A repair may change what other checks have found. So in a stage, the first repair of each check makes
- * the run provisional, and another one follows at once.
+ * A repair may change what other checks have found. So in a stage, the first repair of each check
+ * makes the run provisional, and another one follows at once.
  * @module
  */
 import { type Check, type CheckResult, isSuccess, resultOf } from "../model/check.ts";
@@ -28,17 +28,17 @@ const REPAIR_WAIT_MS = 500;
 
 /** What the runs of a schedule need of their node. */
 export interface RunsHost extends RunHost {
-  /** The schedule if it applies to this node and the node is not stopping. */
+  /** Returns the schedule if it applies to this node and the node is not stopping. */
   readonly active: (name: string) => Schedule | undefined;
   /** Whether the schedule applies to this node, also while that is stopping. */
   readonly applies: (name: string) => boolean;
-  readonly boot: Pick<Boot, "isBooting" | "finished" | "ran">;
+  readonly boot: Pick<Boot, "isBooting" | "finished" | "recordRun">;
   /** Kills running actions. */
   readonly signal: AbortSignal;
   readonly timers: Timers;
 }
 
-/** What the runs ask of their planner. */
+/** Callbacks from the runs to their planner. */
 export interface RunsListener {
   /** Results were published, with these holds of decided checks. */
   published(schedule: Schedule, held: readonly HeldRepair[]): void;
@@ -47,7 +47,7 @@ export interface RunsListener {
 }
 
 /** The newest result of a check. */
-interface Latest {
+interface LatestResult {
   readonly result: CheckResult;
   /** `pending` and `repeated` are as in `ScheduleRan`. */
   state: "new" | "pending" | "repeated";
@@ -55,21 +55,21 @@ interface Latest {
 }
 
 /** One run. */
-interface Round {
+interface RunState {
   readonly schedule: Schedule;
   readonly atMs: number;
   durationMs: number;
-  /** By check; all runs of a version share it. */
-  readonly latest: Map<string, Latest>;
-  /** The checks whose actions have run; shared likewise. */
+  /** The newest results by check; all runs of a version share this map. */
+  readonly latest: Map<string, LatestResult>;
+  /** The checks whose actions have run; all runs of a version share this set. */
   readonly repaired: Set<string>;
-  /** Whether it began before the end of the first repair of a check. */
+  /** Whether the run began before the end of the first repair of a check. */
   isEarly: boolean;
   isPublished: boolean;
 }
 
 /** The lease of a repair that has rebooted the machine. */
-interface Kept {
+interface KeptLease {
   readonly lease: Lease;
   readonly shared: SharedLease;
   readonly end: () => void;
@@ -82,16 +82,16 @@ export class Runs {
   readonly #listener: RunsListener;
   /** The checks that a run has not decided yet. */
   readonly #undecided = new Set<string>();
-  /** What the checks found whose actions have started. */
+  /** The failing results of the checks whose actions have started, by check. */
   readonly #acting = new Map<string, CheckResult>();
   readonly #unfinished = new Set<Promise<void>>();
   #lease: { readonly of: string; readonly shared: SharedLease } | undefined;
-  #kept: Kept | undefined;
+  #kept: KeptLease | undefined;
   #isRecovered = false;
-  #last: Round | undefined;
+  #last: RunState | undefined;
   #awaitsBoot = false;
 
-  /** Begins to end the repairs of an earlier session. */
+  /** Starts the recovery of the repairs that an earlier session left unfinished. */
   constructor(name: string, host: RunsHost, listener: RunsListener) {
     this.#name = name;
     this.#host = host;
@@ -119,7 +119,10 @@ export class Runs {
     return Promise.all(this.#unfinished);
   }
 
-  /** Ends a lease that was kept over a reboot if these results pass, or it has no purpose any more. */
+  /**
+   * Ends a lease that was kept over a reboot if these results pass, or the epoch or target has
+   * changed.
+   */
   reviewLease(results?: readonly CheckResult[]): void {
     if (this.#kept === undefined || !this.#isRecovered) return;
     const { lease: { epoch, rebootedBy }, end } = this.#kept;
@@ -140,7 +143,10 @@ export class Runs {
     return this.#lease.shared.user(schedule);
   }
 
-  /** Starts a run, which ends `lease`. Resolves with what it publishes first; the next one may then start. */
+  /**
+   * Starts a run, which ends `lease`. Resolves with what it publishes first; the next one may then
+   * start.
+   */
   start(
     schedule: Schedule,
     lease: LeaseUser = this.leaseUser(schedule),
@@ -162,7 +168,7 @@ export class Runs {
     const isBooting = await boot.isBooting();
     const [round, startMs] = [this.#begin(schedule), clock.nowMs()];
     const { latest } = round;
-    const pending = (result: CheckResult, held?: Latest["held"]) =>
+    const pending = (result: CheckResult, held?: LatestResult["held"]) =>
       latest.set(result.check, { result, state: "pending", held });
     const blocked = withDependents(schedule.definition.checks, this.#acting);
     for (const result of blocked.values()) pending(result);
@@ -180,10 +186,10 @@ export class Runs {
       round.isPublished = true;
       onPublished(this.#publish());
     };
-    const publishUnlessLooking = () => {
+    const publishUnlessChecking = () => {
       const waiting = withDependents(checks, inRepair);
       if (!open.isSubsetOf(waiting)) {
-        return void (disarm = timers.after(REPAIR_WAIT_MS, publishUnlessLooking));
+        return void (disarm = timers.after(REPAIR_WAIT_MS, publishUnlessChecking));
       }
       // A hold lasts while the arbiters are asked again.
       for (const name of open) pending(waiting.get(name)!, latest.get(name)?.held);
@@ -196,7 +202,7 @@ export class Runs {
       hasSucceeded: (name) => isSuccess(latest.get(name)!.result.outcome),
       onRepair: (found) => {
         inRepair.set(found.check, found);
-        if (!round.isPublished) disarm ??= timers.after(REPAIR_WAIT_MS, publishUnlessLooking);
+        if (!round.isPublished) disarm ??= timers.after(REPAIR_WAIT_MS, publishUnlessChecking);
       },
       onAction: (found) => {
         this.#acting.set(found.check, found);
@@ -228,7 +234,7 @@ export class Runs {
     if (leavesChecks || last.isEarly && repairsInStage(last.schedule)) this.#listener.undecided();
   }
 
-  #begin(schedule: Schedule): Round {
+  #begin(schedule: Schedule): RunState {
     const { latest, repaired } = this.#last?.schedule.entry === schedule.entry
       ? this.#last
       : { latest: new Map(), repaired: new Set<string>() };
@@ -238,7 +244,7 @@ export class Runs {
   }
 
   /** Whether a check was left out for a repair, and no run is going to decide it. */
-  #hasOrphans(latest: Round["latest"]): boolean {
+  #hasOrphans(latest: RunState["latest"]): boolean {
     return latest.entries()
       .some(([name, { state }]) => state === "pending" && !this.#undecided.has(name));
   }
@@ -248,7 +254,7 @@ export class Runs {
     this.#awaitsBoot = true;
   }
 
-  /** While the last run is still looking, it publishes the late results of the others with its own. */
+  /** Publishes the newest results. While the last run is still checking, late results wait for it. */
   #publish(): ScheduleRan | undefined {
     const { active, boot, publish, repairs } = this.#host;
     const { schedule, atMs, durationMs, latest, isEarly, isPublished } = this.#last!;
@@ -258,9 +264,9 @@ export class Runs {
     const all = checks.map((check) => latest.get(check.name)!);
     const results = all.map(({ result }) => result);
     const held = all.flatMap(({ result, held }) => held ? { check: result.check, why: held } : []);
-    const namesOf = (wanted: Latest["state"]) =>
+    const namesInState = (wanted: LatestResult["state"]) =>
       new Set(all.filter(({ state }) => state === wanted).map(({ result }) => result.check));
-    const [pending, repeated] = [namesOf("pending"), namesOf("repeated")];
+    const [pending, repeated] = [namesInState("pending"), namesInState("repeated")];
     for (const each of all) if (each.state === "new") each.state = "repeated";
     repairs.update(name, active(name), results);
     const run = { version, atMs, durationMs, results, held, pending, repeated };
@@ -272,14 +278,14 @@ export class Runs {
       ...(provisional && { provisional }),
     } as const;
     publish(ran);
-    boot.ran(name);
+    boot.recordRun(name);
     this.reviewLease(results);
     this.#listener.published(schedule, held.filter(({ check }) => !this.#undecided.has(check)));
     return ran;
   }
 }
 
-/** A stage of a cron schedule only looks. */
+/** Whether this node repairs as part of a stage. A stage of a cron schedule runs no actions. */
 function repairsInStage({ isStaged, definition }: Schedule): boolean {
   return isStaged && definition.timing.type === "every";
 }
@@ -305,7 +311,7 @@ function withDependents(
   return results;
 }
 
-/** The check as one that only looks. */
+/** Returns a copy of the check without its action. */
 export function withoutAction(
   { action: _, serial: _serial, detach: _detach, ...check }: Check,
 ): Check {

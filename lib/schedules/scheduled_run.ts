@@ -16,7 +16,7 @@ import type { HeldRepair, ScheduleEvent } from "../status/schedule_model.ts";
 import { BOOT_HOLD } from "./boot.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
 import type { Lease, Leases } from "./leases.ts";
-import { haltedHold, type Hold, type RepairLog, type RunningRepair } from "./repair_log.ts";
+import { haltedHold, type RepairHold, type RepairLog, type RunningRepair } from "./repair_log.ts";
 import type { LeaseUser } from "./shared_lease.ts";
 import { repairMs } from "./timing.ts";
 
@@ -27,7 +27,7 @@ export interface RunSubject
   readonly entry?: Entry | undefined;
 }
 
-/** What runs need of their node. */
+/** The dependencies of a run on its node. */
 export interface RunHost {
   /** The name of this node. */
   readonly self: string;
@@ -40,12 +40,12 @@ export interface RunHost {
   readonly endActions?: ((ids: readonly string[]) => ReadonlyMap<string, string>) | undefined;
   /** Fills the values of this node into checks. */
   readonly fill: (checks: readonly Check[]) => readonly Check[];
-  /** Why this node runs nothing of a schedule. */
-  readonly distrust: (schedule: Schedule) => string | undefined;
-  /** The restrictions and the audit log of a run. */
-  readonly contextOf: (run: RunSubject) => RunContext;
-  /** A hold that does not come from the brakes of the schedule. */
-  readonly outerHold: (schedule: Schedule, check: string) => Hold | undefined;
+  /** Returns why this node refuses to run a schedule; `undefined` if it trusts the schedule. */
+  readonly refusalReason: (schedule: Schedule) => string | undefined;
+  /** Creates the restrictions and the audit log of a run. */
+  readonly createContext: (run: RunSubject) => RunContext;
+  /** Returns a hold that is not one of the brakes: a silence, or a schedule that may be outdated. */
+  readonly externalHold: (schedule: Schedule, check: string) => RepairHold | undefined;
   /** Passes an event to the subscribers of the daemon. */
   readonly publish: (event: ScheduleEvent) => void;
   readonly clock: Clock;
@@ -54,19 +54,19 @@ export interface RunHost {
 
 /** The part of a schedule that one run executes, and what it reports to. */
 export interface RunPlan {
-  /** Without the values of the node. */
+  /** The checks to run, before the values of the node are filled in. */
   readonly checks: readonly Check[];
-  /** The run ends it. */
+  /** The run's share of the node's lease; the run ends it. */
   readonly lease: LeaseUser;
   /** Whether the machine was booting when the run began. */
   readonly isBooting: boolean;
   /** Whether a check that this run has decided has succeeded in its newest run. */
   hasSucceeded(check: string): boolean;
-  /** A check has failed, and its action waits for its turn and for the brakes. */
+  /** Called when a check has failed, and its action waits for its turn and for the brakes. */
   onRepair(found: CheckResult): void;
-  /** Its action starts. */
+  /** Called when the action of a check starts. */
   onAction(found: CheckResult): void;
-  /** A check is decided. Not called if that is left to the next session. */
+  /** Called with the final result of a check, unless that is left to the next session. */
   onResult(result: CheckResult, held?: HeldRepair["why"]): void;
 }
 
@@ -92,7 +92,7 @@ export class ScheduledRun {
   /** Runs the checks and their repairs. `signal` kills running actions. */
   async run(signal: AbortSignal): Promise<void> {
     const { checks, lease, onResult } = this.#plan;
-    const refusal = this.#host.distrust(this.#schedule);
+    const refusal = this.#host.refusalReason(this.#schedule);
     if (refusal === undefined) await this.#execute(signal);
     else {
       const reason = `this node refuses the schedule: ${refusal}`;
@@ -104,11 +104,11 @@ export class ScheduledRun {
   }
 
   async #execute(signal: AbortSignal): Promise<void> {
-    const { contextOf, fill, repairs, runner } = this.#host;
+    const { createContext, fill, repairs, runner } = this.#host;
     const { checks, lease, onRepair, onResult } = this.#plan;
     const shown = new Set(checks.filter(({ fields }) => fields.output).map(({ name }) => name));
     await runner.run({
-      ...contextOf(this.#subject),
+      ...createContext(this.#subject),
       id: this.#subject.runId,
       checks: fill(checks.map(withOutput)),
       mode: "repair",
@@ -117,7 +117,7 @@ export class ScheduledRun {
       hold: (check) => this.#hold(check),
       journal: {
         actionStarting: (check, found) => this.#starting(check, found),
-        actionEnded: (_, acted) => repairs.acted(this.#schedule.name, acted),
+        actionEnded: (_, acted) => repairs.recordActionEnd(this.#schedule.name, acted),
         keep() {},
         // The lease must outlast a shutdown that the action has begun.
         resumesAll: true,
@@ -153,16 +153,16 @@ export class ScheduledRun {
     return now?.entry !== entry || now.epoch !== epoch || now.control.paused && !control.paused;
   }
 
-  #localHold({ name }: Check): Hold | undefined {
-    const { catalog, outerHold, repairs } = this.#host;
+  #localHold({ name }: Check): RepairHold | undefined {
+    const { catalog, externalHold, repairs } = this.#host;
     const schedule = this.#schedule;
     if (this.#plan.isBooting) return BOOT_HOLD;
     const haltedBy = catalog.get(schedule.name)?.haltedBy;
-    return outerHold(schedule, name) ?? (haltedBy && haltedHold(schedule, haltedBy)) ??
-      repairs.hold(schedule, name);
+    return externalHold(schedule, name) ?? (haltedBy && haltedHold(schedule, haltedBy)) ??
+      repairs.findHold(schedule, name);
   }
 
-  #leaseHold(check: Check): Promise<Hold | undefined> | undefined {
+  #leaseHold(check: Check): Promise<RepairHold | undefined> | undefined {
     const { arbiters } = this.#schedule.definition.brakes;
     return arbiters.length === 0 ? undefined : this.#plan.lease.cover(repairMs(check));
   }
@@ -174,7 +174,7 @@ export class ScheduledRun {
     const repair = { ...this.#subject, check: checks[index]!, index, found };
     this.#running.set(check.name, repair);
     onAction(found);
-    const error = await repairs.starting(this.#schedule, repair);
+    const error = await repairs.recordStart(this.#schedule, repair);
     if (error !== undefined) {
       throw new HostError(`not started: this node could not record the start: ${error.message}`);
     }
@@ -194,8 +194,8 @@ export class ScheduledRun {
 
 /**
  * Ends the repairs of one schedule that an earlier session started, and releases its leases but
- * `kept`. Waits for detached actions, kills what is left of the others, and starts none again. Resolves
- * with false if the daemon stops before that.
+ * `kept`. Waits for detached actions, kills what is left of the others, and starts none again.
+ * Resolves with false if the daemon stops before that.
  */
 export async function recoverRepairs(
   host: RunHost,
@@ -216,13 +216,13 @@ export async function recoverRepairs(
 }
 
 async function resultAfterRestart(
-  { catalog, contextOf, endActions, fill, runner, self }: RunHost,
+  { catalog, createContext, endActions, fill, runner, self }: RunHost,
   repair: RunningRepair,
   signal: AbortSignal,
 ): Promise<CheckResult | undefined> {
   const { runId, check: { name, detach }, found } = repair;
   const entry = catalog.get(repair.schedule)?.entry;
-  const context = contextOf({
+  const context = createContext({
     ...repair,
     entry: entry?.counter === repair.counter ? entry : undefined,
   });
@@ -239,7 +239,7 @@ async function resultAfterRestart(
   return { ...found, action: { end, output: "", droppedBytes: 0, durationMs: 0 } };
 }
 
-/** A command that does not pass keeps its output, for whoever looks for the cause. */
+/** A command that does not pass keeps its output, which shows the cause to the operator. */
 function withOutput(check: Check): Check {
   if (check.type !== "command" || check.fields.output === true) return check;
   return { ...check, fields: { ...check.fields, output: true }, isOutputUnasked: true };
@@ -252,7 +252,7 @@ function endRepair(
   leases: readonly Lease[],
 ): void {
   if (hasFailed(check, result)) { for (const lease of leases) host.leases.fail(lease); }
-  host.repairs.ended(schedule, result);
+  host.repairs.recordEnd(schedule, result);
   if (check.detach) void host.detached?.remove(detachedId(runId, index));
   host.publish({ type: "repair_ended", schedule, check: check.name, result });
 }

@@ -30,16 +30,16 @@ import { Arbiter } from "./arbiter.ts";
 import { AuditedCommands } from "./audited_commands.ts";
 import { Boot, type BootOptions } from "./boot.ts";
 import { Catalog, type CatalogChange, type Schedule } from "./catalog.ts";
-import { areNamed, CONTROLS, decodeControl, DEFINITIONS } from "./definition.ts";
+import { CONTROLS, decodeControl, DEFINITIONS, hasNamedArbiters } from "./definition.ts";
 import { Leases } from "./leases.ts";
-import { type Hold, RepairLog } from "./repair_log.ts";
+import { type RepairHold, RepairLog } from "./repair_log.ts";
 import { Rosters } from "./rosters.ts";
 import type { RunHost, RunSubject } from "./scheduled_run.ts";
 import { Seats } from "./seats.ts";
 import { type ArbiterMembers, Succession } from "./succession.ts";
 import { runMs } from "./timing.ts";
-import { definitionOn, sharedOf } from "./versions.ts";
-import { Worker, type WorkerHost } from "./worker.ts";
+import { definitionForMember, sharedDefinition } from "./versions.ts";
+import { Planner, type PlannerHost } from "./planner.ts";
 import { within } from "../runtime/on_abort.ts";
 
 /** After its start, a node that hears from no peer holds the repairs of stored schedules this long. */
@@ -94,8 +94,8 @@ export class Schedules implements ScheduleView {
   readonly #succession: Succession;
   readonly #boot: Boot;
   readonly #audited: AuditedCommands;
-  readonly #host: WorkerHost;
-  readonly #workers = new Map<string, Worker>();
+  readonly #host: PlannerHost;
+  readonly #planners = new Map<string, Planner>();
   readonly #kill = new AbortController();
   readonly #startMs: number;
   readonly #ownRecords: Records;
@@ -126,10 +126,10 @@ export class Schedules implements ScheduleView {
         options.publish({ type: "schedules_changed" });
       },
     });
-    const catalog: Catalog = new Catalog({ ...options, self }, (each) => this.#changed(each));
+    const catalog: Catalog = new Catalog({ ...options, self }, (each) => this.#onChange(each));
     this.#catalog = catalog;
     const targeted = ({ versions }: Schedule) => {
-      const { target } = sharedOf(versions);
+      const { target } = sharedDefinition(versions);
       return members.scheduling().filter((member) => matchesTarget(target, member)).length;
     };
     const isUp = (name: string) => members.isUp(name);
@@ -150,19 +150,19 @@ export class Schedules implements ScheduleView {
       active: (name) => this.#stopping || !this.#applying.has(name) ? undefined : catalog.get(name),
       applies: (name) => this.#applying.has(name),
       spreadMs: () => SPREAD_PER_MEMBER_MS * members.scheduling().length,
-      distrust: ({ entry }) => this.#verdict(entry).refusal?.reason,
-      contextOf: (run) => this.#contextOf(run),
-      outerHold: (schedule, check) => this.#outerHold(schedule, check),
+      refusalReason: ({ entry }) => this.#verdict(entry).refusal?.reason,
+      createContext: (run) => this.#createContext(run),
+      externalHold: (schedule, check) => this.#externalHold(schedule, check),
     };
     for (const { name } of catalog.all()) {
-      this.#compare(name);
+      this.#matchTarget(name);
       this.#succession.update(name);
     }
     // After this turn, so that all subscribers get the ends of interrupted repairs.
     const unfinished = [...repairs.interrupted, ...leases.restored].map((each) => each.schedule);
     const names = [...this.#applying, ...unfinished];
     const start = (name: string) =>
-      this.#worker(name).update(boot.awaitsRun(name) ? "changed" : undefined);
+      this.#planner(name).update(boot.awaitsRun(name) ? "changed" : undefined);
     if (names.length > 0) timers.after(0, () => names.forEach(start));
   }
 
@@ -181,16 +181,16 @@ export class Schedules implements ScheduleView {
   list(): ScheduleInfo[] {
     return this.#catalog.all().map((schedule) => {
       const { name, entry, versions, control, controlEntry, haltedBy } = schedule;
-      const [definition, { stage }] = [sharedOf(versions), versions];
-      const arbiters = this.#rosters.of(schedule).seats.map((seat) => seat.name);
+      const [definition, { stage }] = [sharedDefinition(versions), versions];
+      const arbiters = this.#rosters.current(schedule).seats.map((seat) => seat.name);
       const missingArbiters = this.#succession.missing(schedule);
       const { signer } = this.#verdict(entry);
-      const nextRunAtMs = this.#workers.get(name)?.nextRunAtMs;
+      const nextRunAtMs = this.#planners.get(name)?.nextRunAtMs;
       return {
         ...definition,
         name,
         brakes: { ...definition.brakes, arbiters },
-        ...(arbiters.length > 0 && { arbitersNamed: areNamed(definition) }),
+        ...(arbiters.length > 0 && { arbitersNamed: hasNamedArbiters(definition) }),
         ...(missingArbiters.length > 0 && { missingArbiters }),
         version: { counter: entry.counter, hash: entry.hash },
         writer: entry.writer,
@@ -212,27 +212,27 @@ export class Schedules implements ScheduleView {
   /** Whether a schedule exists and its target names a member; it may be paused. */
   applies(name: string, member: TargetedMember): boolean {
     const schedule = this.#catalog.get(name);
-    const definition = schedule && definitionOn(schedule.versions, member.name);
+    const definition = schedule && definitionForMember(schedule.versions, member.name);
     return definition !== undefined && matchesTarget(definition.target, member);
   }
 
-  /** Why a schedule says nothing about the health of this node; undefined if it runs here. */
+  /** Returns why a schedule does not run on this node; undefined if it does. */
   whyNotRun(name: string): string | undefined {
     const schedule = this.#host.active(name);
     if (schedule === undefined) return `schedule ${name} does not run on this member`;
     return schedule.control.paused ? `schedule ${name} is paused` : undefined;
   }
 
-  /** Runs a schedule now, whatever its interval. Resolves with why this node is not healthy by it. */
+  /** Runs a schedule now, whatever its interval. Resolves with the health problem, if any. */
   async checkHealth(name: string): Promise<string | undefined> {
-    const ran = this.whyNotRun(name) === undefined && await this.#worker(name).runNow();
+    const ran = this.whyNotRun(name) === undefined && await this.#planner(name).runNow();
     const schedule = this.#host.active(name);
     if (!ran || schedule === undefined) return this.whyNotRun(name) ?? "no run has ended";
     const results = ran.results.filter(({ check }) => !this.#options.isAccepted?.(name, check));
     return healthProblem(results, schedule.definition.checks);
   }
 
-  /** The age of its last run from which a member is overdue now. */
+  /** Returns the age from which a member's last run of a schedule counts as overdue. */
   overdueAfterMs(name: string): number {
     const schedule = this.#catalog.get(name);
     if (schedule === undefined || schedule.control.paused) return Infinity;
@@ -250,7 +250,7 @@ export class Schedules implements ScheduleView {
         const message = `a schedule does not run until it is signed again: ${refusal.reason}`;
         this.#options.log.write("warn", "schedule_distrusted", message, { schedule: name });
       }
-      if (this.#compare(name)) this.#worker(name).update("changed");
+      if (this.#matchTarget(name)) this.#planner(name).update("changed");
     }
     if (schedules.length > 0) this.#options.publish({ type: "schedules_changed" });
   }
@@ -262,50 +262,50 @@ export class Schedules implements ScheduleView {
   async stop(graceMs: number): Promise<void> {
     this.#stopping = true;
     this.#timers.after(graceMs, () => this.#kill.abort("this node is stopping"));
-    const idle = Promise.all(Array.from(this.#workers.values(), (worker) => worker.idle));
+    const idle = Promise.all(Array.from(this.#planners.values(), (planner) => planner.idle));
     await within(idle, graceMs + STATE_GRACE_MS, this.#timers);
     this.#timers.close();
   }
 
-  #worker(name: string): Worker {
-    const worker = this.#workers.get(name) ?? new Worker(name, this.#host);
-    this.#workers.set(name, worker);
-    return worker;
+  #planner(name: string): Planner {
+    const planner = this.#planners.get(name) ?? new Planner(name, this.#host);
+    this.#planners.set(name, planner);
+    return planner;
   }
 
   /** Compares the target of a schedule with this node. Returns whether the answer has changed. */
-  #compare(name: string): boolean {
+  #matchTarget(name: string): boolean {
     const applied = this.#applying.delete(name);
     if (this.applies(name, this.#options.members.asTarget())) this.#applying.add(name);
     return applied !== this.#applying.has(name);
   }
 
-  #changed(change: CatalogChange): void {
+  #onChange(change: CatalogChange): void {
     const { entry, isLocal, after } = change;
     const { clock, publish } = this.#options;
     const { key: name } = entry;
-    if (isLocal && entry.collection === DEFINITIONS) this.#writtenHere(change);
+    if (isLocal && entry.collection === DEFINITIONS) this.#recordLocalWrite(change);
     if (entry.collection === DEFINITIONS) this.#audited.forget(name);
-    const step = stepOf(change);
-    this.#report(change, step);
+    const step = classifyChange(change);
+    this.#reportChange(change, step);
     this.#reportLoss(change);
     this.#arbiter.prune();
     this.#seats.prune();
     if (entry.collection === DEFINITIONS) this.#rosters.reconsider();
     this.#succession.update(name);
-    this.#compare(name);
+    this.#matchTarget(name);
     if (after === undefined) this.#host.repairs.update(name, undefined, []);
     const isAsked = step === "run" &&
       Math.abs(clock.wallMs() - (after?.control.runAtMs ?? 0)) < RUN_REQUEST_MS;
     const isNew = step === "resumed" || entry.collection === DEFINITIONS;
     const due = after?.isStaged ? "staged" : "changed";
-    const worker = this.#applying.has(name) ? this.#worker(name) : this.#workers.get(name);
-    worker?.update(isAsked ? "asked" : isNew ? due : undefined);
+    const planner = this.#applying.has(name) ? this.#planner(name) : this.#planners.get(name);
+    planner?.update(isAsked ? "asked" : isNew ? due : undefined);
     publish({ type: "schedules_changed" });
   }
 
   /** A roll-out carries the old version along, which stays foreign if it came from another node. */
-  #writtenHere({ entry, before, after }: CatalogChange): void {
+  #recordLocalWrite({ entry, before, after }: CatalogChange): void {
     const { key: name, hash } = entry;
     const ofOld = `${name}/old`;
     const keep = (key: string) => {
@@ -320,7 +320,7 @@ export class Schedules implements ScheduleView {
     if (stage && isOldOwn) keep(ofOld);
   }
 
-  #report({ entry, before, after }: CatalogChange, change: Step | undefined): void {
+  #reportChange({ entry, before, after }: CatalogChange, change: Step | undefined): void {
     const { log, publish, trust } = this.#options;
     const { key: schedule, writer: origin, author } = entry;
     if (after?.haltedBy && !before?.haltedBy) {
@@ -349,11 +349,11 @@ export class Schedules implements ScheduleView {
     log.write("info", "schedule_changed", "accepted a change of a schedule", fields);
   }
 
-  /** The node through which the edit was made has it in its history. */
+  /** Reports an edit that lost against a concurrent one, in the history of the node that wrote it. */
   #reportLoss(change: CatalogChange): void {
     const { log, members, publish } = this.#options;
     const { entry: { key: schedule, collection, writer: winner }, lost } = change;
-    const edit = lostEditOf(change);
+    const edit = describeLostEdit(change);
     if (lost === undefined || edit === undefined) return;
     const reason = `${edit} lost against a concurrent change through ${winner}`;
     if (collection === CONTROLS) {
@@ -369,7 +369,7 @@ export class Schedules implements ScheduleView {
     return verdict;
   }
 
-  #contextOf({ schedule, runId, writer, counter, entry }: RunSubject): RunContext {
+  #createContext({ schedule, runId, writer, counter, entry }: RunSubject): RunContext {
     const signer = entry && this.#verdict(entry).signer;
     const run: AuditedBatch = { batch: runId, origin: writer, schedule, version: counter };
     const isOwn = entry !== undefined && this.#own.get(schedule) === entry.hash;
@@ -378,7 +378,7 @@ export class Schedules implements ScheduleView {
     return { ...context, audit: this.#audited.once(context.audit, schedule, entry.hash) };
   }
 
-  #outerHold({ name, entry }: Schedule, check: string): Hold | undefined {
+  #externalHold({ name, entry }: Schedule, check: string): RepairHold | undefined {
     const { clock, holdsRepairs, members, replication } = this.#options;
     if (holdsRepairs(name, check)) return { why: "silence", reason: "a silence holds repairs" };
     if (members.mayBeMoved() && !this.#fresh.has(entry)) {
@@ -407,8 +407,8 @@ function scheduledCheck(
   };
 }
 
-/** The edit that a change has undone unknowingly. Of controls, only whether they pause counts. */
-function lostEditOf({ lost, after }: CatalogChange): string | undefined {
+/** Describes the concurrent edit that a change has overwritten. A control counts only by its pause. */
+function describeLostEdit({ lost, after }: CatalogChange): string | undefined {
   if (lost?.collection === DEFINITIONS) return lost.value ? `version ${lost.counter}` : "a removal";
   if (lost?.value === undefined || after === undefined) return undefined;
   const { paused } = decodeControl(lost.value);
@@ -418,8 +418,11 @@ function lostEditOf({ lost, after }: CatalogChange): string | undefined {
 
 type Step = AuditedSchedule["change"];
 
-/** What an operator has done; `undefined` if the entry changes no schedule that this node has. */
-function stepOf({ entry, before, after }: CatalogChange): Step | undefined {
+/**
+ * Classifies what an operator has done; `undefined` if the entry changes no schedule that this node
+ * has.
+ */
+function classifyChange({ entry, before, after }: CatalogChange): Step | undefined {
   if (entry.collection === DEFINITIONS) {
     if (after === undefined) return before && "removed";
     return after.versions.stage ? "staged" : after.versions.isRollback ? "rolled_back" : "added";

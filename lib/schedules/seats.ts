@@ -6,14 +6,14 @@
 import { count, decodeMessage, encodeMessage, optional, row } from "../base/msgpack_codec.ts";
 import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Random } from "../runtime/runtime.ts";
-import { PROPOSAL, type Proposal, type Scope, type SealRequest } from "./arbiter_calls.ts";
+import { type CallScope, PROPOSAL, type Proposal, type SealRequest } from "./arbiter_calls.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
 import { TOKEN } from "../status/schedule_codec.ts";
 import type { Roster, Rosters } from "./rosters.ts";
 
 const STATE_ID = "id";
 
-/** That this node grants no more leases in a generation, and what it has promised and accepted. */
+/** An acceptor's state: it grants no more leases in a generation, and has promised this ballot. */
 export interface Seal
   extends Pick<Roster, "lineage" | "generation">, Pick<SealRequest, "ballot" | "attempt"> {
   readonly accepted?: Proposal | undefined;
@@ -32,7 +32,7 @@ export interface SeatsOptions {
   /** The name of this node. */
   readonly self: string;
   readonly catalog: Pick<Catalog, "get">;
-  readonly rosters: Pick<Rosters, "of">;
+  readonly rosters: Pick<Rosters, "current">;
   readonly records: OpenRecords;
   readonly random: Random;
 }
@@ -42,9 +42,9 @@ export class Seats {
   readonly #options: SeatsOptions;
   readonly #idRecords: Records;
   readonly #sealRecords: Records;
-  /** By schedule. */
+  /** The stored seals, by schedule. */
   readonly #seals = new Map<string, Seal>();
-  /** Random, and lost together with the leases. */
+  /** The random id of this node's state, which is lost together with its leases. */
   #stateId: Uint8Array | undefined;
 
   /** Raises `StoreError` and `WireError`. */
@@ -64,38 +64,38 @@ export class Seats {
     return await this.#idRecords.put(STATE_ID, id) ? undefined : id.toHex();
   }
 
-  /** The schedule of a call, if this node knows the same of it as the caller. */
-  scheduleOf({ schedule: name, version, epoch, roster }: Scope): Schedule | undefined {
+  /** Returns the schedule of a call if this node has the caller's version, epoch and roster. */
+  matchingSchedule({ schedule: name, version, epoch, roster }: CallScope): Schedule | undefined {
     const schedule = this.#options.catalog.get(name);
     if (schedule?.entry.hash !== version || schedule.epoch !== epoch) return undefined;
-    return this.#options.rosters.of(schedule).id === roster ? schedule : undefined;
+    return this.#options.rosters.current(schedule).id === roster ? schedule : undefined;
   }
 
   /** Whether this node is an arbiter of a schedule, and has the state of its seat. */
-  isSeated(schedule: Schedule): boolean {
-    const { generation, seats } = this.#options.rosters.of(schedule);
+  isVoter(schedule: Schedule): boolean {
+    const { generation, seats } = this.#options.rosters.current(schedule);
     const seat = seats.find(({ name }) => name === this.#options.self);
     if (seat === undefined || generation === 0) return seat !== undefined;
     return seat.stateId !== undefined && seat.stateId === this.#stateId?.toHex();
   }
 
-  /** The seal of the present roster. It is of a later one if a crash has lost that roster. */
-  sealOf(schedule: Schedule): Seal | undefined {
-    const { lineage, generation } = this.#options.rosters.of(schedule);
+  /** Returns the seal of the present roster, or of a later roster that a crash has lost. */
+  currentSeal(schedule: Schedule): Seal | undefined {
+    const { lineage, generation } = this.#options.rosters.current(schedule);
     const seal = this.#seals.get(schedule.name);
     return seal?.lineage === lineage && seal.generation >= generation ? seal : undefined;
   }
 
   /** Seals the present roster at once. Resolves with whether the promise is made and durable. */
   async promise(schedule: Schedule, { ballot, attempt }: SealRequest): Promise<boolean> {
-    const seal = this.sealOf(schedule);
+    const seal = this.currentSeal(schedule);
     if (seal !== undefined && ballot <= seal.ballot && attempt !== seal.attempt) return false;
     return await this.#store(schedule, { ballot, attempt, accepted: seal?.accepted });
   }
 
   /** Resolves with whether a proposal is accepted and durable. */
   async accept(schedule: Schedule, accepted: Proposal): Promise<boolean> {
-    const seal = this.sealOf(schedule);
+    const seal = this.currentSeal(schedule);
     return seal?.ballot === accepted.ballot && await this.#store(schedule, { ...seal, accepted });
   }
 
@@ -104,15 +104,15 @@ export class Seats {
     const { catalog, rosters } = this.#options;
     for (const [name, { lineage }] of this.#seals) {
       const schedule = catalog.get(name);
-      if (schedule && rosters.of(schedule).lineage === lineage) continue;
+      if (schedule && rosters.current(schedule).lineage === lineage) continue;
       this.#seals.delete(name);
       void this.#sealRecords.put(name, undefined, { lazy: true });
     }
   }
 
   async #store(schedule: Schedule, vote: Omit<Seal, "lineage" | "generation">): Promise<boolean> {
-    const { lineage, generation } = this.#options.rosters.of(schedule);
-    if (!this.isSeated(schedule) || generation < (this.sealOf(schedule)?.generation ?? 0)) {
+    const { lineage, generation } = this.#options.rosters.current(schedule);
+    if (!this.isVoter(schedule) || generation < (this.currentSeal(schedule)?.generation ?? 0)) {
       return false;
     }
     const seal = { ...vote, lineage, generation };

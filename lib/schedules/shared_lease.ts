@@ -5,14 +5,14 @@
  */
 import type { Schedule } from "./catalog.ts";
 import type { Lease, Leases } from "./leases.ts";
-import type { Hold } from "./repair_log.ts";
+import type { RepairHold } from "./repair_log.ts";
 
 /** Acquires a lease for its first user, extends it for the others, and releases it after the last. */
 export class SharedLease {
   readonly #leases: Leases;
   readonly #users = new Set<object>();
   #lease: Lease | undefined;
-  #lastCall: Promise<Hold | undefined> = Promise.resolve(undefined);
+  #lastCall: Promise<RepairHold | undefined> = Promise.resolve(undefined);
 
   constructor(leases: Leases) {
     this.#leases = leases;
@@ -20,7 +20,7 @@ export class SharedLease {
 
   /** A new user, which counts from its first `cover` to its `end`. */
   user(schedule: Schedule): LeaseUser {
-    let refused: Hold | undefined;
+    let refused: RepairHold | undefined;
     const user: LeaseUser = {
       cover: (repairMs) => {
         this.#users.add(user);
@@ -33,7 +33,7 @@ export class SharedLease {
     return user;
   }
 
-  /** Begins with a lease of an earlier session, which counts as a user until the result is called. */
+  /** Starts with a lease of an earlier session, which counts as a user until the result is called. */
   keep(lease: Lease): () => void {
     this.#users.add(this.#lease = lease);
     return () => this.#end(lease);
@@ -45,7 +45,7 @@ export class SharedLease {
     this.#lease = undefined;
   }
 
-  async #cover(schedule: Schedule, repairMs: number): Promise<Hold | undefined> {
+  async #cover(schedule: Schedule, repairMs: number): Promise<RepairHold | undefined> {
     if (this.#lease) return await this.#leases.extend(schedule, this.#lease, repairMs);
     const acquired = await this.#leases.acquire(schedule, repairMs);
     if ("why" in acquired) return acquired;
@@ -54,10 +54,13 @@ export class SharedLease {
   }
 }
 
-/** The part of one run in a `SharedLease`. */
+/** The share of one run in a `SharedLease`. */
 export interface LeaseUser {
-  /** Makes the lease cover a repair that starts now, or says why not. It asks no more after a refusal. */
-  cover(repairMs: number): Promise<Hold | undefined>;
+  /**
+   * Makes the lease cover a repair that starts now, or says why not. It asks no more after a
+   * refusal.
+   */
+  cover(repairMs: number): Promise<RepairHold | undefined>;
   /** The lease, once a user has got it. */
   lease(): Lease | undefined;
   /** Releases the lease if no other user is left. */

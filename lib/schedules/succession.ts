@@ -1,9 +1,9 @@
 /**
- * Replaces the arbiters of a schedule that are gone, and gives a seat back to one that has lost its
- * state. Any arbiter may do so at any time, in four steps:
+ * Replaces the arbiters of a schedule that have been missing for long, and gives a seat back to one
+ * that has lost its state. Any arbiter may do so at any time, in four steps:
  *
- * 1. _Seal._ A majority of the roster durably stops granting leases, and returns its ledgers.
- * 2. _Copy._ A majority of the next roster stores the join of these ledgers.
+ * 1. _Seal._ A majority of the roster durably stops granting leases, and returns its lease tables.
+ * 2. _Copy._ A majority of the next roster stores the merge of these tables.
  * 3. _Accept._ A majority of the old roster accepts the next one.
  * 4. _Publish._ The next roster is written to the replicated map, and grants leases from then on.
  *
@@ -13,11 +13,11 @@
  *   successor, however many arbiters propose one. If a proposer dies, the sealed arbiters propose
  *   again. A proposal that one of them has accepted was copied before, and only needs steps 3 and 4.
  * - A lease needs the votes of a majority of one roster. That majority has a member in common with the
- *   sealed one, so after step 1 the old roster grants nothing more, and the ledgers have every lease
+ *   sealed one, so after step 1 the old roster grants nothing more, and the tables have every lease
  *   and failure that counts. After step 2 every majority of the next roster has a member that knows
  *   them. So any number of seats may change at once.
  * - A seat names a member and the random id of its state, which step 2 returns. A member with another
- *   state neither grants nor promises until a later step 2 has given it the ledger.
+ *   state neither grants nor promises until a later step 2 has given it the table.
  *
  * Generation 0 has no ids, so it is replaced at once, by the same members. Clocks and the membership
  * decide only when a change is tried, and who is proposed.
@@ -33,15 +33,15 @@ import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import { backoffMs } from "../runtime/backoff.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { Arbiter } from "./arbiter.ts";
-import { ACCEPT, callAll, COPY, joinLedgers, scopeOf, SEAL } from "./arbiter_calls.ts";
+import { ACCEPT, callAll, callScope, COPY, mergeLeaseTables, SEAL } from "./arbiter_calls.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
 import { ARBITERS_MAX } from "../status/schedule_codec.ts";
-import { areNamed } from "./definition.ts";
+import { hasNamedArbiters } from "./definition.ts";
 import {
-  type Candidate,
+  type ArbiterCandidate,
   chooseArbiters,
-  majorityOf,
   OLD_RELEASE,
+  quorumSize,
   type Roster,
   type Rosters,
   type Seat,
@@ -49,10 +49,10 @@ import {
 import type { Seats } from "./seats.ts";
 
 /** An arbiter that was chosen is replaced when it has been missing for this time. */
-export const GONE_MS: number = 10 * 60_000;
-/** How often an arbiter looks at the others. */
+export const REPLACE_AFTER_MS: number = 10 * 60_000;
+/** How often an arbiter checks whether the roster must change. */
 const WATCH_MS = 5_000;
-/** The arbiters first look one after another, so that their proposals rarely meet. */
+/** The arbiters first check one after another, so that their proposals rarely meet. */
 const STAGGER_MS = 500;
 /** Longest delay between two attempts. */
 const RETRY_MAX_MS = 30_000;
@@ -66,7 +66,7 @@ export interface ArbiterMembers {
   /** The members that are alive or suspect and run schedules, this node included. */
   scheduling(): readonly TargetedMember[];
   /** A member in any state, this node included; `undefined` if it is unknown or forgotten. */
-  member(name: string): (Candidate & { readonly version?: string }) | undefined;
+  member(name: string): (ArbiterCandidate & { readonly version?: string }) | undefined;
 }
 
 /** Options of `Succession`. */
@@ -76,14 +76,14 @@ export interface SuccessionOptions extends Runtime {
   readonly catalog: Pick<Catalog, "get">;
   readonly rosters: Rosters;
   readonly seats: Seats;
-  readonly arbiter: Pick<Arbiter, "ledger" | "adopt">;
+  readonly arbiter: Pick<Arbiter, "leaseTable" | "adopt">;
   readonly members: ArbiterMembers;
   /** Whether a member is alive or suspect. */
   readonly isUp: (name: string) => boolean;
   readonly calls: PeerCalls;
 }
 
-/** What an arbiter remembers of one schedule, until its restart. */
+/** An arbiter's volatile state for one schedule. */
 interface Watch {
   /** Since when each arbiter is missing, by name. */
   missingSinceMs: ReadonlyMap<string, number>;
@@ -96,28 +96,28 @@ interface Watch {
 /** Takes part in the changes of the arbiters of all schedules. */
 export class Succession {
   readonly #options: SuccessionOptions;
-  /** By schedule. */
+  /** The schedules of which this node is an arbiter, by name. */
   readonly #watches = new Map<string, Watch>();
 
   constructor(options: SuccessionOptions) {
     this.#options = options;
     const { arbiter, calls, seats } = options;
     calls.serve(SEAL, async (request) => {
-      const schedule = seats.scheduleOf(request);
+      const schedule = seats.matchingSchedule(request);
       if (schedule === undefined) return undefined;
       const promised = seats.promise(schedule, request);
-      const [seal, ledger] = [seats.sealOf(schedule), arbiter.ledger(schedule)];
-      return await promised ? { ...seal!, ledger } : seal && { ballot: seal.ballot };
+      const [seal, table] = [seats.currentSeal(schedule), arbiter.leaseTable(schedule)];
+      return await promised ? { ...seal!, ledger: table } : seal && { ballot: seal.ballot };
     });
-    calls.serve(COPY, async ({ ledger, ...scope }) => {
-      const schedule = seats.scheduleOf(scope);
-      if (schedule === undefined || ledger && !await arbiter.adopt(schedule, ledger)) {
+    calls.serve(COPY, async ({ ledger: table, ...scope }) => {
+      const schedule = seats.matchingSchedule(scope);
+      if (schedule === undefined || table && !await arbiter.adopt(schedule, table)) {
         return undefined;
       }
       return await seats.stateId();
     });
     calls.serve(ACCEPT, async (request) => {
-      const schedule = seats.scheduleOf(request);
+      const schedule = seats.matchingSchedule(request);
       return schedule !== undefined && await seats.accept(schedule, request.proposal);
     });
   }
@@ -126,65 +126,65 @@ export class Succession {
   missing(schedule: Schedule): string[] {
     const { isUp, rosters } = this.#options;
     const stateless = rosters.stateless(schedule);
-    return namesOf(rosters.of(schedule).seats)
+    return seatNames(rosters.current(schedule).seats)
       .filter((name) => !isUp(name) || stateless.includes(name));
   }
 
   /** To be called at the start, and when a schedule or its roster has changed. */
   update(name: string): void {
-    const rank = this.#rankIn(name);
+    const rank = this.#seatIndex(name);
     if (rank < 0 || this.#watches.has(name)) return;
     const watch = { missingSinceMs: new Map(), attempts: 0, ballot: 0 };
     this.#watches.set(name, watch);
-    this.#options.timers.after((rank + 1) * STAGGER_MS, () => void this.#look(name, watch));
+    this.#options.timers.after((rank + 1) * STAGGER_MS, () => void this.#review(name, watch));
   }
 
   /** The index of this node's seat; -1 if it has none. */
-  #rankIn(name: string): number {
+  #seatIndex(name: string): number {
     const { catalog, rosters, self } = this.#options;
     const schedule = catalog.get(name);
-    return schedule ? namesOf(rosters.of(schedule).seats).indexOf(self) : -1;
+    return schedule ? seatNames(rosters.current(schedule).seats).indexOf(self) : -1;
   }
 
-  async #look(name: string, watch: Watch): Promise<void> {
+  async #review(name: string, watch: Watch): Promise<void> {
     const { catalog, clock, random, rosters, seats, self, timers } = this.#options;
-    if (this.#rankIn(name) < 0) return void this.#watches.delete(name);
+    if (this.#seatIndex(name) < 0) return void this.#watches.delete(name);
     const schedule = catalog.get(name)!;
-    if (!seats.isSeated(schedule) && !rosters.stateless(schedule).includes(self)) {
-      await this.#unlessRefused(rosters.disclaim(schedule));
+    if (!seats.isVoter(schedule) && !rosters.stateless(schedule).includes(self)) {
+      await this.#tryWrite(rosters.publishStateLoss(schedule));
     }
     watch.missingSinceMs = new Map(
       this.missing(schedule).map((name) => [name, watch.missingSinceMs.get(name) ?? clock.nowMs()]),
     );
-    const isSettled = !this.#isDue(schedule, watch) || await this.#change(schedule, watch);
+    const isSettled = !this.#needsChange(schedule, watch) || await this.#tryChange(schedule, watch);
     watch.attempts = isSettled ? 0 : watch.attempts + 1;
     const delayMs = isSettled
       ? WATCH_MS
       : backoffMs({ attempt: watch.attempts, firstMs: STAGGER_MS, maxMs: RETRY_MAX_MS, random });
-    timers.after(delayMs, () => void this.#look(name, watch));
+    timers.after(delayMs, () => void this.#review(name, watch));
   }
 
-  #isDue(schedule: Schedule, watch: Watch): boolean {
+  #needsChange(schedule: Schedule, watch: Watch): boolean {
     const { isUp, rosters, seats } = this.#options;
-    const { generation, seats: present } = rosters.of(schedule);
-    if (namesOf(present).filter(isUp).length < majorityOf(present)) return false;
-    return generation === 0 || seats.sealOf(schedule) !== undefined ||
+    const { generation, seats: present } = rosters.current(schedule);
+    if (seatNames(present).filter(isUp).length < quorumSize(present)) return false;
+    return generation === 0 || seats.currentSeal(schedule) !== undefined ||
       rosters.stateless(schedule).some(isUp) ||
-      !isSame(this.#choose(schedule, watch, isUp), namesOf(present));
+      !hasSameNames(this.#choose(schedule, watch, isUp), seatNames(present));
   }
 
-  /** The members for the next roster. `isAble`: whether a member can take a seat now. */
-  #choose(schedule: Schedule, watch: Watch, isAble: (name: string) => boolean): string[] {
+  /** Chooses the members of the next roster. `canVote`: whether a member can take a seat now. */
+  #choose(schedule: Schedule, watch: Watch, canVote: (name: string) => boolean): string[] {
     const { clock, members, rosters } = this.#options;
-    const names = namesOf(rosters.of(schedule).seats);
-    if (areNamed(schedule.definition)) return names;
+    const names = seatNames(rosters.current(schedule).seats);
+    if (hasNamedArbiters(schedule.definition)) return names;
     const known = names.flatMap((name) => members.member(name) ?? []);
     const kept = known.filter(({ name }) =>
-      clock.nowMs() - (watch.missingSinceMs.get(name) ?? Infinity) < GONE_MS
-    ).sort((a, b) => Number(isAble(b.name)) - Number(isAble(a.name)));
+      clock.nowMs() - (watch.missingSinceMs.get(name) ?? Infinity) < REPLACE_AFTER_MS
+    ).sort((a, b) => Number(canVote(b.name)) - Number(canVote(a.name)));
     // A full roster needs no list of all members.
     if (kept.length === ARBITERS_MAX && !kept.some(({ ephemeral }) => ephemeral)) return names;
-    const others = this.#candidates().filter(({ name }) => isAble(name));
+    const others = this.#candidates().filter(({ name }) => canVote(name));
     const chosen = chooseArbiters(schedule.name, others, kept);
     // One arbiter is worse than two and a third that may return.
     const isWorse = chosen.length === 1 &&
@@ -192,7 +192,7 @@ export class Succession {
     return isWorse || chosen.length === 0 || this.#hasOldMember(schedule) ? names : chosen;
   }
 
-  #candidates(): Candidate[] {
+  #candidates(): ArbiterCandidate[] {
     const { members } = this.#options;
     return members.scheduling().flatMap(({ name }) => members.member(name) ?? [])
       .filter(({ version }) => version !== OLD_RELEASE);
@@ -208,27 +208,28 @@ export class Succession {
   }
 
   /** Tries one change. Resolves with whether the next roster is published. */
-  async #change(schedule: Schedule, watch: Watch): Promise<boolean> {
+  async #tryChange(schedule: Schedule, watch: Watch): Promise<boolean> {
     const { calls, log, random, rosters, seats } = this.#options;
-    const roster = rosters.of(schedule);
-    const scope = scopeOf(schedule, roster);
+    const roster = rosters.current(schedule);
+    const scope = callScope(schedule, roster);
     const plan = await this.#plan(schedule, roster, watch);
     if (plan === undefined) return false;
 
-    const ballot = watch.ballot = Math.max(watch.ballot, seats.sealOf(schedule)?.ballot ?? 0) + 1;
+    const ballot = watch.ballot = Math.max(watch.ballot, seats.currentSeal(schedule)?.ballot ?? 0) +
+      1;
     const attempt = random.bytes(8).toHex();
     const seals = [...await callAll(calls, plan.voters, SEAL, { ...scope, ballot, attempt })];
     watch.ballot = Math.max(ballot, ...seals.map(([, seal]) => seal.ballot));
-    const ledgers = seals.flatMap(([, { ledger }]) => ledger ?? []);
-    if (ledgers.length < majorityOf(roster.seats)) return false;
+    const tables = seals.flatMap(([, { ledger }]) => ledger ?? []);
+    if (tables.length < quorumSize(roster.seats)) return false;
 
     const [last] = seals.flatMap(([, { accepted }]) => accepted ?? [])
       .sort((a, b) => b.ballot - a.ballot);
     let next = last?.seats;
     if (next === undefined) {
-      const ledger = joinLedgers(ledgers, roster);
-      const ids = await callAll(calls, plan.copied, COPY, { ...scope, ledger });
-      if (ids.size < majorityOf(plan.names)) return false;
+      const table = mergeLeaseTables(tables, roster);
+      const ids = await callAll(calls, plan.copied, COPY, { ...scope, ledger: table });
+      if (ids.size < quorumSize(plan.names)) return false;
       const stateless = rosters.stateless(schedule);
       next = seatsFor(
         plan.names,
@@ -239,9 +240,9 @@ export class Succession {
 
     const proposal = { ballot, seats: next };
     const accepted = await callAll(calls, plan.voters, ACCEPT, { ...scope, proposal });
-    if (accepted.size < majorityOf(roster.seats)) return false;
-    if (!await this.#unlessRefused(rosters.succeed(schedule, roster, next))) return false;
-    const [before, arbiters] = [roster.seats, next].map((each) => namesOf(each).join(","));
+    if (accepted.size < quorumSize(roster.seats)) return false;
+    if (!await this.#tryWrite(rosters.publishNext(schedule, roster, next))) return false;
+    const [before, arbiters] = [roster.seats, next].map((each) => seatNames(each).join(","));
     if (before !== arbiters) {
       const fields = { schedule: schedule.name, before, arbiters };
       log.write("info", "arbiters_replaced", "replaced arbiters of a schedule", fields);
@@ -259,16 +260,18 @@ export class Succession {
     watch: Watch,
   ): Promise<{ voters: string[]; names: string[]; copied: string[] } | undefined> {
     const { calls, isUp, rosters, seats } = this.#options;
-    const present = namesOf(roster.seats);
+    const present = seatNames(roster.seats);
     const wanted = this.#choose(schedule, watch, isUp);
     // Members that cannot take a seat must not be the only ones that are ever asked.
-    const spare = isSame(wanted, present) && watch.missingSinceMs.size === 0 ? [] : rendezvous(
-      `${schedule.name} ${watch.attempts}`,
-      this.#candidates().filter(({ ephemeral }) => !ephemeral).map(({ name }) => name),
-      CANDIDATES_MAX,
-    );
+    const spare = hasSameNames(wanted, present) && watch.missingSinceMs.size === 0
+      ? []
+      : rendezvous(
+        `${schedule.name} ${watch.attempts}`,
+        this.#candidates().filter(({ ephemeral }) => !ephemeral).map(({ name }) => name),
+        CANDIDATES_MAX,
+      );
     const asked = [...new Set([...present, ...wanted, ...spare])].filter(isUp);
-    const ids = await callAll(calls, asked, COPY, scopeOf(schedule, roster));
+    const ids = await callAll(calls, asked, COPY, callScope(schedule, roster));
     const voters = roster.seats.filter(({ name, stateId }) =>
       ids.has(name) && (roster.generation === 0 || ids.get(name) === stateId)
     );
@@ -277,15 +280,15 @@ export class Succession {
       // An arbiter that is up may get the definition late, or be of release 0.2.0.
       ? present.every((name) => ids.has(name) || !isUp(name)) ||
         watch.attempts >= FIRST_ATTEMPTS && !this.#hasOldMember(schedule)
-      : !isSame(names, present) || rosters.stateless(schedule).some((name) => ids.has(name));
+      : !hasSameNames(names, present) || rosters.stateless(schedule).some((name) => ids.has(name));
     const copied = names.filter((name) => ids.has(name));
-    const isPossible = voters.length >= majorityOf(present) && copied.length >= majorityOf(names);
-    if (!isPossible || !(isNeeded || seats.sealOf(schedule))) return undefined;
-    return { voters: namesOf(voters), names, copied };
+    const isPossible = voters.length >= quorumSize(present) && copied.length >= quorumSize(names);
+    if (!isPossible || !(isNeeded || seats.currentSeal(schedule))) return undefined;
+    return { voters: seatNames(voters), names, copied };
   }
 
-  /** Resolves with false if another node was first or the disk is full; the next look repeats it. */
-  async #unlessRefused(write: Promise<void>): Promise<boolean> {
+  /** Resolves with false if another node was first or the disk is full; the next review retries. */
+  async #tryWrite(write: Promise<void>): Promise<boolean> {
     try {
       await write;
       return true;
@@ -304,10 +307,10 @@ function seatsFor(names: string[], ids: ReadonlyMap<string, string>, before: Sea
   }));
 }
 
-function namesOf(seats: readonly Seat[]): string[] {
+function seatNames(seats: readonly Seat[]): string[] {
   return seats.map(({ name }) => name);
 }
 
-function isSame(names: readonly string[], others: readonly string[]): boolean {
+function hasSameNames(names: readonly string[], others: readonly string[]): boolean {
   return names.length === others.length && names.every((name) => others.includes(name));
 }

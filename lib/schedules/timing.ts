@@ -21,14 +21,17 @@ export interface Timetable {
   /**
    * The first time after `wallMs` at which a member runs; `undefined` if there is none.
    *
-   * @param phase the member's place among the others, in [0, 1)
+   * @param phase the member's offset within the interval, as a fraction in [0, 1)
    */
   next(wallMs: number, phase: number): number | undefined;
   /** The age from which a last run is overdue, if a run takes up to `runMs`. */
   overdueAfterMs(wallMs: number, runMs: number): number;
 }
 
-/** The timetable of a timing. Raises `UsageError` for an invalid cron expression or time zone. */
+/**
+ * Creates the timetable of a timing. Raises `UsageError` for an invalid cron expression or time
+ * zone.
+ */
 export function timetableOf(timing: Timing): Timetable {
   if (timing.type === "cron") return cronTimetable(timing);
   const { everyMs } = timing;

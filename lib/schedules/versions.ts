@@ -29,24 +29,24 @@ import {
 } from "./definition.ts";
 
 /** A new version, and the members that run it. */
-export interface Stage {
+export interface StagedVersion {
   readonly definition: Definition;
   readonly nodes: readonly string[];
 }
 
 /** The value of an entry in `DEFINITIONS`. It has `present`, `stage` or both. */
-export interface Versions {
-  /** Absent while the first version is rolled out. */
+export interface DefinitionVersions {
+  /** The version of all members outside the stage; absent while the first one is rolled out. */
   readonly present?: Definition | undefined;
   /** The encoded version that `schedule rollback` restores. */
   readonly previous?: Uint8Array | undefined;
-  readonly stage?: Stage | undefined;
-  /** Whether the entry has restored `present`. */
+  readonly stage?: StagedVersion | undefined;
+  /** Whether a rollback has restored `present`. */
   readonly isRollback?: boolean | undefined;
 }
 
-/** What follows the definition that all releases read. */
-interface Extension extends Omit<Versions, "present"> {
+/** The fields that follow the shared definition in an entry. Older releases ignore them. */
+interface Extension extends Omit<DefinitionVersions, "present"> {
   /** Whether there is no present version. */
   readonly isFirst?: boolean | undefined;
   /** Whether the present version has no arbiters, and the definition has those of the stage. */
@@ -56,7 +56,7 @@ interface Extension extends Omit<Versions, "present"> {
 const ENCODED = bytes({ max: SCHEDULE_MAX_BYTES });
 const EXTENSION = optional(row<Extension>({
   previous: optional(ENCODED),
-  stage: optional(row<Stage>({
+  stage: optional(row<StagedVersion>({
     definition: mapped(ENCODED, { read: decodeDefinition, write: encodeDefinition }),
     nodes: list(MEMBER),
   })),
@@ -69,10 +69,10 @@ const EXTENSION_AT = 4;
 /** A target that no member meets. */
 const NO_MEMBER = { where: "staged=true, staged!=true" };
 
-const VERSIONS: Codec<Versions> = {
+const VERSIONS: Codec<DefinitionVersions> = {
   encode: (versions) => {
     const { present, ...rest } = versions;
-    const shared = sharedOf(versions);
+    const shared = sharedDefinition(versions);
     const isFirst = present === undefined;
     const hasStagedBrakes = shared.brakes !== present?.brakes;
     const visible = DEFINITION.encode(isFirst ? { ...shared, target: NO_MEMBER } : shared);
@@ -83,7 +83,7 @@ const VERSIONS: Codec<Versions> = {
     const definition = DEFINITION.decode(value, at);
     const { isFirst, hasStagedBrakes, ...rest } =
       EXTENSION.decode((value as [unknown[]])[0][EXTENSION_AT], `${at}.versions`) ?? {};
-    const versions: Versions = rest;
+    const versions: DefinitionVersions = rest;
     if (isFirst && versions.stage) return versions;
     const hasArbiters = !hasStagedBrakes && definition.brakes.arbiters.length > 0;
     return { ...versions, present: hasArbiters ? definition : withoutArbiters(definition) };
@@ -96,10 +96,10 @@ function withoutArbiters({ choice: _, brakes, ...definition }: Definition): Defi
 }
 
 /**
- * The definition whose brakes and settings of alerts hold for all members: the present one. If that
- * has no arbiters, it gets those of the stage, with the brakes that need them.
+ * Returns the definition whose brakes and alert settings apply to all members: the present one. If
+ * that has no arbiters, it gets those of the stage, with the brakes that need them.
  */
-export function sharedOf({ present, stage }: Versions): Definition {
+export function sharedDefinition({ present, stage }: DefinitionVersions): Definition {
   if (present === undefined) return stage!.definition;
   if (present.brakes.arbiters.length > 0 || !stage?.definition.brakes.arbiters.length) {
     return present;
@@ -110,15 +110,18 @@ export function sharedOf({ present, stage }: Versions): Definition {
 }
 
 /** The definition that a member runs if it meets its target; undefined if there is none for it yet. */
-export function definitionOn(versions: Versions, node: string): Definition | undefined {
+export function definitionForMember(
+  versions: DefinitionVersions,
+  node: string,
+): Definition | undefined {
   const { present, stage } = versions;
-  if (!stage?.nodes.includes(node)) return present && sharedOf(versions);
+  if (!stage?.nodes.includes(node)) return present && sharedDefinition(versions);
   const { checks, timing, target } = stage.definition;
-  return { ...sharedOf(versions), checks, timing, target };
+  return { ...sharedDefinition(versions), checks, timing, target };
 }
 
 /** Encodes the versions; without `previous` if that does not fit. Raises `UsageError`. */
-export function encodeVersions(versions: Versions): Uint8Array {
+export function encodeVersions(versions: DefinitionVersions): Uint8Array {
   const encoded = encodeMessage(VERSIONS, versions);
   if (encoded.length <= SCHEDULE_MAX_BYTES) return encoded;
   if (versions.previous) return encodeVersions({ ...versions, previous: undefined });
@@ -130,7 +133,7 @@ export function encodeVersions(versions: Versions): Uint8Array {
 }
 
 /** Decodes the value of an entry. Raises `WireError`. */
-export function decodeVersions(value: Uint8Array): Versions {
+export function decodeVersions(value: Uint8Array): DefinitionVersions {
   const what = "the schedule";
   return decodeMessage(value, { codec: VERSIONS, what, maxBytes: SCHEDULE_MAX_BYTES });
 }

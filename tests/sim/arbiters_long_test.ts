@@ -1,6 +1,6 @@
 /** The arbiters of a schedule follow the fleet, and keep the bounds on repairs meanwhile. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { GONE_MS } from "../../lib/schedules/succession.ts";
+import { REPLACE_AFTER_MS } from "../../lib/schedules/succession.ts";
 import { DaemonWorld, mostAtOnce, repaired } from "./simulator/daemons.ts";
 
 const MINUTE = 60_000;
@@ -71,7 +71,7 @@ Deno.test("a chosen arbiter is replaced after ten minutes, and a named one stays
   const names = (daemons) => daemons.map(({ name }) => name).sort();
   await spare.addSchedule("named", `${ONE_AT_A_TIME} -arbiters ${names([gone, ...rest])}`);
   gone.cutPower();
-  await world.pass(GONE_MS - MINUTE);
+  await world.pass(REPLACE_AFTER_MS - MINUTE);
   assertEquals((await shown(spare)).missing_arbiters, [gone.name]);
   await world.pass(2 * MINUTE);
   const { schedules } = JSON.parse((await spare.gcheck("schedule list -output json")).stdout);

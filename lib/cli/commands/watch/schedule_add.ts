@@ -7,7 +7,7 @@ import type { Check } from "../../../model/check.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { inFlag } from "../../../base/flag_errors.ts";
 import { CRON_MAX_BYTES } from "../../../status/schedule_codec.ts";
-import { offsetsOf } from "../../../schedules/cron.ts";
+import { zoneOffsets } from "../../../schedules/cron.ts";
 import { defaultAlertAfter, timetableOf } from "../../../schedules/timing.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import type { ScheduleSettings, Timing } from "../../../status/schedule_model.ts";
@@ -55,7 +55,7 @@ function settingsOf(context: CommandContext): ScheduleSettings {
   }
   const timing: Timing = everyMs ? { type: "every", everyMs } : { type: "cron", cron, zone };
   if (timing.type === "cron") {
-    inFlag("-time-zone", () => offsetsOf(zone));
+    inFlag("-time-zone", () => zoneOffsets(zone));
     inFlag("-cron", () => requireRuns(timing, context.clock.wallMs()));
   }
   const ambiguity = timeZoneWarning(zone);

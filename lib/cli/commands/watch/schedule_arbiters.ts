@@ -5,8 +5,12 @@
 import { UsageError } from "../../../base/errors.ts";
 import { supports } from "../../../base/features.ts";
 import { ARBITERS_MAX } from "../../../status/schedule_codec.ts";
-import { type ArbiterChoice, areNamed, type Definition } from "../../../schedules/definition.ts";
-import { chooseArbiters, majorityOf } from "../../../schedules/rosters.ts";
+import {
+  type ArbiterChoice,
+  type Definition,
+  hasNamedArbiters,
+} from "../../../schedules/definition.ts";
+import { chooseArbiters, quorumSize } from "../../../schedules/rosters.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import { lacksMajority, type ScheduleInfo } from "../../../status/schedule_model.ts";
 import { warn } from "../../slips.ts";
@@ -51,14 +55,14 @@ export function arbitersOf(context: CommandContext, facts: ArbiterFacts): FirstA
   // Named arbiters that are only down keep their lineage, and with it the bound.
   const isKept = named.length > 0
     ? [first, present].every((names) => names.join() === named.join()) &&
-      !(isBlocked && named.filter(isAlive).length >= majorityOf(named))
+      !(isBlocked && named.filter(isAlive).length >= quorumSize(named))
     : first.length > 0 && !(isAuto && isBlocked);
-  const isNamed = given.length > 0 ? !isAuto : isKept && areNamed(before!);
+  const isNamed = given.length > 0 ? !isAuto : isKept && hasNamedArbiters(before!);
   const survivors = alive.filter((member) => present.includes(member.name));
   const next = isKept ? present : isNamed ? named : chooseArbiters(name, alive, survivors);
 
   const down = next.filter((arbiter) => !isAlive(arbiter));
-  const isLost = next.length - down.length < majorityOf(next);
+  const isLost = next.length - down.length < quorumSize(next);
   if (down.length > 0) {
     const remedy = isLost || isNamed ? "-arbiters names others" : "they are replaced in time";
     const effect = isLost ? ", so no member repairs" : "";

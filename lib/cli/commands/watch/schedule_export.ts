@@ -10,8 +10,8 @@ import { yamlOf } from "../../../checks/files/extend.ts";
 import { writtenCheck } from "../../../checks/files/written.ts";
 import { writeYaml } from "../../../checks/files/yaml.ts";
 import { isGossFile } from "../../../checks/goss/recognize.ts";
-import { areNamed, type Definition } from "../../../schedules/definition.ts";
-import { differences, settingValues } from "../../../schedules/difference.ts";
+import { type Definition, hasNamedArbiters } from "../../../schedules/definition.ts";
+import { diffDefinitions, settingValues } from "../../../schedules/difference.ts";
 import { defaultAlertAfter } from "../../../schedules/timing.ts";
 import { type ExportRecord, stageNotes } from "../../../status/schedule_records.ts";
 import { plural } from "../../../status/text/counts.ts";
@@ -56,7 +56,7 @@ export async function exportSchedules(context: CommandContext, directory: string
   const schedules = [...listed.keys()];
   const { plans } = await planFile(context, file) ?? {};
   const inexact = plans?.filter(({ name, versions, next }) => {
-    const lost = differences(versions.present, next.present!)
+    const lost = diffDefinitions(versions.present, next.present!)
       .map((each) => [each.check, each.name].filter(Boolean).join("/"));
     if (lost.length > 0) warn(context, `the export of ${name} differs in ${lost.join(", ")}`);
     return lost.length > 0;
@@ -84,7 +84,7 @@ function keysOf(definition: Definition): object {
   );
   return Object.fromEntries(
     flags.filter(([flag, value]) =>
-      flag === "arbiters" ? areNamed(definition) : value !== defaults[flag]
+      flag === "arbiters" ? hasNamedArbiters(definition) : value !== defaults[flag]
     ),
   );
 }

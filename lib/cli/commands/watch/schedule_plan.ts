@@ -7,12 +7,12 @@ import type { ReplyOf } from "../../../api/protocol.ts";
 import type { Check } from "../../../model/check.ts";
 import { hiddenCheck } from "../../../model/passwords.ts";
 import { decodeDefinition, DEFINITIONS, encodeDefinition } from "../../../schedules/definition.ts";
-import { differences } from "../../../schedules/difference.ts";
+import { diffDefinitions } from "../../../schedules/difference.ts";
 import {
   decodeVersions,
+  type DefinitionVersions,
   encodeVersions,
-  sharedOf,
-  type Versions,
+  sharedDefinition,
 } from "../../../schedules/versions.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import { needsArbiters } from "../../../status/schedule_codec.ts";
@@ -44,7 +44,7 @@ export interface Stored {
   readonly name: string;
   readonly current: ReplyOf<"entry">;
   /** Empty if there is no such schedule. */
-  readonly versions: Versions;
+  readonly versions: DefinitionVersions;
 }
 
 /** A change that is not written yet. */
@@ -53,7 +53,7 @@ export interface Plan extends Stored {
   readonly context: CommandContext;
   readonly change: ScheduleChange;
   /** The versions afterwards; without `present` if the schedule is removed. */
-  readonly next: Versions;
+  readonly next: DefinitionVersions;
 }
 
 /** Reads the members and the schedules. */
@@ -78,7 +78,7 @@ export function planOf(
   const { members, current, versions } = facts;
   const { present, stage } = versions;
   const info = facts.schedules.find((each) => each.name === name);
-  const before = current.entry?.value && sharedOf(versions);
+  const before = current.entry?.value && sharedDefinition(versions);
   const version = (current.entry?.counter ?? 0) + 1;
   const { arbiters, ...choice } = needsArbiters(draft.brakes)
     ? arbitersOf(context, { name, version, members, before, info })
@@ -93,7 +93,10 @@ export function planOf(
   // Arbiters that give way to others are shown as they are now, not as they were at first.
   const isKept = arbiters.join() === before?.brakes.arbiters.join();
   const isMoved = present?.brakes.arbiters.length && info && !isKept;
-  const found = differences(isMoved ? { ...present, brakes: info.brakes } : present, definition);
+  const found = diffDefinitions(
+    isMoved ? { ...present, brakes: info.brakes } : present,
+    definition,
+  );
   if (found.length === 0 && stage !== undefined) return planToEndStage(context, facts);
   const plan = { context, name, current, versions };
   if (found.length === 0) {
@@ -102,7 +105,12 @@ export function planOf(
   }
   return {
     ...plan,
-    change: { schedule: name, version, change: present ? "replaced" : "added", differences: found },
+    change: {
+      schedule: name,
+      version,
+      change: present ? "replaced" : "added",
+      differences: found,
+    },
     next: { present: definition, previous: present && encodeDefinition(present) },
   };
 }
@@ -114,7 +122,7 @@ export function planToEndStage(context: CommandContext, { name, current, version
     schedule: name,
     version: current.entry!.counter + 1,
     change: present ? "rolled_back" : "removed",
-    differences: present ? differences(stage!.definition, present) : [],
+    differences: present ? diffDefinitions(stage!.definition, present) : [],
   } as const;
   const next = { present, previous, isRollback: true };
   return { context, name, current, versions, change, next };

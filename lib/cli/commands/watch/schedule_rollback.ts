@@ -3,7 +3,7 @@
  * @module
  */
 import { UsageError } from "../../../base/errors.ts";
-import { areNamed, decodeDefinition } from "../../../schedules/definition.ts";
+import { decodeDefinition, hasNamedArbiters } from "../../../schedules/definition.ts";
 import { printChange } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import type { CommandContext } from "../context.ts";
@@ -41,9 +41,9 @@ function restoring(context: CommandContext, facts: ClusterFacts & Stored): Plan 
     );
   }
   const definition = decodeDefinition(previous);
-  const arbiters = areNamed(definition)
+  const arbiters = hasNamedArbiters(definition)
     ? definition.brakes.arbiters
-    : areNamed(present)
+    : hasNamedArbiters(present)
     ? [AUTO]
     : undefined;
   const settings = { ...context.settings, arbiters };

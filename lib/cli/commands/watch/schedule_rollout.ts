@@ -9,7 +9,7 @@ import { rendezvous } from "../../../base/rendezvous.ts";
 import { resolveRollout, sizeOfStage } from "../../../model/stage_sizes.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import { DEFINITIONS } from "../../../schedules/definition.ts";
-import { differences } from "../../../schedules/difference.ts";
+import { diffDefinitions } from "../../../schedules/difference.ts";
 import { encodeVersions } from "../../../schedules/versions.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
 import { describeNames } from "../../../status/name_list.ts";
@@ -100,7 +100,7 @@ async function rollOut(
   const reached = new Set(earlier?.nodes);
   const rank = (node: string) => reached.has(node) ? 0 : failedBefore.get(node)?.size ? 2 : 1;
   const order = rendezvous(name, members).sort((a, b) => rank(a) - rank(b));
-  const isResumed = earlier && differences(earlier.definition, definition).length === 0;
+  const isResumed = earlier && diffDefinitions(earlier.definition, definition).length === 0;
 
   warnOfForeignVersion(plan, signer);
   printDifference(context, plan.change);

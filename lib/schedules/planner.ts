@@ -1,5 +1,5 @@
 /**
- * Starts the runs of one schedule on this node: at their times, and none that was missed.
+ * Starts the runs of one schedule on this node at their times. A missed run is not made up for.
  * @module
  */
 import { backoffMs } from "../runtime/backoff.ts";
@@ -17,40 +17,43 @@ const REPEAT_GUARD_MS = 3 * 3_600_000;
 /** How long after a run a repair waits for a lease or a peer. */
 const RETRY_MAX_MS = 3_600_000;
 
-/** What a worker needs of its node. */
-export interface WorkerHost extends RunsHost {
+/** The dependencies of a planner on its node. */
+export interface PlannerHost extends RunsHost {
   /** The time over which the members spread a run that is due at once. */
   readonly spreadMs: () => number;
 }
 
 /**
- * Why a run is due at once. `changed`: the schedule is new here or the machine has booted, which does
- * not count for cron. `staged`: a roll-out awaits results; as it is not the time of a cron schedule,
- * that repairs nothing. `undecided`: the last run left checks out. Only `asked` counts during a pause.
+ * Why a run is due at once.
+ *
+ * - `changed`: the schedule is new here, or the machine has booted. A cron schedule ignores this.
+ * - `staged`: a roll-out waits for results. A cron schedule then runs its checks without actions.
+ * - `undecided`: the last run left checks out.
+ * - `asked`: an operator asked for a run. Only this reason starts one during a pause.
  */
-export type Due = "changed" | "staged" | "undecided" | "asked";
+export type RunReason = "changed" | "staged" | "undecided" | "asked";
 
 /** Plans the runs of the schedule with one name, through all its versions. */
-export class Worker {
+export class Planner {
   readonly #name: string;
-  readonly #host: WorkerHost;
-  /** The place of this node in the interval, in [0, 1). */
+  readonly #host: PlannerHost;
+  /** The offset of this node within the interval, as a fraction in [0, 1). */
   readonly #phase: number;
   readonly #runs: Runs;
   /** Whether a run has started and is not published yet. */
-  #isBusy = false;
+  #isRunning = false;
   #disarm = () => {};
   /** The wait of `#retry` that may still start a run. */
   #wait: symbol | undefined;
-  #due: Due | undefined;
+  #due: RunReason | undefined;
   #lastStartMs = -Infinity;
   #lastCronMs = -Infinity;
   #nextRunAtMs: number | undefined;
   /** Present while `runNow` waits for a run to start. */
-  #urgent: PromiseWithResolvers<ScheduleRan | undefined> | undefined;
+  #runNowResult: PromiseWithResolvers<ScheduleRan | undefined> | undefined;
 
   /** Plans the first run, and ends the repairs of an earlier session. */
-  constructor(name: string, host: WorkerHost) {
+  constructor(name: string, host: PlannerHost) {
     this.#name = name;
     this.#host = host;
     this.#phase = weightOf(name, host.self);
@@ -64,7 +67,7 @@ export class Worker {
     this.update();
   }
 
-  /** In Unix milliseconds; undefined if no run is planned. */
+  /** The time of the next run in Unix milliseconds; undefined if none is planned. */
   get nextRunAtMs(): number | undefined {
     return this.#nextRunAtMs;
   }
@@ -79,13 +82,13 @@ export class Worker {
    * the schedule does not run here any more.
    */
   runNow(): Promise<ScheduleRan | undefined> {
-    const { promise } = this.#urgent ??= Promise.withResolvers();
+    const { promise } = this.#runNowResult ??= Promise.withResolvers();
     this.update();
     return promise;
   }
 
   /** Plans the next run again. */
-  update(due?: Due): void {
+  update(due?: RunReason): void {
     this.#runs.reviewLease();
     if (this.#due !== "asked") this.#due = due ?? this.#due;
     const { active, clock, spreadMs } = this.#host;
@@ -93,10 +96,10 @@ export class Worker {
     this.#disarm();
     this.#nextRunAtMs = undefined;
     if (schedule === undefined) {
-      this.#urgent?.resolve(undefined);
-      return this.#due = this.#urgent = undefined;
+      this.#runNowResult?.resolve(undefined);
+      return this.#due = this.#runNowResult = undefined;
     }
-    if (this.#urgent !== undefined) return this.#arm(0, () => this.#start());
+    if (this.#runNowResult !== undefined) return this.#arm(0, () => this.#start());
     const { timetable, definition: { timing }, control: { paused } } = schedule;
     const wallMs = clock.wallMs();
     const isDue = this.#due !== undefined && (this.#due !== "changed" || timing.type === "every");
@@ -129,7 +132,7 @@ export class Worker {
   #arm(delayMs: number, callback: () => void): void {
     const { clock, timers } = this.#host;
     this.#nextRunAtMs = Math.round(clock.wallMs() + delayMs);
-    if (!this.#isBusy) this.#disarm = timers.after(delayMs, callback);
+    if (!this.#isRunning) this.#disarm = timers.after(delayMs, callback);
   }
 
   /** `retry`: present if the run is for a repair that has waited. */
@@ -143,30 +146,30 @@ export class Worker {
     this.#due = undefined;
     this.#wait = undefined;
     if (retry === undefined) this.#lastStartMs = this.#host.clock.nowMs();
-    this.#isBusy = true;
-    const urgent = this.#urgent;
-    this.#urgent = undefined;
+    this.#isRunning = true;
+    const urgent = this.#runNowResult;
+    this.#runNowResult = undefined;
     void this.#runs.start(schedule, retry?.lease).then((ran) => {
       urgent?.resolve(ran);
-      this.#isBusy = false;
+      this.#isRunning = false;
       this.update();
     });
     this.update();
   }
 
   /**
-   * Waits for the lease or the peer that a repair lacks, until the next run at most. The checks then run
-   * again, since they may pass by that time.
+   * Waits for the lease or the peer that a repair lacks, until the next run at most. The checks
+   * then run again, since they may pass by that time.
    */
   #retry(schedule: Schedule, held: HeldRepair, wait: symbol, attempt: number): void {
-    const { active, clock, outerHold, random, timers } = this.#host;
+    const { active, clock, externalHold, random, timers } = this.#host;
     const isWanted = () =>
       this.#wait === wait && active(this.#name) === schedule &&
       clock.nowMs() - this.#lastStartMs < RETRY_MAX_MS;
     const later = () => this.#retry(schedule, held, wait, attempt + 1);
     timers.after(backoffMs({ attempt, firstMs: 1_000, maxMs: 30_000, random }), async () => {
       if (!isWanted()) return;
-      if (outerHold(schedule, held.check) !== undefined) return later();
+      if (externalHold(schedule, held.check) !== undefined) return later();
       if (held.why === "not_synced") return this.#start({});
       const longestMs = Math.max(...schedule.definition.checks.map(repairMs));
       const lease = this.#runs.leaseUser(schedule);
