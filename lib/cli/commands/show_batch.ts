@@ -68,7 +68,7 @@ function explainOldMembers({ printError, settings }: CommandContext, { nodes }: 
   const names = foldNames(old.map(({ node }) => printable(node))).join(", ");
   printError(
     `gcheck: nothing ran on ${names}: ${needs} gossipcheckd ${
-      firstReleaseWith("calls")
+      firstReleaseWith(feature)
     } or later; upgrade it there\n`,
   );
 }
