@@ -8,7 +8,12 @@
 import { encodeContent, type Entry, entryOf, nextContent } from "../cluster/replication/entry.ts";
 import type { Author } from "../model/sender.ts";
 import { collectionOf, encodeSilence, removalOf } from "../silences/entry.ts";
-import { controlOf, CONTROLS, type ControlStep, controlValue } from "../schedules/definition.ts";
+import {
+  CONTROLS,
+  type ControlStep,
+  currentControl,
+  encodeNextControl,
+} from "../schedules/definition.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
 import type { ApiClient } from "./api_client.ts";
 import type { MemberReceipt } from "./message_parts.ts";
@@ -86,7 +91,7 @@ export class EntryWriter {
   controlSchedule(definition: Entry, step: ControlStep, wallMs: number): Promise<WrittenEntry> {
     return this.#update(
       { collection: CONTROLS, key: definition.key, overrules: step === "pause" },
-      (entry) => controlValue(controlOf(definition, entry), step, wallMs),
+      (entry) => encodeNextControl(currentControl(definition, entry), step, wallMs),
     );
   }
 

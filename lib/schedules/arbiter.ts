@@ -33,7 +33,7 @@ import { MEMBER, SCHEDULE_NAME, TOKEN } from "../status/schedule_codec.ts";
 import {
   countSlots,
   END,
-  HOLDS,
+  HAS_LEASE,
   LEASE,
   LEASE_REQUEST,
   type LeaseRequest,
@@ -295,7 +295,7 @@ export class Arbiter {
   async #askHolder(lease: HeldLease): Promise<void> {
     const { calls, isUp } = this.#options;
     if (!isUp(lease.holder) || !this.#keepsSlot(lease)) return;
-    const answer = await calls.call(lease.holder, HOLDS, lease.request.id);
+    const answer = await calls.call(lease.holder, HAS_LEASE, lease.request.id);
     lease.isDisowned = answer.ok ? !answer.response : answer.failure === "unsupported";
     if (!this.#mattersAfterExpiry(lease) && this.#leases.get(lease.key) === lease) {
       await this.#drop(lease.key);

@@ -59,7 +59,7 @@ export interface SealResponse {
   /** The highest ballot that the arbiter has seen. */
   readonly ballot: number;
   /** The arbiter's lease table; present if the seal with the caller's ballot is durable. */
-  readonly ledger?: LeaseTable | undefined;
+  readonly table?: LeaseTable | undefined;
   /** The last proposal that the arbiter has accepted. */
   readonly accepted?: Proposal | undefined;
 }
@@ -104,7 +104,7 @@ export const SEAL: Method<SealRequest, SealResponse | undefined> = {
   response: optional(
     row<SealResponse>({
       ballot: count(),
-      ledger: optional(LEASE_TABLE),
+      table: optional(LEASE_TABLE),
       accepted: optional(PROPOSAL),
     }),
   ),
@@ -115,11 +115,11 @@ export const SEAL: Method<SealRequest, SealResponse | undefined> = {
  * durable. Without a table, the call shows whether the member can be an arbiter.
  */
 export const COPY: Method<
-  CallScope & { readonly ledger?: LeaseTable | undefined },
+  CallScope & { readonly table?: LeaseTable | undefined },
   string | undefined
 > = {
   name: "arbiters.copy",
-  request: row({ ...SCOPE, ledger: optional(LEASE_TABLE) }),
+  request: row({ ...SCOPE, table: optional(LEASE_TABLE) }),
   response: optional(TOKEN),
 };
 

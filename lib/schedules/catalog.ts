@@ -17,8 +17,8 @@ import { type ScheduleVersion, stagedVersion } from "../status/schedule_model.ts
 import { nameProblem } from "../status/schedule_codec.ts";
 import {
   type Control,
-  controlOf,
   CONTROLS,
+  currentControl,
   decodeControl,
   decodeHalt,
   type Definition,
@@ -159,7 +159,7 @@ export class Catalog {
     const problem = catchMessage(() => {
       const own = before?.entry === entry ? before : this.#localView(entry, readVersions(value));
       const written = this.#controls.get(name);
-      const control = controlOf(entry, written);
+      const control = currentControl(entry, written);
       const isForThisDefinition = written?.value &&
         decodeControl(written.value).removals === entry.removals;
       const controlEntry = isForThisDefinition ? written : undefined;

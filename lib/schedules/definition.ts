@@ -152,14 +152,14 @@ export function decodeControl(value: Uint8Array): Control {
  * Returns the control in effect for a definition, given its entry in `CONTROLS`. Raises
  * `WireError`.
  */
-export function controlOf({ removals }: Entry, entry: Entry | undefined): Control {
+export function currentControl({ removals }: Entry, entry: Entry | undefined): Control {
   const control = entry?.value && decodeControl(entry.value);
   if (control?.removals === removals) return control;
   return { removals, paused: false, resumes: 0, runAtMs: 0 };
 }
 
 /** Encodes the control that results from a step at the time `wallMs`. */
-export function controlValue(control: Control, step: ControlStep, wallMs: number): Uint8Array {
+export function encodeNextControl(control: Control, step: ControlStep, wallMs: number): Uint8Array {
   const changes = {
     pause: { paused: true },
     resume: { paused: false, resumes: control.resumes + 1 },

@@ -107,7 +107,7 @@ export const LEASE: Method<LeaseRequest, LeaseResponse> = {
 };
 
 /** Asks the holder of an expired lease whether it still has the lease with this id. */
-export const HOLDS: Method<string, boolean> = {
+export const HAS_LEASE: Method<string, boolean> = {
   name: "repair.holds",
   request: TOKEN,
   response: boolean,

@@ -22,7 +22,7 @@ import { ARBITERS_MAX, MEMBER, SCHEDULE_NAME, TOKEN } from "../status/schedule_c
 import {
   countSlots,
   END,
-  HOLDS,
+  HAS_LEASE,
   LEASE,
   LEASE_MAX_MS,
   type LeaseResponse,
@@ -120,7 +120,7 @@ export class Leases {
       untilMs: -Infinity,
     }));
     for (const { id } of this.restored) this.#held.add(id);
-    options.calls.serve(HOLDS, (id) => this.#held.has(id));
+    options.calls.serve(HAS_LEASE, (id) => this.#held.has(id));
   }
 
   /**

@@ -107,9 +107,9 @@ export class Succession {
       if (schedule === undefined) return undefined;
       const promised = seats.promise(schedule, request);
       const [seal, table] = [seats.currentSeal(schedule), arbiter.leaseTable(schedule)];
-      return await promised ? { ...seal!, ledger: table } : seal && { ballot: seal.ballot };
+      return await promised ? { ...seal!, table } : seal && { ballot: seal.ballot };
     });
-    calls.serve(COPY, async ({ ledger: table, ...scope }) => {
+    calls.serve(COPY, async ({ table, ...scope }) => {
       const schedule = seats.matchingSchedule(scope);
       if (schedule === undefined || table && !await arbiter.adopt(schedule, table)) {
         return undefined;
@@ -220,7 +220,7 @@ export class Succession {
     const attempt = random.bytes(8).toHex();
     const seals = [...await callAll(calls, plan.voters, SEAL, { ...scope, ballot, attempt })];
     watch.ballot = Math.max(ballot, ...seals.map(([, seal]) => seal.ballot));
-    const tables = seals.flatMap(([, { ledger }]) => ledger ?? []);
+    const tables = seals.flatMap(([, { table }]) => table ?? []);
     if (tables.length < quorumSize(roster.seats)) return false;
 
     const [last] = seals.flatMap(([, { accepted }]) => accepted ?? [])
@@ -228,7 +228,7 @@ export class Succession {
     let next = last?.seats;
     if (next === undefined) {
       const table = mergeLeaseTables(tables, roster);
-      const ids = await callAll(calls, plan.copied, COPY, { ...scope, ledger: table });
+      const ids = await callAll(calls, plan.copied, COPY, { ...scope, table });
       if (ids.size < quorumSize(plan.names)) return false;
       const stateless = rosters.stateless(schedule);
       next = seatsFor(

@@ -1,6 +1,11 @@
 import { assertEquals, assertMatch } from "@std/assert";
 import { nextEntry } from "../../lib/api/entry_changes.ts";
-import { controlOf, CONTROLS, controlValue, DEFINITIONS } from "../../lib/schedules/definition.ts";
+import {
+  CONTROLS,
+  currentControl,
+  DEFINITIONS,
+  encodeNextControl,
+} from "../../lib/schedules/definition.ts";
 import { check, DaemonWorld } from "./simulator/daemons.ts";
 
 const MINUTE = 60_000;
@@ -11,7 +16,7 @@ const pausedFor020 = (world) =>
     const [definition, control] = [DEFINITIONS, CONTROLS].map((name) =>
       replication.find(name).get("base")
     );
-    return controlOf(definition, control).paused;
+    return currentControl(definition, control).paused;
   });
 const lostEdits = async (node) =>
   (await node.history({ edits: true })).events.filter(({ type }) => type === "edit_lost");
@@ -21,7 +26,7 @@ async function oldClient(world, node, step) {
   const ask = async (request) => (await world.until(node.ask(request), MINUTE))[0];
   const read = (collection) => ask({ type: "entry", collection, key: "base" });
   const [definition, current] = [await read(DEFINITIONS), await read(CONTROLS)];
-  const value = controlValue(controlOf(definition.entry, current.entry), step, 1);
+  const value = encodeNextControl(currentControl(definition.entry, current.entry), step, 1);
   const entry = nextEntry(current, { collection: CONTROLS, key: "base", value });
   await ask({ type: "put_entry", entry, confirm: false });
 }

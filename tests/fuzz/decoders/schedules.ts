@@ -17,16 +17,16 @@ import { CHECKS, EVENTS, PUBLISH, READ, RELAY } from "../../../lib/fleet/methods
 import type { Method } from "../../../lib/cluster/transport/peer_calls.ts";
 import { decodeMessage, encodeMessage, row } from "../../../lib/base/msgpack_codec.ts";
 import {
-  controlValue,
   decodeControl,
   decodeDefinition,
   decodeHalt,
   encodeDefinition,
   encodeHalt,
+  encodeNextControl,
 } from "../../../lib/schedules/definition.ts";
 import { AGES } from "../../../lib/silences/ages.ts";
 import { ACCEPT, COPY, INSPECT, SEAL } from "../../../lib/schedules/arbiter_calls.ts";
-import { END, HOLDS, LEASE, RELEASE } from "../../../lib/schedules/lease_calls.ts";
+import { END, HAS_LEASE, LEASE, RELEASE } from "../../../lib/schedules/lease_calls.ts";
 import { STORED_ROSTER } from "../../../lib/schedules/rosters.ts";
 import { timetableOf } from "../../../lib/schedules/timing.ts";
 import { decodeVersions, encodeVersions } from "../../../lib/schedules/versions.ts";
@@ -95,7 +95,7 @@ const entry = entryOf(encodeContent({
 }));
 const lease = { schedule: "base", epoch: "0.0", id: "1f" };
 const scope = { ...lease, version: entry.hash, roster: "1f/1" };
-const ledger = {
+const table = {
   leases: [{ ...lease, holder: "a", slot: 0, durationMs: 9, expired: true, overdue: false }],
   failed: ["b"],
 };
@@ -119,9 +119,9 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     failed: ["a"],
   }),
   call(END, { ...scope, ...lease, failed: true }, { failed: ["a"], changing: false }),
-  call(INSPECT, scope, ledger),
-  call(SEAL, { ...scope, ballot: 2, attempt: "1f" }, { ballot: 2, ledger, accepted: proposal }),
-  call(COPY, { ...scope, ledger }, "1f"),
+  call(INSPECT, scope, table),
+  call(SEAL, { ...scope, ballot: 2, attempt: "1f" }, { ballot: 2, table, accepted: proposal }),
+  call(COPY, { ...scope, table }, "1f"),
   call(ACCEPT, { ...scope, proposal }, true),
   values(
     "rosters of arbiters",
@@ -129,7 +129,7 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     (bytes) => decodeMessage(bytes, { codec: STORED_ROSTER, what: "a roster" }),
     (roster) => encodeMessage(STORED_ROSTER, roster),
   ),
-  call(HOLDS, "5f0c2a91", true),
+  call(HAS_LEASE, "5f0c2a91", true),
   call(RELEASE, { ...lease, failed: true }, ["a"]),
   call(AGES, ["5f0c2a91"], [{ id: "5f0c2a91", ageMs: 9, isExact: true }]),
   call(PUBLISH, publication, true),
@@ -170,9 +170,9 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
   ),
   values(
     "controls of schedules",
-    [controlValue(CONTROL, "pause", 0)],
+    [encodeNextControl(CONTROL, "pause", 0)],
     decodeControl,
-    (control) => controlValue(control, "run", control.runAtMs),
+    (control) => encodeNextControl(control, "run", control.runAtMs),
   ),
   values(
     "halts of schedules",
