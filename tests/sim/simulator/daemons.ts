@@ -24,7 +24,7 @@ import type { FleetStatus, History, HistoryQuery } from "../../../lib/status/fle
 import type { ScheduleRan } from "../../../lib/status/schedule_model.ts";
 import { parseToken } from "../../../lib/trust/token.ts";
 import { FakeDetached } from "../../support/fakes/fake_detached.ts";
-import { type CommandResult, startCommand } from "./gcheck.ts";
+import { type CommandParts, type CommandResult, startCommand } from "./gcheck.ts";
 import { type Repair, repaired, WorldMachine } from "./machine.ts";
 import { MemoryDisk } from "./memory_disk.ts";
 import type { VirtualHost, VirtualProcess } from "./host.ts";
@@ -364,15 +364,18 @@ export class WorldDaemon {
 
   /**
    * Runs `gcheck` against it, and lets time pass until that ends. The words of a text are separated by
-   * spaces. `file` is the content of any check file; `clock` is right by default.
+   * spaces. `file` is the content of any check file, `input` that of any other; `clock` is right by
+   * default.
    */
   async gcheck(
     line: string | readonly string[],
-    options: { readonly file?: object; readonly token?: Token; readonly clock?: Clock } = {},
+    options: Partial<Pick<CommandParts, "file" | "input" | "clock">> & { readonly token?: Token } =
+      {},
   ): Promise<CommandResult> {
     const world = this.#world;
     const { ended } = await startCommand(wordsOf(line), {
       file: options.file ?? {},
+      input: options.input,
       client: this.#client(options.token),
       clock: options.clock ?? world.operator.host.clock,
       timers: world.operator,

@@ -20,6 +20,8 @@ export interface CommandParts
   extends Pick<CommandContext, "client" | "clock" | "timers" | "random"> {
   /** The content of every check file, before it is written as JSON. */
   readonly file: object;
+  /** The same for a fleet file, and for the source of `copy`. */
+  readonly input?: object | undefined;
 }
 
 /**
@@ -28,14 +30,13 @@ export interface CommandParts
  */
 export async function startCommand(
   args: readonly string[],
-  { file, client, ...parts }: CommandParts,
+  { file, input = {}, client, ...parts }: CommandParts,
 ): Promise<{ readonly ended: Promise<CommandResult> }> {
   const asks = Promise.withResolvers<void>();
   const printed = { stdout: "", stderr: "" };
-  const access = {
-    read: () => Promise.resolve(new TextEncoder().encode(JSON.stringify(file))),
-    list: () => Promise.resolve(undefined),
-  };
+  const read = (content: object) =>
+    Promise.resolve(new TextEncoder().encode(JSON.stringify(content)));
+  const access = { read: () => read(file), list: () => Promise.resolve(undefined) };
   const run = async () => {
     const settings = parseClientArguments(args);
     if ("help" in settings) throw new TypeError("the command line asks for help");
@@ -53,6 +54,8 @@ export async function startCommand(
         },
       },
       loadChecks: (options) => loadChecks(options, access),
+      checkFile: { read: () => read(input), extend() {} },
+      readInput: async () => ({ bytes: await read(input) }),
       stdinIsFile: () => false,
       user: () => "ada",
     };

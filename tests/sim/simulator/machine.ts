@@ -51,6 +51,8 @@ export class WorldMachine extends FakeHost {
   repairHelps = true;
   /** Is called when a repair has mended a check. */
   onRepaired: (check: string) => void = () => {};
+  /** Is called whenever a check runs. */
+  onChecked: (check: string) => void = () => {};
   /** The number of its present boot, from 1. */
   boots = 1;
   /** Ends each running repair, by its id. */
@@ -66,7 +68,9 @@ export class WorldMachine extends FakeHost {
 
   override fileStatus(path: string, call?: FileStatusCall): Promise<FileStatus | undefined> {
     if (!path.startsWith(CHECKS_FOLDER)) return super.fileStatus(path, call);
-    return Promise.resolve(this.broken.has(path.slice(CHECKS_FOLDER.length)) ? undefined : FILE);
+    const name = path.slice(CHECKS_FOLDER.length);
+    this.onChecked(name);
+    return Promise.resolve(this.broken.has(name) ? undefined : FILE);
   }
 
   override runShell(command: string, options: ShellOptions): Promise<ShellResult> {

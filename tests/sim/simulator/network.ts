@@ -66,6 +66,8 @@ export class VirtualNetwork {
   readonly #cut = new Set<string>();
   readonly #cutPackets = new Set<string>();
   readonly #cutStreams = new Set<string>();
+  /** By link: the size of the largest packet that it carries. */
+  readonly #maxBytes = new Map<string, number>();
 
   /** Has no hosts yet. */
   constructor(options: { readonly seed: number }) {
@@ -114,6 +116,22 @@ export class VirtualNetwork {
     this.#cutStreams.add(host.host);
   }
 
+  /**
+   * Loses larger packets between a host and others, as a tunnel does that sends no ICMP. A connection
+   * stalls at its first such segment. `Infinity` ends that; `mend` does not.
+   */
+  limitPackets(host: Address, others: readonly Address[], maxBytes: number): void {
+    for (const key of others.flatMap((other) => [link(host, other), link(other, host)])) {
+      if (maxBytes === Infinity) this.#maxBytes.delete(key);
+      else this.#maxBytes.set(key, maxBytes);
+    }
+  }
+
+  /** Whether a link carries a packet of this size. */
+  fits(from: Address, to: Address, bytes: number): boolean {
+    return this.#maxBytes.size === 0 || bytes <= (this.#maxBytes.get(link(from, to)) ?? Infinity);
+  }
+
   /** Restores everything that was cut. */
   mend(): void {
     this.#cut.clear();
@@ -129,7 +147,7 @@ export class VirtualNetwork {
     traffic.packetBytes += bytes.length;
     traffic.largestPacketBytes = Math.max(traffic.largestPacketBytes, bytes.length);
     const copies = random.chance(quality.duplicate) ? 2 : 1;
-    if (!this.#packetsPass(from, to)) return;
+    if (!this.#packetsPass(from, to) || !this.fits(from, to, bytes.length)) return;
     for (let copy = 0; copy < copies; copy++) {
       if (random.chance(quality.loss)) continue;
       // The receiver may keep or change the bytes.

@@ -169,7 +169,8 @@ class Direction {
 
   #arrive(attempt: number): void {
     const network = this.#network;
-    if (!network.streamsPass(this.#from.local, this.#to.local)) {
+    const [from, to] = [this.#from.local, this.#to.local];
+    if (!network.streamsPass(from, to) || !network.fits(from, to, this.#dueBytes())) {
       if (attempt === RETRANSMITS_MAX) return this.#giveUp();
       return this.#arriveAfter(RETRANSMIT_MS * 2 ** attempt, attempt + 1);
     }
@@ -181,6 +182,16 @@ class Direction {
       network.deliver(this.#to.process, () => this.#to.arrived(content));
     }
     if (next !== undefined) this.#arriveAfter(next.atMs - nowMs, 0);
+  }
+
+  /** The bytes that arrive now, which TCP would put into as few packets as it can. */
+  #dueBytes(): number {
+    const { nowMs } = this.#network.schedule;
+    return this.#segments.reduce(
+      (sum, { content, atMs }) =>
+        atMs <= nowMs && typeof content !== "string" ? sum + content.length : sum,
+      0,
+    );
   }
 
   /** Nothing more arrives in this direction; both ends find out by their deadlines. */
