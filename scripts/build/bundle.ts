@@ -1,9 +1,9 @@
 /**
- * Bundles the programs: writes the daemon (`main.js`), the client (`cli.js`), its short script
- * (`short.js`, see `short_script.ts`) and their lazy libraries to a folder, as one minified script
- * each with V8's code cache (`code_cache.ts`) and a source map. The modules that run them are
- * `gossipcheck.js`, which is the entry of the executable, `gossipcheckd.js` and `gcheck.js`.
- * They start faster than the sources and take less memory. The files of the page are beside them.
+ * Bundles the programs: writes the daemon (`main.js`), the client (`cli.js`) and their lazy libraries
+ * to a folder, as one minified script each with V8's code cache (`code_cache.ts`) and a source map.
+ * The modules that run them are `gossipcheck.js`, which is the entry of the executable,
+ * `gossipcheckd.js` and `gcheck.js`. They start faster than the sources and take less memory. The
+ * files of the page are beside them.
  *
  *     deno run --allow-all scripts/build/bundle.ts FOLDER
  *     deno run --config=deno.json -P=gossipcheckd FOLDER/gossipcheckd.js
@@ -14,7 +14,6 @@ import { fromFileUrl, join, resolve } from "@std/path";
 import { LAZY_LIBRARIES, LAZY_SOURCES, WRAPPER } from "../../lib/deno/startup/bundled_script.ts";
 import { buildPage } from "../../lib/deno/startup/page_files.ts";
 import { recordCodeCaches } from "./code_cache.ts";
-import { commandWords, shortImportMap } from "./short_script.ts";
 import { printError } from "../print.ts";
 
 const ROOT = fromFileUrl(new URL("../../", import.meta.url));
@@ -33,7 +32,7 @@ const BUNDLES = [
   ["--external=./main.ts", "--external=./cli.ts", "gossipcheck.ts"],
 ];
 
-const NAMES = ["main", "cli", "short", ...LAZY_LIBRARIES];
+const NAMES = ["main", "cli", ...LAZY_LIBRARIES];
 const SCRIPTS = NAMES.map((name) => `${name}.js`);
 const CACHES = NAMES.map((name) => `${name}.cache`);
 
@@ -42,7 +41,7 @@ export const SCRIPT_FILES = [...SCRIPTS, ...CACHES];
 
 /** Modules that run a script and export its program, and modules that run a program. */
 function modulesOf(commit: string | undefined): Record<string, string> {
-  const head = `import { runBundledScript, clientScript } from "./bundled_script.js";
+  const head = `import { runBundledScript } from "./bundled_script.js";
 globalThis.gossipcheckCommit = ${JSON.stringify(commit)};
 globalThis.gossipcheckWorker = import.meta.resolve("./worker.js");
 globalThis.gossipcheckPage = import.meta.resolve("./");
@@ -50,9 +49,7 @@ const exportsOf = (script) => runBundledScript(new URL(script, import.meta.url))
 `;
   return {
     "main.mjs": `${head}export const { runDaemon } = exportsOf("main");\n`,
-    "cli.mjs": `${head}const words = ${JSON.stringify(commandWords())};
-export const runGcheck = (args) => exportsOf(clientScript(args, words)).runGcheck(args);
-`,
+    "cli.mjs": `${head}export const { runGcheck } = exportsOf("cli");\n`,
     "gossipcheckd.js": 'import { runDaemon } from "./main.mjs";\nawait runDaemon(Deno.args);\n',
     "gcheck.js": 'import { runGcheck } from "./cli.mjs";\nawait runGcheck(Deno.args);\n',
   };
@@ -82,7 +79,6 @@ export async function bundlePrograms(directory: string): Promise<void> {
   for (const args of BUNDLES) {
     await bundle(["--minify", "--sourcemap=linked", `--outdir=${folder}`, ...args]);
   }
-  await bundleShortScript(folder);
   for (const [name, bytes] of await buildPage()) {
     await Deno.writeFile(join(folder, `${name}.gz`), bytes);
   }
@@ -99,16 +95,6 @@ export async function bundlePrograms(directory: string): Promise<void> {
     await Deno.writeTextFile(join(folder, name), source);
   }
   await recordCodeCaches(folder);
-}
-
-async function bundleShortScript(folder: string): Promise<void> {
-  const map = join(folder, "short.imports.json");
-  await Deno.writeTextFile(map, JSON.stringify(shortImportMap()));
-  await bundle([
-    ...["--minify", "--sourcemap=linked", `--output=${join(folder, "short.js")}`],
-    ...["--format=cjs", `--import-map=${map}`, ...WITHOUT_LAZY, "cli.ts"],
-  ]);
-  await Deno.remove(map);
 }
 
 /**

@@ -16,7 +16,7 @@ const TIMEOUT_MS = 120_000;
 
 /** A script of the bundle, and whether its run is recorded. */
 interface Run {
-  readonly script: "main" | "cli" | "short";
+  readonly script: "main" | "cli";
   readonly isRecorded: boolean;
 }
 
@@ -67,9 +67,9 @@ export async function recordCodeCaches(folder: string): Promise<void> {
     const run = { script: "cli", isRecorded: daemon === first } as const;
     await gcheck(run, [daemon.server, `-file=${file}`, "check"]);
   }
-  // The second run starts from the cache of the first, and adds to it.
+  // Each further run starts from the cache of the one before, and adds to it.
   for (const command of [["run", "echo"], ["list-members"]]) {
-    await gcheck({ script: "short", isRecorded: true }, [first.server, ...command]);
+    await gcheck({ script: "cli", isRecorded: true }, [first.server, ...command]);
   }
   first.child.kill("SIGTERM");
   if (!(await first.child.status).success) throw new BuildError("the recorded daemon has failed");

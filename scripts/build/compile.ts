@@ -5,7 +5,6 @@
  * @module
  */
 import { gzipSync } from "node:zlib";
-import { isCompressed } from "../../lib/deno/startup/bundled_script.ts";
 import { PAGE_TYPES } from "../../lib/runtime/page.ts";
 import { bundlePrograms, SCRIPT_FILES } from "./bundle.ts";
 import { engineFlags } from "./engine_flags.ts";
@@ -58,7 +57,7 @@ export async function compileBundle(path: string, cross?: CrossTarget): Promise<
     "--no-code-cache",
     ...engineFlags(),
     ...(cross === undefined ? [] : [`--target=${cross.triple}`]),
-    ...files.map((name) => `--include=${BUNDLE}/${name}${isCompressed(name) ? ".gz" : ""}`),
+    ...files.map((name) => `--include=${BUNDLE}/${name}.gz`),
     ...Object.keys(PAGE_TYPES).map((name) => `--include=${BUNDLE}/${name}.gz`),
     `--include=${BUNDLE}/worker.js`,
     ...[`--output=${path}`, `${BUNDLE}/gossipcheck.js`],
@@ -72,7 +71,7 @@ export async function compile(): Promise<void> {
     await Deno.remove(path, { recursive: true }).catch(() => {});
   }
   await bundlePrograms(BUNDLE);
-  for (const path of SCRIPT_FILES.filter(isCompressed).map((name) => `${BUNDLE}/${name}`)) {
+  for (const path of SCRIPT_FILES.map((name) => `${BUNDLE}/${name}`)) {
     await Deno.writeFile(`${path}.gz`, gzipSync(await Deno.readFile(path), { level: 9 }));
   }
   await compileBundle(EXECUTABLE);

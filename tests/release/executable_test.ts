@@ -11,8 +11,6 @@ const FILES = [
   "main.cache.gz",
   "cli.js.gz",
   "cli.cache.gz",
-  "short.js",
-  "short.cache",
 ];
 
 Deno.test({

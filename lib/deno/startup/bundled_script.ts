@@ -82,18 +82,6 @@ export function runBundledScript(url: URL): BundledScript {
   };
 }
 
-/**
- * The name of the script that runs this command line of `gcheck`. The full script, `cli`, can run
- * each. Flags are not parsed yet, so any word that is not the first may be the command.
- */
-export function clientScript(
-  args: readonly string[],
-  commands: { readonly short: readonly string[]; readonly full: readonly string[] },
-): "cli" | "short" {
-  if (commands.short.includes(args[0] ?? "")) return "short";
-  return args.some((word) => commands.full.includes(word)) ? "cli" : "short";
-}
-
 function compile(url: URL): vm.Script {
   const source = read(new URL(`${url}.js`));
   const cachedData = readOptional(new URL(`${url}.cache`));
@@ -115,16 +103,9 @@ function run(script: vm.Script, require: (path: string) => unknown): BundledScri
   return module.exports;
 }
 
-/**
- * Whether the executable holds this script or cache compressed. Each process has all files of the
- * executable in its own memory, but to unpack the short script would take an eighth of its time.
- */
-export function isCompressed(path: string): boolean {
-  return !/(^|\/)short\.(js|cache)$/.test(path);
-}
-
+/** The executable holds its files compressed, since each process has all of them in its own memory. */
 function read(url: URL): Bytes {
-  if (!Deno.build.standalone || !isCompressed(url.pathname)) return Deno.readFileSync(url);
+  if (!Deno.build.standalone) return Deno.readFileSync(url);
   const compressed = Deno.readFileSync(new URL(`${url}.gz`));
   // One chunk for all of it: gzip ends with the unpacked size (RFC 1952, section 2.3.1).
   const size = new DataView(compressed.buffer).getUint32(compressed.length - 4, true);
