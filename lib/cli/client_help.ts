@@ -2,16 +2,10 @@
  * The help texts of `gcheck`, from the definitions of its commands.
  * @module
  */
-import {
-  definitionList,
-  flagEntries,
-  inCommand,
-  programHelp,
-  withArgument,
-  wrap,
-} from "../config/help.ts";
-import { CLIENT_FLAGS, type FlagName } from "./client_flags.ts";
-import { COMMAND_GROUPS, COMMANDS, flagsOf, takesFlag } from "./command_table.ts";
+import type { Flag, FlagTable } from "../config/flag_table.ts";
+import { definitionList, flagEntries, programHelp, withArgument, wrap } from "../config/help.ts";
+import { CLIENT_FLAGS } from "./client_flags.ts";
+import { COMMAND_GROUPS, COMMANDS, takesFlag } from "./definitions/groups.ts";
 import { flagsOfSteps } from "./definitions/command.ts";
 
 const USAGE = "gcheck [flags] COMMAND";
@@ -35,9 +29,35 @@ export function overviewHelp(): string {
   return [`Usage: ${USAGE}; ${more}`, ...groups, ""].join("\n");
 }
 
+/** All flags for the reference: each with what it means for the commands that describe it otherwise. */
+export function referenceFlags(): FlagTable {
+  return Object.fromEntries(
+    Object.entries<Flag>(CLIENT_FLAGS).map((
+      [name, flag],
+    ) => [name, { ...flag, note: exceptionsText(name, flag) }]),
+  );
+}
+
+function exceptionsText(name: string, usual: Flag): string {
+  const unsetText = (flag: Flag) => "unset" in flag ? flag.unset : undefined;
+  const exceptions = Object.entries(COMMANDS).flatMap(([command, { flags }]) => {
+    const flag = flags[name] ?? usual;
+    const meaning = flag.meaning === usual.meaning ? undefined : flag.meaning;
+    const unset = unsetText(flag) === unsetText(usual) ? undefined : unsetText(flag);
+    return meaning ?? unset ? [{ command, meaning, unset }] : [];
+  });
+  const groups = Map.groupBy(exceptions, ({ meaning, unset }) => `${meaning} ${unset}`);
+  return Array.from(groups.values(), (group) => {
+    const commands = group.map(({ command }) => command).join(", ");
+    const { meaning, unset } = group[0]!;
+    if (meaning === undefined) return ` Default for ${commands}: ${unset}.`;
+    return ` For ${commands}: ${meaning}${unset === undefined ? "" : ` Default: ${unset}.`}`;
+  }).join("");
+}
+
 /** `gcheck -help`: all commands and all flags. */
 export function fullHelp(): string {
-  return programHelp(CLIENT_FLAGS, {
+  return programHelp(referenceFlags(), {
     summary: "Sends checks and actions to the members of a cluster and shows their results.",
     usage: USAGE,
     commands: COMMANDS,
@@ -53,17 +73,17 @@ export function commandHelp(name: string, word = ""): string {
   const { summary, details, examples, aliases, steps = {} } = command;
   const step = Object.hasOwn(steps, word) ? steps[word] : undefined;
   const ofOtherSteps = step
-    ? flagsOfSteps(steps).filter((flag) => !step.flags?.includes(flag))
+    ? Object.keys(flagsOfSteps(steps)).filter((flag) => !step.flags?.[flag])
     : [];
   const flagList = (heading: string, { common }: { common: boolean }) => {
-    const flags = Object.entries(flagsOf(name))
-      .filter(([flag]) => !ofOtherSteps.includes(flag as FlagName))
+    const flags = Object.entries(command.flags)
+      .filter(([flag]) => !ofOtherSteps.includes(flag))
       .filter(([, { ignoredElsewhere = false }]) => ignoredElsewhere === common)
       .map(([flag, text]) => [
         flag,
         flag === "output" && !takesFlag(name, "quiet")
           ? { ...text, meaning: "Format: text, json or jsonl." }
-          : inCommand(name, text),
+          : text,
       ]);
     if (flags.length === 0) return [];
     return ["", heading, ...definitionList(flagEntries(Object.fromEntries(flags)))];

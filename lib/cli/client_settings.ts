@@ -9,15 +9,24 @@ import { type HelpRequest, versionText } from "../config/help.ts";
 import {
   CLIENT_FLAGS,
   type ClientFlagSettings,
-  type ClientFlagTable,
   type ClientSettings,
   type CombinedField,
   KEYGEN_FLAGS,
 } from "./client_flags.ts";
 import { commandHelp, fullHelp, overviewHelp } from "./client_help.ts";
-import { COMMANDS, commandsWithStep, readCommand, takesFlag } from "./command_table.ts";
-import { checkStep, refuseReportFlags, type TypedLine } from "./definitions/command.ts";
+import { COMMANDS, commandsWithStep, readCommand, takesFlag } from "./definitions/groups.ts";
+import {
+  checkStep,
+  type ClientFlagTable,
+  refuseReportFlags,
+  type TypedLine,
+} from "./definitions/command.ts";
 import { failureCount, rolloutOptions } from "./flag_values.ts";
+
+/** A command line that was parsed with the flags of all commands. */
+interface Line extends TypedLine<typeof CLIENT_FLAGS> {
+  readonly given: ReadonlySet<keyof typeof CLIENT_FLAGS>;
+}
 
 /** Parses the command line of `gcheck`. Raises `UsageError` that names the flag or argument. */
 export function parseClientArguments(words: readonly string[]): ClientSettings | HelpRequest {
@@ -81,7 +90,7 @@ function unexpectedArgument(name: string, argument: string): UsageError {
 }
 
 /** Raises `UsageError` unless the line is as the definition of its command says. */
-function checkLine(line: TypedLine): void {
+function checkLine(line: Line): void {
   const { name, args, given, settings } = line;
   const { argument, summary, steps, validate } = COMMANDS[name]!;
   const flags: ClientFlagTable = CLIENT_FLAGS;
@@ -115,7 +124,7 @@ const NEEDED_FLAGS = [
   ["sleep", "retry-timeout"],
 ] as const;
 
-function checkCombinations({ name, given, settings }: TypedLine): void {
+function checkCombinations({ name, given, settings }: Line): void {
   for (const [flag, needed] of NEEDED_FLAGS) {
     // For a schedule it is a brake of repairs.
     if (name === "schedule" && flag === "max-failures") continue;

@@ -16,6 +16,42 @@ import { integerBetween, REMOTE_ADDRESS } from "../config/value_kinds.ts";
 import { type Amount, parseAmount } from "../model/amount.ts";
 import type { RolloutOptions } from "../model/progress.ts";
 import { STAGE_SIZES_MAX } from "../model/stage_sizes.ts";
+import { parseSince, type Since } from "../status/since.ts";
+
+/** Any text. */
+export function anyText(placeholder: string): ValueKind<string> {
+  return { placeholder, parse: (text) => text };
+}
+
+/** A text that matches `pattern`; an error names what was `expected`. */
+export function matching(
+  placeholder: string,
+  pattern: RegExp,
+  expected: string,
+): ValueKind<string> {
+  return {
+    placeholder,
+    parse(text) {
+      if (pattern.test(text)) return text;
+      throw new UsageError(`bad value ${JSON.stringify(text)}: expected ${expected}`);
+    },
+  };
+}
+
+/** A text of 1 to `maxBytes` bytes. */
+export function textUpTo(maxBytes: number, placeholder: string): ValueKind<string> {
+  return {
+    placeholder,
+    parse: (text) => {
+      const bytes = utf8Length(text);
+      if (bytes > 0 && bytes <= maxBytes) return text;
+      throw new UsageError(`it is ${bytes} bytes long; expected 1 to ${maxBytes}`);
+    },
+  };
+}
+
+/** An age such as `7d`, or a time. */
+export const SINCE: ValueKind<Since> = { placeholder: "AGE|TIME", parse: parseSince };
 
 /** The address of a daemon. */
 export interface ServerAddress extends HostPort {

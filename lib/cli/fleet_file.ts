@@ -8,14 +8,13 @@ import { nearWord } from "../base/near_word.ts";
 import { quote } from "../base/quote.ts";
 import type { SourceNode, SourceText } from "../checks/files/source.ts";
 import { parseDocument, settingsIn } from "../config/config_file.ts";
-import { type Flag, resolveSettings, type ValueKind } from "../config/flag_table.ts";
-import { inCommand } from "../config/help.ts";
+import { resolveSettings, type ValueKind } from "../config/flag_table.ts";
 import { schemaOfTable } from "../config/schema.ts";
 import { SCHEDULES_MAX } from "../schedules/definition.ts";
 import { nameProblem } from "../status/schedule_codec.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
+import { checkScheduleFlags, SCHEDULE_FLAGS } from "./definitions/schedules.ts";
 import { failureCount, rolloutOptions } from "./flag_values.ts";
-import { checkScheduleFlags, SCHEDULE_FLAGS } from "./watch_flags.ts";
 
 /** One schedule of the file. */
 export interface ListedSchedule {
@@ -33,23 +32,13 @@ function writtenAs<F extends { readonly value: ValueKind<unknown> }>(
   return { ...flag, value: { ...flag.value, inFile } };
 }
 
-/** The flag with the description that it has for schedules. */
-function ofSchedule<F extends Flag>(flag: F): F {
-  return { ...flag, meaning: inCommand("schedule", flag).meaning };
-}
-
 const FLEET_KEYS = {
   file: writtenAs("path", CLIENT_FLAGS.file),
   format: CLIENT_FLAGS.format,
   var: writtenAs("map", CLIENT_FLAGS.var),
   vars: writtenAs("path", CLIENT_FLAGS.vars),
   "vars-inline": writtenAs("json", CLIENT_FLAGS["vars-inline"]),
-  target: CLIENT_FLAGS.target,
-  nodes: CLIENT_FLAGS.nodes,
   ...SCHEDULE_FLAGS,
-  "max-failures": ofSchedule(CLIENT_FLAGS["max-failures"]),
-  "batch-size": ofSchedule(CLIENT_FLAGS["batch-size"]),
-  "stage-delay": CLIENT_FLAGS["stage-delay"],
 } as const;
 
 const EXAMPLE = "{ file: checks/web.yaml, every: 1m }";

@@ -1,8 +1,8 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { VERSION } from "../base/version.ts";
-import { CLIENT_FLAGS } from "./client_flags.ts";
+import { CLIENT_FLAGS, KEYGEN_FLAGS } from "./client_flags.ts";
 import { parseClientArguments } from "./client_settings.ts";
-import { COMMANDS } from "./command_table.ts";
+import { COMMANDS } from "./definitions/groups.ts";
 import { DAEMON_SETTINGS } from "../config/settings_table.ts";
 import { parseDaemonArguments } from "../../tests/support/daemon_arguments.ts";
 import { FILE, integerBetween, LABEL } from "../config/value_kinds.ts";
@@ -98,12 +98,12 @@ Deno.test("gcheck help names every command on one screen", () => {
 });
 
 Deno.test("the help of a command has valid examples, then its own flags, then the common ones", () => {
-  for (const [name, { examples, flags, run }] of Object.entries(COMMANDS)) {
+  for (const [name, { examples, flags }] of Object.entries(COMMANDS)) {
     const help = helpOf("help", name);
     assert(help.split("\n").slice(0, 3).includes(`  gcheck ${examples[0]}`), name);
     assert(help.split("\n").every((line) => line.length <= 80), name);
-    for (const flag of flags) assertStringIncludes(help, `\n  -${flag}`);
-    for (const example of run ? examples : []) {
+    for (const flag in flags) assertStringIncludes(help, `\n  -${flag}`);
+    for (const example of ["help", "version"].includes(name) ? [] : examples) {
       const words = example.split(/ [|<>] /)[0].match(/'[^']*'|\S+/g);
       assertEquals(
         parseClientArguments(words.map((word) => word.replaceAll("'", ""))).command,
@@ -140,9 +140,14 @@ Deno.test("a flag is described as it applies to the command, and the reference h
   assertMatch(textOf("help", "check"), /-max-failures \S+ With -batch-size[^.]*\. Default: 0\. -/);
   assertStringIncludes(textOf("help", "ls"), "Format: text, json or jsonl.");
   assertStringIncludes(textOf("-help"), "For token: How long the token is valid. Default: never.");
-  for (const [flag, { variants = {} }] of Object.entries(CLIENT_FLAGS)) {
-    for (const name of Object.keys(variants).flatMap((names) => names.split(", "))) {
-      assert(COMMANDS[name].flags.includes(flag), `${name} -${flag}`);
+});
+
+Deno.test("commands that have a flag of the same name parse it alike", () => {
+  const parsing = ({ field, value, default: given, on, off }) => [field, value, given, on, off];
+  for (const [command, { flags }] of Object.entries(COMMANDS)) {
+    const table = command === "keygen" ? KEYGEN_FLAGS : CLIENT_FLAGS;
+    for (const name in flags) {
+      assertEquals(parsing(flags[name]), parsing(table[name]), `${command} -${name}`);
     }
   }
 });

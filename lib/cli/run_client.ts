@@ -6,7 +6,8 @@
 import type { LoadOptions } from "../checks/files/load.ts";
 import { Client, type ClientOptions } from "../api/client.ts";
 import type { CommandContext, LocalRunner } from "./commands/context.ts";
-import { COMMANDS, runCommand, takesFlag } from "./command_table.ts";
+import { COMMANDS, takesFlag } from "./definitions/groups.ts";
+import { runCommand } from "./command_table.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
 import { withCluster } from "./access/clusters.ts";
 import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./find_token.ts";

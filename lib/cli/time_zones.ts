@@ -4,6 +4,9 @@
  */
 import { UsageError } from "../base/errors.ts";
 
+/** The time zone of a cron expression that names none. */
+export const DEFAULT_TIME_ZONE = "UTC";
+
 /** Abbreviations that ICU takes for a zone far from where they are in use: BST is Dhaka, AST Alaska. */
 const MISLEADING = /^(?:ACT|ART|AST|BST|ECT|NST|SST)$/i;
 /** Those that ICU takes for one of the zones that use them, or for an offset without summer time. */

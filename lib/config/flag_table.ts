@@ -59,8 +59,8 @@ export interface FlagText {
   readonly meaning: string;
   /** What a higher and a lower value cost. */
   readonly tradeOff?: string;
-  /** Other texts for some commands, by their names: `"schedule, apply"`. They change only help. */
-  readonly variants?: Readonly<Record<string, Partial<Pick<OptionalFlag, "meaning" | "unset">>>>;
+  /** Sentences that follow the default in help, each after a space. */
+  readonly note?: string;
   /** Set if no configuration file may hold it. */
   readonly only?: "flag" | "flag or variable";
 }

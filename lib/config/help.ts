@@ -61,23 +61,9 @@ export function flagListMarkdown(flags: FlagTable): string {
   return Object.entries(flags).map(([name, flag]) => {
     const shown = isTyped(flag) ? `\`${defaultText(flag)}\`` : defaultText(flag);
     return `- **\`${withPlaceholder(name, flag)}\`** ${description(flag)} Default: ${shown}.${
-      variantsText(flag)
+      flag.note ?? ""
     }\n`;
   }).join("");
-}
-
-/** A flag with the texts that apply to one command. For help only: its default may be a phrase. */
-export function inCommand(command: string, { variants = {}, ...flag }: Flag): Flag {
-  const variant = Object.entries(variants).find(([names]) => names.split(", ").includes(command));
-  return { ...flag, ...variant?.[1], ...(variant?.[1].meaning && { tradeOff: undefined }) };
-}
-
-function variantsText({ variants = {} }: Flag): string {
-  return Object.entries(variants).map(([names, { meaning, unset }]) =>
-    meaning === undefined
-      ? ` Default for ${names}: ${unset}.`
-      : ` For ${names}: ${meaning}${unset === undefined ? "" : ` Default: ${unset}.`}`
-  ).join("");
 }
 
 /** The reference's table of the commands, in Markdown, ending in a newline. */
@@ -117,7 +103,7 @@ export interface Entry {
 export function flagEntries(flags: FlagTable): Entry[] {
   return Object.entries(flags).map(([name, flag]) => ({
     head: withPlaceholder(name, flag),
-    body: `${description(flag)} Default: ${defaultText(flag)}.${variantsText(flag)}`,
+    body: `${description(flag)} Default: ${defaultText(flag)}.${flag.note ?? ""}`,
   }));
 }
 

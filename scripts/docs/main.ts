@@ -5,8 +5,8 @@
  * @module
  */
 import { checkFileSchema } from "../../lib/checks/schema.ts";
-import { CLIENT_FLAGS } from "../../lib/cli/client_flags.ts";
-import { COMMAND_GROUPS } from "../../lib/cli/command_table.ts";
+import { referenceFlags } from "../../lib/cli/client_help.ts";
+import { COMMAND_GROUPS } from "../../lib/cli/definitions/groups.ts";
 import { fleetSchema } from "../../lib/cli/fleet_file.ts";
 import { DAEMON_SETTINGS } from "../../lib/config/settings_table.ts";
 import { configSchema } from "../../lib/config/schema.ts";
@@ -33,7 +33,7 @@ const GENERATED: Readonly<Record<string, () => string>> = {
     Object.entries(COMMAND_GROUPS).map(([heading, commands]) =>
       `### ${heading}\n\n${commandTableMarkdown(commands)}`
     ).join("\n"),
-  "flags of gcheck": () => flagListMarkdown(CLIENT_FLAGS),
+  "flags of gcheck": () => flagListMarkdown(referenceFlags()),
   "index of check types": checkIndex,
   "fields of every check": commonFields,
   "matchers": matcherReference,

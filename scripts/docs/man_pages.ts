@@ -3,8 +3,8 @@
  * @module
  */
 import { VERSION } from "../../lib/base/version.ts";
-import { CLIENT_FLAGS } from "../../lib/cli/client_flags.ts";
-import { COMMANDS } from "../../lib/cli/command_table.ts";
+import { referenceFlags } from "../../lib/cli/client_help.ts";
+import { COMMANDS } from "../../lib/cli/definitions/groups.ts";
 import type { FlagTable } from "../../lib/config/flag_table.ts";
 import { flagEntries } from "../../lib/config/help.ts";
 import { DAEMON_SETTINGS, DEFAULT_CONFIG_FOLDER } from "../../lib/config/settings_table.ts";
@@ -25,7 +25,7 @@ export function manPages(date: Date): Map<string, string> {
 function clientPage(): string[] {
   const commands = Object.entries(COMMANDS).flatMap(([name, command]) => {
     const { argument, summary, details, examples, aliases } = command;
-    const flags = command.flags.map((flag) => `-${flag}`);
+    const flags = Object.keys(command.flags).map((flag) => `-${flag}`);
     return [
       ...item(`${name} ${argument ?? ""}`, `${capitalized(summary)}. ${details}`),
       ...aliases ? [".IP", ...text(`Aliases: ${aliases.join(", ")}.`)] : [],
@@ -47,7 +47,7 @@ function clientPage(): string[] {
     ".SH COMMANDS",
     ...commands,
     ".SH OPTIONS",
-    ...options(CLIENT_FLAGS),
+    ...options(referenceFlags()),
     ".SH EXIT STATUS",
     ...item("0", "Every check passed or was repaired, or the command did its work."),
     ...item("1", "A check failed or could not be decided, or a member refused."),

@@ -4,7 +4,7 @@
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { CLIENT_FLAGS } from "../../lib/cli/client_flags.ts";
-import { COMMANDS } from "../../lib/cli/command_table.ts";
+import { COMMANDS } from "../../lib/cli/definitions/groups.ts";
 import { DAEMON_SETTINGS } from "../../lib/config/settings_table.ts";
 import { exists } from "../../lib/deno/storage/exists.ts";
 import { manPages } from "../../scripts/docs/man_pages.ts";

@@ -10,7 +10,7 @@ import { resolveSettings, type SettingsOf } from "../../config/flag_table.ts";
 import type { WarnOfSetting } from "../../config/sources.ts";
 import { FILE } from "../../config/value_kinds.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "../client_flags.ts";
-import { takesFlag } from "../command_table.ts";
+import { takesFlag } from "../definitions/groups.ts";
 import { CLUSTER_NAME, SERVER_ADDRESS } from "../flag_values.ts";
 
 const SERVER_VARIABLE = "GOSSIPCHECK_SERVER";

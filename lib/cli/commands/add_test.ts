@@ -2,7 +2,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { CommandBench } from "../../../tests/support/fakes/command_bench.ts";
 import { ADDED_TYPES } from "../../checks/present_state.ts";
 import { HostError, UsageError } from "../../base/errors.ts";
-import { COMMANDS } from "../command_table.ts";
+import { COMMANDS } from "../definitions/groups.ts";
 
 /** Runs `add` on a machine with some files and users, and an existing check file if it is given. */
 async function add(args: string, { path = "", text = "" } = {}) {

@@ -6,9 +6,11 @@
 import { ADDED_TYPES } from "../../checks/present_state.ts";
 import type { Flag, FlagTable } from "../../config/flag_table.ts";
 import { DAEMON_SETTINGS } from "../../config/settings_table.ts";
-import { CLIENT_FLAGS, type ClientFlagTable, KEYGEN_FLAGS } from "../client_flags.ts";
-import { COMMANDS, findCommand, flagsOf } from "../command_table.ts";
-import type { Candidate, NameKind } from "./cluster_names.ts";
+import { CLIENT_FLAGS, KEYGEN_FLAGS } from "../client_flags.ts";
+import { COMMANDS, findCommand } from "../definitions/groups.ts";
+import type { ClientFlagTable } from "../definitions/command.ts";
+import type { Candidate } from "./cluster_names.ts";
+import type { NameKind } from "./name_kinds.ts";
 
 /** The words that may be typed, or the kind of path that the shell completes by itself. */
 export type Candidates = readonly Candidate[] | "files" | "directories";
@@ -65,7 +67,7 @@ export async function candidatesOf(words: readonly string[], ask: NameSource): P
   if (flag !== undefined) {
     values = (!isDaemon && own(FLAG_VALUES, flag)) || valuesOfFlag(own(flags, flag));
   } else if (earlier.hasFlags && (typed.startsWith("-") || isDaemon)) {
-    const usable = isDaemon || command === undefined ? flags : flagsOf(command);
+    const usable = isDaemon || command === undefined ? flags : COMMANDS[command]!.flags;
     values = flagNames(usable, earlier, typed.startsWith("--") ? "--" : "-");
   } else values = isDaemon ? [] : valuesOfArgument(earlier.positional);
   if (values === "files" || values === "directories") return values;

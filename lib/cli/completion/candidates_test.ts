@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { COMMANDS, flagsOf } from "../command_table.ts";
+import { COMMANDS } from "../definitions/groups.ts";
 import { candidatesOf } from "./candidates.ts";
 import { quoteForBash, splitLine } from "./shell_line.ts";
 
@@ -15,7 +15,7 @@ async function offered(line: string): Promise<string[] | string> {
 Deno.test("completion offers each command, and of the flags those that it takes", async () => {
   assertEquals(await offered("gcheck "), Object.keys(COMMANDS));
   for (const command of Object.keys(COMMANDS)) {
-    const flags = [...Object.keys(flagsOf(command)), "help"];
+    const flags = [...Object.keys(COMMANDS[command].flags), "help"];
     assertEquals(await offered(`gcheck ${command} -`), flags.map((name) => `-${name}`));
   }
   assert(!(await offered("gcheck check -strict -")).includes("-strict"));

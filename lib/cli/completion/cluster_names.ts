@@ -6,6 +6,7 @@ import type { Reply, Request } from "../../api/protocol.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { follow } from "../commands/daemon_replies.ts";
+import type { NameKind } from "./name_kinds.ts";
 
 /** A word that may be typed. */
 export interface Candidate {
@@ -13,20 +14,6 @@ export interface Candidate {
   /** A few words that the shell shows beside it. */
   readonly about?: string;
 }
-
-/** A kind of name that the daemon knows. */
-export type NameKind =
-  | "tokens"
-  | "members"
-  | "absent members"
-  | "conditions"
-  | "tags"
-  | "tag keys"
-  | "batches"
-  | "schedules"
-  | "checks"
-  | "schedules and checks"
-  | "silences";
 
 const REQUESTS: Readonly<Record<NameKind, Request>> = {
   members: { type: "members" },

@@ -4,10 +4,13 @@
  */
 import { ROLES } from "../../access/caller.ts";
 import { UsageError } from "../../base/errors.ts";
-import { ASKING, type Commands, defineCommand, OUTPUT } from "./command.ts";
+import { INPUT_FILE, oneOf, SIGNER_NAME } from "../../config/value_kinds.ts";
+import { TOKEN_PATHS } from "../flag_values.ts";
+import { defineCommand } from "./command.ts";
+import { ASKING, OUTPUT, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 /** The group in the order of help. */
-export const ACCESS_COMMANDS: Commands = {
+export const ACCESS_COMMANDS = {
   token: defineCommand({
     brief: "manage access tokens",
     summary: "create, list and revoke the tokens of colleagues and programs",
@@ -25,12 +28,37 @@ export const ACCESS_COMMANDS: Commands = {
     steps: {
       create: {
         needs: "the NAME of the token",
-        flags: ["role", "paths", "expires", "out", "sign"],
+        flags: {
+          role: {
+            field: "role",
+            value: oneOf(ROLES, { placeholder: "ROLE" }),
+            unset: "none",
+            meaning:
+              "For token create: metrics reads only /metrics and /sd; view reads; operator also " +
+              "silences alerts, and pauses and runs schedules; check reads, and sends checks without " +
+              "actions or commands; admin does all.",
+          },
+          paths: {
+            field: "paths",
+            value: TOKEN_PATHS,
+            unset: "all but the daemons' own files",
+            meaning:
+              "For token create -role check: its checks may name only these files, and those in " +
+              "these directories.",
+          },
+          expires: {
+            ...SHARED_FLAGS.expires,
+            meaning: "How long the token is valid.",
+            tradeOff: undefined,
+            unset: "never",
+          },
+          ...shared("out", "sign"),
+        },
       },
       list: {},
-      revoke: { needs: "the NAME of the token", completes: "tokens", flags: ["sign"] },
+      revoke: { needs: "the NAME of the token", completes: "tokens", flags: shared("sign") },
     },
-    flags: ["v", ...ASKING],
+    flags: { ...shared("v"), ...ASKING },
     validate({ args: [step], given, settings }) {
       if (step === "create" && !given.has("role")) {
         throw new UsageError(`token create needs -role: expected ${ROLES.join(", ")}`);
@@ -39,7 +67,6 @@ export const ACCESS_COMMANDS: Commands = {
         throw new UsageError("flag -paths needs -role check: it confines the checks of that role");
       }
     },
-    run: async (context) => (await import("../commands/token.ts")).token(context),
   }),
   keys: defineCommand({
     brief: "change the cluster keys",
@@ -63,8 +90,19 @@ export const ACCESS_COMMANDS: Commands = {
       remove: { mayHaveArgument: true },
       list: {},
     },
-    flags: ["key-file", "alive-only", "sign", "v", ...ASKING],
-    run: async (context) => (await import("../commands/keys.ts")).keys(context),
+    flags: {
+      "key-file": {
+        field: "keyFile",
+        value: INPUT_FILE,
+        unset: "none",
+        meaning:
+          "File with a cluster key in base64; - is stdin. The file must be readable by its " +
+          "owner only, unless it is on a read-only mount.",
+      },
+      ...shared("alive-only", "sign", "v"),
+      ...ASKING,
+      timeout: { ...SHARED_FLAGS.timeout, meaning: "How long to wait for results." },
+    },
   }),
   keygen: defineCommand({
     brief: "generate a key",
@@ -75,13 +113,26 @@ export const ACCESS_COMMANDS: Commands = {
       "or to stderr without -out. Needs no daemon. Exit status: 0 the key was generated, 2 bad " +
       "usage or the file could not be created.",
     examples: ["keygen -out new.key", "keygen -sign -name ada -out ada.key"],
-    flags: ["sign", "out", "name", ...OUTPUT],
+    flags: {
+      sign: {
+        field: "signKeyFile",
+        on: "",
+        meaning: "Generate a key that signs batches, and print its line for -trusted-keys.",
+      },
+      ...shared("out"),
+      name: {
+        field: "signerName",
+        value: SIGNER_NAME,
+        default: "operator",
+        meaning: "For keygen -sign: the name of the key in results and audit logs.",
+      },
+      ...OUTPUT,
+    },
     validate({ given, settings }) {
       if (given.has("name") && settings.signKeyFile === undefined) {
         throw new UsageError("flag -name needs -sign: a cluster key has no name");
       }
     },
-    run: async (context) => (await import("../commands/keygen.ts")).keygen(context),
   }),
   completion: defineCommand({
     brief: "set up Tab in a shell",
@@ -92,8 +143,7 @@ export const ACCESS_COMMANDS: Commands = {
       "printed, 2 bad usage.",
     examples: ["completion bash"],
     argument: "bash|zsh|fish",
-    flags: [],
-    run: async (context) => (await import("../completion/scripts.ts")).completion(context),
+    flags: {},
   }),
   help: defineCommand({
     brief: "explain a command",
@@ -101,7 +151,7 @@ export const ACCESS_COMMANDS: Commands = {
     details: "-h is the same; -help without a command shows all commands and all flags.",
     examples: ["help check", "help schedule add"],
     argument: "[COMMAND]",
-    flags: [],
+    flags: {},
   }),
   version: defineCommand({
     brief: "show the version",

@@ -3,38 +3,69 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
-import {
-  ASKING,
-  type Commands,
-  defineCommand,
-  READING,
-  refuseReportFlags,
-  requireChecks,
-} from "./command.ts";
+import { ACTION_TIMEOUT_MAX_MS } from "../../base/limits.ts";
+import { formatDuration } from "../../base/duration.ts";
+import { durationBetween, INPUT_FILE } from "../../config/value_kinds.ts";
+import { GUARD_MAX_MS, HEALTHY_TIMEOUT_MS } from "../../model/guard.ts";
+import { AMOUNT, anyText, matching } from "../flag_values.ts";
+import { defineCommand, refuseReportFlags, requireChecks } from "./command.ts";
+import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
-const SENDING = [
-  "target",
-  "nodes",
-  "failed-of",
-  "alive-only",
-  "limit",
-  "dry-run",
-  "batch-size",
-  "max-failures",
-  "stage-delay",
-  "healthy",
-  "healthy-timeout",
-  "drain",
-  "expires",
-  "no-wait",
-  "quiet",
-  "sign",
-  "v",
+const ACCOUNT = /^[^\s:{}-][^\s:{}]*$/;
+
+/** The flags of every command that sends a batch. */
+const SENDING = {
+  ...shared("target", "nodes"),
+  "failed-of": {
+    field: "failedOf",
+    value: anyText("ID"),
+    unset: "all members",
+    meaning: "Only members that failed in an earlier batch, whose origin is alive: a " +
+      "check failed, was a warning or could not be decided, or they refused the batch or were " +
+      "unreached. Those that have not reported yet are left out and listed. With -target and " +
+      "-nodes, all must match.",
+  },
+  ...shared("alive-only"),
+  limit: {
+    field: "limit",
+    value: AMOUNT,
+    unset: "no limit",
+    meaning: "Only a random sample of the selected members: N members, or N percent.",
+  },
+  ...shared("dry-run", "batch-size", "max-failures", "stage-delay"),
+  healthy: {
+    field: "healthy",
+    value: anyText("SCHEDULE"),
+    unset: "none",
+    meaning: "Roll out, by default one member at a time, and end a stage when its members have " +
+      "passed a new run of this schedule. No stage starts that would take down the last healthy " +
+      "member of a target of several.",
+  },
+  "healthy-timeout": {
+    field: "healthyTimeoutMs",
+    value: durationBetween({ least: 1_000, most: GUARD_MAX_MS }),
+    unset: formatDuration(HEALTHY_TIMEOUT_MS),
+    meaning: "With -healthy: a member has failed if it has not passed this long after its change.",
+  },
+  drain: {
+    field: "drainMs",
+    value: durationBetween({ least: 0, most: GUARD_MAX_MS }),
+    unset: "none",
+    meaning: "With -healthy: from this long before its change until it has passed, a member's " +
+      "health routes answer 503, and its schedules neither alert nor repair. A member that fails " +
+      "stays drained, and alerts.",
+  },
+  ...shared("expires", "no-wait", "quiet", "sign", "v"),
   ...ASKING,
-] as const;
+  timeout: {
+    ...SHARED_FLAGS.timeout,
+    meaning: "How long to wait for results; the batch continues after that. Unless it is " +
+      "given, gcheck waits on while members run the batch, as long as its own limits allow.",
+  },
+} as const;
 
 /** The group in the order of help. */
-export const BATCH_COMMANDS: Commands = {
+export const BATCH_COMMANDS = {
   check: defineCommand({
     brief: "run checks and repairs",
     summary: "run checks on all members, wait, and show the results that are not pass",
@@ -45,9 +76,8 @@ export const BATCH_COMMANDS: Commands = {
       "stopped or cancelled before all had run it, 2 bad usage or file (nothing was sent), 3 a " +
       "member is failed or suspect or did not report, 4 no daemon.",
     examples: ["check -file web.yaml", "check -file web.yaml -target role=web -batch-size 10%"],
-    flags: [...READING, "strict", ...SENDING],
+    flags: { ...READING, ...shared("strict"), ...SENDING },
     validate: requireChecks,
-    run: async (context) => (await import("../commands/check_file.ts")).check(context),
   }),
   run: defineCommand({
     brief: "run a command",
@@ -60,8 +90,34 @@ export const BATCH_COMMANDS: Commands = {
     examples: ["run uptime", "run -nodes 'web-*' -batch-size 1 systemctl restart nginx"],
     argument: "COMMAND [ARGUMENT…]",
     maxArguments: Infinity,
-    flags: ["script", "stdin", "follow", "kill-after", "plugin", ...SENDING],
-    run: async (context) => (await import("../commands/run.ts")).run(context),
+    flags: {
+      script: {
+        field: "scriptFile",
+        value: INPUT_FILE,
+        unset: "none",
+        meaning: "Local script to run, with the interpreter of its #! line or else /bin/sh; - is " +
+          "stdin. The words after run are its arguments.",
+      },
+      stdin: {
+        field: "sendsStdin",
+        on: true,
+        meaning:
+          "Read stdin to its end, at most 4 MiB, and give it to the command on every member.",
+      },
+      follow: {
+        field: "follows",
+        on: true,
+        meaning: "Show the lines of the command as they come, each with its node.",
+      },
+      ...shared("kill-after"),
+      plugin: {
+        field: "isPlugin",
+        on: true,
+        off: false,
+        meaning: "The command is a plugin of Nagios: exit status 1 is a warning, 2 a failure.",
+      },
+      ...SENDING,
+    },
   }),
   copy: defineCommand({
     brief: "copy a file to them",
@@ -74,13 +130,34 @@ export const BATCH_COMMANDS: Commands = {
     argument: "SOURCE DESTINATION",
     maxArguments: 2,
     completes: "files",
-    flags: ["mode", "owner", "group", "kill-after", ...SENDING],
+    flags: {
+      mode: {
+        field: "mode",
+        value: matching("MODE", /^0?[0-7]{3,4}$/, "an octal mode such as 644"),
+        unset: "that of the file that is replaced, or else that of the source without write " +
+          "permission for group and others",
+        meaning: "Permissions of the copy, in octal.",
+      },
+      owner: {
+        field: "owner",
+        value: matching("USER", ACCOUNT, "the name or id of a user; -group sets the group"),
+        unset: "that of the file that is replaced, or else the daemon's user",
+        meaning: "Owner of the copy: a name or an id on the member.",
+      },
+      group: {
+        field: "group",
+        value: matching("GROUP", ACCOUNT, "the name or id of a group"),
+        unset: "that of the file that is replaced, or else that of any new file there",
+        meaning: "Group of the copy: a name or an id on the member.",
+      },
+      ...shared("kill-after"),
+      ...SENDING,
+    },
     validate({ args, settings }) {
       if (args[0] === "-" && settings.signKeyFile === "-") {
         throw new UsageError("the source and -sign both read stdin: give one of them a file");
       }
     },
-    run: async (context) => (await import("../commands/copy.ts")).copy(context),
   }),
   reboot: defineCommand({
     brief: "reboot them in turn",
@@ -90,8 +167,28 @@ export const BATCH_COMMANDS: Commands = {
       "is not back after -boot-timeout stops the roll-out. The daemon that leads the roll-out is " +
       "last. Nodes that restrict actions must allow the command. Exit status as for check.",
     examples: ["reboot -nodes web-2", "reboot -target role=web -if-required"],
-    flags: ["if-required", "boot-timeout", "command", ...SENDING],
-    run: async (context) => (await import("../commands/reboot.ts")).reboot(context),
+    flags: {
+      "if-required": {
+        field: "ifRequired",
+        on: true,
+        meaning: "Reboot only the members on which the check reboot_required fails.",
+      },
+      "boot-timeout": {
+        field: "bootTimeoutMs",
+        value: durationBetween({ least: 1_000, most: ACTION_TIMEOUT_MAX_MS }),
+        default: "10m",
+        meaning:
+          "How long a member may take to reboot, until its daemon is back; then it has failed.",
+      },
+      command: {
+        field: "rebootCommand",
+        value: matching("COMMAND", /\S/, "a shell command"),
+        default: "reboot",
+        meaning: "The shell command that reboots a member, such as 'systemctl kexec'.",
+      },
+      ...SENDING,
+      "batch-size": { ...SHARED_FLAGS["batch-size"], unset: "1" },
+    },
   }),
   results: defineCommand({
     brief: "show batches and results",
@@ -106,7 +203,15 @@ export const BATCH_COMMANDS: Commands = {
     examples: ["results -since 2h", "results 01JG"],
     argument: "[ID]",
     completes: "batches",
-    flags: ["since", "nodes", "strict", "quiet", "v", ...ASKING],
+    flags: {
+      ...shared("since", "nodes", "strict", "quiet", "v"),
+      ...ASKING,
+      timeout: {
+        ...SHARED_FLAGS.timeout,
+        meaning: "How long to wait for the daemon's answer and, if it is given with an ID, for " +
+          "missing results.",
+      },
+    },
     validate({ args: [id], given, settings }) {
       if (given.has("strict") && id === undefined) {
         throw new UsageError("flag -strict needs the results of one batch: give its id");
@@ -118,7 +223,6 @@ export const BATCH_COMMANDS: Commands = {
       }
       if (id === undefined) refuseReportFlags(settings, "give the id of a batch");
     },
-    run: async (context) => (await import("../commands/results.ts")).results(context),
   }),
   cancel: defineCommand({
     brief: "stop a batch",
@@ -132,7 +236,6 @@ export const BATCH_COMMANDS: Commands = {
     argument: "ID",
     completes: "batches",
     flags: ASKING,
-    run: async (context) => (await import("../commands/cancel.ts")).cancel(context),
   }),
   pause: defineCommand({
     brief: "hold a roll-out",
@@ -144,7 +247,6 @@ export const BATCH_COMMANDS: Commands = {
     argument: "ID",
     completes: "batches",
     flags: ASKING,
-    run: async (context) => (await import("../commands/pause.ts")).pause(context),
   }),
   resume: defineCommand({
     brief: "continue a roll-out",
@@ -155,7 +257,6 @@ export const BATCH_COMMANDS: Commands = {
     examples: ["resume 01JG"],
     argument: "ID",
     completes: "batches",
-    flags: ["no-wait", "quiet", "v", ...ASKING],
-    run: async (context) => (await import("../commands/results.ts")).resume(context),
+    flags: { ...shared("no-wait", "quiet", "v"), ...ASKING },
   }),
 };

@@ -3,10 +3,13 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
-import { type Commands, defineCommand, OUTPUT, READING, requireChecks } from "./command.ts";
+import { SECRETS_DIRECTORY } from "../../base/secret_paths.ts";
+import { DIRECTORY, durationBetween } from "../../config/value_kinds.ts";
+import { defineCommand, requireChecks } from "./command.ts";
+import { OUTPUT, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 /** The group in the order of help. */
-export const CHECK_FILE_COMMANDS: Commands = {
+export const CHECK_FILE_COMMANDS = {
   add: defineCommand({
     brief: "write checks from a host",
     summary: "write checks that expect what is so on this host now",
@@ -20,23 +23,24 @@ export const CHECK_FILE_COMMANDS: Commands = {
     examples: ["add -file web.yaml service nginx"],
     argument: "TYPE NAME…",
     maxArguments: Infinity,
-    flags: ["file", "format"],
+    flags: {
+      file: { ...SHARED_FLAGS.file, meaning: "The file to add to.", unset: "stdout" },
+      format: { ...SHARED_FLAGS.format, unset: "that of -file, or else yaml" },
+    },
     permissions: { processes: true, files: true },
     validate({ settings: { files = [] } }) {
       if (files.length > 1 || files.includes("-")) {
         throw new UsageError("flag -file: add writes to one file, or to stdout without the flag");
       }
     },
-    run: async (context) => (await import("../commands/add.ts")).add(context),
   }),
   validate: defineCommand({
     brief: "find errors in a file",
     summary: "show every error in a check file, with its position",
     details: "Needs no daemon and sends nothing. Exit status: 0 the file is valid, 2 it is not.",
     examples: ["validate -file web.yaml"],
-    flags: [...READING, ...OUTPUT],
+    flags: { ...READING, ...OUTPUT },
     validate: requireChecks,
-    run: async (context) => (await import("../commands/check_file.ts")).validate(context),
   }),
   "local-check": defineCommand({
     brief: "run checks on this host",
@@ -44,10 +48,33 @@ export const CHECK_FILE_COMMANDS: Commands = {
     details: "Shows the outcome of every check of the file. Exit status: 0 all checks passed, 1 " +
       "a check failed or could not be decided, 2 bad usage or file.",
     examples: ["local-check -file web.yaml"],
-    flags: [...READING, "retry-timeout", "sleep", "secrets-dir", "quiet", "v", ...OUTPUT],
+    flags: {
+      ...READING,
+      "retry-timeout": {
+        field: "retryTimeoutMs",
+        value: durationBetween({ least: 0, most: 24 * 3_600_000 }),
+        default: "0",
+        meaning:
+          "Run all checks again until they succeed or this time is over; 0 runs them once. " +
+          "Only the results of the last attempt are printed.",
+      },
+      sleep: {
+        field: "sleepMs",
+        value: durationBetween({ least: 0, most: 24 * 3_600_000 }),
+        default: "1s",
+        meaning: "With -retry-timeout: the pause between two attempts.",
+      },
+      "secrets-dir": {
+        field: "secretsDirectory",
+        value: DIRECTORY,
+        default: SECRETS_DIRECTORY,
+        meaning: "Directory whose file NAME is the value of {{secrets.NAME}}.",
+      },
+      ...shared("quiet", "v"),
+      ...OUTPUT,
+    },
     permissions: { processes: true },
     validate: requireChecks,
-    run: async (context) => (await import("../commands/local_check.ts")).localCheck(context),
   }),
   convert: defineCommand({
     brief: "convert Goss files",
@@ -58,6 +85,5 @@ export const CHECK_FILE_COMMANDS: Commands = {
     examples: ["convert -file goss.yaml > web.yaml"],
     flags: READING,
     validate: requireChecks,
-    run: async (context) => (await import("../commands/check_file.ts")).convert(context),
   }),
 };

@@ -2,13 +2,40 @@
  * The commands that show and change the members, and those that set up the service of this host.
  * @module
  */
-import { ASKING, type Commands, defineCommand } from "./command.ts";
+import { LABEL, NODE_NAME, REMOTE_ADDRESS, TAGS } from "../../config/value_kinds.ts";
+import { defineCommand } from "./command.ts";
+import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
-const NODE = ["node-name", "tags", "advertise", "ephemeral"] as const;
-const LOCAL_DAEMON = ["server", "token-file", "timeout"] as const;
+/** The flags that describe the node of this host. */
+const NODE = {
+  "node-name": {
+    field: "nodeName",
+    value: NODE_NAME,
+    unset: "the host name",
+    meaning: "For init and join: the name of this node, unique in the cluster.",
+  },
+  tags: {
+    field: "nodeTags",
+    value: TAGS,
+    unset: "none",
+    meaning: "For init and join: the tags of this node.",
+  },
+  advertise: {
+    field: "advertise",
+    value: REMOTE_ADDRESS,
+    unset: "as for gossipcheckd",
+    meaning: "For init and join: the address that other nodes use to reach this node.",
+  },
+  ephemeral: {
+    field: "ephemeral",
+    on: true,
+    meaning: "For init and join: the host is autoscaled; see -ephemeral of gossipcheckd.",
+  },
+} as const;
+const LOCAL_DAEMON = shared("server", "token-file", "timeout");
 
 /** The group in the order of help. */
-export const CLUSTER_COMMANDS: Commands = {
+export const CLUSTER_COMMANDS = {
   "list-members": defineCommand({
     brief: "show the members (ls)",
     summary: "show the members of the cluster as the daemon sees them",
@@ -18,8 +45,7 @@ export const CLUSTER_COMMANDS: Commands = {
       "daemon.",
     examples: ["list-members -target role=web"],
     aliases: ["members", "ls"],
-    flags: ["target", "nodes", "v", ...ASKING],
-    run: async (context) => (await import("../commands/list_members.ts")).listMembers(context),
+    flags: { ...shared("target", "nodes", "v"), ...ASKING },
   }),
   facts: defineCommand({
     brief: "show OS, memory and more",
@@ -28,8 +54,7 @@ export const CLUSTER_COMMANDS: Commands = {
       "kernel, processors, memory and more, under the names that -target takes. Of members that " +
       "are not alive, the last known facts are shown. Exit status: as for list-members.",
     examples: ["facts -nodes 'web-*'"],
-    flags: ["target", "nodes", "v", ...ASKING],
-    run: async (context) => (await import("../commands/list_members.ts")).facts(context),
+    flags: { ...shared("target", "nodes", "v"), ...ASKING },
   }),
   tags: defineCommand({
     brief: "change tags of members",
@@ -44,8 +69,12 @@ export const CLUSTER_COMMANDS: Commands = {
       set: { needs: "a tag, such as role=web", completes: "tags" },
       unset: { needs: "a tag, such as role", completes: "tag keys" },
     },
-    flags: ["nodes", "alive-only", "expires", "sign", "v", ...ASKING],
-    run: async (context) => (await import("../commands/tags.ts")).tags(context),
+    flags: {
+      nodes: { ...SHARED_FLAGS.nodes, unset: "the daemon's node" },
+      ...shared("alive-only", "expires", "sign", "v"),
+      ...ASKING,
+      timeout: { ...SHARED_FLAGS.timeout, meaning: "How long to wait for results." },
+    },
   }),
   forget: defineCommand({
     brief: "remove failed members",
@@ -60,8 +89,7 @@ export const CLUSTER_COMMANDS: Commands = {
     argument: "NAME…",
     maxArguments: Infinity,
     completes: "absent members",
-    flags: ["sign", "v", ...ASKING],
-    run: async (context) => (await import("../commands/forget.ts")).forget(context),
+    flags: { ...shared("sign", "v"), ...ASKING },
   }),
   init: defineCommand({
     brief: "start a new cluster",
@@ -70,9 +98,17 @@ export const CLUSTER_COMMANDS: Commands = {
       "refuses a host that is configured otherwise. Exit status: 0 the service runs, 1 it did " +
       "not start (what was written is removed), 2 bad usage (nothing was changed).",
     examples: ["init -tags role=web"],
-    flags: [...NODE, "label", ...LOCAL_DAEMON],
+    flags: {
+      ...NODE,
+      label: {
+        field: "label",
+        value: LABEL,
+        unset: "none",
+        meaning: "For init: the label of the cluster.",
+      },
+      ...LOCAL_DAEMON,
+    },
     permissions: { processes: true, files: true },
-    run: async (context) => (await import("../commands/setup.ts")).init(context),
   }),
   "join-token": defineCommand({
     brief: "print a token for join",
@@ -83,7 +119,6 @@ export const CLUSTER_COMMANDS: Commands = {
     examples: ["join-token | ssh web-2 sudo gcheck join"],
     flags: LOCAL_DAEMON,
     permissions: { processes: true, files: true },
-    run: async (context) => (await import("../commands/setup.ts")).joinToken(context),
   }),
   join: defineCommand({
     brief: "add this host",
@@ -93,9 +128,12 @@ export const CLUSTER_COMMANDS: Commands = {
       "joined and a member reaches it, or says why not. Exit status: 0 it has joined, 1 it has " +
       "not (what was written is removed), 2 bad usage or token (nothing was changed).",
     examples: ["join -tags role=db < token"],
-    flags: [...NODE, ...LOCAL_DAEMON],
+    flags: {
+      ...NODE,
+      ...LOCAL_DAEMON,
+      timeout: { ...SHARED_FLAGS.timeout, meaning: "How long to wait until the node has joined." },
+    },
     permissions: { processes: true, files: true },
-    run: async (context) => (await import("../commands/setup.ts")).join(context),
   }),
   leave: defineCommand({
     brief: "retire this host",
@@ -105,8 +143,7 @@ export const CLUSTER_COMMANDS: Commands = {
       "left but no member was told (run forget on one), 4 the daemon runs and does not answer " +
       "(nothing was changed).",
     examples: ["leave"],
-    flags: ["sign", ...LOCAL_DAEMON],
+    flags: { ...shared("sign"), ...LOCAL_DAEMON },
     permissions: { processes: true, files: true },
-    run: async (context) => (await import("../commands/leave.ts")).leave(context),
   }),
 };

@@ -1,6 +1,7 @@
 /**
  * The definition of a command of `gcheck`. Parsing, help, completion, the manual page, the reference
- * and the permissions of the process follow from it.
+ * and the permissions of the process follow from it, and so does the type of the settings. Its code
+ * is in `../commands/`, and `../command_table.ts` loads it.
  *
  * @example
  * ```ts ignore
@@ -11,27 +12,47 @@
  *   examples: ["cancel 01JG"],
  *   argument: "ID",
  *   completes: "batches",
- *   flags: ASKING,
- *   run: async (context) => (await import("../commands/cancel.ts")).cancel(context),
+ *   flags: {
+ *     wait: { field: "waits", on: true, meaning: "Return when all members have stopped." },
+ *     ...shared("sign", "v"),
+ *     ...ASKING,
+ *     timeout: { ...ASKING.timeout, meaning: "How long to wait for the members." },
+ *   },
  * }),
  * ```
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
+import type { Flag, FlagTable, SettingsOf } from "../../config/flag_table.ts";
 import type { CommandText } from "../../config/help.ts";
 import { reportFormat } from "../../status/formats/registry.ts";
-import type { ClientFlagSettings, FlagName } from "../client_flags.ts";
-import type { CommandContext } from "../commands/context.ts";
-import type { NameKind } from "../completion/cluster_names.ts";
+import type { NameKind } from "../completion/name_kinds.ts";
 
-/** A parsed command line. */
-export interface TypedLine {
+/** Flags of `gcheck` by name, in the order of help. */
+export type ClientFlagTable = Readonly<
+  Record<
+    string,
+    Flag & {
+      /** Whether commands that do not use the flag ignore it, so that a shell alias can include it. */
+      readonly ignoredElsewhere?: true;
+    }
+  >
+>;
+
+/** One table with the flags of a union of tables. */
+export type Merged<Tables> = {
+  readonly [Name in Tables extends unknown ? keyof Tables : never]: Tables extends
+    { readonly [_ in Name]: infer F extends Flag } ? F : never;
+};
+
+/** A parsed command line of a command with these flags. */
+export interface TypedLine<Flags extends FlagTable = FlagTable> {
   /** The name of the command. */
   readonly name: string;
   /** The arguments after it; the first one is its step, if it has steps. */
   readonly args: readonly string[];
-  readonly given: ReadonlySet<FlagName>;
-  readonly settings: ClientFlagSettings;
+  readonly given: Pick<ReadonlySet<keyof Flags>, "has">;
+  readonly settings: SettingsOf<Flags>;
 }
 
 /** A subcommand, such as `add` of `schedule`. */
@@ -45,7 +66,7 @@ export interface Step {
   /** What Tab offers for its argument. */
   readonly completes?: NameKind;
   /** Its flags beyond those of the command. Steps that do not name one of them refuse it. */
-  readonly flags?: readonly FlagName[];
+  readonly flags?: ClientFlagTable;
 }
 
 /** A command of `gcheck`. */
@@ -63,30 +84,46 @@ export interface Command extends CommandText {
   /** What Tab offers for its argument. */
   readonly completes?: NameKind | "files";
   readonly steps?: Readonly<Record<string, Step>>;
-  /** In the order of its help. */
-  readonly flags: readonly FlagName[];
+  /** In the order of its help. Commands that have a flag of the same name must parse it alike. */
+  readonly flags: ClientFlagTable;
   /** Whether it starts processes and writes files; otherwise it gives up these permissions. */
   readonly permissions?: { readonly processes?: true; readonly files?: true };
   /** Raises `UsageError` if the flags and arguments do not go together. The step is valid. */
   readonly validate?: (line: TypedLine) => void;
-  /** Loads its code, runs it and returns the exit status. Absent for `help` and `version`. */
-  readonly run?: (context: CommandContext) => Promise<number>;
 }
 
 /** Commands by name, in the order of help. */
 export type Commands = Readonly<Record<string, Command>>;
 
+/** The flags of a command and of all its steps. */
+type AllFlags<Flags, Steps> = Merged<
+  Flags | Extract<Steps[keyof Steps], { readonly flags: unknown }>["flags"]
+>;
+
+/** A command as it is written: `flags` lacks those of its steps. */
+interface Definition<Flags, Steps>
+  extends Omit<Command, "maxArguments" | "flags" | "steps" | "validate"> {
+  readonly maxArguments?: number;
+  readonly flags: Flags;
+  readonly steps?: Steps;
+  readonly validate?: (line: TypedLine<AllFlags<Flags, Steps>>) => void;
+}
+
 /** Completes a definition: steps add to the placeholder of the argument, and to the flags. */
-export function defineCommand(
-  command: Omit<Command, "maxArguments"> & Partial<Pick<Command, "maxArguments">>,
-): Command {
+export function defineCommand<
+  const Flags extends ClientFlagTable,
+  const Steps extends Readonly<Record<string, Step>> = Record<never, never>,
+>(
+  definition: Definition<Flags, Steps>,
+): Omit<Command, "flags"> & { readonly flags: AllFlags<Flags, Steps> };
+export function defineCommand(command: Omit<Command, "maxArguments">): Command {
   const { steps, argument, flags } = command;
   if (steps === undefined) return { maxArguments: argument === undefined ? 0 : 1, ...command };
   return {
     maxArguments: 2,
     ...command,
     argument: `${Object.keys(steps).join("|")} ${argument ?? ""}`.trim(),
-    flags: [...new Set([...flagsOfSteps(steps), ...flags])],
+    flags: { ...flagsOfSteps(steps), ...flags },
   };
 }
 
@@ -99,40 +136,38 @@ export function checkStep(
     const what = word ? `unknown step ${JSON.stringify(word)}` : `command ${name} needs a step`;
     throw new UsageError(`${what}: expected ${Object.keys(steps).join(", ")}`);
   }
-  const { needs, mayHaveArgument, instead, flags = [] } = steps[word]!;
+  const { needs, mayHaveArgument, instead, flags = {} } = steps[word]!;
   const step = `${name} ${word}`;
   if (needs && !argument) throw new UsageError(`${step} needs ${needs}`);
   if (!needs && !mayHaveArgument && argument !== undefined) {
     const hint = instead ? `: use "${instead}"` : "";
     throw new UsageError(`unexpected argument ${JSON.stringify(argument)} after ${step}${hint}`);
   }
-  const unused = flagsOfSteps(steps).find((flag) => given.has(flag) && !flags.includes(flag));
+  const unused = Object.keys(flagsOfSteps(steps)).find((flag) =>
+    given.has(flag) && !(flag in flags)
+  );
   if (unused) throw new UsageError(`flag -${unused} does not apply to ${step}: leave it out`);
 }
 
 /** The flags that only some steps of a command take. */
-export function flagsOfSteps(steps: Readonly<Record<string, Step>>): FlagName[] {
-  return Object.values(steps).flatMap(({ flags = [] }) => flags);
+export function flagsOfSteps(steps: Readonly<Record<string, Step>>): ClientFlagTable {
+  return Object.assign({}, ...Object.values(steps).map(({ flags }) => flags));
 }
 
 /** Raises `UsageError` without `-file`. */
-export function requireChecks({ name, given }: TypedLine): void {
+export function requireChecks(
+  { name, given }: { readonly name: string; readonly given: Pick<ReadonlySet<"file">, "has"> },
+): void {
   if (given.has("file")) return;
   throw new UsageError(`command ${name} needs checks: give -file FILE, or -file - for stdin`);
 }
 
 /** Raises `UsageError` with the remedy if `-quiet` or the format needs a report on checks. */
-export function refuseReportFlags({ output, quiet }: ClientFlagSettings, remedy: string): void {
+export function refuseReportFlags(
+  { output, quiet }: { readonly output: string; readonly quiet?: boolean },
+  remedy: string,
+): void {
   if (reportFormat(output).isGeneral && !quiet) return;
   const flag = quiet ? "-quiet" : `-output ${output}`;
   throw new UsageError(`flag ${flag} needs the results of checks: ${remedy}`);
 }
-
-/** The flags that select the format of the output. */
-export const OUTPUT = ["output", "o"] as const;
-
-/** The flags of every command that asks a daemon. */
-export const ASKING = ["server", "cluster", "ca-file", "token-file", "timeout", ...OUTPUT] as const;
-
-/** The flags of every command that reads check files. */
-export const READING = ["file", "format", "var", "vars", "vars-inline"] as const;

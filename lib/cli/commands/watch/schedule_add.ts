@@ -11,7 +11,7 @@ import { zoneOffsets } from "../../../schedules/cron.ts";
 import { defaultAlertAfter, timetableOf } from "../../../schedules/timing.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import type { ScheduleSettings, Timing } from "../../../status/schedule_model.ts";
-import { SCHEDULE_DEFAULTS } from "../../watch_flags.ts";
+import { SCHEDULE_DEFAULTS } from "../../definitions/schedules.ts";
 import { printChange } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { mistypedCondition, refuseOrWarn, warn } from "../../slips.ts";

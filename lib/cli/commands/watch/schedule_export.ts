@@ -18,7 +18,7 @@ import { plural } from "../../../status/text/counts.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import { printOutput } from "../../output.ts";
 import { warn } from "../../slips.ts";
-import { SCHEDULE_DEFAULTS } from "../../watch_flags.ts";
+import { SCHEDULE_DEFAULTS } from "../../definitions/schedules.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { planFile } from "./apply.ts";

@@ -1,0 +1,66 @@
+/**
+ * The commands of `gcheck`, by group. To add one, add its definition to a group, and its code to
+ * `../commands/` and `../command_table.ts`.
+ * @module
+ */
+import { UsageError } from "../../base/errors.ts";
+import { nearWord } from "../../base/near_word.ts";
+import { ACCESS_COMMANDS } from "./access.ts";
+import { BATCH_COMMANDS } from "./batches.ts";
+import { CHECK_FILE_COMMANDS } from "./check_files.ts";
+import { CLUSTER_COMMANDS } from "./cluster.ts";
+import type { Commands, Merged } from "./command.ts";
+import { WATCH_COMMANDS } from "./watching.ts";
+
+/** The groups by their headings in help. */
+export const COMMAND_GROUPS = {
+  "Act on the members": BATCH_COMMANDS,
+  "Watch them": WATCH_COMMANDS,
+  "Write checks, without a daemon": CHECK_FILE_COMMANDS,
+  "Manage the cluster, and get help": { ...CLUSTER_COMMANDS, ...ACCESS_COMMANDS },
+} satisfies Record<string, Commands>;
+
+type Group = typeof COMMAND_GROUPS[keyof typeof COMMAND_GROUPS];
+type NameIn<G> = G extends unknown ? keyof G : never;
+type FlagsIn<G> = G extends Commands ? G[keyof G]["flags"] : never;
+
+/** The name of a command. */
+export type CommandName = NameIn<Group>;
+
+/** The flags of all commands. */
+export type DefinedFlags = Merged<FlagsIn<Group>>;
+
+/** All commands by name. */
+export const COMMANDS: Commands = Object.assign({}, ...Object.values(COMMAND_GROUPS));
+
+/** The name of the command that has this name or alias; undefined if there is none. */
+export function findCommand(word: string): string | undefined {
+  return Object.keys(COMMANDS).find((name) =>
+    name === word || COMMANDS[name]!.aliases?.includes(word)
+  );
+}
+
+/** The commands that have a step of this name, as `schedule` has `rollback`. */
+export function commandsWithStep(word: string): string[] {
+  return Object.keys(COMMANDS).filter((name) => Object.hasOwn(COMMANDS[name]!.steps ?? {}, word));
+}
+
+/** As `findCommand`, but raises `UsageError` if there is none. */
+export function readCommand(word: string | undefined): string {
+  const found = findCommand(word ?? "");
+  if (found !== undefined) return found;
+  const expected = '"gcheck help" lists the commands';
+  if (word === undefined) throw new UsageError(`no command given: ${expected}`);
+  const helps = commandsWithStep(word).map((name) => `"gcheck help ${name}"`).join(" or ");
+  if (helps !== "") {
+    throw new UsageError(`unknown command "${word}": it is a step of a command; see ${helps}`);
+  }
+  const nearest = nearWord(word, Object.keys(COMMANDS));
+  const hint = nearest === undefined ? expected : `the nearest known one is ${nearest}`;
+  throw new UsageError(`unknown command ${JSON.stringify(word)}: ${hint}`);
+}
+
+/** Whether a command uses a flag. */
+export function takesFlag(command: string, name: keyof DefinedFlags): boolean {
+  return Object.hasOwn(COMMANDS[command]!.flags, name);
+}

@@ -1,0 +1,338 @@
+/**
+ * The flags that commands of several groups have. A definition takes them with `shared`, and
+ * replaces a text that does not fit it.
+ * @module
+ */
+import { formatDuration } from "../../base/duration.ts";
+import {
+  ACTION_TIMEOUT_DEFAULT_MS,
+  ACTION_TIMEOUT_MAX_MS,
+  ACTIONS_EXPIRE_DEFAULT_MS,
+  BATCH_EXPIRES_DEFAULT_MS,
+  BATCH_EXPIRES_MAX_MS,
+  BATCH_LINES_MAX,
+  COMMENT_MAX_BYTES,
+  DEFAULT_CLIENT_PORT,
+  DEFAULT_CLIENT_TLS_PORT,
+  RESULTS_TIMEOUT_DEFAULT_MS,
+  ROLLOUT_EXPIRES_DEFAULT_MS,
+  STAGE_DELAY_MAX_MS,
+} from "../../base/limits.ts";
+import type { ValueKind } from "../../config/flag_table.ts";
+import {
+  durationBetween,
+  durationOrNever,
+  FILE,
+  INPUT_FILE,
+  oneOf,
+  OUTPUT_FILE,
+  VARIABLES,
+} from "../../config/value_kinds.ts";
+import { FORMAT_NAMES } from "../../model/format_names.ts";
+import { limitedPatterns, parseNodePatterns } from "../../model/node_patterns.ts";
+import { parseExpression, withPlainSizes } from "../../model/target_expression.ts";
+import { REPORT_FORMATS } from "../../status/formats/registry.ts";
+import {
+  CLUSTER_NAME,
+  FAILURE_LIMIT,
+  SERVER_ADDRESS,
+  SINCE,
+  STAGE_SIZES,
+  textUpTo,
+} from "../flag_values.ts";
+import { DEFAULT_TIME_ZONE, parseTimeZone } from "../time_zones.ts";
+import type { ClientFlagTable } from "./command.ts";
+
+const TARGET: ValueKind<string> = {
+  placeholder: "CONDITIONS",
+  parse: validTarget,
+  join: (texts) => validTarget(texts.join(", ")),
+};
+const NODES: ValueKind<readonly string[]> = {
+  placeholder: "NAME,…",
+  parse: parseNodePatterns,
+  join: (lists) => limitedPatterns(lists.flat()),
+};
+const INPUT_FILES: ValueKind<readonly string[]> = {
+  placeholder: "FILE",
+  parse: (text, earlier) => [INPUT_FILE.parse(text, earlier)],
+  join: (lists) => lists.flat(),
+};
+const OBJECTS: ValueKind<readonly string[]> = {
+  placeholder: "OBJECT",
+  parse: (text) => [text],
+  join: (lists) => lists.flat(),
+};
+const FORMAT: ValueKind<string> = oneOf(REPORT_FORMATS.map(({ name }) => name), {
+  placeholder: "FORMAT",
+});
+const CRON: ValueKind<string> = { placeholder: "EXPRESSION", parse: (text) => text.trim() };
+const ZONE: ValueKind<string> = { placeholder: "ZONE", parse: parseTimeZone };
+const COMMENT: ValueKind<string> = textUpTo(COMMENT_MAX_BYTES, "TEXT");
+
+/** The conditions as they were typed. Regular expressions are compiled when the command runs. */
+function validTarget(text: string): string {
+  const where = withPlainSizes(text);
+  parseExpression(where);
+  return where.trim();
+}
+
+/** The flags by name, in the order of the reference. */
+export const SHARED_FLAGS = {
+  file: {
+    field: "files",
+    value: INPUT_FILES,
+    unset: "none",
+    meaning: "Check file in JSON, YAML or TOML, or a directory of them; - is stdin. It may be " +
+      "a FIFO.",
+  },
+  format: {
+    field: "format",
+    value: oneOf(FORMAT_NAMES, { placeholder: "FORMAT" }),
+    unset: "by the name of each file, or else by its content",
+    meaning: `Format of the check files: ${FORMAT_NAMES.join(", ")}.`,
+  },
+  var: {
+    field: "variables",
+    value: VARIABLES,
+    unset: "none",
+    meaning:
+      "Variable of the check files, {{vars.NAME}} there. It replaces the one of a -vars file.",
+  },
+  vars: {
+    field: "variableFiles",
+    value: INPUT_FILES,
+    unset: "none",
+    meaning:
+      "File with variables of the check files, in JSON, YAML or TOML; - is stdin. Those of a " +
+      "later file replace those of an earlier one.",
+  },
+  "vars-inline": {
+    field: "inlineVariables",
+    value: OBJECTS,
+    unset: "none",
+    meaning: 'Variables with their types, in JSON or YAML: \'{"tls": false, "port": 80}\'. They ' +
+      "replace those of -vars files, and -var replaces them.",
+  },
+  "kill-after": {
+    field: "killAfterMs",
+    value: durationBetween({ least: 1, most: ACTION_TIMEOUT_MAX_MS }),
+    unset: `${
+      formatDuration(ACTION_TIMEOUT_DEFAULT_MS)
+    }, or shortly before a -timeout that is given`,
+    meaning: "End the command after this time, with all that it started. Its output is kept.",
+  },
+  server: {
+    field: "server",
+    value: SERVER_ADDRESS,
+    default: `127.0.0.1:${DEFAULT_CLIENT_PORT}`,
+    meaning:
+      `Address of the daemon: its -cli-bind (port ${DEFAULT_CLIENT_PORT}), or after tls:// its ` +
+      `-cli-tls-bind (port ${DEFAULT_CLIENT_TLS_PORT}). The variable GOSSIPCHECK_SERVER replaces the default.`,
+    ignoredElsewhere: true,
+  },
+  cluster: {
+    field: "cluster",
+    value: CLUSTER_NAME,
+    unset: "the one in the variable GOSSIPCHECK_CLUSTER, unless -server is given",
+    meaning: "Take -server, -ca-file, -token-file and -sign from the file " +
+      "~/.config/gossipcheck/clusters/NAME.yaml. A flag wins over the file.",
+    ignoredElsewhere: true,
+  },
+  "ca-file": {
+    field: "caFile",
+    value: FILE,
+    unset: "the CAs of this host",
+    meaning: "For -server tls://HOST: file with the certificate in PEM of the daemon's CA, or of " +
+      "the daemon itself.",
+    ignoredElsewhere: true,
+  },
+  "token-file": {
+    field: "tokenFile",
+    value: FILE,
+    unset: "the file in the environment variable GOSSIPCHECK_TOKEN, or else the file that the " +
+      "daemon names",
+    meaning: "File with a token from token create, or with the daemon's own.",
+    ignoredElsewhere: true,
+  },
+  timeout: {
+    field: "timeoutMs",
+    value: durationBetween({ least: 1, most: 7 * 24 * 3_600_000 }),
+    default: formatDuration(RESULTS_TIMEOUT_DEFAULT_MS),
+    meaning: "How long to wait for the daemon's answer.",
+    ignoredElsewhere: true,
+  },
+  "dry-run": {
+    field: "dryRun",
+    on: true,
+    off: false,
+    meaning: "Start no action, and for run not the command: show which members are meant, " +
+      "which actions would run, and what the policy of each node would refuse. Checks " +
+      "run, all at once.",
+  },
+  "no-wait": {
+    field: "wait",
+    on: false,
+    off: true,
+    meaning: "Print the id of the batch and do not wait for results. The exit status is 3 if a " +
+      "member is failed or suspect.",
+  },
+  target: {
+    field: "where",
+    value: TARGET,
+    unset: "all members",
+    meaning: "Only members whose tags and facts meet the conditions, such as role=web, zone!=b " +
+      "or 'os=debian, memory>=4G, not (zone=a or zone=b)'. gcheck facts shows the " +
+      "facts.",
+  },
+  nodes: {
+    field: "targetNodes",
+    value: NODES,
+    unset: "all members",
+    meaning: "Only members with these names, as in the lists that gcheck prints: * stands for " +
+      "any characters, ? for any one, and web-[08-10,12] for web-08, web-09, web-10 and " +
+      "web-12. With -target, both must match.",
+  },
+  since: {
+    field: "since",
+    value: SINCE,
+    unset: `the newest ${BATCH_LINES_MAX} batches`,
+    meaning: "List only what has happened since then: an age such as 90m or 7d, or a time such " +
+      "as 2025-01-31 or 2025-01-31T14:00, which is local unless it ends in Z or an " +
+      "offset.",
+  },
+  "alive-only": {
+    field: "aliveOnly",
+    on: true,
+    off: false,
+    meaning: "Leave out the members that are failed or suspect now: they are listed, and do not " +
+      "count as unreached. Those that return before the batch expires run it all the same.",
+  },
+  "batch-size": {
+    field: "batchSize",
+    value: STAGE_SIZES,
+    unset: "all members at once; 1 with -healthy",
+    meaning: "Roll out in stages of N members, or N percent of all, in random order. Of a list " +
+      "such as 1,10%,50% the last size repeats. A stage starts when all members of the " +
+      "one before have reported, refused or failed.",
+    tradeOff: "Larger stages finish sooner; smaller ones break fewer members before the roll-out " +
+      "stops.",
+  },
+  "max-failures": {
+    field: "maxFailures",
+    value: FAILURE_LIMIT,
+    default: "0",
+    meaning: "With -batch-size: start no further stage if more members than this, or than this " +
+      "share of all, were unreached, refused the batch, or have a check that failed or " +
+      "was not decided; a warning does not count.",
+  },
+  "stage-delay": {
+    field: "stageDelayMs",
+    value: durationBetween({ least: 0, most: STAGE_DELAY_MAX_MS }),
+    unset: "none",
+    meaning: "With -batch-size: the time between the end of a stage and the start of the next.",
+  },
+  strict: {
+    field: "strict",
+    on: true,
+    off: false,
+    meaning: "Exit with status 1 also if a check was repaired. Stages continue after a repair.",
+  },
+  expires: {
+    field: "expiresInMs",
+    value: durationOrNever({ least: 1_000, most: BATCH_EXPIRES_MAX_MS }),
+    unset: `${formatDuration(ROLLOUT_EXPIRES_DEFAULT_MS)} with -batch-size, ` +
+      `${formatDuration(ACTIONS_EXPIRE_DEFAULT_MS)} for run, copy, tags and if a check has an ` +
+      `action, else ${formatDuration(BATCH_EXPIRES_DEFAULT_MS)}`,
+    meaning: "How long after it was sent a member may still start the batch.",
+    tradeOff: "A longer time reaches members that return late; a shorter one keeps a new member " +
+      "from running old batches.",
+  },
+  sign: {
+    field: "signKeyFile",
+    value: { ...INPUT_FILE, placeholder: "KEYFILE" },
+    unset: "none",
+    meaning: "File with an Ed25519 key from keygen -sign or ssh-keygen, which signs the batch " +
+      "or change: nodes with -trusted-keys accept only what one of these keys has " +
+      "signed. For a .pub file, or a key with a passphrase, ssh-agent signs. The file " +
+      "of a private key must be readable by its owner only, unless it is on a read-only " +
+      "mount.",
+  },
+  out: {
+    field: "outFile",
+    value: OUTPUT_FILE,
+    unset: "stdout",
+    meaning: "File to create for the key of keygen, or for a new token, readable by its owner " +
+      "only. An existing file is not overwritten.",
+  },
+  v: {
+    field: "verbose",
+    on: true,
+    off: false,
+    meaning: "For the format text: cut no names or reasons, and print the output of actions in " +
+      "full.",
+    ignoredElsewhere: true,
+  },
+  quiet: {
+    field: "quiet",
+    on: true,
+    meaning: "Print no report if the exit status is 0, as for cron.",
+  },
+  output: {
+    field: "output",
+    value: FORMAT,
+    default: "text",
+    meaning: `Format: ${
+      REPORT_FORMATS.map(({ name, summary }) => `${name} (${summary})`).join(", ")
+    }.`,
+    ignoredElsewhere: true,
+  },
+  o: {
+    field: "output",
+    value: FORMAT,
+    unset: "text",
+    meaning: "Short for -output.",
+    ignoredElsewhere: true,
+  },
+  cron: {
+    field: "cron",
+    value: CRON,
+    unset: "none",
+    meaning: "Times of the schedule, as in a crontab: '30 4 * * 1-5' or @daily. The members " +
+      "start within 30 seconds of each time.",
+  },
+  "time-zone": {
+    field: "timeZone",
+    value: ZONE,
+    unset: DEFAULT_TIME_ZONE,
+    meaning: "With -cron: its time zone, such as Europe/Berlin.",
+  },
+  comment: {
+    field: "comment",
+    value: COMMENT,
+    unset: "none",
+    meaning: "Why a schedule is changed or a silence is made; others see it with your name.",
+  },
+} as const satisfies ClientFlagTable;
+
+type SharedFlags = typeof SHARED_FLAGS;
+
+/** A table of the shared flags with these names, in this order. */
+export function shared<Name extends keyof SharedFlags>(...names: Name[]): Pick<SharedFlags, Name> {
+  return Object.fromEntries(names.map((name) => [name, SHARED_FLAGS[name]])) as Pick<
+    SharedFlags,
+    Name
+  >;
+}
+
+/** The flags that select the format of the output. */
+export const OUTPUT = shared("output", "o");
+
+/** The flags of every command that asks a daemon. */
+export const ASKING = {
+  ...shared("server", "cluster", "ca-file", "token-file", "timeout"),
+  ...OUTPUT,
+};
+
+/** The flags of every command that reads check files. */
+export const READING = shared("file", "format", "var", "vars", "vars-inline");
