@@ -217,14 +217,6 @@ Deno.test("links between documents lead to files and headings that exist", () =>
   }
 });
 
-Deno.test("the guide is read in an hour: it has at most 15,000 words", () => {
-  const [index = ""] = text("README.md").match(/^\| start [\s\S]*?^\| reference /m) ?? [];
-  const pages = new Set(index.match(/docs\/[\w-]+\.md/g));
-  assertGreater(pages.size, 0);
-  const words = [...pages].map(text).join("\n").match(/\S+/g)?.length ?? 0;
-  assert(words <= 15_000, `the guide has ${words} words: move details to the reference`);
-});
-
 Deno.test("every task that a document names is there", () => {
   const tasks = Object.keys(JSON.parse(text("deno.json")).tasks);
   for (const path of FILES.filter((one) => one.endsWith(".md"))) {

@@ -1,7 +1,8 @@
 /**
  * Runs the commands of the user documents on hosts of their own, and compares the output with the
  * one that the document shows. `deno test -A tests/e2e/install/documents_long_test.ts -- --update`
- * writes the real output into the documents: read the difference.
+ * writes the real output into the documents: read the difference. Paths after `--`, such as
+ * `docs/schedules.md`, select pages.
  */
 import { assertEquals, assertGreater } from "@std/assert";
 import { fromFileUrl } from "@std/path";
@@ -20,6 +21,7 @@ import { inTemporaryFolder } from "../../support/temporary_folder.ts";
 
 const ROOT = fromFileUrl(new URL("../../../", import.meta.url));
 const UPDATE = Deno.args.includes("--update");
+const SELECTED = Deno.args.filter((arg) => arg.endsWith(".md"));
 /** The host of a prompt without a name. */
 const DEFAULT_HOST = "web-1";
 const MAX_HOSTS = 5;
@@ -44,6 +46,7 @@ Deno.test({
     await inTemporaryFolder(async (tools) => {
       await writeTools(tools);
       for (const { path, steps } of PAGES) {
+        if (SELECTED.length > 0 && !SELECTED.includes(path)) continue;
         await test.step(path, () => runPage(path, { steps, network, tools }));
       }
     });

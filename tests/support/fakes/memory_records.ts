@@ -1,33 +1,20 @@
 /**
- * Durable records in memory, for the parts that keep their state in `OpenRecords`.
+ * Records in memory whose disk can be full, for the parts that keep their state in `OpenRecords`.
  * @module
  */
 import { StoreError } from "../../../lib/base/errors.ts";
-import type { KeyRange, OpenRecords } from "../../../lib/runtime/records.ts";
+import { memoryRecords } from "../../../lib/journal/records.ts";
+import type { OpenRecords } from "../../../lib/runtime/records.ts";
 
 /** One disk. Construct a part again with the same `open` to restart it. */
 export class MemoryRecords {
-  readonly #collections = new Map<string, Map<string, Uint8Array>>();
-  /** While true, each write fails. */
+  readonly #open = memoryRecords();
+  /** While true, each `put` fails. */
   isFull = false;
 
   readonly open: OpenRecords = (name) => {
-    const values = this.#collections.get(name) ?? new Map<string, Uint8Array>();
-    this.#collections.set(name, values);
-    const keysIn = ({ from = "", before }: KeyRange) =>
-      [...values.keys()].filter((key) => key >= from && (!before || key < before)).sort();
-    return {
-      list: ({ limit, reverse, ...range } = {}) =>
-        (reverse ? keysIn(range).reverse() : keysIn(range)).slice(0, limit)
-          .map((key) => [key, values.get(key)!]),
-      put: (key, value) => this.#write(() => value ? values.set(key, value) : values.delete(key)),
-      deleteRange: (range) => this.#write(() => keysIn(range).forEach((key) => values.delete(key))),
-    };
+    const records = this.#open(name);
+    const refuse = () => Promise.resolve(new StoreError("the disk is full"));
+    return { ...records, put: (key, value) => this.isFull ? refuse() : records.put(key, value) };
   };
-
-  #write(change: () => void): Promise<StoreError | undefined> {
-    if (this.isFull) return Promise.resolve(new StoreError("the disk is full"));
-    change();
-    return Promise.resolve(undefined);
-  }
 }
