@@ -22,7 +22,7 @@ export interface ReceiverState {
   readonly failed: Integer;
   /** Why the last attempt failed; absent unless the receiver is down. */
   readonly error?: string;
-  /** Notifications that were given up, or that a recipient did not get. Absent in version 0.2.0. */
+  /** Notifications that were given up, or that a recipient did not get. Absent from older daemons. */
   readonly refused?: Integer;
   /** When and why the last of these was refused: `at TIME: REASON`; absent after a day. */
   readonly refusal?: string;

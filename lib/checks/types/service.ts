@@ -46,8 +46,7 @@ export const SERVICE: CheckType = defineCheckType({
     enabled_as: withDefault(choice("boot", "systemctl"), {
       summary:
         "With systemctl, `enabled` is whether `systemctl is-enabled` succeeds, as in Goss: " +
-        "also for any alias and any static, generated, indirect or enabled-runtime unit. Nodes " +
-        "before 0.3.0 ignore this field.",
+        "also for any alias and any static, generated, indirect or enabled-runtime unit.",
       default: "boot",
     }),
     runlevels: optional(
