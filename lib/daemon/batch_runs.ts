@@ -49,6 +49,8 @@ export interface BatchRunsOptions {
   readonly earlier?: Pick<EarlierBatches, "objection">;
   /** Runs the batches that have a guard. */
   readonly guarded: Pick<GuardedRuns, "run" | "resume">;
+  /** The silences that hold repairs on this node now, for the notes of reports. Default: none. */
+  readonly silences?: () => readonly SilenceInfo[];
   /** The values of this node that are filled into checks. Default: none. */
   readonly values?: () => NodeValues;
   /** The records of detached actions; absent without a state directory. */
@@ -78,9 +80,6 @@ type Work = (signal: AbortSignal) => Promise<Report | undefined>;
  * orders those that change the host; the runner limits how many checks run at once.
  */
 export class BatchRuns {
-  /** The silences that hold repairs on this node now, for the notes of reports. */
-  silences: () => readonly SilenceInfo[] = () => [];
-
   readonly #options: BatchRunsOptions;
   readonly #runs = new Map<BatchId, { abort: AbortController; ended: Promise<void> }>();
   /** Batches whose reports the origin has not acknowledged. */
@@ -220,7 +219,7 @@ export class BatchRuns {
     const { id: batchId } = batch;
     const startedMs = clock.nowMs();
     const worked = await work();
-    const found = worked && withSilenceNotes(worked, body, this.silences());
+    const found = worked && withSilenceNotes(worked, body, this.#options.silences?.() ?? []);
     const durationMs = Math.round(clock.nowMs() - startedMs);
     if (found === undefined) {
       // An action that is not detached may take the host down, too.

@@ -11,6 +11,7 @@ import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { NodeState } from "../journal/node_state.ts";
 import type { Claim } from "../members/cluster_claim.ts";
 import { CLUSTER_RECORDS, ClusterIdentity, type Move } from "../members/cluster_identity.ts";
+import { ForgottenMembers } from "../members/forgotten.ts";
 import { MissedForgetting } from "../members/missed_forgetting.ts";
 import { OwnTags } from "../members/own_tags.ts";
 import type { Batch } from "../model/batch.ts";
@@ -27,6 +28,7 @@ import { boundaryOf } from "./cluster.ts";
 import type { DaemonEvents } from "./events.ts";
 import type { FactWatch } from "./fact_watch.ts";
 import type { HttpService } from "./http.ts";
+import { MAP_ORDER } from "./map_order.ts";
 import { type MemberView, memberView } from "./member_view.ts";
 import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 
@@ -59,16 +61,10 @@ export interface Common extends Runtime {
   readonly replication: Replication;
 }
 
-/** What the core asks of later parts. It calls neither before the node runs. */
-export interface CoreHooks {
-  readonly admit: (batch: Batch) => Refusal | undefined;
-  /** Whether an operator has forgotten this node. */
-  readonly hasRetired: () => boolean;
-}
-
 /** The node of a daemon, and what all parts share. It sends nothing before the node runs. */
 export class Core {
   readonly #missed: MissedForgetting;
+  #isStopping = false;
 
   readonly resources: Resources;
   readonly events: DaemonEvents = new EventBus();
@@ -76,11 +72,12 @@ export class Core {
   readonly tags: OwnTags;
   readonly node: Node;
   readonly common: Common;
+  readonly forgotten: ForgottenMembers;
   /** How long this node lists a member that is down. */
   readonly forgetAfterMs: number;
 
   /** Raises `UsageError` if the tags exceed `META_MAX_BYTES`, `StoreError` and `WireError`. */
-  constructor(resources: Resources, { admit, hasRetired }: CoreHooks) {
+  constructor(resources: Resources) {
     const { name, settings, runtime, bound, state, trust, facts } = resources;
     const { clock, timers, random, log } = runtime;
     const { known, records } = state;
@@ -102,7 +99,7 @@ export class Core {
       wasMoved: resources.move !== undefined,
       node: () => this.node,
       hasEntries: () => this.common.replication.hasOperatorEntries,
-      hasRetired,
+      hasRetired: () => this.forgotten.hasRetired(name),
       records: records(CLUSTER_RECORDS),
       timers,
       random,
@@ -124,7 +121,7 @@ export class Core {
         state,
         facts: facts.facts,
         http: resources.http?.endpoint(),
-        admit,
+        admit: (batch) => this.#admit(batch),
         onMemberChange: (name) => events.publish({ type: "member_changed", name }),
         onGossipEvent: (event) =>
           events.publish(
@@ -143,7 +140,7 @@ export class Core {
       peers,
       holdsEntries: (name) => calls.supports(name),
       excludes: (name) => cluster.excludes(name),
-      onCurrent: () => void this.#missed.start(),
+      onCurrent: () => events.publish({ type: "caught_up" }),
     });
     const startMs = clock.nowMs();
     this.#missed = new MissedForgetting({
@@ -154,8 +151,10 @@ export class Core {
       runningMs: () => known?.runningMs ?? clock.nowMs() - startMs,
       keptMs: this.forgetAfterMs,
     });
+    events.on("caught_up", () => void this.#missed.start());
     const replication = new Replication({
       ...common,
+      order: MAP_ORDER,
       self: name,
       alive: members.alive,
       absence: before,
@@ -163,12 +162,41 @@ export class Core {
       distrust: (entry) => trust.judgeEntry(entry).refusal?.reason,
     });
     this.common = { ...common, replication };
+    this.forgotten = new ForgottenMembers({
+      ...this.common,
+      membership,
+      onForget: (entry, { user }) => trust.memberForgotten(entry, user),
+    });
+    events.on("member_changed", ({ name }) => this.forgotten.memberChanged(name));
   }
 
-  /** Ends replication. The node stays in the cluster. */
+  /** Whether `close` was called. */
+  get isStopping(): boolean {
+    return this.#isStopping;
+  }
+
+  /** Publishes the tags in effect, to the other members and as an event. */
+  publishTags(): void {
+    this.node.updateTags(this.tags.tags);
+    this.events.publish({ type: "tags_changed" });
+  }
+
+  /** Ends replication, and accepts no more batches. The node stays in the cluster. */
   close(): void {
+    this.#isStopping = true;
+    this.forgotten.close();
     this.cluster.close();
     this.common.replication.close();
     this.#missed.close();
+  }
+
+  #admit(batch: Batch): Refusal | undefined {
+    // Send no refusal: the origin sees this node leave, and the node runs the batch when it is back.
+    if (this.#isStopping) return { reason: "this node is stopping" };
+    const refusal = this.resources.trust.admit(batch);
+    if (refusal?.toOrigin !== undefined) {
+      this.events.publish({ type: "batch_excluded", batchId: batch.id });
+    }
+    return refusal;
   }
 }

@@ -6,7 +6,6 @@ import type { Tokens } from "../access/tokens.ts";
 import { formatAddress } from "../base/address.ts";
 import { LEAVE_TIMEOUT_MS, REPORT_GRACE_MS, STATE_GRACE_MS } from "../base/limits.ts";
 import { formatPeer } from "../base/peers.ts";
-import type { Refusal } from "../batches/types.ts";
 import { CHECK_TYPES } from "../checks/registry.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
@@ -14,12 +13,11 @@ import type { Fleet } from "../fleet/fleet.ts";
 import { openState } from "../journal/node_state.ts";
 import type { ClusterIdentity } from "../members/cluster_identity.ts";
 import { defaultName } from "../config/daemon_settings.ts";
-import { ForgottenMembers } from "../members/forgotten.ts";
-import type { Batch } from "../model/batch.ts";
 import { bindAll } from "../node/bind.ts";
-import { Drains } from "../silences/drains.ts";
+import type { Drains } from "../silences/drains.ts";
 import { Notifier } from "../notify/notifier.ts";
 import type { Silences } from "../silences/silences.ts";
+import type { Runner } from "../run/runner.ts";
 import { within } from "../runtime/on_abort.ts";
 import type { Schedules } from "../schedules/schedules.ts";
 import { nodePolicy } from "../trust/node_policy.ts";
@@ -32,18 +30,20 @@ import type { DaemonEvents } from "./events.ts";
 import { FactWatch } from "./fact_watch.ts";
 import { GuardedRuns } from "./guarded_runs.ts";
 import { guardStages } from "./stage_guard.ts";
-import { openTokens, Serving } from "./serving.ts";
+import { createRunner } from "./running.ts";
+import { Serving } from "./serving.ts";
 import type { DaemonOptions } from "./settings.ts";
-import { openSilences, startWatching } from "./watching.ts";
+import { Stores } from "./stores.ts";
+import { startWatching } from "./watching.ts";
 
 /** A running node, from `start` to `stop`. */
 export class Daemon {
   readonly #core: Core;
-  readonly #forgotten: ForgottenMembers;
+  readonly #stores: Stores;
+  readonly #runner: Runner;
   readonly #batches: Batches;
   readonly #guarded: GuardedRuns;
   readonly #serving: Serving;
-  #stopping = false;
 
   /** Unique in the cluster. */
   readonly name: string;
@@ -116,13 +116,12 @@ export class Daemon {
   /**
    * Starts the node; it joins the cluster in the background. Raises `UsageError` if the tags exceed
    * `META_MAX_BYTES`.
+   *
+   * Each part gets only parts that were built before it. What it has to tell a later one is an event.
    */
   constructor(resources: Resources) {
     const { name, settings, runtime, trust, facts, move } = resources;
-    const core = this.#core = new Core(resources, {
-      admit: (batch) => this.#admit(batch),
-      hasRetired: () => this.#forgotten.hasRetired(name),
-    });
+    const core = this.#core = new Core(resources);
     const { node, events, cluster, common } = core;
     this.name = name;
     this.events = events;
@@ -130,57 +129,36 @@ export class Daemon {
     this.calls = common.calls;
     this.replication = common.replication;
 
-    // Maps are fetched in the order of their opening: a node has a silence before it has the checks.
-    const silences: Silences = this.silences = openSilences(
-      core,
-      () => this.fleet.acceptedChanged(),
-      () => {
-        if (!silences.matches({ node: name }, "drain")) guarded.endFailed();
-      },
-    );
-    const drains = this.drains = new Drains(
-      common.replication,
-      (member) => member === name || node.membership.member(member) !== undefined,
-    );
-    const guarded: GuardedRuns = this.#guarded = new GuardedRuns({
-      ...common,
-      self: name,
-      drains,
-      runner: () => this.#batches.runner,
-      schedules: () => this.schedules,
-    });
+    const stores = this.#stores = new Stores(core);
+    const { silences, drains, tokens } = stores;
+    this.silences = silences;
+    this.drains = drains;
+    this.tokens = tokens;
+
+    const running = createRunner(core, stores);
+    const runner = this.#runner = running.runner;
+    const { schedules, fleet } = startWatching(core, stores, running);
+    this.schedules = schedules;
+    this.fleet = fleet;
     const notifier = this.notifier = new Notifier({
       ...common,
       cluster,
       host: runtime.host,
-      fleet: () => this.fleet,
+      fleet: () => fleet,
       silences: (status) => {
         void silences.endResolved(status);
         return silences.list();
       },
-      forgotten: () => this.#forgotten.names,
+      forgotten: () => core.forgotten.names,
       forgetAfterMs: core.forgetAfterMs,
     });
-    const tokens = this.tokens = openTokens(core);
-    this.#forgotten = new ForgottenMembers({
-      ...common,
-      membership: node.membership,
-      onForget: (entry, { user }) => trust.memberForgotten(entry, user),
-    });
-    events.on("member_changed", ({ name }) => this.#forgotten.memberChanged(name));
 
-    const batches = this.#batches = new Batches(
-      core,
-      () => this.#publishTags(),
-      () => this.schedules.booted(),
-      guarded,
-    );
-    const { schedules, fleet } = startWatching(core, batches, this.#forgotten, {
-      silences,
-      drains,
+    const guarded = new GuardedRuns({ ...common, self: name, drains, runner, schedules });
+    this.#guarded = guarded;
+    events.on("maintenance_removed", () => {
+      if (!silences.matches({ node: name }, "drain")) guarded.endFailed();
     });
-    this.schedules = schedules;
-    this.fleet = fleet;
+    const batches = this.#batches = new Batches(core, { ...running, silences, guarded });
     const isDrained = () =>
       drains.of(name) !== undefined || silences.matches({ node: name }, "drain");
     guardStages({
@@ -193,6 +171,7 @@ export class Daemon {
       isOut: () => guarded.isBusy || isDrained(),
       signal: guarded.closing,
     });
+
     this.#serving = new Serving(core, { batches, schedules, fleet, silences, notifier, tokens });
     facts.onChange((changed) => {
       node.updateFacts(changed);
@@ -201,7 +180,7 @@ export class Daemon {
 
     notifier.configure(settings);
     trust.logStart();
-    this.#serving.serveHttp({ isStopping: () => this.#stopping, isDrained });
+    this.#serving.serveHttp({ isStopping: () => core.isStopping, isDrained });
     this.#logStart();
     batches.resume(schedules.detachedIds);
     guarded.endOrphan();
@@ -231,16 +210,15 @@ export class Daemon {
     const { node, resources: { runtime: { log }, trust, facts, http } } = this.#core;
     const { requests, clients } = this.#serving;
     const { runs } = this.#batches;
-    this.#stopping = true;
     facts.close();
     this.notifier.close();
-    this.silences.close();
-    this.#forgotten.close();
+    this.#stores.close();
     this.#core.close();
     requests.stop();
     http?.stop();
     this.#guarded.close();
     this.#batches.close();
+    this.#runner.close("this node is stopping");
     log.write("info", "daemon_stopping", "waiting for running actions, then leaving the cluster", {
       running: runs.running,
     });
@@ -277,21 +255,7 @@ export class Daemon {
     tags.configure(settings.tags);
     trust.policy.replace(policy);
     this.notifier.configure(settings);
-    this.#publishTags();
-  }
-
-  /** Publishes the tags in effect, and finds the schedules that target this node with them. */
-  #publishTags(): void {
-    this.#core.node.updateTags(this.#core.tags.tags);
-    this.schedules.refresh();
-  }
-
-  #admit(batch: Batch): Refusal | undefined {
-    // Send no refusal: the origin sees this node leave, and the node runs the batch when it is back.
-    if (this.#stopping) return { reason: "this node is stopping" };
-    const refusal = this.#core.resources.trust.admit(batch);
-    if (refusal?.toOrigin !== undefined) this.#batches.order.queue.refused(batch.id);
-    return refusal;
+    this.#core.publishTags();
   }
 
   /** Waits until the state is on the disk, unless the disk takes too long. */

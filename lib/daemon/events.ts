@@ -29,12 +29,26 @@ export type RunEvent =
   | { readonly type: "batch_waiting"; readonly batchId: BatchId }
   | { readonly type: "batch_resumed"; readonly batchId: BatchId; readonly actions: number };
 
+/** What has changed in the core or in a store. */
+export type StateEvent =
+  | { readonly type: "member_changed"; readonly name: string }
+  /** The replicated maps of this node have become current since its start. */
+  | { readonly type: "caught_up" }
+  /** This node has published other tags. */
+  | { readonly type: "tags_changed" }
+  /** A silence or a drain may have begun or ended. */
+  | { readonly type: "holds_changed" }
+  /** An operator has removed a maintenance that covered this node. */
+  | { readonly type: "maintenance_removed" }
+  /** The trust of this node rules out a batch, so no later one needs to wait for it. */
+  | { readonly type: "batch_excluded"; readonly batchId: BatchId };
+
 /** The events of dissemination, with the decoded body of an accepted batch, and those of runs. */
 export type DaemonEvent =
   | Exclude<GossipEvent, BatchAccepted>
   | BatchAccepted & { readonly body: ReadBody }
   | RunEvent
-  | { readonly type: "member_changed"; readonly name: string }
+  | StateEvent
   | Edited
   | ScheduleEvent;
 

@@ -34,8 +34,8 @@ export interface GuardedRunsOptions extends Runtime {
   /** The name of this node. */
   readonly self: string;
   readonly drains: Drains;
-  readonly runner: () => Pick<Runner, "allows">;
-  readonly schedules: () => Pick<Schedules, "whyNotRun" | "checkHealth">;
+  readonly runner: Pick<Runner, "allows">;
+  readonly schedules: Pick<Schedules, "whyNotRun" | "checkHealth">;
 }
 
 /** The run of a batch with a guard. */
@@ -74,14 +74,14 @@ export class GuardedRuns {
     const { runner, schedules } = this.#options;
     const [other] = this.#running;
     const objection = other === undefined
-      ? schedules().whyNotRun(run.guard.schedule)
+      ? schedules.whyNotRun(run.guard.schedule)
       : `roll-out ${other} is changing this member`;
     if (objection !== undefined) return notChanged(run.checks, objection);
     let drained: Promise<string | undefined> | undefined;
     const hold = () => drained ??= this.#drain(run);
     return await this.#finish(run, async () => {
       const commands = run.refusal === undefined ? run.checks.filter(isRunCommand) : [];
-      const allowed = await Promise.all(commands.map((check) => runner().allows(check)));
+      const allowed = await Promise.all(commands.map((check) => runner.allows(check)));
       const failure = allowed.includes(true) ? await hold() : undefined;
       return failure === undefined ? await work(hold) : notChanged(run.checks, failure);
     });
@@ -156,7 +156,7 @@ export class GuardedRuns {
     });
     let problem: string | undefined = "no run has ended";
     for (let attempt = 0; !stopping.signal.aborted; attempt++) {
-      problem = await Promise.race([schedules().checkHealth(schedule), stopped]);
+      problem = await Promise.race([schedules.checkHealth(schedule), stopped]);
       if (problem === undefined || stopping.signal.aborted) break;
       const delayMs = backoffMs({ attempt, firstMs: 500, maxMs: 5_000, random });
       await pause(delayMs, timers, stopping.signal);

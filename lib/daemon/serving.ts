@@ -1,9 +1,8 @@
 /**
- * The part of a daemon that serves clients: its tokens, the request handler, and the two transports
- * to that handler.
+ * The part of a daemon that serves clients: the request handler, and the two transports to it.
  * @module
  */
-import { Tokens } from "../access/tokens.ts";
+import type { Tokens } from "../access/tokens.ts";
 import { Followers } from "../api/followed_lines.ts";
 import { RequestHandler } from "../api/request_handler.ts";
 import { ClientServer } from "../api/server.ts";
@@ -18,32 +17,6 @@ import type { Core } from "./core.ts";
 
 /** The events that open requests wait for. */
 const REQUEST_EVENTS = ["batch_accepted", "batch_not_stored", "progress", "batch_settled"] as const;
-
-/** Opens the replicated map of named tokens. Raises `StoreError` and `WireError`. */
-export function openTokens({ node, common, resources: { trust } }: Core): Tokens {
-  const { replication, clock, timers, log } = common;
-  return new Tokens({
-    own: trust.token?.token,
-    replication,
-    isAlone: () =>
-      node.unjoinedPeers().length === 0 &&
-      node.peers.peers().every(({ runsGossipcheck, state }) =>
-        !runsGossipcheck || state === "left"
-      ),
-    refusal: trust.trustsPeers
-      ? undefined
-      : "this node accepts traffic that is not encrypted, so anyone on the network could add a " +
-        "token: named tokens need a cluster key (-keyring-file, without -plaintext)",
-    judge: (entry) => trust.judgeEntry(entry),
-    onChange: (changed) => {
-      const { change, name, ...fields } = changed;
-      log.write("info", `token_${change}`, `token ${name} was ${change}`, fields);
-      trust.tokenChanged(changed);
-    },
-    clock,
-    timers,
-  });
-}
 
 /** The parts of a daemon that clients read and change. */
 export interface Served {

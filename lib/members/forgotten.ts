@@ -104,9 +104,6 @@ export class ForgottenMembers {
     this.#forgotten = replication.map({
       ...rules(FORGOTTEN, FORGETTING),
       byOperators: true,
-      // So a node knows of a return before it removes the member, and has all else that a peer holds
-      // before it stops waiting for the member (`catch_up.ts`).
-      isLast: true,
       writeRefusal: (entry) => {
         if (entry.writer === entry.key && valueOf(entry, FORGETTING)?.leaving) return undefined;
         const member = membership.member(entry.key);

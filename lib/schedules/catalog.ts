@@ -76,11 +76,11 @@ export class Catalog {
   readonly #log: Log;
   readonly #self: string;
   readonly #schedules = new Map<string, Schedule>();
+  readonly #listeners: ((change: CatalogChange) => void)[] = [];
 
   /** Opens the maps. Raises `StoreError` and `WireError`. */
   constructor(
     { replication, log, self }: { replication: Pick<Replication, "map">; log: Log; self: string },
-    onChange: (change: CatalogChange) => void,
   ) {
     this.#log = log;
     this.#self = self;
@@ -90,7 +90,6 @@ export class Catalog {
       refusal: ({ key, value }: Entry) =>
         nameProblem(key) ?? catchMessage(() => value && read(value)),
     });
-    // Maps are exchanged in this order, so a new node knows of a pause before it has the checks.
     this.#halts = replication.map(rules(HALTS, decodeHalt));
     this.#controls = new Controls(replication, rules(CONTROLS, decodeControl));
     const definitions = rules(DEFINITIONS, readVersions);
@@ -106,9 +105,15 @@ export class Catalog {
     const changed: ChangeListener = (entry, isLocal, lost) => {
       const before = this.get(entry.key);
       this.#rebuild(entry.key);
-      onChange({ entry, isLocal, lost, before, after: this.get(entry.key) });
+      const change = { entry, isLocal, lost, before, after: this.get(entry.key) };
+      for (const listener of this.#listeners) listener(change);
     };
     for (const map of [this.#halts, this.#controls, this.#definitions]) map.onChange(changed);
+  }
+
+  /** Calls back with each new entry of the three maps. */
+  onChange(listener: (change: CatalogChange) => void): void {
+    this.#listeners.push(listener);
   }
 
   /** A schedule by its name; `undefined` if there is none, or it was removed. */

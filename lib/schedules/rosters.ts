@@ -96,10 +96,7 @@ export interface RostersOptions {
   /** The name of this node. */
   readonly self: string;
   readonly replication: Pick<Replication, "map">;
-  /** Returns the catalog, which is created later; the constructor does not call this. */
-  readonly catalog: () => Pick<Catalog, "get" | "entry">;
-  /** Called with the name of a schedule whose roster has changed. */
-  readonly onChange: (schedule: string) => void;
+  readonly catalog: Pick<Catalog, "get" | "entry">;
 }
 
 /** The rosters that one node knows. */
@@ -109,10 +106,7 @@ export class Rosters {
   readonly #lineages = new WeakMap<Entry, string>();
   readonly #decoded = new WeakMap<Entry, StoredRoster | undefined>();
 
-  /**
-   * Opens the map. Do so before the catalog opens its own: a node without state must know the roster
-   * before the definition, or it would vote in generation 0. Raises `StoreError` and `WireError`.
-   */
+  /** Opens the map. Raises `StoreError` and `WireError`. */
   constructor(options: RostersOptions) {
     this.#options = options;
     this.#map = options.replication.map({
@@ -121,7 +115,11 @@ export class Rosters {
       refusal: (entry) => this.#decode(entry) ? undefined : "its value is malformed",
       isObsolete: (entry) => this.#isObsolete(entry),
     });
-    this.#map.onChange(({ key }) => options.onChange(key.split("/")[0]!));
+  }
+
+  /** Calls back with the name of a schedule whose roster has changed. */
+  onChange(listener: (schedule: string) => void): void {
+    this.#map.onChange(({ key }) => listener(key.split("/")[0]!));
   }
 
   /** The newest roster of a schedule. It has no seats if no brake needs arbiters. */
@@ -183,7 +181,7 @@ export class Rosters {
 
   #isObsolete(entry: Entry): boolean {
     const [name = "", lineage, generation] = entry.key.split("/");
-    const catalog = this.#options.catalog();
+    const { catalog } = this.#options;
     const schedule = catalog.get(name);
     if (schedule && this.#lineageId(schedule) === lineage) {
       return Number(generation) < this.current(schedule).generation;

@@ -28,8 +28,8 @@ import type { AuditedBatch, AuditedSchedule } from "../trust/audit.ts";
 import type { Trust } from "../trust/trust.ts";
 import { Arbiter } from "./arbiter.ts";
 import { AuditedCommands } from "./audited_commands.ts";
-import { Boot, type BootOptions } from "./boot.ts";
-import { Catalog, type CatalogChange, type Schedule } from "./catalog.ts";
+import type { Boot, BootOptions } from "./boot.ts";
+import type { Catalog, CatalogChange, Schedule } from "./catalog.ts";
 import { CONTROLS, decodeControl, DEFINITIONS, hasNamedArbiters } from "./definition.ts";
 import { Leases } from "./leases.ts";
 import { type RepairHold, RepairLog } from "./repair_log.ts";
@@ -68,7 +68,9 @@ export interface SchedulesOptions
   extends
     Runtime,
     Pick<RunHost, "runner" | "detached" | "endActions" | "fill">,
-    Pick<BootOptions, "bootId" | "host"> {
+    Pick<BootOptions, "bootId"> {
+  readonly catalog: Catalog;
+  readonly boot: Boot;
   readonly members: ScheduleMembers;
   readonly publish: (event: ScheduleEvent | Edited) => void;
   readonly replication: Pick<Replication, "map" | "synced">;
@@ -108,42 +110,32 @@ export class Schedules implements ScheduleView {
   #verdicts = new WeakMap<Entry, ReturnType<Trust["judgeEntry"]>>();
   #stopping = false;
 
-  /** Opens the stored schedules and plans their runs. Raises `StoreError` and `WireError`. */
+  /** Plans the runs of the stored schedules. Raises `StoreError` and `WireError`. */
   constructor(options: SchedulesOptions) {
-    const { members, records, clock } = options;
+    const { members, records, clock, replication, catalog, boot } = options;
     this.#options = options;
     this.#startMs = clock.nowMs();
     this.#ownRecords = records("schedules.own");
     this.#own = new Map(this.#ownRecords.list().map(([name, hash]) => [name, hash.toHex()]));
     const timers = this.#timers = new TimerSet(options.timers);
     const self = members.self;
-    const rosters = this.#rosters = new Rosters({
-      self,
-      replication: options.replication,
-      catalog: () => catalog,
-      onChange: (name) => {
-        this.#succession.update(name);
-        options.publish({ type: "schedules_changed" });
-      },
-    });
-    const catalog: Catalog = new Catalog({ ...options, self }, (each) => this.#onChange(each));
+    const rosters = this.#rosters = new Rosters({ self, replication, catalog });
     this.#catalog = catalog;
     const targeted = ({ versions }: Schedule) => {
       const { target } = sharedDefinition(versions);
       return members.scheduling().filter((member) => matchesTarget(target, member)).length;
     };
     const isUp = (name: string) => members.isUp(name);
-    const shared = { ...options, self, catalog, rosters, timers, targeted, isUp };
+    const shared = { ...options, self, rosters, timers, targeted, isUp };
     const seats = this.#seats = new Seats(shared);
     const arbiter = this.#arbiter = new Arbiter({ ...shared, seats });
     this.#succession = new Succession({ ...shared, seats, arbiter });
     const leases = new Leases(shared);
     const repairs = new RepairLog(records, clock, options.bootId);
-    const boot = this.#boot = new Boot(shared, catalog.all().map(({ name }) => name));
+    this.#boot = boot;
     this.#audited = new AuditedCommands(records);
     this.#host = {
       ...shared,
-      boot,
       leases,
       repairs,
       signal: this.#kill.signal,
@@ -154,6 +146,11 @@ export class Schedules implements ScheduleView {
       createContext: (run) => this.#createContext(run),
       externalHold: (schedule, check) => this.#externalHold(schedule, check),
     };
+    catalog.onChange((change) => this.#onChange(change));
+    rosters.onChange((name) => {
+      this.#succession.update(name);
+      options.publish({ type: "schedules_changed" });
+    });
     for (const { name } of catalog.all()) {
       this.#matchTarget(name);
       this.#succession.update(name);
@@ -170,11 +167,6 @@ export class Schedules implements ScheduleView {
   get detachedIds(): string[] {
     return this.#host.repairs.interrupted.filter(({ check }) => check.detach)
       .map(({ runId, index }) => detachedId(runId, index));
-  }
-
-  /** Resolves when the machine has finished booting. */
-  async booted(): Promise<void> {
-    if (await this.#boot.isBooting()) await this.#boot.finished;
   }
 
   /** All schedules, in the order of their names. */

@@ -39,8 +39,6 @@ export interface MapRules {
    * keys accepts only signed ones. Default: only the daemons write them.
    */
   readonly byOperators?: boolean;
-  /** Whether anti-entropy exchanges it after the other maps. Default: in the order of opening. */
-  readonly isLast?: boolean;
   /** Why this node neither keeps nor forwards an entry, such as an invalid value. */
   refusal(entry: Entry): string | undefined;
   /** Why an entry may not be written here, such as a limit; entries from peers are not asked. */
@@ -126,11 +124,6 @@ export class ReplicatedMap {
   /** Whether clients may read and write this map. */
   get byOperators(): boolean {
     return this.#rules.byOperators ?? false;
-  }
-
-  /** See `MapRules`. */
-  get isLast(): boolean {
-    return this.#rules.isLast ?? false;
   }
 
   /** What this node has made of a version. */

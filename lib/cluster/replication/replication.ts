@@ -33,6 +33,8 @@ export interface ReplicationOptions {
   readonly self: string;
   /** The names of the alive members other than this node. */
   readonly alive: () => readonly string[];
+  /** The names of the maps, in the order in which they are exchanged. Others come before these. */
+  readonly order?: readonly string[];
   /** Why this node does not trust an operator's entry. Default: it trusts all. */
   readonly distrust?: (entry: Entry) => string | undefined;
   /** Called after a new version of an operator's entry. */
@@ -165,7 +167,8 @@ export class Replication {
     const digests = Array.from(this.#maps, ([name, { digest }]) => ({ name, digest }));
     const compared = await this.#options.calls.call(peer, COMPARE, digests);
     if (!compared.ok) return false;
-    const maps = [...this.#maps].sort(([, a], [, b]) => Number(a.isLast) - Number(b.isLast));
+    const { order = [] } = this.#options;
+    const maps = [...this.#maps].sort(([a], [b]) => order.indexOf(a) - order.indexOf(b));
     for (const [name, map] of maps) {
       if (compared.response.includes(name) && !await this.#syncMap(peer, name, map)) return false;
     }

@@ -1,0 +1,48 @@
+/**
+ * The part of a daemon that runs checks and actions, for batches and for schedules.
+ * @module
+ */
+import { PARALLEL_PER_CORE } from "../base/limits.ts";
+import type { NodeValues } from "../checks/variables/node.ts";
+import { Runner } from "../run/runner.ts";
+import { shareFiles } from "../runtime/file_shares.ts";
+import type { DetachedActions } from "../runtime/host.ts";
+import type { Core } from "./core.ts";
+import type { Stores } from "./stores.ts";
+
+/** The runner that batches and schedules share, and what it needs of this node. */
+export interface Running {
+  readonly runner: Runner;
+  /** Undefined without a state directory. */
+  readonly detached: DetachedActions | undefined;
+  /** The values of this node that check files may use. */
+  readonly values: () => NodeValues;
+}
+
+/** Creates the runner of a daemon. */
+export function createRunner({ node, common, resources }: Core, { boot }: Stores): Running {
+  const { name, settings, runtime, trust, facts } = resources;
+  const { checks } = shareFiles(runtime.openFilesMax);
+  const detached = runtime.detachedActions({ name });
+  const finished = async () => {
+    if (await boot.isBooting()) await boot.finished;
+  };
+  const runner = new Runner({
+    host: runtime.host,
+    clock: common.clock,
+    timers: common.timers,
+    maxParallel: settings.maxParallel ?? Math.min(PARALLEL_PER_CORE * runtime.cores, checks),
+    detached,
+    boot: { id: runtime.machine?.bootId, finished },
+    readSecrets: runtime.readSecrets,
+    ownPaths: runtime.ownPaths,
+    policy: trust.policy,
+    self: common.members.asTarget,
+  });
+  const values = (): NodeValues => {
+    const { address: { host }, tags } = node.peers.self;
+    const env = runtime.checkVariables ?? new Map();
+    return { node: new Map([["name", name], ["address", host]]), tags, facts: facts.facts, env };
+  };
+  return { runner, detached, values };
+}

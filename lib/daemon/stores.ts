@@ -1,0 +1,107 @@
+/**
+ * The stores of a daemon: the replicated and durable state that its other parts read. A store calls
+ * none of these parts; it publishes its changes as events, or has listeners.
+ * @module
+ */
+import { Tokens } from "../access/tokens.ts";
+import { matchesTarget } from "../model/target.ts";
+import { TimerSet } from "../runtime/timer_set.ts";
+import { Boot } from "../schedules/boot.ts";
+import { Catalog } from "../schedules/catalog.ts";
+import { Drains } from "../silences/drains.ts";
+import { Silences } from "../silences/silences.ts";
+import { authorRecord } from "../status/author.ts";
+import { silenceText } from "../status/text/silences.ts";
+import { isoSeconds } from "../status/text/times.ts";
+import type { Core } from "./core.ts";
+
+/** The stores of one daemon. */
+export class Stores {
+  readonly #bootTimers: TimerSet;
+
+  readonly silences: Silences;
+  readonly drains: Drains;
+  readonly tokens: Tokens;
+  /** The definitions and controls of the schedules. */
+  readonly catalog: Catalog;
+  /** Whether the machine has finished booting. */
+  readonly boot: Boot;
+
+  /** Opens the stores. Raises `StoreError` and `WireError`. */
+  constructor(core: Core) {
+    const { node, common, resources: { name, runtime } } = core;
+    this.silences = openSilences(core);
+    this.drains = new Drains(
+      common.replication,
+      (member) => member === name || node.membership.member(member) !== undefined,
+    );
+    this.tokens = openTokens(core);
+    this.catalog = new Catalog({ ...common, self: name });
+    const timers = this.#bootTimers = new TimerSet(common.timers);
+    this.boot = new Boot(
+      { ...common, timers, host: runtime.host, bootId: runtime.machine?.bootId },
+      this.catalog.all().map((schedule) => schedule.name),
+    );
+  }
+
+  /** Ends the timers of the stores. They can still be read. */
+  close(): void {
+    this.silences.close();
+    this.#bootTimers.close();
+  }
+}
+
+function openSilences(
+  { node, events, common, resources: { trust } }: Core,
+): Silences {
+  return new Silences({
+    ...common,
+    alive: common.members.alive,
+    self: common.members.asTarget,
+    others: () => node.peers.peers(),
+    onChange: () => events.publish({ type: "holds_changed" }),
+    onEdit(entry, silence, change) {
+      const { key: name, hash: id, writer: origin } = entry;
+      const { createdAtMs: atMs, author: user, comment, schedule, check } = silence;
+      // A client of release 0.2.0 names the author only in a silence that it adds.
+      const inValue = { atMs, user: user || undefined, comment: comment || undefined };
+      const author = entry.author ?? (change === "added" ? inValue : undefined);
+      const { signer } = trust.judgeEntry(entry);
+      // The text is stored, and read in other time zones.
+      const detail = silenceText({ ...silence, comment: "" }, isoSeconds);
+      const edit = { name, change, id, origin, signer, author, schedule, check, detail };
+      events.publish({ type: "edited", kind: "silence", ...edit });
+      const by = { origin, signer, author: author && authorRecord(author) };
+      trust.silenceChanged({ change, silence: name, detail, ...by });
+      const { kind, nodes, target: where } = silence;
+      if (change !== "removed" || kind !== "maintenance") return;
+      if (!matchesTarget({ nodes, where }, common.members.asTarget())) return;
+      events.publish({ type: "maintenance_removed" });
+    },
+  });
+}
+
+function openTokens({ node, common, resources: { trust } }: Core): Tokens {
+  const { replication, clock, timers, log } = common;
+  return new Tokens({
+    own: trust.token?.token,
+    replication,
+    isAlone: () =>
+      node.unjoinedPeers().length === 0 &&
+      node.peers.peers().every(({ runsGossipcheck, state }) =>
+        !runsGossipcheck || state === "left"
+      ),
+    refusal: trust.trustsPeers
+      ? undefined
+      : "this node accepts traffic that is not encrypted, so anyone on the network could add a " +
+        "token: named tokens need a cluster key (-keyring-file, without -plaintext)",
+    judge: (entry) => trust.judgeEntry(entry),
+    onChange: (changed) => {
+      const { change, name, ...fields } = changed;
+      log.write("info", `token_${change}`, `token ${name} was ${change}`, fields);
+      trust.tokenChanged(changed);
+    },
+    clock,
+    timers,
+  });
+}
