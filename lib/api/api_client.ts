@@ -11,14 +11,14 @@ import type { SilenceInfo } from "../status/silence_model.ts";
 import type { LastReply, Reply, ReplyOf, Request } from "./protocol.ts";
 
 /** Sends a request and returns all its replies. Raises an `error` reply, and if the last is missing. */
-export type Exchange = (request: Request) => Promise<readonly Reply[]>;
+export type SendRequest = (request: Request) => Promise<readonly Reply[]>;
 
 /** Makes requests of one daemon. `entry_changes.ts` has the requests that write entries. */
 export class ApiClient {
   /** All replies to a request. */
-  readonly replies: Exchange;
+  readonly replies: SendRequest;
 
-  constructor(exchange: Exchange) {
+  constructor(exchange: SendRequest) {
     this.replies = exchange;
   }
 

@@ -13,7 +13,7 @@ import { areEqual, type ClientEnd, type SessionSecrets } from "./proof.ts";
 /** Length of the authentication code at the start of a frame. */
 const CODE_BYTES = 32;
 
-/** Options of `Channel`. */
+/** Options of `FrameChannel`. */
 export interface ChannelOptions {
   /** Which end this is. */
   readonly self: ClientEnd;
@@ -22,7 +22,7 @@ export interface ChannelOptions {
 }
 
 /** Sends and receives frames on a stream that it does not own. */
-export class Channel {
+export class FrameChannel {
   readonly #stream: ByteStream;
   readonly #sent: FrameAuthenticator | undefined;
   readonly #received: FrameAuthenticator | undefined;

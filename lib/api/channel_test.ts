@@ -2,7 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { MemoryNetwork } from "../../tests/support/fakes/memory_network.ts";
 import { WireError } from "../base/errors.ts";
 import type { ByteStream } from "../runtime/runtime.ts";
-import { Channel } from "./channel.ts";
+import { FrameChannel } from "./channel.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
 import type { SessionSecrets } from "./proof.ts";
 
@@ -27,7 +27,7 @@ async function pair(): Promise<[ByteStream, ByteStream]> {
 /** The frames that `gcheck` sends for these payloads, as they are on the wire. */
 async function framesOf(payloads: Uint8Array[], secrets = SECRETS): Promise<Uint8Array[]> {
   const [near, far] = await pair();
-  const channel = new Channel(near, { self: "gcheck", secrets });
+  const channel = new FrameChannel(near, { self: "gcheck", secrets });
   const frames: Uint8Array[] = [];
   for (const payload of payloads) {
     await channel.send(payload);
@@ -43,7 +43,7 @@ async function framesOf(payloads: Uint8Array[], secrets = SECRETS): Promise<Uint
 /** What a daemon makes of these frames, one after another. */
 async function receive(frames: Uint8Array[], secrets = SECRETS): Promise<Uint8Array[]> {
   const [near, far] = await pair();
-  const channel = new Channel(far, { self: "daemon", secrets });
+  const channel = new FrameChannel(far, { self: "daemon", secrets });
   try {
     const payloads: Uint8Array[] = [];
     for (const frame of frames) {
@@ -70,8 +70,8 @@ Deno.test("payloads pass as they were sent, sealed and bare, in both directions"
   ]);
   for (const sealed of [{}, { secrets: SECRETS }]) {
     const [near, far] = await pair();
-    const gcheck = new Channel(near, { self: "gcheck", ...sealed });
-    const daemon = new Channel(far, { self: "daemon", ...sealed });
+    const gcheck = new FrameChannel(near, { self: "gcheck", ...sealed });
+    const daemon = new FrameChannel(far, { self: "daemon", ...sealed });
     await gcheck.send(ONE);
     assertEquals(await daemon.receive(MAX), ONE);
     for (const payload of [TWO, ONE]) {
@@ -118,8 +118,8 @@ Deno.test("a frame of another connection, of another token or of the other end i
     await assertRejects(() => receive(frames), WireError, "changed on its way");
   }
   const [near, far] = await pair();
-  await new Channel(near, { self: "gcheck", secrets: SECRETS }).send(ONE);
-  const reflected = new Channel(far, { self: "gcheck", secrets: SECRETS });
+  await new FrameChannel(near, { self: "gcheck", secrets: SECRETS }).send(ONE);
+  const reflected = new FrameChannel(far, { self: "gcheck", secrets: SECRETS });
   await assertRejects(() => reflected.receive(MAX), WireError, "changed on its way");
   near.close();
   far.close();

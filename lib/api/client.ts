@@ -14,7 +14,7 @@ import {
   WireError,
 } from "../base/errors.ts";
 import { CLIENT_FRAME_MAX_BYTES, CLIENT_HANDSHAKE_MAX_BYTES } from "../base/limits.ts";
-import { Channel } from "./channel.ts";
+import { FrameChannel } from "./channel.ts";
 import { decodeHandshake, decodeReply, encodeHandshake, encodeRequest } from "./codec.ts";
 import { releaseNeededBy } from "./compatibility.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
@@ -164,7 +164,7 @@ export class Client {
   }
 
   /** The handshake, with one deadline over all of it. */
-  async #handshake(stream: ByteStream): Promise<{ channel: Channel; daemon: DaemonIdentity }> {
+  async #handshake(stream: ByteStream): Promise<{ channel: FrameChannel; daemon: DaemonIdentity }> {
     let timedOut = false;
     const cancel = this.#options.timers.after(this.#options.timeoutMs, () => {
       timedOut = true;
@@ -187,7 +187,7 @@ export class Client {
       if (welcome.type !== "welcome") throw this.#notGossipcheckd();
       const { token, confinedTo } = welcome;
       const daemon = { node, release: this.#releaseOf(welcome, secrets), token, confinedTo };
-      return { channel: new Channel(stream, { self: "gcheck", secrets }), daemon };
+      return { channel: new FrameChannel(stream, { self: "gcheck", secrets }), daemon };
     } catch (error) {
       if (error instanceof UnreachableError) throw error;
       if (timedOut) throw this.#silent(error);

@@ -31,7 +31,7 @@ export interface Credentials {
 }
 
 /** An authenticated client. Without `secrets`, its frames carry no HMAC. */
-export interface Session {
+export interface ClientSession {
   readonly caller: Caller;
   readonly secrets?: SessionSecrets;
 }
@@ -41,7 +41,7 @@ export interface Offer {
   /** For the daemon's hello. */
   readonly fields: Partial<Handshake & { type: "hello" }>;
   /** The session that the client's proof opens; undefined if the proof is wrong. */
-  verify(proof: Uint8Array | undefined): Session | undefined;
+  verify(proof: Uint8Array | undefined): ClientSession | undefined;
 }
 
 /** What the hellos of a connection state. */
@@ -78,7 +78,7 @@ function ownOffer(
   });
   const own = session(OWNER, token);
   const tokenFile = utf8Length(path ?? "") <= TOKEN_PATH_MAX_BYTES ? path : undefined;
-  const prove = ({ secrets }: Required<Session>, file: string | undefined) =>
+  const prove = ({ secrets }: Required<ClientSession>, file: string | undefined) =>
     proofOf({ prover: "daemon", ...secrets, texts: [node, file] });
   // Both paths share the bound, since a hello has one too.
   const fits = group && utf8Length((tokenFile ?? "") + group.file) <= TOKEN_PATH_MAX_BYTES;

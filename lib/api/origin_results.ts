@@ -30,13 +30,13 @@ const SURVEY_PARALLEL = 64;
 const BITMAP_MAX_BYTES = 64 * 1024;
 
 /** A place in the results: the position of a member in the origin's order, and a byte of its report. */
-export interface Cursor {
+export interface ResultsCursor {
   readonly position: number;
   readonly offset: number;
 }
 
 /** Asks for the results from a cursor on. */
-export interface PageRequest extends Cursor {
+export interface PageRequest extends ResultsCursor {
   readonly batchId: BatchId;
   /** A bit for each position whose final result the reader has; these are left out. */
   readonly final: Uint8Array;
@@ -50,7 +50,7 @@ export interface Page {
   /** The report of the first one starts at the request's offset; that of the last one may be cut. */
   readonly members: readonly { readonly position: number; readonly progress: NodeProgress }[];
   /** Absent on the last page. */
-  readonly next?: Cursor;
+  readonly next?: ResultsCursor;
 }
 
 /** The parts of a row in the list of batches that only the origin knows. */
@@ -77,7 +77,7 @@ export const RESULTS_PAGE: Method<PageRequest, { readonly page?: Page }> = {
         record<Page["members"][number]>({ position: count(), progress: PROGRESS }),
         PAGE_FULL.members,
       ),
-      next: optional(record<Cursor>(CURSOR)),
+      next: optional(record<ResultsCursor>(CURSOR)),
     })),
   }),
 };
@@ -273,7 +273,7 @@ function pageOf({ members: all, ...batch }: CollectedResults, request: PageReque
 class PageReader {
   readonly #batchId: BatchId;
   readonly #final: number[] = [];
-  #cursor: Cursor = { position: 0, offset: 0 };
+  #cursor: ResultsCursor = { position: 0, offset: 0 };
   /** The start of the report at the cursor. */
   #start: Uint8Array = new Uint8Array(0);
 

@@ -22,7 +22,7 @@
  * client's proof is that of SCRAM (`lib/access/named_token.ts`).
  * @module
  */
-import type { FieldValues, REPLIES, REQUESTS, Values } from "./requests.ts";
+import type { REPLIES, RequestFieldValues, REQUESTS, Values } from "./requests.ts";
 
 export type { ReplyErrorCode } from "./message_parts.ts";
 
@@ -99,7 +99,7 @@ type Replies = typeof REPLIES;
 
 /** A request to a daemon: of the types `T`, or of any. */
 export type Request<T extends keyof Requests = keyof Requests> = {
-  [K in T]: { readonly type: K } & FieldValues<Requests[K]["fields"]>;
+  [K in T]: { readonly type: K } & RequestFieldValues<Requests[K]["fields"]>;
 }[T];
 
 /** A reply of the types `T`. */

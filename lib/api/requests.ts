@@ -53,7 +53,7 @@ export interface RequestDefinition<ByRelease, Early, Last> {
   /** The last reply, unless that is `error`. */
   readonly last: Last;
   /** What it changes, for the audit log. Absent if it only reads, or is recorded as a batch. */
-  readonly changes?: (request: FieldValues<ByRelease>) => string;
+  readonly changes?: (request: RequestFieldValues<ByRelease>) => string;
 }
 
 /** The requests, by their `type`. */
@@ -398,7 +398,7 @@ export type Values<F> =
   & { readonly [K in keyof F as undefined extends Decoded<F[K]> ? K : never]?: Decoded<F[K]> };
 
 /** The object with the fields of all releases. */
-export type FieldValues<ByRelease> = Values<Intersection<ByRelease[keyof ByRelease]>>;
+export type RequestFieldValues<ByRelease> = Values<Intersection<ByRelease[keyof ByRelease]>>;
 
 /** `A & B` for `A | B`. */
 type Intersection<U> = (U extends unknown ? (each: U) => void : never) extends

@@ -26,7 +26,7 @@ import {
 } from "../base/limits.ts";
 import { shareFiles } from "../runtime/file_shares.ts";
 import { VERSION } from "../base/version.ts";
-import { Channel } from "./channel.ts";
+import { FrameChannel } from "./channel.ts";
 import { decodeHandshake, decodeRequest, encodeHandshake, encodeReply } from "./codec.ts";
 import { type Credentials, offerTo } from "./credentials.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
@@ -214,7 +214,7 @@ export class ClientServer {
     const proof = secrets && proofOf({ prover: "daemon", ...secrets, texts: [release] });
     const confinedTo = confinementOf(caller);
     await send(stream, { type: "welcome", release, token: caller.token, confinedTo, proof });
-    return { caller, channel: new Channel(stream, { self: "daemon", secrets }) };
+    return { caller, channel: new FrameChannel(stream, { self: "daemon", secrets }) };
   }
 
   /** Refuses a client for its token, whose name it may have stated. */
@@ -281,7 +281,7 @@ export class ClientServer {
   /** Reads the client's request; returns the error if it cannot be decoded. */
   async #request(
     stream: ByteStream,
-    channel: Channel,
+    channel: FrameChannel,
   ): Promise<Request | WireError | undefined> {
     using deadline = this.#deadline(stream, CLIENT_FRAME_TIMEOUT_MS);
     const payload = await channel.receive({ maxBytes: CLIENT_REQUEST_MAX_BYTES });
@@ -309,7 +309,7 @@ export class ClientServer {
 
   async #write(
     stream: ByteStream,
-    channel: Channel,
+    channel: FrameChannel,
     reply: Reply,
   ): Promise<void> {
     let payload = encodeReply(reply);
@@ -363,7 +363,7 @@ function waitsForResults(request: Request): boolean {
 
 /** A client that has passed the handshake. */
 interface Authenticated {
-  readonly channel: Channel;
+  readonly channel: FrameChannel;
   readonly caller: Caller;
 }
 

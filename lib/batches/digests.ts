@@ -18,14 +18,14 @@ export const ID_SUMS_BYTES: number = BUCKETS * SUM_BYTES;
 export const ALL_BUCKETS: number = 2 ** BUCKETS - 1;
 
 /** What this module reads of a remembered batch. */
-export interface Listed {
+export interface DigestedBatch {
   readonly batch: { readonly id: BatchId };
   readonly hash: number;
   readonly cancelled: boolean;
 }
 
 /** The ids of these batches, those that were cancelled apart. */
-export function idsOf(batches: readonly Listed[]): Notice {
+export function idsOf(batches: readonly DigestedBatch[]): Notice {
   const ids = (cancelled: boolean) =>
     batches.filter((each) => each.cancelled === cancelled).map(({ batch }) => batch.id);
   return { ids: ids(false), cancelled: ids(true) };
@@ -42,7 +42,7 @@ export function isInBuckets(hash: number, buckets: number): boolean {
 }
 
 /** The sums of these batches; a cancelled one counts as another one. */
-export function idSums(batches: Iterable<Pick<Listed, "hash" | "cancelled">>): Uint8Array {
+export function idSums(batches: Iterable<Pick<DigestedBatch, "hash" | "cancelled">>): Uint8Array {
   const sums = new DataView(new ArrayBuffer(ID_SUMS_BYTES));
   for (const { hash, cancelled } of batches) {
     const at = bucketOf(hash) * SUM_BYTES;

@@ -26,7 +26,7 @@ export interface PushSource {
 }
 
 /** A message to push. */
-export interface Push extends PushSource, Pick<OutgoingMessage, "untilMs"> {
+export interface BatchPush extends PushSource, Pick<OutgoingMessage, "untilMs"> {
   /** Of the batch that it is about. */
   readonly batchId: BatchId;
   /** Name of a member besides the sender that has the message. */
@@ -50,7 +50,7 @@ interface Placed {
  */
 export function push(
   context: Pick<GossipContext, "peers" | "transport" | "settings">,
-  { batchId, from, heads, origin, covered, encode, ...deadline }: Push,
+  { batchId, from, heads, origin, covered, encode, ...deadline }: BatchPush,
 ): Coverage {
   const { peers, transport, settings: { gossipGroup } } = context;
   const seed = idHash(batchId);

@@ -21,7 +21,7 @@ export function numberOf(value: FieldValue, what: string): number {
 }
 
 /** The list that a matcher needs. Raises `UsageError`. */
-export function listOf(value: FieldValue, what: string): readonly FieldValue[] {
+export function requireList(value: FieldValue, what: string): readonly FieldValue[] {
   if (Array.isArray(value)) return value;
   throw new UsageError(`${what} needs a list, not ${kindOf(value)}`);
 }

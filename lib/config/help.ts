@@ -94,13 +94,13 @@ function markdownTable(rows: readonly (readonly string[])[]): string {
 }
 
 /** A term of a help text, and its description. */
-export interface Entry {
+export interface HelpEntry {
   readonly head: string;
   readonly body: string;
 }
 
 /** Each flag with its placeholder, and its description with its default. */
-export function flagEntries(flags: FlagTable): Entry[] {
+export function flagEntries(flags: FlagTable): HelpEntry[] {
   return Object.entries(flags).map(([name, flag]) => ({
     head: withPlaceholder(name, flag),
     body: `${description(flag)} Default: ${defaultText(flag)}.${flag.note ?? ""}`,
@@ -140,7 +140,7 @@ function isTyped(flag: Flag): boolean {
 }
 
 /** Two columns: each head, and its body wrapped beside it; below it if the head is long. */
-export function definitionList(entries: readonly Entry[]): string[] {
+export function definitionList(entries: readonly HelpEntry[]): string[] {
   const fitting = entries.map(({ head }) => head.length).filter((length) => length <= HEAD_MAX);
   const column = Math.max(0, ...fitting) + 4;
   return entries.flatMap(({ head, body }) => {

@@ -141,7 +141,7 @@ export const VARIABLE_NAMES: ValueKind<readonly string[]> = {
 };
 
 /** Variables of check files, each as `name=value`; a value may hold anything. */
-export const VARIABLES: ValueKind<Readonly<Record<string, string>>> = {
+export const VARIABLE_VALUES: ValueKind<Readonly<Record<string, string>>> = {
   placeholder: "NAME=VALUE",
   parse: (text) => {
     const [, name, value = ""] = /^([A-Za-z_][\w-]*)=([^]*)$/.exec(text) ?? [];

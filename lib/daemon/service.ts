@@ -9,14 +9,14 @@ import { Daemon } from "./daemon.ts";
 import type { DaemonOptions } from "./settings.ts";
 
 /** Options of `Service.start`. */
-export interface ServiceOptions extends Pick<Resources, "settings" | "runtime"> {
+export interface DaemonServiceOptions extends Pick<Resources, "settings" | "runtime"> {
   /** Called when another daemon has started, with sockets of its own. */
   readonly onRestart?: () => void;
 }
 
 /** The daemons of one process, one after the other. Its methods are those of `Daemon`. */
 export class Service {
-  #options: ServiceOptions;
+  #options: DaemonServiceOptions;
   #daemon: Daemon;
   /** Resolves when no daemon is being replaced. */
   #replaced: Promise<void> = Promise.resolve();
@@ -26,13 +26,13 @@ export class Service {
   readonly finished: Promise<void>;
 
   /** Starts the first daemon. Rejects as `Daemon.start`. */
-  static async start(options: ServiceOptions): Promise<Service> {
+  static async start(options: DaemonServiceOptions): Promise<Service> {
     const { settings, runtime } = options;
     return new Service(await Daemon.start({ settings, runtime }), options);
   }
 
   /** Takes over a daemon that was started with these options. */
-  constructor(daemon: Daemon, options: ServiceOptions) {
+  constructor(daemon: Daemon, options: DaemonServiceOptions) {
     this.#daemon = daemon;
     this.#options = options;
     this.finished = this.#run();

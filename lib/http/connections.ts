@@ -13,7 +13,7 @@ import {
   CONNECTIONS_MAX,
   FILES_PER_CONNECTION,
   REQUEST_MAX_BYTES,
-  SILENCE_MAX_MS,
+  SEND_STALL_MAX_MS,
 } from "./limits.ts";
 
 const REQUEST_BUFFER_BYTES = 4 * 1024;
@@ -85,11 +85,11 @@ export class Connections {
     const { clock, timers } = this.#options;
     let sentAtMs = clock.nowMs();
     const endIfSilent = () => {
-      const leftMs = sentAtMs + SILENCE_MAX_MS - clock.nowMs();
+      const leftMs = sentAtMs + SEND_STALL_MAX_MS - clock.nowMs();
       if (leftMs <= 0) this.#end(client);
       else cancel = timers.after(leftMs, endIfSilent);
     };
-    let cancel = timers.after(SILENCE_MAX_MS, endIfSilent);
+    let cancel = timers.after(SEND_STALL_MAX_MS, endIfSilent);
     const pipe = await this.#connect(client);
     if (pipe !== undefined) {
       const input = new BoundedInput(client, timers);

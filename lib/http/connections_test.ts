@@ -1,7 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { Connections } from "./connections.ts";
-import { SILENCE_MAX_MS } from "./limits.ts";
+import { SEND_STALL_MAX_MS } from "./limits.ts";
 
 /** One end of a connection, whose reads and writes are up to the test. */
 class End {
@@ -57,9 +57,9 @@ Deno.test("a client that stalls or dawdles holds one buffer and is closed; a liv
   const connections = serve(time, [stalled!, dawdling!, live!]);
   const closed = () =>
     [stalled!, dawdling!, live!].flat().map(({ isClosed }) => +isClosed).join("");
-  await time.pass(SILENCE_MAX_MS - 1);
+  await time.pass(SEND_STALL_MAX_MS - 1);
   assertEquals([stalled![1].reads, closed()], [1, "000000"]);
-  await time.pass(2 * SILENCE_MAX_MS);
+  await time.pass(2 * SEND_STALL_MAX_MS);
   assertEquals(closed(), "111100");
   void connections.close();
   await time.pass(30_000);

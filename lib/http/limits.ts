@@ -8,7 +8,7 @@ export const CONNECTIONS_MAX = 512;
 /** A connection takes three open files, with TLS five: at most a sixth of the daemon's in all. */
 export const FILES_PER_CONNECTION = 30;
 /** A connection is closed if nothing could be sent on it for this long. */
-export const SILENCE_MAX_MS = 75_000;
+export const SEND_STALL_MAX_MS = 75_000;
 /** A request with its headers. */
 export const REQUEST_MAX_BYTES: number = 64 * 1024;
 /** The body of a request. */
@@ -20,7 +20,7 @@ export const ANSWER_TIMEOUT_MS = 30_000;
 /** All large answers that clients have not read to their end. */
 export const UNSENT_MAX_BYTES: number = 64 * 1024 * 1024;
 /** Open event streams. */
-export const STREAMS_MAX = 128;
+export const EVENT_STREAMS_MAX = 128;
 /** How long a link of `gcheck ui` can be used. */
 export const LINK_MS: number = 5 * 60_000;
 /** How long a session lasts. */

@@ -42,7 +42,7 @@ const KEPT = record<Kept>({
   expiresAtMs: count(),
 });
 
-/** Options of `Secrets`. */
+/** Options of `IssuedSecrets`. */
 export interface SecretsOptions {
   readonly lifetimeMs: number;
   readonly tokens: Pick<Tokens, "stamped" | "isCatchingUp">;
@@ -53,7 +53,7 @@ export interface SecretsOptions {
 }
 
 /** The secrets of one kind. No caller can evict those of another one. */
-export class Secrets {
+export class IssuedSecrets {
   readonly #options: SecretsOptions;
   /** By hash, the first to expire first. */
   readonly #grants: Map<string, Kept>;

@@ -3,7 +3,7 @@ import { SeededRandom } from "../../tests/sim/simulator/time.ts";
 import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
 import { OWNER } from "../access/caller.ts";
 import { SESSIONS_PER_TOKEN_MAX } from "./limits.ts";
-import { Secrets } from "./secrets.ts";
+import { IssuedSecrets } from "./secrets.ts";
 
 Deno.test("a secret ends with its time, and only those of its own token evict it", async () => {
   const clock = new VirtualTime();
@@ -12,7 +12,7 @@ Deno.test("a secret ends with its time, and only those of its own token evict it
     stamped: (token) => ({ caller: token ? { token, role: "view" } : OWNER, stamp: "1" }),
   };
   const random = new SeededRandom("secrets");
-  const secrets = new Secrets({ clock, random, tokens, lifetimeMs: 1_000 });
+  const secrets = new IssuedSecrets({ clock, random, tokens, lifetimeMs: 1_000 });
   const own = secrets.issue(OWNER).secret;
   const many = Array.from(
     { length: SESSIONS_PER_TOKEN_MAX + 1 },

@@ -14,7 +14,7 @@ import type { App, AppEnvironment, HttpContext } from "./context.ts";
 import { ERROR_STATUS, errorRecord, HttpError } from "./errors.ts";
 import { crossSiteGuard, hostGuard, withSafeHeaders } from "./guards.ts";
 import { mountMetrics } from "./metrics/routes.ts";
-import { Sessions } from "./sessions.ts";
+import { LoginSessions } from "./sessions.ts";
 import { Unsent } from "./unsent.ts";
 
 export { Connections } from "./connections.ts";
@@ -27,7 +27,7 @@ export class HttpServer {
   readonly #context: HttpContext;
   readonly #app: App = new Hono();
   readonly #bindings = { unsent: new Unsent() };
-  readonly #sessions: Sessions;
+  readonly #sessions: LoginSessions;
   readonly #api: Api;
 
   /** Does no work until the first request. */
@@ -35,7 +35,7 @@ export class HttpServer {
     const { settings } = context;
     const app = this.#app;
     this.#context = context;
-    this.#sessions = new Sessions(context);
+    this.#sessions = new LoginSessions(context);
     this.#api = new Api(context, this.#sessions);
 
     const guardHost = hostGuard(settings.hosts);

@@ -8,7 +8,7 @@ import { type Context, deleteCookie, getCookie, setCookie } from "../std/hono.ts
 import type { HttpContext, Visitor } from "./context.ts";
 import { HttpError } from "./errors.ts";
 import { LINK_MS, SESSION_MS } from "./limits.ts";
-import { hashOf, Secrets } from "./secrets.ts";
+import { hashOf, IssuedSecrets } from "./secrets.ts";
 
 /** What a session begins with. */
 export type Credential = ({ readonly code: string } | { readonly token: string }) & {
@@ -16,10 +16,10 @@ export type Credential = ({ readonly code: string } | { readonly token: string }
 };
 
 /** The links and sessions of one daemon. Its sessions outlive a restart. */
-export class Sessions {
+export class LoginSessions {
   readonly #context: HttpContext;
-  readonly #links: Secrets;
-  readonly #sessions: Secrets;
+  readonly #links: IssuedSecrets;
+  readonly #sessions: IssuedSecrets;
   /** Browsers do not tell the cookies of two ports apart, so each daemon has its own name. */
   readonly #cookie: string;
 
@@ -27,8 +27,8 @@ export class Sessions {
   constructor(context: HttpContext) {
     const { clock, random, node, settings, tokens, sessions: records } = context;
     this.#context = context;
-    this.#links = new Secrets({ clock, random, tokens, lifetimeMs: LINK_MS });
-    this.#sessions = new Secrets({ clock, random, tokens, records, lifetimeMs: SESSION_MS });
+    this.#links = new IssuedSecrets({ clock, random, tokens, lifetimeMs: LINK_MS });
+    this.#sessions = new IssuedSecrets({ clock, random, tokens, records, lifetimeMs: SESSION_MS });
     this.#cookie = `gossipcheck_${hashOf(`${node}:${settings.port}`).slice(0, 8)}`;
   }
 

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { encodeMeta } from "../cluster/swim/meta.ts";
 import type { Member } from "../cluster/swim/types.ts";
 import { MembershipPeers } from "./membership_peers.ts";
-import { MemberTable } from "../cluster/swim/members.ts";
+import { MembershipTable } from "../cluster/swim/members.ts";
 import { SeededRandom } from "../../tests/sim/simulator/time.ts";
 
 const MEMBER: Member = {
@@ -37,7 +37,7 @@ Deno.test("a member is marked as unheard until it has said something since the s
 });
 
 Deno.test("the peers follow each change of the table, and of what is verified", () => {
-  const table = new MemberTable({ random: new SeededRandom(1) });
+  const table = new MembershipTable({ random: new SeededRandom(1) });
   const self = table.add({ ...MEMBER, name: "me" }, { self: true });
   const peers = new MembershipPeers({
     self: () => self.member,

@@ -12,7 +12,7 @@ export interface ClockOffset {
 }
 
 /** The four timestamps of an exchange, in milliseconds since 1970. */
-export interface Exchange {
+export interface ClockExchange {
   /** When the request was sent, by the clock of this node. */
   readonly sentMs: number;
   /** When it was received, by the other clock. */
@@ -24,7 +24,7 @@ export interface Exchange {
 }
 
 /** The offset that an exchange shows (RFC 5905, section 8). */
-export function clockOffset(exchange: Exchange): ClockOffset {
+export function clockOffset(exchange: ClockExchange): ClockOffset {
   const { sentMs, receivedMs, transmittedMs, answeredMs } = exchange;
   return {
     offsetMs: (receivedMs - sentMs + transmittedMs - answeredMs) / 2,

@@ -24,7 +24,7 @@ const MEMBER_LABEL = "(member)";
 export type Grade = "ok" | "skipped" | "warning" | "failed" | "unknown";
 
 /** One test case. */
-export interface Finding {
+export interface ReportCase {
   readonly node: string;
   /** `(batch)` if it is about the whole node. */
   readonly check: string;
@@ -38,7 +38,7 @@ export interface Finding {
 }
 
 /** The findings of a report, by node. At least one is a problem unless the verdict is `pass`. */
-export function findingsOf(report: BatchReport): Finding[] {
+export function listReportCases(report: BatchReport): ReportCase[] {
   const { nodes, state, verdict, batchId = "", strict = false } = report;
   const findings = [
     ...nodes.flatMap((node) => {
@@ -64,7 +64,7 @@ export function findingsOf(report: BatchReport): Finding[] {
 }
 
 /** Whether a finding makes the verdict other than `pass`. */
-export function isProblem({ grade }: Finding): boolean {
+export function isProblem({ grade }: ReportCase): boolean {
   return grade !== "ok" && grade !== "skipped";
 }
 
@@ -83,7 +83,7 @@ export function outputText({ output, action }: CheckResult): string {
   return parts.filter((part) => part !== "").map((part) => part.replace(/\n?$/, "\n")).join("");
 }
 
-function nodeFindings(progress: NodeResults, strict: boolean): Finding[] {
+function nodeFindings(progress: NodeResults, strict: boolean): ReportCase[] {
   const { node } = progress;
   if (progress.state === "refused") {
     return [wholeNode(node, "unknown", "refused", `refused: ${progress.reason}`)];
@@ -95,7 +95,7 @@ function nodeFindings(progress: NodeResults, strict: boolean): Finding[] {
     const status = state === "pending" || state === "running" ? "unanswered" : state;
     return [wholeNode(node, isLeftOut ? "skipped" : "unknown", status, missingHead(progress)!)];
   }
-  const findings = progress.results.map((result): Finding => ({
+  const findings = progress.results.map((result): ReportCase => ({
     node,
     check: result.check,
     grade: gradeOf(result, strict),
@@ -108,7 +108,7 @@ function nodeFindings(progress: NodeResults, strict: boolean): Finding[] {
   return [...findings, wholeNode(node, "unknown", "provisional", message)];
 }
 
-function wholeNode(node: string, grade: Grade, status: string, message: string): Finding {
+function wholeNode(node: string, grade: Grade, status: string, message: string): ReportCase {
   return { node, check: BATCH_LABEL, grade, status, message };
 }
 

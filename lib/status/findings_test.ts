@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import type { Outcome } from "../model/check.ts";
 import { SKIP_REASONS } from "../model/progress.ts";
 import { ReportBuilder } from "./batch_report.ts";
-import { findingsOf, isProblem } from "./findings.ts";
+import { isProblem, listReportCases } from "./findings.ts";
 import { NAGIOS_FORMAT } from "./formats/nagios.ts";
 import type { NodeResults } from "./node_results.ts";
 import type { BatchState } from "./read_model.ts";
@@ -49,7 +49,7 @@ Deno.test("a report has a failing test case exactly if its exit status is not 0"
       for (const strict of [false, true]) {
         const report = reportOf(parts, state, strict);
         const fails = report.exitStatus !== 0;
-        assertEquals(findingsOf(report).some(isProblem), fails, JSON.stringify(report));
+        assertEquals(listReportCases(report).some(isProblem), fails, JSON.stringify(report));
       }
     }
   }

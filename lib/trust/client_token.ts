@@ -10,7 +10,7 @@ import type { Random } from "../runtime/runtime.ts";
 import { newTokenText, parseToken } from "./token.ts";
 
 /** Files that hold secrets. All methods raise `UsageError` that names the file and never its content. */
-export interface SecretFiles {
+export interface TokenFiles {
   /**
    * The text of a file that holds a secret; undefined if there is none. Raises if others than its owner
    * can read or write it.
@@ -29,7 +29,7 @@ export interface ClientTokenOptions {
   /** The file in the state directory, created if it does not exist; undefined without a state directory. */
   readonly own: string | undefined;
   /** Reads and creates the file. */
-  readonly files: SecretFiles;
+  readonly files: TokenFiles;
   /** For a new token. */
   readonly random: Random;
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import { buildPage } from "../../lib/deno/startup/page_files.ts";
-import type { Client } from "../../lib/http/api/client.ts";
+import type { CallerClient } from "../../lib/http/api/client.ts";
 import { statusBody } from "../../lib/http/api/reads.ts";
 import { PAGE_TYPES, type PageFiles } from "../../lib/runtime/page.ts";
 import { availabilityRecord } from "../../lib/status/availability.ts";
@@ -86,7 +86,7 @@ async function processorMs(browser: Browser): Promise<number> {
 /** Serves the page, and as much of the API as its views of the fleet need. */
 export function serveFleet(files: PageFiles): Deno.HttpServer<Deno.NetAddr> {
   const status = largeFleet();
-  const client = { pause: () => Promise.resolve() } as Client;
+  const client = { pause: () => Promise.resolve() } as CallerClient;
   const gzipped = (bytes: BodyInit, type: string) =>
     new Response(bytes, { headers: { "content-type": type, "content-encoding": "gzip" } });
   return Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async ({ url }) => {

@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import type { FieldValues } from "../../lib/checks/check_type.ts";
-import { encodeMessage, MESSAGE, vector } from "../../lib/checks/probes/tls/tls_messages.ts";
+import { encodeHandshake, MESSAGE, vector } from "../../lib/checks/probes/tls/tls_messages.ts";
 import { oracleTest, type Row } from "../support/network_oracle.ts";
 
 const hex = (digits: string) => Uint8Array.fromHex(digits);
@@ -13,7 +13,7 @@ const hex = (digits: string) => Uint8Array.fromHex(digits);
 function serverHello(group: string, key: Uint8Array, suite = "1301"): Uint8Array {
   const extensions = vector(2, hex("002b000203040033"), vector(2, hex(group), vector(2, key)));
   const body = [hex("0303"), new Uint8Array(32), vector(1), hex(`${suite}00`), extensions];
-  return Buffer.concat([hex("160303"), vector(2, encodeMessage(MESSAGE.serverHello, ...body))]);
+  return Buffer.concat([hex("160303"), vector(2, encodeHandshake(MESSAGE.serverHello, ...body))]);
 }
 
 const HANDSHAKES = {

@@ -6,7 +6,7 @@
 import { quote } from "../../base/quote.ts";
 import type { FieldValue } from "../../model/check.ts";
 import { needsLineFeed } from "../../base/regular_expression.ts";
-import { expressionOf, listOf, textOf } from "../matcher_values.ts";
+import { expressionOf, requireList, textOf } from "../matcher_values.ts";
 
 /** A pattern with letters after its last slash. */
 const WITH_LETTERS = /^(!?)\/(.+)\/([A-Za-z]{1,4})$/s;
@@ -34,7 +34,7 @@ export interface LinePattern {
 
 /** Reads a list of patterns. Raises `UsageError`. */
 export function linePatterns(value: FieldValue): readonly LinePattern[] {
-  return listOf(value, "have-patterns")
+  return requireList(value, "have-patterns")
     .map((each) => patternOf(textOf(each, "have-patterns: a pattern")));
 }
 

@@ -13,7 +13,7 @@ import {
   decodeUtf8OrLatin1,
   LineBlocks,
   narrowed,
-  type Piece,
+  type TextChunk,
   TextCleaner,
 } from "./text_stream.ts";
 
@@ -74,7 +74,7 @@ class TextSearch {
   }
 
   /** Whether the text ends in the next piece. */
-  push({ raw, narrow }: Piece, cleaned: Uint8Array | undefined): boolean {
+  push({ raw, narrow }: TextChunk, cleaned: Uint8Array | undefined): boolean {
     const finds = (form: "raw" | "narrow" | "cleaned", bytes: Uint8Array) =>
       (this.#finders[form] ??= new ByteFinder(this.#needle)).push(bytes);
     return finds("raw", raw) || narrow !== raw && finds("narrow", narrow) ||

@@ -35,7 +35,7 @@ export function decodeUtf8OrLatin1(bytes: Uint8Array): string {
 }
 
 /** A piece of a file. */
-export interface Piece {
+export interface TextChunk {
   /** As it is in the file. */
   readonly raw: Uint8Array;
   /** In UTF-8 if the file is in UTF-16; otherwise `raw` itself. */
@@ -48,10 +48,10 @@ export interface Piece {
 export async function* narrowed(
   content: AsyncIterable<Uint8Array>,
   path: string,
-): AsyncGenerator<Piece, void> {
+): AsyncGenerator<TextChunk, void> {
   let head: Uint8Array | undefined = new Uint8Array();
   let decoder: TextDecoder | undefined;
-  const pieceOf = (raw: Uint8Array, isLast: boolean): Piece => {
+  const pieceOf = (raw: Uint8Array, isLast: boolean): TextChunk => {
     if (head !== undefined) decoder = wideDecoder(raw, path);
     head = undefined;
     const narrow = decoder ? encodeUtf8(decoder.decode(raw, { stream: !isLast })) : raw;
@@ -79,7 +79,7 @@ export class TextCleaner {
   #held: Uint8Array = new Uint8Array();
 
   /** Converts the next piece. */
-  push({ narrow, isLast }: Piece): Uint8Array {
+  push({ narrow, isLast }: TextChunk): Uint8Array {
     const bytes = concat([this.#held, narrow]);
     const tail = bytes.subarray(-3);
     const start = tail.findLastIndex((byte) => byte >= 0xc0 || byte === CARRIAGE_RETURN);
@@ -100,7 +100,7 @@ export class LineBlocks {
    * The lines that end in the next piece, valid until the next call. Raises `HostError` if a line is too
    * long.
    */
-  push({ narrow, isLast }: Piece): Uint8Array {
+  push({ narrow, isLast }: TextChunk): Uint8Array {
     const end = isLast ? narrow.length : narrow.lastIndexOf(LINE_FEED) + 1;
     if (end === 0 && !isLast) {
       this.#held = concat([this.#held, narrow]);

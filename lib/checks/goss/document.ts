@@ -9,7 +9,7 @@ import { type SourceNode, type SourceText, valueOf } from "../files/source.ts";
 import type { Problem } from "../../base/errors.ts";
 import { nearWord } from "../../base/near_word.ts";
 import { SECTIONS } from "./recognize.ts";
-import { type Attribute, Resource } from "./resource.ts";
+import { type GossAttribute, Resource } from "./resource.ts";
 
 /** Attributes in which a number with a leading zero stays a text: `0644`, or an id such as `000366`. */
 const KEEP_ZEROS = ["mode", "meta"];
@@ -63,7 +63,7 @@ export function readDocument(
         refuse(at, `the ${type} ${quote(id)} has no attributes; expected at least {}`);
         continue;
       }
-      const attributes = new Map<string, Attribute>();
+      const attributes = new Map<string, GossAttribute>();
       for (const { name, value: attribute } of propertiesOf(value, refuse)) {
         for (const { offset, message } of mistakesIn(attribute)) {
           warnings.push({ offset, check: `${type} ${id}`, field: name, message });

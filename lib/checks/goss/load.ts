@@ -20,7 +20,7 @@ import {
 import { shownPath } from "../../base/paths.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
 import { type PlacedProblem, readDocument } from "./document.ts";
-import { type Fields, type NativeCheck, propertyOf } from "./native.ts";
+import { type NativeCheck, type NativeFields, propertyOf } from "./native.ts";
 import { AttributeError, type Resource } from "./resource.ts";
 import type { TemplateData } from "./template.ts";
 import { checkNameOf, commonFields, metaOf, translate, validate } from "./translate.ts";
@@ -175,7 +175,7 @@ class GossLoader {
       const problem = problemOf(error, named);
       this.#warn(file, { ...problem, message: `${problem.message}; results do not have it` });
     }
-    let common: Fields = {};
+    let common: NativeFields = {};
     try {
       common = commonFields(resource);
       const check = translate(resource);

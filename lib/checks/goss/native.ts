@@ -7,12 +7,12 @@ import type { SourceNode } from "../files/source.ts";
 import type { Placed, Resource, Truths } from "./resource.ts";
 
 /** Fields by name; one that is undefined is absent. */
-export type Fields = Readonly<Record<string, Placed | FieldValue | undefined>>;
+export type NativeFields = Readonly<Record<string, Placed | FieldValue | undefined>>;
 
 /** A check without its name. */
 export interface NativeCheck {
   readonly type: string;
-  readonly fields: Fields;
+  readonly fields: NativeFields;
 }
 
 /** The check of a resource that passes whatever the machine is like. */
@@ -32,8 +32,8 @@ export function existing(
   { truths: { yes, no }, identity, attributes = {} }: {
     readonly truths: Truths;
     /** The fields that name it. */
-    readonly identity: Fields;
-    readonly attributes?: Fields;
+    readonly identity: NativeFields;
+    readonly attributes?: NativeFields;
   },
 ): NativeCheck {
   if (!yes) return { type, fields: { ...identity, absent: true } };
@@ -43,13 +43,13 @@ export function existing(
 }
 
 /** The values of the fields that are present. */
-export function valuesOf(fields: Fields): Readonly<Record<string, FieldValue>> {
+export function valuesOf(fields: NativeFields): Readonly<Record<string, FieldValue>> {
   const present = Object.entries(fields).filter(([, field]) => field !== undefined);
   return Object.fromEntries(present.map(([name, field]) => [name, valueOf(field)]));
 }
 
 /** The place of a field in the Goss file; `undefined` if no attribute stands for it. */
-export function offsetOf(field: Fields[string]): number | undefined {
+export function offsetOf(field: NativeFields[string]): number | undefined {
   return isPlaced(field) ? field.offset : undefined;
 }
 
@@ -73,11 +73,11 @@ function property(
   return { type: "property", offset, children: [{ type: "string", value: name, offset }, value] };
 }
 
-function isPlaced(field: Fields[string]): field is Placed {
+function isPlaced(field: NativeFields[string]): field is Placed {
   return typeof field === "object" && field !== null && "offset" in field;
 }
 
-function valueOf(field: Fields[string]): FieldValue {
+function valueOf(field: NativeFields[string]): FieldValue {
   return isPlaced(field) ? field.value : field ?? null;
 }
 

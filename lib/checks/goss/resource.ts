@@ -19,7 +19,7 @@ export interface Placed {
 }
 
 /** The value of an attribute. */
-export interface Attribute extends Placed {
+export interface GossAttribute extends Placed {
   /** The text of a number as the file has it: `1.10`. */
   readonly written?: string;
 }
@@ -52,7 +52,7 @@ export interface ResourceParts {
   /** Its key: a name, a path, a command. */
   readonly id: string;
   readonly offset: number;
-  readonly attributes: ReadonlyMap<string, Attribute>;
+  readonly attributes: ReadonlyMap<string, GossAttribute>;
   /** What relative paths start from; absent if the checks run on other machines. */
   readonly directory?: string | undefined;
 }
@@ -63,7 +63,7 @@ export class Resource {
   readonly type: string;
   /** Its key, with its place. */
   readonly id: { readonly value: string; readonly offset: number };
-  readonly #attributes: ReadonlyMap<string, Attribute>;
+  readonly #attributes: ReadonlyMap<string, GossAttribute>;
   readonly #asked = new Set<string>();
   readonly #directory: string | undefined;
 
@@ -80,7 +80,7 @@ export class Resource {
   }
 
   /** An attribute as it is; `undefined` if it is absent or null. */
-  value(attribute: string): Attribute | undefined {
+  value(attribute: string): GossAttribute | undefined {
     this.#asked.add(attribute);
     const found = this.#attributes.get(attribute);
     return found?.value === null ? undefined : found;

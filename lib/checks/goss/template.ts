@@ -5,7 +5,7 @@
 import { SourceText } from "../files/source.ts";
 import { TemplateFunctions, type TemplateHost } from "./template/functions.ts";
 import { joinOutput } from "./template/output.ts";
-import { parseTemplate } from "./template/parser.ts";
+import { parseGoTemplate } from "./template/parser.ts";
 import { refuse } from "./template/refuse.ts";
 import { Renderer } from "./template/renderer.ts";
 import { TextMap, toValue, type Value } from "./template/values.ts";
@@ -36,7 +36,7 @@ export function renderValue(text: string, value: unknown): string {
 function render(source: SourceText, data: Value, host: TemplateHost): SourceText {
   const functions = new TemplateFunctions(host);
   try {
-    const program = parseTemplate(source, functions);
+    const program = parseGoTemplate(source, functions);
     return joinOutput(source, new Renderer(source, { program, functions }).render(data));
   } catch (error) {
     // The stack is full.

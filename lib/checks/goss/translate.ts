@@ -15,38 +15,44 @@ import type { Meta } from "../../model/check.ts";
 import { COMMON_FIELDS, fieldProblems, valueProblem } from "../fields.ts";
 import { checkType } from "../registry.ts";
 import { parseGoDuration } from "./go_duration.ts";
-import { type Fields, type GossType, type NativeCheck, offsetOf, valuesOf } from "./native.ts";
-import { AttributeError, type Resource } from "./resource.ts";
-import { FILE, MOUNT } from "./types/files.ts";
-import { ADDR, DNS, HTTP, INTERFACE, PORT } from "./types/network.ts";
 import {
-  COMMAND,
-  GROUP,
-  KERNEL_PARAM,
-  MATCHING,
-  PACKAGE,
-  PROCESS,
-  SERVICE,
-  USER,
+  type GossType,
+  type NativeCheck,
+  type NativeFields,
+  offsetOf,
+  valuesOf,
+} from "./native.ts";
+import { AttributeError, type Resource } from "./resource.ts";
+import { GOSS_FILE, GOSS_MOUNT } from "./types/files.ts";
+import { GOSS_ADDR, GOSS_DNS, GOSS_HTTP, GOSS_INTERFACE, GOSS_PORT } from "./types/network.ts";
+import {
+  GOSS_COMMAND,
+  GOSS_GROUP,
+  GOSS_KERNEL_PARAM,
+  GOSS_MATCHING,
+  GOSS_PACKAGE,
+  GOSS_PROCESS,
+  GOSS_SERVICE,
+  GOSS_USER,
 } from "./types/system.ts";
 
 /** All resource types that are translated. */
 export const GOSS_TYPES: readonly GossType[] = [
-  FILE,
-  PACKAGE,
-  SERVICE,
-  PORT,
-  USER,
-  GROUP,
-  COMMAND,
-  PROCESS,
-  KERNEL_PARAM,
-  MOUNT,
-  INTERFACE,
-  ADDR,
-  DNS,
-  HTTP,
-  MATCHING,
+  GOSS_FILE,
+  GOSS_PACKAGE,
+  GOSS_SERVICE,
+  GOSS_PORT,
+  GOSS_USER,
+  GOSS_GROUP,
+  GOSS_COMMAND,
+  GOSS_PROCESS,
+  GOSS_KERNEL_PARAM,
+  GOSS_MOUNT,
+  GOSS_INTERFACE,
+  GOSS_ADDR,
+  GOSS_DNS,
+  GOSS_HTTP,
+  GOSS_MATCHING,
 ];
 
 /** Goss's pause before a retry. */
@@ -73,7 +79,7 @@ export function validate({ type, fields }: NativeCheck): void {
 }
 
 /** `retry_count` and `retry_delay`. Raises `AttributeError`. */
-function retryOf(resource: Resource): Fields[string] {
+function retryOf(resource: Resource): NativeFields[string] {
   const count = resource.value("retry_count")?.value ?? 0;
   const delay = resource.value("retry_delay")?.value ?? 0;
   if (typeof count !== "number" || !Number.isInteger(count) || count >= RETRY_ATTEMPTS_MAX) {
@@ -92,7 +98,7 @@ function retryOf(resource: Resource): Fields[string] {
 }
 
 /** The fields for `title`, `meta` and `skip`. Raises `AttributeError`. */
-export function commonFields(resource: Resource): Fields {
+export function commonFields(resource: Resource): NativeFields {
   const title = inOneLine(resource.text("title")?.value ?? "");
   const description = metaText(resource.value("meta")?.value).replaceAll("\0", "");
   return {

@@ -2,7 +2,7 @@
 import { HostError } from "../../base/errors.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { allPaired, elementMatches, type MatcherType, shown, toList } from "../matcher.ts";
-import { listOf, numberOf } from "../matcher_values.ts";
+import { numberOf, requireList } from "../matcher_values.ts";
 
 const HAVE_LEN: MatcherType = {
   name: "have-len",
@@ -60,7 +60,7 @@ export const CONTAIN_ELEMENTS: MatcherType = {
   summary: "a list, or the lines of a text, with an element of its own for each of these",
   example: ["adm", "docker"],
   compile(value, compile) {
-    const elements = listOf(value, this.name).map(compile);
+    const elements = requireList(value, this.name).map(compile);
     return {
       expected: `a list with ${elements.map(({ expected }) => expected).join(", ")}`,
       matches: (actual) => allPaired(elements, toList(actual)),
@@ -73,7 +73,7 @@ const CONSIST_OF: MatcherType = {
   summary: "a list with an element for each of these and no others, in any order",
   example: ["10.0.0.2", { "have-prefix": "fe80:" }],
   compile(value, compile) {
-    const elements = listOf(value, this.name).map(compile);
+    const elements = requireList(value, this.name).map(compile);
     return {
       expected: `a list of just ${elements.map(({ expected }) => expected).join(", ")}`,
       matches(actual) {

@@ -4,7 +4,7 @@
  */
 import type { FieldValue } from "../../model/check.ts";
 import { type MatcherType, shown, toNumber, toText } from "../matcher.ts";
-import { listOf, numberOf } from "../matcher_values.ts";
+import { numberOf, requireList } from "../matcher_values.ts";
 import { compareNumbers, isLongInteger } from "../numbers.ts";
 
 const EQUAL: MatcherType = {
@@ -81,7 +81,7 @@ const AND: MatcherType = {
   summary: "what all of these match",
   example: [{ ge: 1 }, { le: 10 }],
   compile(value, compile) {
-    const parts = listOf(value, this.name).map(compile);
+    const parts = requireList(value, this.name).map(compile);
     return {
       expected: parts.map(({ expected }) => expected).join(" and "),
       matches: (actual) => parts.every((part) => part.matches(actual)),
@@ -94,7 +94,7 @@ const OR: MatcherType = {
   summary: "what at least one of these matches",
   example: ["0644", "0600"],
   compile(value, compile) {
-    const parts = listOf(value, this.name).map(compile);
+    const parts = requireList(value, this.name).map(compile);
     return {
       expected: parts.map(({ expected }) => expected).join(" or "),
       matches: (actual) => parts.some((part) => part.matches(actual)),

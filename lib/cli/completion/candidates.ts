@@ -16,17 +16,17 @@ import type { NameKind } from "./name_kinds.ts";
 export type Candidates = readonly Candidate[] | "files" | "directories";
 
 /** A kind of name that no table has: those of the daemon, and the user's clusters. */
-export type Names = NameKind | "clusters";
+export type DynamicNames = NameKind | "clusters";
 
 /** Finds names; `connection` has the flags of the line that select the daemon. */
 export type NameSource = (
-  kind: Names,
+  kind: DynamicNames,
   connection: readonly string[],
 ) => Promise<readonly Candidate[]>;
 
-type Values = Candidates | Names;
+type Values = Candidates | DynamicNames;
 
-const FLAG_VALUES: Readonly<Record<string, Names>> = {
+const FLAG_VALUES: Readonly<Record<string, DynamicNames>> = {
   cluster: "clusters",
   nodes: "members",
   arbiters: "members",
@@ -34,7 +34,7 @@ const FLAG_VALUES: Readonly<Record<string, Names>> = {
   "failed-of": "batches",
   schedule: "schedules",
   check: "checks",
-} satisfies Partial<Record<keyof typeof CLIENT_FLAGS, Names>>;
+} satisfies Partial<Record<keyof typeof CLIENT_FLAGS, DynamicNames>>;
 
 /** The kinds of which several may be given, separated by commas. */
 const LISTS: readonly Values[] = ["members", "conditions"];

@@ -11,9 +11,9 @@ import { readEnvironment } from "../../deno/terminal.ts";
 import { parseClientArguments } from "../client_settings.ts";
 import { contextOf } from "../run_client.ts";
 import { clusterNames } from "../access/clusters.ts";
-import { candidatesOf, type Names } from "./candidates.ts";
+import { candidatesOf, type DynamicNames } from "./candidates.ts";
 import { type Candidate, fetchNames } from "./cluster_names.ts";
-import { quoteForBash, splitLine, type TypedLine } from "./shell_line.ts";
+import { type PartialLine, quoteForBash, splitLine } from "./shell_line.ts";
 import { Interrupted } from "../commands/interrupted.ts";
 
 /** The longest time that a Tab waits for the daemon. */
@@ -32,7 +32,7 @@ export async function complete([shell, text = "", breaks]: readonly string[]): P
 function lineOf(
   { word, about = "" }: Candidate,
   shell: string | undefined,
-  line: TypedLine,
+  line: PartialLine,
 ): string {
   if (shell === "bash") return quoteForBash(word.slice(line.keptLength), line.quote);
   const cut = about.length > ABOUT_MAX_LENGTH ? `${about.slice(0, ABOUT_MAX_LENGTH - 1)}…` : about;
@@ -41,7 +41,7 @@ function lineOf(
 }
 
 /** Finds no names if the daemon cannot be asked: an error would garble the line. */
-async function findNames(kind: Names, connection: readonly string[]): Promise<Candidate[]> {
+async function findNames(kind: DynamicNames, connection: readonly string[]): Promise<Candidate[]> {
   const { HOME = "~" } = readEnvironment();
   const flags = connection.map((flag) => flag.replace(/=~(?=\/)/, () => `=${HOME}`));
   try {

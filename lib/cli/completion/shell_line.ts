@@ -5,22 +5,22 @@
  */
 
 /** The quote that is open at the end of a line; empty if none is. */
-export type Quote = "" | "'" | '"';
+export type OpenQuote = "" | "'" | '"';
 
 /** A command line up to the cursor. */
-export interface TypedLine {
+export interface PartialLine {
   /** Its words without their quotes. The last one is being typed, and may be empty. */
   readonly words: readonly string[];
-  readonly quote: Quote;
+  readonly quote: OpenQuote;
   /** How many characters of the last word Bash keeps: it replaces only what follows a break. */
   readonly keptLength: number;
 }
 
 /** Splits a line. `breaks` is Bash's `COMP_WORDBREAKS`. */
-export function splitLine(line: string, breaks = ""): TypedLine {
+export function splitLine(line: string, breaks = ""): PartialLine {
   const words: string[] = [];
   let word: string | undefined;
-  let quote: Quote = "";
+  let quote: OpenQuote = "";
   let afterBreak = 0;
   let afterQuote = 0;
   for (let at = 0; at < line.length; at++) {
@@ -52,7 +52,7 @@ export function splitLine(line: string, breaks = ""): TypedLine {
 }
 
 /** Quotes a text so that Bash reads it literally after an open `quote`. */
-export function quoteForBash(text: string, quote: Quote): string {
+export function quoteForBash(text: string, quote: OpenQuote): string {
   if (quote === "'") return text.replaceAll("'", "'\\''");
   if (quote === '"') return text.replace(/["$`\\]/g, "\\$&").replaceAll("!", '"\\!"');
   return text.replace(/[^\w%+,./:=\x80-\uffff-]/g, "\\$&");

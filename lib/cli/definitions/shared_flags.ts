@@ -26,7 +26,7 @@ import {
   INPUT_FILE,
   oneOf,
   OUTPUT_FILE,
-  VARIABLES,
+  VARIABLE_VALUES,
 } from "../../config/value_kinds.ts";
 import { FORMAT_NAMES } from "../../model/format_names.ts";
 import { limitedPatterns, parseNodePatterns } from "../../model/node_patterns.ts";
@@ -94,7 +94,7 @@ export const SHARED_FLAGS = {
   },
   var: {
     field: "variables",
-    value: VARIABLES,
+    value: VARIABLE_VALUES,
     unset: "none",
     meaning:
       "Variable of the check files, {{vars.NAME}} there. It replaces the one of a -vars file.",

@@ -17,7 +17,7 @@ import { COMPARE, FETCH, PUSH, RECEIPT, VERSIONS } from "./methods.ts";
 import { type MapRules, type Receipt, ReplicatedMap } from "./replicated_map.ts";
 
 /** Time between two rounds of anti-entropy. Lower repairs sooner, and costs two packets a round. */
-export const ROUND_MS = 10_000;
+export const SYNC_ROUND_MS = 10_000;
 /** The first pause before that, doubled until this node has caught up. */
 const FIRST_ROUND_MS = 500;
 /** The longest pause until then. */
@@ -159,7 +159,7 @@ export class Replication {
         ? maps.some(({ digest }) => digest !== "")
         : maps.length > 0;
       if (wanted) await this.sync(1);
-      this.#scheduleRound(this.synced ? ROUND_MS : Math.min(2 * delayMs, CATCH_UP_ROUND_MS));
+      this.#scheduleRound(this.synced ? SYNC_ROUND_MS : Math.min(2 * delayMs, CATCH_UP_ROUND_MS));
     });
   }
 

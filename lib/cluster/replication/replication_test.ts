@@ -6,7 +6,7 @@ import { UsageError } from "../../base/errors.ts";
 import { memoryRecords } from "../../journal/records.ts";
 import { encodeContent, entryOf } from "./entry.ts";
 import type { MapRules } from "./replicated_map.ts";
-import { Replication, ROUND_MS } from "./replication.ts";
+import { Replication, SYNC_ROUND_MS } from "./replication.ts";
 
 function cluster(
   size: number,
@@ -56,9 +56,9 @@ Deno.test("a member that refuses an entry does not keep it from those below it",
 
 Deno.test("a cluster without entries is silent after its start", async () => {
   const { time, calls, nodes } = cluster(5);
-  await time.pass(ROUND_MS);
+  await time.pass(SYNC_ROUND_MS);
   const atStart = calls.called.length;
-  await time.pass(10 * ROUND_MS);
+  await time.pass(10 * SYNC_ROUND_MS);
   assertEquals(calls.called.length, atStart);
   assert(nodes.every(({ replication }) => replication.synced));
 });
@@ -69,7 +69,7 @@ Deno.test("a removed key does not come back with a node that was down", async ()
   await time.pass(100);
   down.add("n2");
   await nodes[1]!.map.write("a", undefined);
-  await time.pass(10 * ROUND_MS);
+  await time.pass(10 * SYNC_ROUND_MS);
   [0, 1, 2].forEach(restart);
   assertEquals([values("a"), nodes[2]!.replication.synced], [[undefined, undefined, 7], false]);
   down.clear();
@@ -84,9 +84,9 @@ Deno.test("a removal wins against any number of writes on the other side of a pa
   down.add("n2");
   await nodes[0]!.map.write("a", undefined);
   for (const value of [8, 9, 10]) await nodes[2]!.map.write("a", Uint8Array.of(value));
-  await time.pass(ROUND_MS);
+  await time.pass(SYNC_ROUND_MS);
   down.clear();
-  await time.pass(3 * ROUND_MS);
+  await time.pass(3 * SYNC_ROUND_MS);
   assertEquals(values("a"), Array(3).fill(undefined));
   await nodes[2]!.map.write("a", Uint8Array.of(11));
   await time.pass(100);
@@ -118,7 +118,7 @@ Deno.test("an obsolete entry is deleted everywhere, with the version that it rep
   await nodes[0]!.map.write("a", Uint8Array.of(7));
   await time.pass(100);
   await nodes[0]!.map.write("a", Uint8Array.of(0));
-  await time.pass(3 * ROUND_MS);
+  await time.pass(3 * SYNC_ROUND_MS);
   assertEquals(nodes.flatMap(({ records }) => records("replica.things").list()), []);
 });
 
@@ -134,7 +134,7 @@ Deno.test("under loss, restarts and concurrent writes all nodes end with the sam
       await time.pass(pick(2_000));
     }
     calls.delivers = () => true;
-    await time.pass(8 * ROUND_MS);
+    await time.pass(8 * SYNC_ROUND_MS);
     assertEquals(new Set(nodes.map(({ map }) => map.digest)).size, 1, `seed ${seed}`);
   }
 });

@@ -3,7 +3,7 @@
  * @module
  */
 import type { LocalNode } from "./local_node.ts";
-import type { MemberRecord } from "./members.ts";
+import type { TrackedMember } from "./members.ts";
 import { decodeMeta } from "./meta.ts";
 import type { FormerMember } from "./types.ts";
 
@@ -41,9 +41,9 @@ export function addFormerMembers(node: LocalNode, former: readonly FormerMember[
  */
 export class Reaper {
   readonly #node: LocalNode;
-  readonly #remove: (record: MemberRecord) => void;
+  readonly #remove: (record: TrackedMember) => void;
 
-  constructor(options: { readonly node: LocalNode; remove(record: MemberRecord): void }) {
+  constructor(options: { readonly node: LocalNode; remove(record: TrackedMember): void }) {
     this.#node = options.node;
     this.#remove = options.remove;
   }

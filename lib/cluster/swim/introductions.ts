@@ -6,7 +6,7 @@
 import { sameAddress } from "../../base/address.ts";
 import { BoundedMap } from "../../base/bounded_map.ts";
 import type { Address } from "../../runtime/runtime.ts";
-import type { MemberRecord } from "./members.ts";
+import type { TrackedMember } from "./members.ts";
 
 /** Maximum number that one IP address has told of. */
 const FROM_ONE_ADDRESS_MAX = 1_024;
@@ -17,7 +17,7 @@ const PINGS_MAX = 1_024;
 
 /** A ping that is to verify a member. */
 export interface VerifyingPing {
-  readonly record: MemberRecord;
+  readonly record: TrackedMember;
   /** The address that the member had then. */
   readonly to: Address;
   /** Called if it has verified the member. */
@@ -26,19 +26,19 @@ export interface VerifyingPing {
 
 /** Members that are not verified, the oldest first. */
 export class Introductions {
-  readonly #bySource = new Map<string, Set<MemberRecord>>();
+  readonly #bySource = new Map<string, Set<TrackedMember>>();
   /** By member, the IP address of the node that told of it first. */
-  readonly #sources = new Map<MemberRecord, string>();
+  readonly #sources = new Map<TrackedMember, string>();
   /** By sequence number. */
   readonly #pings = new BoundedMap<number, VerifyingPing>({ max: PINGS_MAX });
 
   /** Whether the member was added and has not answered this node yet. */
-  has(record: MemberRecord): boolean {
+  has(record: TrackedMember): boolean {
     return !record.verified && this.#sources.has(record);
   }
 
   /** Adds a new member that the node at `from` told of. Returns the one to evict, if there are too many. */
-  add(record: MemberRecord, from: Address): MemberRecord | undefined {
+  add(record: TrackedMember, from: Address): TrackedMember | undefined {
     const ofSource = this.#bySource.get(from.host) ?? new Set();
     this.#bySource.set(from.host, ofSource.add(record));
     this.#sources.set(record, from.host);
@@ -71,7 +71,7 @@ export class Introductions {
   }
 
   /** Removes a member that is no member any more. Does nothing if it was not added. */
-  remove(record: MemberRecord): void {
+  remove(record: TrackedMember): void {
     const source = this.#sources.get(record);
     if (source === undefined) return;
     this.#sources.delete(record);

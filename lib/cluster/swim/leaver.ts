@@ -4,7 +4,7 @@
  * @module
  */
 import { encodeMessage } from "../wire/codec.ts";
-import type { User } from "../wire/messages.ts";
+import type { UserMessage } from "../wire/messages.ts";
 import type { LocalNode } from "./local_node.ts";
 import { inSerfCluster, leaveIntent } from "./serf.ts";
 
@@ -49,7 +49,10 @@ export class Leaver {
     this.#untilMs = node.nowMs() + timeoutMs;
     if (node.table.activeCount > 0 && inSerfCluster(node.self.member.versions)) {
       this.#state = "announcing";
-      const intent: User = { type: "user", payload: leaveIntent(node.name, node.serfTime + 1) };
+      const intent: UserMessage = {
+        type: "user",
+        payload: leaveIntent(node.name, node.serfTime + 1),
+      };
       node.broadcasts.queueApplication(INTENT, encodeMessage(intent));
       this.#sendToAgents(intent);
       this.#arm(timeoutMs / 2);
@@ -88,7 +91,7 @@ export class Leaver {
    * Members that run gossipcheck do not pass the intent on, and the few transmissions of a broadcast
    * may all go to them: then an agent would hear of the dead message first.
    */
-  #sendToAgents(intent: User): void {
+  #sendToAgents(intent: UserMessage): void {
     const node = this.#node;
     const agents = node.table.selectActive({
       count: DIRECT_MAX,

@@ -14,7 +14,7 @@ import { Awareness } from "./detection/awareness.ts";
 import { Broadcasts } from "./broadcasts.ts";
 import { retransmitLimit, type SwimSettings } from "./config.ts";
 import { AnswerLimit, Introductions } from "./introductions.ts";
-import { aliveMessage, below, type MemberRecord, MemberTable } from "./members.ts";
+import { aliveMessage, below, MembershipTable, type TrackedMember } from "./members.ts";
 import { decodeMeta } from "./meta.ts";
 import type { Exchange, ExchangePurpose, Member, SwimEffects, SwimEvent } from "./types.ts";
 import { adoptVersions, fits, PROTOCOL_VERSIONS } from "./versions.ts";
@@ -50,7 +50,7 @@ export interface Outgoing {
   /** The messages that it must hold, in this order. */
   readonly messages: readonly PacketMessage[];
   /** The receiver's record, if known: decides on CRC and compression. */
-  readonly peer?: MemberRecord | undefined;
+  readonly peer?: TrackedMember | undefined;
   /** Whether broadcasts and, in an ack, the application's notice fill the rest. */
   readonly piggyback: boolean;
 }
@@ -60,7 +60,7 @@ export interface OutgoingParts {
   /** 1 to 255 messages. */
   readonly parts: readonly Uint8Array[];
   /** The receiver's record, if known: decides on CRC and compression. */
-  readonly peer: MemberRecord | undefined;
+  readonly peer: TrackedMember | undefined;
 }
 
 /** The state that the parts of one membership machine share, and their access to its effects. */
@@ -68,13 +68,13 @@ export class LocalNode {
   /** The options that the machine was created with. */
   readonly options: MembershipOptions;
   /** All members, this node included. */
-  readonly table: MemberTable;
+  readonly table: MembershipTable;
   /** Queued broadcasts. */
   readonly broadcasts: Broadcasts;
   /** Local health score. */
   readonly awareness: Awareness;
   /** This node's own record. */
-  readonly self: MemberRecord;
+  readonly self: TrackedMember;
   /** Members that have not answered this node yet; empty with a cluster key. */
   readonly introductions: Introductions = new Introductions();
   /** Limit on the answers to the packet that is being handled. */
@@ -93,7 +93,7 @@ export class LocalNode {
     const { settings, envelope } = options;
     this.options = options;
     this.gossipSoon = gossipSoon;
-    this.table = new MemberTable(options);
+    this.table = new MembershipTable(options);
     this.answerLimit = new AnswerLimit({
       verified: (address) => this.table.at(address)?.verified ?? false,
     });
@@ -157,7 +157,7 @@ export class LocalNode {
   }
 
   /** Removes a member from the table, as if it had never been one. */
-  remove(record: MemberRecord): void {
+  remove(record: TrackedMember): void {
     const { name } = record.member;
     this.table.remove(record);
     this.introductions.remove(record);
@@ -187,7 +187,7 @@ export class LocalNode {
   /** Adds the application's notice for a member to the parts of a packet, if there is room. */
   addNotice(
     to: Address,
-    { parts, peer }: { parts: Uint8Array[]; peer: MemberRecord | undefined },
+    { parts, peer }: { parts: Uint8Array[]; peer: TrackedMember | undefined },
   ): void {
     if (peer === undefined || parts.length >= COMPOUND_MAX_PARTS) return;
     const maxBytes = this.#roomFor(to, parts) - this.options.envelope.partOverheadBytes - 1;
@@ -204,7 +204,7 @@ export class LocalNode {
    * Pings a member, and calls back if its ack proves that it is at its address. Does nothing if the limit
    * on answers leaves no room for the ping.
    */
-  verify(record: MemberRecord, verified: () => void): void {
+  verify(record: TrackedMember, verified: () => void): void {
     const { name, address: to } = record.member;
     const ping = this.ping(this.nextSequence(), name);
     if (!this.fits(ping, to)) return;
@@ -254,7 +254,7 @@ export class LocalNode {
   }
 
   /** The suspect message about a member from this node. */
-  suspect({ member: { name, incarnation } }: MemberRecord): Suspect {
+  suspect({ member: { name, incarnation } }: TrackedMember): Suspect {
     return { type: "suspect", name, incarnation, from: this.name };
   }
 
@@ -301,13 +301,13 @@ export class LocalNode {
    * Whether to compress packets and streams to a member: not if it runs gossipcheck, to save CPU, nor
    * if it is unknown.
    */
-  compressesFor(peer: MemberRecord | undefined): boolean {
+  compressesFor(peer: TrackedMember | undefined): boolean {
     return this.options.envelope.options.compress && peer !== undefined &&
       !this.runsGossipcheck(peer);
   }
 
   /** Whether a member runs gossipcheck; its metadata is decoded once. */
-  runsGossipcheck({ member: { meta } }: MemberRecord): boolean {
+  runsGossipcheck({ member: { meta } }: TrackedMember): boolean {
     let runs = this.#runsGossipcheck.get(meta);
     if (runs === undefined) {
       runs = decodeMeta(meta).runsGossipcheck;

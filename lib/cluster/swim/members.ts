@@ -17,8 +17,8 @@ export interface FinalCheck {
 }
 
 /** One member with the machine's bookkeeping. */
-export interface MemberRecord {
-  /** Replaced as a whole by `MemberTable.update`, so that a reference to it is a snapshot. */
+export interface TrackedMember {
+  /** Replaced as a whole by `MembershipTable.update`, so that a reference to it is a snapshot. */
   readonly member: Member;
   /** Index in the list of active members; -1 for this node and for failed and left members. */
   index: number;
@@ -77,26 +77,26 @@ export interface Selection {
   /** Maximum number of members. */
   readonly count: number;
   /** Whether a member may be selected. */
-  accept(record: MemberRecord): boolean;
+  accept(record: TrackedMember): boolean;
 }
 
 /** Stale entries that the list of recently failed and left members may hold before it is compacted. */
 const RECENT_SLACK = 256;
 
 /** All members in any state, this node included. */
-export class MemberTable {
+export class MembershipTable {
   readonly #random: Random;
-  readonly #byName = new Map<string, MemberRecord>();
-  readonly #byAddress = new Map<string, MemberRecord>();
+  readonly #byName = new Map<string, TrackedMember>();
+  readonly #byAddress = new Map<string, TrackedMember>();
   /** Alive and suspect members without this node; those before `#probed` were probed in this round. */
-  readonly #active: MemberRecord[] = [];
+  readonly #active: TrackedMember[] = [];
   #probed = 0;
   /** Failed members, oldest first. */
-  readonly #failed = new Map<string, MemberRecord>();
+  readonly #failed = new Map<string, TrackedMember>();
   /** Members that left, oldest first. */
-  readonly #left = new Map<string, MemberRecord>();
+  readonly #left = new Map<string, TrackedMember>();
   /** Members that failed or left recently, oldest first; may hold stale entries. */
-  readonly #recent: MemberRecord[] = [];
+  readonly #recent: TrackedMember[] = [];
   /** What `members` has returned, until a member changes. */
   #members: readonly Member[] | undefined;
 
@@ -130,12 +130,12 @@ export class MemberTable {
   }
 
   /** The record of the member with this name. */
-  get(name: string): MemberRecord | undefined {
+  get(name: string): TrackedMember | undefined {
     return this.#byName.get(name);
   }
 
   /** The record of the member with this address. */
-  at(address: Address): MemberRecord | undefined {
+  at(address: Address): TrackedMember | undefined {
     return this.#byAddress.get(addressKey(address));
   }
 
@@ -145,13 +145,13 @@ export class MemberTable {
   }
 
   /** The alive and suspect members without this node, in no order. */
-  active(): readonly MemberRecord[] {
+  active(): readonly TrackedMember[] {
     return this.#active;
   }
 
   /** Adds a new member, or this node, which is never selected. */
-  add(member: Member, options: { readonly self?: boolean } = {}): MemberRecord {
-    const record: MemberRecord = {
+  add(member: Member, options: { readonly self?: boolean } = {}): TrackedMember {
+    const record: TrackedMember = {
       member,
       index: -1,
       ackedMs: -Infinity,
@@ -170,7 +170,7 @@ export class MemberTable {
   }
 
   /** Replaces a record's member, and moves the record if its state or address has changed. */
-  update(record: MemberRecord, member: Member): void {
+  update(record: TrackedMember, member: Member): void {
     const before = record.member;
     (record as { member: Member }).member = member;
     this.#members = undefined;
@@ -187,7 +187,7 @@ export class MemberTable {
   }
 
   /** Removes a member. */
-  remove(record: MemberRecord): void {
+  remove(record: TrackedMember): void {
     const { name, state, address } = record.member;
     this.#removeFromList(record, state);
     this.#byName.delete(name);
@@ -200,7 +200,7 @@ export class MemberTable {
    * The member to probe next: each once per round, in another random order in each round (SWIM
    * section 4.3). Each call does one step of the shuffle.
    */
-  nextToProbe(): MemberRecord | undefined {
+  nextToProbe(): TrackedMember | undefined {
     if (this.#active.length === 0) return undefined;
     if (this.#probed >= this.#active.length) this.#probed = 0;
     const pick = this.#probed + below(this.#random, this.#active.length - this.#probed);
@@ -212,12 +212,12 @@ export class MemberTable {
    * Selects distinct active members at random (`kRandomNodes` in memberlist's `util.go`). May return
    * fewer than there are if only few of many are acceptable.
    */
-  selectActive(selection: Selection): MemberRecord[] {
+  selectActive(selection: Selection): TrackedMember[] {
     return this.#select(selection, []);
   }
 
   /** Selects distinct members at random among the active ones and those that failed after `sinceMs`. */
-  selectForGossip(count: number, sinceMs: number): MemberRecord[] {
+  selectForGossip(count: number, sinceMs: number): TrackedMember[] {
     const recent = this.recentlyDeadOrLeft(sinceMs);
     return this.#select({ count, accept: ({ member }) => member.state !== "left" }, recent);
   }
@@ -226,7 +226,7 @@ export class MemberTable {
    * Records of members that failed or left at `sinceMs` or later. Some may be repeated, and some may
    * be active again or removed.
    */
-  recentlyDeadOrLeft(sinceMs: number): readonly MemberRecord[] {
+  recentlyDeadOrLeft(sinceMs: number): readonly TrackedMember[] {
     let past = 0;
     while (past < this.#recent.length && this.#recent[past]!.member.stateSinceMs < sinceMs) past++;
     this.#recent.splice(0, past);
@@ -234,7 +234,7 @@ export class MemberTable {
   }
 
   /** Selects one failed member at random. */
-  selectFailed(): MemberRecord | undefined {
+  selectFailed(): TrackedMember | undefined {
     let skip = below(this.#random, this.#failed.size);
     for (const record of this.#failed.values()) {
       if (skip-- === 0) return record;
@@ -243,28 +243,28 @@ export class MemberTable {
   }
 
   /** The last members that failed and the last that left, at most `count` of each. */
-  lastInactive(count: number): readonly MemberRecord[] {
+  lastInactive(count: number): readonly TrackedMember[] {
     return [this.#failed, this.#left].flatMap((records) => [...records.values()].slice(-count));
   }
 
   /** The failed members that this node has never known alive. */
-  *unheard(): Iterable<MemberRecord> {
+  *unheard(): Iterable<TrackedMember> {
     for (const record of this.#failed.values()) {
       if (record.member.incarnation === 0) yield record;
     }
   }
 
   /** The member that has been in this state for the longest time. */
-  oldest(state: "dead" | "left"): MemberRecord | undefined {
+  oldest(state: "dead" | "left"): TrackedMember | undefined {
     for (const record of (state === "dead" ? this.#failed : this.#left).values()) return record;
     return undefined;
   }
 
-  #select(selection: Selection, others: readonly MemberRecord[]): MemberRecord[] {
+  #select(selection: Selection, others: readonly TrackedMember[]): TrackedMember[] {
     const total = this.#active.length + others.length;
     const at = (index: number) =>
       index < this.#active.length ? this.#active[index]! : others[index - this.#active.length]!;
-    const selected: MemberRecord[] = [];
+    const selected: TrackedMember[] = [];
     // Random picks would miss some of few candidates: visit all of them in a random order.
     const exhaustive = total <= selection.count * 3;
     const order = exhaustive ? Array.from({ length: total }, (_, index) => index) : [];
@@ -282,7 +282,7 @@ export class MemberTable {
     return selected;
   }
 
-  #addToList(record: MemberRecord): void {
+  #addToList(record: TrackedMember): void {
     const { name, state } = record.member;
     if (isActive(state)) {
       // The end of the list is probed in this round still, in random order.
@@ -303,7 +303,7 @@ export class MemberTable {
     this.#recent.splice(0, this.#recent.length, ...new Set(current));
   }
 
-  #removeFromList(record: MemberRecord, state: NodeState): void {
+  #removeFromList(record: TrackedMember, state: NodeState): void {
     if (!isActive(state)) {
       (state === "dead" ? this.#failed : this.#left).delete(record.member.name);
       return;
@@ -326,7 +326,7 @@ export class MemberTable {
     first.index = b;
   }
 
-  #dropAddress(record: MemberRecord, address: Address): void {
+  #dropAddress(record: TrackedMember, address: Address): void {
     const key = addressKey(address);
     if (this.#byAddress.get(key) === record) this.#byAddress.delete(key);
   }

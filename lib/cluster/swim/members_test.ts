@@ -1,7 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
 import type { NodeState } from "../wire/messages.ts";
-import { type MemberRecord, MemberTable } from "./members.ts";
+import { MembershipTable, type TrackedMember } from "./members.ts";
 import type { Member } from "./types.ts";
 
 function member(number: number, state: NodeState = "alive"): Member {
@@ -16,19 +16,19 @@ function member(number: number, state: NodeState = "alive"): Member {
   };
 }
 
-function tableOf(count: number): MemberTable {
-  const table = new MemberTable({ random: new SeededRandom("table") });
+function tableOf(count: number): MembershipTable {
+  const table = new MembershipTable({ random: new SeededRandom("table") });
   table.add({ ...member(9_999), name: "self" }, { self: true });
   for (let number = 0; number < count; number++) table.add(member(number));
   return table;
 }
 
-function setState(table: MemberTable, changes: Pick<Member, "name" | "state">): void {
+function setState(table: MembershipTable, changes: Pick<Member, "name" | "state">): void {
   const record = table.get(changes.name)!;
   table.update(record, { ...record.member, ...changes });
 }
 
-function round(table: MemberTable): string[] {
+function round(table: MembershipTable): string[] {
   return Array.from({ length: table.activeCount }, () => table.nextToProbe()!.member.name);
 }
 
@@ -105,7 +105,7 @@ Deno.test("a selection holds no member twice, nor this node, nor members that ar
 
 Deno.test("the one acceptable member of a few is always selected", () => {
   const table = tableOf(3);
-  const accept = ({ member }: MemberRecord) => member.name === "m1";
+  const accept = ({ member }: TrackedMember) => member.name === "m1";
   for (let attempt = 0; attempt < 2_000; attempt++) {
     assertEquals(table.selectActive({ count: 1, accept }).length, 1);
   }

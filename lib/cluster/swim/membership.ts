@@ -7,7 +7,7 @@
 import type { Address } from "../../runtime/runtime.ts";
 import { WireError } from "../../base/errors.ts";
 import { encodeMessage } from "../wire/codec.ts";
-import type { PacketMessage, StreamMessage, User } from "../wire/messages.ts";
+import type { PacketMessage, StreamMessage, UserMessage } from "../wire/messages.ts";
 import { withJitter } from "../../runtime/backoff.ts";
 import { PERIODIC_TASKS, type PeriodicTask, taskIntervalMs, validateSettings } from "./config.ts";
 import { LocalNode, type MembershipOptions } from "./local_node.ts";
@@ -15,7 +15,7 @@ import { addFormerMembers, Reaper } from "./failed_members.ts";
 import { Answers, GossipRounds } from "./gossip_rounds.ts";
 import { Joiner } from "./joiner.ts";
 import { Leaver } from "./leaver.ts";
-import { isActive, type MemberRecord } from "./members.ts";
+import { isActive, type TrackedMember } from "./members.ts";
 import { NameCheck } from "./name_check.ts";
 import { Packets } from "./packets.ts";
 import { FailureDetector } from "./detection/probe.ts";
@@ -238,7 +238,10 @@ export class Membership {
   }
 
   /** Handles a message on a stream that another node opened; returns the encoded reply, if any. */
-  receiveStream(from: StreamSender, message: Exclude<StreamMessage, User>): Uint8Array | undefined {
+  receiveStream(
+    from: StreamSender,
+    message: Exclude<StreamMessage, UserMessage>,
+  ): Uint8Array | undefined {
     const reply = this.#streams.receive(from, message);
     this.#reaper.reapByCount();
     return reply;
@@ -358,7 +361,7 @@ export class Membership {
     return true;
   }
 
-  #forget(record: MemberRecord, when: { readonly isEarly: boolean }): void {
+  #forget(record: TrackedMember, when: { readonly isEarly: boolean }): void {
     if (record.member.state === "dead") this.#joiner.forgotten(record.member.address);
     this.#stateMessages.forget(record, when);
   }
@@ -368,7 +371,7 @@ export class Membership {
     return Math.min(3 * probeIntervalMs, streamTimeoutMs);
   }
 
-  #suspect(record: MemberRecord): void {
+  #suspect(record: TrackedMember): void {
     this.#stateMessages.suspect(this.#node.suspect(record), {
       from: this.#node.self.member.address,
       answerTo: undefined,
@@ -377,7 +380,7 @@ export class Membership {
     });
   }
 
-  #failedOrLeft(record: MemberRecord): void {
+  #failedOrLeft(record: TrackedMember): void {
     this.#reachability.remove(record);
     if (this.#node.table.activeCount === 0) this.#joiner.allMembersLost();
   }

@@ -6,7 +6,7 @@
 import type { PushPull, PushPullNode } from "../wire/messages.ts";
 import { addFormerMembers } from "./failed_members.ts";
 import type { LocalNode } from "./local_node.ts";
-import { isActive, type MemberRecord } from "./members.ts";
+import { isActive, type TrackedMember } from "./members.ts";
 import type { StateMessages } from "./state_messages.ts";
 import type { MessageSource } from "./types.ts";
 import { inSerfCluster, lamportTimeOf } from "./serf.ts";
@@ -18,7 +18,7 @@ export interface StateExchangeOptions {
   /** Applies the merged state. */
   readonly stateMessages: StateMessages;
   /** Probes a member soon that the other node considers suspect or failed. */
-  readonly probeSoon: (record: MemberRecord) => void;
+  readonly probeSoon: (record: TrackedMember) => void;
 }
 
 /** The node that sent a full state. */
@@ -149,7 +149,7 @@ export class StateExchange {
    * in which one node speaks a version that they do not support, also if that node has failed or left
    * (`verifyProtocol` in memberlist's `state.go`).
    */
-  #presented(record: MemberRecord): PushPullNode {
+  #presented(record: TrackedMember): PushPullNode {
     const state = stateOf(record);
     const current = this.#node.self.member.versions[5];
     const [min, max, spoken, delegateMin, delegateMax] = state.versions;
@@ -216,7 +216,7 @@ export class StateExchange {
   }
 }
 
-function stateOf({ member }: MemberRecord): PushPullNode {
+function stateOf({ member }: TrackedMember): PushPullNode {
   const { name, address, meta, incarnation, state, versions } = member;
   return { name, address, meta, incarnation, state, versions };
 }

@@ -11,7 +11,7 @@ import { encodeMessage } from "../wire/codec.ts";
 import type { Alive, Dead, NodeState, PacketMessage, Suspect } from "../wire/messages.ts";
 import type { Answers } from "./gossip_rounds.ts";
 import type { LocalNode } from "./local_node.ts";
-import { aliveMessage, equalBytes, isActive, type MemberRecord, owned } from "./members.ts";
+import { aliveMessage, equalBytes, isActive, owned, type TrackedMember } from "./members.ts";
 import { decodeMeta } from "./meta.ts";
 import type { NameCheck } from "./name_check.ts";
 import { decide, type Decision } from "./precedence.ts";
@@ -27,7 +27,7 @@ export interface StateMessagesOptions {
   /** Checks conflicts over names. */
   readonly names: NameCheck;
   /** Called when a member has failed or left. */
-  readonly failedOrLeft: (record: MemberRecord) => void;
+  readonly failedOrLeft: (record: TrackedMember) => void;
 }
 
 /** A conflict over a name is reported at most once in this time. */
@@ -43,9 +43,9 @@ export class StateMessages {
   readonly #node: LocalNode;
   readonly #suspicions: SuspicionTimers;
   readonly #names: NameCheck;
-  readonly #failedOrLeft: (record: MemberRecord) => void;
+  readonly #failedOrLeft: (record: TrackedMember) => void;
   readonly #answers: Answers;
-  readonly #forgotten = new BoundedMap<string, { record: MemberRecord; untilMs: number }>({
+  readonly #forgotten = new BoundedMap<string, { record: TrackedMember; untilMs: number }>({
     max: FORGOTTEN_MAX,
   });
 
@@ -142,14 +142,14 @@ export class StateMessages {
    * only by a refutation: otherwise a node that was suspended would add it again. If it is removed before
    * its time, that holds for a while with any metadata, since nodes may still list it as alive.
    */
-  forget(record: MemberRecord, { isEarly }: { readonly isEarly: boolean }): void {
+  forget(record: TrackedMember, { isEarly }: { readonly isEarly: boolean }): void {
     const untilMs = isEarly ? this.#node.nowMs() + FORGOTTEN_MS : -Infinity;
     this.#forgotten.set(record.member.name, { record, untilMs });
     this.#node.remove(record);
   }
 
   /** Declares a member failed whose suspicion has timed out. */
-  expire(record: MemberRecord): void {
+  expire(record: TrackedMember): void {
     const { name, incarnation } = record.member;
     this.#setDeadOrLeft(record, { type: "dead", name, incarnation, from: this.#node.name });
   }
@@ -184,7 +184,7 @@ export class StateMessages {
     return record.member.state === "alive" ? undefined : this.#accusation(record);
   }
 
-  #decide(record: MemberRecord, claim: { claimed: NodeState; incarnation: number }): Decision {
+  #decide(record: TrackedMember, claim: { claimed: NodeState; incarnation: number }): Decision {
     const known = record.member;
     const newer = claim.incarnation - known.incarnation;
     return decide({ known: known.state, claimed: claim.claimed, newer, self: false });
@@ -226,14 +226,14 @@ export class StateMessages {
     if (evicted !== undefined) this.#evict(evicted);
   }
 
-  #evict(record: MemberRecord): void {
+  #evict(record: TrackedMember): void {
     this.#suspicions.end(record);
     this.#failedOrLeft(record);
     this.#node.remove(record);
   }
 
   #setAlive(
-    record: MemberRecord,
+    record: TrackedMember,
     { message, source }: { message: Alive; source: MessageSource },
   ): void {
     const before = record.member;
@@ -259,7 +259,7 @@ export class StateMessages {
     }
   }
 
-  #setDeadOrLeft(record: MemberRecord, message: Dead): void {
+  #setDeadOrLeft(record: TrackedMember, message: Dead): void {
     const left = message.from === message.name;
     this.#suspicions.end(record);
     this.#broadcast(message);
@@ -274,7 +274,7 @@ export class StateMessages {
     this.#node.emit({ type: "member_failed", member: record.member, by: message.from });
   }
 
-  #update(record: MemberRecord, changes: Partial<Member>): void {
+  #update(record: TrackedMember, changes: Partial<Member>): void {
     const before = record.member;
     const changed = changes.state !== undefined && changes.state !== before.state;
     const stateSinceMs = changed ? this.#node.nowMs() : before.stateSinceMs;
@@ -302,7 +302,7 @@ export class StateMessages {
    * Reports two nodes with one name, also to both of them: neither would learn it by gossip, since
    * each takes messages with its own name to be about itself.
    */
-  #reportConflict(record: MemberRecord, message: Alive): void {
+  #reportConflict(record: TrackedMember, message: Alive): void {
     const now = this.#node.nowMs();
     // A failed member has not its name for long: the other node may be the same machine.
     if (isActive(record.member.state)) this.#names.notice(message.name, message.address);
@@ -318,12 +318,12 @@ export class StateMessages {
   }
 
   /** Whether an ack or a packet came from the member within the last two probe intervals. */
-  #heardRecently(record: MemberRecord): boolean {
+  #heardRecently(record: TrackedMember): boolean {
     const lastMs = Math.max(record.ackedMs, record.heardMs);
     return this.#node.nowMs() - lastMs < 2 * this.#node.settings.probeIntervalMs;
   }
 
-  #accusation(record: MemberRecord): Suspect | Dead {
+  #accusation(record: TrackedMember): Suspect | Dead {
     const { name, incarnation, state } = record.member;
     return state === "left"
       ? { type: "dead", name, incarnation, from: name }
@@ -334,7 +334,7 @@ export class StateMessages {
    * Sends the suspect or dead message about a member to an address of the member, so that it can
    * refute it: at most once per probe interval. Returns whether it was sent.
    */
-  #sendAccusation(record: MemberRecord, to: Address): boolean {
+  #sendAccusation(record: TrackedMember, to: Address): boolean {
     const now = this.#node.nowMs();
     if (now - record.accusedMs < this.#node.settings.probeIntervalMs) return false;
     record.accusedMs = now;
@@ -350,7 +350,7 @@ export class StateMessages {
    * Sends and rebroadcasts the suspect or dead message about a member that others believe alive. Else
    * a live member could stay dead here and never learn of it (hashicorp/memberlist pull request 345).
    */
-  #rebroadcastAccusation(record: MemberRecord, source: MessageSource): void {
+  #rebroadcastAccusation(record: TrackedMember, source: MessageSource): void {
     if (!this.#sendAccusation(record, record.member.address) || source.rebroadcasts <= 0) return;
     if (this.#node.broadcasts.membership.has(record.member.name)) return;
     source.rebroadcasts--;

@@ -5,10 +5,10 @@
  */
 import { sameAddress } from "../../base/address.ts";
 import type { Address } from "../../runtime/runtime.ts";
-import type { Ping, PushPullNode, StreamMessage, User } from "../wire/messages.ts";
+import type { Ping, PushPullNode, StreamMessage, UserMessage } from "../wire/messages.ts";
 import type { LocalNode } from "./local_node.ts";
 import type { Joiner } from "./joiner.ts";
-import type { MemberRecord } from "./members.ts";
+import type { TrackedMember } from "./members.ts";
 import type { NameCheck } from "./name_check.ts";
 import type { FailureDetector } from "./detection/probe.ts";
 import type { StateExchange } from "./push_pull.ts";
@@ -18,7 +18,7 @@ import type { Exchange, ExchangePurpose, StreamSender } from "./types.ts";
 /** A ping over TCP from this node. */
 export interface StreamPingContext {
   /** The member to ping. */
-  readonly record: MemberRecord;
+  readonly record: TrackedMember;
   readonly timeoutMs: number;
   /** Sequence number of the probe that it belongs to; absent if it only tests TCP. */
   readonly sequence?: number;
@@ -46,7 +46,7 @@ export class Streams {
   readonly #node: LocalNode;
   readonly #options: StreamsOptions;
   readonly #pings = new Map<number, StreamPingContext & { readonly sent: number }>();
-  readonly #pushPulls = new Map<number, MemberRecord | undefined>();
+  readonly #pushPulls = new Map<number, TrackedMember | undefined>();
 
   constructor(options: StreamsOptions) {
     this.#node = options.node;
@@ -85,7 +85,7 @@ export class Streams {
   /** Handles a message on a stream that another node opened; returns the encoded reply, if any. */
   receive(
     from: StreamSender,
-    message: Exclude<StreamMessage, User>,
+    message: Exclude<StreamMessage, UserMessage>,
   ): Uint8Array | undefined {
     const { envelope } = this.#node.options;
     switch (message.type) {
@@ -161,7 +161,7 @@ export class Streams {
   }
 
   /** Notes that TCP to a member failed, here or in the application. */
-  streamFailed(record: MemberRecord): void {
+  streamFailed(record: TrackedMember): void {
     if (record.index >= 0) this.#options.reachability.streamFailed(record);
   }
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { LocalNode } from "./local_node.ts";
-import type { MemberRecord } from "./members.ts";
+import type { TrackedMember } from "./members.ts";
 import type { Streams } from "./streams.ts";
 
 /** Wait for the ack over UDP. */
@@ -16,7 +16,7 @@ export const STREAM_TIMEOUT_MS = 3_500;
 export type Verified = (over: "udp" | "tcp" | undefined) => void;
 
 interface Verification {
-  readonly record: MemberRecord;
+  readonly record: TrackedMember;
   readonly waiting: Verified[];
   readonly cancelTimer: () => void;
 }
@@ -33,7 +33,7 @@ export class Verifier {
   }
 
   /** Pings a member, unless that is in progress. Calls `done` once, never from inside this call. */
-  verify(record: MemberRecord, done: Verified): void {
+  verify(record: TrackedMember, done: Verified): void {
     const { name } = record.member;
     const pending = this.#pending.get(name);
     if (pending !== undefined) return void pending.waiting.push(done);

@@ -5,7 +5,7 @@
  */
 import { WireError } from "../../base/errors.ts";
 import { DATAGRAM_MAX_BYTES, PUSH_PULL_MAX_BYTES, PUSH_PULL_MAX_NODES } from "../../base/limits.ts";
-import { Fields } from "./fields.ts";
+import { BodyFields } from "./fields.ts";
 import {
   MESSAGE_TYPE,
   NODE_STATE,
@@ -15,7 +15,7 @@ import {
   type PushPullNode,
   type Source,
   type Suspect,
-  type User,
+  type UserMessage,
   type Versions,
   type WireMessage,
 } from "./messages.ts";
@@ -23,12 +23,12 @@ import type { ScanWindow } from "../../base/msgpack_scanner.ts";
 import { MessageWriter } from "./msgpack_writer.ts";
 
 /** The messages whose body is one MessagePack map: all but user messages and push/pulls. */
-export type MapMessage = Exclude<WireMessage, User | PushPull>;
+export type MapMessage = Exclude<WireMessage, UserMessage | PushPull>;
 
 /** Encoder and decoder of one message type. */
 interface Entry<M extends MapMessage> {
   write(writer: MessageWriter, message: M): void;
-  read(fields: Fields): M;
+  read(fields: BodyFields): M;
 }
 
 /** The fields that suspect and dead messages share. */
@@ -124,10 +124,11 @@ const ENTRIES: { readonly [T in MapMessage["type"]]: Entry<Extract<MapMessage, {
 };
 
 /** The message types of packets by type byte, without user messages, which have no map. */
-const PACKET_ENTRIES: ReadonlyMap<number, "ping" | Exclude<PacketMessage, User>["type"]> = new Map(
-  (["ping", "indirectPing", "ack", "nack", "suspect", "alive", "dead"] as const)
-    .map((type) => [MESSAGE_TYPE[type], type]),
-);
+const PACKET_ENTRIES: ReadonlyMap<number, "ping" | Exclude<PacketMessage, UserMessage>["type"]> =
+  new Map(
+    (["ping", "indirectPing", "ack", "nack", "suspect", "alive", "dead"] as const)
+      .map((type) => [MESSAGE_TYPE[type], type]),
+  );
 
 /**
  * Encodes one message, type byte included: a part of a packet, or the plaintext of a stream. Raises
@@ -151,7 +152,7 @@ export function encodeMessage(message: WireMessage): Uint8Array<ArrayBuffer> {
  * Encodes a user message for a stream, where a header with the length precedes the payload
  * (`sendUserMsg` in memberlist's `net.go`); `encodeMessage` encodes it for packets.
  */
-export function encodeStreamUser(message: User): Uint8Array<ArrayBuffer> {
+export function encodeStreamUser(message: UserMessage): Uint8Array<ArrayBuffer> {
   const { payload } = message;
   const writer = new MessageWriter({
     capacityBytes: payload.length + 24,
@@ -175,11 +176,11 @@ export function decodePacketMessage(bytes: Uint8Array): PacketMessage {
   if (type === undefined) {
     throw new WireError("unknown_type", `unknown message type ${number} in a packet`);
   }
-  return decodeBody(type, { window: { bytes, start: 1, end: bytes.length } });
+  return decodeMessageBody(type, { window: { bytes, start: 1, end: bytes.length } });
 }
 
 /** The position of a message's body in a byte array. */
-export interface Body {
+export interface BodyRange {
   /** The body starts at the window's start. */
   readonly window: ScanWindow;
   /** The body's length in bytes; absent if it has not been scanned yet. */
@@ -187,12 +188,12 @@ export interface Body {
 }
 
 /** Decodes the body of a message of the given type. Raises `WireError`. */
-export function decodeBody<T extends MapMessage["type"]>(
+export function decodeMessageBody<T extends MapMessage["type"]>(
   type: T,
-  body: Body,
+  body: BodyRange,
 ): Extract<MapMessage, { type: T }> {
   const entry: Entry<Extract<MapMessage, { type: T }>> = ENTRIES[type];
-  return entry.read(new Fields({ message: type, ...body }));
+  return entry.read(new BodyFields({ message: type, ...body }));
 }
 
 /** The header of a push/pull (`pushPullHeader`). */
@@ -209,8 +210,8 @@ export interface PushPullHeader {
  * Decodes the header of a push/pull. Raises `WireError`, with reason `too_large` if it declares more
  * than `PUSH_PULL_MAX_NODES` nodes or `PUSH_PULL_MAX_BYTES` bytes of user state.
  */
-export function decodePushPullHeader(body: Body): PushPullHeader {
-  const fields = new Fields({ message: "push/pull", ...body });
+export function decodePushPullHeader(body: BodyRange): PushPullHeader {
+  const fields = new BodyFields({ message: "push/pull", ...body });
   const join = fields.bool("Join");
   return {
     join,
@@ -223,8 +224,8 @@ export function decodePushPullHeader(body: Body): PushPullHeader {
 }
 
 /** Decodes one node of a push/pull. Raises `WireError`. */
-export function decodePushPullNode(body: Body): PushPullNode {
-  const fields = new Fields({ message: "push/pull node", ...body });
+export function decodePushPullNode(body: BodyRange): PushPullNode {
+  const fields = new BodyFields({ message: "push/pull node", ...body });
   return {
     name: fields.name("Name"),
     address: fields.address("Addr", "Port"),
@@ -236,16 +237,16 @@ export function decodePushPullNode(body: Body): PushPullNode {
 }
 
 /** Decodes the header of a user message on a stream: its length in bytes (`userMsgHeader`). Raises `WireError`. */
-export function decodeUserHeader(body: Body): number {
-  return new Fields({ message: "user", ...body }).uint("UserMsgLen");
+export function decodeUserHeader(body: BodyRange): number {
+  return new BodyFields({ message: "user", ...body }).uint("UserMsgLen");
 }
 
 /**
  * Decodes a compressed message (`compress`) and returns the compressed bytes. Raises `WireError`,
  * with reason `bad_compression` if the algorithm is not LZW.
  */
-export function decodeCompressed(body: Body): Uint8Array {
-  const fields = new Fields({ message: "compress", ...body });
+export function decodeCompressed(body: BodyRange): Uint8Array {
+  const fields = new BodyFields({ message: "compress", ...body });
   const algorithm = fields.uint("Algo");
   if (algorithm !== 0) {
     throw new WireError(
@@ -274,7 +275,7 @@ function writeSource(writer: MessageWriter, source: Source): void {
   writer.key("SourcePort").uint(source.address.port);
 }
 
-function readSource(fields: Fields): { source?: Source } {
+function readSource(fields: BodyFields): { source?: Source } {
   const address = fields.optionalAddress("SourceAddr", "SourcePort");
   const name = fields.optionalName("SourceNode");
   return address === undefined ? {} : { source: { address, name } };
@@ -287,7 +288,7 @@ function writeAccusation(writer: MessageWriter, { incarnation, name, from }: Acc
   writer.key("Node").text(name);
 }
 
-function readAccusation(fields: Fields): Accusation {
+function readAccusation(fields: BodyFields): Accusation {
   return {
     incarnation: fields.uint("Incarnation"),
     name: fields.name("Node"),
@@ -296,7 +297,7 @@ function readAccusation(fields: Fields): Accusation {
 }
 
 /** Reads `Vsn`: all zero if the peer sends fewer than six bytes, which memberlist treats as invalid. */
-function readVersions(fields: Fields): Versions {
+function readVersions(fields: BodyFields): Versions {
   const bytes = fields.bytes("Vsn", VERSIONS_MAX_BYTES);
   if (bytes.length < 6) return [0, 0, 0, 0, 0, 0];
   return [bytes[0]!, bytes[1]!, bytes[2]!, bytes[3]!, bytes[4]!, bytes[5]!];
@@ -320,7 +321,7 @@ function writeMap<M extends MapMessage>(writer: MessageWriter, message: M): void
   entry.write(writer, message);
 }
 
-function encodeUser(message: User): Uint8Array<ArrayBuffer> {
+function encodeUser(message: UserMessage): Uint8Array<ArrayBuffer> {
   const bytes = new Uint8Array(1 + message.payload.length);
   bytes[0] = MESSAGE_TYPE.user;
   bytes.set(message.payload, 1);

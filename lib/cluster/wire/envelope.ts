@@ -20,8 +20,8 @@ import {
 } from "./compound.ts";
 import {
   type EncryptionVersion,
+  GCM_NONCE_BYTES,
   type Keyring,
-  NONCE_BYTES,
   sealedBytes,
   sealOverheadBytes,
 } from "./keyring.ts";
@@ -241,7 +241,7 @@ export class Envelope {
   ): Uint8Array<ArrayBuffer> {
     return options.keyring.seal(plaintext, {
       version: this.#version,
-      nonce: this.options.random.bytes(NONCE_BYTES),
+      nonce: this.options.random.bytes(GCM_NONCE_BYTES),
       associatedData: options.associatedData,
       headBytes: options.headBytes,
     });

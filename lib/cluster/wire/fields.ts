@@ -26,7 +26,7 @@ const NO_BYTES = new Uint8Array(0);
  * push/pull are known already, so that objects for all fields would be garbage at once. All methods
  * raise `WireError`, which names the message and the field.
  */
-export class Fields {
+export class BodyFields {
   readonly #message: string;
   readonly #bytes: Uint8Array;
   /** Start and end of each key's text; the value follows the end. */

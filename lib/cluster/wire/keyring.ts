@@ -12,7 +12,7 @@ import { contentLines } from "../../base/text_encoding.ts";
 import { gcm } from "../../std/aes_gcm.ts";
 
 /** Length of a nonce, in bytes. */
-export const NONCE_BYTES = 12;
+export const GCM_NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const BLOCK_BYTES = 16;
 
@@ -26,7 +26,7 @@ export type EncryptionVersion = 0 | 1;
 export interface SealOptions {
   /** Decides about padding. */
   readonly version: EncryptionVersion;
-  /** `NONCE_BYTES` bytes, never the same twice with one key. */
+  /** `GCM_NONCE_BYTES` bytes, never the same twice with one key. */
   readonly nonce: Uint8Array;
   /** Bytes that are authenticated but not part of the message; may be empty. */
   readonly associatedData: Uint8Array;
@@ -37,12 +37,12 @@ export interface SealOptions {
 /** Length of what `seal` makes of `plaintextBytes` bytes, without a reserved header. */
 export function sealedBytes(plaintextBytes: number, version: EncryptionVersion): number {
   const padding = version === 0 ? BLOCK_BYTES - (plaintextBytes % BLOCK_BYTES) : 0;
-  return 1 + NONCE_BYTES + plaintextBytes + padding + TAG_BYTES;
+  return 1 + GCM_NONCE_BYTES + plaintextBytes + padding + TAG_BYTES;
 }
 
 /** The most bytes that `seal` adds to a plaintext (`encryptOverhead` in memberlist's `security.go`). */
 export function sealOverheadBytes(version: EncryptionVersion): number {
-  return 1 + NONCE_BYTES + TAG_BYTES + (version === 0 ? BLOCK_BYTES : 0);
+  return 1 + GCM_NONCE_BYTES + TAG_BYTES + (version === 0 ? BLOCK_BYTES : 0);
 }
 
 /** Options of a `Keyring`. */
@@ -110,11 +110,11 @@ export class Keyring {
    */
   seal(plaintext: Uint8Array, options: SealOptions): Uint8Array<ArrayBuffer> {
     const { version, nonce, associatedData, headBytes = 0 } = options;
-    if (nonce.length !== NONCE_BYTES) {
-      throw new RangeError(`a nonce of ${nonce.length} bytes: expected ${NONCE_BYTES}`);
+    if (nonce.length !== GCM_NONCE_BYTES) {
+      throw new RangeError(`a nonce of ${nonce.length} bytes: expected ${GCM_NONCE_BYTES}`);
     }
     const padded = version === 0 ? pad(plaintext) : plaintext;
-    const at = headBytes + 1 + NONCE_BYTES;
+    const at = headBytes + 1 + GCM_NONCE_BYTES;
     const sealed = new Uint8Array(at + padded.length + TAG_BYTES);
     sealed[headBytes] = version;
     sealed.set(nonce, headBytes + 1);
@@ -164,17 +164,17 @@ export class Keyring {
     key: Uint8Array,
     { sealed, associatedData }: { sealed: Uint8Array; associatedData: Uint8Array },
   ): Uint8Array | undefined {
-    const nonce = sealed.subarray(1, 1 + NONCE_BYTES);
+    const nonce = sealed.subarray(1, 1 + GCM_NONCE_BYTES);
     const end = sealed.length - TAG_BYTES;
     const algorithm = nativeAlgorithm(key);
     try {
       if (algorithm === undefined) {
-        return gcm(key, nonce, associatedData).decrypt(sealed.subarray(1 + NONCE_BYTES));
+        return gcm(key, nonce, associatedData).decrypt(sealed.subarray(1 + GCM_NONCE_BYTES));
       }
       const decipher = createDecipheriv(algorithm, key, nonce, { authTagLength: TAG_BYTES });
       if (associatedData.length > 0) decipher.setAAD(Buffer.from(associatedData));
       decipher.setAuthTag(Buffer.from(sealed.buffer, sealed.byteOffset + end, TAG_BYTES));
-      const plaintext = decipher.update(sealed.subarray(1 + NONCE_BYTES, end));
+      const plaintext = decipher.update(sealed.subarray(1 + GCM_NONCE_BYTES, end));
       decipher.final();
       // Some methods of a Buffer differ from those of Uint8Array.
       return new Uint8Array(plaintext.buffer, plaintext.byteOffset, plaintext.length);

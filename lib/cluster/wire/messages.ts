@@ -115,7 +115,7 @@ export interface Dead {
 }
 
 /** User message: opaque bytes of the application. */
-export interface User {
+export interface UserMessage {
   readonly type: "user";
   /** A view into the packet or stream that held it. */
   readonly payload: Uint8Array;
@@ -168,8 +168,8 @@ export type PacketMessage =
   | Suspect
   | Alive
   | Dead
-  | User;
+  | UserMessage;
 /** The messages that a stream carries; `ping` and `ack` are memberlist's TCP fallback ping. */
-export type StreamMessage = PushPull | User | Ping | Ack | ErrorReply;
+export type StreamMessage = PushPull | UserMessage | Ping | Ack | ErrorReply;
 /** Every message. */
 export type WireMessage = PacketMessage | StreamMessage;

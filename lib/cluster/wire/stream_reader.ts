@@ -15,9 +15,9 @@ import {
 } from "../../base/limits.ts";
 import { getUint32 } from "./uint32.ts";
 import {
-  type Body,
-  decodeBody,
+  type BodyRange,
   decodeCompressed,
+  decodeMessageBody,
   decodePushPullHeader,
   decodePushPullNode,
   decodeUserHeader,
@@ -29,7 +29,7 @@ import {
   type PushPull,
   type PushPullNode,
   type StreamMessage,
-  type User,
+  type UserMessage,
 } from "./messages.ts";
 import { ValueScanner } from "../../base/msgpack_scanner.ts";
 
@@ -194,11 +194,11 @@ function* readPlain(input: Input): Reading<StreamMessage> {
     case MESSAGE_TYPE.user:
       return yield* readUser(input);
     case MESSAGE_TYPE.ping:
-      return decodeBody("ping", yield* input.value(DATAGRAM_MAX_BYTES));
+      return decodeMessageBody("ping", yield* input.value(DATAGRAM_MAX_BYTES));
     case MESSAGE_TYPE.ack:
-      return decodeBody("ack", yield* input.value(DATAGRAM_MAX_BYTES));
+      return decodeMessageBody("ack", yield* input.value(DATAGRAM_MAX_BYTES));
     case MESSAGE_TYPE.error:
-      return decodeBody("error", yield* input.value(DATAGRAM_MAX_BYTES));
+      return decodeMessageBody("error", yield* input.value(DATAGRAM_MAX_BYTES));
     default:
       throw new WireError("unknown_type", `unknown message type ${type} on a stream`);
   }
@@ -223,7 +223,7 @@ function* readPushPull(input: Input): Reading<PushPull> {
   };
 }
 
-function* readUser(input: Input): Reading<User> {
+function* readUser(input: Input): Reading<UserMessage> {
   const length = decodeUserHeader(yield* input.value(HEADER_MAX_BYTES));
   checkLength(length, { most: GOSSIP_MESSAGE_MAX_BYTES, what: "a user message" });
   yield* input.need(length);
@@ -324,7 +324,7 @@ class Input {
   }
 
   /** Yields until one MessagePack value of at most `limitBytes` has arrived, and removes it. */
-  *value(limitBytes: number): Reading<Required<Body>> {
+  *value(limitBytes: number): Reading<Required<BodyRange>> {
     const scanner = new ValueScanner({ limitBytes });
     for (;;) {
       this.#join();

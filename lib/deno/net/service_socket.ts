@@ -16,7 +16,7 @@ export interface ServiceSocket {
 }
 
 /** An address to connect to. */
-export interface Endpoint {
+export interface SocketEndpoint {
   /** An IP address. */
   readonly address: string;
   readonly port: number;
@@ -25,7 +25,7 @@ export interface Endpoint {
 }
 
 /** Opens a TCP connection. */
-export async function openTcp({ address, port, signal }: Endpoint): Promise<Deno.TcpConn> {
+export async function openTcp({ address, port, signal }: SocketEndpoint): Promise<Deno.TcpConn> {
   const connection = await Deno.connect({ hostname: address, port, signal });
   // The signal may have aborted between the end of the handshake and this line.
   if (signal.aborted) {

@@ -10,14 +10,14 @@ import { Body, JSON_TYPE, jsonBody, send, sendJson } from "../answers.ts";
 import type { App, AppEnvironment, HttpContext } from "../context.ts";
 import { HttpError } from "../errors.ts";
 import { REQUESTS_MAX } from "../limits.ts";
-import type { Sessions } from "../sessions.ts";
+import type { LoginSessions } from "../sessions.ts";
 import { Changes } from "./changes.ts";
-import { Client } from "./client.ts";
+import { CallerClient } from "./client.ts";
 import { EventStreams } from "./events.ts";
-import { mustKnow, type Query, readBody, readCredential, readQuery } from "./input.ts";
+import { mustKnow, type Query, readCredential, readQuery, readRequestBody } from "./input.ts";
 import { openApiDocument } from "./openapi.ts";
 import { fetchStatus, narrow, statusBody } from "./reads.ts";
-import { type Route, ROUTES, sessionRecord } from "./routes.ts";
+import { type ApiRoute, ROUTES, sessionRecord } from "./routes.ts";
 import { Shared } from "./shared.ts";
 import { whyNot } from "./writes.ts";
 
@@ -30,8 +30,8 @@ const VIEWER: Caller = { role: "view" };
 /** The routes under `API_PATH`. */
 export class Api {
   readonly #context: HttpContext;
-  readonly #sessions: Sessions;
-  readonly #viewer: Client;
+  readonly #sessions: LoginSessions;
+  readonly #viewer: CallerClient;
   readonly #bodies: Shared<Body>;
   readonly #fleet: Shared<FleetStatus>;
   readonly #streams: EventStreams;
@@ -41,11 +41,11 @@ export class Api {
   /** To be mounted at `API_PATH`. */
   readonly app: App = new Hono();
 
-  constructor(context: HttpContext, sessions: Sessions) {
+  constructor(context: HttpContext, sessions: LoginSessions) {
     const { app } = this;
     this.#context = context;
     this.#sessions = sessions;
-    this.#viewer = new Client(context, VIEWER);
+    this.#viewer = new CallerClient(context, VIEWER);
     this.#bodies = new Shared(context.timers);
     this.#fleet = new Shared(context.timers);
     this.#streams = new EventStreams({ context, watch: () => this.#watch() });
@@ -58,8 +58,8 @@ export class Api {
       return c.newResponse(this.#streams.open(sessions.authenticate(c)), { headers });
     });
     app.post("/session", async (c) => {
-      const visitor = sessions.logIn(c, readCredential(await readBody(c.req.raw)));
-      return await sendJson(c, sessionRecord(new Client(context, visitor.caller), visitor));
+      const visitor = sessions.logIn(c, readCredential(await readRequestBody(c.req.raw)));
+      return await sendJson(c, sessionRecord(new CallerClient(context, visitor.caller), visitor));
     });
     app.delete("/session", (c) => {
       sessions.logOut(c);
@@ -76,22 +76,22 @@ export class Api {
     this.#streams.stop();
   }
 
-  async #answer(c: Context<AppEnvironment>, route: Route): Promise<Response> {
+  async #answer(c: Context<AppEnvironment>, route: ApiRoute): Promise<Response> {
     const visitor = this.#sessions.authenticate(c);
-    const client = new Client(this.#context, visitor.caller);
+    const client = new CallerClient(this.#context, visitor.caller);
     const refusal = route.needs && whyNot(client, route.needs);
     if (refusal) throw new HttpError("forbidden", refusal);
     const nowMs = this.#context.clock.wallMs();
     const query = readQuery(c.req.queries(), { known: route.query ?? [], nowMs });
     const empty = Object.keys(c.req.queries()).filter((name) => !(name in query));
     if (empty.length > 0) c.header("x-gossipcheck-ignored", empty.join(", "));
-    const body = route.method === "POST" ? await readBody(c.req.raw) : {};
+    const body = route.method === "POST" ? await readRequestBody(c.req.raw) : {};
     if (route.body === undefined) mustKnow("field", Object.keys(body), []);
     if (this.#answering >= REQUESTS_MAX) {
       throw new HttpError("busy", `${REQUESTS_MAX} requests are being answered; try again`);
     }
     const key = c.req.param("key") ?? "";
-    const compute = async (client: Client) => {
+    const compute = async (client: CallerClient) => {
       const status = () => this.#status(query);
       const result = await route.answer({ client, visitor, key, query, body, status });
       return result instanceof Body ? result : jsonBody(result);

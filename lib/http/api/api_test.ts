@@ -5,7 +5,7 @@ import { OWNER } from "../../access/caller.ts";
 import { statusPages } from "../../api/paged_replies.ts";
 import { statusRecord } from "../../status/fleet_records.ts";
 import { Unsent } from "../unsent.ts";
-import { STREAMS_MAX } from "../limits.ts";
+import { EVENT_STREAMS_MAX } from "../limits.ts";
 import { Api } from "./api.ts";
 
 /** The API of a daemon whose fleet is `state.fleet`. */
@@ -90,7 +90,7 @@ Deno.test("a reader that stalls gets one event for all that it has missed", asyn
 
 Deno.test("streams beyond the maximum are refused until one closes", async () => {
   const { request, follow } = bench(1);
-  const pages = await Promise.all(Array.from({ length: STREAMS_MAX }, follow));
+  const pages = await Promise.all(Array.from({ length: EVENT_STREAMS_MAX }, follow));
   assertEquals((await request("/events")).status, 503);
   await pages[0]!.close();
   pages[0] = await follow();

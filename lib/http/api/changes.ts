@@ -6,7 +6,7 @@
 import { fingerprintOf } from "../../status/fingerprint.ts";
 import type { FleetStatus } from "../../status/fleet_model.ts";
 import type { BatchInfo } from "../../status/read_model.ts";
-import type { Client } from "./client.ts";
+import type { CallerClient } from "./client.ts";
 import { hashOf } from "../secrets.ts";
 import type { Topic } from "./types.ts";
 
@@ -26,7 +26,7 @@ export interface Poll {
 
 /** Compares each poll with the one before, from its construction to `close`. */
 export class Changes {
-  readonly #client: Client;
+  readonly #client: CallerClient;
   readonly #readStatus: () => Promise<FleetStatus>;
   readonly #hashes = new Map<Topic, string>();
   /** What the daemon has reported since the last poll. */
@@ -37,7 +37,7 @@ export class Changes {
   /** Ends the subscription to the daemon's events. */
   readonly close: () => void;
 
-  constructor(client: Client, readStatus: () => Promise<FleetStatus>) {
+  constructor(client: CallerClient, readStatus: () => Promise<FleetStatus>) {
     this.#client = client;
     this.#readStatus = readStatus;
     this.close = client.context.watch((topic) => this.#reported.add(topic));

@@ -21,7 +21,7 @@ const CODES: Readonly<Record<ReplyErrorCode, ErrorRecord["code"]>> = {
 };
 
 /** The daemon as one caller sees it. An `error` reply is raised as `HttpError`. */
-export class Client extends ApiClient {
+export class CallerClient extends ApiClient {
   readonly context: HttpContext;
   /** Whose role applies. */
   readonly caller: Caller;

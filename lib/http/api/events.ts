@@ -8,7 +8,7 @@ import { TimerSet } from "../../runtime/timer_set.ts";
 import { isoTime } from "../../status/text/times.ts";
 import type { HttpContext, Visitor } from "../context.ts";
 import { HttpError } from "../errors.ts";
-import { STREAMS_MAX } from "../limits.ts";
+import { EVENT_STREAMS_MAX } from "../limits.ts";
 import type { Changes } from "./changes.ts";
 import { type Events, type Topic, TOPICS } from "./types.ts";
 
@@ -48,9 +48,9 @@ export class EventStreams {
   /** A new stream. Raises `HttpError`. */
   open(visitor: Visitor): ReadableStream<Uint8Array> {
     if (this.#isStopped) throw new HttpError("busy", "this daemon is stopping; try another one");
-    if (this.#readers.size >= STREAMS_MAX) {
+    if (this.#readers.size >= EVENT_STREAMS_MAX) {
       const remedy = "close a page, or use another node";
-      throw new HttpError("busy", `${STREAMS_MAX} event streams are open: ${remedy}`);
+      throw new HttpError("busy", `${EVENT_STREAMS_MAX} event streams are open: ${remedy}`);
     }
     const reader: Reader = { visitor, topics: new Set(TOPICS), isHeartbeatDue: true, wake() {} };
     let isNew = true;

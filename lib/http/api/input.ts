@@ -88,7 +88,9 @@ export function readQuery(
 }
 
 /** The JSON object in the body of a request; an empty body counts as `{}`. */
-export async function readBody(request: Request): Promise<Readonly<Record<string, unknown>>> {
+export async function readRequestBody(
+  request: Request,
+): Promise<Readonly<Record<string, unknown>>> {
   const chunks: Uint8Array[] = [];
   let length = 0;
   try {

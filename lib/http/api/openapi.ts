@@ -6,7 +6,7 @@
 import { VERSION } from "../../base/version.ts";
 import { JSON_TYPE } from "../answers.ts";
 import type { Query } from "./input.ts";
-import { type Route, ROUTES } from "./routes.ts";
+import { type ApiRoute, ROUTES } from "./routes.ts";
 import SCHEMAS from "./records.schema.json" with { type: "json" };
 import { TOPICS } from "./types.ts";
 import { ROLE_OF } from "./writes.ts";
@@ -93,7 +93,7 @@ export function openApiDocument(): object {
   };
 }
 
-function operationOf(route: Route): object {
+function operationOf(route: ApiRoute): object {
   const { name, path, summary, query = [], body, response, status, needs } = route;
   const inPath = /\{(\w+)\}/.exec(path)?.slice(1) ?? [];
   return {

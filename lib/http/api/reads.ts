@@ -37,7 +37,7 @@ import {
 } from "../../status/schedule_records.ts";
 import { Body } from "../answers.ts";
 import { HttpError } from "../errors.ts";
-import type { Client } from "./client.ts";
+import type { CallerClient } from "./client.ts";
 import type { Query } from "./input.ts";
 import type { MemberDetailRecord } from "./types.ts";
 
@@ -47,13 +47,17 @@ const MEMBERS_PER_TURN = 100;
 const DETAILED_MEMBERS = 10;
 
 /** The status of the members that a query selects. */
-export async function fetchStatus(client: Client, query: Query): Promise<FleetStatus> {
+export async function fetchStatus(client: CallerClient, query: Query): Promise<FleetStatus> {
   if (query.nodes) mustKnowNames(query, await client.members());
   return await client.status(targetOf(query));
 }
 
 /** The part of a status that `schedule` and `check` select. For a check, a few members are asked. */
-export async function narrow(client: Client, all: FleetStatus, query: Query): Promise<FleetStatus> {
+export async function narrow(
+  client: CallerClient,
+  all: FleetStatus,
+  query: Query,
+): Promise<FleetStatus> {
   const { schedule, check } = query;
   mustKnowCheck(query, all.schedules);
   const status = schedule === undefined ? all : statusOfSchedule(all, schedule);
@@ -69,7 +73,7 @@ export async function narrow(client: Client, all: FleetStatus, query: Query): Pr
 
 /** A `StatusRecord`. */
 export function statusBody(
-  client: Pick<Client, "pause">,
+  client: Pick<CallerClient, "pause">,
   status: FleetStatus,
   { passing = true }: Query,
 ): Promise<Body> {
@@ -80,7 +84,7 @@ export function statusBody(
 
 /** A document with the list `nodes`, encoded in parts: that of a large fleet would stall the daemon. */
 async function bodyWithNodes<T>(
-  client: Pick<Client, "pause">,
+  client: Pick<CallerClient, "pause">,
   head: object,
   nodes: readonly T[],
   recordsOf: (part: T[]) => readonly object[],
@@ -96,7 +100,7 @@ async function bodyWithNodes<T>(
 }
 
 /** The members that a query selects, in the order of their names. */
-export async function members(client: Client, query: Query): Promise<MembersRecord> {
+export async function members(client: CallerClient, query: Query): Promise<MembersRecord> {
   const all = await client.members();
   mustKnowNames(query, all);
   const target = targetOf(query);
@@ -105,7 +109,7 @@ export async function members(client: Client, query: Query): Promise<MembersReco
 }
 
 /** One member, which is asked for all its checks. */
-export async function member(client: Client, name: string): Promise<MemberDetailRecord> {
+export async function member(client: CallerClient, name: string): Promise<MemberDetailRecord> {
   const info = (await client.members()).find((each) => each.name === name);
   if (info === undefined) throw new HttpError("not_found", `no member is named ${quote(name)}`);
   const fleet = await client.status({ nodes: [name] });
@@ -118,12 +122,12 @@ export async function member(client: Client, name: string): Promise<MemberDetail
 }
 
 /** All schedules. */
-export async function schedules(client: Client): Promise<SchedulesRecord> {
+export async function schedules(client: CallerClient): Promise<SchedulesRecord> {
   return { schedules: (await client.schedules()).map(scheduleRecord) };
 }
 
 /** One schedule; with the fields of its checks if the caller may read its definition. */
-export async function schedule(client: Client, name: string): Promise<ScheduleRecord> {
+export async function schedule(client: CallerClient, name: string): Promise<ScheduleRecord> {
   const info = await findSchedule(client, name);
   const request = { type: "entry", collection: DEFINITIONS, key: name } as const;
   const { entry } = client.denial(request) ? {} : await client.ask(request);
@@ -134,7 +138,7 @@ export async function schedule(client: Client, name: string): Promise<ScheduleRe
 }
 
 /** The schedule with a name. */
-export async function findSchedule(client: Client, name: string): Promise<ScheduleInfo> {
+export async function findSchedule(client: CallerClient, name: string): Promise<ScheduleInfo> {
   const info = (await client.schedules()).find((each) => each.name === name);
   if (info !== undefined) return info;
   throw new HttpError("not_found", `there is no schedule ${quote(name)}`);
@@ -142,7 +146,7 @@ export async function findSchedule(client: Client, name: string): Promise<Schedu
 
 /** The newest batches; `more` if older ones are left out. */
 export async function batches(
-  client: Client,
+  client: CallerClient,
   { since, nodes }: Query,
 ): Promise<BatchesRecord> {
   const reply = await client.ask({ type: "batches", sinceMs: since, nodes });
@@ -152,12 +156,12 @@ export async function batches(
 
 /** The `ReportRecord` of a batch as it is now. */
 export async function batch(
-  client: Client,
+  client: CallerClient,
   id: string,
   { nodes, strict = false }: Query,
 ): Promise<Body> {
   const builder = new ReportBuilder({ strict });
-  for (const reply of await client.replies({ type: "results", batchId: batchIdOf(id) })) {
+  for (const reply of await client.replies({ type: "results", batchId: parseBatchId(id) })) {
     addReply(builder, nodes ? replyAbout(nodes, reply) : reply);
     if (reply.type === "progress") await client.pause();
   }
@@ -169,7 +173,7 @@ export async function batch(
 }
 
 /** A whole batch id in either case, as the daemon knows it. */
-export function batchIdOf(text: string): string {
+export function parseBatchId(text: string): string {
   const id = text.replace(/[a-z]/g, (letter) => letter.toUpperCase());
   if (isBatchId(id)) return id;
   throw new HttpError("not_found", `${quote(text)} is not a batch id: expected all 26 characters`);
@@ -177,7 +181,7 @@ export function batchIdOf(text: string): string {
 
 /** The events that a query selects. */
 export async function history(
-  client: Client,
+  client: CallerClient,
   { since, until, limit, nodes, check, timeline }: Query,
 ): Promise<HistoryRecord> {
   const [from, to] = [since, until].map((timeMs) => timeMs === undefined ? timeMs : { timeMs });
@@ -193,7 +197,10 @@ export async function history(
 }
 
 /** The availability of the schedules, or of one and its checks. */
-export async function availability(client: Client, query: Query): Promise<AvailabilityRecord> {
+export async function availability(
+  client: CallerClient,
+  query: Query,
+): Promise<AvailabilityRecord> {
   const { period = "day", schedule, check } = query;
   mustKnowCheck(query, await client.schedules());
   return availabilityRecord(

@@ -8,7 +8,7 @@ import { silenceRecord } from "../../status/silence_model.ts";
 import { isoTime } from "../../status/text/times.ts";
 import type { Body } from "../answers.ts";
 import type { Visitor } from "../context.ts";
-import type { Client } from "./client.ts";
+import type { CallerClient } from "./client.ts";
 import { type Query, readComment } from "./input.ts";
 import * as reads from "./reads.ts";
 import type { Ability, SessionRecord } from "./types.ts";
@@ -25,7 +25,7 @@ import {
 
 /** An authenticated request, with its input read. */
 export interface Call {
-  readonly client: Client;
+  readonly client: CallerClient;
   readonly visitor: Visitor;
   /** The part of the path that is in braces. */
   readonly key: string;
@@ -36,7 +36,7 @@ export interface Call {
 }
 
 /** One route. Each needs a token. */
-export interface Route {
+export interface ApiRoute {
   /** Its `operationId`. */
   readonly name: string;
   readonly method: "GET" | "POST" | "DELETE";
@@ -70,7 +70,7 @@ const BATCH_STEPS = {
 } as const;
 
 /** All routes but those of the event stream, of logging in and out, and of the OpenAPI document. */
-export const ROUTES: readonly Route[] = [
+export const ROUTES: readonly ApiRoute[] = [
   {
     name: "getStatus",
     method: "GET",
@@ -116,7 +116,7 @@ export const ROUTES: readonly Route[] = [
     response: "Schedule",
     answer: ({ client, key }) => reads.schedule(client, key),
   },
-  ...(["pause", "resume", "run"] as const).map((step): Route => ({
+  ...(["pause", "resume", "run"] as const).map((step): ApiRoute => ({
     name: `${step}Schedule`,
     method: "POST",
     path: `/schedules/{name}/${step}`,
@@ -146,7 +146,7 @@ export const ROUTES: readonly Route[] = [
     isShared: true,
     answer: ({ client, key, query }) => reads.batch(client, key, query),
   },
-  ...(["pause", "resume", "cancel"] as const).map((step): Route => ({
+  ...(["pause", "resume", "cancel"] as const).map((step): ApiRoute => ({
     name: `${step}Batch`,
     method: "POST",
     path: `/batches/{id}/${step}`,
@@ -227,7 +227,7 @@ export const ROUTES: readonly Route[] = [
 ];
 
 /** The document of `/session`. */
-export function sessionRecord(client: Client, { expiresAtMs }: Visitor): SessionRecord {
+export function sessionRecord(client: CallerClient, { expiresAtMs }: Visitor): SessionRecord {
   const { caller, context: { node, clock } } = client;
   const reasons = (Object.keys(ROLE_OF) as Ability[])
     .map((ability) => [ability, whyNot(client, ability)] as const);

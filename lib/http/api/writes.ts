@@ -19,9 +19,9 @@ import {
   type SilenceChangesRecord,
 } from "../../status/silence_model.ts";
 import { HttpError } from "../errors.ts";
-import type { Client } from "./client.ts";
+import type { CallerClient } from "./client.ts";
 import { readSilence } from "./input.ts";
-import { batchIdOf } from "./reads.ts";
+import { parseBatchId } from "./reads.ts";
 import type { Ability } from "./types.ts";
 
 /** The name that stands for the daemon's own token. */
@@ -36,7 +36,7 @@ export const ROLE_OF: Readonly<Record<Ability, NeededRole>> = {
 };
 
 /** Why the caller lacks an ability; undefined if it has it. */
-export function whyNot({ caller, context }: Client, ability: Ability): string | undefined {
+export function whyNot({ caller, context }: CallerClient, ability: Ability): string | undefined {
   const refusal = roleRefusal(caller, ROLE_OF[ability]);
   if (refusal !== undefined) return refusal;
   if (ability === "pause" || ability === "cancel" || !context.needsSignatures) return undefined;
@@ -46,7 +46,7 @@ export function whyNot({ caller, context }: Client, ability: Ability): string | 
 
 /** Adds the silence in the body of a request. */
 export async function addSilence(
-  client: Client,
+  client: CallerClient,
   body: Readonly<Record<string, unknown>>,
 ): Promise<SilenceChangeRecord> {
   const order = readSilence(body);
@@ -57,7 +57,7 @@ export async function addSilence(
 
 /** Removes the silence with an id. */
 export async function removeSilence(
-  client: Client,
+  client: CallerClient,
   id: string,
   comment: string | undefined,
 ): Promise<SilenceChangeRecord> {
@@ -68,7 +68,7 @@ export async function removeSilence(
 
 /** Ends the maintenance of the members in the body of a request. */
 export async function endMaintenance(
-  client: Client,
+  client: CallerClient,
   body: Readonly<Record<string, unknown>>,
 ): Promise<SilenceChangesRecord> {
   const order = readSilence(body, { kind: "maintenance", known: ["nodes", "target", "comment"] });
@@ -76,7 +76,11 @@ export async function endMaintenance(
   return { silences: done.map(silenceChangeRecord) };
 }
 
-function changesOf(client: Client, comment?: string, warnings: string[] = []): SilenceChanges {
+function changesOf(
+  client: CallerClient,
+  comment?: string,
+  warnings: string[] = [],
+): SilenceChanges {
   const { caller: { token: author = OWNER_NAME }, context: { clock, random } } = client;
   const warn = (problem: string) => void warnings.push(problem);
   const writer = writerOf(client, comment);
@@ -85,7 +89,7 @@ function changesOf(client: Client, comment?: string, warnings: string[] = []): S
 
 /** Pauses, resumes or runs a schedule. */
 export async function controlSchedule(
-  client: Client,
+  client: CallerClient,
   key: string,
   step: ControlStep,
   comment: string | undefined,
@@ -104,18 +108,18 @@ export async function controlSchedule(
 
 /** Pauses, resumes or cancels a batch. */
 export async function steerBatch(
-  client: Client,
+  client: CallerClient,
   id: string,
   step: "pause" | "resume" | "cancel",
 ): Promise<object> {
-  const batchId = batchIdOf(id);
+  const batchId = parseBatchId(id);
   const done = await client.ask({ type: step, batchId });
   return step === "cancel"
     ? cancelRecord({ ...done, batchId })
     : { batch: batchId, [STEP_DONE[step]]: true };
 }
 
-function writerOf(client: Client, comment?: string): EntryWriter {
+function writerOf(client: CallerClient, comment?: string): EntryWriter {
   return new EntryWriter(
     client,
     () => ({ atMs: Math.floor(client.context.clock.wallMs()), comment }),

@@ -6,7 +6,7 @@
 import { Fragment, h, useEffect, useMemo, useRef, useState, type VNode } from "../../std/preact.ts";
 import type { SessionRecord } from "../api/types.ts";
 import { Connection } from "./data/connection.ts";
-import { messageOf } from "./data/request.ts";
+import { describeError } from "./data/request.ts";
 import { href, parseRoute, type Route } from "./data/route.ts";
 import { SHELL, type Shell, useConnectionState, useShell } from "./data/shell.ts";
 import { FleetStatus } from "./data/status.tsx";
@@ -74,7 +74,7 @@ export function App(
   const logOut = () =>
     shell.connection.request("session", { method: "DELETE" }).then(
       () => onEnd("You have logged out."),
-      (error) => shell.notify(messageOf(error), "problem"),
+      (error) => shell.notify(describeError(error), "problem"),
     );
   return (
     <SHELL.Provider value={shell}>

@@ -6,7 +6,7 @@
 import { h, options, render, useEffect, useState, type VNode } from "../../std/preact.ts";
 import type { SessionRecord } from "../api/types.ts";
 import { App } from "./app.tsx";
-import { ApiError, messageOf, request } from "./data/request.ts";
+import { ApiError, describeError, request } from "./data/request.ts";
 import { applyStoredTheme } from "./data/theme.ts";
 import { escaped, shownText } from "./model/words.ts";
 import { Login } from "./views/login.tsx";
@@ -29,13 +29,15 @@ async function enter(): Promise<Access> {
   if (hash.startsWith(LOGIN_PREFIX)) {
     history.replaceState(null, "", localStorage.getItem(WANTED_KEY) ?? "#/");
     const body = { code: hash.slice(LOGIN_PREFIX.length) };
-    await request("session", { method: "POST", body }).catch((error) => reason = messageOf(error));
+    await request("session", { method: "POST", body }).catch((error) =>
+      reason = describeError(error)
+    );
   }
   try {
     return { type: "in", session: await request<SessionRecord>("session") };
   } catch (error) {
     if (error instanceof ApiError && error.status === 401) return { type: "out", reason };
-    return { type: "unreachable", reason: messageOf(error) };
+    return { type: "unreachable", reason: describeError(error) };
   }
 }
 

@@ -3,7 +3,7 @@
  * @module
  */
 import { printable } from "../../base/printable.ts";
-import { type Finding, findingsOf, type Grade, outputText } from "../findings.ts";
+import { type Grade, listReportCases, outputText, type ReportCase } from "../findings.ts";
 import type { ReportFormat } from "../report_format.ts";
 
 /** The format `junit`: a test suite for each node, and a test case for each check. */
@@ -11,7 +11,7 @@ export const JUNIT_FORMAT: ReportFormat = {
   name: "junit",
   summary: "XML for CI servers",
   write(report) {
-    const findings = findingsOf(report);
+    const findings = listReportCases(report);
     const name = report.batchId === undefined ? "gossipcheck" : `gossipcheck ${report.batchId}`;
     const suites = Map.groupBy(findings, ({ node }) => node);
     return [
@@ -31,12 +31,12 @@ const ELEMENTS: Readonly<Record<Grade, string | undefined>> = {
   unknown: "error",
 };
 
-function testSuite(name: string, cases: readonly Finding[]): string {
+function testSuite(name: string, cases: readonly ReportCase[]): string {
   const values = { name, ...totals(cases), skipped: count(cases, "skipped") };
   return `  <testsuite${attributes(values)}>\n${cases.map(testCase).join("")}  </testsuite>\n`;
 }
 
-function testCase(finding: Finding): string {
+function testCase(finding: ReportCase): string {
   const { node, check, grade, status, message, result } = finding;
   const children: string[] = [];
   const element = ELEMENTS[grade];
@@ -55,7 +55,7 @@ function testCase(finding: Finding): string {
   return `    <testcase${values}>\n${inner}    </testcase>\n`;
 }
 
-function totals(cases: readonly Finding[]): Record<string, string | number> {
+function totals(cases: readonly ReportCase[]): Record<string, string | number> {
   return {
     tests: cases.length,
     failures: count(cases, "failure"),
@@ -64,11 +64,11 @@ function totals(cases: readonly Finding[]): Record<string, string | number> {
   };
 }
 
-function count(cases: readonly Finding[], element: string): number {
+function count(cases: readonly ReportCase[], element: string): number {
   return cases.filter(({ grade }) => ELEMENTS[grade] === element).length;
 }
 
-function seconds(cases: readonly Finding[]): string {
+function seconds(cases: readonly ReportCase[]): string {
   const totalMs = cases.reduce(
     (sum, { result }) => sum + (result?.durationMs ?? 0) + (result?.action?.durationMs ?? 0),
     0,

@@ -6,7 +6,7 @@
 import { formatPerformance, parsePerformance } from "../../model/performance.ts";
 import { printable } from "../../base/printable.ts";
 import type { BatchReport } from "../batch_report.ts";
-import { type Finding, findingsOf, isProblem } from "../findings.ts";
+import { isProblem, listReportCases, type ReportCase } from "../findings.ts";
 import { describeNames } from "../name_list.ts";
 import type { ReportFormat } from "../report_format.ts";
 import { summaryText } from "../text/summary.ts";
@@ -25,7 +25,7 @@ export const NAGIOS_FORMAT: ReportFormat = {
   name: "nagios",
   summary: "a plugin's output and exit status",
   write(report, { verbose = false }) {
-    const findings = findingsOf(report);
+    const findings = listReportCases(report);
     const details = detailLines(findings, verbose);
     const worst = findings.some(isProblem) ? `; ${details[0]}` : "";
     const status = `GOSSIPCHECK ${STATES[exitStatusOf(findings)]} - ${summaryText(report)}${worst}`;
@@ -37,17 +37,17 @@ export const NAGIOS_FORMAT: ReportFormat = {
       ...(rest === 0 ? [] : [`${rest} more lines: -v shows all`]),
     ].map((line) => `${line}\n`).join("");
   },
-  exitStatus: (report) => exitStatusOf(findingsOf(report)),
+  exitStatus: (report) => exitStatusOf(listReportCases(report)),
   failure: (message) => ({ text: `GOSSIPCHECK UNKNOWN - ${escape(message)}\n`, exitStatus: 3 }),
 };
 
-function exitStatusOf(findings: readonly Finding[]): 0 | 1 | 2 | 3 {
+function exitStatusOf(findings: readonly ReportCase[]): 0 | 1 | 2 | 3 {
   const grades = new Set(findings.map(({ grade }) => grade));
   return PRECEDENCE.find(([grade]) => grades.has(grade))?.[1] ?? 0;
 }
 
 /** A line for all nodes with the same problem, repair or accepted finding, or that left; the worst first. */
-function detailLines(findings: readonly Finding[], verbose: boolean): string[] {
+function detailLines(findings: readonly ReportCase[], verbose: boolean): string[] {
   const notable = [
     ...PRECEDENCE.flatMap(([grade]) => findings.filter((each) => each.grade === grade)),
     ...findings.filter((each) =>
@@ -69,7 +69,7 @@ function detailLines(findings: readonly Finding[], verbose: boolean): string[] {
 }
 
 /** The counts, and then the values of the checks as `node/check/label`. */
-function performanceText(report: BatchReport, findings: readonly Finding[]): string {
+function performanceText(report: BatchReport, findings: readonly ReportCase[]): string {
   const { batchId, fleet, counts } = report;
   const isLocal = batchId === undefined && fleet === undefined;
   const { nodes, answered, passed, repaired, warnings, failed, errors, skipped } = counts;

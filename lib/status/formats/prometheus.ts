@@ -7,7 +7,7 @@
 import { isAccepted, isSuccess } from "../../model/check.ts";
 import { measurementsOf } from "../../model/performance.ts";
 import { printable } from "../../base/printable.ts";
-import { findingsOf } from "../findings.ts";
+import { listReportCases } from "../findings.ts";
 import type { ReportFormat } from "../report_format.ts";
 
 type Labels = Readonly<Record<string, string>>;
@@ -18,7 +18,7 @@ export const PROMETHEUS_FORMAT: ReportFormat = {
   name: "prometheus",
   summary: "for the textfile collector",
   write(report) {
-    const results = findingsOf(report).flatMap(({ node, check, result }) =>
+    const results = listReportCases(report).flatMap(({ node, check, result }) =>
       result === undefined ? [] : [{ labels: { node, check }, ...result, result }]
     );
     return [

@@ -3,7 +3,7 @@
  * @module
  */
 import { printable } from "../../base/printable.ts";
-import { type Finding, findingsOf, isProblem, outputText } from "../findings.ts";
+import { isProblem, listReportCases, outputText, type ReportCase } from "../findings.ts";
 import type { ReportFormat } from "../report_format.ts";
 
 /** The format `tap`: a test point for each check on each node, with details in YAML. */
@@ -11,13 +11,13 @@ export const TAP_FORMAT: ReportFormat = {
   name: "tap",
   summary: "Test Anything Protocol",
   write(report) {
-    const findings = findingsOf(report);
+    const findings = listReportCases(report);
     const batch = report.batchId === undefined ? "" : `# batch ${printable(report.batchId)}\n`;
     return `TAP version 13\n1..${findings.length}\n${batch}${findings.map(testPoint).join("")}`;
   },
 };
 
-function testPoint(finding: Finding, index: number): string {
+function testPoint(finding: ReportCase, index: number): string {
   const { node, check, grade, status, message, result } = finding;
   const verdict = isProblem(finding) ? "not ok" : "ok";
   const line = `${verdict} ${index + 1} - ${escape(`${node}: ${check}`)}`;

@@ -24,7 +24,7 @@ import type {
   PushPull,
   PushPullNode,
   StreamMessage,
-  User,
+  UserMessage,
   Versions,
 } from "../../../lib/cluster/wire/messages.ts";
 import { SeededRandom } from "./time.ts";
@@ -156,7 +156,7 @@ export class Recorder {
   }
 
   /** The machine gets a message on a stream from a peer; its reply. */
-  stream(number: number, message: Exclude<StreamMessage, User>): StreamMessage | undefined {
+  stream(number: number, message: Exclude<StreamMessage, UserMessage>): StreamMessage | undefined {
     const reply = this.machine.receiveStream({ ...addressOf(number), port: 51_000 }, message);
     return reply === undefined ? undefined : this.#read(reply);
   }

@@ -5,7 +5,7 @@
 import { concat } from "@std/bytes";
 import { encodeCompressed } from "../../../lib/cluster/wire/codec.ts";
 import type { Envelope } from "../../../lib/cluster/wire/envelope.ts";
-import { NONCE_BYTES, sealedBytes } from "../../../lib/cluster/wire/keyring.ts";
+import { GCM_NONCE_BYTES, sealedBytes } from "../../../lib/cluster/wire/keyring.ts";
 import { compressLzw } from "../../../lib/cluster/wire/lzw.ts";
 import { MESSAGE_TYPE } from "../../../lib/cluster/wire/messages.ts";
 
@@ -21,6 +21,6 @@ export function sealStreamBytes(bytes: Uint8Array, envelope: Envelope): Uint8Arr
   head[0] = MESSAGE_TYPE.encrypt;
   new DataView(head.buffer).setUint32(1, sealedBytes(plaintext.length, version));
   const associatedData = concat([head, name]);
-  const nonce = random.bytes(NONCE_BYTES);
+  const nonce = random.bytes(GCM_NONCE_BYTES);
   return concat([header, head, keyring.seal(plaintext, { version, nonce, associatedData })]);
 }

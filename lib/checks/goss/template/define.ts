@@ -15,17 +15,17 @@ export interface Kinds {
 }
 
 /** The name of such a type. */
-export type Kind = keyof Kinds;
+export type ParameterKind = keyof Kinds;
 
 /** The types of arguments. */
-export interface Parameters<Fixed extends readonly Kind[], Rest extends Kind> {
+export interface Parameters<Fixed extends readonly ParameterKind[], Rest extends ParameterKind> {
   readonly fixed: Fixed;
   /** The type of further arguments, if there can be some. */
   readonly rest: Rest;
 }
 
 /** The arguments as the function gets them. */
-export type Arguments<Fixed extends readonly Kind[], Rest extends Kind> = [
+export type Arguments<Fixed extends readonly ParameterKind[], Rest extends ParameterKind> = [
   ...{ -readonly [Index in keyof Fixed]: Kinds[Fixed[Index]] },
   ...Kinds[Rest][],
 ];
@@ -39,7 +39,7 @@ export type FunctionTable = Readonly<Record<string, TemplateFunction>>;
 /** Any number of arguments of any type. */
 export const ANY = { fixed: [], rest: "any" } as const;
 
-const CHECKS: { readonly [K in Kind]: readonly [string, (value: Value) => boolean] } = {
+const CHECKS: { readonly [K in ParameterKind]: readonly [string, (value: Value) => boolean] } = {
   any: ["a value", () => true],
   text: ["a text", (value) => typeof value === "string"],
   count: ["an integer", (value) => typeof value === "bigint"],
@@ -49,7 +49,10 @@ const CHECKS: { readonly [K in Kind]: readonly [string, (value: Value) => boolea
 };
 
 /** Makes a function that takes arguments of these types alone. */
-export function define<const Fixed extends readonly Kind[], Rest extends Kind = never>(
+export function define<
+  const Fixed extends readonly ParameterKind[],
+  Rest extends ParameterKind = never,
+>(
   parameters: Fixed | Parameters<Fixed, Rest>,
   run: (...values: Arguments<Fixed, Rest>) => Value,
 ): TemplateFunction {

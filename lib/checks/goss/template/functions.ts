@@ -13,7 +13,7 @@ import { NUMBERS, RANDOM } from "./functions/numbers.ts";
 import { PATHS } from "./functions/paths.ts";
 import { REGULAR_EXPRESSIONS } from "./functions/regular_expressions.ts";
 import { TEXTS, WORDS } from "./functions/texts.ts";
-import { VERSIONS } from "./functions/versions.ts";
+import { SEMVER_FUNCTIONS } from "./functions/versions.ts";
 import { checkTextLength } from "./limits.ts";
 import type { Value } from "./values.ts";
 
@@ -55,7 +55,7 @@ const FUNCTIONS: FunctionTable = {
   ...REGULAR_EXPRESSIONS,
   ...TEXTS,
   ...TYPES,
-  ...VERSIONS,
+  ...SEMVER_FUNCTIONS,
   ...WORDS,
   ...Object.fromEntries(UNSUPPORTED.map((name) => [
     name,

@@ -5,7 +5,7 @@
 import { type Position, type Positions, SourceText } from "../../files/source.ts";
 
 /** A part of the output. */
-export interface Written {
+export interface OutputPart {
   readonly text: string;
   /** The offset in the template that it comes from. */
   readonly at: number;
@@ -14,18 +14,18 @@ export interface Written {
 }
 
 /** Joins the output of a template. Errors in it name the place in the template. */
-export function joinOutput(template: SourceText, written: readonly Written[]): SourceText {
+export function joinOutput(template: SourceText, written: readonly OutputPart[]): SourceText {
   const text = written.map((part) => part.text).join("");
   return new SourceText(text, { written: new TemplatePositions(template, written) });
 }
 
 class TemplatePositions implements Positions {
   readonly #template: SourceText;
-  readonly #parts: readonly Written[];
+  readonly #parts: readonly OutputPart[];
   /** Where each part begins in the output. */
   readonly #starts: readonly number[];
 
-  constructor(template: SourceText, parts: readonly Written[]) {
+  constructor(template: SourceText, parts: readonly OutputPart[]) {
     this.#template = template;
     this.#parts = parts;
     let length = 0;

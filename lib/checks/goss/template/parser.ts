@@ -4,7 +4,7 @@
  */
 import { quote } from "../../../base/quote.ts";
 import type { SourceText } from "../../files/source.ts";
-import type { Expression, Node, Pipeline, Program } from "./program.ts";
+import type { Pipeline, TemplateExpression, TemplateNode, TemplateProgram } from "./program.ts";
 import { refuse } from "./refuse.ts";
 import { type Token, tokensOf } from "./tokens.ts";
 import { integerOf, type Value } from "./values.ts";
@@ -21,7 +21,7 @@ export interface KnownFunctions {
 }
 
 /** Parses a template. Raises `CheckFileError` for the first error. */
-export function parseTemplate(source: SourceText, functions: KnownFunctions): Program {
+export function parseGoTemplate(source: SourceText, functions: KnownFunctions): TemplateProgram {
   return new Parser(source, functions).program();
 }
 
@@ -29,7 +29,7 @@ class Parser {
   readonly #source: SourceText;
   readonly #functions: KnownFunctions;
   readonly #tokens: readonly Token[];
-  readonly #templates = new Map<string, readonly Node[]>();
+  readonly #templates = new Map<string, readonly TemplateNode[]>();
   #index = 0;
   /** Those that are declared here. */
   #variables = ["$"];
@@ -41,8 +41,8 @@ class Parser {
     this.#tokens = tokensOf(source);
   }
 
-  program(): Program {
-    const nodes: Node[] = [];
+  program(): TemplateProgram {
+    const nodes: TemplateNode[] = [];
     while (this.#index < this.#tokens.length) {
       const token = this.#next();
       if (isWord(token, "define")) this.#define(token);
@@ -76,7 +76,7 @@ class Parser {
     if (token.type !== "end") this.#refuse(token, `unexpected ${quote(token.text)}; expected }}`);
   }
 
-  #node(token: Token): Node {
+  #node(token: Token): TemplateNode {
     const at = token.offset;
     if (token.type === "text") return { type: "text", text: token.text, at };
     if (token.type === "word" && KEYWORDS.has(token.text)) return this.#action(token);
@@ -84,7 +84,7 @@ class Parser {
     return { type: "show", pipeline: this.#pipeline(token), at };
   }
 
-  #action(token: Token): Node {
+  #action(token: Token): TemplateNode {
     const at = token.offset;
     switch (token.text) {
       case "if":
@@ -137,7 +137,7 @@ class Parser {
     this.#templates.set(name, nodes);
   }
 
-  #control(token: Token, type: "if" | "with" | "range"): Node {
+  #control(token: Token, type: "if" | "with" | "range"): TemplateNode {
     const outer = this.#variables.length;
     const pipeline = this.#pipeline(token);
     if (type === "range") this.#ranges++;
@@ -150,7 +150,7 @@ class Parser {
   }
 
   /** Parses what follows the word `else`, to the end of the whole action. */
-  #otherwise(token: Token): readonly Node[] {
+  #otherwise(token: Token): readonly TemplateNode[] {
     const next = this.#peek();
     if (token.text !== "range" && isWord(next, token.text)) return [this.#action(this.#next())];
     this.#end();
@@ -161,8 +161,8 @@ class Parser {
   }
 
   /** Parses up to the word `end` or `else`. */
-  #body(token: Token): { readonly nodes: readonly Node[]; readonly closing: Token } {
-    const nodes: Node[] = [];
+  #body(token: Token): { readonly nodes: readonly TemplateNode[]; readonly closing: Token } {
+    const nodes: TemplateNode[] = [];
     while (this.#index < this.#tokens.length) {
       const next = this.#next();
       if (isWord(next, "end") || isWord(next, "else")) return { nodes, closing: next };
@@ -197,17 +197,17 @@ class Parser {
   }
 
   /** Parses commands with pipes between them. */
-  #commands(token: Token): Expression {
+  #commands(token: Token): TemplateExpression {
     let value = this.#command(token);
     while (this.#isMark("|")) value = this.#command(this.#next(), value);
     return value;
   }
 
-  #command(token: Token, piped?: Expression): Expression {
+  #command(token: Token, piped?: TemplateExpression): TemplateExpression {
     const word = this.#peek();
     if (word.type === "end") this.#refuse(word, `a value is missing after ${quote(token.text)}`);
     const first = this.#operand();
-    const given: Expression[] = [];
+    const given: TemplateExpression[] = [];
     while (this.#peek().type !== "end" && !this.#isMark("|") && !this.#isMark(")")) {
       if (!this.#peek().isApart) this.#refuse(this.#peek(), "a space is missing");
       given.push(this.#operand());
@@ -219,7 +219,7 @@ class Parser {
     this.#refuse(word, `${quote(word.text)} is no function, but has arguments`);
   }
 
-  #operand(): Expression {
+  #operand(): TemplateExpression {
     let value = this.#term(this.#next());
     while (this.#peek().type === "field" && !this.#peek().isApart) {
       const { text, offset: at } = this.#next();
@@ -228,7 +228,7 @@ class Parser {
     return value;
   }
 
-  #term(token: Token): Expression {
+  #term(token: Token): TemplateExpression {
     const { type, text, offset: at } = token;
     switch (type) {
       case "field":
@@ -253,7 +253,7 @@ class Parser {
     return value;
   }
 
-  #word(token: Token): Expression {
+  #word(token: Token): TemplateExpression {
     const { text, offset: at } = token;
     if (text === "true" || text === "false") return { type: "value", value: text === "true", at };
     if (text === "nil") return { type: "value", value: undefined, at };

@@ -2,23 +2,23 @@
 import type { Value } from "./values.ts";
 
 /** What has a value. `at` is its offset in the template. */
-export type Expression =
+export type TemplateExpression =
   | { readonly type: "value"; readonly value: Value; readonly at: number }
   | { readonly type: "dot"; readonly at: number }
   | { readonly type: "variable"; readonly name: string; readonly at: number }
   | {
     readonly type: "field";
-    readonly of: Expression;
+    readonly of: TemplateExpression;
     readonly name: string;
     /** Present if it is a method that gets arguments. */
-    readonly arguments?: readonly Expression[];
+    readonly arguments?: readonly TemplateExpression[];
     readonly at: number;
   }
   | {
     readonly type: "call";
     readonly name: string;
     /** What comes through a pipe is the last one. */
-    readonly arguments: readonly Expression[];
+    readonly arguments: readonly TemplateExpression[];
     readonly at: number;
   };
 
@@ -28,21 +28,21 @@ export interface Pipeline {
   readonly variables: readonly string[];
   /** Whether it declares them (`:=`). */
   readonly isNew: boolean;
-  readonly value: Expression;
+  readonly value: TemplateExpression;
 }
 
 /** An action with an end. */
 export interface ControlNode {
   readonly type: "if" | "with" | "range";
   readonly pipeline: Pipeline;
-  readonly body: readonly Node[];
+  readonly body: readonly TemplateNode[];
   /** What follows `else`. */
-  readonly otherwise: readonly Node[];
+  readonly otherwise: readonly TemplateNode[];
   readonly at: number;
 }
 
 /** A text or an action. */
-export type Node =
+export type TemplateNode =
   | { readonly type: "text"; readonly text: string; readonly at: number }
   | { readonly type: "show"; readonly pipeline: Pipeline; readonly at: number }
   | ControlNode
@@ -50,13 +50,13 @@ export type Node =
   | {
     readonly type: "template";
     readonly name: string;
-    readonly argument: Expression | undefined;
+    readonly argument: TemplateExpression | undefined;
     readonly at: number;
   };
 
 /** A parsed template. */
-export interface Program {
-  readonly nodes: readonly Node[];
+export interface TemplateProgram {
+  readonly nodes: readonly TemplateNode[];
   /** Those that `define` and `block` name. */
-  readonly templates: ReadonlyMap<string, readonly Node[]>;
+  readonly templates: ReadonlyMap<string, readonly TemplateNode[]>;
 }

@@ -11,8 +11,14 @@ import {
   TEMPLATE_OUTPUT_MAX_LENGTH,
 } from "../../../base/limits.ts";
 import type { TemplateFunctions } from "./functions.ts";
-import type { Written } from "./output.ts";
-import type { ControlNode, Expression, Node, Pipeline, Program } from "./program.ts";
+import type { OutputPart } from "./output.ts";
+import type {
+  ControlNode,
+  Pipeline,
+  TemplateExpression,
+  TemplateNode,
+  TemplateProgram,
+} from "./program.ts";
 import { refuse } from "./refuse.ts";
 import { entriesOf, isList, isMap, isTrue, Struct, textOf, typeOf, type Value } from "./values.ts";
 
@@ -40,9 +46,9 @@ type Signal = "break" | "continue" | undefined;
 /** Runs one template once. */
 export class Renderer {
   readonly #source: SourceText;
-  readonly #program: Program;
+  readonly #program: TemplateProgram;
   readonly #functions: TemplateFunctions;
-  readonly #written: Written[] = [];
+  readonly #written: OutputPart[] = [];
   #length = 0;
   #steps = 0;
   /** Bytes that functions have read or built. */
@@ -53,7 +59,7 @@ export class Renderer {
   constructor(
     source: SourceText,
     { program, functions }: {
-      readonly program: Program;
+      readonly program: TemplateProgram;
       readonly functions: TemplateFunctions;
     },
   ) {
@@ -63,19 +69,19 @@ export class Renderer {
   }
 
   /** What the template writes for `data`. Raises `CheckFileError`. */
-  render(data: Value): readonly Written[] {
+  render(data: Value): readonly OutputPart[] {
     this.#template(this.#program.nodes, data);
     return this.#written;
   }
 
-  #template(nodes: readonly Node[], data: Value): void {
+  #template(nodes: readonly TemplateNode[], data: Value): void {
     const variables = this.#variables;
     this.#variables = { name: "$", value: data, before: undefined };
     this.#run(nodes, data);
     this.#variables = variables;
   }
 
-  #run(nodes: readonly Node[], dot: Value): Signal {
+  #run(nodes: readonly TemplateNode[], dot: Value): Signal {
     for (const node of nodes) {
       this.#step(node.at);
       const signal = this.#node(node, dot);
@@ -89,7 +95,7 @@ export class Renderer {
     refuse(this.#source, { at, message: `the template takes over ${TEMPLATE_MAX_STEPS} steps` });
   }
 
-  #node(node: Node, dot: Value): Signal {
+  #node(node: TemplateNode, dot: Value): Signal {
     switch (node.type) {
       case "text":
         this.#write({ ...node, isCopy: true });
@@ -169,7 +175,7 @@ export class Renderer {
     return Array.from({ length }, (_, index) => [undefined, BigInt(index)] as const);
   }
 
-  #write(written: Written): void {
+  #write(written: OutputPart): void {
     this.#length += written.text.length;
     this.#written.push(written);
     if (this.#length <= TEMPLATE_OUTPUT_MAX_LENGTH) return;
@@ -193,7 +199,7 @@ export class Renderer {
     return variable;
   }
 
-  #evaluate(expression: Expression, dot: Value): Value {
+  #evaluate(expression: TemplateExpression, dot: Value): Value {
     this.#step(expression.at);
     switch (expression.type) {
       case "value":
@@ -209,7 +215,7 @@ export class Renderer {
     }
   }
 
-  #field(field: Expression & { readonly type: "field" }, dot: Value): Value {
+  #field(field: TemplateExpression & { readonly type: "field" }, dot: Value): Value {
     const { name, at, of: parent, arguments: given = [] } = field;
     const of = this.#evaluate(parent, dot);
     if (of instanceof Struct) {
@@ -228,7 +234,7 @@ export class Renderer {
   }
 
   #call(
-    { name, arguments: given, at }: Expression & { readonly type: "call" },
+    { name, arguments: given, at }: TemplateExpression & { readonly type: "call" },
     dot: Value,
   ): Value {
     if ((name === "and" || name === "or") && given.length > 0) {

@@ -7,7 +7,7 @@ import { AttributeError, type Placed, type Resource } from "../resource.ts";
 const COMPARED_AS_MODE = ["equal", "not", "and", "or"];
 
 /** The translation of `file`. */
-export const FILE: GossType = {
+export const GOSS_FILE: GossType = {
   name: "file",
   translate(resource) {
     const { value, offset } = resource.name("path");
@@ -62,7 +62,7 @@ function octal(value: FieldValue): FieldValue {
 }
 
 /** The translation of `mount`. */
-export const MOUNT: GossType = {
+export const GOSS_MOUNT: GossType = {
   name: "mount",
   translate(resource) {
     const path = resource.path(resource.name("mountpoint"));

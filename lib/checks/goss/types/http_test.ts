@@ -1,6 +1,6 @@
 import { assertThrows } from "@std/assert";
 import { AttributeError, Resource } from "../resource.ts";
-import { HTTP } from "./network.ts";
+import { GOSS_HTTP } from "./network.ts";
 
 Deno.test("a request header without a value, or one that is given twice, is refused", () => {
   for (const headers of [["Accept"], ["A: 1", "A: 2"]]) {
@@ -9,6 +9,6 @@ Deno.test("a request header without a value, or one that is given twice, is refu
       offset: 0,
     }]]);
     const resource = new Resource({ type: "http", id: "http://a/", offset: 0, attributes });
-    assertThrows(() => HTTP.translate(resource), AttributeError, "expected each header once");
+    assertThrows(() => GOSS_HTTP.translate(resource), AttributeError, "expected each header once");
   }
 });

@@ -3,11 +3,11 @@
  * @module
  */
 import { isIp } from "../../../base/address.ts";
-import { ALWAYS, existing, type Fields, type GossType } from "../native.ts";
+import { ALWAYS, existing, type GossType, type NativeFields } from "../native.ts";
 import { AttributeError, type Placed, type Resource, withTexts } from "../resource.ts";
 
 /** The translation of `interface`. */
-export const INTERFACE: GossType = {
+export const GOSS_INTERFACE: GossType = {
   name: "interface",
   translate: (resource) =>
     existing("interface", {
@@ -26,7 +26,7 @@ const PROTOCOLS: Readonly<Record<string, string>> = {
 };
 
 /** The translation of `port`. */
-export const PORT: GossType = {
+export const GOSS_PORT: GossType = {
   name: "port",
   translate(resource) {
     const { value, offset } = resource.name("port");
@@ -54,7 +54,7 @@ function inSmallLetters(text: string): string {
 const ADDR_TIMEOUT_MS = 500;
 
 /** The translation of `addr`. */
-export const ADDR: GossType = {
+export const GOSS_ADDR: GossType = {
   name: "addr",
   translate(resource) {
     const { yes, no } = resource.neededTruths("reachable");
@@ -87,7 +87,7 @@ const DNS_TIMEOUT_MS = 500;
 const WITH_NAMES = ["CNAME", "MX", "NS", "PTR", "SRV"];
 
 /** The translation of `dns`. */
-export const DNS: GossType = {
+export const GOSS_DNS: GossType = {
   name: "dns",
   translate(resource) {
     const { value: name, offset } = resource.name("resolve");
@@ -118,7 +118,7 @@ export const DNS: GossType = {
 };
 
 /** `8.8.8.8`, `ns1:5353` or `[2001:db8::1]:53`. */
-function serverOf(resource: Resource): Fields & { readonly server?: Fields[string] } {
+function serverOf(resource: Resource): NativeFields & { readonly server?: NativeFields[string] } {
   const found = resource.text("server");
   if (found === undefined) return {};
   const { value, offset } = found;
@@ -139,7 +139,7 @@ function answerOf(text: string, record: string): string {
 const TIMEOUT_MS = 5_000;
 
 /** The translation of `http`. */
-export const HTTP: GossType = {
+export const GOSS_HTTP: GossType = {
   name: "http",
   translate(resource) {
     const status = resource.value("status");

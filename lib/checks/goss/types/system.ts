@@ -6,7 +6,7 @@ import { ALWAYS, existing, type GossType } from "../native.ts";
 import { AttributeError, type Placed, type Resource, withTexts } from "../resource.ts";
 
 /** The translation of `user`. */
-export const USER: GossType = {
+export const GOSS_USER: GossType = {
   name: "user",
   translate: (resource) =>
     existing("user", {
@@ -23,7 +23,7 @@ export const USER: GossType = {
 };
 
 /** The translation of `group`. */
-export const GROUP: GossType = {
+export const GOSS_GROUP: GossType = {
   name: "group",
   translate: (resource) =>
     existing("group", {
@@ -34,7 +34,7 @@ export const GROUP: GossType = {
 };
 
 /** The translation of `package`. */
-export const PACKAGE: GossType = {
+export const GOSS_PACKAGE: GossType = {
   name: "package",
   translate: (resource) =>
     existing("package", {
@@ -45,7 +45,7 @@ export const PACKAGE: GossType = {
 };
 
 /** The translation of `service`. */
-export const SERVICE: GossType = {
+export const GOSS_SERVICE: GossType = {
   name: "service",
   translate(resource) {
     const name = resource.name("name");
@@ -72,7 +72,7 @@ function stateOf(resource: Resource, attribute: string): Placed | undefined {
 }
 
 /** The translation of `process`. */
-export const PROCESS: GossType = {
+export const GOSS_PROCESS: GossType = {
   name: "process",
   translate: (resource) =>
     existing("process_running", {
@@ -85,7 +85,7 @@ export const PROCESS: GossType = {
 const COMMAND_TIMEOUT_MS = 10_000;
 
 /** The translation of `command`. */
-export const COMMAND: GossType = {
+export const GOSS_COMMAND: GossType = {
   name: "command",
   translate(resource) {
     const status = resource.value("exit-status");
@@ -110,7 +110,7 @@ export const COMMAND: GossType = {
 };
 
 /** The translation of `kernel-param`. */
-export const KERNEL_PARAM: GossType = {
+export const GOSS_KERNEL_PARAM: GossType = {
   name: "kernel-param",
   translate(resource) {
     const value = resource.value("value");
@@ -133,7 +133,7 @@ function withSpaces(text: string): string {
 }
 
 /** Tests a value of the Goss file itself. */
-export const MATCHING: GossType = {
+export const GOSS_MATCHING: GossType = {
   name: "matching",
   translate(resource) {
     const content = resource.value("content") ?? { value: "", offset: resource.id.offset };

@@ -36,7 +36,7 @@ const SWITCHING_PROTOCOLS = 101;
 const WITHOUT_BODY = new Set([SWITCHING_PROTOCOLS, 204, 304]);
 
 /** Encodes a request; one that a proxy reads has the whole URL. */
-export function encodeRequest(request: HttpRequest, isForProxy: boolean): Uint8Array {
+export function encodeHttpRequest(request: HttpRequest, isForProxy: boolean): Uint8Array {
   const { method, url, headers, body } = request;
   const lines = new Map([
     ["host", url.host],

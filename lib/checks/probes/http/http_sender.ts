@@ -8,7 +8,7 @@ import { formatAddress, type HostPort } from "../../../base/address.ts";
 import { HostError, ServiceError } from "../../../base/errors.ts";
 import type { Proxy, ServiceCall, ServiceStream, ServiceTls } from "../../../runtime/services.ts";
 import { encodePem } from "../tls/certificate.ts";
-import { encodeRequest, type HttpRequest } from "./http_exchange.ts";
+import { encodeHttpRequest, type HttpRequest } from "./http_exchange.ts";
 import { authorizationOf } from "./http_fields.ts";
 import type { Chain } from "../tls/certificate_path.ts";
 import { inspectTls, type TlsPeer, type TlsServer } from "../tls/tls_handshake.ts";
@@ -63,14 +63,14 @@ export class HttpSender {
     const proxy = this.#proxy;
     // A proxy that reads a request connects to the host in its URL; only a tunnel leads elsewhere.
     if (proxy === undefined || isReplaced) {
-      return await this.#write(to, encodeRequest(request, false), { proxy });
+      return await this.#write(to, encodeHttpRequest(request, false), { proxy });
     }
     const { authorization } = proxy;
     const headers = {
       ...authorization && { "proxy-authorization": authorization },
       ...request.headers,
     };
-    return await this.#write(proxy, encodeRequest({ ...request, headers }, true), {});
+    return await this.#write(proxy, encodeHttpRequest({ ...request, headers }, true), {});
   }
 
   async #sendEncrypted(
@@ -91,7 +91,7 @@ export class HttpSender {
         encodePem([verified.path.at(-1)!, ...further.filter(({ isCa }) => isCa)]),
     };
     try {
-      return await this.#write(to, encodeRequest(request, false), { proxy, tls });
+      return await this.#write(to, encodeHttpRequest(request, false), { proxy, tls });
     } catch (error) {
       if (!(error instanceof ServiceError) || error.failure !== "broken") throw error;
       const peer = verified?.peer ?? await inspectTls(server);

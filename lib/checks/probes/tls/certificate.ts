@@ -4,7 +4,7 @@
  * @module
  */
 import { ipFromBytes } from "../../../base/address.ts";
-import { DerReader, type DerValue, malformed, TAG, unsigned } from "./der.ts";
+import { DerReader, type DerValue, malformedDer, TAG, unsigned } from "./der.ts";
 import {
   type PublicKey,
   readPublicKey,
@@ -157,7 +157,7 @@ export function decodePemBlock(base64: string): Certificate {
   try {
     der = Uint8Array.fromBase64(base64);
   } catch {
-    throw malformed("is not in base64");
+    throw malformedDer("is not in base64");
   }
   return decodeCertificate(der);
 }
@@ -200,7 +200,7 @@ function hostOf(name: GeneralName): string[] {
   if (name.type !== "ip") return name.type === "dns" ? [name.text] : [];
   const { bytes } = name;
   if (bytes.length === 4 || bytes.length === 16) return [ipFromBytes(bytes)];
-  throw malformed(`has an IP address of ${bytes.length} bytes`);
+  throw malformedDer(`has an IP address of ${bytes.length} bytes`);
 }
 
 function subtreesOf(list: Uint8Array = new Uint8Array()): GeneralName[] {
@@ -230,5 +230,5 @@ function timeOf({ tag, content }: DerValue): number {
   const ms = Date.parse(time);
   const isTime = tag === TAG.utcTime || tag === TAG.generalizedTime;
   if (isTime && time !== long && !Number.isNaN(ms)) return ms;
-  throw malformed("has no valid time");
+  throw malformedDer("has no valid time");
 }

@@ -70,7 +70,7 @@ export function sentPath([leaf, ...others]: Chain): Chain {
 }
 
 /** Why a certificate is not valid for a DNS name or an IP address; `undefined` if it is. */
-export function nameProblem(certificate: Certificate, host: string): string | undefined {
+export function hostNameProblem(certificate: Certificate, host: string): string | undefined {
   const names = hostsOf(certificate);
   if (names.some((name) => coversHost(name, host))) {
     const isListed = certificate.alternatives

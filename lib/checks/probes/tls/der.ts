@@ -48,17 +48,17 @@ export class DerReader {
     const start = this.#at;
     const tag = this.#byte();
     if (expected !== undefined && tag !== expected) {
-      throw malformed(`has the tag ${tag}; expected ${expected}`);
+      throw malformedDer(`has the tag ${tag}; expected ${expected}`);
     }
     let length = this.#byte();
     if (length > 0x80) {
       const bytes = length - 0x80;
-      if (bytes > LENGTH_MAX_BYTES) throw malformed(`has a length of ${bytes} bytes`);
+      if (bytes > LENGTH_MAX_BYTES) throw malformedDer(`has a length of ${bytes} bytes`);
       length = 0;
       for (let index = 0; index < bytes; index++) length = length * 256 + this.#byte();
     }
     const end = this.#at + length;
-    if (end > this.#bytes.length) throw malformed("ends within a value");
+    if (end > this.#bytes.length) throw malformedDer("ends within a value");
     const content = this.#bytes.subarray(this.#at, end);
     this.#at = end;
     return { tag, content, encoded: this.#bytes.subarray(start, end) };
@@ -94,13 +94,13 @@ export class DerReader {
   /** The next bit string, which must consist of whole bytes. */
   bytesOfBits(): Uint8Array {
     const bits = this.next(TAG.bitString);
-    if (bits[0] !== 0) throw malformed("has a key or a signature with unused bits");
+    if (bits[0] !== 0) throw malformedDer("has a key or a signature with unused bits");
     return bits.subarray(1);
   }
 
   #byte(): number {
     const byte = this.#bytes[this.#at++];
-    if (byte === undefined) throw malformed("ends within a value");
+    if (byte === undefined) throw malformedDer("ends within a value");
     return byte;
   }
 }
@@ -111,6 +111,6 @@ export function unsigned(content: Uint8Array): bigint {
 }
 
 /** The error for a certificate that cannot be decoded: `malformed("has no valid time")`. */
-export function malformed(what: string): WireError {
+export function malformedDer(what: string): WireError {
   return new WireError("malformed", `a certificate ${what}`);
 }

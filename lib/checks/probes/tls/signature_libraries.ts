@@ -34,7 +34,7 @@ export type SignatureAlgorithm =
   | { readonly type: "eddsa" | "weak" };
 
 /** Whether a signature is valid. Rejects with the error of the library if it or the key is malformed. */
-export async function verifySignature(
+export async function verifyWithLibrary(
   key: PublicKey,
   algorithm: SignatureAlgorithm,
   signature: Uint8Array,

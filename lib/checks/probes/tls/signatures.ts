@@ -9,7 +9,7 @@ import type { Hash, PublicKey, SignatureAlgorithm } from "./signature_libraries.
 export type { Hash, PublicKey, SignatureAlgorithm };
 
 /** A signature, with what it signs. */
-export interface Signed {
+export interface SignedData {
   readonly signed: Uint8Array;
   readonly signatureAlgorithm: SignatureAlgorithm | undefined;
   readonly signature: Uint8Array;
@@ -84,7 +84,7 @@ export function readSignatureAlgorithm(fields: DerReader): SignatureAlgorithm | 
  * Whether the owner of a key made a signature; never for a weak one. Rejects with `HostError` if the
  * type of the key or the algorithm is not known.
  */
-export async function isSignedBy(key: PublicKey, message: Signed): Promise<boolean> {
+export async function isSignedBy(key: PublicKey, message: SignedData): Promise<boolean> {
   const { signed, signatureAlgorithm: algorithm, signature } = message;
   if (key.type === "unknown" || algorithm === undefined) {
     throw new HostError(
@@ -92,9 +92,9 @@ export async function isSignedBy(key: PublicKey, message: Signed): Promise<boole
         "P-256, P-384 and P-521, and EdDSA, with SHA-256, SHA-384 or SHA-512",
     );
   }
-  const { verifySignature } = await import("./signature_libraries.ts");
+  const { verifyWithLibrary } = await import("./signature_libraries.ts");
   try {
-    return await verifySignature(key, algorithm, signature, signed);
+    return await verifyWithLibrary(key, algorithm, signature, signed);
   } catch {
     // The key or the signature is malformed.
     return false;

@@ -9,7 +9,7 @@ import { HostError, ServiceError, WireError } from "../../../base/errors.ts";
 import type { ServiceStream } from "../../../runtime/services.ts";
 import { decodeCertificate } from "./certificate.ts";
 import type { Chain } from "./certificate_path.ts";
-import type { Signed } from "./signatures.ts";
+import type { SignedData } from "./signatures.ts";
 import { StreamReader } from "../stream_reader.ts";
 import type { HandshakeKeys, RecordCipher } from "./tls_keys.ts";
 import {
@@ -19,7 +19,7 @@ import {
   decodeServerHello,
   decodeServerKeyExchange,
   encodeClientHello,
-  encodeMessage,
+  encodeHandshake,
   MESSAGE,
   offeredSuites,
   type ServerHello,
@@ -40,7 +40,7 @@ export interface TlsPeer {
   /** Its certificates, as it sent them. */
   readonly chain: Chain;
   /** Its signature of the handshake; there is none before TLS 1.2 and with RSA key exchange. */
-  readonly proof: Signed | undefined;
+  readonly proof: SignedData | undefined;
   /** Whether it asks for the certificate of a client. */
   readonly asksForCertificate: boolean;
 }
@@ -168,8 +168,10 @@ function lastRecords(
   keys: HandshakeKeys,
   { asksForCertificate }: Findings,
 ): Uint8Array {
-  const own = asksForCertificate ? [encodeMessage(MESSAGE.certificate, vector(1), vector(3))] : [];
-  own.push(encodeMessage(MESSAGE.finished, keys.finished([...transcript, ...own])));
+  const own = asksForCertificate
+    ? [encodeHandshake(MESSAGE.certificate, vector(1), vector(3))]
+    : [];
+  own.push(encodeHandshake(MESSAGE.finished, keys.finished([...transcript, ...own])));
   return concat([
     record(RECORD.changeCipherSpec, Uint8Array.of(1)),
     encryptedRecord(RECORD.handshake, concat(own), keys.client),

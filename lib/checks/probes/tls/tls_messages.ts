@@ -6,7 +6,7 @@
 import { concat } from "@std/bytes";
 import { isIp } from "../../../base/address.ts";
 import { WireError } from "../../../base/errors.ts";
-import type { SignatureAlgorithm, Signed } from "./signatures.ts";
+import type { SignatureAlgorithm, SignedData } from "./signatures.ts";
 
 /** Numbers of the versions. */
 export const TLS_1_2 = 0x0303;
@@ -98,7 +98,7 @@ export function encodeClientHello(hello: ClientHello): Uint8Array {
   const shares = [...keyShares].flatMap(([group, key]) => [numbers([group]), vector(2, key)]);
   const groups = [...keyShares.keys(), ...older(FURTHER_GROUPS)];
   const versions = [TLS_1_3, TLS_1_2, ...older([0x0302, 0x0301])];
-  return encodeMessage(
+  return encodeHandshake(
     MESSAGE.clientHello,
     numbers([TLS_1_2]),
     hello.random,
@@ -125,7 +125,7 @@ export function offeredSuites(withOlder: boolean): readonly number[] {
 }
 
 /** Encodes a handshake message from the parts of its body. */
-export function encodeMessage(type: number, ...body: readonly Uint8Array[]): Uint8Array {
+export function encodeHandshake(type: number, ...body: readonly Uint8Array[]): Uint8Array {
   return concat([Uint8Array.of(type), vector(3, ...body)]);
 }
 
@@ -170,7 +170,7 @@ export function decodeCertificateList(body: Uint8Array, version: number): Uint8A
 }
 
 /** Decodes the body of a CertificateVerify, which signs the hash of the messages before it. */
-export function decodeCertificateVerify(body: Uint8Array, transcriptHash: Uint8Array): Signed {
+export function decodeCertificateVerify(body: Uint8Array, transcriptHash: Uint8Array): SignedData {
   const prefix = new TextEncoder().encode(`${" ".repeat(64)}TLS 1.3, server CertificateVerify\0`);
   return signatureOf(new Fields(body), concat([prefix, transcriptHash]));
 }
@@ -185,7 +185,7 @@ export function decodeServerKeyExchange(
   body: Uint8Array,
   client: ClientHello,
   server: ServerHello,
-): Signed {
+): SignedData {
   const fields = new Fields(body);
   if (OLDER_SUITES.dhe.includes(server.suite)) {
     for (const _ of ["prime", "generator", "public key"]) fields.vector(2);
@@ -196,7 +196,7 @@ export function decodeServerKeyExchange(
   return signatureOf(fields, concat([client.random, server.random, body.subarray(0, fields.at)]));
 }
 
-function signatureOf(fields: Fields, signed: Uint8Array): Signed {
+function signatureOf(fields: Fields, signed: Uint8Array): SignedData {
   return { signed, signatureAlgorithm: SCHEMES.get(fields.number(2)), signature: fields.vector(2) };
 }
 

@@ -5,7 +5,7 @@
 import { HostError, ServiceError, WireError } from "../../../base/errors.ts";
 import type { Services } from "../../../runtime/services.ts";
 import { type Certificate, decodePemBlock, pemBlocks } from "./certificate.ts";
-import { type Chain, findPath, nameProblem, type PathResult } from "./certificate_path.ts";
+import { type Chain, findPath, hostNameProblem, type PathResult } from "./certificate_path.ts";
 import { isSignedBy } from "./signatures.ts";
 import type { TlsPeer, TlsServer } from "./tls_handshake.ts";
 
@@ -34,7 +34,7 @@ export async function verifyPeer(
     const [leaf] = peer.chain;
     const found = await trustedPath(peer, trust);
     if ("problem" in found) throw refused(found.problem);
-    const problem = nameProblem(leaf, server.serverName);
+    const problem = hostNameProblem(leaf, server.serverName);
     if (problem !== undefined) throw refused(problem);
     if (peer.proof === undefined || await isSignedBy(leaf.key, peer.proof)) return found.path;
     throw refused("it did not sign the TLS handshake with the key of its certificate");

@@ -8,7 +8,7 @@ import type { Address } from "../../../runtime/runtime.ts";
 import { sameAddress } from "../../../base/address.ts";
 import type { IndirectPing } from "../../wire/messages.ts";
 import type { LocalNode } from "../local_node.ts";
-import { isActive, type MemberRecord } from "../members.ts";
+import { isActive, type TrackedMember } from "../members.ts";
 import type { Reachability } from "./reachability.ts";
 import type { SwimTimer } from "../types.ts";
 
@@ -17,9 +17,9 @@ export interface FailureDetectorOptions {
   readonly node: LocalNode;
   readonly reachability: Reachability;
   /** Called if a probe failed: the member answered neither directly nor indirectly nor over TCP. */
-  readonly failed: (record: MemberRecord) => void;
+  readonly failed: (record: TrackedMember) => void;
   /** Pings a member over TCP; an ack comes back through `streamAck` with the same `sequence`. */
-  readonly pingStream: (record: MemberRecord, ping: StreamPing) => void;
+  readonly pingStream: (record: TrackedMember, ping: StreamPing) => void;
 }
 
 /** A ping over TCP that belongs to a probe. */
@@ -31,7 +31,7 @@ export interface StreamPing {
 
 /** The current probe. */
 interface Probe {
-  readonly record: MemberRecord;
+  readonly record: TrackedMember;
   /** Of the direct pings, over UDP and TCP. Only the member itself receives it. */
   readonly sequence: number;
   /** Of the indirect pings, which their helpers receive. */
@@ -72,9 +72,9 @@ export class FailureDetector {
   #ticks = 0;
   /** Time at which the next tick is due. */
   #tickDueMs = Infinity;
-  readonly #urgent = new Set<MemberRecord>();
+  readonly #urgent = new Set<TrackedMember>();
   /** The members of recent probes by sequence number, and whether it is that of the direct pings. */
-  readonly #recent = new BoundedMap<number, { record: MemberRecord; direct: boolean }>({
+  readonly #recent = new BoundedMap<number, { record: TrackedMember; direct: boolean }>({
     max: 2 * RECENT_MAX,
   });
 
@@ -84,7 +84,7 @@ export class FailureDetector {
   }
 
   /** Probes a member before its turn; every other probe is for such members. */
-  probeSoon(record: MemberRecord): void {
+  probeSoon(record: TrackedMember): void {
     if (this.#urgent.size < URGENT_MAX) this.#urgent.add(record);
   }
 
@@ -198,7 +198,7 @@ export class FailureDetector {
     this.#options.reachability.probed(record);
   }
 
-  #next(): MemberRecord | undefined {
+  #next(): TrackedMember | undefined {
     this.#ticks++;
     if (this.#ticks % 2 === 0) {
       for (const record of this.#urgent) {

@@ -4,16 +4,16 @@
  * @module
  */
 import type { LocalNode } from "../local_node.ts";
-import { below, type MemberRecord } from "../members.ts";
+import { below, type TrackedMember } from "../members.ts";
 import type { Member } from "../types.ts";
 
 /** Options of `Reachability`. */
 export interface ReachabilityOptions {
   readonly node: LocalNode;
   /** Pings a member over TCP. */
-  readonly checkStream: (record: MemberRecord) => void;
+  readonly checkStream: (record: TrackedMember) => void;
   /** Probes a member before its turn. */
-  readonly probeSoon: (record: MemberRecord) => void;
+  readonly probeSoon: (record: TrackedMember) => void;
 }
 
 /** Consecutive failures of one transport, while the other works, that make a member degraded. */
@@ -29,9 +29,9 @@ interface Failures {
 export class Reachability {
   readonly #node: LocalNode;
   readonly #options: ReachabilityOptions;
-  readonly #failures = new Map<MemberRecord, Failures>();
+  readonly #failures = new Map<TrackedMember, Failures>();
   /** How many probes of a member are left until one that also goes over TCP. */
-  readonly #untilCheck = new Map<MemberRecord, number>();
+  readonly #untilCheck = new Map<TrackedMember, number>();
 
   constructor(options: ReachabilityOptions) {
     this.#node = options.node;
@@ -43,7 +43,7 @@ export class Reachability {
    * counted from a random one so that the checks of all members spread, and always if TCP failed the
    * last time.
    */
-  probed(record: MemberRecord): void {
+  probed(record: TrackedMember): void {
     const { tcpCheckEvery, tcpPings } = this.#node.settings;
     if (!tcpPings || tcpCheckEvery === 0) return;
     const left = this.#untilCheck.get(record) ?? below(this.#node.options.random, tcpCheckEvery);
@@ -53,7 +53,7 @@ export class Reachability {
   }
 
   /** Notes that a member answered over UDP, directly. */
-  packetWorked(record: MemberRecord): void {
+  packetWorked(record: TrackedMember): void {
     const failures = this.#failures.get(record);
     if (failures === undefined) return;
     failures.packetFailures = 0;
@@ -61,7 +61,7 @@ export class Reachability {
   }
 
   /** Notes that a member answered a probe over TCP and not over UDP. */
-  onlyStreamWorked(record: MemberRecord): void {
+  onlyStreamWorked(record: TrackedMember): void {
     const failures = this.#failuresOf(record);
     failures.packetFailures++;
     failures.streamFailures = 0;
@@ -70,7 +70,7 @@ export class Reachability {
   }
 
   /** Notes that a member answered over TCP. */
-  streamWorked(record: MemberRecord): void {
+  streamWorked(record: TrackedMember): void {
     const failures = this.#failures.get(record);
     if (failures === undefined) return;
     failures.streamFailures = 0;
@@ -78,7 +78,7 @@ export class Reachability {
   }
 
   /** Notes that TCP to a member failed. */
-  streamFailed(record: MemberRecord): void {
+  streamFailed(record: TrackedMember): void {
     const failures = this.#failuresOf(record);
     failures.streamFailures++;
     this.#update(record, failures);
@@ -86,12 +86,12 @@ export class Reachability {
   }
 
   /** Removes the failures of a member, which has failed or left. */
-  remove(record: MemberRecord): void {
+  remove(record: TrackedMember): void {
     this.#failures.delete(record);
     this.#untilCheck.delete(record);
   }
 
-  #failuresOf(record: MemberRecord): Failures {
+  #failuresOf(record: TrackedMember): Failures {
     let failures = this.#failures.get(record);
     if (failures === undefined) {
       failures = { packetFailures: 0, streamFailures: 0 };
@@ -100,7 +100,7 @@ export class Reachability {
     return failures;
   }
 
-  #update(record: MemberRecord, failures: Failures): void {
+  #update(record: TrackedMember, failures: Failures): void {
     const { packetFailures, streamFailures } = failures;
     if (packetFailures === 0 && streamFailures === 0) this.#failures.delete(record);
     const degraded = this.#onlyTransport(record, failures);
@@ -112,7 +112,7 @@ export class Reachability {
   }
 
   #onlyTransport(
-    record: MemberRecord,
+    record: TrackedMember,
     { packetFailures, streamFailures }: Failures,
   ): Member["degraded"] {
     // If both transports fail, the member is not degraded: a probe will suspect it.

@@ -11,7 +11,7 @@ import { sameAddress } from "../../../base/address.ts";
 import type { Address } from "../../../runtime/runtime.ts";
 import type { LocalNode } from "../local_node.ts";
 import { suspicionTimeoutMs, wantedConfirmations } from "../config.ts";
-import type { MemberRecord } from "../members.ts";
+import type { TrackedMember } from "../members.ts";
 import { Suspicion } from "./suspicion.ts";
 import type { SwimTimer } from "../types.ts";
 
@@ -19,9 +19,9 @@ import type { SwimTimer } from "../types.ts";
 export interface SuspicionTimersOptions {
   readonly node: LocalNode;
   /** Called when a suspicion has timed out and the suspect has not answered the final check. */
-  readonly expired: (record: MemberRecord) => void;
+  readonly expired: (record: TrackedMember) => void;
   /** Pings the suspect over TCP. */
-  readonly pingStream: (record: MemberRecord, timeoutMs: number) => void;
+  readonly pingStream: (record: TrackedMember, timeoutMs: number) => void;
 }
 
 /** Pings that all members together send to one suspect in its final check. */
@@ -36,7 +36,7 @@ export class SuspicionTimers {
   readonly #node: LocalNode;
   readonly #options: SuspicionTimersOptions;
   /** The members in their final check by sequence number of its pings. */
-  readonly #pinged = new Map<number, MemberRecord>();
+  readonly #pinged = new Map<number, TrackedMember>();
   #tokens = 0;
 
   constructor(options: SuspicionTimersOptions) {
@@ -45,7 +45,7 @@ export class SuspicionTimers {
   }
 
   /** Starts a suspicion by node `from` of a member whose state is `suspect` already. */
-  begin(record: MemberRecord, from: string): void {
+  begin(record: TrackedMember, from: string): void {
     const { suspicionMult, suspicionMaxTimeoutMult, probeIntervalMs } = this.#node.settings;
     const members = this.#node.clusterSize;
     const minMs = suspicionTimeoutMs({ mult: suspicionMult, members, intervalMs: probeIntervalMs });
@@ -60,14 +60,14 @@ export class SuspicionTimers {
   }
 
   /** Confirms a suspicion. Returns false if the confirmation does not count. */
-  confirm(record: MemberRecord, from: string): boolean {
+  confirm(record: TrackedMember, from: string): boolean {
     if (record.suspicion?.confirm(from) !== true) return false;
     if (record.finalCheck === undefined) this.#arm(record);
     return true;
   }
 
   /** Ends the suspicion of a member, if there is one, and makes its timer stale. */
-  end(record: MemberRecord): void {
+  end(record: TrackedMember): void {
     if (record.finalCheck !== undefined) this.#pinged.delete(record.finalCheck.sequence);
     record.suspicion = undefined;
     record.finalCheck = undefined;
@@ -99,7 +99,7 @@ export class SuspicionTimers {
     return true;
   }
 
-  #conclude(record: MemberRecord): void {
+  #conclude(record: TrackedMember): void {
     const acked = record.finalCheck !== undefined && record.ackedMs >= record.finalCheck.startMs;
     this.#clearFinalCheck(record);
     if (!acked) return this.#options.expired(record);
@@ -107,7 +107,7 @@ export class SuspicionTimers {
     this.#arm(record);
   }
 
-  #startFinalCheck(record: MemberRecord): void {
+  #startFinalCheck(record: TrackedMember): void {
     const startMs = this.#node.nowMs();
     const sequence = this.#node.nextSequence();
     record.finalCheck = { startMs, endMs: startMs + this.#finalCheckMs(), sequence };
@@ -119,12 +119,12 @@ export class SuspicionTimers {
     this.#ping(record);
   }
 
-  #clearFinalCheck(record: MemberRecord): void {
+  #clearFinalCheck(record: TrackedMember): void {
     if (record.finalCheck !== undefined) this.#pinged.delete(record.finalCheck.sequence);
     record.finalCheck = undefined;
   }
 
-  #ping(record: MemberRecord): void {
+  #ping(record: TrackedMember): void {
     const { name, address } = record.member;
     const ping = this.#node.ping(record.finalCheck!.sequence, name);
     this.#node.send(address, {
@@ -134,7 +134,7 @@ export class SuspicionTimers {
     });
   }
 
-  #arm(record: MemberRecord): void {
+  #arm(record: TrackedMember): void {
     const now = this.#node.nowMs();
     const { finalCheck, suspicion } = record;
     record.timerDueMs = finalCheck === undefined

@@ -49,7 +49,7 @@ export async function request<T>(path: string, write?: Write): Promise<T> {
 }
 
 /** The message of an error as a sentence. */
-export function messageOf(error: unknown): string {
+export function describeError(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error);
   return `${message.charAt(0).toUpperCase()}${message.slice(1)}.`;
 }

@@ -11,14 +11,14 @@ import { useConnectionState, useShell } from "./shell.ts";
 const RETRY_MS = 2_000;
 
 /** A document. It has neither `data` nor `error` until the first answer. */
-export interface Resource<T> {
+export interface ApiResource<T> {
   readonly data?: T | undefined;
   readonly error?: ApiError | undefined;
   /** Whether `data` may be out of date, because the daemon was not heard since it was read. */
   readonly stale: boolean;
 }
 
-interface Read<T> extends Omit<Resource<T>, "stale"> {
+interface Read<T> extends Omit<ApiResource<T>, "stale"> {
   readonly path: string;
   /** The epoch of the connection; absent if a later request got no answer. */
   readonly epoch?: number;
@@ -29,7 +29,11 @@ interface Read<T> extends Omit<Resource<T>, "stale"> {
  * long as the request follows it, or of `pauseMs`, so that a large fleet does not keep the daemon busy.
  * An empty path is not read.
  */
-export function useResource<T>(path: string, topics: readonly Topic[], pauseMs = 0): Resource<T> {
+export function useResource<T>(
+  path: string,
+  topics: readonly Topic[],
+  pauseMs = 0,
+): ApiResource<T> {
   const { connection } = useShell();
   const state = useConnectionState(connection);
   const [read, setRead] = useState<Read<T>>();

@@ -4,7 +4,7 @@
  */
 
 /** The parameters of a URL. */
-export type Query = Readonly<Record<string, string | undefined>>;
+export type PageQuery = Readonly<Record<string, string | undefined>>;
 
 /** What a URL shows. */
 export interface Route {
@@ -14,7 +14,7 @@ export interface Route {
   readonly name?: string | undefined;
   /** A check of that schedule. */
   readonly check?: string | undefined;
-  readonly query: Query;
+  readonly query: PageQuery;
 }
 
 /** The route of a fragment. */
@@ -40,12 +40,12 @@ export function href({ view = "", name, check, query = {} }: Partial<Route>): st
 }
 
 /** A path with those parameters that are not empty. */
-export function withQuery(path: string, query: Query): string {
+export function withQuery(path: string, query: PageQuery): string {
   const pairs = Object.entries(query).flatMap(([key, value]) => value ? [[key, value]] : []);
   return pairs.length === 0 ? path : `${path}?${new URLSearchParams(pairs)}`;
 }
 
 /** The fragment of a route with some of its parameters changed. */
-export function hrefWith(route: Route, changes: Query): string {
+export function hrefWith(route: Route, changes: PageQuery): string {
   return href({ ...route, query: { ...route.query, ...changes } });
 }

@@ -12,9 +12,9 @@ import {
   useMemo,
   type VNode,
 } from "../../../std/preact.ts";
-import { headlineOf } from "../model/problems.ts";
-import { type Resource, useResource } from "./resource.ts";
-import { type Query, withQuery } from "./route.ts";
+import { overviewHeadline } from "../model/problems.ts";
+import { type ApiResource, useResource } from "./resource.ts";
+import { type PageQuery, withQuery } from "./route.ts";
 import { useConnectionState, useShell } from "./shell.ts";
 import { showState } from "./tab.ts";
 
@@ -24,7 +24,7 @@ const PATH = "status?passing=false";
 const TOPICS = ["status", "members", "schedules", "silences"] as const;
 const LOST = { tone: "unknown", text: "Not connected" } as const;
 
-const FLEET = createContext<Resource<StatusRecord>>({ stale: false });
+const FLEET = createContext<ApiResource<StatusRecord>>({ stale: false });
 
 /** Reads the status of all members for `useStatus`, and shows it in the browser's tab. */
 export function FleetStatus({ children }: { children?: ComponentChildren }): VNode {
@@ -33,11 +33,11 @@ export function FleetStatus({ children }: { children?: ComponentChildren }): VNo
   const { data, error, stale } = useResource<StatusRecord>(PATH, TOPICS);
   useEffect(() => {
     if (isLost || error || stale && !document.hidden) showState(LOST);
-    else if (data && !stale) showState(headlineOf(data));
+    else if (data && !stale) showState(overviewHeadline(data));
   }, [isLost, data, error, stale]);
   useEffect(() => {
     const poll = () =>
-      connection.request<StatusRecord>(PATH).then(headlineOf, () => LOST).then(showState);
+      connection.request<StatusRecord>(PATH).then(overviewHeadline, () => LOST).then(showState);
     const timer = setInterval(() => document.hidden && poll(), HIDDEN_POLL_MS);
     return () => {
       clearInterval(timer);
@@ -49,13 +49,13 @@ export function FleetStatus({ children }: { children?: ComponentChildren }): VNo
 }
 
 /** The status of the members that `target` and `nodes` of a query select. */
-export function useStatus({ target, nodes }: Query): Resource<StatusRecord> {
+export function useStatus({ target, nodes }: PageQuery): ApiResource<StatusRecord> {
   const path = target || nodes ? withQuery("status", { passing: "false", target, nodes }) : "";
   const [all, selected] = [useContext(FLEET), useResource<StatusRecord>(path, TOPICS)];
   return path === "" ? all : selected;
 }
 
 /** The status of one check, with its output on some members. */
-export function useCheckStatus(schedule: string, check: string): Resource<StatusRecord> {
+export function useCheckStatus(schedule: string, check: string): ApiResource<StatusRecord> {
   return useResource(withQuery("status", { schedule, check }), TOPICS);
 }

@@ -23,7 +23,7 @@ export interface Labelled {
 }
 
 /** The state of a batch. `isOpen`: members may still run it. */
-export interface BatchState extends Labelled {
+export interface BatchPhase extends Labelled {
   readonly isOpen: boolean;
 }
 
@@ -37,7 +37,7 @@ const VERDICTS: Readonly<Record<Verdict, Labelled>> = {
 /** The state of a batch, from its entry in the list: how far it is, or else its verdict. */
 export function batchState(
   batch: Pick<BatchRecord, "verdict" | "counts"> & Partial<StateRecord>,
-): BatchState {
+): BatchPhase {
   const { cancelled, rollout, counts } = batch;
   if (cancelled) return { tone: "skipped", label: "cancelled", isOpen: false };
   if (counts === undefined) return { tone: "unknown", label: "origin unreached", isOpen: true };
@@ -53,7 +53,7 @@ export function batchState(
 }
 
 /** The state of a batch, from its report. */
-export function reportState(report: ReportRecord): BatchState {
+export function reportState(report: ReportRecord): BatchPhase {
   if (report.partial) return batchState(report);
   const { nodes = 0, skipped_nodes = 0 } = report.summary;
   const counts = { ...report.summary, targeted: nodes, skipped: skipped_nodes };

@@ -7,13 +7,13 @@ import type { ScheduledCheckRecord, ScheduleRecord } from "../../../status/sched
 import { compareTones, isRepairing, outcomeTone, succeeded, type Tone, TONES } from "./tones.ts";
 
 /** One check of a schedule. */
-export interface Column {
+export interface GridColumn {
   readonly schedule: ScheduleRecord;
   readonly check: string;
 }
 
 /** One check on one member. */
-export interface Cell {
+export interface GridCell {
   readonly tone: Tone;
   readonly label: string;
   /** Absent if the status only counts the check. */
@@ -30,14 +30,14 @@ export function checksOf(
 }
 
 /** The checks of the schedules. */
-export function columnsOf(schedules: readonly ScheduleRecord[]): Column[] {
+export function columnsOf(schedules: readonly ScheduleRecord[]): GridColumn[] {
   return schedules.flatMap((schedule) =>
     checksOf(schedule).map(({ name }) => ({ schedule, check: name }))
   );
 }
 
 /** A check on a member; undefined if it does not apply there. An old result is never `pass`. */
-export function cellOf(member: MemberStatusRecord, column: Column): Cell | undefined {
+export function cellOf(member: MemberStatusRecord, column: GridColumn): GridCell | undefined {
   const { name, version, state, checks, staged_nodes, staged_checks } = column.schedule;
   const run = member.runs.find(({ schedule }) => schedule === name);
   if (run === undefined) {

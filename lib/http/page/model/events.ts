@@ -81,7 +81,7 @@ export function foldedRows(rows: readonly EventRow[]): EventRow[][] {
 }
 
 /** A time in which a check did not succeed or a member was absent; a repair has no length. */
-export interface Period {
+export interface ProblemSpan {
   readonly node: string;
   /** `SCHEDULE/CHECK`; empty for the member itself. */
   readonly subject: string;
@@ -96,10 +96,10 @@ export interface Period {
 export function periodsOf(
   events: readonly HistoryEventRecord[],
   members: readonly Pick<MemberStatusRecord, "node" | "results" | "stale">[],
-): Period[] {
-  const periods: Period[] = [];
+): ProblemSpan[] {
+  const periods: ProblemSpan[] = [];
   /** By member and subject: the open period, or undefined after its end. */
-  const latest = new Map<string, Period | undefined>();
+  const latest = new Map<string, ProblemSpan | undefined>();
   const change = (node: string, subject: string, next: { tone?: Tone; atMs: number }) => {
     const key = JSON.stringify([node, subject]);
     const open = latest.get(key);

@@ -12,7 +12,7 @@ import { batchState, differences, reportState, resultGroups } from "./batches.ts
 import { cellOf, columnsOf, scheduleTone } from "./cells.ts";
 import { eventRows, foldedRows, periodsOf } from "./events.ts";
 import { flappingTexts, sectionsOf } from "./overview.ts";
-import { failingChecks, headlineOf } from "./problems.ts";
+import { failingChecks, overviewHeadline } from "./problems.ts";
 import { filterQuery } from "./search.ts";
 import { memberTone } from "./tones.ts";
 import { percentText, shownText, spanText } from "./words.ts";
@@ -98,7 +98,7 @@ Deno.test("the page's headline is good only if the exit status of the status is 
     [statusOf([]), "unknown", "No member is selected"],
   ];
   for (const [status, tone, text] of cases) {
-    assertEquals<object>(headlineOf(status), { tone, text });
+    assertEquals<object>(overviewHeadline(status), { tone, text });
     assertEquals(status.exit_status === 0, tone === "pass", text);
   }
   assertEquals(memberTone(statusOf([unwatched]).nodes[0]!), "skipped");

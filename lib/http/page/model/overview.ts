@@ -8,7 +8,7 @@ import { checksOf, scheduleTone } from "./cells.ts";
 import { compareUrgency, type FailingCheck, failingChecks } from "./problems.ts";
 import { finds } from "./search.ts";
 import { compareTones, type Tone } from "./tones.ts";
-import { compareNames, counted, groupsOf } from "./words.ts";
+import { compareNaturally, counted, groupsOf } from "./words.ts";
 
 /** A schedule with more failing checks is an audit: only its counts are shown. */
 const LISTED_MAX = 8;
@@ -63,7 +63,7 @@ export function sectionsOf(status: StatusRecord, nowMs: number, text?: string): 
     const [first, second] = [a.failing[0], b.failing[0]];
     return (first && second ? compareUrgency(first, second) : Number(!first) - Number(!second)) ||
       Number(a.tone === "skipped") - Number(b.tone === "skipped") || compareTones(a.tone, b.tone) ||
-      compareNames(a.schedule.name, b.schedule.name);
+      compareNaturally(a.schedule.name, b.schedule.name);
   });
 }
 

@@ -22,7 +22,7 @@ import {
 import { counted, groupsOf } from "./words.ts";
 
 /** A check that does not succeed on one member. */
-export interface Failure {
+export interface MemberFailure {
   readonly node: string;
   readonly result: CheckStateRecord;
   readonly isRepairing: boolean;
@@ -41,9 +41,9 @@ export interface FailingCheck {
   readonly newest: string;
   /** Whether none of the failures is open. */
   readonly isKnown: boolean;
-  readonly failures: readonly Failure[];
+  readonly failures: readonly MemberFailure[];
   /** The failures by reason, the most common first. */
-  readonly causes: readonly (readonly Failure[])[];
+  readonly causes: readonly (readonly MemberFailure[])[];
 }
 
 /** The checks that do not succeed in current results, the most urgent first. */
@@ -63,7 +63,7 @@ export function failingChecks(
   return groupsOf(all, ({ result }) => [result.schedule, result.check, result.status])
     .map((failures) => {
       const { result } = failures[0];
-      const open = failures.filter(isOpen);
+      const open = failures.filter(needsAttention);
       return {
         schedule: result.schedule,
         check: result.check ?? "",
@@ -78,7 +78,7 @@ export function failingChecks(
 }
 
 /** Whether a failure waits for someone. A skipped check does not: its cause is another failure. */
-export function isOpen({ silence, result }: Failure): boolean {
+export function needsAttention({ silence, result }: MemberFailure): boolean {
   return silence === undefined && result.status !== "skipped";
 }
 
@@ -117,7 +117,7 @@ export interface Headline {
 }
 
 /** The headline of a status. It is `pass` only if `gcheck status` would exit with 0. */
-export function headlineOf({ nodes, schedules, exit_status }: StatusRecord): Headline {
+export function overviewHeadline({ nodes, schedules, exit_status }: StatusRecord): Headline {
   const checks = failingChecks(nodes);
   const absent = absences(nodes).flat();
   const down = absent.filter((member) => memberTone(member) === "down").length;

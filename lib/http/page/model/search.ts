@@ -4,10 +4,13 @@
  */
 import { isPattern, matchesPattern, parseNodePatterns } from "../../../model/node_patterns.ts";
 import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
-import type { Query } from "../data/route.ts";
+import type { PageQuery } from "../data/route.ts";
 
 /** The parameters for a filter: conditions as in `-target`, names of `members` as in `-nodes`, or a text. */
-export function filterQuery(text: string, members: readonly { readonly node: string }[]): Query {
+export function filterQuery(
+  text: string,
+  members: readonly { readonly node: string }[],
+): PageQuery {
   const isNames = /[*?,[]/.test(text) && namesMember(text, members);
   const name = /[=<>~]/.test(text) ? "target" : isNames ? "nodes" : "text";
   return { target: undefined, nodes: undefined, text: undefined, [name]: text };

@@ -40,17 +40,17 @@ export function countTones(tones: readonly Tone[]): [Tone, number][] {
 }
 
 /** What decides the tone of a result. */
-export type Outcome = Partial<Pick<OutcomeRecord, "status" | "planned" | "accepted">>;
+export type ToneInput = Partial<Pick<OutcomeRecord, "status" | "planned" | "accepted">>;
 
 /** The tone of an outcome. One that this release does not know is `unknown`. */
-export function outcomeTone({ status, accepted }: Outcome): Tone {
+export function outcomeTone({ status, accepted }: ToneInput): Tone {
   if (accepted) return "accepted";
   return (["pass", "repaired", "warning", "fail", "error", "skipped"] as const)
     .find((known) => known === status) ?? "unknown";
 }
 
 /** Whether an outcome is a success. */
-export function succeeded({ status, planned, accepted }: Outcome): boolean {
+export function succeeded({ status, planned, accepted }: ToneInput): boolean {
   return status === "pass" || status === "repaired" ||
     (status === "skipped" && !!(planned || accepted));
 }

@@ -27,7 +27,7 @@ export function shownText(text: string): string {
 }
 
 /** For sorting in natural order: `web-2` comes before `web-10`. */
-export const compareNames: (a: string, b: string) => number =
+export const compareNaturally: (a: string, b: string) => number =
   new Intl.Collator("en", { numeric: true }).compare;
 
 /** The items that have the same key, the largest group first. */
@@ -87,7 +87,7 @@ export function valueText({ value, unit = "" }: PerformanceRecord): string {
 }
 
 /** How an action has ended: `exit 1`, `timed out`. */
-export function actionText(
+export function describeActionEnd(
   { end, code, signal, reason, command, survivors }: ActionRecord,
 ): string {
   if (end === "exited") return `exit ${code}`;
@@ -104,7 +104,7 @@ export function timingText({ every_ms, cron, time_zone }: ScheduleRecord): strin
 }
 
 /** The members that a schedule or a batch is for. */
-export function targetText(
+export function describeTarget(
   { where, nodes = [] }: { readonly where?: string; readonly nodes?: readonly string[] },
 ): string {
   return [where, listText(nodes)].filter((part) => part).join(" and ") || "all members";
@@ -112,7 +112,7 @@ export function targetText(
 
 /** What a silence covers. */
 export function scopeText({ nodes, target, schedule, check }: SilenceRecord): string {
-  const members = targetText({ where: target, nodes });
+  const members = describeTarget({ where: target, nodes });
   return schedule || check ? `${schedule ?? "*"}/${check ?? "*"} on ${members}` : members;
 }
 

@@ -11,7 +11,7 @@ import {
   type VNode,
 } from "../../../std/preact.ts";
 import type { Ability } from "../../api/types.ts";
-import { ApiError, messageOf, type Write } from "../data/request.ts";
+import { ApiError, describeError, type Write } from "../data/request.ts";
 import { type Shell, useConnectionState, useShell } from "../data/shell.ts";
 import { groupsOf, listText } from "../model/words.ts";
 import { Caution } from "./layout.tsx";
@@ -51,7 +51,7 @@ export function Guarded(
   const isLive = useConnectionState(connection) === "live";
   const refusal = session.may[right]
     ? isLive ? undefined : "The daemon does not answer."
-    : messageOf(session.why_not[right] ?? "this token may not do that");
+    : describeError(session.why_not[right] ?? "this token may not do that");
   return (
     <button
       type="button"
@@ -82,7 +82,7 @@ export function Action(
   const actAtOnce = async () => {
     if (isSending.current) return;
     isSending.current = true;
-    await act().catch((error) => shell.notify(messageOf(error), "problem"));
+    await act().catch((error) => shell.notify(describeError(error), "problem"));
     isSending.current = false;
   };
   const ask = () =>
@@ -116,7 +116,7 @@ export function Dialog(
       await onSubmit(new FormData(event.target as HTMLFormElement));
       close();
     } catch (error) {
-      setProblem(messageOf(error));
+      setProblem(describeError(error));
       setSending(false);
     }
   };

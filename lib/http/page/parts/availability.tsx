@@ -4,8 +4,8 @@
  */
 import type { AvailabilityRecord } from "../../../status/availability.ts";
 import { h, type VNode } from "../../../std/preact.ts";
-import { type Resource, useResource } from "../data/resource.ts";
-import { type Query, type Route, withQuery } from "../data/route.ts";
+import { type ApiResource, useResource } from "../data/resource.ts";
+import { type PageQuery, type Route, withQuery } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import { TONES } from "../model/tones.ts";
 import { clockText, listText, percentText } from "../model/words.ts";
@@ -17,7 +17,10 @@ const PAUSE_MS = 60_000;
 const STEP_TONES = ["pass", "warning", "fail", "unknown"] as const;
 
 /** The availability in the range of a route; `query` may have `schedule` and `check`. */
-export function useAvailability(route: Route, query: Query = {}): Resource<AvailabilityRecord> {
+export function useAvailability(
+  route: Route,
+  query: PageQuery = {},
+): ApiResource<AvailabilityRecord> {
   const path = withQuery("availability", { period: rangeOf(route).period, ...query });
   return useResource(path, ["status"], PAUSE_MS);
 }
@@ -25,7 +28,7 @@ export function useAvailability(route: Route, query: Query = {}): Resource<Avail
 /** The bar of a schedule, or of one of its checks. It keeps its place while it is not known. */
 export function Bar(
   { of: { data }, schedule, check }: {
-    of: Resource<AvailabilityRecord>;
+    of: ApiResource<AvailabilityRecord>;
     schedule: string;
     check?: string;
   },
@@ -63,7 +66,7 @@ export function Bar(
 }
 
 /** Explains the bars, and says what they lack. */
-export function Legend({ of: { data, error } }: { of: Resource<AvailabilityRecord> }): VNode {
+export function Legend({ of: { data, error } }: { of: ApiResource<AvailabilityRecord> }): VNode {
   return (
     <p class="counts legend">
       {error && `The availability is not known: ${error.message}.`}

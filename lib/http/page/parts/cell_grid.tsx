@@ -14,7 +14,7 @@ import {
   type VNode,
 } from "../../../std/preact.ts";
 import { href } from "../data/route.ts";
-import { cellOf, type Column } from "../model/cells.ts";
+import { cellOf, type GridColumn } from "../model/cells.ts";
 import { memberLabel, memberTone } from "../model/tones.ts";
 import { counted, widestPx } from "../model/words.ts";
 import { CheckName, Members } from "./layout.tsx";
@@ -43,12 +43,12 @@ interface Layout {
   readonly columnWidth: number;
   readonly firstColumn: number;
   /** The columns that are rendered. */
-  readonly columns: readonly Column[];
+  readonly columns: readonly GridColumn[];
 }
 
 /** Needs at least one member and one column. */
 export function CellGrid(
-  { members, columns }: { members: readonly MemberStatusRecord[]; columns: readonly Column[] },
+  { members, columns }: { members: readonly MemberStatusRecord[]; columns: readonly GridColumn[] },
 ): VNode {
   const scroller = useRef<HTMLDivElement>(null);
   const [view, setView] = useState({ block: 0, left: 0, width: 0, height: 0 });
@@ -156,7 +156,7 @@ export function CellGrid(
   );
 }
 
-function labelOf({ check }: Column): string {
+function labelOf({ check }: GridColumn): string {
   const characters = [...check];
   if (characters.length <= LABEL_MAX) return check;
   return [...characters.slice(0, 6), "…", ...characters.slice(7 - LABEL_MAX)].join("");
@@ -181,7 +181,7 @@ function nameStyle({ nameWidth, columnWidth, firstColumn }: Layout): Record<stri
   return { width: `${nameWidth}px`, marginRight: `${firstColumn * columnWidth}px` };
 }
 
-function startsSchedule({ schedule, check }: Column): boolean {
+function startsSchedule({ schedule, check }: GridColumn): boolean {
   return schedule.checks[0]?.name === check;
 }
 
@@ -256,7 +256,7 @@ function Row(
   ), [member, index, layout, selected]);
 }
 
-function Detail({ member, column }: { member: MemberStatusRecord; column: Column }): VNode {
+function Detail({ member, column }: { member: MemberStatusRecord; column: GridColumn }): VNode {
   const { tone = "skipped", label = "does not apply", result } = cellOf(member, column) ?? {};
   return (
     <>

@@ -9,8 +9,8 @@ import type {
   MemberStatusRecord,
 } from "../../../status/fleet_records.ts";
 import { Fragment, h, useState, type VNode } from "../../../std/preact.ts";
-import { type Resource, useResource } from "../data/resource.ts";
-import { href, type Query, type Route, withQuery } from "../data/route.ts";
+import { type ApiResource, useResource } from "../data/resource.ts";
+import { href, type PageQuery, type Route, withQuery } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import {
   eventLabel,
@@ -18,11 +18,17 @@ import {
   eventRows,
   foldedRows,
   isChange,
-  type Period,
   periodsOf,
+  type ProblemSpan,
 } from "../model/events.ts";
 import { compareTones, TONES } from "../model/tones.ts";
-import { actionText, clockText, compareNames, counted, listText } from "../model/words.ts";
+import {
+  clockText,
+  compareNaturally,
+  counted,
+  describeActionEnd,
+  listText,
+} from "../model/words.ts";
 import { Choice } from "./controls.tsx";
 import { Caution, CheckName, Empty, Loaded, Members, Output, Some } from "./layout.tsx";
 import { Badge } from "./marks.tsx";
@@ -47,7 +53,7 @@ export function rangeOf({ query }: Route): typeof RANGES[number] {
 }
 
 /** The history in the range of a route; `query` has `nodes` or `check`. */
-export function useHistory(route: Route, query: Query): Resource<HistoryRecord> {
+export function useHistory(route: Route, query: PageQuery): ApiResource<HistoryRecord> {
   const { until } = route.query;
   const { since, durationMs } = rangeOf(route);
   const from = new Date(Date.parse(until ?? "") - durationMs).toJSON() ?? since;
@@ -74,7 +80,7 @@ export function Range({ route, hasHour }: { route: Route; hasHour?: boolean }): 
 export function Gaps(
   { history, query, only }: {
     history: HistoryRecord;
-    query: Query;
+    query: PageQuery;
     only?: ReadonlySet<string> | undefined;
   },
 ): VNode {
@@ -143,10 +149,10 @@ function Event({ row: { first: event, nodes }, ofOne }: { row: EventRow; ofOne?:
           <p class="muted">seen by {listText(event.seen_by)}</p>
         )}
         {event.action && (event.action.output === ""
-          ? <p class="muted">Action: {actionText(event.action)}</p>
+          ? <p class="muted">Action: {describeActionEnd(event.action)}</p>
           : (
             <details>
-              <summary>Action: {actionText(event.action)}</summary>
+              <summary>Action: {describeActionEnd(event.action)}</summary>
               <Output text={event.action.output} />
             </details>
           ))}
@@ -204,7 +210,7 @@ export function CheckHistory(
           .filter(({ subject }) => subject.startsWith(`${schedule}/`));
         const lanes = Array.from(Map.groupBy(periods, ({ node }) => node), ([node, periods]) => (
           { label: node, href: href({ view: "members", name: node }), periods }
-        )).sort((a, b) => compareNames(a.label, b.label));
+        )).sort((a, b) => compareNaturally(a.label, b.label));
         const only = new Set(members.map(({ node }) => node));
         return (
           <>
@@ -222,7 +228,7 @@ export function CheckHistory(
 export interface Lane {
   readonly label: string;
   readonly href?: string;
-  readonly periods: readonly Period[];
+  readonly periods: readonly ProblemSpan[];
 }
 
 /**
@@ -240,7 +246,7 @@ export function Timeline({ route, lanes }: { route: Route; lanes: readonly Lane[
   );
   const percent = (timeMs: number) =>
     Math.min(100, Math.max(0, 100 - 100 * (nowMs - timeMs) / spanMs));
-  const describe = ({ subject, tone, fromMs, toMs }: Period) =>
+  const describe = ({ subject, tone, fromMs, toMs }: ProblemSpan) =>
     `${subject} ${TONES[tone]}`.trim() +
     (fromMs === toMs ? " at " : " from ") +
     (fromMs === -Infinity ? "earlier" : clockText(fromMs, nowMs)) +

@@ -3,11 +3,11 @@
  * @module
  */
 import { type ComponentChildren, Fragment, h, useState, type VNode } from "../../../std/preact.ts";
-import { messageOf } from "../data/request.ts";
-import type { Resource } from "../data/resource.ts";
+import { describeError } from "../data/request.ts";
+import type { ApiResource } from "../data/resource.ts";
 import { href } from "../data/route.ts";
 import { useTitle } from "../data/tab.ts";
-import { compareNames, numberText } from "../model/words.ts";
+import { compareNaturally, numberText } from "../model/words.ts";
 import { Mark } from "./marks.tsx";
 
 /** The number of further items that a click on "more" shows. */
@@ -73,14 +73,14 @@ export function Caution({ children }: Parent): VNode {
 /** Shows a document once it is read, or why it is not. Old data are shown without colours. */
 export function Loaded<T>(
   { resource: { data, error, stale }, children }: {
-    resource: Resource<T>;
+    resource: ApiResource<T>;
     children: (data: T) => ComponentChildren;
   },
 ): VNode {
   if (error !== undefined) {
     return (
       <div role="alert">
-        <Caution>{messageOf(error)}</Caution>
+        <Caution>{describeError(error)}</Caution>
       </div>
     );
   }
@@ -118,7 +118,7 @@ export function Some<T>(
 export function Members({ names }: { names: readonly string[] }): VNode {
   return (
     <span class="chips">
-      <Some of={[...new Set(names)].sort(compareNames)} first={8}>
+      <Some of={[...new Set(names)].sort(compareNaturally)} first={8}>
         {(name) => <a key={name} class="chip" href={href({ view: "members", name })}>{name}</a>}
       </Some>
     </span>

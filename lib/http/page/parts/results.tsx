@@ -7,9 +7,9 @@ import type { PerformanceRecord } from "../../../status/json_types.ts";
 import { h, type VNode } from "../../../std/preact.ts";
 import { useShell } from "../data/shell.ts";
 import { eventLabel } from "../model/events.ts";
-import type { Failure } from "../model/problems.ts";
+import type { MemberFailure } from "../model/problems.ts";
 import type { Tone } from "../model/tones.ts";
-import { actionText, groupsOf, listText, valueText } from "../model/words.ts";
+import { describeActionEnd, groupsOf, listText, valueText } from "../model/words.ts";
 import { Card, CheckName, Members, Some } from "./layout.tsx";
 import { Mark } from "./marks.tsx";
 import { Elapsed } from "./time.tsx";
@@ -42,7 +42,7 @@ export function Values(
 }
 
 /** What was done about failures with one cause. */
-export function Remedies({ failures }: { failures: readonly Failure[] }): VNode {
+export function Remedies({ failures }: { failures: readonly MemberFailure[] }): VNode {
   return (
     <Some of={groupsOf(failures.filter(remedyOf), (failure) => [remedyOf(failure)])} first={3}>
       {(same) => (
@@ -56,11 +56,13 @@ export function Remedies({ failures }: { failures: readonly Failure[] }): VNode 
 }
 
 /** What was done about a failure; empty if its check has no action. */
-function remedyOf({ isRepairing, result: { action, held } }: Failure): string {
+function remedyOf({ isRepairing, result: { action, held } }: MemberFailure): string {
   if (isRepairing) return "A repair is under way";
   if (action === undefined) return held ? `Repair held: ${held.replace("_", " ")}` : "";
-  if (action.end === "refused") return `Repair ${actionText(action)}`;
-  return action.code === 0 ? "The repair did not help" : `Repair failed: ${actionText(action)}`;
+  if (action.end === "refused") return `Repair ${describeActionEnd(action)}`;
+  return action.code === 0
+    ? "The repair did not help"
+    : `Repair failed: ${describeActionEnd(action)}`;
 }
 
 /** The repairs under way, and then those that have ended, the newest first. */

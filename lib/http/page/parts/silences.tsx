@@ -6,7 +6,7 @@ import { parseNodePatterns } from "../../../model/node_patterns.ts";
 import type { SilenceRecord, SilenceScope } from "../../../status/silence_model.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useShell } from "../data/shell.ts";
-import { type Failure, isOpen } from "../model/problems.ts";
+import { type MemberFailure, needsAttention } from "../model/problems.ts";
 import { KINDS } from "../model/silences.ts";
 import { groupsOf, scopeText } from "../model/words.ts";
 import { Action, Dialog, Guarded, send } from "./actions.tsx";
@@ -105,7 +105,7 @@ function Row({ silence }: { silence: SilenceRecord }): VNode {
 }
 
 /** Says which of the failures are acknowledged, silenced or in maintenance. */
-export function SilenceBadges({ failures }: { failures: readonly Failure[] }): VNode {
+export function SilenceBadges({ failures }: { failures: readonly MemberFailure[] }): VNode {
   const kinds = failures.flatMap(({ silence }) => silence?.kind ?? []);
   return (
     <>
@@ -121,8 +121,8 @@ export function SilenceBadges({ failures }: { failures: readonly Failure[] }): V
 }
 
 /** Acknowledges the failures of one check; nothing if none is open. */
-export function Acknowledge({ failures }: { failures: readonly Failure[] }): VNode | null {
-  const open = failures.filter(isOpen);
+export function Acknowledge({ failures }: { failures: readonly MemberFailure[] }): VNode | null {
+  const open = failures.filter(needsAttention);
   if (open[0] === undefined) return null;
   const { schedule, check } = open[0].result;
   const nodes = open.length <= NAMED_MAX ? open.map(({ node }) => node) : undefined;

@@ -6,7 +6,7 @@ import type { ReportRecord, RolloutRecord } from "../../../status/json_types.ts"
 import { Fragment, h, useMemo, useState, type VNode } from "../../../std/preact.ts";
 import { useResource } from "../data/resource.ts";
 import {
-  type BatchState,
+  type BatchPhase,
   differences,
   nodeState,
   reportState,
@@ -15,20 +15,20 @@ import {
 } from "../model/batches.ts";
 import { outcomeTone, TONES } from "../model/tones.ts";
 import {
-  actionText,
-  compareNames,
+  compareNaturally,
   counted,
+  describeActionEnd,
+  describeTarget,
   groupsOf,
   listText,
   numberText,
-  targetText,
 } from "../model/words.ts";
 import { Action } from "../parts/actions.tsx";
 import { Card, Caution, Fields, Heading, Loaded, Members, Output, Some } from "../parts/layout.tsx";
 import { Badge, Counts, Mark, Shares } from "../parts/marks.tsx";
 import { Tiles } from "../parts/tiles.tsx";
 import { Clock } from "../parts/time.tsx";
-import { senderText } from "./batches.tsx";
+import { describeSender } from "./batches.tsx";
 
 /** A roll-out with more stages has only the number of its stage. */
 const STEPS_MAX = 20;
@@ -97,7 +97,7 @@ function cautionsOf(report: ReportRecord): string[] {
   ].filter((line) => line !== undefined);
 }
 
-function Steps({ report, state }: { report: ReportRecord; state: BatchState }): VNode {
+function Steps({ report, state }: { report: ReportRecord; state: BatchPhase }): VNode {
   const path = `batches/${report.batch}`;
   return (
     <>
@@ -129,9 +129,9 @@ function Steps({ report, state }: { report: ReportRecord; state: BatchState }): 
   );
 }
 
-function Progress({ report, state }: { report: ReportRecord; state: BatchState }): VNode {
+function Progress({ report, state }: { report: ReportRecord; state: BatchPhase }): VNode {
   const tiles = report.nodes.map((node) => ({ name: node.node, ...nodeState(node) }))
-    .sort((a, b) => compareNames(a.name, b.name));
+    .sort((a, b) => compareNaturally(a.name, b.name));
   const tones = tiles.map(({ tone }) => tone);
   const { answered = 0 } = report.summary;
   const aside = (
@@ -150,7 +150,7 @@ function Progress({ report, state }: { report: ReportRecord; state: BatchState }
   );
 }
 
-function Stages({ rollout, state }: { rollout: RolloutRecord; state: BatchState }): VNode {
+function Stages({ rollout, state }: { rollout: RolloutRecord; state: BatchPhase }): VNode {
   const { stage, stages } = rollout;
   if (stages > STEPS_MAX) return <b>Stage {stage} of {stages}</b>;
   const isOver = state.tone !== "busy" && !rollout.stopped && state.label !== "cancelled";
@@ -179,8 +179,8 @@ function Details({ report }: { report: ReportRecord }): VNode {
     <Card title="Details">
       <Fields
         of={{
-          Target: target && targetText(target),
-          Sender: senderText(report),
+          Target: target && describeTarget(target),
+          Sender: describeSender(report),
           Origin: origin && <Members names={[origin]} />,
           Expires: expires_at
             ? <Clock at={expires_at} />
@@ -219,7 +219,7 @@ function Results({ title, groups }: { title: string; groups: readonly ResultGrou
                     <Members names={nodes} />
                   </div>
                   {reason && <p>{reason}</p>}
-                  {action && <p class="muted">Action: {actionText(action)}</p>}
+                  {action && <p class="muted">Action: {describeActionEnd(action)}</p>}
                   {outputOf(group) && <Compared group={group} usual={usual} />}
                   {output !== undefined && action?.output && <Output text={action.output} />}
                   {!!dropped_bytes && (

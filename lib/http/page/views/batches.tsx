@@ -7,7 +7,7 @@ import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useResource } from "../data/resource.ts";
 import { href } from "../data/route.ts";
 import { batchState } from "../model/batches.ts";
-import { counted, listText, numberText, targetText } from "../model/words.ts";
+import { counted, describeTarget, listText, numberText } from "../model/words.ts";
 import { Card, Caution, Heading, Loaded, Some } from "../parts/layout.tsx";
 import { Badge, Mark } from "../parts/marks.tsx";
 import { Elapsed } from "../parts/time.tsx";
@@ -81,14 +81,14 @@ function BatchLink({ batch: { batch, command, checks } }: { batch: BatchRecord }
 }
 
 /** Who sent a batch: its signing key, which is verified, or else the local user. */
-export function senderText({ signer, sender }: Partial<StateRecord>): string | undefined {
+export function describeSender({ signer, sender }: Partial<StateRecord>): string | undefined {
   return signer === undefined ? sender?.user : `key ${signer}`;
 }
 
 function Row({ batch }: { batch: BatchRecord }): VNode {
   const { counts, origin } = batch;
   const { targeted = 0, answered = 0, not_passing = 0, repaired = 0 } = counts ?? {};
-  const sender = senderText(batch);
+  const sender = describeSender(batch);
   return (
     <div class="summary">
       <div class="lines">
@@ -98,7 +98,7 @@ function Row({ batch }: { batch: BatchRecord }): VNode {
         <p class="muted">
           {batch.dry_run && "Dry run · "}
           <Elapsed at={batch.issued_at} /> ago · {sender && `${sender} on `}
-          {origin} · {targetText(batch.target)}
+          {origin} · {describeTarget(batch.target)}
         </p>
       </div>
       <div class="inline">

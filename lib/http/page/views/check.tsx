@@ -8,11 +8,11 @@ import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useResource } from "../data/resource.ts";
 import { href, type Route } from "../data/route.ts";
 import { useCheckStatus } from "../data/status.tsx";
-import { type Cell, cellOf, checksOf } from "../model/cells.ts";
-import { failingChecks, type Failure } from "../model/problems.ts";
+import { cellOf, checksOf, type GridCell } from "../model/cells.ts";
+import { failingChecks, type MemberFailure } from "../model/problems.ts";
 import { silencesOf } from "../model/silences.ts";
 import { compareTones, type Tone } from "../model/tones.ts";
-import { counted, groupsOf, targetText, timingText } from "../model/words.ts";
+import { counted, describeTarget, groupsOf, timingText } from "../model/words.ts";
 import { Bar, Legend, useAvailability } from "../parts/availability.tsx";
 import { CheckHistory, Range } from "../parts/history.tsx";
 import { Card, Empty, Fields, Heading, Loaded, Members, Output, Some } from "../parts/layout.tsx";
@@ -30,7 +30,7 @@ const INLINE_MAX = 24;
 const SHOWN_ELSEWHERE = ["type", "title", "description", "severity"];
 
 /** The check on one member. */
-interface Place extends Cell {
+interface Place extends GridCell {
   readonly member: MemberStatusRecord;
 }
 
@@ -120,7 +120,7 @@ function Description({ text }: { text: string }): VNode {
 
 /** The members by state and reason, the worst first. */
 function Places(
-  { places, failures }: { places: readonly Place[]; failures: readonly Failure[] },
+  { places, failures }: { places: readonly Place[]; failures: readonly MemberFailure[] },
 ): VNode {
   const groups = groupsOf(places, (place) => [place.label, reasonOf(place)])
     .sort(([a], [b]) => compareTones(a.tone, b.tone));
@@ -143,7 +143,10 @@ function reasonOf({ tone, member, result }: Place): string | undefined {
 }
 
 function Group(
-  { places, failures }: { places: readonly [Place, ...Place[]]; failures: readonly Failure[] },
+  { places, failures }: {
+    places: readonly [Place, ...Place[]];
+    failures: readonly MemberFailure[];
+  },
 ): VNode {
   const [{ tone, label }] = places;
   const names = new Set(places.map(({ member }) => member.node));
@@ -215,7 +218,7 @@ function Definition({ schedule, check }: { schedule: ScheduleRecord; check: stri
           Type: type,
           Severity: severity,
           Runs: timingText(schedule),
-          Target: targetText(schedule.target),
+          Target: describeTarget(schedule.target),
           Repair: !values.action && (has_action ? "yes" : "none"),
           ...Object.fromEntries(fields),
         }}

@@ -10,7 +10,7 @@ import type { Route } from "../data/route.ts";
 import { columnsOf } from "../model/cells.ts";
 import { finds, foundMembers } from "../model/search.ts";
 import { compareTones, memberTone, succeeded } from "../model/tones.ts";
-import { compareNames } from "../model/words.ts";
+import { compareNaturally } from "../model/words.ts";
 import { CellGrid } from "../parts/cell_grid.tsx";
 import { Choice, Filter } from "../parts/controls.tsx";
 import { Empty, Heading, Loaded } from "../parts/layout.tsx";
@@ -66,7 +66,9 @@ function Grid(
     const members = foundMembers(isChecks ? "" : text, status.nodes)
       .filter(({ schedules }) => schedule === "" || schedules.includes(schedule))
       .map((member) => ({ member, tone: byName ? "pass" : memberTone(member) }))
-      .sort((a, b) => compareTones(a.tone, b.tone) || compareNames(a.member.node, b.member.node))
+      .sort((a, b) =>
+        compareTones(a.tone, b.tone) || compareNaturally(a.member.node, b.member.node)
+      )
       .map(({ member }) => member);
     return { columns: isChecks ? found : all, members };
   }, [status, schedule, text, byName]);

@@ -3,7 +3,7 @@
  * @module
  */
 import { h, useState, type VNode } from "../../../std/preact.ts";
-import { messageOf, request } from "../data/request.ts";
+import { describeError, request } from "../data/request.ts";
 import { useTitle } from "../data/tab.ts";
 import { Caution } from "../parts/layout.tsx";
 
@@ -16,7 +16,7 @@ export function Login({ reason, onLogin }: { reason: string; onLogin: () => void
     const form = new FormData(event.target as HTMLFormElement);
     const body = { token: String(form.get("token")).trim(), wall: form.has("wall") || undefined };
     request("session", { method: "POST", body })
-      .then(onLogin, (error) => setProblem(messageOf(error)));
+      .then(onLogin, (error) => setProblem(describeError(error)));
   };
   return (
     <main class="login">

@@ -9,7 +9,7 @@ import { useStatus } from "../data/status.tsx";
 import type { Route } from "../data/route.ts";
 import { foundMembers } from "../model/search.ts";
 import { isInMaintenance } from "../model/silences.ts";
-import { compareNames, groupsOf } from "../model/words.ts";
+import { compareNaturally, groupsOf } from "../model/words.ts";
 import { Choice, Filter } from "../parts/controls.tsx";
 import { Card, Empty, Heading, Loaded, Some } from "../parts/layout.tsx";
 import { Counts } from "../parts/marks.tsx";
@@ -50,10 +50,10 @@ function Groups(
   },
 ): VNode {
   if (members.length === 0) return <Empty>No member is selected.</Empty>;
-  const sorted = members.toSorted((a, b) => compareNames(a.node, b.node));
+  const sorted = members.toSorted((a, b) => compareNaturally(a.node, b.node));
   const byValue = Map.groupBy(sorted, ({ tags }) => Object.hasOwn(tags, by) ? tags[by] : undefined);
   // `sort` puts undefined last.
-  const values = [...byValue.keys()].sort((a, b) => compareNames(a!, b!));
+  const values = [...byValue.keys()].sort((a, b) => compareNaturally(a!, b!));
   return (
     <Some of={values} first={100}>
       {(value) => {

@@ -12,7 +12,7 @@ import { receiverProblems } from "../../../status/receiver_model.ts";
 import { coversMember, type SilenceRecord } from "../../../status/silence_model.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import type { MemberDetailRecord } from "../../api/types.ts";
-import { messageOf } from "../data/request.ts";
+import { describeError } from "../data/request.ts";
 import { useResource } from "../data/resource.ts";
 import { href, type Route } from "../data/route.ts";
 import { useStatus } from "../data/status.tsx";
@@ -27,7 +27,7 @@ import {
   outcomeTone,
   TONES,
 } from "../model/tones.ts";
-import { actionText } from "../model/words.ts";
+import { describeActionEnd } from "../model/words.ts";
 import { Events, Gaps, Range, Timeline, useHistory } from "../parts/history.tsx";
 import {
   Card,
@@ -106,7 +106,7 @@ function cautionsOf(member: MemberRecord, status: MemberStatusRecord | undefined
     member.degraded && `only ${member.degraded.toUpperCase()} reaches it`,
     member.name_conflict && `the node at ${member.name_conflict} has the same name`,
     ...status?.receivers.flatMap(receiverProblems).map((text) => `its ${text}`) ?? [],
-  ].flatMap((line) => line ? [messageOf(line)] : []);
+  ].flatMap((line) => line ? [describeError(line)] : []);
 }
 
 /** The runs and their checks, the most urgent first. */
@@ -169,7 +169,7 @@ function Run(
                   {description && <p class="muted">{description}</p>}
                   <Values values={performance} />
                   {result.output && <Output text={result.output} />}
-                  {action && <p class="muted">Action: {actionText(action)}</p>}
+                  {action && <p class="muted">Action: {describeActionEnd(action)}</p>}
                   {action?.output && <Output text={action.output} />}
                 </div>
                 <span class="muted side">

@@ -6,13 +6,13 @@ import type { AvailabilityRecord } from "../../../status/availability.ts";
 import type { MemberStatusRecord, StatusRecord } from "../../../status/fleet_records.ts";
 import { receiverProblems } from "../../../status/receiver_model.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../std/preact.ts";
-import { messageOf } from "../data/request.ts";
-import type { Resource } from "../data/resource.ts";
+import { describeError } from "../data/request.ts";
+import type { ApiResource } from "../data/resource.ts";
 import { href, type Route } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import { useStatus } from "../data/status.tsx";
 import { flappingTexts, type Section, sectionsOf } from "../model/overview.ts";
-import { absences, type FailingCheck, headlineOf, openAbsences } from "../model/problems.ts";
+import { absences, type FailingCheck, openAbsences, overviewHeadline } from "../model/problems.ts";
 import { finds, foundMembers } from "../model/search.ts";
 import { memberLabel, memberTone, type Tone, TONES } from "../model/tones.ts";
 import { counted, groupsOf, numberText, timingText } from "../model/words.ts";
@@ -44,7 +44,7 @@ import { Clock, Since } from "../parts/time.tsx";
 import { Rollouts } from "./batches.tsx";
 import { Brake, FirstSchedule } from "./schedules.tsx";
 
-type Past = Resource<AvailabilityRecord>;
+type Past = ApiResource<AvailabilityRecord>;
 
 /** The view `#/`. */
 export function Overview({ route }: { route: Route }): VNode {
@@ -89,7 +89,7 @@ export function Overview({ route }: { route: Route }): VNode {
 function Headline({ status, stale }: { status: StatusRecord; stale: boolean }): VNode {
   const { tone, text } = stale
     ? { tone: "unknown" as const, text: "The present state is not known" }
-    : headlineOf(status);
+    : overviewHeadline(status);
   const tones = status.nodes.map(memberTone);
   return (
     <section class={`card headline ${tone}`}>
@@ -259,7 +259,7 @@ function Absences(
                     {isFailing ? "incomplete" : memberLabel(first)}
                   </h3>
                   <p class="muted">
-                    {first.reason && messageOf(first.reason)}
+                    {first.reason && describeError(first.reason)}
                     {heard.length > 0 && (
                       <>
                         {" "}Last results at <Clock at={heard.at(-1)!} />.

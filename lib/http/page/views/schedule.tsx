@@ -12,7 +12,7 @@ import { useShell } from "../data/shell.ts";
 import { cellOf, checksOf } from "../model/cells.ts";
 import { failingChecks } from "../model/problems.ts";
 import { silencesOf } from "../model/silences.ts";
-import { counted, targetText, timingText } from "../model/words.ts";
+import { counted, describeTarget, timingText } from "../model/words.ts";
 import { Action } from "../parts/actions.tsx";
 import { Bar, Legend, useAvailability } from "../parts/availability.tsx";
 import { CheckHistory, Range } from "../parts/history.tsx";
@@ -144,7 +144,7 @@ function Settings({ schedule }: { schedule: ScheduleRecord }): VNode {
         of={{
           Runs: timingText(schedule),
           "Next run": next,
-          Target: targetText(schedule.target),
+          Target: describeTarget(schedule.target),
           Repairs: `at most ${max_repairs} of a check in ${window}`,
           Repairing: max_repairing && `at most ${max_repairing} at once`,
           Halts: max_failures && `after failed repairs on ${counted(max_failures, "member")}`,

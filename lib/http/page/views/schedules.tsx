@@ -8,7 +8,7 @@ import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useStatus } from "../data/status.tsx";
 import { href, type Route } from "../data/route.ts";
 import { scheduleTone } from "../model/cells.ts";
-import { counted, listText, targetText, timingText } from "../model/words.ts";
+import { counted, describeTarget, listText, timingText } from "../model/words.ts";
 import { Action } from "../parts/actions.tsx";
 import { Bar, useAvailability } from "../parts/availability.tsx";
 import { Range } from "../parts/history.tsx";
@@ -61,7 +61,7 @@ function Row(
           <ScheduleState schedule={schedule} />
         </div>
         <p class="muted">
-          {counted(checks.length, "check")} · {timingText(schedule)} · {targetText(target)}
+          {counted(checks.length, "check")} · {timingText(schedule)} · {describeTarget(target)}
         </p>
         {tones.length > 0
           ? <Counts tones={tones} />

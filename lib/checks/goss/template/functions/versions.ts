@@ -151,7 +151,7 @@ function holds({ operator, bound, given }: Comparison, version: Version): boolea
 }
 
 /** The functions by name. */
-export const VERSIONS: FunctionTable = {
+export const SEMVER_FUNCTIONS: FunctionTable = {
   semver: define(["text"], (text) => new Version(text)),
   semverCompare: define(["text", "text"], (range, text) => {
     const [alternatives, version] = [parseRange(range), new Version(text)];
