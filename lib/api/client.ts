@@ -49,7 +49,7 @@ export interface ClientOptions {
    * daemon names, and is not trusted. Raises `UsageError` that says why there is no token.
    */
   readonly findToken?: (file: string) => Uint8Array;
-  /** The same for the token of `-token-group`, if `findToken` has found none. */
+  /** Finds the token of `-token-group`, if `findToken` has found none. */
   readonly findGroupToken?: (file: string) => Uint8Array;
 }
 

@@ -19,7 +19,7 @@ import type { Peer } from "./types.ts";
 const AT_ONCE = 64;
 /** What an origin needs for one report: up to two packets, each about 0.1 ms of processor time. */
 const REPORT_MS = 0.25;
-/** The same for a pooled one: half of it to handle it, and its part of the packets. */
+/** What an origin needs for a pooled report: half for handling, half for its share of packets. */
 const POOLED_REPORT_MS = 0.06;
 /** So many reports are pooled; fewer reach the origin within a tenth of a second anyway. */
 const POOLED_FROM = 500;

@@ -12,7 +12,7 @@ import { TimerSet } from "../runtime/timer_set.ts";
 
 /** Time between two looks at the host. */
 const INTERVAL_MS = 3_600_000;
-/** The same if the host could not be looked at, as under load at its boot. */
+/** Delay before a retry if the facts could not be read, as under load at the boot. */
 const RETRY_MS = 60_000;
 /** How long the start of a daemon waits for the facts; later ones are published when they come. */
 const START_PATIENCE_MS = 3_000;

@@ -43,20 +43,17 @@ export class Service {
     return this.#daemon;
   }
 
-  /** See `Daemon.stop`. */
   async stop(options: { graceMs: number }): Promise<void> {
     this.#stopping = true;
     await this.#replaced;
     await this.#daemon.stop(options);
   }
 
-  /** See `Daemon.reload`. */
   async reload(): Promise<void> {
     await this.#replaced;
     await this.#daemon.reload();
   }
 
-  /** See `Daemon.reconfigure`. */
   async reconfigure(settings: DaemonOptions): Promise<void> {
     await this.#replaced;
     await this.#daemon.reconfigure(settings);

@@ -35,7 +35,6 @@ export class TimedStore implements Store {
     this.#watcher = watcher;
   }
 
-  /** See `Store`. */
   commit(...[writes, options]: Parameters<Store["commit"]>): ReturnType<Store["commit"]> {
     const watcher = this.#watcher;
     if (watcher === undefined) return this.#store.commit(writes, options);

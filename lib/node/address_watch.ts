@@ -9,7 +9,7 @@ import { reachableAddress } from "./advertised_address.ts";
 
 /** Time between two looks at the interfaces. */
 const CHECK_INTERVAL_MS = 5_000;
-/** The same as long as the host has no address but loopback, so that it joins with the new one. */
+/** The interval while the host has only loopback, so that the node joins with its new address. */
 const NO_NETWORK_INTERVAL_MS = 500;
 
 /** Options of an `AddressWatch`. */

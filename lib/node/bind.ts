@@ -12,7 +12,7 @@ import type { NodeSettings } from "./settings.ts";
 
 /** The address that means all interfaces of IPv4. */
 const ALL_IPV4 = "0.0.0.0";
-/** The same of IPv6; on most hosts a socket that is bound to it accepts IPv4 too. */
+/** The address that means all interfaces of IPv6; on most hosts it accepts IPv4 too. */
 const ALL_IPV6 = "::";
 /** With port 0: how many UDP ports are tried until the same TCP port is free. */
 const PORT_ATTEMPTS = 20;

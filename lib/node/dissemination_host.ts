@@ -33,9 +33,9 @@ export interface DisseminationHostOptions
   readonly members: TransportMembers;
   /** This node's session, as its meta publishes it. */
   readonly session: Session;
-  /** See `SessionsOptions`. */
+  /** Maximum peers whose link sessions are kept. Default: `LINK_SESSIONS_MAX`. */
   readonly maxSessions?: number;
-  /** See `TransportOptions`. */
+  /** Whether no message may be exchanged with a member. Default: all members may. */
   readonly excludes?: ((name: string) => boolean) | undefined;
   /** The journal. */
   readonly store: Pick<BatchStore, "keep">;

@@ -6,7 +6,7 @@ import type { OpenFile } from "../../runtime/host.ts";
 
 /** Bytes that are read at a time. */
 const READ_BYTES = 256 * 1024;
-/** The same for a quick reader of a large file: each read costs two thread switches. */
+/** Bytes that a fast search reads of a large file at a time: each read costs two thread switches. */
 const LARGE_READ_BYTES = 2 * 1024 * 1024;
 /** A file is large after this many reads that have filled their buffer. */
 const LARGE_AFTER_READS = 32;

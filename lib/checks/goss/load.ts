@@ -54,7 +54,7 @@ interface Found {
   readonly file: ReadFile;
 }
 
-/** The same, with the name of its check. */
+/** A resource with the name of its check. */
 interface Named extends Found {
   readonly name: string;
 }

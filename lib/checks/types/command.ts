@@ -150,7 +150,7 @@ function commandOf({ command = null, script, stdin }: FieldValues): string {
   ].join(" ");
 }
 
-/** The same for the same settings, in whatever order the variables are written. */
+/** Hashes the environment, directory and user of a check; the order of variables has no effect. */
 function setupOf({ environment = {}, directory, user }: FieldValues): string | undefined {
   const variables = Object.entries(VARIABLES.read(environment)).sort(([a], [b]) => a < b ? -1 : 1);
   if (variables.length === 0 && directory === undefined && user === undefined) return undefined;

@@ -78,7 +78,7 @@ export interface CommandContext {
    * cannot be read.
    */
   readonly loadChecks: (options: LoadOptions) => Promise<readonly Check[]>;
-  /** The same files as the text of one, in YAML. Rejects as `loadChecks` does. */
+  /** Converts the check files to the text of one YAML file. Rejects as `loadChecks` does. */
   readonly convertChecks: (options: LoadOptions) => Promise<string>;
   readonly checkFile: ExtendedFile;
   /**

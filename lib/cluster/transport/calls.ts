@@ -27,7 +27,7 @@ const CALL_TIMEOUT_MS = 5_000;
 const HANDLER_DELAY_MS = 200;
 /** A call without an answer is sent again after this, at first. */
 const ANSWER_TIMEOUT_MS = 1_000;
-/** The same if the link has given up. */
+/** A call is sent again after this if the link has given up on it. */
 const FAILED_DELAY_MS = 200;
 /** Longest delay between two attempts of a call. */
 const RETRY_MAX_MS = 10_000;
@@ -77,7 +77,7 @@ export class Calls implements PeerCalls {
     this.#requests = new Requests(options);
   }
 
-  /** See `PeerCalls`. Raises `Error` if the method has a handler already. */
+  /** Raises `Error` if the method has a handler already. */
   serve<Request, Response>(
     method: Method<Request, Response>,
     handler: (request: Request, from: string) => Response | Promise<Response>,
@@ -90,13 +90,11 @@ export class Calls implements PeerCalls {
     });
   }
 
-  /** See `PeerCalls`. */
   supports(name: string): boolean {
     const { peers } = this.#options;
     return name === peers.self.name || reads(peers.peer(name), CALL_VERSIONS.call);
   }
 
-  /** See `PeerCalls`. */
   async call<Request, Response>(
     to: string,
     method: Method<Request, Response>,

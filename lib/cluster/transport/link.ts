@@ -42,7 +42,7 @@ export interface LinkOptions {
   readonly peers: LinkPeers;
   /** This node's first session, which its meta publishes. */
   readonly session: Session;
-  /** See `SessionsOptions`. */
+  /** Maximum peers whose sessions are kept. Default: `LINK_SESSIONS_MAX`. */
   readonly maxSessions?: number;
   /** Bytes that a packet has for header and fragment. */
   readonly packetRoomBytes: () => number;

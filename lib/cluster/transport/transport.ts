@@ -95,37 +95,30 @@ export class Transport implements MessageSender {
     this.#link = new Link({ ...options, effects });
   }
 
-  /** See `MessageSender`. */
   get roundTripMs(): number {
     return this.#link.roundTripMs;
   }
 
-  /** See `MessageSender`. */
   get pending(): number {
     return this.#queue.pending;
   }
 
-  /** See `MessageSender`. */
   get busy(): boolean {
     return this.#queue.busy;
   }
 
-  /** See `MessageSender`. */
   timeoutMs(to: string): number {
     return this.#link.timeoutMs(to);
   }
 
-  /** See `MessageSender`. */
   send(outgoing: OutgoingMessage): boolean {
     return this.#queue.send(outgoing);
   }
 
-  /** See `MessageSender`. */
   sendDatagram(to: string, message: Uint8Array): boolean {
     return this.#reads(to, message) && this.#link.sendDatagram(to, message);
   }
 
-  /** See `Link.notice`. */
   notice(
     to: string,
     maxBytes: number,

@@ -19,7 +19,7 @@ export function isOnReadOnlyMount(path: string): boolean {
   }
 }
 
-/** The same for a path without symbolic links, by the text of `mountinfo`. */
+/** Whether a path without symbolic links is on a read-only mount, by the text of `mountinfo`. */
 export function isReadOnlyIn(mountInfo: string, path: string): boolean {
   const mount = mountHolding(parseMounts(mountInfo), path);
   return mount !== undefined && mount.mountPoint !== "/" && optionsInForce(mount).includes("ro");

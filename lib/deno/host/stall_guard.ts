@@ -22,11 +22,11 @@ const HELPERS = { active: 8, total: 64 };
 const TICK_MS = 50;
 /** Time after which a call has stalled. */
 const STALL_MS = 1_000;
-/** The same while other calls have stalled: a batch may name many paths of one file system. */
+/** The stall time while other calls are stalled: a batch may name many paths of one file system. */
 const NEXT_STALL_MS = 100;
 /** Time after which a call fails. */
 const TIMEOUT_MS = 10_000;
-/** The same for a path that has timed out in the last `TIMEOUT_MS`: many checks in a row may name it. */
+/** The timeout of a path that has timed out within `TIMEOUT_MS`: many checks may name it. */
 const NEXT_TIMEOUT_MS = 2_000;
 
 /** One call of the file system. */

@@ -29,7 +29,7 @@ export function defaultInterfaces4(table: string): string[] {
   );
 }
 
-/** The same in `/proc/net/ipv6_route`, whose numbers are hexadecimal. */
+/** The interfaces with a default route in `/proc/net/ipv6_route`, the preferred one first. */
 export function defaultInterfaces6(table: string): string[] {
   return byMetric(
     table.split("\n").flatMap((line): DefaultRoute[] => {

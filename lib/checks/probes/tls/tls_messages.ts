@@ -8,9 +8,9 @@ import { isIp } from "../../../base/address.ts";
 import { WireError } from "../../../base/errors.ts";
 import type { SignatureAlgorithm, SignedData } from "./signatures.ts";
 
-/** Numbers of the versions. */
+/** The version number of TLS 1.2 on the wire. */
 export const TLS_1_2 = 0x0303;
-/** See `TLS_1_2`. */
+/** The version number of TLS 1.3 on the wire. */
 export const TLS_1_3 = 0x0304;
 
 /** Types of handshake messages. */

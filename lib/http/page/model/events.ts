@@ -35,7 +35,7 @@ export function eventLabel(
   return { tone: "fail", label: action?.code === 0 ? "repair did not help" : "repair failed" };
 }
 
-/** The same event on some members, in the same second. */
+/** One row of the history: equal events of several members in one second. */
 export interface EventRow {
   readonly first: HistoryEventRecord;
   readonly nodes: string[];
