@@ -42,7 +42,7 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   readonly schedules: Pick<ScheduleView, "list">;
   readonly fleet: FleetView;
   readonly alerts: {
-    readonly silences: Pick<Silences, "list" | "endResolved">;
+    readonly silences: Pick<Silences, "list">;
     /** Sends a test to each receiver, or to the one with a name. */
     test(name?: string): Promise<ReceiverTest[]>;
     /** Whether there are receivers, and none gets the alerts of a schedule. */
@@ -95,7 +95,7 @@ export class RequestHandler implements ClientService {
     schedules: () => [...this.#scheduleReplies(this.#options.schedules.list()), SETTLED],
     status: async ({ allKinds, target }) => {
       const { fleet } = this.#options;
-      const silences = await this.#silences(allKinds);
+      const silences = this.#silences(allKinds);
       const status = await fleet.detailed(await fleet.status(target));
       return [
         ...silences,
@@ -121,7 +121,7 @@ export class RequestHandler implements ClientService {
     availability: async (query) => {
       return { type: "availability", ...await this.#options.fleet.availability(query) };
     },
-    silences: async ({ allKinds }) => [...await this.#silences(allKinds), SETTLED],
+    silences: ({ allKinds }) => [...this.#silences(allKinds), SETTLED],
     notify_test: async ({ name }) => {
       return { type: "notify_tested", tests: await this.#options.alerts.test(name) };
     },
@@ -219,12 +219,9 @@ export class RequestHandler implements ClientService {
     return await steering.steer({ batchId, step });
   }
 
-  async #silences(allKinds = false): Promise<ReplyOf<"silence">[]> {
-    const { alerts: { silences }, fleet } = this.#options;
-    if (silences.list().some(({ kind }) => kind === "ack")) {
-      await silences.endResolved(await fleet.status());
-    }
-    return silences.list().filter((silence) => allKinds || collectionOf(silence) === SILENCES)
+  #silences(allKinds = false): ReplyOf<"silence">[] {
+    return this.#options.alerts.silences.list()
+      .filter((silence) => allKinds || collectionOf(silence) === SILENCES)
       .map((silence) => ({ type: "silence", silence }));
   }
 

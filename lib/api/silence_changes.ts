@@ -20,6 +20,7 @@ import {
   type SilenceScope,
   withEffect,
 } from "../status/silence_model.ts";
+import { scopeOfAck } from "../silences/acks.ts";
 import { problemsIn, resolveScope, unmatchedOf } from "../silences/scope.ts";
 import { type From, fromTimeMs } from "../status/since.ts";
 import { membersText } from "../status/text/silences.ts";
@@ -35,8 +36,6 @@ const DEFAULT_MS: Readonly<Partial<Record<SilenceKind, number>>> = {
 };
 /** A silence with windows lasts until it is removed. */
 const RECURRING_MS = 100 * 365 * DAY_MS;
-/** What an acknowledgement lists fits in its entry. With more, it lists less and covers more. */
-const ACK_MAX_BYTES = 12_000;
 
 /** A silence as an operator asks for it. The names are those of the flags, and of the API's fields. */
 export interface SilenceOrder extends SilenceScope {
@@ -167,8 +166,8 @@ export class SilenceChanges {
   /** The scope with only the problems and members of now, so that a further one is not covered. */
   async #withProblem(scope: ListedScope): Promise<ListedScope> {
     const { schedule, check } = scope;
-    const { nodes, problems: found } = problemsIn(scope, await this.#options.api.status());
-    if (nodes.length === 0) {
+    const { problems } = problemsIn(scope, await this.#options.api.status());
+    if (problems.length === 0) {
       const what = schedule ?? check ? ` with ${schedule ?? "*"}/${check ?? "*"}` : "";
       const where = scope.nodes ?? scope.target ? membersText(scope) : "any member";
       throw new UsageError(
@@ -176,24 +175,7 @@ export class SilenceChanges {
           `"gcheck status" shows what fails`,
       );
     }
-    const groups = [...Map.groupBy(found, (each) => `${each.schedule}/${each.check}`).values()];
-    const problems = groups.map((group) => ({
-      schedule: group[0]!.schedule,
-      check: group[0]!.check,
-      nodes: group.map(({ node }) => node),
-    }));
-    const subjects = problems.map(({ schedule, check }) => ({ schedule, check }));
-    const listed = { nodes, schedule, check };
-    const isOneCheck = [schedule, check].every((name) => name !== undefined && !isPattern(name));
-    const choices: ListedScope[] = isOneCheck ? [listed] : [
-      { ...listed, problems },
-      { ...listed, problems: subjects },
-      { ...scope, problems: subjects },
-      listed,
-    ];
-    const fits = (each: ListedScope) =>
-      new TextEncoder().encode(JSON.stringify({ ...each, matched: [] })).length <= ACK_MAX_BYTES;
-    return choices.find(fits) ?? scope;
+    return scopeOfAck(scope, problems);
   }
 
   async #write(

@@ -14,6 +14,7 @@ import { openState } from "../journal/node_state.ts";
 import type { ClusterIdentity } from "../members/cluster_identity.ts";
 import { defaultName } from "../config/daemon_settings.ts";
 import { bindAll } from "../node/bind.ts";
+import { AckReviews } from "../silences/ack_reviews.ts";
 import type { Drains } from "../silences/drains.ts";
 import { Notifier } from "../notify/notifier.ts";
 import type { Silences } from "../silences/silences.ts";
@@ -41,6 +42,7 @@ export class Daemon {
   readonly #core: Core;
   readonly #stores: Stores;
   readonly #runner: Runner;
+  readonly #ackReviews: AckReviews;
   readonly #batches: Batches;
   readonly #guarded: GuardedRuns;
   readonly #serving: Serving;
@@ -140,15 +142,14 @@ export class Daemon {
     const { schedules, fleet } = startWatching(core, stores, running);
     this.schedules = schedules;
     this.fleet = fleet;
+    const ackReviews = this.#ackReviews = new AckReviews({ ...common, silences, fleet });
+    events.on("holds_changed", () => ackReviews.holdsChanged());
     const notifier = this.notifier = new Notifier({
       ...common,
       cluster,
       host: runtime.host,
       fleet: () => fleet,
-      silences: (status) => {
-        void silences.endResolved(status);
-        return silences.list();
-      },
+      silences: () => silences.list(),
       forgotten: () => core.forgotten.names,
       forgetAfterMs: core.forgetAfterMs,
     });
@@ -212,6 +213,7 @@ export class Daemon {
     const { runs } = this.#batches;
     facts.close();
     this.notifier.close();
+    this.#ackReviews.close();
     this.#stores.close();
     this.#core.close();
     requests.stop();

@@ -18,12 +18,16 @@ import { backoffMs } from "../runtime/backoff.ts";
 import { abortReason, LinkedAbort, onAbort, pause } from "../runtime/on_abort.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { Schedules } from "../schedules/schedules.ts";
+import { BOOT_WAIT_MS } from "../schedules/boot.ts";
+import { runMs } from "../schedules/timing.ts";
 
 /** Shown in place of a check's name if a member has not passed the schedule. */
 const HEALTHY_LABEL = "(healthy)";
 /** The same if it is still drained. */
 const DRAIN_LABEL = "(drain)";
 const STOPPED_IN_DRAIN = "the daemon stopped during the drain, before the change started";
+/** What a drain may take beyond the timeouts of its roll-out, such as for a restart of the daemon. */
+const LIMIT_MARGIN_MS = 5 * 60_000;
 const STAYS_DRAINED: Outcome = {
   status: "warning",
   reason: 'stays drained until it passes a roll-out with -drain, or "gcheck maintenance end"',
@@ -127,11 +131,13 @@ export class GuardedRuns {
   }
 
   /** Resolves with why the change must not start, if it must not. */
-  async #drain({ id, guard: { drainMs }, signal }: GuardedRun): Promise<string | undefined> {
+  async #drain({ id, guard, checks, signal }: GuardedRun): Promise<string | undefined> {
+    const { drainMs } = guard;
     const { drains, log, self, timers } = this.#options;
     if (drainMs === undefined || signal.aborted) return undefined;
     const record = async (isWaiting: boolean) => {
-      const error = await this.#store({ ...drains.of(self), isChanging: true, isWaiting });
+      const limitMs = LIMIT_MARGIN_MS + (isWaiting ? drainMs : changeMs(checks) + guard.timeoutMs);
+      const error = await this.#store({ ...drains.of(self), isChanging: true, isWaiting, limitMs });
       return error && `this node could not record its drain: ${error}`;
     };
     const failure = await record(true);
@@ -191,14 +197,14 @@ export class GuardedRuns {
         ? `roll-out ${id} failed: ${failed.outcome.reason}`
         : drain.failure);
     const error = await this.#store(failure ? { isChanging: false, failure } : undefined);
+    if (failure) log.write("warn", "drain_kept", `this node stays drained: ${failure}`);
+    else log.write("info", "drain_ended", "this node is no longer drained", { batch: id });
     if (error !== undefined) {
       return {
         status: "error",
         reason: `this node could not record the end of its drain: ${error}`,
       };
     }
-    if (failure) log.write("warn", "drain_kept", `this node stays drained: ${failure}`);
-    else log.write("info", "drain_ended", "this node is no longer drained", { batch: id });
     return failure ? STAYS_DRAINED : undefined;
   }
 
@@ -217,6 +223,12 @@ export class GuardedRuns {
 /** Whether a check changes the host without an action, as those of `gcheck run` and `copy` do. */
 function isRunCommand(check: Check): boolean {
   return check.action === undefined && mayChangeHost(check);
+}
+
+/** The longest time of the changes of a batch, if they run one after the other. */
+function changeMs(checks: readonly Check[]): number {
+  return checks.filter(mayChangeHost)
+    .reduce((sum, check) => sum + runMs([check]) + (check.detach ? BOOT_WAIT_MS : 0), 0);
 }
 
 function isPassing(outcome: Outcome): boolean {

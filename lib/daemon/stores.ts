@@ -31,10 +31,10 @@ export class Stores {
   constructor(core: Core) {
     const { node, common, resources: { name, runtime } } = core;
     this.silences = openSilences(core);
-    this.drains = new Drains(
-      common.replication,
-      (member) => member === name || node.membership.member(member) !== undefined,
-    );
+    this.drains = new Drains({
+      ...common,
+      isMember: (member) => member === name || node.membership.member(member) !== undefined,
+    });
     this.tokens = openTokens(core);
     this.catalog = new Catalog({ ...common, self: name });
     const timers = this.#bootTimers = new TimerSet(common.timers);

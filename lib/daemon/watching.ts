@@ -48,7 +48,7 @@ export function startWatching(
     peers: node.peers,
     self: common.members.asTarget,
     unjoinedPeers: () => node.unjoinedPeers().map(formatPeer),
-    drainOf: (member) => drains.of(member),
+    drainOf: (member) => drains.status(member),
     accepted: () => silences.own("accept"),
     schedules,
   });

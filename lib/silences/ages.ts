@@ -15,6 +15,7 @@ import {
   decodeMessage,
   encodeMessage,
   list,
+  optional,
   row,
   text,
 } from "../base/msgpack_codec.ts";
@@ -31,6 +32,8 @@ export interface Age {
   readonly id: string;
   readonly ageMs: number;
   readonly isExact: boolean;
+  /** The age at which it has ended before its time, as an acknowledgement does. */
+  readonly endMs?: number | undefined;
 }
 
 /** An age when this node had run for `atMs`, over all its sessions. */
@@ -40,13 +43,13 @@ interface Count extends Age {
 
 const ID = text({ min: 1, max: 8 });
 const AGE = { id: ID, ageMs: count(), isExact: boolean };
-const COUNT = row<Count>({ ...AGE, atMs: count() });
+const COUNT = row<Count>({ ...AGE, atMs: count(), endMs: optional(count()) });
 
 /** Asks for the ages of silences; the response has those that the receiver knows. */
 export const AGES: Method<readonly string[], readonly Age[]> = {
   name: "silence.ages",
   request: list(ID, KEYS_MAX),
-  response: list(row<Age>(AGE), KEYS_MAX),
+  response: list(row<Age>({ ...AGE, endMs: optional(count()) }), KEYS_MAX),
 };
 
 /** The ages that one node knows. */
@@ -77,14 +80,21 @@ export class SilenceAges {
   get(id: string): Age | undefined {
     const counted = this.#counts.get(id);
     if (counted === undefined) return undefined;
-    return { id, ageMs: counted.ageMs + this.#runMs() - counted.atMs, isExact: counted.isExact };
+    const { atMs, ...age } = counted;
+    return { ...age, ageMs: age.ageMs + this.#runMs() - atMs };
   }
 
-  /** Takes an age if it is higher than the known one, or the first that is exact. */
-  learn({ id, ageMs, isExact }: Age): void {
+  /** Takes an age if it is higher than the known one, or the first that is exact or has an end. */
+  learn({ id, ageMs, isExact, endMs }: Age): void {
     const known = this.get(id);
-    if (known !== undefined && known.ageMs >= ageMs && (known.isExact || !isExact)) return;
-    const best = { ageMs: Math.max(ageMs, known?.ageMs ?? 0), isExact: known?.isExact || isExact };
+    const best = {
+      ageMs: Math.max(ageMs, known?.ageMs ?? 0),
+      isExact: known?.isExact || isExact,
+      endMs: known?.endMs ?? endMs,
+    };
+    const isKnown = best.ageMs === known?.ageMs && best.isExact === known.isExact &&
+      best.endMs === known.endMs;
+    if (isKnown) return;
     this.#counts.set(id, this.#store({ id, ...best }));
     if (this.#counts.size <= AGES_MAX) return;
     const oldest = this.#counts.values().reduce((a, b) =>
@@ -92,6 +102,14 @@ export class SilenceAges {
     );
     this.#counts.delete(oldest.id);
     void this.#records.put(oldest.id, undefined, { lazy: true });
+  }
+
+  /** Records that a silence has ended now. Returns whether that is news. */
+  end(id: string): boolean {
+    const age = this.get(id);
+    if (age === undefined || age.endMs !== undefined) return false;
+    this.learn({ ...age, endMs: age.ageMs });
+    return true;
   }
 
   /** Learns the ages that a peer knows of some silences, if it answers. */

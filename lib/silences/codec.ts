@@ -45,6 +45,7 @@ export const SILENCE_FIELDS: Fields<Silence> = {
     schedule: optional(NAME),
     check: optional(CHECK),
     nodes: optional(list(NAME)),
+    severity: optional(oneOf(["warning"])),
   }))),
 };
 

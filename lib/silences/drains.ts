@@ -1,64 +1,138 @@
 /**
- * The members that a roll-out has drained: a replicated map by member. It is no silence, since a daemon
- * cannot sign one, and since a drain does not end by time.
+ * The members that a roll-out has drained: a replicated map by member, which each member writes itself.
+ * It is no silence, since a daemon cannot sign one.
+ *
+ * A drain holds alerts only while the member changes, and for a time that the member states. Each node
+ * counts that time itself, so a member that hangs or dies in its change cannot mute itself.
  * @module
  */
+import { formatDuration } from "../base/duration.ts";
 import { REASON_MAX_BYTES } from "../base/limits.ts";
 import {
   boolean,
+  count,
   decodeMessage,
   encodeMessage,
   optional,
   row,
   text,
+  tryDecode,
 } from "../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
+import type { Entry } from "../cluster/replication/entry.ts";
+import { openMap } from "../cluster/replication/open_map.ts";
 import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
+import type { OpenRecords, Records } from "../runtime/records.ts";
+import type { Clock } from "../runtime/runtime.ts";
 import type { Drain } from "../status/fleet_model.ts";
-import { openMap } from "../cluster/replication/open_map.ts";
+
+/** The limit of a changing drain whose member states none. */
+const LIMIT_DEFAULT_MS = 3_600_000;
 
 /** A drain as its member stores it. */
 export interface StoredDrain extends Drain {
   /** Set until the time of `-drain` is over: the change has not started. */
   readonly isWaiting?: boolean;
+  /** With `isChanging`: the longest time until the member replaces or ends this version of its drain. */
+  readonly limitMs?: number;
 }
 
 const DRAIN = row<StoredDrain>({
   isChanging: boolean,
   failure: optional(text({ max: REASON_MAX_BYTES })),
   isWaiting: optional(boolean),
+  limitMs: optional(count()),
 });
+
+/** When this node got the version of a drain that has this hash, by its own wall clock. */
+const RECEIVED = row({ hash: text({ max: 64 }), atMs: count() });
 
 /** Decodes the value of an entry. Raises `WireError`. */
 export function decodeDrain(value: Uint8Array): StoredDrain {
   return decodeMessage(value, { codec: DRAIN, what: "a drain" });
 }
 
+/** Options of `Drains`. */
+export interface DrainsOptions {
+  readonly replication: Pick<Replication, "map">;
+  readonly records: OpenRecords;
+  readonly clock: Clock;
+  /** Whether this node lists a member, in any state. */
+  readonly isMember: (name: string) => boolean;
+}
+
 /** The drains that one node holds: only those of the members that it lists. Each keeps its own. */
 export class Drains {
   readonly #map: ReplicatedMap;
+  readonly #records: Records;
+  readonly #clock: Clock;
+  /** By changing member: when this node got the version of its drain, by the monotonic clock. */
+  readonly #receivedMs = new Map<string, number>();
 
   /** Opens the map. Raises `StoreError` and `WireError`. */
-  constructor(replication: Pick<Replication, "map">, isMember: (name: string) => boolean) {
+  constructor({ replication, records, clock, isMember }: DrainsOptions) {
     this.#map = openMap(replication, "drains", decodeDrain, { needs: isMember });
+    this.#records = records("drains.received");
+    this.#clock = clock;
+    // A restart of this node does not start the time anew.
+    for (const [name, bytes] of this.#records.list()) {
+      const received = tryDecode(RECEIVED, bytes);
+      if (received !== undefined && received.hash === this.#map.get(name)?.hash) {
+        this.#receivedMs.set(name, clock.nowMs() - Math.max(0, clock.wallMs() - received.atMs));
+      } else void this.#records.put(name, undefined, { lazy: true });
+    }
+    for (const entry of this.#map.entries()) {
+      if (!this.#receivedMs.has(entry.key)) this.#receive(entry);
+    }
+    this.#map.onChange((entry) => this.#receive(entry));
   }
 
-  /** The drain of a member; undefined if it is not drained. */
+  /** The drain of a member as it has written it; undefined if it is not drained. */
   of(name: string): StoredDrain | undefined {
     const value = this.#map.get(name)?.value;
     return value && decodeDrain(value);
   }
 
-  /** Replaces or ends the drain of a member. Rejects with `StoreError` and `UsageError`. */
+  /** The drain of a member as the status shows it: a change that is over its limit has failed. */
+  status(name: string): Drain | undefined {
+    const drain = this.of(name);
+    if (drain === undefined) return undefined;
+    const { isChanging, failure, limitMs = LIMIT_DEFAULT_MS } = drain;
+    if (isChanging && this.#clock.nowMs() - this.#receivedMs.get(name)! >= limitMs) {
+      const late = `its change has not ended within ${formatDuration(limitMs)}`;
+      return { isChanging: false, failure: late };
+    }
+    return { isChanging, ...(failure !== undefined && { failure }) };
+  }
+
+  /** The names of the members whose drains hold their alerts now. */
+  changing(): string[] {
+    return [...this.#receivedMs.keys()].filter((name) => this.status(name)?.isChanging);
+  }
+
+  /**
+   * Replaces or ends the drain of a member. Rejects with `StoreError` and `UsageError`. The end of a
+   * change takes effect on all nodes even if it then rejects with `StoreError`.
+   */
   async set(name: string, drain: StoredDrain | undefined): Promise<void> {
     const failure = drain?.failure && truncateUtf8(drain.failure, REASON_MAX_BYTES).text;
     const value = drain && encodeMessage(DRAIN, { ...drain, ...(failure && { failure }) });
-    await this.#map.write(name, value);
+    await (drain?.isChanging ? this.#map.write(name, value) : this.#map.announce(name, value));
   }
 
   /** Calls back with the name of a member whose drain has changed. */
   onChange(listener: (name: string) => void): void {
     this.#map.onChange(({ key }) => listener(key));
+  }
+
+  #receive({ key: name, hash }: Entry): void {
+    if (this.of(name)?.isChanging) {
+      this.#receivedMs.set(name, this.#clock.nowMs());
+      const received = { hash, atMs: Math.floor(this.#clock.wallMs()) };
+      void this.#records.put(name, encodeMessage(RECEIVED, received), { lazy: true });
+    } else if (this.#receivedMs.delete(name)) {
+      void this.#records.put(name, undefined, { lazy: true });
+    }
   }
 }

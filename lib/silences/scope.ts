@@ -2,13 +2,13 @@
  * Compares the scope that an operator gives a silence with the members and schedules that exist.
  * @module
  */
-import { isSuccess } from "../model/check.ts";
-import { isPattern, matchesPattern } from "../model/node_patterns.ts";
+import { isSuccess, type Severity } from "../model/check.ts";
+import { matchesPattern } from "../model/node_patterns.ts";
 import type { FleetStatus, MemberStatus } from "../status/fleet_model.ts";
 import { isTargeted } from "../status/member_selection.ts";
-import { findingsOf } from "../status/outcomes.ts";
+import { type Finding, findingsOf } from "../status/outcomes.ts";
 import { isUp, type MemberInfo } from "../status/read_model.ts";
-import { allChecks, type ScheduleInfo } from "../status/schedule_model.ts";
+import { allChecks, checkOf, type ScheduleInfo } from "../status/schedule_model.ts";
 import {
   covers,
   coversMember,
@@ -59,11 +59,11 @@ export function unmatchedOf(
   return [`none of these members runs ${found.map(({ name }) => name).join(" or ")} now`];
 }
 
-/** The problems within a scope, their members, and the runs whose problems are `unknown`. */
+/** The problems within a scope, and the runs whose problems are `unknown`. */
 export function problemsIn(
   scope: ListedScope,
   { members, schedules }: FleetStatus,
-): { readonly problems: Silenced[]; readonly nodes: string[]; readonly unknown: Silenced[] } {
+): { readonly problems: Silenced[]; readonly unknown: Silenced[] } {
   const unknown: Silenced[] = [];
   const infos = covered(scope, schedules).filter(({ name }) =>
     scope.problems?.some(({ schedule }) => schedule === name) ?? true
@@ -80,36 +80,30 @@ export function problemsIn(
     const found = run && findingsOf(run, info);
     if (stale || !found?.isComplete) unknown.push({ node, schedule });
     const failing = found?.findings.filter((each) => each.flapping || !isSuccess(each.outcome));
-    return [...whole, ...(failing ?? []).map(({ check }) => ({ node, schedule, check }))];
+    const problemOf = (finding: Finding) => ({
+      node,
+      schedule,
+      check: finding.check,
+      severity: severityOf(finding, info),
+    });
+    return [...whole, ...(failing ?? []).map(problemOf)];
   };
   const problems = members.filter(({ name }) => coversMember(scope, name)).flatMap((member) => [
     ...!isUp(member) || member.drain?.failure ? [{ node: member.name }] : [],
     ...infos.flatMap((info) => problemsOf(member, info)),
   ]).filter((problem) => covers(scope, problem));
-  return { problems, nodes: [...new Set(problems.map(({ node }) => node))], unknown };
+  return { problems, unknown };
 }
 
-/** What an acknowledgement still covers. */
-export type OpenProblems = Pick<ListedScope, "nodes" | "problems">;
-
 /**
- * The members and problems of an acknowledgement without those that a status of the whole fleet shows
- * to be resolved; undefined if all are.
+ * The severity of a finding. Undefined if its last outcome does not say that: it flaps, it was skipped
+ * for its dependency, or its repair has met a brake, which alerts with the severity of the check.
  */
-export function openProblemsOf(ack: ListedScope, status: FleetStatus): OpenProblems | undefined {
-  const { problems: found, unknown } = problemsIn(ack, status);
-  const open = [...found, ...unknown];
-  const names = new Set(open.map(({ node }) => node));
-  const nodes = ack.nodes?.filter((name) => isPattern(name) || names.has(name));
-  const problems = ack.problems?.flatMap(({ schedule, check, nodes }) => {
-    const having = new Set(
-      [...found.filter((each) => each.check === check), ...unknown]
-        .filter((each) => each.schedule === schedule).map(({ node }) => node),
-    );
-    const left = nodes?.filter((name) => having.has(name));
-    return (left?.length ?? having.size) === 0 ? [] : [{ schedule, check, nodes: left }];
-  });
-  return (problems ?? open).length === 0 ? undefined : { nodes, problems };
+function severityOf({ check, outcome, held }: Finding, info: ScheduleInfo): Severity | undefined {
+  if (checkOf([info], info.name, check)?.severity === "warning") return "warning";
+  if (outcome.status === "fail" || outcome.status === "error") return "critical";
+  const isBraked = held === "max_repairs" || held === "no_lease";
+  return outcome.status === "warning" && !isBraked ? "warning" : undefined;
 }
 
 /** The schedules that match the scope, and have a check that does. */

@@ -3,7 +3,6 @@
  * entry until its time is over, so that it does not come back and the map does not fill up.
  * @module
  */
-import { decodeMessage, encodeMessage, row } from "../base/msgpack_codec.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
 import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
@@ -12,8 +11,6 @@ import { matchesTarget, type Target, type TargetedMember } from "../model/target
 import type { OpenRecords } from "../runtime/records.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
-import type { FleetStatus } from "../status/fleet_model.ts";
-import { SILENCE_INFO_FIELDS } from "./codec.ts";
 import {
   covers,
   type Effect,
@@ -21,8 +18,13 @@ import {
   type SilenceInfo,
   withEffect,
 } from "../status/silence_model.ts";
-import { type OpenProblems, openProblemsOf } from "./scope.ts";
 import { openMap } from "../cluster/replication/open_map.ts";
+import {
+  decodeOpenProblems,
+  encodeOpenProblems,
+  type OpenProblems,
+  withSeverities,
+} from "./acks.ts";
 import { SilenceAges } from "./ages.ts";
 import { periodAt, readSilenceEntry, SILENCE_COLLECTIONS, type StoredSilence } from "./entry.ts";
 
@@ -33,20 +35,10 @@ const KEPT_MS = 24 * 3_600_000;
 /** The pauses between two questions for ages: the first, doubled up to the longest. */
 const ASK_FIRST_MS = 500;
 const ASK_MAX_MS = 30_000;
+/** The shortest pause before a look at a silence that begins or ends by the wall clock. */
+const BOUNDARY_MIN_MS = 500;
 /** A silence is listed with the times that its author gave it if this node's are within this. */
 const SAME_TIME_MS = 5_000;
-/** A status may be older than an acknowledgement of less than this age. */
-const FRESH_ACK_MS = 3_000;
-
-const OPEN_PROBLEMS = row<OpenProblems>({
-  nodes: SILENCE_INFO_FIELDS.nodes,
-  problems: SILENCE_INFO_FIELDS.problems,
-});
-
-/** Decodes an entry of the map `acks.open`. Raises `WireError`. */
-export function decodeOpenProblems(value: Uint8Array): OpenProblems {
-  return decodeMessage(value, { codec: OPEN_PROBLEMS, what: "the problems of an acknowledgement" });
-}
 
 /** Options of `Silences`. */
 export interface SilencesOptions extends Runtime {
@@ -61,7 +53,7 @@ export interface SilencesOptions extends Runtime {
   readonly records: OpenRecords;
   /** Called with each new version of an entry. */
   readonly onEdit: (entry: Entry, silence: SilenceInfo, change: "added" | "removed") => void;
-  /** Called when a silence may have begun or ended. */
+  /** Called when a silence may have begun or ended, and at least every `ASK_MAX_MS` while one lasts. */
   readonly onChange: () => void;
 }
 
@@ -119,8 +111,8 @@ export class Silences {
         writeRefusal: (entry) => this.#writeRefusal(entry),
         isObsolete: (entry) => {
           const held = this.#read(entry);
-          const { ageMs = 0 } = ages.get(entry.key) ?? {};
-          return typeof held !== "string" && ageMs > durationOf(held) + KEPT_MS;
+          const { ageMs = 0, endMs } = ages.get(entry.key) ?? {};
+          return typeof held !== "string" && ageMs > (endMs ?? durationOf(held)) + KEPT_MS;
         },
       })
     );
@@ -131,6 +123,11 @@ export class Silences {
       for (const { key: id } of map.entries()) ages.learn({ id, ageMs: 0, isExact: false });
       map.onChange((entry, isLocal) => this.#changed(entry, isLocal));
     }
+    for (const entry of this.#open.entries()) this.#noteEnd(entry);
+    this.#open.onChange((entry) => {
+      this.#noteEnd(entry);
+      options.onChange();
+    });
     this.#countLater(ASK_FIRST_MS);
   }
 
@@ -150,37 +147,20 @@ export class Silences {
     return this.own(effect).some((silence) => covers(silence, subject));
   }
 
+  /** The acknowledgements that have not ended, and have at least this age. */
+  acks(minAgeMs = 0): SilenceInfo[] {
+    const { self, others } = this.#options;
+    const acks = this.#counted()
+      .filter(({ held, ageMs }) => held.silence.kind === "ack" && ageMs >= minAgeMs);
+    return this.#listed(() => [self(), ...others()], acks);
+  }
+
   /**
-   * Ends the acknowledgements whose problems are resolved in a status of the whole fleet, by raising
-   * their ages: a daemon cannot sign a removal. The peers learn that as they learn any age. The others
-   * lose their resolved problems, so that one which comes back is not acknowledged.
+   * Tells all nodes what an acknowledgement still covers, which may be nothing. A daemon cannot sign a
+   * removal, so this is a map of its own. Rejects as `ReplicatedMap.announce`.
    */
-  async endResolved(status: FleetStatus): Promise<void> {
-    if (status.collectors.length === 0 || status.unjoinedPeers !== undefined) return;
-    const { log } = this.#options;
-    const acks = this.#counted().filter(({ held, ageMs }) =>
-      held.silence.kind === "ack" && ageMs >= FRESH_ACK_MS
-    );
-    const listed = new Map(acks.length === 0 ? [] : this.list().map((each) => [each.id, each]));
-    const writes = [];
-    for (const { entry: { key: id }, held } of acks) {
-      const ack = listed.get(id);
-      if (ack === undefined) continue;
-      const open = openProblemsOf(ack, status);
-      if (open === undefined) {
-        this.#ages.learn({ id, ageMs: durationOf(held), isExact: true });
-        log.write("info", "silence_ended", `the problem of silence ${id} is resolved`);
-        continue;
-      }
-      const value = encodeMessage(OPEN_PROBLEMS, open);
-      if (value.length === encodeMessage(OPEN_PROBLEMS, ack).length) continue;
-      writes.push(
-        this.#open.write(id, value).catch((error: Error) =>
-          log.write("error", "store_failed", error.message, { silence: id })
-        ),
-      );
-    }
-    await Promise.all(writes);
+  async narrow(id: string, open: OpenProblems): Promise<void> {
+    await this.#open.announce(id, encodeOpenProblems(open));
   }
 
   /** Stores the ages, and asks for none from now on. */
@@ -189,9 +169,9 @@ export class Silences {
     if (this.#maps.some((map) => map.entries().length > 0)) this.#ages.save();
   }
 
-  #listed(candidates: () => readonly TargetedMember[]): SilenceInfo[] {
+  #listed(candidates: () => readonly TargetedMember[], counted = this.#counted()): SilenceInfo[] {
     const wallMs = Math.floor(this.#options.clock.wallMs());
-    return this.#counted().flatMap(({ entry, map, held, leftMs, isExact }) => {
+    return counted.flatMap(({ entry, map, held, leftMs, isExact }) => {
       const { removed: _, createdAtMs, endsAtMs, ...fields } = held.silence;
       const isByAge = (isExact || this.#asking.has(entry.key)) &&
         (fields.startsAtMs ?? fields.windows) === undefined;
@@ -208,7 +188,7 @@ export class Silences {
           .map(({ name }) => name).sort(),
       };
       const value = fields.kind === "ack" ? this.#open.get(entry.key)?.value : undefined;
-      const open = value && decodeOpenProblems(value);
+      const open = value && withSeverities(decodeOpenProblems(value), fields);
       return [{ id: entry.key, ...fields, ...open, ...times, ...period, ...matched }];
     }).sort((a, b) => a.endsAtMs - b.endsAtMs);
   }
@@ -231,13 +211,20 @@ export class Silences {
     onChange();
   }
 
+  #noteEnd({ key: id, value }: Entry): void {
+    if (value === undefined || decodeOpenProblems(value).problems?.length !== 0) return;
+    if (!this.#ages.end(id)) return;
+    const message = `the problems of silence ${id} are resolved, or have become more severe`;
+    this.#options.log.write("info", "silence_ended", message);
+  }
+
   #counted(): Counted[] {
     return this.#maps.flatMap((map) =>
       map.entries().flatMap((entry) => {
         const held = this.#read(entry);
         if (typeof held === "string" || held.silence.removed) return [];
-        const { ageMs = 0, isExact = false } = this.#ages.get(entry.key) ?? {};
-        const leftMs = durationOf(held) - ageMs;
+        const { ageMs = 0, isExact = false, endMs } = this.#ages.get(entry.key) ?? {};
+        const leftMs = endMs === undefined ? durationOf(held) - ageMs : 0;
         return leftMs > 0 ? [{ entry, map, held, ageMs, leftMs, isExact }] : [];
       })
     );
@@ -257,11 +244,17 @@ export class Silences {
     this.#disarm();
     const left = this.#counted().map(({ leftMs }) => leftMs);
     if (left.length === 0) return;
-    this.#disarm = this.#timers.after(Math.min(delayMs, ...left), () => {
+    const wallMs = this.#options.clock.wallMs();
+    const untilChanges = this.#listed(() => []).map(({ nextAtMs, untilMs, endsAtMs }) =>
+      Math.max(BOUNDARY_MIN_MS, (nextAtMs ?? untilMs ?? endsAtMs) - wallMs)
+    );
+    this.#disarm = this.#timers.after(Math.min(delayMs, ...left, ...untilChanges), () => {
       this.#ages.save();
       const ids = this.#counted().map(({ entry }) => entry.key).slice(0, KEYS_MAX);
       const peer = this.#anyOf(this.#peers());
-      if (peer !== undefined && ids.length > 0) void this.#ages.ask(peer, ids);
+      if (peer !== undefined && ids.length > 0) {
+        void this.#ages.ask(peer, ids).then(this.#options.onChange);
+      }
       this.#countLater(Math.min(2 * delayMs, ASK_MAX_MS));
       this.#options.onChange();
     });

@@ -2,6 +2,7 @@
  * Silences, as clients and the status of the fleet see them.
  * @module
  */
+import type { Severity } from "../model/check.ts";
 import { matchesNames, matchesPattern } from "../model/node_patterns.ts";
 import type { ReceiptRecord, Time } from "./json_types.ts";
 import { compareNames } from "./name_list.ts";
@@ -48,6 +49,8 @@ export interface AcknowledgedProblemRecord {
   readonly check?: string;
   /** Those that had it; absent if they are too many to list. */
   readonly nodes?: readonly string[];
+  /** Present if it was only a warning. It is not acknowledged once it is critical. */
+  readonly severity?: "warning";
 }
 
 /** The scope of a silence that a node has listed. */
@@ -145,16 +148,20 @@ export interface Silenced {
   readonly node: string;
   readonly schedule?: string;
   readonly check?: string;
+  /** Of its problem, if it has one and that is known. */
+  readonly severity?: Severity;
 }
 
 /** Whether a silence covers something, whatever its time and its effects. */
-export function covers(scope: ListedScope, { node, schedule, check }: Silenced): boolean {
+export function covers(scope: ListedScope, subject: Silenced): boolean {
+  const { node, schedule, check, severity } = subject;
   const matches = (pattern: string | undefined, name: string | undefined) =>
     pattern === undefined || name !== undefined && matchesPattern(pattern, name);
   return matches(scope.schedule, schedule) && matches(scope.check, check) &&
     coversMember(scope, node) &&
     (scope.problems?.some((each) =>
-      each.schedule === schedule && each.check === check && (each.nodes?.includes(node) ?? true)
+      each.schedule === schedule && each.check === check && (each.nodes?.includes(node) ?? true) &&
+      (each.severity === undefined || severity !== "critical")
     ) ?? true);
 }
 

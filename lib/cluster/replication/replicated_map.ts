@@ -87,6 +87,8 @@ export class ReplicatedMap {
   readonly #entries = new Map<string, Entry>();
   /** Why entries were refused, by hash, so that they are not fetched in every round. */
   #refused = new BoundedMap<string, string>({ max: KEYS_MAX });
+  /** The keys whose present versions the disk has refused. */
+  readonly #unstored = new Set<string>();
   #trusted = new WeakMap<Entry, boolean>();
   readonly #listeners: ChangeListener[] = [];
   /** Changes wait for each other, so that the disk gets the versions of a key in their order. */
@@ -143,10 +145,22 @@ export class ReplicatedMap {
 
   /** Writes the next version of a key, unsigned; `undefined` removes the key. Rejects as `put`. */
   write(key: string, value: Uint8Array | undefined): Promise<Entry> {
-    return this.#inTurn(() => {
-      const change = { collection: this.#rules.name, key, writer: this.#host.self };
-      const content = nextContent(this.get(key), { ...change, ...(value && { value }) });
-      return this.#put(entryOf(encodeContent(content)));
+    return this.#inTurn(() => this.#put(this.#next(key, value)));
+  }
+
+  /**
+   * Writes as `write`, but the version takes effect on all nodes before it is durable here: for what
+   * must be known even if the disk is full. It then still rejects, and the disk is tried again later.
+   */
+  announce(key: string, value: Uint8Array | undefined): Promise<Entry> {
+    return this.#inTurn(async () => {
+      const entry = this.#accept(this.#next(key, value));
+      this.#apply(entry, true);
+      this.#host.spread(entry);
+      const error = await this.#store(entry);
+      if (error === undefined) return entry;
+      this.#unstored.add(key);
+      throw error;
     });
   }
 
@@ -177,7 +191,10 @@ export class ReplicatedMap {
       }
       // A removal must take effect even if the disk is full.
       const error = await this.#store(entry);
-      if (error !== undefined) this.#host.log.write("error", "store_failed", error.message);
+      if (error !== undefined) {
+        this.#host.log.write("error", "store_failed", error.message);
+        this.#unstored.add(entry.key);
+      }
       this.#apply(entry, false, this.#lostAgainst(entry));
       return true;
     });
@@ -210,8 +227,9 @@ export class ReplicatedMap {
     return this.#digest;
   }
 
-  /** Deletes the entries that are obsolete or not needed. */
+  /** Deletes the entries that are obsolete or not needed, and stores those that the disk has refused. */
   prune(): void {
+    this.#storeAgain();
     for (const entry of this.#entries.values()) {
       if (!this.#rules.isObsolete?.(entry) && this.#rules.needs?.(entry.key) !== false) continue;
       this.#entries.delete(entry.key);
@@ -220,13 +238,31 @@ export class ReplicatedMap {
     }
   }
 
+  #storeAgain(): void {
+    if (this.#unstored.size === 0) return;
+    void this.#inTurn(async () => {
+      for (const key of this.#unstored) {
+        const entry = this.get(key);
+        if (entry !== undefined && await this.#store(entry) !== undefined) return;
+        this.#unstored.delete(key);
+      }
+    });
+  }
+
+  #next(key: string, value: Uint8Array | undefined): Entry {
+    const change = { collection: this.#rules.name, key, writer: this.#host.self };
+    const content = nextContent(this.get(key), { ...change, ...(value && { value }) });
+    return entryOf(encodeContent(content));
+  }
+
   #inTurn<T>(change: () => Promise<T>): Promise<T> {
     const result = this.#lastChange.then(change);
     this.#lastChange = result.catch(() => {});
     return result;
   }
 
-  async #put(written: Entry): Promise<Entry> {
+  /** A new entry of this node with its ancestors. Raises `UsageError` if it is refused. */
+  #accept(written: Entry): Entry {
     const entry = following(this.get(written.key), written);
     const { counter, removals } = nextContent(this.get(entry.key), entry);
     const overrules = this.#rules.merged !== undefined && entry.removals === removals + 1;
@@ -234,6 +270,11 @@ export class ReplicatedMap {
       ? this.#refusal(entry) ?? this.#rules.writeRefusal?.(entry)
       : `${JSON.stringify(entry.key)} was changed meanwhile; try again`;
     if (refusal !== undefined) throw new UsageError(refusal);
+    return entry;
+  }
+
+  async #put(written: Entry): Promise<Entry> {
+    const entry = this.#accept(written);
     const error = await this.#store(entry);
     if (error !== undefined) throw error;
     this.#apply(entry, true);

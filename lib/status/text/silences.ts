@@ -37,8 +37,8 @@ export function silenceText(silence: SilenceInfo, time = timeText): string {
 /** The first problems of an acknowledgement: `web/nginx on web-2; the absence or drain of db-1`. */
 function problemsText(silence: SilenceInfo): string {
   const { problems = [] } = silence;
-  const texts = problems.slice(0, NOTES_MAX).map(({ schedule, check, nodes }) => {
-    const members = membersText(nodes ? { nodes } : silence);
+  const texts = problems.slice(0, NOTES_MAX).map(({ schedule, check, nodes, severity }) => {
+    const members = membersText(nodes ? { nodes } : silence) + (severity ? " as a warning" : "");
     if (schedule === undefined) return `the absence or drain of ${members}`;
     return `${check === undefined ? schedule : `${schedule}/${check}`} on ${members}`;
   });

@@ -7,7 +7,7 @@ import { decodeLedger, encodeLedger } from "../../../lib/notify/ledger.ts";
 import { decodeFiring } from "../../../lib/notify/receivers/alertmanager.ts";
 import { DeliveryError } from "../../../lib/notify/receivers/attempt.ts";
 import { SmtpDialogue } from "../../../lib/notify/receivers/smtp.ts";
-import { decodeOpenProblems } from "../../../lib/silences/silences.ts";
+import { decodeOpenProblems } from "../../../lib/silences/acks.ts";
 import { decodeMatch } from "../../../lib/notify/match.ts";
 import { decodeSenders } from "../../../lib/notify/senders.ts";
 import { decodeSilence, encodeSilence } from "../../../lib/silences/entry.ts";

@@ -1,0 +1,87 @@
+/**
+ * Narrows and ends acknowledgements. While one lasts, the two alive members whose names come first read
+ * the status of the fleet, and write what it still covers. No request of a client does that.
+ * @module
+ */
+import { equals } from "@std/bytes";
+import { isOlder } from "../base/features.ts";
+import type { Replication } from "../cluster/replication/replication.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+import { TimerSet } from "../runtime/timer_set.ts";
+import type { FleetView } from "../status/fleet_model.ts";
+import { encodeOpenProblems, narrowAck } from "./acks.ts";
+import type { Silences } from "./silences.ts";
+
+/** The members that review; the second one covers for the first. */
+const REVIEWERS = 2;
+/** The time between two reviews. */
+const REVIEW_MS = 2_000;
+/** A status may be older than an acknowledgement of less than this age. */
+const FRESH_ACK_MS = 3_000;
+
+/** Options of `AckReviews`. */
+export interface AckReviewsOptions extends Runtime {
+  readonly members: {
+    readonly self: string;
+    /** The names of the other members that are alive. */
+    alive(): readonly string[];
+    member(name: string): { readonly version?: string | undefined } | undefined;
+  };
+  readonly replication: Pick<Replication, "synced">;
+  readonly silences: Pick<Silences, "acks" | "narrow">;
+  readonly fleet: Pick<FleetView, "status">;
+}
+
+/** One node's part in the reviews of acknowledgements. */
+export class AckReviews {
+  readonly #options: AckReviewsOptions;
+  readonly #timers: TimerSet;
+  #isReviewer = false;
+  #isPlanned = false;
+
+  constructor(options: AckReviewsOptions) {
+    this.#options = options;
+    this.#timers = new TimerSet(options.timers);
+    this.holdsChanged();
+  }
+
+  /** Decides whether this node reviews. To be called with each `onChange` of the silences. */
+  holdsChanged(): void {
+    const { members, silences } = this.#options;
+    const comesFirst = (name: string) =>
+      name < members.self && !isOlder(members.member(name)?.version ?? "", "0.4.0");
+    this.#isReviewer = silences.acks().length > 0 &&
+      members.alive().filter(comesFirst).length < REVIEWERS;
+    this.#plan();
+  }
+
+  /** Reviews no more. */
+  close(): void {
+    this.#timers.close();
+  }
+
+  #plan(): void {
+    if (!this.#isReviewer || this.#isPlanned) return;
+    this.#isPlanned = true;
+    this.#timers.after(REVIEW_MS, async () => {
+      await this.#review();
+      this.#isPlanned = false;
+      this.#plan();
+    });
+  }
+
+  async #review(): Promise<void> {
+    const { fleet, log, replication, silences } = this.#options;
+    // A node that lacks a schedule or a member would take its problems for resolved.
+    if (!replication.synced) return;
+    const status = await fleet.status();
+    if (status.collectors.length === 0 || status.unjoinedPeers || this.#timers.closed) return;
+    for (const ack of silences.acks(FRESH_ACK_MS)) {
+      const open = narrowAck(ack, status);
+      if (equals(encodeOpenProblems(open), encodeOpenProblems(ack))) continue;
+      await silences.narrow(ack.id, open).catch((error: Error) =>
+        log.write("error", "store_failed", error.message, { silence: ack.id })
+      );
+    }
+  }
+}

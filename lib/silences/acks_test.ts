@@ -1,0 +1,76 @@
+import { assertEquals } from "@std/assert";
+import { narrowAck, scopeOfAck, withSeverities } from "./acks.ts";
+import { problemsIn } from "./scope.ts";
+
+const version = { counter: 1, hash: "1" };
+const checks = [{ name: "disk", severity: "critical" }, { name: "motd", severity: "warning" }];
+const BASE = { name: "base", version, checks, alertAfter: 1 };
+const DISK = { schedule: "base", check: "disk" };
+
+/** A fleet from `{ member: "CHECK=OUTCOME …" }`. The word `down` makes a member failed. */
+function statusOf(members: Record<string, string>) {
+  return {
+    schedules: [BASE],
+    members: Object.entries(members).map(([name, text]) => {
+      const stale = text.includes("down");
+      const checks = Array.from(text.matchAll(/(\w+)=(\w+)/g), ([, check, status]) => (
+        { result: { check, outcome: { status } }, runs: 1, flapping: false }
+      ));
+      const runs = [{ schedule: "base", version, checks }];
+      const state = stale ? "failed" : "alive";
+      return { name, state, stale, runs, overdue: [], schedules: ["base"] };
+    }),
+  };
+}
+
+function ack(scope: object, members: Record<string, string>) {
+  return scopeOfAck(scope, problemsIn(scope, statusOf(members)).problems);
+}
+
+/** The problems of a fleet that an acknowledgement covers, as `member/check`. */
+function covered(scope: object, members: Record<string, string>): string {
+  return problemsIn(scope, statusOf(members)).problems
+    .map(({ node, check = "" }) => `${node}/${check}`).join(" ");
+}
+
+Deno.test("an acknowledgement keeps a problem until it is resolved or more severe", () => {
+  const allFail = { a: "disk=fail motd=fail", b: "disk=fail motd=fail" };
+  const allWarn = { a: "disk=warning motd=warning", b: "disk=warning motd=warning" };
+  // The scope; the fleet when it is given, at a review and afterwards; what is then acknowledged.
+  const rows = [
+    [DISK, { a: "disk=fail", b: "" }, { a: "disk=fail", b: "" }, allFail, "a/disk"],
+    [DISK, allFail, { a: "", b: "disk=fail" }, allFail, "b/disk"],
+    [DISK, allFail, { a: "", b: "" }, allFail, ""],
+    [DISK, allFail, { a: "down", b: "" }, allFail, "a/disk"],
+    [DISK, allFail, allWarn, allFail, "a/disk b/disk"],
+    [DISK, allWarn, allWarn, allWarn, "a/disk b/disk"],
+    [DISK, allWarn, allWarn, allFail, ""],
+    [DISK, allWarn, { a: "disk=error", b: "disk=warning" }, allWarn, "b/disk"],
+    [DISK, allWarn, { a: "disk=skipped", b: "" }, allWarn, "a/disk"],
+    [DISK, { a: "disk=fail", b: "disk=warning" }, allFail, allWarn, "a/disk"],
+    [{ nodes: ["a"] }, allWarn, allFail, allWarn, "a/motd"],
+    [{ nodes: ["a"] }, { a: "down" }, { a: "down" }, { a: "down disk=fail" }, "a/"],
+    [{ nodes: ["a"] }, { a: "down" }, { a: "" }, { a: "down" }, ""],
+  ];
+  for (const row of rows) {
+    const [scope, given, reviewed, later, expected] = row;
+    const first = ack(scope, given);
+    const narrowed = { ...first, ...narrowAck(first, statusOf(reviewed)) };
+    assertEquals(covered(narrowed, later), expected, JSON.stringify(row));
+  }
+});
+
+Deno.test("an acknowledgement of too many members to list still ends with its severity", () => {
+  const fleet = (text: string) =>
+    Object.fromEntries(Array.from({ length: 2_000 }, (_, index) => [`web-${index}`, text]));
+  const large = ack(DISK, fleet("disk=warning"));
+  assertEquals(large, { ...DISK, problems: [{ ...DISK, severity: "warning" }] });
+  assertEquals(narrowAck(large, statusOf(fleet("disk=fail"))), { problems: [] });
+});
+
+Deno.test("severities outlast a node that narrows an acknowledgement without them", () => {
+  const given = ack(DISK, { a: "disk=fail", b: "disk=warning", c: "disk=warning" });
+  const open = { problems: [{ ...DISK, nodes: ["a"] }, { ...DISK, nodes: ["c"] }] };
+  const kept = { ...given, ...withSeverities(open, given) };
+  assertEquals(covered(kept, { a: "disk=fail", b: "disk=warning", c: "disk=fail" }), "a/disk");
+});
