@@ -4,6 +4,7 @@
  * @module
  */
 import type { Check, FieldValue, Probed } from "./check.ts";
+import { inArguments, inShellArguments } from "./password_arguments.ts";
 
 /** Shown in place of a private value. */
 export const HIDDEN = "(hidden)";
@@ -36,7 +37,7 @@ const URL_PASSWORD = /(:\/\/[^\s/:@]{0,200}:)([^\s/]{1,2000})(?=@)/g;
 /** A query in a text ends before the punctuation that follows its URL. */
 const URL_QUERY = /(:\/\/[^\s?"']{1,2000}\?)([^\s"']+?)(?=[:;,)\\]{0,4}(?:[\s"']|$))/g;
 /** A value that each node fills in, or one that is hidden already. */
-const REFERENCE = /\{\{(?:secrets|env)\.[^\s}]+(?:\}\}|$)|^\(hidden\)?$/;
+const REFERENCE = /\{\{(?:secrets|env)\.[^\s}|]+(?: *\| *(?:json|url))?(?:\}\}|$)|^\(hidden\)?$/;
 
 /** The fields whose texts are read by a shell or a server. */
 const COMMANDS = ["command", "script", "action", "request_body"];
@@ -109,7 +110,10 @@ function mapCheck(check: Check, replaceIn: (field: string) => Replace): Check {
 /** `key` is the name of the value in its object, or the word before it in its list. */
 function mapField(field: string, value: FieldValue, replace: Replace, key = ""): FieldValue {
   if (Array.isArray(value)) {
-    return value.map((each, index) => mapField(field, each, replace, `${value[index - 1] ?? ""}`));
+    const items = value.map((each, at) => mapField(field, each, replace, `${value[at - 1] ?? ""}`));
+    if (field !== "command") return items;
+    return inArguments(items.map(String), (text) => replace(text, true))
+      .map((word, at) => word === String(items[at]) ? items[at]! : word);
   }
   if (value !== null && typeof value === "object") {
     return mapValues(value as Probed["fields"], (each, key) => mapField(field, each, replace, key));
@@ -132,10 +136,11 @@ function mapField(field: string, value: FieldValue, replace: Replace, key = ""):
 }
 
 function inCommand(command: string, replace: Replace): string {
-  return IN_COMMAND.reduce(
+  const named = IN_COMMAND.reduce(
     (text, form) => text.replace(form, (_, before, word) => before + replace(word, true)),
     inUrls(command, replace),
   );
+  return inShellArguments(named, (password) => replace(password, true));
 }
 
 function inUrls(text: string, replace: Replace): string {

@@ -16,6 +16,13 @@ Deno.test("the passwords of commands are hidden", () => {
       'curl -H "Authorization: Bearer «pw»" -u \'me:«pw»\' "http://me:«pw»@h/a?k=«pw»&«pw»" -v',
       "mysql -u me -P3306 -p«pw» -e 'select 1'",
       'x --password "$A" --token={{secrets.a}} --password-file /a --token --next; docker run -u 1:1',
+      "/lib/check_mysql -H db -u me -d shop -p «pw» -P 3306; x -p «'a b'» \\\n --username=me",
+      "sudo -u app x --pass «pw» --db-pass=«pw»; sshpass -p «pw» ssh -p 22 h; docker login -u a -p «b»",
+      "check_http -a me:«pw» --proxy-user='me:«pw»'; x me:«pw»@db/shop; sh -c 'x -U me -p «pw»'",
+      "x -u me -p 3306; x -p word; x -u me; y -p word; x -u me -p {{tags.port}}; x --pass 2",
+      "journalctl -u web -p err; sudo -u app mkdir -p data; systemctl --user show -p Id; chown a:b c",
+      "docker run -u app:staff -p 127.0.0.1:80:80 web:1@sha256:ab; x -a host:80 mailto:a@b",
+      'x -u me -p {{secrets.a}} -d \'{"token": "{{secrets.a | json}}"}\'',
       "grep PermitEmptyPasswords=no; mysql --port 1 -p",
     ]
   ) {
@@ -46,6 +53,8 @@ Deno.test("private fields are hidden, and only passwords are warned of", () => {
     [{ environment: { LC_ALL: "C" } }, { environment: { LC_ALL: H } }, false],
     [{ environment: { DB: "pg://a:b@h" } }, { environment: { DB: H } }, true],
     [{ command: ["x", "--password", "a"] }, { command: ["x", "--password", H] }, true],
+    [{ command: ["x", "-u", "me", "-p", "a"] }, { command: ["x", "-u", "me", "-p", H] }, true],
+    [{ command: ["x", "-u", "me", "-p", 80] }, { command: ["x", "-u", "me", "-p", 80] }, false],
     [{ command: "a", secret: true, stdin: "b" }, { command: H, secret: true, stdin: H }, false],
     [{ command: "a --token=b", secret: true }, { command: H, secret: true }, true],
   ];
