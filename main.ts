@@ -45,7 +45,6 @@ import {
   readRulesFile,
   readSecretFile,
   removeUnfinishedSecretFile,
-  untilAnswered,
 } from "./lib/deno/storage/secret_file.ts";
 import { DenoClock, DenoRandom, DenoTimers } from "./lib/deno/runtime.ts";
 import {
@@ -58,7 +57,8 @@ import { printOut } from "./lib/deno/write_all.ts";
 import { errorText, EXIT_STATUS, GossipcheckError } from "./lib/base/errors.ts";
 import { AUDIT_FILES_KEPT, LOG_GRACE_MS, STOP_GRACE_MS } from "./lib/base/limits.ts";
 import { withoutTokens } from "./lib/base/secret_paths.ts";
-import { readSecretDirectories, secretDirectories } from "./lib/deno/storage/secret_directories.ts";
+import { secretDirectories, secretsReader } from "./lib/deno/storage/secret_directories.ts";
+import { untilAnswered } from "./lib/deno/host/until_answered.ts";
 import { join, resolve } from "@std/path";
 
 /** How the program says why it ends. */
@@ -185,7 +185,7 @@ function runtimeOf(
       : { nodeDirectories: new DenoNodeDirectories({ root }), machine: readMachine() }),
     checkVariables: readVariables(settings.checkVariables),
     secretDirectories: secrets,
-    readSecrets: () => readSecretDirectories(secrets),
+    readSecrets: secretsReader(secrets),
     hostname: Deno.hostname(),
     cores: navigator.hardwareConcurrency,
     openFilesMax,

@@ -66,6 +66,11 @@ export function literalPath(path: string): string {
   return path.replace(ESCAPED, "$1");
 }
 
+/** The text that names exactly this path: the reverse of `literalPath`. */
+export function escapedPath(path: string): string {
+  return path.replace(/[~$`%*?[\]{}\\]/g, "\\$&");
+}
+
 /** Whether a normalized absolute path is a directory, or is below it. */
 export function isWithin(path: string, directory: string): boolean {
   return directory === "/" || path === directory || path.startsWith(`${directory}/`);

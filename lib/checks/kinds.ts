@@ -34,6 +34,16 @@ import {
 /** A JSON Schema. */
 export type JsonSchema = Readonly<Record<string, unknown>>;
 
+/** How a field reads a text that it does not compare as a whole. `part`: it searches for the text. */
+export type Syntax =
+  | "part"
+  | "expression"
+  | "line expression"
+  | "line patterns"
+  | "path"
+  | "wildcards"
+  | "path in a file";
+
 /** A kind of value. */
 export interface Kind<T> {
   /** Its name in the reference. */
@@ -44,6 +54,10 @@ export interface Kind<T> {
   readonly isShell?: true;
   /** Set if a text is searched for. As in a command, double braces that name no variable stay. */
   readonly isSearched?: boolean;
+  /** Set if a text is the body of a request, which no value may break. */
+  readonly isBody?: boolean;
+  /** Set if characters of a text have a meaning, which those of a secret must not get. */
+  readonly syntax?: Syntax | undefined;
   /** Set if a number in a text counts by its value, not by its spelling: `1e6` is `1000000`. */
   readonly isNumeric?: boolean;
   /** Set if a text is a regular expression that is tried on each line. */
@@ -99,10 +113,14 @@ export const TEXT: Kind<string> = {
   isSearched: true,
 };
 
+/** A text that is searched for in a longer one. */
+export const PART: Kind<string> = { ...TEXT, syntax: "part" };
+
 /** A regular expression in the syntax of Go (RE2), for a line. */
 export const EXPRESSION: Kind<Matcher> = {
   ...textual("regular expression", { read: (text) => compileMatcher({ "match-regexp": text }) }),
   isSearched: true,
+  syntax: "line expression",
 };
 
 /** An absolute path, in which a backslash makes a special character an ordinary one. */
@@ -111,13 +129,15 @@ export const PATH: Kind<string> = {
     read: (text) => literalPath(unless(pathProblem)(text)),
     schema: { pattern: "^/" },
   }),
+  syntax: "path",
   warning: invisibleWarning,
 };
 
 /** A part of a path, with the same backslashes. */
-export const PATH_PART: Kind<string> = textual("path_part", {
-  read: (text) => literalPath(unless(pathPartProblem)(text)),
-});
+export const PATH_PART: Kind<string> = {
+  ...textual("path_part", { read: (text) => literalPath(unless(pathPartProblem)(text)) }),
+  syntax: "path",
+};
 
 /** One line of at most `TITLE_MAX_BYTES`, for people. */
 export const TITLE: Kind<string> = textual("text", {
@@ -279,6 +299,7 @@ export const LIST_MATCHER: Kind<Matcher> = {
 /** Like `MATCHER`, for a text of several lines: a list holds patterns of its lines. */
 export const LINES_MATCHER: Kind<Matcher> = {
   name: "lines",
+  syntax: "line patterns",
   isSearched: true,
   schema: { $ref: "#/$defs/matcher" },
   read: (value) => compileMatcher(Array.isArray(value) ? { "have-patterns": value } : value),
@@ -289,6 +310,7 @@ export function listOf<T>(kind: Kind<T>): Kind<readonly T[]> {
   return {
     name: `${kind.name}, or a list`,
     isSearched: kind.isSearched ?? false,
+    syntax: kind.syntax,
     isLineExpression: kind.isLineExpression ?? false,
     schema: { anyOf: [kind.schema, { type: "array", items: kind.schema, minItems: 1 }] },
     read(value) {

@@ -23,6 +23,8 @@ export interface Attribute {
   text?(actual: FieldValue): string;
   /** Whether messages show neither what was read nor what is expected. Default false. */
   readonly secret?: boolean;
+  /** Whether it is the text of a file: messages then quote it only as `withoutContent` expects. */
+  readonly isContent?: boolean;
   /** Whether it is a `Measured`, which goes into the performance data: if it is `expected`, or `always`. */
   readonly reported?: "expected" | "always";
 }
@@ -116,10 +118,12 @@ export async function judge(
   const differences: Difference[] = [];
   const warnings: string[] = [];
   const values: PerformanceValue[] = [];
-  for (const { name, expected, warn, read, text = shown, secret = false, reported } of attributes) {
+  for (const attribute of attributes) {
+    const { name, expected, warn, read, text = shown, secret, isContent, reported } = attribute;
     if (expected === undefined && reported !== "always") continue;
+    let actual: FieldValue | undefined;
     try {
-      const actual = await read();
+      actual = await read();
       if (reported !== undefined) values.push(...performanceOf(name, actual as Measured));
       if (expected === undefined || await compare(expected, actual)) {
         if (warn === undefined || await compare(warn, actual)) continue;
@@ -131,8 +135,12 @@ export async function judge(
         : `${text(actual)}, expected ${expected.expected}`;
       differences.push(`${name} is ${difference}`);
     } catch (error) {
-      if (!(error instanceof HostError)) throw error;
-      differences.push(secret ? new HostError(`${subject}: ${name} cannot be compared`) : error);
+      // Any error of a parser may quote what it has read.
+      if (secret) differences.push(new HostError(`${subject}: ${name} cannot be compared`));
+      else if (!(error instanceof HostError)) throw error;
+      else if (isContent && actual !== undefined) {
+        differences.push(new HostError(`${subject}: ${name} cannot be compared: ${error.message}`));
+      } else differences.push(error);
     }
   }
   const data = values.length === 0 ? {} : { performance: formatPerformance(values) };

@@ -1,7 +1,9 @@
-import { assertEquals, assertRejects } from "@std/assert";
-import { UsageError } from "../base/errors.ts";
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { GossipcheckError, UsageError } from "../base/errors.ts";
+import { loadVariables } from "../checks/variables/load.ts";
 import { SourceText } from "../checks/files/source.ts";
-import { parseFleetFile } from "./fleet_file.ts";
+import { parseClientArguments } from "./client_settings.ts";
+import { fleetSchema, parseFleetFile } from "./fleet_file.ts";
 
 const parse = (text: string) => parseFleetFile("ops/fleet.yaml", new SourceText(text), () => {});
 
@@ -23,11 +25,66 @@ Deno.test("the keys of a schedule are its flags, with lists and maps", async () 
     2,
   ]);
   assertEquals([variables, inlineVariables], [{ hosts: "a,b", version: "3.10" }, [
-    '{"tls":false}',
+    '{"tls": false}',
   ]]);
   assertEquals(target, { where: "role=web, not (zone=a, rack=1)" });
   assertEquals(rollout?.firstSizes, [{ type: "count", count: 1 }]);
   assertEquals(await parse("schedules: {}"), []);
+});
+
+/** Values that YAML, TOML or a careless reader would change, and a valid one for each kind of key. */
+const TEXTS = [
+  ...["3.10", "010", "0x10", "1e1", "1_0", "+2", "2", "true", "no", "2024-01-31", "1:30", "1.50m"],
+  ...["50%", "1,50%", "role=1.10", "a,b", "yaml", "UTC", "0 3 * * *"],
+];
+const MAPS = {
+  var: { "{ v: 3.10 }": "v=3.10", "{ v: 010 }": "v=010", "{ 1.10: no }": "1.10=no" },
+  "vars-inline": Object.fromEntries(
+    [
+      "{ v: 3.10, w: [1.0, '1.0', 0x10, 1e3, ~], x: { y: 12345678901234567890 } }",
+      "{ v: 'a: \\b' }",
+    ]
+      .map((text) => [text, text]),
+  ),
+};
+
+Deno.test("every key takes its value as the flag of that name does", async () => {
+  const { properties } = fleetSchema().properties.schedules.additionalProperties;
+  const beside = {
+    cron: { every: undefined },
+    "time-zone": { every: undefined, cron: "0 3 * * *" },
+    arbiters: { "max-repairing": "1" },
+    "stage-delay": { "batch-size": "1" },
+  };
+  for (const key of Object.keys(properties)) {
+    const others = Object.entries({ file: "a.yaml", every: "1m", ...beside[key] })
+      .filter(([name, text]) => text !== undefined && name !== key);
+    let accepted = 0;
+    const values = [...TEXTS.map((text) => [text, text]), ...Object.entries(MAPS[key] ?? {})];
+    for (const [inFile, asFlag] of values) {
+      const lines = [...others, [key, inFile]].map(([name, text]) => `    ${name}: ${text}\n`);
+      const source = new SourceText(`schedules:\n  a:\n${lines.join("")}`);
+      const flags = [...others, [key, asFlag]].map(([name, text]) => `-${name}=${text}`);
+      const [ofFile, ofFlags] = await Promise.all([
+        async () => (await parseFleetFile("fleet.yaml", source, () => {}))[0].settings,
+        () => parseClientArguments(["schedule", "add", "a", ...flags]),
+      ].map(async (read) => {
+        try {
+          const settings = await read();
+          const variables = await loadVariables({ ...settings, variableFiles: [] }, {});
+          return { ...settings, inlineVariables: variables };
+        } catch (error) {
+          assert(error instanceof GossipcheckError, error);
+        }
+      }));
+      const what = `${key}: ${inFile}`;
+      assertEquals(ofFile === undefined, ofFlags === undefined, what);
+      if (ofFile === undefined) continue;
+      accepted++;
+      assertEquals({ ...ofFlags, ...ofFile }, { ...ofFile, ...ofFlags }, what);
+    }
+    assert(accepted > 0, `TEXTS has no valid value for ${key}`);
+  }
 });
 
 Deno.test("a slip neither widens a target nor prunes a schedule", async () => {

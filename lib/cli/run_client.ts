@@ -66,8 +66,9 @@ function localRunner(
       const checks = fillChecks(sent, asksFacts ? { facts: await gatherFacts(looking.host) } : {});
       const maxParallel = PARALLEL_PER_CORE * navigator.hardwareConcurrency;
       const files = await import("../deno/storage/secret_directories.ts");
-      const readSecrets = () =>
-        files.readSecretDirectories(files.secretDirectories(secrets.own, secrets.credentials));
+      const readSecrets = files.secretsReader(
+        files.secretDirectories(secrets.own, secrets.credentials),
+      );
       const runner = new Runner({ ...looking, maxParallel, readSecrets });
       return await runner.run({ checks, mode: "look", ...options });
     },

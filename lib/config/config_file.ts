@@ -75,7 +75,9 @@ export function settingsIn(object: SourceNode, file: SettingsFile): Given[] {
     if (mistake) {
       warn(`${path}:${source.line(mistake.offset)}: ${name} ${isSecret ? LOST : mistake.message}`);
     }
-    const items = textsOf(value, flag, at);
+    const items = isJson(flag) && areFlags && value.children
+      ? [flowText(value)]
+      : textsOf(value, flag, at);
     const withComma = value.children && !areFlags && !isJson(flag) &&
       items.find((text) => text.includes(","));
     if (withComma) {
@@ -122,6 +124,14 @@ function textsOf(node: SourceNode, flag: Flag, at: string): string[] {
     const parts = item.type === "property" ? item.children ?? [] : [item];
     return parts.map((part) => scalarText(part, at)).join("=");
   });
+}
+
+/** A value in the flow style of YAML, with each number as it was written: JSON would make 3.1 of 3.10. */
+function flowText({ type, value = null, written, children = [] }: SourceNode): string {
+  const parts = children.map(flowText);
+  if (type === "property") return parts.join(": ");
+  if (type === "object") return `{${parts.join(", ")}}`;
+  return type === "array" ? `[${parts.join(", ")}]` : written ?? JSON.stringify(value);
 }
 
 function isJson(flag: Flag): boolean {

@@ -9,7 +9,7 @@ import type { NodeRuntime } from "../node/settings.ts";
 import { CHECK_TYPES } from "../checks/registry.ts";
 import type { GroupFiles } from "../runtime/group_files.ts";
 import type { TlsServers } from "../runtime/tls.ts";
-import type { DetachedActions, Host, SecretFiles } from "../runtime/host.ts";
+import type { DetachedActions, Host, ReadSecrets } from "../runtime/host.ts";
 import type { HttpEngine, HttpEngineOptions } from "../runtime/http_engine.ts";
 import type { PageFiles } from "../runtime/page.ts";
 import { needsProcesses as needsProcessesFor } from "../trust/node_policy.ts";
@@ -37,7 +37,7 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   /** The absolute paths of `-secrets-dir` and of systemd's credentials, in the order of the search. */
   readonly secretDirectories?: readonly string[];
   /** Reads them. Never rejects. */
-  readonly readSecrets?: () => Promise<SecretFiles>;
+  readonly readSecrets?: ReadSecrets;
   /** The absolute paths of its keys, tokens, configuration, secrets and state. */
   readonly ownPaths?: () => readonly string[];
   /** For `-token-group`. */

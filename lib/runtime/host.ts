@@ -269,11 +269,17 @@ export interface Host {
 /** The files of `{{secrets.NAME}}`. */
 export interface SecretFiles {
   readonly directories: readonly string[];
-  /** By name: the text without its last line end, or why it cannot be used. */
+  /** By name: the text without a byte order mark and its last line end, or why it cannot be used. */
   readonly files: ReadonlyMap<string, string | HostError>;
   /** Why files may be missing. */
   readonly problem?: string | undefined;
 }
+
+/**
+ * Reads the files of all secrets. It waits for those of `names`; any other one that hangs is an error
+ * in the result. Never rejects.
+ */
+export type ReadSecrets = (names?: readonly string[]) => Promise<SecretFiles>;
 
 /** A detached action to start. */
 export interface DetachedStart {

@@ -21,12 +21,14 @@ export type WantedContent = (path: string, context: ProbeContext) => Attribute;
 export const CONTENT: Kind<WantedContent> = {
   isSearched: true,
   name: "lines",
+  syntax: "line patterns",
   schema: MATCHER.schema,
   read(value) {
     if (Array.isArray(value)) return withPatterns(linePatterns(value));
     const expected = MATCHER.read(value);
     return (path, context) => ({
       name: "content",
+      isContent: true,
       expected,
       read: async () =>
         (await readText(path, { maxBytes: FILE_TEXT_MAX_BYTES, context })) ?? gone(path),

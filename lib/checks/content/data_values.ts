@@ -25,7 +25,7 @@ export interface DataCheck {
 export const JUDGE_DATA: Computation<DataCheck, Outcome> = {
   name: "judge_data",
   async prepare({ path, format, text, wanted, secret }) {
-    const documents = await parse(text.replaceAll("\r\n", "\n"), { path, format });
+    const documents = await parse(text.replaceAll("\r\n", "\n"), { path, format, secret });
     return () =>
       outcomeOf(path, wanted.map((each) => differenceAt(documents, each, { file: path, secret })));
   },
@@ -44,24 +44,29 @@ function differenceAt(
     const actual = value === undefined ? "missing" : shown(value);
     return `${path} is ${actual}, expected ${expected?.expected ?? "no value"}`;
   } catch (error) {
-    if (!(error instanceof HostError)) throw error;
-    return secret ? new HostError(`${file}: ${path} cannot be compared`) : error;
+    if (secret) return new HostError(`${file}: ${path} cannot be compared`);
+    if (error instanceof HostError) return error;
+    throw error;
   }
 }
 
 async function parse(
   text: string,
-  { path, format }: { readonly path: string; readonly format: DataCheck["format"] },
+  { path, format, secret }: Pick<DataCheck, "path" | "format" | "secret">,
 ): Promise<readonly FieldValue[]> {
   try {
     const documents = await parseData(text, format);
     // Most text files are one text in YAML; a result does not show what they hold.
     if (documents.some((each) => typeof each !== "string")) return documents;
   } catch (error) {
-    if (!(error instanceof CheckFileError)) throw error;
+    // What a parser says may quote the file.
+    const unquoted = `the file is not valid ${format.toUpperCase()}`;
+    if (!(error instanceof CheckFileError)) {
+      throw secret ? new HostError(`${path}: ${unquoted}`) : error;
+    }
     const { line, column, message }: Problem = error.problems[0] ?? error;
     const place = line === undefined ? path : `${path}:${line}:${column}`;
-    throw new HostError(`${place}: ${message}`);
+    throw new HostError(`${place}: ${secret ? unquoted : message}`);
   }
   throw new HostError(`${path} is one text; expected names with values, or a list`);
 }

@@ -17,6 +17,7 @@ export interface PackageName {
 /** The name of a package: `openssl`, `libc6:i386`, `php8.*`; with rpm also `glibc.i686`. */
 export const PACKAGE_NAME: Kind<PackageName> = {
   ...NAME,
+  syntax: "wildcards",
   read(value) {
     const text = NAME.read(value);
     const [name = "", ...rest] = text.split(":");

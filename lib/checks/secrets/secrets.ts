@@ -15,14 +15,10 @@ import {
   type Probed,
 } from "../../model/check.ts";
 import { HIDDEN, hiddenUrls, privateValues } from "../../model/passwords.ts";
-import type { SecretFiles } from "../../runtime/host.ts";
-import { within } from "../../runtime/on_abort.ts";
-import type { Timers } from "../../runtime/runtime.ts";
+import type { ReadSecrets, SecretFiles } from "../../runtime/host.ts";
 import { fillChecks } from "../variables/node.ts";
 import { redact, Redacted, RedactedStream } from "./redactor.ts";
 
-/** How long a run waits for the directories. */
-const READ_TIMEOUT_MS = 5_000;
 /** A password, or a part of a secret that its check names, is redacted from this length. */
 const NAMED_LEAST_LENGTH = 4;
 /** The same for other values, which are likelier to be equal to an ordinary word. */
@@ -34,31 +30,31 @@ const NO_FILES: SecretFiles = { directories: [], files: new Map() };
 
 /** Reads the secrets anew for each run, so that a changed file counts at once. */
 export class Secrets {
-  readonly #read: (() => Promise<SecretFiles>) | undefined;
-  readonly #timers: Timers;
+  readonly #read: ReadSecrets | undefined;
   #last = new SecretValues(NO_FILES);
-  /** A read that hangs is not repeated: it holds a thread. */
-  #reading: Promise<SecretValues> | undefined;
+  /** The reads in progress, by the names that they wait for: the checks of a run share them. */
+  readonly #reading = new Map<string, Promise<SecretValues>>();
 
-  /** `read` must not reject. Without it there are no secrets. */
-  constructor(read: (() => Promise<SecretFiles>) | undefined, timers: Timers) {
+  /** Without `read` there are no secrets. */
+  constructor(read: ReadSecrets | undefined, _timers?: unknown) {
     this.#read = read;
-    this.#timers = timers;
   }
 
-  /** The values as they are now. Never rejects. */
-  current(): SecretValues | Promise<SecretValues> {
+  /** As `SecretValues.reveal`, with the values as they are now. Never rejects. */
+  async reveal(check: Check, options: { readonly acts: boolean }): Promise<Revealed> {
+    return (await this.current(secretNames(check))).reveal(check, options);
+  }
+
+  /** The values as they are now; waits for those of `names`. */
+  current(names: readonly string[] = []): SecretValues | Promise<SecretValues> {
     if (this.#read === undefined) return this.#last;
-    return this.#reading ??= this.#readWithin(this.#read());
-  }
-
-  async #readWithin(read: Promise<SecretFiles>): Promise<SecretValues> {
-    const done = read.then((files) => {
-      this.#last = this.#last.after(files);
-      this.#reading = undefined;
+    const key = names.join(" ");
+    const reading = this.#reading.get(key) ?? this.#read(names).then((files) => {
+      this.#reading.delete(key);
+      return this.#last = this.#last.after(files);
     });
-    if (await within(done, READ_TIMEOUT_MS, this.#timers)) return this.#last;
-    return this.#last.after({ ...NO_FILES, problem: "the file system does not answer" });
+    this.#reading.set(key, reading);
+    return reading;
   }
 }
 
@@ -98,7 +94,7 @@ export class SecretValues {
       ("path" in check.fields && !("confinedTo" in check));
     const others = acts || readsAll ? [...this.#redacted.values()] : [];
     const redacted = others.map((each) => each.redacted);
-    const names = check.source === undefined ? [] : namesOf(check.source.check, "secrets");
+    const names = secretNames(check);
     if (check.source === undefined || names.length === 0) {
       return new Revealed({ check, real: check, redacted });
     }
@@ -120,18 +116,15 @@ export class SecretValues {
     if (worded.problem !== undefined) {
       return failed(worded.problem.replace("-secrets-dir", (flag) => directories[0] ?? flag));
     }
-    const [real = sent] = fillChecks([sent], { ...values, secrets });
+    const unquoted = `is not valid with ${names.map(placeholderOf).join(", ")}`;
+    const [real = sent] = fillChecks([sent], { ...values, secrets }, { unquoted });
+    if (real.problem !== undefined) return failed(real.problem);
     const { fields, action, onlyIf } = worded;
     const written = JSON.stringify({ fields, action, onlyIf }).replace(
       new RegExp(`${word}(\\d+)x`, "g"),
       (_, index) => JSON.stringify(placeholderOf(names[index]!)).slice(1, -1),
     );
     const shown = { ...worded, ...JSON.parse(written) };
-    if (real.problem !== undefined) {
-      // The message may quote any part of a value, as that of a regular expression does.
-      const [field = "a field"] = /^field \S+/.exec(real.problem) ?? [];
-      return failed(`${field} is not valid with ${names.map(placeholderOf).join(", ")}`);
-    }
     const named = [...secrets].flatMap(([name, value]) =>
       [value, ...urlForms(value)].map((text) =>
         new Redacted(text, placeholderOf(name), NAMED_LEAST_LENGTH)
@@ -205,6 +198,10 @@ export class Revealed {
   #all(): readonly Redacted[] {
     return this.#allValues ??= [...this.#secrets, ...variablesOf(this.check), ...own(this.check)];
   }
+}
+
+function secretNames({ source }: Check): string[] {
+  return source === undefined ? [] : namesOf(source.check, "secrets");
 }
 
 function placeholderOf(name: string): string {

@@ -1,5 +1,8 @@
-import { assertEquals } from "@std/assert";
-import { Revealed } from "./secrets.ts";
+import { assert, assertEquals, assertStringIncludes } from "@std/assert";
+import { runnerBench } from "../../../tests/support/fakes/runner_bench.ts";
+import type { Check } from "../../model/check.ts";
+import { fillChecks } from "../variables/node.ts";
+import { Revealed, SecretValues } from "./secrets.ts";
 
 Deno.test("a reason keeps the name of a secret in stdin, and hides any other text there", () => {
   const reasonWith = (stdin: string) => {
@@ -9,4 +12,122 @@ Deno.test("a reason keeps the name of a secret in stdin, and hides any other tex
   };
   assertEquals(reasonWith("{{secrets.db}}"), "field stdin has {{secrets.db}}");
   assertEquals(reasonWith("a long password"), "field stdin has (hidden)");
+});
+
+/** The outcome of a check with `{{secrets.s}}` in `field`, on a host whose file `/f` has `content`. */
+async function outcomeWith(secret: string, content: string, type: string, fields: Check["fields"]) {
+  const files = new Map([["s", secret]]);
+  const bench = runnerBench({ readSecrets: () => Promise.resolve({ directories: [], files }) });
+  bench.host.files.set("/f", content).set(`/d/${content}`, "");
+  const all = { path: "/f", ...fields };
+  const check = {
+    name: "a",
+    type,
+    fields: all,
+    templates: Object.keys(fields),
+    actionTimeoutMs: 1,
+  };
+  const [{ outcome }] = await bench.run(fillChecks([check], {}));
+  return outcome;
+}
+
+const S = "{{secrets.s}}";
+const SEARCHES: [string, Check["fields"]][] = [
+  ["file_exists", { content: [S] }],
+  ["file_exists", { content: [`/^${S}$/`] }],
+  ["file_exists", { content: { "have-patterns": [`/${S}/i`] } }],
+  ["file_exists", { content: { and: [{ "match-regexp": `^${S}$` }] } }],
+  ["file_exists", { content: { "contain-substring": S } }],
+  ["file_contains", { regex: [`^${S}`] }],
+  ["file_contains", { check: S }],
+];
+
+Deno.test("a secret is a text wherever a field reads patterns", async () => {
+  const other = "xy7-word";
+  const secrets = [
+    "!new-word",
+    "/.*/",
+    "/XY7/i",
+    "\\xy7",
+    "!!xy7",
+    "/xy7",
+    "x.7-word",
+    "a|xy7",
+    "((",
+  ];
+  for (const secret of secrets) {
+    const statusOf = async (content: string, type: string, fields: Check["fields"]) => {
+      const { status, reason = "" } = await outcomeWith(secret, content, type, fields);
+      assert(!/new-word|\.7-word/.test(reason), reason);
+      return status;
+    };
+    for (const [type, fields] of SEARCHES) {
+      const found = [await statusOf(secret, type, fields), await statusOf(other, type, fields)];
+      assertEquals(found, ["pass", "fail"], `${secret} in ${JSON.stringify(fields)}`);
+    }
+    const negated = (content: string) => statusOf(content, "file_exists", { content: [`!${S}`] });
+    assertEquals([await negated(secret), await negated(other)], ["fail", "pass"], secret);
+  }
+  const path = { path: `/d/${S}` };
+  assertEquals(await outcomeWith("a\\*$b", "a\\*$b", "file_exists", path), { status: "pass" });
+});
+
+Deno.test("a secret that cannot be looked for is an error that says why", async () => {
+  const cases: [string, string, Check["fields"], string][] = [
+    ...SEARCHES.map(([type, fields]) => ["", type, fields, "whose file is empty"]),
+    ["", "file_contains", { check: `password=${S}` }, "whose file is empty"],
+    ["a\nb", "file_exists", { content: [`!${S}`] }, "which has several lines"],
+    ["*", "file_exists", { newest: S }, "which has a character that would be a wildcard"],
+    ["a.b", "json", { absent: `tokens.${S}` }, "which has a character that would change the path"],
+  ];
+  for (const [secret, type, fields, why] of cases) {
+    const { status, reason } = await outcomeWith(secret, "password=x", type, fields);
+    assertEquals(status, "error", JSON.stringify(fields));
+    assertStringIncludes(reason!, `has ${S}, ${why}`);
+  }
+});
+
+Deno.test("a request has a secret encoded as its template says, or is not sent", () => {
+  const filled = (secret: string, fields: Check["fields"]) => {
+    const check = { name: "a", type: "http", fields, templates: Object.keys(fields) };
+    const values = new SecretValues({ directories: [], files: new Map([["s", secret]]) });
+    const { check: { problem }, real } = values.reveal(fillChecks([check], {})[0], { acts: false });
+    return problem ?? real.fields.request_body ?? real.fields.url;
+  };
+  const request_headers = { "Content-Type": "application/x-www-form-urlencoded" };
+  const json = `field request_body has ${S}, whose value would break the JSON; ` +
+    'write "{{secrets.s | json}}" with these quotes';
+  for (const secret of ['a"b', "a\\n", "a\nb", '","admin":"1']) {
+    assertEquals(filled(secret, { request_body: `{"a\\"": 1, "p": "${S}"}` }), json);
+    const body = filled(secret, { request_body: '{"p": "x {{secrets.s | json}}"}' });
+    assertEquals(JSON.parse(body), { p: `x ${secret}` });
+    assertEquals(filled(secret, { request_body: `p "${S}"` }), `p "${secret}"`);
+  }
+  assertEquals(filled("word", { request_body: `{"p": ${S}}` }), json);
+  assertEquals(filled('{"a": 1}', { request_body: `{"p": ${S}}` }), '{"p": {"a": 1}}');
+  assertStringIncludes(filled("a+b", { request_body: `p=${S}`, request_headers }), "| url}}");
+  const form = { request_body: "p={{secrets.s | url}}", request_headers };
+  assertEquals(filled("a+b&é", form), "p=a%2Bb%26%C3%A9");
+  assertEquals(filled("a%20b", { url: "http://h/?p={{secrets.s|url}}" }), "http://h/?p=a%2520b");
+});
+
+Deno.test("with secret: true no reason quotes a file that is not valid", async () => {
+  const texts = [
+    "a: *hunter2",
+    "a: !hunter2 b",
+    '{"a": hunter2}',
+    "hunter2 = 1\nhunter2 = 2",
+    "<hunter2",
+  ];
+  for (const text of texts) {
+    for (
+      const [type, fields] of [
+        ...["json", "yaml", "toml"].map((type) => [type, { values: { a: 1 } }]),
+        ...["gjson", "xml"].map((name) => ["file_exists", { content: { [name]: { a: 1 } } }]),
+      ]
+    ) {
+      const { status, reason } = await outcomeWith("", text, type, { ...fields, secret: true });
+      assert(status !== "pass" && !reason.includes("hunter2"), `${type}: ${reason}`);
+    }
+  }
 });

@@ -22,6 +22,7 @@ import { readText } from "../content/read_text.ts";
 
 const LOCATION: Kind<string> = {
   name: "path in the file",
+  syntax: "path in a file",
   schema: TEXT.schema,
   read(value) {
     const path = TEXT.read(value);
@@ -96,7 +97,7 @@ export const DATA_FILES: readonly CheckType[] = FORMATS.map((format) =>
       ),
       secret: withDefault(BOOLEAN, {
         default: false,
-        summary: "If true, results do not show the values.",
+        summary: "If true, results show no values and quote nothing of the file.",
       }),
       absent: optional(listOf(LOCATION), "Paths at which the file must have no value."),
     },

@@ -4,7 +4,7 @@
  */
 import type { Outcome } from "../../model/check.ts";
 import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
-import { BOOLEAN, EXPRESSION, type Kind, listOf, PATH, TEXT } from "../kinds.ts";
+import { BOOLEAN, EXPRESSION, type Kind, listOf, PART, PATH } from "../kinds.ts";
 import { searchFile, type Sought } from "../content/text_search.ts";
 
 interface Expression {
@@ -32,13 +32,13 @@ export const FILE_CONTAINS: CheckType = defineCheckType({
     "answer for 10 s.",
   fields: {
     path: required(PATH, "Absolute path of the file; symbolic links are followed."),
-    check: optional(TEXT, "The text to search for."),
+    check: optional(PART, "The text to search for."),
     regex: optional(
       listOf(LINE_EXPRESSION),
       "Regular expressions in the syntax of Go (RE2), each of which must match a line.",
     ),
-    all: optional(listOf(TEXT), "Texts, all of which must be in the file."),
-    any: optional(listOf(TEXT), "Texts, at least one of which must be in the file."),
+    all: optional(listOf(PART), "Texts, all of which must be in the file."),
+    any: optional(listOf(PART), "Texts, at least one of which must be in the file."),
     absent: withDefault(BOOLEAN, {
       summary: "If true, the check passes if the file exists and contains none of them.",
       default: false,

@@ -44,6 +44,7 @@ const HOME: Kind<string> = {
 /** A pattern of the shell for the names in one directory. */
 const NAMES: Kind<string> = {
   name: "pattern",
+  syntax: "wildcards",
   schema: { type: "string", pattern: "^[^/]+/?$" },
   read(value) {
     if (typeof value === "string" && /^(?!\.\.?\/?$)[^/\0\n]+\/?$/.test(value)) return value;

@@ -13,7 +13,7 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { fileName, isMultiCall, programName, scriptOf } from "../probes/interpreters.ts";
-import { BOOLEAN, choice, NAME, PATH_PART, quantity, TEXT } from "../kinds.ts";
+import { BOOLEAN, choice, NAME, PART, PATH_PART, quantity, TEXT } from "../kinds.ts";
 import { ownProgram, type ProcessRole, ProcessRoles } from "../probes/process_roles.ts";
 import { parseQuantity, type Quantity } from "../quantity.ts";
 
@@ -40,7 +40,7 @@ export const PROCESS_RUNNING: CheckType = defineCheckType({
         "error. A kernel thread has no executable: its name counts.",
     ),
     check: optional(
-      TEXT,
+      PART,
       "Part of the command line, its arguments joined by single spaces; a kernel thread has its " +
         "name in brackets, as in [kthreadd].",
     ),

@@ -7,11 +7,14 @@ import type { FieldValue } from "../../model/check.ts";
 import { UsageError } from "../../base/errors.ts";
 import { valueProblem } from "../fields.ts";
 import { describe } from "../json_values.ts";
-import type { Kind } from "../kinds.ts";
+import type { Kind, Syntax } from "../kinds.ts";
 import { BOUND_NAMES, numberIn, trailingZeroWarning } from "../numbers.ts";
+import { checkedBody } from "./body_text.ts";
 import type { Piece, Quote } from "./pieces.ts";
+import { MATCHER_SYNTAX, withSecretsAsText } from "./secret_text.ts";
 import { quoteForShell } from "./shell_text.ts";
 import {
+  ENCODINGS,
   type Expression,
   mistypedVariable,
   parseTemplate,
@@ -23,9 +26,17 @@ import {
 } from "./template.ts";
 import { quoteForUrl } from "./url_text.ts";
 
-/** What a name stands for; `written` is the value with numbers such as `3.10` as texts. */
+/** The value of a name. */
+interface Known {
+  readonly value: FieldValue;
+  /** The value with numbers such as `3.10` as texts. */
+  readonly written?: FieldValue;
+  readonly isSecret?: boolean;
+}
+
+/** What a name stands for. */
 export type Meaning =
-  | { readonly type: "value"; readonly value: FieldValue; readonly written?: FieldValue }
+  | { readonly type: "value" } & Known
   /** It has no value here; the reason follows the name. */
   | { readonly type: "none"; readonly reason: string }
   /** Only each node knows it. */
@@ -50,6 +61,8 @@ export interface FillOptions {
   readonly names: Names | undefined;
   /** The kind of value that the field takes; a text gets its type if it is a number's. */
   readonly kind?: Kind<unknown> | undefined;
+  /** The Content-Type of the request, if the value is its body. */
+  readonly contentType?: string | undefined;
   /** Gets each warning, as a message that follows the name of the field. */
   readonly warn?: (message: string) => void;
 }
@@ -62,14 +75,22 @@ export interface FillOptions {
 type Mode = "value" | "typed" | "text" | "template";
 
 /** Fills in all texts of a value. Raises `UsageError` with a message that follows a field's name. */
-export function fillIn(value: FieldValue, { names, kind, warn }: FillOptions): Filled {
+export function fillIn(value: FieldValue, options: FillOptions): Filled {
+  const { names, kind, contentType = "", warn } = options;
   if (names === undefined || !hasBraces(value)) return { value };
   const isShell = kind?.isShell === true && typeof value === "string";
   const keepsBraces = kind?.isShell === true || kind?.isSearched === true;
   const filler = new Filler(names, {
     keepsBraces,
     isNumeric: kind?.isNumeric === true,
-    quote: isShell ? quoteForShell : kind?.name === "URL" ? quoteForUrl : undefined,
+    syntax: kind?.syntax,
+    quote: isShell
+      ? quoteForShell
+      : kind?.isBody
+      ? (pieces) => checkedBody(pieces, contentType)
+      : kind?.name === "URL"
+      ? quoteForUrl
+      : undefined,
   });
   let filled = filler.fill(value, "value");
   const { later } = filler;
@@ -90,15 +111,21 @@ export function hasBraces(value: FieldValue): boolean {
 }
 
 /** What is left of an expression: its value, or terms of which the first is known later. */
-type Reduced =
-  | { readonly value: FieldValue; readonly written?: FieldValue }
-  | { readonly terms: Expression };
+type Reduced = Known | Expression;
+
+/** Where a text stands in its field. */
+interface Place {
+  /** Its name in its object. */
+  readonly key: string;
+  readonly syntax: Syntax | undefined;
+}
 
 class Filler {
   readonly #names: Names;
   readonly #quote: Quote | undefined;
   readonly #keepsBraces: boolean;
   readonly #isNumeric: boolean;
+  readonly #syntax: Syntax | undefined;
   /** The first expression that only each node knows. */
   later: string | undefined;
   /** The first warning of the latest `fill`. */
@@ -109,6 +136,7 @@ class Filler {
     options: {
       readonly keepsBraces: boolean;
       readonly isNumeric: boolean;
+      readonly syntax: Syntax | undefined;
       readonly quote: Quote | undefined;
     },
   ) {
@@ -116,53 +144,59 @@ class Filler {
     this.#quote = options.quote;
     this.#keepsBraces = options.keepsBraces;
     this.#isNumeric = options.isNumeric;
+    this.#syntax = options.syntax;
   }
 
   fill(value: FieldValue, mode: Mode): FieldValue {
     this.warning = undefined;
-    return this.#value(value, mode, "");
+    // Only a list holds patterns: one text is compared as a whole.
+    const isWhole = this.#syntax === "line patterns" && !Array.isArray(value);
+    return this.#value(value, mode, { key: "", syntax: isWhole ? undefined : this.#syntax });
   }
 
-  #value(value: FieldValue, mode: Mode, key: string): FieldValue {
-    if (typeof value === "string") return this.#text(value, mode, key);
+  #value(value: FieldValue, mode: Mode, place: Place): FieldValue {
+    if (typeof value === "string") return this.#text(value, mode, place);
     if (value === null || typeof value !== "object") return value;
-    if (Array.isArray(value)) return value.map((each: FieldValue) => this.#value(each, mode, ""));
+    if (Array.isArray(value)) {
+      return value.map((each: FieldValue) => this.#value(each, mode, { ...place, key: "" }));
+    }
     return Object.fromEntries(
-      Object.entries(value).map(([name, each]) => [name, this.#value(each, mode, name)]),
+      Object.entries(value).map((
+        [key, each],
+      ) => [key, this.#value(each, mode, { key, syntax: MATCHER_SYNTAX.get(key) })]),
     );
   }
 
-  #text(text: string, mode: Mode, key: string): FieldValue {
+  #text(text: string, mode: Mode, place: Place): FieldValue {
     const parts = parseTemplate(text, { keepsBraces: this.#keepsBraces });
     for (const part of parts) if (typeof part === "string") this.warning ??= mistypedVariable(part);
     const [first] = parts;
-    if (parts.length === 1 && typeof first === "object" && this.#quote !== quoteForShell) {
-      return this.#whole(first, mode, key);
-    }
+    const isWhole = parts.length === 1 && typeof first === "object" && !first.encoding;
+    if (isWhole && this.#quote !== quoteForShell) return this.#whole(first, mode, place);
     const reduced = joined(parts).map((part) => this.#piece(part));
     const pieces = reduced.map(({ piece }) => piece);
-    const texts = this.#quote?.(pieces, (message) => this.warning ??= message) ??
-      pieces.map(({ text }) => text);
-    if (mode !== "template") return texts.join("");
-    return writeTemplate(reduced.map(({ terms }, index) => terms ?? texts[index]!));
+    const texts = this.#quote?.(pieces, (message) => this.warning ??= message);
+    if (mode !== "template") return texts?.join("") ?? withSecretsAsText(pieces, place.syntax);
+    return writeTemplate(reduced.map(({ piece, later }, at) => later ?? texts?.[at] ?? piece.text));
   }
 
-  /** A part of a text; `terms` is what a node fills in there. */
-  #piece(part: Part): { readonly piece: Piece; readonly terms?: Expression } {
+  /** A part of a text; `later` is what a node fills in there. */
+  #piece(part: Part): { readonly piece: Piece; readonly later?: Expression } {
     if (typeof part === "string") return { piece: { type: "text", text: part } };
     const reduced = this.#reduce(part);
-    const label = shown(part);
     if ("terms" in reduced) {
-      return { piece: { type: "later", text: "", label }, terms: reduced.terms };
+      return { piece: { type: "later", text: "", label: shown(part) }, later: reduced };
     }
-    const text = String(scalar(part, reduced.written ?? reduced.value));
-    return { piece: { type: "value", text, label } };
+    return { piece: valuePiece(part, reduced) };
   }
 
   /** The value of a text that is one expression keeps its type. */
-  #whole(expression: Expression, mode: Mode, key: string): FieldValue {
+  #whole(expression: Expression, mode: Mode, { key, syntax }: Place): FieldValue {
     const reduced = this.#reduce(expression);
-    if (!("value" in reduced)) return written(reduced.terms);
+    if ("terms" in reduced) return written(reduced);
+    if (reduced.isSecret && syntax !== undefined) {
+      return withSecretsAsText([valuePiece(expression, reduced)], syntax);
+    }
     const { value, written: text = value } = reduced;
     if (mode === "text") return textsOf(text);
     if (typeof value === "number" && !BOUND_NAMES.includes(key)) {
@@ -171,7 +205,7 @@ class Filler {
     }
     if (mode === "template") {
       // As an expression, a text can still become a number on the node.
-      return typeof value === "string" ? written([{ value }]) : escapedTexts(value);
+      return typeof value === "string" ? written({ terms: [{ value }] }) : escapedTexts(value);
     }
     if (mode !== "typed" || typeof value !== "string") return value;
     return numberIn(value) ?? (/^(?:true|false)$/.test(value) ? value === "true" : value);
@@ -186,9 +220,9 @@ class Filler {
   #reduce(expression: Expression): Reduced {
     const left: Term[] = [];
     let reason: string | undefined;
-    for (const term of expression) {
+    for (const term of expression.terms) {
       const meaning = this.#meaningOf(term);
-      if (meaning.type === "none") reason ??= `has ${shown([term])}, ${meaning.reason}`;
+      if (meaning.type === "none") reason ??= `has ${shown({ terms: [term] })}, ${meaning.reason}`;
       else if (meaning.type === "later") left.push(term);
       else if (left.length === 0) return meaning;
       else {
@@ -198,9 +232,16 @@ class Filler {
     }
     const [first, ...further] = left;
     if (first === undefined || !("name" in first)) throw new UsageError(reason ?? "is empty");
-    this.later ??= shown([first]);
-    return { terms: [first, ...further] };
+    this.later ??= shown({ terms: [first] });
+    return { ...expression, terms: [first, ...further] };
   }
+}
+
+function valuePiece(expression: Expression, { value, written = value, isSecret }: Known): Piece {
+  const { encoding } = expression;
+  const plain = String(scalar(expression, written));
+  const text = encoding === undefined ? plain : ENCODINGS[encoding](plain);
+  return { type: "value", text, label: shown(expression), isSecret, encoding };
 }
 
 /** The value with each number and boolean as its text. */
@@ -241,8 +282,8 @@ function joined(parts: readonly Part[]): readonly Part[] {
   return result;
 }
 
-function literalOf([first, ...further]: Expression): string | undefined {
-  return "value" in first && further.length === 0 ? String(first.value) : undefined;
+function literalOf({ terms: [first, ...further], encoding }: Expression): string | undefined {
+  return "value" in first && further.length === 0 && !encoding ? String(first.value) : undefined;
 }
 
 function scalar(expression: Expression, value: FieldValue): string | number | boolean {

@@ -13,10 +13,12 @@ import {
 import { truncateUtf8 } from "../../base/utf8.ts";
 import type { CheckType, FieldValues } from "../check_type.ts";
 import { COMMON_FIELDS, valueProblem } from "../fields.ts";
+import { isObject } from "../json_values.ts";
 import { messageOf } from "../outcomes.ts";
 import { checkType } from "../registry.ts";
 import { fillIn, type Names } from "./fill.ts";
 import { type NodeSource, splitName } from "./names.ts";
+import { UnfitValue } from "./pieces.ts";
 
 /** What a node knows of itself, by what a name begins with; only a daemon knows all. */
 export type NodeValues = { readonly [S in NodeSource]?: ReadonlyMap<string, string> };
@@ -37,7 +39,7 @@ const MISSING: { readonly [S in NodeSource]: (name: string) => string } = {
 export function fillChecks(
   checks: readonly Check[],
   values: NodeValues,
-  { validates = true } = {},
+  { validates = true, unquoted }: Partial<Pick<Filling, "validates" | "unquoted">> = {},
 ): readonly Check[] {
   const names = new NodeNames(values);
   const open = new NodeNames({ node: values.node, tags: values.tags, facts: values.facts });
@@ -48,7 +50,7 @@ export function fillChecks(
       const problem = "the role check cannot use {{secrets.NAME}} or {{env.NAME}}";
       return isPrivate ? { ...check, problem } : fillCheck(check, { names: open, validates });
     }
-    const filled = fillCheck(check, { names, validates });
+    const filled = fillCheck(check, { names, validates, unquoted });
     return isPrivate ? { ...filled, source: { check, values } } : filled;
   });
 }
@@ -67,7 +69,9 @@ function fillCheck({ templates = [], ...check }: Check, how: Omit<Filling, "temp
   } catch (error) {
     const problem = error instanceof UsageError
       ? error.message
-      : `internal error: ${messageOf(error)}`;
+      : how.unquoted === undefined
+      ? `internal error: ${messageOf(error)}`
+      : `a field ${how.unquoted}`;
     return { ...check, problem: truncateUtf8(problem, REASON_MAX_BYTES).text };
   }
 }
@@ -78,6 +82,8 @@ interface Filling {
   readonly names: NodeNames;
   /** Whether a value that its field does not take is a problem. */
   readonly validates: boolean;
+  /** Replaces each message that may quote a part of a value, as that of a regular expression does. */
+  readonly unquoted?: string | undefined;
 }
 
 function fillCondition(
@@ -92,27 +98,35 @@ function fillCondition(
 /** Raises `UsageError` that names the field. */
 function fillFields<F extends FieldValues>(
   fields: F,
-  { templates, names, validates, definitions = {}, prefix = "" }: Filling & {
+  { templates, names, validates, unquoted, definitions = {}, prefix = "" }: Filling & {
     /** Absent if this version does not know the type. */
     readonly definitions: CheckType["fields"] | undefined;
     readonly prefix?: string;
   },
 ): F {
+  const contentType = contentTypeOf(fields);
   const filled = Object.entries(fields).map(([field, value]) => {
     if (!templates.includes(`${prefix}${field}`)) return [field, value];
     const kind = Object.hasOwn(definitions, field) ? definitions[field]?.kind : undefined;
     try {
       names.count(value);
-      const { value: found } = fillIn(value, { names: names.find, kind });
+      const filledAs = kind?.isBody && !validates ? { ...kind, isBody: false } : kind;
+      const { value: found } = fillIn(value, { names: names.find, kind: filledAs, contentType });
       const problem = validates ? kind && valueProblem(kind, found) : undefined;
       if (problem === undefined) return [field, found];
       throw new UsageError(problem);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
-      throw new UsageError(`field ${prefix}${field} ${error.message}`);
+      const message = error instanceof UnfitValue ? error.message : unquoted ?? error.message;
+      throw new UsageError(`field ${prefix}${field} ${message}`);
     }
   });
   return Object.fromEntries(filled);
+}
+
+function contentTypeOf({ request_headers: headers = null }: FieldValues): string | undefined {
+  const entries = isObject(headers) ? Object.entries(headers) : [];
+  return entries.find(([name]) => name.toLowerCase() === "content-type")?.[1]?.toString();
 }
 
 /** What names mean on this node. What one batch can make of them is limited. */
@@ -148,7 +162,7 @@ class NodeNames {
           "characters long",
       );
     }
-    if (value !== undefined) return { type: "value", value };
+    if (value !== undefined) return { type: "value", value, isSecret: source === "secrets" };
     const reason = this.#values[source] === undefined
       ? "which only the daemon of a node knows"
       : MISSING[source](rest);

@@ -12,8 +12,30 @@ export type Term<V = string | number | boolean> =
   | { readonly name: string }
   | { readonly value: V };
 
-/** What stands in double braces: the first of its terms that has a value counts. */
-export type Expression = readonly [Term, ...Term[]];
+/** What stands in double braces. */
+export interface Expression {
+  /** The first that has a value counts. */
+  readonly terms: readonly [Term, ...Term[]];
+  readonly encoding?: Encoding | undefined;
+}
+
+/** What `| json` and `| url` at the end of an expression make of its value. */
+export const ENCODINGS = {
+  /** The inside of a string of JSON (RFC 8259, section 7). */
+  json: (text: string): string => JSON.stringify(text).slice(1, -1),
+  /** A component of a URL or a form (RFC 3986, section 2.3). */
+  url: (text: string): string => percentEncoded(text, /[^\w.~-]/gu),
+} as const;
+
+/** A key of `ENCODINGS`. */
+export type Encoding = keyof typeof ENCODINGS;
+
+/** A text in which the characters that a global expression matches are percent-encoded. */
+export function percentEncoded(text: string, characters: RegExp): string {
+  const escape = (byte: number) => `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
+  return text.toWellFormed()
+    .replace(characters, (each) => Array.from(new TextEncoder().encode(each), escape).join(""));
+}
 
 /** A part of a template: text as it is, or an expression. */
 export type Part = string | Expression;
@@ -27,7 +49,7 @@ export const BRACES = `{{"{{"}}`;
  */
 const TERM =
   /\s*(?:("(?:[^"\\]|\\.)*"|-?\d+(?:\.\d+)?(?![\w.])|(?:true|false)(?![\w.]))|'([^']*)'|([A-Za-z_]\w{0,99}(?:\.[^\s|{}"']{1,199})?))\s*/y;
-const NEXT = /(\|\s*default(?=[\s"'])|\}\})/y;
+const NEXT = /\|\s*default(?=[\s"'])|(?:\|\s*(json|url)\s*)?\}\}/y;
 
 /** The first words of names: where their values come from. */
 export const SOURCES = ["vars", "item", "node", "tags", "facts", "env", "secrets"] as const;
@@ -90,9 +112,9 @@ export function writeTemplate(parts: readonly Part[]): string {
 }
 
 /** An expression as it stands in a template. */
-export function written(expression: Expression): string {
-  const terms = expression.map((term) => "name" in term ? term.name : JSON.stringify(term.value));
-  return `{{${terms.join(" | default ")}}}`;
+export function written({ terms, encoding }: Expression): string {
+  const texts = terms.map((term) => "name" in term ? term.name : JSON.stringify(term.value));
+  return `{{${texts.join(" | default ")}${encoding === undefined ? "" : ` | ${encoding}`}}}`;
 }
 
 /** An expression in a message, cut after `QUOTED_MAX_LENGTH` characters. */
@@ -114,9 +136,12 @@ function parseExpression(
   const terms: [Term, ...Term[]] = [first.term];
   for (let at = first.end;;) {
     NEXT.lastIndex = at;
-    const [found] = NEXT.exec(text) ?? [];
+    const [found, encoding] = NEXT.exec(text) ?? [];
     if (found === undefined) throw refusal(text, start);
-    if (found === "}}") return { expression: terms, end: at + found.length };
+    if (found.endsWith("}}")) {
+      const expression = { terms, encoding: encoding as Encoding | undefined };
+      return { expression, end: at + found.length };
+    }
     const next = termAt(text, { start, at: at + found.length });
     terms.push(next.term);
     at = next.end;

@@ -6,6 +6,7 @@
 import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import type { Piece } from "./pieces.ts";
+import { percentEncoded } from "./template.ts";
 
 /** The part of a URL that a value is in. `start`: its scheme, host and port. */
 type Part = "start" | "user" | "path" | "name" | "value";
@@ -30,9 +31,11 @@ export function quoteForUrl(pieces: readonly Piece[], warn: (message: string) =>
       if (part === "path" && /(?:^|\/)(?:\.|%2e){2}(?:\/|$)/i.test(text)) {
         throw new UsageError(`${has} ${quote(text)} would change the path before it`);
       }
-      const kept = keptAs(text, { part, isLast: next === undefined });
-      if (kept !== undefined) warn(`${has} looks like ${kept} and is sent as it is`);
-      else if (part !== "start") text = text.toWellFormed().replace(ENCODED[part], percentEncoded);
+      if (part !== "start" && piece.encoding !== "url") {
+        const kept = keptAs(text, { part, isLast: next === undefined });
+        if (kept !== undefined) warn(`${has} looks like ${kept} and is sent as it is`);
+        else text = percentEncoded(text, ENCODED[part]);
+      }
     }
     before = shortened(before + (piece.type === "later" ? "x" : text));
     return text;
@@ -52,7 +55,6 @@ function keptAs(
   text: string,
   { part, isLast }: { part: Part; isLast: boolean },
 ): string | undefined {
-  if (part === "start") return undefined;
   if (part === "name" && /^[\w.[\]-]+=[^#\s]*$/.test(text)) return "parameters of a query";
   if (part === "path" && isLast && /^[^?#\s]*\?[\w.-]+=[^#\s]*$/.test(text)) {
     return "a path with a query";
@@ -60,11 +62,6 @@ function keptAs(
   // Nobody encodes a letter or a digit.
   const isEncoded = /^(?:[\w.~/+-]|%(?!3\d|[46][1-9a-f]|[57][\da])[\da-f]{2})+$/i.test(text);
   return isEncoded && text.includes("%") ? "percent-encoded text" : undefined;
-}
-
-function percentEncoded(character: string): string {
-  const bytes = Array.from(new TextEncoder().encode(character));
-  return bytes.map((byte) => `%${byte.toString(16).toUpperCase().padStart(2, "0")}`).join("");
 }
 
 /** As much of the start of a URL as `partAfter` needs, so that many values take linear time. */

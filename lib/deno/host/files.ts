@@ -33,6 +33,8 @@ import { type FileCall, StallGuard } from "./stall_guard.ts";
 export const SMALL_FILE_MAX_BYTES: number = 64 * 1024;
 /** Files from this size on are read directly if they are local, which takes half the time. */
 const LARGE_FILE_BYTES = 8 * 1024 * 1024;
+/** The coarsest step of the times of files. */
+const FILE_TIME_STEP_MS = 2_000;
 
 /** Prints the file of each request; the frame is empty if it cannot be read. */
 export const PRINT_FILES: Pick<BatchScript, "text" | "programs" | "argumentsOf"> = {
@@ -52,6 +54,24 @@ export class HostFiles {
     // One file that hangs holds up the others; each is then read by a process of its own.
     timeoutMs: 2_000,
   });
+
+  readonly #sharesHelpers: boolean;
+
+  /** Without `sharesHelpers` each file has its own helper, and one that hangs delays no other. */
+  constructor({ sharesHelpers = true } = {}) {
+    this.#sharesHelpers = sharesHelpers;
+  }
+
+  /**
+   * A text that changes whenever a file does; `undefined` if there is no such file, and while a
+   * further change could still get the same time.
+   */
+  async version(path: string, call: HostCall): Promise<string | undefined> {
+    const status = await this.#look(path, call, { direct: () => Deno.stat(path) });
+    const changedMs = status?.ctime?.getTime() ?? Infinity;
+    if (Date.now() - changedMs < FILE_TIME_STEP_MS) return undefined;
+    return `${status!.dev} ${status!.ino} ${status!.size} ${changedMs}`;
+  }
 
   /** Implements `Host.fileStatus`. */
   status(path: string, call: FileStatusCall): Promise<FileStatus | undefined> {
@@ -107,7 +127,7 @@ export class HostFiles {
       throw new HostError(`${path} is a ${status.type}; expected a regular file`);
     }
     // Only the helper that prints one file verifies what it has opened.
-    const content = isGuarded || isReal
+    const content = isGuarded || isReal || !this.#sharesHelpers
       ? undefined
       : await this.#readSmall(target, status.sizeBytes, call);
     if (content !== undefined) return fileInMemory(content);

@@ -6,7 +6,8 @@ import type { HostPort } from "../../base/address.ts";
 import { UsageError } from "../../base/errors.ts";
 import { parsePeerAddress, type PeerList } from "../../base/peers.ts";
 import { contentLines } from "../../base/text_encoding.ts";
-import { readRulesFile, untilAnswered } from "../storage/secret_file.ts";
+import { untilAnswered } from "../host/until_answered.ts";
+import { readRulesFile } from "../storage/secret_file.ts";
 
 /** Maximum number of peers of one list; a node needs only one that answers. */
 const LISTED_MAX = 256;

@@ -1,50 +1,122 @@
 /**
- * Reads the files of `{{secrets.NAME}}`.
+ * Reads the files of `{{secrets.NAME}}`, as checks read files: under the stall guard, and by helper
+ * processes. A file that hangs delays only the checks that name it. The others are needed only to
+ * redact them, and are read again only when they have changed.
  * @module
  */
+import { concat } from "@std/bytes";
 import { join, resolve } from "@std/path";
 import { errorText, HostError } from "../../base/errors.ts";
+import { decodeText, wideEncodingOf } from "../../base/text_encoding.ts";
 import { decodeUtf8 } from "../../base/utf8.ts";
-import type { SecretFiles } from "../../runtime/host.ts";
+import type { OpenFile, ReadSecrets, SecretFiles } from "../../runtime/host.ts";
+import { within } from "../../runtime/on_abort.ts";
+import { HostFiles } from "../host/files.ts";
+import { DenoTimers } from "../runtime.ts";
 
 /** Maximum size of a secret. */
 const SECRET_MAX_BYTES = 64 * 1024;
+/** How long a check waits for a file that it does not name; once, until that file answers again. */
+const UNNAMED_WAIT_MS = 3_000;
 
 /** The absolute paths of `-secrets-dir` and of systemd's credentials, in the order of the search. */
 export function secretDirectories(own: string, credentials: string | undefined): string[] {
   return [own, credentials].flatMap((path) => path ? [resolve(path)] : []);
 }
 
-/** Reads the files of the directories; of two with one name the first counts. Never rejects. */
-export async function readSecretDirectories(directories: readonly string[]): Promise<SecretFiles> {
-  const files = new Map<string, string | HostError>();
-  let problem: string | undefined;
-  for (const directory of directories) {
-    try {
-      for await (const { name } of Deno.readDir(directory)) {
-        const value = files.get(name) ?? await readValue(join(directory, name));
-        if (value !== undefined) files.set(name, value);
-      }
-    } catch (error) {
-      if (error instanceof Deno.errors.NotFound) continue;
-      problem ??= `${directory} cannot be read: ${errorText(error)}`;
-    }
-  }
-  return { directories, files, problem };
+/** Reads the files of the directories; of two with one name the first counts. */
+export function secretsReader(directories: readonly string[]): ReadSecrets {
+  const reader = new SecretsReader(directories);
+  return (names = []) => reader.read(names);
 }
 
-/** `undefined` if it is no regular file. It follows links, by which Kubernetes mounts secrets. */
-async function readValue(path: string): Promise<string | HostError | undefined> {
-  try {
-    const { isFile, size } = await Deno.stat(path);
-    if (!isFile) return undefined;
-    if (size > SECRET_MAX_BYTES) {
-      return new HostError(`${path} is ${size} bytes long; maximum ${SECRET_MAX_BYTES}`);
-    }
-    const text = decodeUtf8(await Deno.readFile(path));
-    if (text !== undefined && !text.includes("\0")) return text.replace(/\r?\n$/, "");
-    return new HostError(`${path} is not text in UTF-8`);
-  } catch (error) {
-    return new HostError(`${path} cannot be read: ${errorText(error)}`);
+class SecretsReader {
+  readonly #directories: readonly string[];
+  readonly #files = new HostFiles({ sharesHelpers: false });
+  readonly #timers = new DenoTimers();
+  /** By path: the last value, and the version of the file that had it. */
+  readonly #known = new Map<string, { version: string | undefined; value: string }>();
+  /** The paths that have kept a check waiting, and have not answered since. */
+  readonly #hung = new Set<string>();
+
+  constructor(directories: readonly string[]) {
+    this.#directories = directories;
   }
+
+  async read(names: readonly string[]): Promise<SecretFiles> {
+    const files = new Map<string, string | HostError>();
+    let problem: string | undefined;
+    for (const directory of this.#directories) {
+      const isNeeded = names.some((name) => !files.has(name));
+      const listed = await this.#await(directory, isNeeded, () => this.#files.list(directory, {}));
+      if (listed instanceof HostError) {
+        problem ??= listed.message;
+        continue;
+      }
+      await Promise.all(
+        (listed ?? []).filter((name) => !files.has(name)).map(async (name) => {
+          const [path, isNamed] = [join(directory, name), names.includes(name)];
+          const value = await this.#await(path, isNamed, () => this.#value(path, isNamed));
+          if (value !== undefined) files.set(name, value);
+        }),
+      );
+    }
+    return { directories: this.#directories, files, problem };
+  }
+
+  /** The result of a call, or its error. Unless it is needed, a path that hangs is not waited for. */
+  async #await<T>(path: string, isNeeded: boolean, call: () => Promise<T>): Promise<T | HostError> {
+    const unanswered = () => new HostError(`${path} cannot be read: its file system hangs`);
+    const wasHung = this.#hung.has(path);
+    const result = call().then(
+      (value) => (this.#hung.delete(path), value),
+      (error) => error instanceof HostError ? error : new HostError(`${path}: ${errorText(error)}`),
+    );
+    if (isNeeded) return await result;
+    if (!wasHung && await within(result, UNNAMED_WAIT_MS, this.#timers)) return await result;
+    this.#hung.add(path);
+    return unanswered();
+  }
+
+  /** `undefined` if it is no regular file. It follows links, by which Kubernetes mounts secrets. */
+  async #value(path: string, isNamed: boolean): Promise<string | undefined> {
+    const version = await this.#files.version(path, {});
+    const known = this.#known.get(path);
+    if (!isNamed && version !== undefined && version === known?.version) return known.value;
+    const status = await this.#files.status(path, {});
+    const file = status?.type === "file" ? await this.#files.open(path, {}) : undefined;
+    if (file === undefined) return undefined;
+    const value = secretIn(await contentOf(file), path);
+    this.#known.set(path, { version, value });
+    return value;
+  }
+}
+
+/** The content of a file, or its beginning if it is too long for a secret. Closes the file. */
+async function contentOf(file: OpenFile): Promise<Uint8Array> {
+  const pieces: Uint8Array[] = [];
+  try {
+    for (let length = 0; length <= SECRET_MAX_BYTES;) {
+      const buffer = new Uint8Array(SECRET_MAX_BYTES);
+      const count = await file.read(buffer);
+      if (count === undefined) break;
+      pieces.push(buffer.subarray(0, count));
+      length += count;
+    }
+    return concat(pieces);
+  } finally {
+    file.close();
+  }
+}
+
+/** The text of a file without what editors add: a byte order mark and a last line end. */
+function secretIn(bytes: Uint8Array, path: string): string {
+  if (bytes.length > SECRET_MAX_BYTES) {
+    throw new HostError(`${path} is over ${SECRET_MAX_BYTES} bytes long, the maximum of a secret`);
+  }
+  const text = wideEncodingOf(bytes) === undefined ? decodeUtf8(bytes) : decodeText(bytes).text;
+  if (text === undefined || text.includes("\0")) {
+    throw new HostError(`${path} is not text in UTF-8`);
+  }
+  return text.replace(/^\ufeff+/, "").replace(/\r?\n$|\r$/, "");
 }

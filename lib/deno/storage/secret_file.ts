@@ -81,19 +81,6 @@ export function readRulesFile(path: string): string {
 }
 
 /**
- * Resolves when the file system has answered for the file at `path`, which a hung one does never.
- * Until then it holds one of Deno's threads and no more. Never rejects: a read says what is wrong.
- */
-export async function untilAnswered(path: string): Promise<void> {
-  try {
-    // The open of a FIFO would wait for a writer.
-    if ((await Deno.stat(path)).isFile) (await Deno.open(path)).close();
-  } catch {
-    // It has answered.
-  }
-}
-
-/**
  * Creates a secret file with mode 0600, atomically. Raises `UsageError` if it exists already or
  * cannot be created.
  */

@@ -3,7 +3,7 @@
  * answers among the clients.
  * @module
  */
-import type { Caller } from "../../access/caller.ts";
+import { type Caller, OWNER } from "../../access/caller.ts";
 import type { FleetStatus } from "../../status/fleet_model.ts";
 import { type Context, Hono } from "../../std/hono.ts";
 import { Body, JSON_TYPE, jsonBody, send, sendJson } from "../answers.ts";
@@ -32,6 +32,7 @@ export class Api {
   readonly #context: HttpContext;
   readonly #sessions: LoginSessions;
   readonly #viewer: CallerClient;
+  readonly #admin: CallerClient;
   readonly #bodies: Shared<Body>;
   readonly #fleet: Shared<FleetStatus>;
   readonly #streams: EventStreams;
@@ -46,6 +47,7 @@ export class Api {
     this.#context = context;
     this.#sessions = sessions;
     this.#viewer = new CallerClient(context, VIEWER);
+    this.#admin = new CallerClient(context, OWNER);
     this.#bodies = new Shared(context.timers);
     this.#fleet = new Shared(context.timers);
     this.#streams = new EventStreams({ context, watch: () => this.#watch() });
@@ -98,9 +100,11 @@ export class Api {
     };
     this.#answering++;
     try {
-      const asked = () => JSON.stringify([route.path, key, c.req.queries()]);
+      // All other roles see the same.
+      const isAdmin = visitor.caller.role === "admin";
+      const asked = () => JSON.stringify([route.path, key, c.req.queries(), isAdmin]);
       const answer = route.isShared
-        ? await this.#bodies.get(asked(), () => compute(this.#viewer))
+        ? await this.#bodies.get(asked(), () => compute(isAdmin ? this.#admin : this.#viewer))
         : await compute(client);
       c.status(route.status ?? 200);
       return await send(c, answer, JSON_TYPE);

@@ -1,8 +1,13 @@
 # Shows the difference for a pull request, applies the main branch, and looks for drift each night.
 #
-# The runner must reach a daemon with -cli-tls-cert, and have gcheck installed. The repository has the
+# The runners must reach a daemon with -cli-tls-cert, and have gcheck installed. The repository has the
 # variables GOSSIPCHECK_SERVER (tls://HOST) and GOSSIPCHECK_CA (the certificate), and the secret TOKEN
 # of the role view. The environment "production" has a TOKEN of the role admin: limit it to main.
+#
+# A pull request runs its own apply.sh and its own copy of this file. Its code could stay on a runner,
+# and read the admin token of a later job. So the jobs have separate runners, on separate machines. A
+# label alone does not keep them apart, since a pull request can change it: put the runner of "apply"
+# into the group "fleet-apply", and allow that group only for this workflow at refs/heads/main.
 name: fleet
 on:
   pull_request:
@@ -18,7 +23,7 @@ env:
 jobs:
   difference:
     if: github.event_name != 'push'
-    runs-on: self-hosted
+    runs-on: { group: fleet-view }
     steps:
       - uses: actions/checkout@v5
       - run: ./apply.sh -dry-run -strict=${{ github.event_name == 'schedule' }}
@@ -26,7 +31,7 @@ jobs:
           TOKEN: ${{ secrets.TOKEN }}
   apply:
     if: github.event_name == 'push'
-    runs-on: self-hosted
+    runs-on: { group: fleet-apply }
     environment: production
     concurrency: fleet
     steps:

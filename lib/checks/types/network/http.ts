@@ -62,7 +62,7 @@ export const HTTP: CheckType = defineCheckType({
       HEADERS,
       "Headers of the request, by name; not sent to other hosts that a redirect leads to.",
     ),
-    request_body: optional(TEXT, "Body of the request."),
+    request_body: optional({ ...TEXT, isBody: true }, "Body of the request."),
     username: optional(
       TEXT,
       "User for basic authentication; not sent to other hosts and ports that a redirect leads to.",

@@ -1,0 +1,28 @@
+/**
+ * Removes what results quote of files, for every role but `admin` and for notifications. It goes by
+ * the form of the text, because stored results and those of older members have no mark for it.
+ * @module
+ */
+import { HIDDEN } from "./passwords.ts";
+
+/** The text that `content` of `file_exists` has read, as JSON that may be cut off. */
+const QUOTED_CONTENT = /(?<=[:;] content is )"(?:[^"\\]|\\.)*?(?:"|\\?…(?=, expected)|\\?$)/gs;
+/** What a matcher says of a content that it cannot read. */
+const MATCHER_ERROR = /(?<=: content cannot be compared: ).*/s;
+/** The digest of an input or of a managed file, against which a short content could be guessed. */
+const DIGEST = /(?<=\b(?:stdin|script):)[0-9a-f]{16,64}/g;
+/** How the difference of `copy -dry-run` begins. */
+const DIFFERENCE = /^--- old\n\+\+\+ new$/m;
+
+/** A reason, or a command in a result, without the content of a file and its digest. */
+export function withoutContent(reason: string): string {
+  if (!/content |stdin:|script:/.test(reason)) return reason;
+  return reason.replace(QUOTED_CONTENT, HIDDEN).replace(MATCHER_ERROR, HIDDEN)
+    .replace(DIGEST, HIDDEN);
+}
+
+/** An output up to the difference of a file; the same text if it has none. */
+export function withoutDifference(output: string): string {
+  const start = output.search(DIFFERENCE);
+  return start === -1 ? output : `${output.slice(0, start)}difference: ${HIDDEN}`;
+}
