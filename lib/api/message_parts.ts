@@ -23,6 +23,7 @@ import {
   ROLLOUT_MAX_FAILURES_MAX,
   STAGE_DELAY_MAX_MS,
   TITLE_MAX_BYTES,
+  WAIT_REASON_MAX_BYTES,
 } from "../base/limits.ts";
 import {
   boolean,
@@ -92,6 +93,7 @@ export const ROLLOUT_FIELDS = {
     delayMs: optional(count(STAGE_DELAY_MAX_MS)),
   },
   "0.3.0": { healthy: optional(GUARD_SCHEDULE), reboots: optional(boolean) },
+  "0.4.0": { patches: optional(boolean) },
 };
 
 /** The stages and the failure limit of a roll-out. */
@@ -99,6 +101,7 @@ export const ROLLOUT = record<RolloutOptions>({
   ...ROLLOUT_FIELDS["0.1.0"],
   ...ROLLOUT_FIELDS["0.2.0"],
   ...ROLLOUT_FIELDS["0.3.0"],
+  ...ROLLOUT_FIELDS["0.4.0"],
 });
 
 /** With `-follow`, a longer line is split. */
@@ -112,7 +115,11 @@ export const LINES: Codec<readonly string[]> = list(text({ max: 3 * LINE_MAX_LEN
 /** One member's part in a batch, with its report once it is done. */
 export const PROGRESS = tagged<NodeProgress, "state">("state", {
   pending: { node: NODE_NAME },
-  running: { node: NODE_NAME, awayMs: optional(count(AWAY_MAX_MS)) },
+  running: {
+    node: NODE_NAME,
+    awayMs: optional(count(AWAY_MAX_MS)),
+    waitsFor: optional(text({ max: WAIT_REASON_MAX_BYTES })),
+  },
   done: {
     node: NODE_NAME,
     passed: boolean,

@@ -46,6 +46,8 @@ const FEATURES = {
   silence_kinds: { since: "0.3.0" },
   /** Sends and reads the outcomes of all checks in a summary, also of those without details. */
   summary_outcomes: { since: "0.3.0", isAssumed: true },
+  /** Runs `gcheck patch`, and makes a reboot wait for other changes. */
+  patching: { since: "0.4.0" },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

@@ -225,6 +225,8 @@ export const ANNOUNCE_TIMEOUT_MS = 5_000;
 export const REASON_MAX_BYTES = 2 * 1024;
 /** Reason of a refused batch in UTF-8. */
 export const REFUSAL_REASON_MAX_BYTES = 512;
+/** Maximum length of the text that says what a batch waits for on a member. */
+export const WAIT_REASON_MAX_BYTES = 512;
 /**
  * Total output of all actions, and performance data of all checks, in one report; if they exceed it,
  * each is cut to an equal share. All reasons, and the names, titles and descriptions of a maximum

@@ -18,6 +18,7 @@ import {
   REPORT_BODY_MAX_BYTES,
   REPORT_NONCE_BYTES,
   SIGNATURE_MAX_BYTES,
+  WAIT_REASON_MAX_BYTES,
 } from "../base/limits.ts";
 import {
   boolean,
@@ -82,6 +83,7 @@ export const PAYLOAD_FIELDS: Variants<Payload, "type"> = {
       passed: boolean,
       report: bytes({ max: REPORT_BODY_MAX_BYTES }),
       awayMs: optional(count(AWAY_MAX_MS)),
+      waitsFor: optional(text({ max: WAIT_REASON_MAX_BYTES })),
     }),
     nonce: reportNonce,
     datagram: optional(boolean),

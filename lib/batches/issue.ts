@@ -52,11 +52,12 @@ export function issueBatch(context: GossipContext, submission: Submission): Issu
     return { batch, collection: { members, leftOut, rollout: stages } };
   }
   const { peers } = context;
-  const what = rollout.reboots ? "reboot" : "-healthy";
-  const needed = firstReleaseWith("guarded_rollouts");
+  const what = rollout.patches ? "patch" : rollout.reboots ? "reboot" : "-healthy";
+  const feature = rollout.patches ? "patching" : "guarded_rollouts";
+  const needed = firstReleaseWith(feature);
   const reason = `not changed: ${what} needs gossipcheckd ${needed} or later; upgrade it`;
   const tooOld = new Map(
-    members.filter((name) => !supports(peers.peer(name)!, "guarded_rollouts")).map((
+    members.filter((name) => !supports(peers.peer(name)!, feature)).map((
       name,
     ) => [name, reason]),
   );

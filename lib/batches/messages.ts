@@ -23,6 +23,8 @@ export interface NodeReport {
   readonly report: Uint8Array;
   /** How long the node may be away, from now on, because it runs a `detached` action. */
   readonly awayMs?: number;
+  /** With `detached`: what keeps a change of the batch from starting on the node. */
+  readonly waitsFor?: string;
 }
 
 /** Whole batches: pushed in the burst, or sent because a `want` asked for them. */

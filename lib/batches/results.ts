@@ -149,7 +149,8 @@ export class Results {
     if (state !== "done") {
       const known = before?.state === "done" ||
         (before?.state === "running" && state === "running");
-      const away = state === "detached" ? { awayMs: report.awayMs ?? 0 } : {};
+      const { awayMs = 0, waitsFor } = report;
+      const away = state === "detached" && { awayMs, ...(waitsFor && { waitsFor }) };
       if (!known) this.set(collected, { node, progress: { state: "running", ...away } });
       saved();
       return true;

@@ -101,6 +101,8 @@ export type LocalReport =
     readonly state: "detached";
     /** How long this node may be away from now on. */
     readonly awayMs: number;
+    /** What keeps a change of the batch from starting. */
+    readonly waitsFor?: string;
   }
   | {
     readonly state: "provisional" | "done";

@@ -67,6 +67,8 @@ export interface ProbeContext {
   stalled?(): void;
   /** Says that what the check looks at is starting: no action may interrupt that. */
   isStarting?(): void;
+  /** Adds variables to the environment of the action that may follow. */
+  passToAction?(variables: Readonly<Record<string, string>>): void;
   /** Says how to read the output so far, for the result of a probe that times out or is stopped. */
   keepOutput?(read: () => CommandOutput): void;
   /** For what a command writes. The prober redacts the reason. */

@@ -13,7 +13,34 @@ export const NEW_FILE_MODE = 0o644;
  * DESTINATION`; `-new` is the mode of a file that does not exist yet. It builds the file in a private
  * directory beside the destination, where no other user can replace it by a link, and renames it.
  */
-export const COPY_SCRIPT: string = `set -eu
+export const COPY_SCRIPT: string = copyScript({ options: "", beforeRename: "" });
+
+/** How the line begins with which the script reports that `-validate` has refused the file. */
+export const NOT_VALID = "not written: validate exited with ";
+
+/**
+ * `COPY_SCRIPT` with two more arguments: `-validate=COMMAND` must accept the new file, which has the
+ * name of the destination, and `-secret` leaves out what that command says. It is a script of its own,
+ * so that a policy that allows the other one stays valid.
+ */
+export const VALIDATING_COPY_SCRIPT: string = copyScript({
+  options: `
+    -validate=*) validate=\${1#*=} ;;
+    -secret) secret=1 ;;`,
+  beforeRename: `
+[ "\${to##*/}" = file ] || ln file "./\${to##*/}"
+words=$(cd / && GOSSIPCHECK_FILE="$work/\${to##*/}" /bin/sh -c "$validate" </dev/null 2>&1 6<&- 7<&- 8<&-) || {
+  status=$?
+  [ -z "\${secret-}" ] || words=
+  words=$(printf %s "$words" | tr -s '\\n\\t ' ' ' | head -c 1000)
+  fail "${NOT_VALID}$status\${words:+: $words}"
+}`,
+});
+
+function copyScript(
+  { options, beforeRename }: { readonly options: string; readonly beforeRename: string },
+): string {
+  return `set -eu
 export LC_ALL=C
 fail() { printf '%s\\n' "$1" >&2; exit 1; }
 dry= mode= new=${NEW_FILE_MODE.toString(8)} owner= group= changes= old= differs=
@@ -23,7 +50,7 @@ while [ $# -gt 2 ]; do
     -mode=*) mode=\${1#*=} ;;
     -new=*) new=\${1#*=} ;;
     -owner=*) owner=\${1#*=} ;;
-    -group=*) group=\${1#*=} ;;
+    -group=*) group=\${1#*=} ;;${options}
   esac
   shift
 done
@@ -72,9 +99,10 @@ cd "$work"
 [ -z "$old" ] || cp --attributes-only --preserve=all "$to" file 2>/dev/null || :
 cat /dev/stdin >file
 [ -z "$uid$gid" ] || chown "$uid\${gid:+:$gid}" file
-chmod "$mode" file
+chmod "$mode" file${beforeRename}
 sync file
 mv -fT file "$to"
 sync "$directory" 2>/dev/null || :
 echo "\${verb}d:\${changes#,}"
 `;
+}

@@ -3,7 +3,9 @@
  * @module
  */
 import { CheckFileError, type Problem, UsageError } from "../base/errors.ts";
+import { formatDuration } from "../base/duration.ts";
 import {
+  ACTION_TIMEOUT_MAX_MS,
   CHECK_NAME_MAX_BYTES,
   CHECK_PROBLEMS_MAX,
   CHECKS_MAX,
@@ -13,12 +15,13 @@ import { nearWord } from "../base/near_word.ts";
 import { quote } from "../base/quote.ts";
 import { utf8Length } from "../base/utf8.ts";
 import type { Check, Condition, FieldValue } from "../model/check.ts";
+import { NO_COMMAND } from "./built_in_repair.ts";
 import type { CheckType } from "./check_type.ts";
 import { commonOf, dependencyProblems } from "./common.ts";
 import { COMMON_FIELDS, type FieldProblem, fieldProblems, valueProblem } from "./fields.ts";
-import { ONLY_WRITE } from "./file_repair.ts";
 import { fieldValueOf } from "./files/field_value.ts";
 import { parseJson } from "./files/json.ts";
+import { keptTwice } from "./files/kept_twice.ts";
 import { mistakesIn } from "./files/mistakes.ts";
 import { reviewFields } from "./files/review.ts";
 import {
@@ -149,8 +152,9 @@ class CheckFileReader {
       instance.source.onCheck?.(check);
     }
     this.#checkDependencies();
-    if (this.#problems.length === 0) return checks;
-    throw this.#refusal();
+    if (this.#problems.length > 0) throw this.#refusal();
+    this.#warnOfSharedPaths(checks);
+    return checks;
   }
 
   /** The checks of a file, before they are read. */
@@ -187,6 +191,17 @@ class CheckFileReader {
       if (found === undefined) continue;
       this.#source = found.source;
       this.#addField(found, { field: "depends_on", message });
+    }
+  }
+
+  #warnOfSharedPaths(checks: readonly Check[]): void {
+    for (const { path, first, second } of keptTwice(checks.map((check) => ({ check })))) {
+      const found = this.#found.find(({ name }) => name === second.check.name);
+      if (found === undefined) continue;
+      this.#source = found.source;
+      const message = `is ${quote(path)}, which check ${quote(first.check.name)} keeps too; they ` +
+        "may overwrite it in turn: remove one";
+      this.#warnOfField(found, { field: "path", message });
     }
   }
 
@@ -289,19 +304,31 @@ class CheckFileReader {
     };
   }
 
-  /** A check that writes its file has an action, also if no command follows. */
+  /** A check with `repair: true` has an action, also if no command follows. */
   #withRepair(found: FoundCheck): FoundCheck {
     const { fields } = found;
-    const repair = fields.get("repair");
-    if (fields.get("type")?.value !== "file_equals" || repair?.value !== true) return found;
-    if (!fields.has("mode")) {
-      this.#addField(found, { field: "repair", message: 'needs a mode, such as mode: "0644"' });
+    const [type, repair] = [fields.get("type")?.value, fields.get("repair")];
+    const refuse = (field: string, message: string) => this.#addField(found, { field, message });
+    if (repair?.value !== true) {
+      if (type === "file_equals" && fields.has("validate") && repair === undefined) {
+        refuse("validate", "has no effect without a repair; add repair: true or remove it");
+      }
+      return found;
     }
-    if (fields.get("detach")?.value === true) {
-      this.#addField(found, { field: "detach", message: 'cannot be given with "repair"' });
+    const withDefaults = (defaults: Readonly<Record<string, FieldValue>>) => {
+      const added = Object.entries(defaults).filter(([field]) => !fields.has(field))
+        .map(([field, value]) => [field, { ...repair, value }] as const);
+      return { ...found, fields: new Map([...fields, ...added]) };
+    };
+    if (type === "updates") {
+      if (fields.get("detach")?.value === false) refuse("detach", 'must be true with "repair"');
+      const action_timeout = formatDuration(ACTION_TIMEOUT_MAX_MS);
+      return withDefaults({ action: NO_COMMAND, detach: true, action_timeout });
     }
-    if (fields.has("action")) return found;
-    return { ...found, fields: new Map(fields).set("action", { ...repair, value: ONLY_WRITE }) };
+    if (type !== "file_equals") return found;
+    if (!fields.has("mode")) refuse("repair", 'needs a mode, such as mode: "0644"');
+    if (fields.get("detach")?.value === true) refuse("detach", 'cannot be given with "repair"');
+    return withDefaults({ action: NO_COMMAND });
   }
 
   #reviewCondition(condition: Condition, found: FoundCheck): Condition {

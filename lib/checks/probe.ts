@@ -42,6 +42,8 @@ export interface Probe {
     beforeCommand?(command: string): void;
     /** Called if the check finds a service in the middle of its start. */
     onStarting?(): void;
+    /** Gets variables for the environment of the check's action. */
+    passToAction?(variables: Readonly<Record<string, string>>): void;
   };
   /** Released if a file system does not answer. */
   readonly slot: Slot;
@@ -122,6 +124,7 @@ export class Prober {
       signal: ended.signal,
       stalled: () => slot.release(),
       isStarting: () => options.onStarting?.(),
+      passToAction: options.passToAction,
       keepOutput: (read: () => CommandOutput) => void (readOutput = read),
       redactor: revealed,
       timeoutMs,

@@ -165,7 +165,7 @@ function checkStdin(settings: ClientFlagSettings): void {
 
 /** Whether a batch is a roll-out also without `-batch-size`. */
 function goesOneByOne(command: string, { healthy }: Pick<ClientFlagSettings, "healthy">): boolean {
-  return command === "reboot" || healthy !== undefined;
+  return command === "reboot" || command === "patch" || healthy !== undefined;
 }
 
 /** Combines flags into `target` and `rollout`; the other fields are unchanged. */
@@ -188,6 +188,8 @@ function combined(
         ...rolloutOptions(sizes, maxFailures, stageDelayMs),
         ...(healthy !== undefined && { healthy }),
         ...(command === "reboot" && { reboots: true }),
+        // Also without a reboot, an upgrade may restart the origin.
+        ...(command === "patch" && { reboots: true, patches: true }),
       },
     }),
   };

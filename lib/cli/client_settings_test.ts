@@ -43,8 +43,21 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     files: ["f"],
     secretsDirectory: "/s",
   }],
-  [["reboot", "-if-required", "-boot-timeout=1m", "-command=kexec"], {
+  [["patch", "-security", "-reboot"], {
+    command: "patch",
+    onlySecurity: true,
+    reboots: true,
+    rollout: { size: { type: "count", count: 1 }, maxFailures: 0, reboots: true, patches: true },
+  }],
+  [["copy", "-validate=true", "a", "/b"], {
+    command: "copy",
+    validateCommand: "true",
+    argument: "a",
+    secondArgument: "/b",
+  }],
+  [["reboot", "-if-required", "-force", "-boot-timeout=1m", "-command=kexec"], {
     command: "reboot",
+    forcesReboot: true,
     ifRequired: true,
     bootTimeoutMs: 60_000,
     rebootCommand: "kexec",
@@ -303,6 +316,7 @@ Deno.test("flags of gcheck are accepted before and after the command", () => {
 /** Command lines that are refused, and a part of the message. */
 const REFUSED: readonly [string[], string][] = [
   [[], 'no command given: "gcheck help" lists the commands'],
+  [["patch", "-command=kexec"], "flag -command needs -reboot"],
   [["chek"], 'unknown command "chek": the nearest known one is check'],
   [["toString"], 'unknown command "toString": "gcheck help" lists the commands'],
   [["validate", "a.yaml"], "after validate: a check file needs the flag -file"],

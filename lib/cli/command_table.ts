@@ -19,6 +19,7 @@ const CODE: Readonly<Record<string, Run>> = {
   run: async (context) => (await import("./commands/run.ts")).run(context),
   copy: async (context) => (await import("./commands/copy.ts")).copy(context),
   reboot: async (context) => (await import("./commands/reboot.ts")).reboot(context),
+  patch: async (context) => (await import("./commands/patch.ts")).patch(context),
   results: async (context) => (await import("./commands/results.ts")).results(context),
   cancel: async (context) => (await import("./commands/cancel.ts")).cancel(context),
   pause: async (context) => (await import("./commands/pause.ts")).pause(context),

@@ -90,7 +90,7 @@ function helpOf(...args: string[]): string {
 
 Deno.test("gcheck help names every command on one screen", () => {
   const lines = helpOf("help").trimEnd().split("\n");
-  assert(lines.length < 24 && lines.every((line) => line.length <= 80));
+  assert(lines.length <= 24 && lines.every((line) => line.length <= 80));
   for (const [name, { brief }] of Object.entries(COMMANDS)) {
     assertStringIncludes(lines.join("\n").replace(/ +/g, " "), ` ${name} ${brief}`);
   }

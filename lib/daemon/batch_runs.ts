@@ -18,14 +18,14 @@ import type { LocalReport } from "../batches/types.ts";
 import type { DetachedActions } from "../runtime/host.ts";
 import type { BatchStore, JournalRecord } from "../journal/batch_store.ts";
 import type { ResumableRun } from "../journal/interrupted.ts";
-import { ANNOUNCE_TIMEOUT_MS, RETURN_GRACE_MS, STATE_GRACE_MS } from "../base/limits.ts";
+import { ANNOUNCE_TIMEOUT_MS, STATE_GRACE_MS } from "../base/limits.ts";
 import type { BatchQueue } from "../run/batch_queue.ts";
 import { detachedId } from "../run/detached.ts";
-import { REBOOT_TYPE } from "../run/reboots.ts";
 import type { Runner } from "../run/runner.ts";
 import type { Run, RunContext } from "../run/types.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import type { Trust } from "../trust/trust.ts";
+import { AwayReports } from "./away_reports.ts";
 import type { DaemonEvents } from "./events.ts";
 import type { EarlierBatches } from "./earlier_batches.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
@@ -86,6 +86,7 @@ export class BatchRuns {
   readonly #unsettled = new Set<BatchId>();
   /** By batch, the last check that runs again after an action that is not detached. */
   readonly #rechecked = new Map<BatchId, Check>();
+  readonly #away = new Map<BatchId, AwayReports>();
   readonly #unstored: UnstoredReports;
   #allSettled: (() => void) | undefined;
 
@@ -119,7 +120,7 @@ export class BatchRuns {
     isCancelled: (batchId: BatchId) => boolean,
     otherIds: readonly string[] = [],
   ): void {
-    const { events, detached, report } = this.#options;
+    const { events, detached } = this.#options;
     const ids = runs.flatMap((run) =>
       run.detached.map(({ index }) => detachedId(run.batch.id, index))
     );
@@ -127,7 +128,7 @@ export class BatchRuns {
     for (const run of runs) {
       const { batch } = run;
       events.publish({ type: "batch_resumed", batchId: batch.id, actions: run.detached.length });
-      report(batch.id, awayReport(run.detached.map(({ check }) => check)));
+      this.#awayReports(batch.id).announce(run.detached.map(({ check }) => check));
       const body = readBody(batch.body);
       const work: Work = (signal) => this.#resumeInOrder(run, body, signal);
       this.#track(batch, body, isCancelled(batch.id), work);
@@ -226,9 +227,11 @@ export class BatchRuns {
       const check = this.#rechecked.get(batchId);
       const detached = "checks" in body ? body.checks.filter(({ detach }) => detach) : [];
       if (check) await this.#announceAbsence(batchId, [check, ...detached]);
+      this.#endAwayReports(batchId);
       this.#runs.delete(batchId);
       return events.publish({ type: "batch_handed_over", batchId });
     }
+    this.#endAwayReports(batchId);
     this.#rechecked.delete(batchId);
     const passed = reportPassed(found);
     const ended = { batch, passed, report: encodeReport(found) };
@@ -345,7 +348,17 @@ export class BatchRuns {
     if (ended.includes(undefined)) return undefined;
     const final = (result: CheckResult) =>
       ended.find((one) => one?.check === result.check) ?? result;
-    return { type: "checks", results: run.results.map(final) };
+    const results = run.results.map(final);
+    const { following } = run;
+    const body = readBody(run.batch.body);
+    if (following === undefined || body.type !== "checks") return { type: "checks", results };
+    const all = await this.#options.runner.run({
+      ...context,
+      checks: this.#filled(body.checks),
+      mode: "repair",
+      decided: results.filter(({ check }) => !following.includes(check)),
+    });
+    return all.length === results.length ? { type: "checks", results: all } : undefined;
   }
 
   #filled(checks: readonly Check[]): readonly Check[] {
@@ -377,20 +390,34 @@ export class BatchRuns {
       id: batch.id,
       origin: origins.of(batch),
       journal: { actionStarting, keep, ...(this.#options.detached && { actionEnded }) },
+      onWait: (check, what) => this.#awayReports(batch.id).waits(check, what),
       signal,
     };
   }
 
   /** Reports that this node may be away; resolves when the origin acknowledges that, or at a timeout. */
   async #announceAbsence(batchId: BatchId, checks: readonly Check[]): Promise<void> {
-    const { events, report, timers } = this.#options;
+    const { events, timers } = this.#options;
     const known = Promise.withResolvers<void>();
     const unsubscribe = events.on("detached_confirmed", (event) => {
       if (event.batchId === batchId) known.resolve();
     });
-    report(batchId, awayReport(checks));
+    this.#awayReports(batchId).announce(checks);
     await within(known.promise, ANNOUNCE_TIMEOUT_MS, timers);
     unsubscribe();
+  }
+
+  #awayReports(batchId: BatchId): AwayReports {
+    const { report, timers } = this.#options;
+    const reports = this.#away.get(batchId) ??
+      new AwayReports((each) => report(batchId, each), timers);
+    this.#away.set(batchId, reports);
+    return reports;
+  }
+
+  #endAwayReports(batchId: BatchId): void {
+    this.#away.get(batchId)?.close();
+    this.#away.delete(batchId);
   }
 
   /** Writes a record; resolves with the reason if it could not be written. */
@@ -406,15 +433,6 @@ export class BatchRuns {
       if (detach) await this.#options.detached?.remove(detachedId(batchId, index));
     }
   }
-}
-
-/** The report that this node may be away while the detached actions of these checks run. */
-function awayReport(checks: readonly Check[]): LocalReport {
-  // The timeout of a reboot is the time for the return itself.
-  const timesMs = checks.map(({ type, actionTimeoutMs }) =>
-    actionTimeoutMs + (type === REBOOT_TYPE ? 0 : RETURN_GRACE_MS)
-  );
-  return { state: "detached", awayMs: Math.max(0, ...timesMs) };
 }
 
 /** A report with the same outcome for all checks of a batch. */

@@ -33,6 +33,7 @@ export function createRunner({ node, common, resources }: Core, { boot }: Stores
     timers: common.timers,
     maxParallel: settings.maxParallel ?? Math.min(PARALLEL_PER_CORE * runtime.cores, checks),
     detached,
+    owedActions: common.records("run.owed_actions"),
     boot: { id: runtime.machine?.bootId, finished },
     readSecrets: runtime.readSecrets,
     ownPaths: runtime.ownPaths,

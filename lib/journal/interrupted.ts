@@ -4,7 +4,13 @@
  */
 import { readBody } from "../model/body.ts";
 import type { Batch } from "../model/batch.ts";
-import { type Check, type CheckResult, type Outcome, resultOf } from "../model/check.ts";
+import {
+  type Check,
+  type CheckResult,
+  followsUpgrade,
+  type Outcome,
+  resultOf,
+} from "../model/check.ts";
 import type { Report } from "../model/report.ts";
 import { tagsReport } from "../model/tag_change.ts";
 
@@ -15,6 +21,8 @@ export interface ResumableRun {
   readonly results: readonly CheckResult[];
   /** The checks to decide. */
   readonly detached: readonly DetachedStarted[];
+  /** The names of the checks to run after those. */
+  readonly following?: readonly string[];
 }
 
 /** A check whose action is detached, or had ended without its recheck, or ran in an earlier boot. */
@@ -55,6 +63,15 @@ export function detachedOf(
     if (!isOpen || !(check.detach || found.action || hasRebooted)) return [];
     return [{ check, index, found, ...(hasRebooted && { hasRebooted }) }];
   });
+}
+
+/** The checks that this session runs: they waited for an upgrade that has started. */
+export function followingChecks({ body, started, ended }: InterruptedRun): readonly string[] {
+  const read = readBody(body);
+  if (read.type !== "checks") return [];
+  const acted = read.checks.filter(({ name }) => started.has(name));
+  return read.checks.filter((check) => followsUpgrade(check, acted)).map(({ name }) => name)
+    .filter((name) => !started.has(name) && !ended.some(({ check }) => check === name));
 }
 
 const UNDECIDED: Outcome = {

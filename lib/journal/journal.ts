@@ -20,6 +20,7 @@ import type { BatchStore, JournalRecord, Recorded, RunRecord } from "./batch_sto
 import { bytesOf, memberColumns, textOf } from "./columns.ts";
 import {
   detachedOf,
+  followingChecks,
   type InterruptedRun,
   reportOfInterrupted,
   type ResumableRun,
@@ -360,8 +361,11 @@ export class Journal implements BatchStore {
         const run = this.#interruptedRun(batch);
         const report = reportOfInterrupted(run);
         const detached = detachedOf(run);
-        if (report.type === "checks" && (detached.length > 0 || guardOf(readBody(batch.body)))) {
-          resumable.push({ batch, results: report.results, detached });
+        const following = followingChecks(run);
+        const isOpen = detached.length + following.length > 0 || guardOf(readBody(batch.body));
+        if (report.type === "checks" && isOpen) {
+          const more = following.length > 0 && { following };
+          resumable.push({ batch, results: report.results, detached, ...more });
           continue;
         }
         this.#insertOutcome(batch.id, {

@@ -147,6 +147,20 @@ export function namesOf(
   return [...new Set(found.map(([, each]) => each!))];
 }
 
+/** Whether a check installs the pending updates if it fails. */
+export function installsUpdates({ type, fields }: Probed): boolean {
+  return type === "updates" && fields.repair === true;
+}
+
+/**
+ * Whether a check depends on one that installs updates, and is no command. An upgrade may restart the
+ * daemon, so the next session runs such a check if its action has not started.
+ */
+export function followsUpgrade({ type, dependsOn }: Check, checks: readonly Check[]): boolean {
+  return type !== "command" && dependsOn !== undefined &&
+    checks.some((other) => installsUpdates(other) && dependsOn.includes(other.name));
+}
+
 /**
  * What a check found. `fail`: it is not as the check says. `warning`: the same, but less bad. Only
  * then an action runs. `repaired`: it failed, for the reason, and passed after its action. `error`:

@@ -30,14 +30,14 @@ export type SkipReason = typeof SKIP_REASONS[number];
 /**
  * The origin's view of one member's part of a batch. `pending`: nothing came from it yet. `running`:
  * it has said that it runs the batch; with `awayMs`, that it runs a detached action and may be away
- * for so long. `done`: its report is in. `unreached`: SWIM holds it failed, or it left, before it
+ * for so long; with `waitsFor`, what keeps its change from starting. `done`: its report is in. `unreached`: SWIM holds it failed, or it left, before it
  * answered. `skipped`: it does not run the batch. `refused`: it has said that it refuses the batch,
  * and why. A report that comes late replaces all of these with `done`, and a final report replaces a
  * provisional one.
  */
 export type MemberProgress =
   | { readonly state: "pending" }
-  | { readonly state: "running"; readonly awayMs?: number }
+  | { readonly state: "running"; readonly awayMs?: number; readonly waitsFor?: string }
   | DoneProgress
   | { readonly state: "unreached"; readonly memberState: MemberState }
   | { readonly state: "skipped"; readonly reason: SkipReason }
@@ -70,6 +70,8 @@ export interface RolloutOptions {
   readonly healthy?: string;
   /** Whether it reboots the members; the origin then comes last. */
   readonly reboots?: boolean;
+  /** Whether it installs updates; members that cannot do that are not changed. */
+  readonly patches?: boolean;
   /** The roll-out stops if more members than this failed or were unreached. */
   readonly maxFailures: number;
 }

@@ -7,6 +7,7 @@ import { REASON_MAX_BYTES } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import { fieldProblems } from "../checks/fields.ts";
 import { fileRepairOf, writesFile } from "../checks/file_repair.ts";
+import { updateRepairOf } from "../checks/update_repair.ts";
 import type { Revealed } from "../checks/secrets/secrets.ts";
 import { conditionCheck } from "./preconditions.ts";
 import { REBOOT_TYPE, typeOf } from "./reboots.ts";
@@ -35,10 +36,14 @@ export function checkProblem(
 
 /** Why the action of a valid check may not run on this node; `undefined` if it may. */
 export function actionRefusal(check: Check, policy: ActionPolicy | undefined): string | undefined {
+  const upgrade = updateRepairOf(check);
+  if (upgrade !== undefined) {
+    return policy?.refusal(upgrade.name) ?? (upgrade.after && policy?.refusal(upgrade.after));
+  }
   if (!writesFile(check)) return policy?.refusal(check.action ?? "");
   const repair = check.detach ? undefined : fileRepairOf(check);
   if (repair === undefined) return "a repair of a file needs its content, and cannot be detached";
-  return policy?.commandRefusal(repair.write) ?? (repair.after && policy?.refusal(repair.after));
+  return policy?.commandRefusal(repair.name) ?? (repair.after && policy?.refusal(repair.after));
 }
 
 /** The policy gets the check with the placeholders of its secrets; `fields` have their values. */

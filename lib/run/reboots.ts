@@ -4,7 +4,8 @@
  * @module
  */
 import type { Check } from "../model/check.ts";
-import type { CheckType } from "../checks/check_type.ts";
+import { type CheckType, optional } from "../checks/check_type.ts";
+import { BOOLEAN } from "../checks/kinds.ts";
 import { checkType } from "../checks/registry.ts";
 import { HostError } from "../base/errors.ts";
 import type { Host } from "../runtime/host.ts";
@@ -19,6 +20,23 @@ export interface BootView {
 
 /** The type of the check that `gcheck reboot` sends. Check files cannot name it: it never passes at first. */
 export const REBOOT_TYPE = "reboot";
+
+/** What the action of a check that reboots waits for. */
+export interface RebootOptions {
+  /** Whether it waits for nothing. */
+  readonly force: boolean;
+  /** Whether it also waits for the blocking inhibitors of systemd. */
+  readonly inhibitors: boolean;
+}
+
+const REBOOT_FIELDS = { force: optional(BOOLEAN, ""), inhibitors: optional(BOOLEAN, "") };
+
+/** The options of a check whose action counts as a reboot; `undefined` for any other. */
+export function rebootOptions({ type, fields }: Check): RebootOptions | undefined {
+  const reboots = type === REBOOT_TYPE || type === "reboot_required" && fields.required !== true;
+  if (!reboots) return undefined;
+  return { force: fields.force === true, inhibitors: fields.inhibitors === true };
+}
 
 /** The type of a check. One of `REBOOT_TYPE` passes if its action was started in another boot. */
 export function typeOf(
@@ -35,16 +53,37 @@ export function typeOf(
   return {
     name: type,
     summary: "",
-    fields: {},
+    fields: REBOOT_FIELDS,
     example: {},
     probe: () => Promise.resolve(outcome),
   };
 }
 
-/** Prints `down` if systemd is shutting down, or `shutdown` has planned that within `$1` seconds. */
+/** The service, object and interface of logind, for busctl. */
+const LOGIND = "org.freedesktop.login1 /org/freedesktop/login1 org.freedesktop.login1.Manager";
+
+const INHIBITORS_SCRIPT = `[ -d /run/systemd/system ] && busctl call ${LOGIND} "$1" 2>/dev/null`;
+/** An inhibitor as busctl prints it: what, who, why, mode, user and pid. */
+const INHIBITOR = /"([\w:-]+)" "((?:[^"\\]|\\.)*)" "((?:[^"\\]|\\.)*)" "([\w-]+)" \d+ (\d+)/g;
+
+/** The first inhibitor of systemd that blocks a shutdown, in words. Rejects with `HostError`. */
+export async function shutdownInhibitor(host: Pick<Host, "inspect">): Promise<string | undefined> {
+  const { output } = await host.inspect(INHIBITORS_SCRIPT, { args: ["ListInhibitors"] });
+  for (const [, what = "", who, why, mode = "", pid] of output.matchAll(INHIBITOR)) {
+    if (!mode.startsWith("block") || !what.split(":").includes("shutdown")) continue;
+    return `the inhibitor of ${who} (pid ${pid}): ${why}`;
+  }
+  return undefined;
+}
+
+/**
+ * Prints `down` if systemd is shutting down, or `shutdown` has planned that within `$1` seconds. While a
+ * delay lock holds up a shutdown, only logind knows of it.
+ */
 const SHUTDOWN_SCRIPT = `
   [ -d /run/systemd/system ] || exit 1
   [ "$(systemctl is-system-running)" != stopping ] || { echo down; exit; }
+  [ "$(busctl get-property ${LOGIND} PreparingForShutdown 2>/dev/null)" != "b true" ] || { echo down; exit; }
   at=$(sed -n 's/^USEC=//p' /run/systemd/shutdown/scheduled) && [ -n "$at" ] &&
     [ $((at / 1000000 - $(date +%s))) -le "$1" ] && echo down
 `;

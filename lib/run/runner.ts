@@ -2,10 +2,10 @@
  * The pipeline of a run. Each check passes these steps:
  *
  * 1. authorize: the check is valid, and the node's policy and the run allow its commands;
- * 2. check: after its dependencies and its `only_if`;
+ * 2. check: after its dependencies and its `only_if`; one that installs updates, with new lists;
  * 3. audit and record: the start of its action is in the audit log and durable in the journal;
  * 4. act: the action starts, at most once, after those before it with the same `serial`, and never
- *    while the same repair runs;
+ *    while the same repair runs; a reboot and another change wait for each other (`host_changes.ts`);
  * 5. recheck: the check runs again to see whether the action helped;
  * 6. report: the result goes to the journal and to the caller.
  *
@@ -22,8 +22,11 @@ import {
   type CheckResult,
   endText,
   type Failure,
+  followsUpgrade,
+  installsUpdates,
   isFailure,
   isRechecked,
+  isSuccess,
   type Outcome,
   resultOf,
 } from "../model/check.ts";
@@ -31,7 +34,6 @@ import { dependencyOrder } from "../model/dependencies.ts";
 import type { TargetedMember } from "../model/target.ts";
 import { validateExpressions } from "../checks/comparison.ts";
 import { environmentOf } from "../checks/environment.ts";
-import { actionText, fileRepairOf } from "../checks/file_repair.ts";
 import {
   errorOutcome,
   messageOf,
@@ -40,17 +42,22 @@ import {
   withShortReason,
 } from "../checks/outcomes.ts";
 import { type Probe, Prober } from "../checks/probe.ts";
+import { actionText, builtInRepairOf } from "../checks/repairs.ts";
 import { type Revealed, Secrets } from "../checks/secrets/secrets.ts";
 import { Slots } from "../checks/slots.ts";
 import { HostError } from "../base/errors.ts";
 import type { DetachedActions, Host, SecretFiles } from "../runtime/host.ts";
 import { ACTION_OUTPUT_MAX_BYTES, CHECK_TIMEOUT_MS } from "../base/limits.ts";
 import { abortReason, LinkedAbort, onAbort, pause } from "../runtime/on_abort.ts";
+import type { Records } from "../runtime/records.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import { type ActionPolicy, actionRefusal, checkProblem } from "./authorize.ts";
 import { DetachedRunner, type ResumedCheck } from "./detached.ts";
+import { type Change, HostChanges, type HostTurn } from "./host_changes.ts";
+import { OwedActions } from "./owed_actions.ts";
+import { renewLists } from "./package_lists.ts";
 import { Dependencies, unmetCondition } from "./preconditions.ts";
-import { type BootView, goesDownWithin, typeOf } from "./reboots.ts";
+import { type BootView, goesDownWithin, rebootOptions, typeOf } from "./reboots.ts";
 import { recheck } from "./recheck.ts";
 import { type RepairClaim, RepairLocks } from "./repair_locks.ts";
 import { type SerialPlace, SerialQueues } from "./serial.ts";
@@ -65,6 +72,8 @@ export interface RunnerOptions {
   readonly maxParallel: number;
   /** Runs detached actions; without it they are refused. */
   readonly detached?: DetachedActions | undefined;
+  /** Keeps which actions are owed after written files; absent without a daemon. */
+  readonly owedActions?: Records;
   /** Absent without a daemon. */
   readonly boot?: BootView;
   /** Reads the files of `{{secrets.NAME}}`, and never rejects. Default: there are none. */
@@ -95,6 +104,8 @@ interface Task {
   hasRunCommand?: boolean;
   /** Whether the check has found a service in the middle of its start. */
   isStarting?: boolean;
+  /** What the check has passed to the environment of its action. */
+  variables?: Readonly<Record<string, string>>;
 }
 
 type FailedResult = CheckResult & { readonly outcome: Failure };
@@ -124,6 +135,8 @@ export class Runner {
   readonly #actionSlots: Slots;
   readonly #serial = new SerialQueues();
   readonly #repairs = new RepairLocks();
+  readonly #changes: HostChanges;
+  readonly #owed: OwedActions;
   readonly #prober: Prober;
   readonly #secrets: Secrets;
   readonly #detached: DetachedRunner;
@@ -131,6 +144,8 @@ export class Runner {
 
   constructor(options: RunnerOptions) {
     this.#options = options;
+    this.#changes = new HostChanges(options);
+    this.#owed = new OwedActions(options.owedActions);
     this.#prober = new Prober(options);
     this.#secrets = new Secrets(options.readSecrets, options.timers);
     this.#checkSlots = new Slots({ count: options.maxParallel });
@@ -146,11 +161,12 @@ export class Runner {
   async run(run: Run): Promise<readonly CheckResult[]> {
     using stopping = new LinkedAbort([this.#closing.signal, run.signal]);
     const dependencies = new Dependencies(run.checks);
+    const decided = new Map(run.decided?.map((result) => [result.check, result]));
     // All places are taken now and in the order of the dependencies: runs have their turns in the
     // order in which they begin, and no check depends on one behind it in its queue.
     const places = dependencyOrder(run.checks).order.map((index) => {
       const check = run.checks[index]!;
-      const acts = run.mode === "repair" && check.action !== undefined;
+      const acts = run.mode === "repair" && check.action !== undefined && !decided.has(check.name);
       return { index, acts, place: acts ? this.#enterQueue(check) : undefined };
     });
     const secrets = await this.#secrets.current();
@@ -165,10 +181,12 @@ export class Runner {
         place,
         stopping: stopping.signal,
       };
-      const result = await this.#decide(task, run.mode, dependencies);
+      const earlier = decided.get(task.check.name);
+      const found = earlier ?? await this.#decide(task, run.mode, dependencies);
+      const result = earlier ?? (this.#isPostponed(task, run.checks, found) ? undefined : found);
       task.place?.leave();
       dependencies.decided(task.check.name, result?.outcome);
-      if (result !== undefined) results[task.index] = this.#report(task, result);
+      if (result !== undefined) results[task.index] = earlier ?? this.#report(task, result);
     }));
     return results.filter((result) => result !== undefined);
   }
@@ -182,6 +200,9 @@ export class Runner {
     using stopping = new LinkedAbort([this.#closing.signal, run.signal]);
     // The action is running, so it is the first in its queue.
     const place = this.#enterQueue(resumed.check);
+    const endChange = this.#changes.resume(
+      changeOf({ run, check: resumed.check, stopping: stopping.signal }, found),
+    );
     const revealed = (await this.#secrets.current()).reveal(resumed.check, { acts: true });
     const { check } = revealed;
     const task = { run, check, revealed, index, place, stopping: stopping.signal, hasRebooted };
@@ -193,6 +214,7 @@ export class Runner {
       ? await this.#detached.wait(run.id ?? "", resumed, run.signal)
       : found.action ?? INTERRUPTED;
     place?.leave();
+    endChange();
     if (action === undefined) return undefined;
     const acted = found.action ? found : this.#actionEnded(task, found, action);
     await this.#booted(stopping.signal);
@@ -220,6 +242,13 @@ export class Runner {
   /** Whether the runner was closed, and the run was not cancelled before that. */
   #isClosedFor({ stopping }: Task): boolean {
     return this.#closing.signal.aborted && stopping.reason === this.#closing.signal.reason;
+  }
+
+  /** Whether a check that follows an upgrade is left to the next session, which runs it anew. */
+  #isPostponed(task: Task, checks: readonly Check[], result: CheckResult | undefined): boolean {
+    if (result === undefined || !this.#isClosedFor(task) || isSuccess(result.outcome)) return false;
+    const hasActed = result.action !== undefined && result.action.end.type !== "refused";
+    return !hasActed && !!task.run.journal?.actionEnded && followsUpgrade(task.check, checks);
   }
 
   /** Waits until the machine has finished booting, or the signal aborts. */
@@ -256,37 +285,66 @@ export class Runner {
     }
     const unmet = await dependencies.unmet(check);
     if (unmet !== undefined) return notRun(unmet);
+    const stopped = () => notRun({ status: "skipped", reason: abortReason(stopping) });
+    using turn = mode === "repair" && isRunCommand(check) ? this.#turnOf(task) : undefined;
+    const blocked = turn && await turn.take();
+    if (blocked !== undefined) return notRun({ status: "skipped", reason: blocked });
     using slot = this.#checkSlots.slot();
-    if (!await slot.take(stopping)) {
-      return notRun({ status: "skipped", reason: abortReason(stopping) });
-    }
+    if (!await slot.take(stopping)) return stopped();
     const probe = this.#probeOf(task, slot);
     const excluded = await unmetCondition(probe, this.#prober, this.#options.self);
     if (excluded !== undefined) return notRun(excluded);
     const command = actionText(check);
     const mayAct = command !== undefined && mode === "repair";
     using claim = mayAct ? this.#repairs.claim(check, task.run) : undefined;
+    const refusal = () =>
+      actionRefusal(check, policy) ?? task.run.refusal ?? this.#detached.refusal(check);
+    const mayRenew = command !== undefined && mode !== "look" && !check.confinedTo;
+    if (mayRenew && installsUpdates(check)) {
+      const failure = await this.#renewLists(task, probe, refusal());
+      if (failure !== undefined) return notRun(failure);
+      if (!await slot.take(stopping)) return stopped();
+    }
     task.hasRunCommand = false;
     const found = await this.#prober.look(probe);
     slot.release();
+    turn?.release();
     if (found.outcome.status === "skipped" && task.hasRunCommand) {
       const reason = `interrupted after its command had started: ${found.outcome.reason}`;
       return { ...found, outcome: { status: "error", reason } };
     }
 
     if (command === undefined || mode === "look") return found;
-    const refusal = actionRefusal(check, this.#options.policy) ?? task.run.refusal ??
-      this.#detached.refusal(check);
+    const refused = refusal();
     if (claim === undefined) { // A dry run.
-      if (refusal !== undefined) return { ...found, action: refusedAction(refusal) };
+      if (refused !== undefined) return { ...found, action: refusedAction(refused) };
       return hasFailed(found)
         ? { ...found, action: plannedAction(revealed.reason(command)) }
         : found;
     }
     if (!hasFailed(found)) return found;
-    if (refusal !== undefined) return this.#actionEnded(task, found, refusedAction(refusal));
+    if (refused !== undefined) return this.#actionEnded(task, found, refusedAction(refused));
     task.run.onRepair?.(found);
     return await this.#repair(task, claim, command, found);
+  }
+
+  #turnOf(task: Task, found?: CheckResult): HostTurn {
+    return this.#changes.turn(changeOf(task, found));
+  }
+
+  /** Resolves with the outcome of a check that has no new lists: by the old ones, it must not pass. */
+  async #renewLists(
+    task: Task,
+    probe: Probe,
+    refusal: string | undefined,
+  ): Promise<Outcome | undefined> {
+    probe.slot.release();
+    using turn = this.#turnOf(task);
+    const reason = refusal === undefined
+      ? await turn.wait()
+      : `cannot renew the lists of packages: ${refusal}`;
+    if (reason === undefined) return await renewLists(this.#options.host, probe);
+    return withShortReason({ status: task.stopping.aborted ? "skipped" : "error", reason });
   }
 
   /** The check of a task, which must have no `checkProblem`, for the prober. */
@@ -306,14 +364,15 @@ export class Runner {
       revealed,
       beforeCommand,
       onStarting,
+      passToAction: (variables: Task["variables"]) => void (task.variables = variables),
     };
-    const type = typeOf(check, { ...task, boot: this.#options.boot })!;
+    const type = this.#owed.guard(check, typeOf(check, { ...task, boot: this.#options.boot })!);
     return { check, type, stopping, slot, options };
   }
 
   /**
-   * Waits for the action's turn, for the end of the same repair and for a slot, then acts and rechecks. After a wait the check runs
-   * again first, since another action may have repaired what it found.
+   * Waits for the action's turn, for the host, for the end of the same repair and for a slot, then acts
+   * and rechecks. After a wait the check runs again first, since another action may have repaired what it found.
    */
   async #repair(
     task: Task,
@@ -332,9 +391,14 @@ export class Runner {
       run.journal?.keep({ ...first, action: notStarted("the node went down") });
       if (!await place.turn(stopping)) return stopped();
     }
-    if (!await claim.acquire(stopping)) return stopped();
+    using turn = this.#turnOf(task, first);
+    const blocked = await turn.wait();
+    if (blocked !== undefined) return this.#actionEnded(task, first, refusedAction(blocked));
+    const reboot = rebootOptions(check);
+    // An earlier reboot holds the claim for as long as it waits for the shutdown.
+    if (!reboot?.force && !await claim.acquire(stopping)) return stopped();
     using slot = this.#actionSlots.slot();
-    const waits = queued || claim.isStale || !this.#actionSlots.free;
+    const waits = queued || turn.hasWaited || claim.isStale || !this.#actionSlots.free;
     if (!await slot.take(stopping)) return stopped();
     const probe = this.#probeOf(task, slot);
     const found = waits || task.isStarting ? await this.#lookAfterStart(task, probe) : first;
@@ -345,10 +409,12 @@ export class Runner {
     }
     // A check releases its slot while a file system does not answer.
     await slot.take(stopping);
-    const held = run.hold && await run.hold(check);
+    const held = await turn.take(() => run.hold?.(check));
     if (held !== undefined) return { ...found, action: refusedAction(held) };
     const action = await this.#act(task, probe, command, found);
     place?.leave();
+    const { host } = this.#options;
+    if (reboot && !await goesDownWithin(host, check.actionTimeoutMs)) turn.release();
     return action && await this.#judge(task, probe, this.#actionEnded(task, found, action));
   }
 
@@ -368,7 +434,7 @@ export class Runner {
 
   /** Steps 3 and 4; `undefined` if a detached action outlives the runner. Never rejects. */
   async #act(
-    { run, check, revealed, index, stopping }: Task,
+    { run, check, revealed, index, stopping, variables }: Task,
     { options }: Probe,
     command: string,
     found: FailedResult,
@@ -379,17 +445,22 @@ export class Runner {
     try {
       run.audit?.before({ event: "action_started", check: check.name, command });
       await run.journal?.actionStarting(check, found);
+      await this.#owed.starting(check);
       if (stopping.aborted) return refusedAction(abortReason(stopping));
-      const environment = environmentOf({ check, message: found.outcome.reason, options });
+      const message = found.outcome.reason;
+      const environment = { ...environmentOf({ check, message, options }), ...variables };
       const { action: real = command } = revealed.real;
+      const { shell = real, inputs } = builtInRepairOf(revealed.real) ?? {};
       if (check.detach) {
         const detached = { check, index, found };
-        const shell = { command: real === command ? real : WITHOUT_OUTPUT + real, environment };
-        await this.#detached.start(options.batchId, detached, shell);
+        const start = {
+          command: real === check.action ? shell : WITHOUT_OUTPUT + shell,
+          environment,
+        };
+        await this.#detached.start(options.batchId, detached, start);
         return await this.#detached.wait(options.batchId, detached, signal);
       }
       const startMs = clock.nowMs();
-      const { shell = real, inputs } = fileRepairOf(revealed.real) ?? {};
       const result = await host.runShell(shell, {
         ...(inputs && { inputs }),
         id: actionId({ node: options.node, batchId: options.batchId, check: check.name }),
@@ -398,6 +469,7 @@ export class Runner {
         outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
         signal,
       });
+      this.#owed.ended(check, result);
       return { ...result, durationMs: Math.round(clock.nowMs() - startMs) };
     } catch (error) {
       return refusedAction(revealed.reason(messageOf(error)));
@@ -418,7 +490,8 @@ export class Runner {
       command: actionText(check) ?? "",
       outcome: end.type === "refused" ? end.reason : endText(end),
     });
-    return { ...found, action };
+    const result = { ...found, action };
+    return builtInRepairOf(check)?.explain(result) ?? result;
   }
 
   /** Step 5; `undefined` if it is left to the next session. */
@@ -432,7 +505,8 @@ export class Runner {
     probe.slot.release();
     if (!check.detach && !journal?.actionEnded) return result;
     // A reboot command returns before the daemon is stopped, and the check may pass meanwhile.
-    const goesDown = boot && !hasRebooted && await goesDownWithin(host, check.actionTimeoutMs);
+    const goesDown = boot && !hasRebooted && !installsUpdates(check) &&
+      await goesDownWithin(host, check.actionTimeoutMs);
     if (goesDown && !stopping.aborted) await pause(check.actionTimeoutMs, timers, stopping);
     const isOpen = result.outcome.status !== "repaired" && (mayHaveHelped || journal?.resumesAll);
     return (goesDown || isOpen) && this.#isClosedFor(task) ? undefined : result;
@@ -492,6 +566,27 @@ export class Runner {
     run.onResult?.(result);
     return result;
   }
+}
+
+/** A task as the lock of the host sees it. `found` is absent if its check has not run yet. */
+function changeOf(
+  { run, check, stopping }: Pick<Task, "run" | "check" | "stopping">,
+  found: CheckResult | undefined,
+): Change {
+  const of = run.schedule === undefined ? `batch ${run.id}` : `schedule ${run.schedule}`;
+  const onWait = (what: string | undefined) => {
+    const reason = `waiting for ${what}`;
+    const result = found === undefined
+      ? resultOf(check, { outcome: withShortReason({ status: "skipped", reason }), durationMs: 0 })
+      : { ...found, action: refusedAction(`held: ${reason}`) };
+    run.onWait?.(check, what, result);
+  };
+  return { check, name: `${JSON.stringify(check.name)} of ${of}`, stopping, onWait };
+}
+
+/** Whether a check is the command of `gcheck run` or `copy`. */
+function isRunCommand({ type, fields, isOutputUnasked }: Check): boolean {
+  return type === "command" && fields.output === true && !isOutputUnasked;
 }
 
 function hasFailed(result: CheckResult): result is FailedResult {

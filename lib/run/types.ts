@@ -54,6 +54,8 @@ export interface RunJournal {
 export interface RunContext {
   /** `GOSSIPCHECK_BATCH` of the commands, and part of the ids of the actions. */
   readonly id?: string;
+  /** The name of its schedule; absent for a batch. */
+  readonly schedule?: string;
   /** The node that sent the checks, if one did. */
   readonly origin?: OriginView;
   /** Why no action and no command of a check may start in this run, whatever the policy allows. */
@@ -65,6 +67,11 @@ export interface RunContext {
    * their children and `aborted`. Its reason, if a string, is the reason in the results.
    */
   readonly signal?: AbortSignal;
+  /**
+   * Called with what a check waits for on this host, such as `the change "a" of batch 01JG`, and with
+   * `undefined` after the wait. `found` is its result if it had to give up now.
+   */
+  onWait?(check: Check, what: string | undefined, found: CheckResult): void;
   /** Called with each result as soon as it is final. */
   onResult?(result: CheckResult): void;
 }
@@ -77,6 +84,8 @@ export interface Run extends RunContext {
    * node refuses it. `repair` runs the actions of the checks that fail.
    */
   readonly mode: "look" | "dry_run" | "repair";
+  /** The results of an earlier session. Their checks do not run again. */
+  readonly decided?: readonly CheckResult[];
   /** Called with what a check has found if its action is to run, before it waits for its turn. */
   onRepair?(found: CheckResult): void;
   /**

@@ -13,7 +13,13 @@
  * makes the run provisional, and another one follows at once.
  * @module
  */
-import { type Check, type CheckResult, isSuccess, resultOf } from "../model/check.ts";
+import {
+  type Check,
+  type CheckResult,
+  installsUpdates,
+  isSuccess,
+  resultOf,
+} from "../model/check.ts";
 import { dependencyOrder } from "../model/dependencies.ts";
 import type { Timers } from "../runtime/runtime.ts";
 import type { HeldRepair, ScheduleRan } from "../status/schedule_model.ts";
@@ -32,6 +38,8 @@ export interface RunsHost extends RunHost {
   readonly active: (name: string) => Schedule | undefined;
   /** Whether the schedule applies to this node, also while that is stopping. */
   readonly applies: (name: string) => boolean;
+  /** Whether an operator has accepted the failure of a check on this node. Default: of none. */
+  readonly isAccepted?: (schedule: string, check: string) => boolean;
   readonly boot: Pick<Boot, "isBooting" | "finished" | "recordRun">;
   /** Kills running actions. */
   readonly signal: AbortSignal;
@@ -84,9 +92,13 @@ export class Runs {
   readonly #undecided = new Set<string>();
   /** The failing results of the checks whose actions have started, by check. */
   readonly #acting = new Map<string, CheckResult>();
+  /** The results that say what checks wait for on this host. */
+  readonly #waiting = new Map<string, CheckResult>();
   readonly #unfinished = new Set<Promise<void>>();
   #lease: { readonly of: string; readonly shared: SharedLease } | undefined;
   #kept: KeptLease | undefined;
+  /** What was published last under the kept lease. */
+  #keptResults: readonly CheckResult[] | undefined;
   #isRecovered = false;
   #last: RunState | undefined;
   #awaitsBoot = false;
@@ -109,7 +121,9 @@ export class Runs {
         this.#isRecovered = isRecovered;
         this.reviewLease();
         for (const { check } of interrupted) this.#acting.delete(check.name);
-        if (this.#kept || interrupted.length > 0 && this.#last) listener.undecided();
+        // An upgrade may have restarted the daemon before the checks that depend on it have run.
+        const hasUpgraded = interrupted.some(({ check }) => installsUpdates(check));
+        if (this.#kept || hasUpgraded || interrupted.length > 0 && this.#last) listener.undecided();
       }),
     );
   }
@@ -120,15 +134,17 @@ export class Runs {
   }
 
   /**
-   * Ends a lease that was kept over a reboot if these results pass, or the epoch or target has
-   * changed.
+   * Ends a lease that was kept over a reboot if the last results pass or are accepted, or the
+   * epoch or target has changed.
    */
-  reviewLease(results?: readonly CheckResult[]): void {
+  reviewLease(results = this.#keptResults): void {
     if (this.#kept === undefined || !this.#isRecovered) return;
     const { lease: { epoch, rebootedBy }, end } = this.#kept;
-    const { applies, catalog } = this.#host;
+    const { applies, catalog, isAccepted } = this.#host;
+    this.#keptResults = results;
     const passes = results?.every(({ check, outcome }) =>
-      isSuccess(outcome) || outcome.status === "warning" && check !== rebootedBy
+      isSuccess(outcome) || outcome.status === "warning" && check !== rebootedBy ||
+      isAccepted?.(this.#name, check)
     );
     if (!passes && applies(this.#name) && catalog.get(this.#name)?.epoch === epoch) return;
     this.#kept = undefined;
@@ -195,14 +211,22 @@ export class Runs {
       for (const name of open) pending(waiting.get(name)!, latest.get(name)?.held);
       publish();
     };
+    const onRepair = (found: CheckResult) => {
+      inRepair.set(found.check, found);
+      if (!round.isPublished) disarm ??= timers.after(REPAIR_WAIT_MS, publishUnlessChecking);
+    };
     await new ScheduledRun(schedule, this.#host, {
       checks,
       lease,
       isBooting,
       hasSucceeded: (name) => isSuccess(latest.get(name)!.result.outcome),
-      onRepair: (found) => {
-        inRepair.set(found.check, found);
-        if (!round.isPublished) disarm ??= timers.after(REPAIR_WAIT_MS, publishUnlessChecking);
+      onRepair,
+      onWait: (found) => {
+        this.#waiting.set(found.check, found);
+        onRepair(found);
+        if (!round.isPublished) return;
+        pending(found);
+        disarm ??= timers.after(0, publish);
       },
       onAction: (found) => {
         this.#acting.set(found.check, found);
@@ -217,12 +241,13 @@ export class Runs {
         open.delete(check);
         inRepair.delete(check);
         if (own.has(check)) {
-          for (const all of [this.#undecided, this.#acting]) all.delete(check);
+          for (const all of [this.#undecided, this.#acting, this.#waiting]) all.delete(check);
         }
         if (this.#acting.has(check)) return void pending(this.#acting.get(check)!);
         const state = isBooting && !isSuccess(outcome) ? "pending" : "new";
         if (!own.has(check) && !isSuccess(outcome)) held = latest.get(check)?.held;
-        latest.set(check, { result, state, held });
+        const wait = isSuccess(outcome) ? undefined : this.#waiting.get(check)?.action;
+        latest.set(check, { result: wait ? { ...result, action: wait } : result, state, held });
         if (state === "pending") this.#runAfterBoot();
         if (round.isPublished) disarm ??= timers.after(0, publish);
       },

@@ -64,6 +64,8 @@ export interface RunPlan {
   hasSucceeded(check: string): boolean;
   /** Called when a check has failed, and its action waits for its turn and for the brakes. */
   onRepair(found: CheckResult): void;
+  /** Called when a check begins to wait for another change of the host, with a result that says so. */
+  onWait(found: CheckResult): void;
   /** Called when the action of a check starts. */
   onAction(found: CheckResult): void;
   /** Called with the final result of a check, unless that is left to the next session. */
@@ -105,7 +107,7 @@ export class ScheduledRun {
 
   async #execute(signal: AbortSignal): Promise<void> {
     const { createContext, fill, repairs, runner } = this.#host;
-    const { checks, lease, onRepair, onResult } = this.#plan;
+    const { checks, lease, onRepair, onResult, onWait } = this.#plan;
     const shown = new Set(checks.filter(({ fields }) => fields.output).map(({ name }) => name));
     await runner.run({
       ...createContext(this.#subject),
@@ -113,7 +115,9 @@ export class ScheduledRun {
       checks: fill(checks.map(withOutput)),
       mode: "repair",
       signal,
+      schedule: this.#schedule.name,
       onRepair,
+      onWait: (_, what, found) => what !== undefined && onWait(found),
       hold: (check) => this.#hold(check),
       journal: {
         actionStarting: (check, found) => this.#starting(check, found),
@@ -229,7 +233,13 @@ async function resultAfterRestart(
   const [check = repair.check] = fill([repair.check]);
   if (detach || found.action || repair.hasRebooted) {
     const journal = { actionStarting: async () => {}, actionEnded() {}, keep() {} };
-    return await runner.resume({ ...repair, check }, { ...context, id: runId, journal, signal });
+    return await runner.resume({ ...repair, check }, {
+      ...context,
+      id: runId,
+      schedule: repair.schedule,
+      journal,
+      signal,
+    });
   }
   const id = actionId({ node: self, batchId: runId, check: name });
   const survivors = endActions?.([id]).get(id);

@@ -348,8 +348,9 @@ function partRecord(progress: NodeResults): NodeRecord {
       return {
         node,
         state: "unanswered",
-        detached: progress.awayMs !== undefined || undefined,
+        detached: !!progress.awayMs || undefined,
         running: true,
+        waits_for: progress.waitsFor,
       };
     case "unreached":
       return { node, state: "unreached", member_state: memberStateName(progress.memberState) };

@@ -122,6 +122,8 @@ export interface NodeRecord {
   readonly detached?: true;
   /** Present if an unanswered node has reported its start, which it does after a second. */
   readonly running?: true;
+  /** What keeps the change of an unanswered node from starting, such as another change. */
+  readonly waits_for?: string;
   /** `done`, `unreached`, `unanswered`, `skipped` or `refused`. */
   readonly state: string;
   /** The member state of an `unreached` node. */

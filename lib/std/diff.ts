@@ -1,2 +1,2 @@
-/** `diff` (BSD-3-Clause): the differences between two texts. Only the browser loads it. @module */
+/** `diff` (BSD-3-Clause): the differences between two texts. @module */
 export { structuredPatch } from "npm:diff@10.0.1";

@@ -26,6 +26,8 @@ export interface UpdateManager {
   pending(repositories: readonly Repository[], context: ProbeContext): Promise<readonly string[]>;
   /** The packages that lack a security fix, even if they are held; absent if it cannot know. */
   security?(repositories: readonly Repository[], context: ProbeContext): Promise<readonly string[]>;
+  /** What an installation has left unfinished, each in a few words; absent if it cannot know. */
+  unfinished?(context: ProbeContext): Promise<readonly string[]>;
 }
 
 /** Runs a script and returns its stdout. Rejects with `HostError` unless it exits with 0. */
@@ -126,6 +128,14 @@ const POLICY_SCRIPT = `
   apt-cache policy && packages=$(dpkg-query -W -f '\${binary:Package} ') && apt-cache policy $packages
 `;
 
+/** Prints the packages in the middle of a change. dpkg empties its journal when it ends in order. */
+const UNFINISHED_SCRIPT = `
+  states=$(dpkg-query -W -f '\${binary:Package} is \${db:Status-Status}\\n') || exit
+  echo "$states" | grep -vE ' is (installed|not-installed|config-files)$' && exit
+  set -- /var/lib/dpkg/updates/[0-9]*
+  [ ! -e "$1" ] || echo "dpkg has not finished its journal"
+`;
+
 /** How the names of a repository's files go on after its prefix. */
 const INDEX = /^_(?:InRelease|Release|Packages)/;
 const SIGNATURE = /^_(?:InRelease|Release\.gpg)$/;
@@ -169,6 +179,8 @@ const APT: UpdateManager = {
   async security(_, context) {
     return lackingSecurityFixes(await ask("apt", POLICY_SCRIPT, [], context));
   },
+
+  unfinished: async (context) => linesOf(await ask("apt", UNFINISHED_SCRIPT, [], context)),
 };
 
 /**
@@ -238,6 +250,12 @@ function dnf(name: "dnf" | "yum"): UpdateManager {
     pending: (repositories, context) => updates(only(repositories), context),
     security: (repositories, context) =>
       updates(["--security", ...WITH_HELD, ...only(repositories)], context),
+    // rpm installs all new versions before it removes the old ones. yum has no `repoquery`.
+    async unfinished(context) {
+      if (name === "yum") return [];
+      const list = await run(["--disablerepo=*", "repoquery", "--duplicates"], context);
+      return captures(list, /^(\S+)-\d+:/gm).map((each) => `${each} is installed twice`);
+    },
   };
 }
 
@@ -337,20 +355,22 @@ function namesOf(updates: readonly Attributes[]): string[] {
 
 const MANAGERS: readonly UpdateManager[] = [APT, APK, PACMAN, ZYPPER, dnf("dnf"), dnf("yum")];
 
-/** Prints the name of one of the `MANAGERS`, or nothing. */
-const MANAGER_SCRIPT = `
+/** A shell function that prints the name of one of the `MANAGERS`, or nothing. */
+export const FIND_UPDATE_MANAGER: string = `
   ${FIND_MANAGER}
-  case $(manager) in
-  dpkg) echo apt ;;
-  apk) echo apk ;;
-  pacman) echo pacman ;;
-  *) for each in zypper dnf yum; do ! command -v $each >/dev/null || { echo $each; break; }; done ;;
-  esac
+  update_manager() {
+    case $(manager) in
+    dpkg) echo apt ;;
+    apk) echo apk ;;
+    pacman) echo pacman ;;
+    *) for each in zypper dnf yum; do ! command -v $each >/dev/null || { echo $each; break; }; done ;;
+    esac
+  }
 `;
 
 /** The program that installs updates on this host. Rejects with `HostError`. */
 export async function updateManager(context: ProbeContext): Promise<UpdateManager> {
-  const { stdout } = await runScript(MANAGER_SCRIPT, [], context);
+  const { stdout } = await runScript(`${FIND_UPDATE_MANAGER} update_manager`, [], context);
   const found = MANAGERS.find(({ name }) => name === stdout.trim());
   if (found !== undefined) return found;
   throw new HostError(

@@ -13,7 +13,7 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { contentOf } from "../content/file_content.ts";
-import { BOOLEAN, type Kind, PATH } from "../kinds.ts";
+import { BOOLEAN, COMMAND, type Kind, PATH } from "../kinds.ts";
 import { outcomeOf } from "../observed.ts";
 import { bytesOf, INPUT } from "../probes/command_input.ts";
 
@@ -55,7 +55,16 @@ export const FILE_EQUALS: CheckType = defineCheckType({
       default: false,
       summary: "If true, a failure writes the file as `gcheck copy` does, and then runs the " +
         "`action`, if there is one. If that exits with another status than 0, the earlier file " +
-        "is put back.",
+        "is put back. Until it has succeeded, the check does not pass.",
+    }),
+    validate: optional(
+      COMMAND,
+      "With `repair`: a shell command that gets the new content at the path in " +
+        "$GOSSIPCHECK_FILE, before it is in place. If it fails, nothing changes.",
+    ),
+    secret: withDefault(BOOLEAN, {
+      default: false,
+      summary: "If true, neither `apply -diff` nor the words of `validate` show the content.",
     }),
   },
   atLeastOneOf: ["source", "content"],

@@ -26,6 +26,7 @@ function withApt(days: readonly [number, number], pending: Iterable<string>): Fa
       } /lists/main-security_Release\n/lists/main-security_Release\n`,
     "dist-upgrade": Array.from(pending, (name) => `Inst ${name} [1] (2)\n`).join(""),
     "apt-cache policy": "",
+    "Status-Status": "",
   };
   host.inspect = (script) => {
     const [, output] = Object.entries(answers).find(([part]) => script.includes(part))!;

@@ -3,7 +3,7 @@
  * @module
  */
 import { COMMAND_LINE } from "../../checks/command_line.ts";
-import { COPY_SCRIPT, NEW_FILE_MODE } from "../../checks/copy_script.ts";
+import { COPY_SCRIPT, NEW_FILE_MODE, VALIDATING_COPY_SCRIPT } from "../../checks/copy_script.ts";
 import { fillIn } from "../../checks/variables/fill.ts";
 import { clientNames, NO_VARIABLES } from "../../checks/variables/names.ts";
 import { UsageError } from "../../base/errors.ts";
@@ -14,7 +14,7 @@ import { nameOf, sendCommand } from "./run.ts";
 /** Puts a local file on the members. Returns the exit status. */
 export async function copy(context: CommandContext): Promise<number> {
   const { argument: source = "", secondArgument: destination = "", ...settings } = context.settings;
-  const { mode, owner, group, dryRun } = settings;
+  const { mode, owner, group, validateCommand, dryRun } = settings;
   requireDestination(destination, source);
   const { bytes, mode: sourceMode = NEW_FILE_MODE } = await context.readInput(
     source,
@@ -29,14 +29,16 @@ export async function copy(context: CommandContext): Promise<number> {
     ...(mode !== undefined || newMode === NEW_FILE_MODE ? [] : [`-new=${newMode.toString(8)}`]),
     ...(owner === undefined ? [] : [`-owner=${owner}`]),
     ...(group === undefined ? [] : [`-group=${group}`]),
+    ...(validateCommand === undefined ? [] : [`-validate=${validateCommand}`]),
     nameOf(source),
     destination,
   ];
   const { value: command, later } = fillIn(words, { names: NODE_NAMES, kind: COMMAND_LINE });
   const templates = later === undefined ? {} : { templates: ["command"] };
+  const script = validateCommand === undefined ? COPY_SCRIPT : VALIDATING_COPY_SCRIPT;
   return await sendCommand(
     context,
-    { fields: { command, script: COPY_SCRIPT }, ...templates },
+    { fields: { command, script }, ...templates },
     bytes,
   );
 }

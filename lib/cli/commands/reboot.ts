@@ -4,8 +4,9 @@
  * @module
  */
 import type { Reply } from "../../api/protocol.ts";
-import { UnreachableError } from "../../base/errors.ts";
+import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
+import type { Check } from "../../model/check.ts";
 import { pause } from "../../runtime/on_abort.ts";
 import type { CommandContext, Requester } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
@@ -16,19 +17,40 @@ const RECONNECT_MS = 2_000;
 
 /** Reboots the members. Returns the exit status. */
 export async function reboot(context: CommandContext): Promise<number> {
-  const { bootTimeoutMs, ifRequired, rebootCommand } = context.settings;
-  const origin = (await apiOf(context).members()).find(({ self }) => self)!.name;
+  return await sendToHosts(context, [rebootCheck(context.settings)]);
+}
+
+/** The check that reboots a member. */
+export function rebootCheck(settings: CommandContext["settings"]): Check {
+  const { bootTimeoutMs, forcesReboot, ifRequired, rebootCommand } = settings;
   const required = { type: "reboot_required", fields: { required: true } };
-  return await sendChecks({ ...context, client: overReboot(context, origin) }, [{
+  return {
     name: "reboot",
     type: "reboot",
-    fields: {},
+    fields: forcesReboot ? { force: true } : {},
     action: rebootCommand,
     detach: true,
     actionTimeoutMs: bootTimeoutMs,
     recheckMs: bootTimeoutMs,
     ...(ifRequired && { onlyIf: { type: "check", check: required } as const }),
-  }]);
+  };
+}
+
+/** Sends checks that may take their hosts down, the origin's too. Returns the exit status. */
+export async function sendToHosts(
+  context: CommandContext,
+  checks: readonly Check[],
+): Promise<number> {
+  const { command, target, failedOf, limit, dryRun } = context.settings;
+  const isForAll = (target.where ?? target.nodes ?? failedOf ?? limit) === undefined;
+  if (context.isTyped && isForAll && !dryRun) {
+    throw new UsageError(
+      `${command} without a target would ${command} every member: give -target or -nodes, or ` +
+        "-nodes '*' for all; nothing was sent",
+    );
+  }
+  const origin = (await apiOf(context).members()).find(({ self }) => self)!.name;
+  return await sendChecks({ ...context, client: overReboot(context, origin) }, checks);
 }
 
 /** A client that follows a batch again when its origin is back from its own reboot. */

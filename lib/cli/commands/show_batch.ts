@@ -11,6 +11,7 @@ import { STAGE_DELAY_MAX_MS } from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
 import { type BatchReport, mayChange, ReportBuilder } from "../../status/batch_report.ts";
 import { foldNames } from "../../status/name_list.ts";
+import type { NodeProgress } from "../../status/read_model.ts";
 import { batchLine } from "../../status/text/summary.ts";
 import { runLimitMs } from "../patience.ts";
 import { printReport, printResults } from "../output.ts";
@@ -56,6 +57,8 @@ export async function showBatch(
 function explainOldMembers({ printError, settings }: CommandContext, { nodes }: BatchReport): void {
   const [refusal, needs, feature] = settings.command === "tags"
     ? [/^unsupported: this node cannot read the batch/, "tags needs", "tag_changes"] as const
+    : settings.command === "reboot"
+    ? [/^field force is unknown/, "leave out -force, which needs", "patching"] as const
     : [
       /^field \w+ is unknown for type command/,
       "copy, -script, -stdin and -follow need",
@@ -103,6 +106,7 @@ async function streamResults(
   const limitMs = runLimitMs(sentChecks ?? []);
   const patienceMs = () => timeoutMs + (builder.isRunning ? limitMs : 0);
   const followed = new Set<string>();
+  const waits = new Map<string, string | undefined>();
   let batchShown = false;
   const nodes = command === "results" ? target.nodes : undefined;
   const line = new ProgressLine({
@@ -123,6 +127,10 @@ async function streamResults(
         batchShown = true;
         line.above(() => context.print(`${batchLine(builder.report()).join("")}\n`));
       }
+      if (reply.type === "progress" && !quiet && (sends || hasTimeout)) {
+        const text = newWaits(reply.members, waits);
+        if (text !== "") line.above(() => printError(text));
+      }
       if (reply.type !== "lines") return;
       line.above(() => (isText ? context.print : printError)(followedText(reply)));
       if (reply.complete && isText) followed.add(reply.node);
@@ -137,6 +145,22 @@ async function streamResults(
   } finally {
     line.stop();
   }
+}
+
+/** The lines about what members have begun to wait for. `shown` has the last wait of each. */
+function newWaits(
+  members: readonly NodeProgress[],
+  shown: Map<string, string | undefined>,
+): string {
+  const waiting = members.flatMap((each) => {
+    if (each.state !== "running" || each.waitsFor === shown.get(each.node)) return [];
+    shown.set(each.node, each.waitsFor);
+    return each.waitsFor === undefined ? [] : { node: each.node, what: each.waitsFor };
+  });
+  return Array.from(Map.groupBy(waiting, ({ what }) => what), ([what, same]) => {
+    const names = foldNames(same.map(({ node }) => node)).join(", ");
+    return `${printable(`gcheck: ${names}: waiting for ${what}`)}\n`;
+  }).join("");
 }
 
 /** Says what becomes of the batch after Control-C. A roll-out may be paused first. */

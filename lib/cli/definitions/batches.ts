@@ -64,6 +64,22 @@ const SENDING = {
   },
 } as const;
 
+/** The flags of the commands that reboot. */
+const REBOOTING = {
+  "boot-timeout": {
+    field: "bootTimeoutMs",
+    value: durationBetween({ least: 1_000, most: ACTION_TIMEOUT_MAX_MS }),
+    default: "10m",
+    meaning: "How long a member may take to reboot, until its daemon is back; then it has failed.",
+  },
+  command: {
+    field: "rebootCommand",
+    value: matching("COMMAND", /\S/, "a shell command"),
+    default: "reboot",
+    meaning: "The shell command that reboots a member, such as 'systemctl kexec'.",
+  },
+} as const;
+
 /** The group in the order of help. */
 export const BATCH_COMMANDS = {
   check: defineCommand({
@@ -150,6 +166,14 @@ export const BATCH_COMMANDS = {
         unset: "that of the file that is replaced, or else that of any new file there",
         meaning: "Group of the copy: a name or an id on the member.",
       },
+      validate: {
+        field: "validateCommand",
+        value: matching("COMMAND", /\S/, "a shell command"),
+        unset: "none",
+        meaning:
+          "A shell command that gets the new file at the path in $GOSSIPCHECK_FILE, before " +
+          "it is in place. If it fails, nothing changes. -dry-run does not run it.",
+      },
       ...shared("kill-after"),
       ...SENDING,
     },
@@ -161,11 +185,13 @@ export const BATCH_COMMANDS = {
   }),
   reboot: defineCommand({
     brief: "reboot them in turn",
-    summary: "reboot all members, one at a time, and wait until each is back",
-    details: "-target and -nodes select members, and -batch-size reboots more at once. A member " +
+    summary: "reboot members, one at a time, and wait until each is back",
+    details: "-target and -nodes select members; at a terminal, all members need -nodes '*'. " +
+      "-batch-size reboots more at once. A member " +
       "is done, and shown as repaired, when it has finished booting with a new boot id; one that " +
       "is not back after -boot-timeout stops the roll-out. The daemon that leads the roll-out is " +
-      "last. Nodes that restrict actions must allow the command. Exit status as for check.",
+      "last. A member first waits for the changes that run on it, and for the package manager's " +
+      "lock. Nodes that restrict actions must allow the command. Exit status as for check.",
     examples: ["reboot -nodes web-2", "reboot -target role=web -if-required"],
     flags: {
       "if-required": {
@@ -173,21 +199,53 @@ export const BATCH_COMMANDS = {
         on: true,
         meaning: "Reboot only the members on which the check reboot_required fails.",
       },
-      "boot-timeout": {
-        field: "bootTimeoutMs",
-        value: durationBetween({ least: 1_000, most: ACTION_TIMEOUT_MAX_MS }),
-        default: "10m",
-        meaning:
-          "How long a member may take to reboot, until its daemon is back; then it has failed.",
+      force: {
+        field: "forcesReboot",
+        on: true,
+        meaning: "Do not wait for other changes, or for the package manager's lock: for a member " +
+          "that is stuck.",
       },
-      command: {
-        field: "rebootCommand",
-        value: matching("COMMAND", /\S/, "a shell command"),
-        default: "reboot",
-        meaning: "The shell command that reboots a member, such as 'systemctl kexec'.",
-      },
+      ...REBOOTING,
       ...SENDING,
       "batch-size": { ...SHARED_FLAGS["batch-size"], unset: "1" },
+    },
+  }),
+  patch: defineCommand({
+    brief: "install their updates",
+    summary: "install the pending updates of packages, on one member at a time",
+    details: "-target and -nodes select members; at a terminal, all members need -nodes '*'. A " +
+      "member renews its lists, finishes an interrupted installation, and installs the updates " +
+      "with apt, dnf or zypper. It asks no question, and keeps edited configuration files. The " +
+      "upgrade outlives a restart of the daemon. Exit status as for check.",
+    examples: [
+      "patch -target role=web -dry-run",
+      "patch -target role=web -drain 10s -healthy web -reboot",
+    ],
+    flags: {
+      security: { field: "onlySecurity", on: true, meaning: "Install only security updates." },
+      reboot: {
+        field: "reboots",
+        on: true,
+        meaning: "Then reboot the member if that is required, within the same drain. The reboot " +
+          "waits for a blocking inhibitor of systemd.",
+      },
+      ...REBOOTING,
+      "kill-after": {
+        ...SHARED_FLAGS["kill-after"],
+        unset: formatDuration(ACTION_TIMEOUT_MAX_MS),
+        meaning: "Time after which the upgrade is ended; the next patch finishes it.",
+      },
+      ...SENDING,
+      "dry-run": {
+        ...SHARED_FLAGS["dry-run"],
+        meaning: "Renew the lists and show the pending updates, on all members at once.",
+      },
+      "batch-size": { ...SHARED_FLAGS["batch-size"], unset: "1" },
+    },
+    validate({ given }) {
+      const unused = (["boot-timeout", "command"] as const).find((flag) => given.has(flag));
+      if (unused === undefined || given.has("reboot")) return;
+      throw new UsageError(`flag -${unused} needs -reboot: give both, or leave it out`);
     },
   }),
   results: defineCommand({

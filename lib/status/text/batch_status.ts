@@ -44,9 +44,8 @@ export function missingHead(progress: NodeResults): string | undefined {
     case "pending":
       return "not answered";
     case "running":
-      return progress.awayMs === undefined
-        ? "not answered, running"
-        : "not answered, running a detached action";
+      if (progress.waitsFor) return `not answered, waiting for ${printable(progress.waitsFor)}`;
+      return progress.awayMs ? "not answered, running a detached action" : "not answered, running";
     case "unreached":
       return `unreached, ${memberStateName(progress.memberState)}`;
     case "skipped":

@@ -4,7 +4,7 @@
  */
 import { formatDuration } from "../../../base/duration.ts";
 import { UnreachableError } from "../../../base/errors.ts";
-import { type CheckResult, isSuccess } from "../../../model/check.ts";
+import { type CheckResult, endText, isSuccess } from "../../../model/check.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import type { Definition } from "../../../schedules/definition.ts";
 import { runMs } from "../../../schedules/timing.ts";
@@ -12,12 +12,15 @@ import type { MemberStatus, RunState } from "../../../status/fleet_model.ts";
 import { isUp } from "../../../status/read_model.ts";
 import { type ScheduleVersion, stagedVersion } from "../../../status/schedule_model.ts";
 import type { StageFailureRecord } from "../../../status/schedule_records.ts";
+import { printableCell } from "../../../status/text/cell_text.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 
 const POLL_MS = 250;
 /** For each member of the cluster: a poll reads all of them. */
 const POLL_MS_PER_MEMBER = 2;
+/** The last lines of a failed action that a failure quotes. */
+const ACTION_LINES = 3;
 
 /** A stage that was written. */
 export interface WrittenStage {
@@ -85,13 +88,28 @@ async function judgeMember(
     stopsRollout(result) && !stage.isKnownFailure(node, result.check)
   );
   if (failing.length > 0 && awaitsRepair(run, stage.definition)) return undefined;
-  return failing.map(({ result: { check, outcome, action } }) => ({
-    node,
-    check,
-    reason: action?.end.type === "refused"
-      ? `${outcome.reason}; no repair: ${action.end.reason}`
-      : outcome.reason!,
-  }));
+  const isRetried = failing.some(({ held }) => held === "back_off" || held === "max_repairs");
+  const sinceMs = Math.max(0, run.atMs - runMs(stage.definition.checks));
+  const query = { sinceMs, nodes: [node], check: stage.name };
+  const { events } = isRetried ? await apiOf(context).history(query) : { events: [] };
+  const repairs = events.toSorted((a, b) => a.atMs - b.atMs)
+    .flatMap((event) => event.type === "repair" ? event.result : []);
+  return failing.map(({ result, held }) => {
+    const repair = held && repairs.findLast(({ check }) => check === result.check);
+    return { node, check: result.check, reason: failureText(repair ?? result) };
+  });
+}
+
+/** The reason of a failure, with the end of its action and what that said last. */
+function failureText({ outcome: { reason = "" }, action }: CheckResult): string {
+  if (action === undefined) return reason;
+  if (action.end.type === "refused") return `${reason}; no repair: ${action.end.reason}`;
+  const lines = action.output.split(/[\r\n]+/).map((line) => line.trim())
+    .filter((line) => line !== "" && !reason.includes(line)).slice(-ACTION_LINES);
+  const words = lines.length === 0
+    ? ""
+    : `: ${lines.map((line) => printableCell(line)).join("; ")}`;
+  return `${reason}; its action ended with ${endText(action.end)}${words}`;
 }
 
 /** Whether a result counts against a new version. As for a batch, a warning does not. */

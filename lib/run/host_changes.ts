@@ -1,0 +1,168 @@
+/**
+ * Keeps reboots and the other changes of a host apart, as a readers-writer lock does.
+ *
+ * Changes share the host. A reboot waits until none runs and the package manager's lock is free. While
+ * it waits it holds up nothing, so that a command can still end what it waits for. Once it has started,
+ * further changes wait for the shutdown.
+ * @module
+ */
+import { formatDuration } from "../base/duration.ts";
+import { HostError } from "../base/errors.ts";
+import { packageLockHolder } from "../checks/probes/package_lock.ts";
+import { type Check, installsUpdates } from "../model/check.ts";
+import type { Host } from "../runtime/host.ts";
+import { abortReason, onAbort } from "../runtime/on_abort.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
+import { rebootOptions, shutdownInhibitor } from "./reboots.ts";
+
+/** After this wait a change is refused: nobody expects it any more. */
+export const HOST_WAIT_MAX_MS: number = 60 * 60_000;
+/** The pause between two looks at the locks of other programs. */
+const POLL_MS = 2_000;
+
+/** Options of `HostChanges`. */
+export interface HostChangesOptions {
+  readonly host: Pick<Host, "inspect">;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+/** A check that may change the host. */
+export interface Change {
+  readonly check: Check;
+  /** For the checks that wait for it: `"updates" of batch 01JG`. */
+  readonly name: string;
+  /** Ends its waits. */
+  readonly stopping: AbortSignal;
+  /** Called with what it waits for whenever that changes, and with `undefined` after the wait. */
+  onWait(what: string | undefined): void;
+}
+
+/** The part of one change in the lock. The waits resolve with the reason if it must not start. */
+export interface HostTurn extends Disposable {
+  /** Whether it has had to wait: the host may have changed meanwhile. */
+  readonly hasWaited: boolean;
+  /** Waits until nothing is in its way, and takes nothing. */
+  wait(): Promise<string | undefined>;
+  /** Takes the lock, unless `hold` resolves with a reason. `hold` may drain the node, or get a lease. */
+  take(hold?: () => Promise<string | undefined> | undefined): Promise<string | undefined>;
+  /** Releases the lock, as the disposal does. */
+  release(): void;
+}
+
+/** The changes of one node. */
+export class HostChanges {
+  readonly #options: HostChangesOptions;
+  readonly #changes = new Set<Change>();
+  readonly #reboots = new Set<Change>();
+  /** Called after each release. */
+  readonly #waiters = new Set<() => void>();
+
+  constructor(options: HostChangesOptions) {
+    this.#options = options;
+  }
+
+  /** The turn of a change that has not started. */
+  turn(change: Change): HostTurn {
+    const isReboot = rebootOptions(change.check) !== undefined;
+    let hasWaited = false;
+    const watched = {
+      ...change,
+      onWait(what: string | undefined) {
+        hasWaited = true;
+        change.onWait(what);
+      },
+    };
+    const release = () => this.#release(watched);
+    return {
+      get hasWaited() {
+        return hasWaited;
+      },
+      wait: () => this.#wait(watched),
+      take: (hold) => isReboot ? this.#takeAlone(watched, hold) : this.#takeShared(watched, hold),
+      release,
+      [Symbol.dispose]: release,
+    };
+  }
+
+  /** Counts a change that an earlier session has started, until the result is called. */
+  resume(change: Change): () => void {
+    if (rebootOptions(change.check) === undefined) this.#changes.add(change);
+    return () => this.#release(change);
+  }
+
+  /** The drain counts as a part of the change. */
+  async #takeShared(change: Change, hold: Parameters<HostTurn["take"]>[0]) {
+    return await this.#wait(change, () => this.#changes.add(change)) ?? await hold?.();
+  }
+
+  /** A change may begin during the drain, and a lease may end during the wait for that change. */
+  async #takeAlone(change: Change, hold: Parameters<HostTurn["take"]>[0]) {
+    const refusal = await hold?.();
+    if (refusal !== undefined) return refusal;
+    return await this.#wait(change, () => this.#reboots.add(change)) ?? await hold?.();
+  }
+
+  #release(change: Change): void {
+    if (!this.#changes.delete(change) && !this.#reboots.delete(change)) return;
+    for (const wake of this.#waiters) wake();
+  }
+
+  /** Calls `onFree` in the same turn of the event loop in which it finds nothing in the way. */
+  async #wait(change: Change, onFree?: () => void): Promise<string | undefined> {
+    const { clock } = this.#options;
+    const { stopping, onWait } = change;
+    const untilMs = clock.nowMs() + HOST_WAIT_MAX_MS;
+    let awaited: string | undefined;
+    try {
+      for (;;) {
+        const obstacle = this.#ownObstacle(change) ?? await this.#foreignObstacle(change.check) ??
+          this.#ownObstacle(change);
+        if (obstacle === undefined) return void onFree?.();
+        if (obstacle !== awaited) onWait(awaited = obstacle);
+        if (clock.nowMs() >= untilMs) {
+          return `not started: it has waited ${formatDuration(HOST_WAIT_MAX_MS)} for ${obstacle}`;
+        }
+        if (!stopping.aborted) await this.#nextLook(stopping);
+        if (stopping.aborted) {
+          return `not started: ${abortReason(stopping)}; it was waiting for ${obstacle}`;
+        }
+      }
+    } finally {
+      if (awaited !== undefined) onWait(undefined);
+    }
+  }
+
+  #ownObstacle({ check }: Change): string | undefined {
+    const reboot = rebootOptions(check);
+    if (reboot?.force) return undefined;
+    const [other] = reboot === undefined ? this.#reboots : this.#changes;
+    return other && `the ${reboot === undefined ? "reboot" : "change"} ${other.name}`;
+  }
+
+  /** A host that cannot be asked counts as busy. */
+  async #foreignObstacle(check: Check): Promise<string | undefined> {
+    const { host } = this.#options;
+    const reboot = rebootOptions(check);
+    if (reboot === undefined ? !installsUpdates(check) : reboot.force) return undefined;
+    try {
+      const holder = await packageLockHolder(host);
+      if (holder !== undefined) return `the package manager's lock, which ${holder} holds`;
+      return reboot?.inhibitors ? await shutdownInhibitor(host) : undefined;
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+      return `the package manager's lock, which cannot be read: ${error.message}`;
+    }
+  }
+
+  async #nextLook(stopping: AbortSignal): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const cancel = this.#options.timers.after(POLL_MS, resolve);
+    const forget = onAbort(stopping, resolve);
+    this.#waiters.add(resolve);
+    await promise;
+    this.#waiters.delete(resolve);
+    forget();
+    cancel();
+  }
+}
