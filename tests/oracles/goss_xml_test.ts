@@ -72,6 +72,11 @@ contains(//alias, 'ww') and starts-with(//size, '12')
 //alias[ends-with(., 'eb')]
 //alias[matches(., '^w{3}$')]
 lower-case('AB')
+string-join(//server/@port, ', ')
+string-join(//server[1]/alias, //size)
+string-join(/config/*, '|')
+string-length(string-join(//none, ','))
+string-join('a', ',')
 count(//server
 COUNT(//server)
 `.trim().split("\n");

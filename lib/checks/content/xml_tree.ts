@@ -115,6 +115,12 @@ export class XmlNode {
     return own ?? (this.parentNode === null ? "" : this.parentNode.#declared(name));
   }
 
+  /** The string value of XPath: the text in this node, without that of comments below it. */
+  text(): string {
+    return this.nodeValue ??
+      this.childNodes.map((child) => child.nodeType === COMMENT ? "" : child.text()).join("");
+  }
+
   /** The node as Goss writes it, which writes an attribute as an element. */
   toXml(): string {
     const { nodeName: name } = this;

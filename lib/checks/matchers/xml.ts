@@ -8,6 +8,9 @@ import { isObject } from "../json_values.ts";
 import { kindOf, type MatcherType, shown } from "../matcher.ts";
 import { parseXmlTree, type XmlNode } from "../content/xml_tree.ts";
 
+/** Maximum characters that `string-join` gives. */
+const JOINED_MAX_LENGTH = 1024 * 1024;
+
 /** Matches the value of an XPath expression in an XML text. */
 export const XML: MatcherType = {
   name: "xml",
@@ -88,7 +91,19 @@ const FUNCTIONS: Readonly<Record<string, XPathFunction<XmlNode>>> = {
   "matches": (_, text, pattern) => expressionOf(pattern.stringValue())(text.stringValue()),
   "namespace-uri": ({ contextNode }, nodes) =>
     (nodes === undefined ? contextNode : nodes.toArray?.()[0])?.namespace() ?? "",
+  "string-join": (_, items, separator) =>
+    joinTexts(
+      items.toArray?.().map((node) => node.text()) ?? [items.stringValue()],
+      separator.stringValue(),
+    ),
 };
+
+/** Raises `HostError` for a long result: each nested call multiplies its length. */
+function joinTexts(texts: readonly string[], separator: string): string {
+  const length = texts.reduce((sum, text) => sum + text.length + separator.length, 0);
+  if (length <= JOINED_MAX_LENGTH) return texts.join(separator);
+  throw new HostError(`string-join gives over ${JOINED_MAX_LENGTH} characters: select fewer nodes`);
+}
 
 /** A number as `%G` of Go writes it: with an exponent from a million on. */
 function numberText(value: number): string {

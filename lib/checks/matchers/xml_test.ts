@@ -17,6 +17,7 @@ Deno.test("xml compares the value of an expression, or asks for a node", () => {
     ["//b[@id=1]/text()", "x", true],
     ["//b", "", true],
     ["//c", "", false],
+    ["string-join(//b | //@id, '-')", "x-1-", true],
   ];
   for (const [xpath, result, expected] of cases) {
     assertEquals(matches(xpath, result), expected, `${xpath} ${result}`);
@@ -35,6 +36,11 @@ Deno.test("xml refuses a wrong notation, and decides nothing about a text that i
     HostError,
     "over 20000",
   );
+});
+
+Deno.test("xml refuses to join a text of gigabytes", () => {
+  const xpath = `${"string-join(//b, ".repeat(5)}'x'${")".repeat(5)}`;
+  assertThrows(() => matches(xpath, "", `<a>${"<b/>".repeat(99)}</a>`), HostError, "gives over");
 });
 
 Deno.test("xml ends an expression that would take hours", () => {
