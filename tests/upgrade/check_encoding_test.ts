@@ -10,7 +10,7 @@ import { runCommand } from "../support/process.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
 import { beside, CAN_ISOLATE, isolated, writeCheckFiles } from "./check_files.ts";
 import { PATIENT } from "./fleet.ts";
-import { CURRENT, type Programs, running, testLastRelease } from "./programs.ts";
+import { CURRENT, type Programs, running, testLastRelease, testRelease } from "./programs.ts";
 
 /** Exit status of `gcheck` for a text that is no check file, or that needs variables. */
 const BAD_FILE = 2;
@@ -107,7 +107,8 @@ function errorsOf(results: readonly Result[]): Result[] {
   );
 }
 
-testLastRelease(
+testRelease(
+  "0.2.0",
   "a node of %s runs no check with the placeholder of a secret",
   async (release) => {
     await inTemporaryFolder(async (folder) => {

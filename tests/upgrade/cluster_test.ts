@@ -1,6 +1,6 @@
 /**
- * Two nodes of the last release and three of this version are one cluster, with a key and signatures.
- * A sixth is of 0.1.0, whose batches still work.
+ * A node of the last release and three of this version are one cluster, with a key and signatures.
+ * Two more are of 0.2.0 and 0.1.0, whose batches still work.
  */
 import { assertEquals } from "@std/assert";
 import { Fleet, onEach, outcomesOf, PATIENT } from "./fleet.ts";
@@ -17,7 +17,8 @@ testLastRelease("nodes of %s and of this version are one cluster", async (releas
     if (!await test.step(name, body)) throw new Error("the further steps build on this one");
   };
   await step("a new node fetches a batch that only old nodes have", async () => {
-    for (const name of ["old1", "old2"]) await fleet.add(name, release);
+    await fleet.add("old1", await programsOf("0.2.0"));
+    await fleet.add("old2", release);
     await fleet.add("old3", await programsOf("0.1.0"));
     await fleet.converged();
     const id = await fleet.send("old1", [fleet.repair("early", ONCE)]);

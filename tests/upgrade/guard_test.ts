@@ -1,10 +1,11 @@
-/** A member of the last release cannot honour `-healthy` and `-drain`, so it is not changed. */
+/** A member of 0.2.0 cannot honour `-healthy` and `-drain`, so it is not changed. */
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { eventually } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
-import { CURRENT, testLastRelease } from "./programs.ts";
+import { CURRENT, testRelease } from "./programs.ts";
 
-testLastRelease(
+testRelease(
+  "0.2.0",
   "a roll-out with -drain names a member of %s, and leaves it alone",
   async (release) => {
     await using fleet = await Fleet.create(release, { signed: true });

@@ -1,11 +1,11 @@
-/** A signed pause holds against runs that a member of the last release took while it was alone. */
+/** A signed pause holds against runs that a member of 0.2.0 took while it was alone. */
 import { assertEquals } from "@std/assert";
 import type { Json } from "../support/http_client.ts";
 import { eventually } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
-import { CURRENT, testLastRelease } from "./programs.ts";
+import { CURRENT, testRelease } from "./programs.ts";
 
-testLastRelease("a run through a member of %s does not end a pause", async (release) => {
+testRelease("0.2.0", "a run through a member of %s does not end a pause", async (release) => {
   await using fleet = await Fleet.create(release, { signed: true });
   await fleet.add("new", CURRENT);
   await fleet.add("old", release);

@@ -5,7 +5,14 @@
 import { assertGreater } from "@std/assert";
 import { runCommand } from "../support/process.ts";
 import type { Fleet } from "./fleet.ts";
-import { CURRENT, helpOf, type Programs, testEachRelease, testLastRelease } from "./programs.ts";
+import {
+  CURRENT,
+  helpOf,
+  type Programs,
+  programsOf,
+  testEachRelease,
+  testLastRelease,
+} from "./programs.ts";
 import { RELEASES } from "./releases.ts";
 import { anonymous, assertStillStated, parseOutput, statementsOf } from "./statements.ts";
 
@@ -28,14 +35,21 @@ export function testSessions(
   session: (cast: Cast) => Promise<Transcript>,
   { releases = RELEASES } = {},
 ): void {
-  const originals = new Map<string, Promise<Transcript>>();
-  const compare = async (cast: Cast, test: Deno.TestContext) => {
-    const { release, release: { version } } = cast;
-    if (!originals.has(version)) {
-      originals.set(version, session({ release, client: release, daemon: release }));
-    }
-    const original = await originals.get(version)!;
-    const transcript = await session(cast);
+  const transcripts = new Map<string, Promise<Transcript>>();
+  const runOnce = (cast: Cast) => {
+    const key = [cast.release, cast.client, cast.daemon].map(({ version }) => version).join();
+    if (!transcripts.has(key)) transcripts.set(key, session(cast));
+    return transcripts.get(key)!;
+  };
+  const compare = async (
+    { release, client, daemon }: Cast,
+    test: Deno.TestContext,
+  ) => {
+    const { version } = release;
+    const original = await runOnce({ release, client: release, daemon: release });
+    // The session of the last release has the steps of all earlier ones, so one run serves them all.
+    const last = await programsOf(RELEASES.at(-1)!.version);
+    const transcript = await runOnce({ release: last, client, daemon });
     assertGreater(original.size, 20, "the help of the release was not understood");
     for (const [subject, before] of original) {
       const after = transcript.get(subject) ?? [];
@@ -76,6 +90,11 @@ export class Operator {
     this.#known = known;
   }
 
+  /** Whether the release has a command, or a flag with its dash. */
+  knows(word: string): boolean {
+    return this.#known.has(word);
+  }
+
   /**
    * Runs a command, which is the first of `args`, unless the release lacks it or one of the flags.
    * Returns the id of the batch or silence that it names.
@@ -87,7 +106,7 @@ export class Operator {
     { node = "a", format = "json", random = false } = {},
   ): Promise<string> {
     const flags = args.filter((word) => word.startsWith("-")).map((word) => word.split("=")[0]!);
-    if (![args[0]!, ...flags].every((word) => this.#known.has(word))) return "";
+    if (![args[0]!, ...flags].every((word) => this.knows(word))) return "";
     const all = [`-output=${format}`, ...args];
     const { code, stdout } = node === "none"
       ? await runCommand(this.#client.command("gcheck", all))

@@ -1,10 +1,11 @@
-/** A member of the last release is in no stage of a schedule, and keeps its version until the end. */
+/** A member of 0.2.0 is in no stage of a schedule, and keeps its version until the end. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { eventually } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
-import { CURRENT, testLastRelease } from "./programs.ts";
+import { CURRENT, testRelease } from "./programs.ts";
 
-testLastRelease(
+testRelease(
+  "0.2.0",
   "a member of %s gets a staged version only after it has passed",
   async (release) => {
     await using fleet = await Fleet.create(release, { signed: true });

@@ -6,7 +6,7 @@ import { CORRECTIONS } from "./corrections.ts";
 
 /** Fields whose values differ from run to run, or are texts for people: only their types count. */
 export const VARYING =
-  /\.(batch|address|reason|message|key|fingerprint|trusted_key|file|owed_until|version|id|at|since|now|text|\w+_at|\w+[a-z]At|\w+_ms)$|\.(facts|performance\[\])\.\w+$/;
+  /\.(batch|address|reason|message|key|fingerprint|trusted_key|file|owed_until|version|id|cluster|cluster_id|at|since|now|text|\w+_at|\w+[a-z]At|\w+_ms)$|\.(facts|performance\[\])\.\w+$/;
 
 /**
  * What a document states, one text for each value: `.nodes[a].state = "done"`, or only its type if

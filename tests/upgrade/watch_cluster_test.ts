@@ -1,12 +1,13 @@
 /**
- * Two nodes of the last release and two of this version share schedules, status, brakes, silences,
+ * Two nodes of a release and two of this version share schedules, status, brakes, silences,
  * tokens and receivers. Of their three collectors, at least one is of each version.
  */
 import { assert, assertEquals } from "@std/assert";
 import type { Json } from "../support/http_client.ts";
 import { eventually } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
-import { CURRENT, type Programs, testLastRelease } from "./programs.ts";
+import { CURRENT, type Programs, testEachRelease } from "./programs.ts";
+import { releasesSince } from "./releases.ts";
 import { callHttp, findingsOf, Inbox, Switches } from "./watching.ts";
 
 const ALL = ["new1", "new2", "old1", "old2"];
@@ -15,8 +16,9 @@ const SIDES = [["old1", "new2"], ["new1", "old2"]] as const;
 const FAILING = ["new2 base/on_new fail", "old2 base/on_old fail"];
 /** More than a summary of 0.2.0 lists. */
 const FINDINGS = 300;
+const WITH_SCHEDULES = { releases: releasesSince("0.2.0") };
 
-testLastRelease("nodes of %s and of this version watch together", async (release, test) => {
+testEachRelease("nodes of %s and of this version watch together", async (release, test) => {
   await using inbox = new Inbox();
   await using fleet = await Fleet.create(release, { signed: true });
   const switches = new Switches(fleet);
@@ -78,9 +80,9 @@ testLastRelease("nodes of %s and of this version watch together", async (release
     switches.mend("on_old", "old2");
     await told({ "check on_old": ended, "check on_new": ended });
   });
-});
+}, WITH_SCHEDULES);
 
-testLastRelease("nodes of %s and of this version keep brakes and counts", async (release, test) => {
+testEachRelease("nodes of %s and of this version keep brakes and counts", async (release, test) => {
   await using fleet = await Fleet.create(release);
   for (const name of ALL) await fleet.add(name, name.startsWith("old") ? release : CURRENT);
   await fleet.converged();
@@ -116,7 +118,7 @@ testLastRelease("nodes of %s and of this version keep brakes and counts", async 
     }
   });
   fleet.assertAllRead();
-});
+}, WITH_SCHEDULES);
 
 /** Waits until a node of each version shows these findings to both clients, and by HTTP. */
 async function assertStatus(fleet: Fleet, release: Programs, findings: string[]): Promise<void> {

@@ -1,11 +1,11 @@
 /**
- * Schedules, status, history, silences, tokens, notifications, the HTTP API and the metrics state the
- * same as with each release that has them.
+ * Schedules, fleet files, status, history, silences of all kinds, drains, tokens, notifications, the
+ * HTTP API and the metrics state the same as with each release that has them.
  */
 import { assert, assertEquals } from "@std/assert";
 import type { Json } from "../support/http_client.ts";
 import { eventually } from "../support/process.ts";
-import { Fleet } from "./fleet.ts";
+import { Fleet, PATIENT } from "./fleet.ts";
 import { releasesSince } from "./releases.ts";
 import { type Cast, Operator, testSessions, type Transcript } from "./sessions.ts";
 import { statementsOf, VARYING } from "./statements.ts";
@@ -44,6 +44,11 @@ async function session(cast: Cast): Promise<Transcript> {
   await notifications(inbox, operator);
   await routes(fleet, operator);
   await changes(fleet, operator);
+  if (operator.knows("apply")) {
+    await fleetFile(fleet, operator);
+    await holds(fleet, operator);
+    await roles(fleet, operator);
+  }
   return operator.transcript;
 }
 
@@ -148,5 +153,61 @@ async function changes(fleet: Fleet, operator: Operator): Promise<void> {
   await operator.run("tags set", ["tags", "set", "zone=1"]);
   for (const step of ["pause", "run", "resume", "remove"]) {
     await operator.run(`schedule ${step}`, ["schedule", step, "base"]);
+  }
+}
+
+/** Leaves the schedule `web`, whose check `serves` passes and whose check `known` fails on `b`. */
+async function fleetFile(fleet: Fleet, operator: Operator): Promise<void> {
+  const switches = new Switches(fleet);
+  switches.break("known", "b");
+  switches.file("web", ["serves", "known"]);
+  const path = fleet.path("fleet.json");
+  const write = (every: string) => {
+    const web = { file: "web.json", every, "alert-after": 1 };
+    Deno.writeTextFileSync(path, JSON.stringify({ schedules: { web } }));
+  };
+  write("168h");
+  await operator.run("apply", ["apply", path, "-comment=first"]);
+  await operator.run("apply, unchanged", ["apply", path, "-dry-run", "-strict"]);
+  write("100h");
+  await operator.run("apply, with drift", ["apply", path, "-dry-run", "-strict"]);
+  await operator.run("apply a change", ["apply", path, "-prune"]);
+  await operator.run("schedule rollback", ["schedule", "rollback", "web"]);
+  await eventually(async () => {
+    const status = await fleet.json("a", ["status"]);
+    assertEquals(findingsOf(status), ["b web/known fail"]);
+    assertEquals(status.nodes.map(({ standing }: Json) => standing), ["ok", "failing"]);
+  });
+}
+
+async function holds(fleet: Fleet, operator: Operator): Promise<void> {
+  const record = async (subject: string, route: string, body = {}) => {
+    const answer = await callHttp(fleet, "b", route, { body });
+    operator.transcript.set(subject, statementsOf(answer, OF_HTTP));
+  };
+  await operator.run("ack", ["ack", "web/known", "-comment=seen"]);
+  await operator.run("ack of no problem", ["ack", "web/serves"]);
+  await operator.run("accept", ["accept", "web/known", "-for=180d", "-comment=known"]);
+  await eventually(async () => assertEquals((await fleet.gcheck("a", ["status"])).code, 0));
+  await operator.run("status with an accepted finding", ["status", "-nodes=b"]);
+  const later = ["silence", "add", "-target=role=db", "-for=1h"];
+  await operator.run("silence add -from -hold", [...later, "-from=1h", "-hold=repairs"]);
+  await operator.run("silence add -cron", [...later, "-cron=0 3 29 2 *", "-time-zone=Asia/Tokyo"]);
+  await operator.run("maintenance start", ["maintenance", "start", "-nodes=b"]);
+  await record("GET /readyz in maintenance", "GET /readyz");
+  await operator.run("maintenance end", ["maintenance", "end", "-nodes=b"]);
+  const guarded = ["run", "-nodes=b", "-drain=0s", "-healthy=web", PATIENT];
+  await operator.run("run -healthy", [...guarded, "true"]);
+  await operator.run("run -healthy that fails", [...guarded, "false"]);
+  await record("GET /readyz in a drain", "GET /readyz");
+  await record("POST /api/v1/maintenance/end", "POST /api/v1/maintenance/end", { nodes: "b" });
+}
+
+async function roles(fleet: Fleet, operator: Operator): Promise<void> {
+  for (const role of ["metrics", "operator"]) {
+    const file = fleet.path(`${role}.token`);
+    const create = ["token", "create", role, `-role=${role}`, "-expires=1h", `-out=${file}`];
+    await operator.run(`token create -role ${role}`, create);
+    await operator.run(`a run by ${role}`, ["schedule", "run", "web", `-token-file=${file}`]);
   }
 }

@@ -4,7 +4,6 @@
  * @module
  */
 import { assertEquals } from "@std/assert";
-import type { Notification } from "../../lib/notify/alert.ts";
 import { bearer, httpUrlOf, type Json } from "../support/http_client.ts";
 import { eventually } from "../support/process.ts";
 import type { Fleet } from "./fleet.ts";
@@ -23,12 +22,19 @@ export class Inbox implements AsyncDisposable {
     },
   );
 
-  /** The flags of a daemon with `-http` and these receivers: each name with its kind. */
-  flags(receivers: Readonly<Record<string, "webhook" | "alertmanager">>): string[] {
+  /**
+   * The flags of a daemon with `-http` and these receivers: each name with its kind. `keys` has further
+   * keys of some of them.
+   */
+  flags(
+    receivers: Readonly<Record<string, "webhook" | "alertmanager">>,
+    keys: Readonly<Record<string, object>> = {},
+  ): string[] {
     const list = Object.entries(receivers)
       .map(([name, kind]) => ({
         name,
         [kind]: `http://127.0.0.1:${this.#server.addr.port}/${name}`,
+        ...keys[name],
       }));
     return ["-http=127.0.0.1:0", "-notify-wait=1s", `-notify=${JSON.stringify(list)}`];
   }
@@ -38,15 +44,20 @@ export class Inbox implements AsyncDisposable {
     return this.#bodies.get(receiver) ?? [];
   }
 
-  /** Waits until a webhook has been told exactly these states, in order, by `KIND CHECK`. */
+  /** The states that a webhook has got, in order, by `KIND CHECK`, or by `KIND` for those of members. */
+  states(receiver: string): Record<string, string[]> {
+    const states: Record<string, string[]> = {};
+    for (const { kind, check, state } of this.bodies(receiver).flatMap(({ alerts }) => alerts)) {
+      (states[check === undefined ? kind : `${kind} ${check}`] ??= []).push(state);
+    }
+    return states;
+  }
+
+  /** Waits until a webhook has got exactly these `states`. */
   async told(receiver: string, expected: Record<string, string[]>): Promise<void> {
-    await eventually(() => {
-      const told: Record<string, string[]> = {};
-      for (const { alerts } of this.bodies(receiver) as Notification[]) {
-        for (const { kind, check, state } of alerts) (told[`${kind} ${check}`] ??= []).push(state);
-      }
-      assertEquals(told, expected, `notifications of ${receiver}`);
-    });
+    await eventually(() =>
+      assertEquals(this.states(receiver), expected, `notifications of ${receiver}`)
+    );
   }
 
   [Symbol.asyncDispose](): Promise<void> {
