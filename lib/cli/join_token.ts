@@ -4,6 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { formatAddress } from "../base/address.ts";
+import { CLUSTER_ID } from "../config/settings_table.ts";
 import { LABEL } from "../config/value_kinds.ts";
 import { UsageError } from "../base/errors.ts";
 import { parsePeerAddress } from "../base/peers.ts";
@@ -18,11 +19,13 @@ export interface JoinToken {
   readonly label: string;
   /** The cluster keys, the primary one first. */
   readonly keys: readonly Uint8Array[];
+  /** The setting `cluster-id` of the member that made the token. A `gcheck` without that setting ignores it. */
+  readonly id?: string | undefined;
 }
 
 /** The line of a token, without a line feed. */
-export function formatJoinToken({ peers, label, keys }: JoinToken): string {
-  const json = JSON.stringify({ peers, label, keys: JSON.parse(formatKeyringFile(keys)) });
+export function formatJoinToken({ peers, label, keys, id }: JoinToken): string {
+  const json = JSON.stringify({ peers, label, keys: JSON.parse(formatKeyringFile(keys)), id });
   return PREFIX + Buffer.from(json).toString("base64url");
 }
 
@@ -33,12 +36,13 @@ export function parseJoinToken(text: string): JoinToken {
   if (line === undefined) throw new UsageError(`stdin holds no join token: ${expected}`);
   try {
     const json = Buffer.from(line.slice(PREFIX.length), "base64url").toString();
-    const { peers, label, keys } = JSON.parse(json);
+    const { peers, label, keys, id } = JSON.parse(json);
     if (peers.length > 0 && typeof label === "string") {
       return {
         peers: peers.map((peer: string) => formatAddress(parsePeerAddress(peer, 0))),
         label: LABEL.parse(label, undefined as never),
         keys: parseKeyringFile(JSON.stringify(keys)),
+        ...(id !== undefined && { id: CLUSTER_ID.parse(`${id}`, undefined as never) }),
       };
     }
   } catch {

@@ -8,10 +8,20 @@ Deno.test("a join token is found among the lines of a login", () => {
   assertEquals(parseJoinToken(`Welcome\r\n${formatJoinToken(TOKEN)}\r\n`), TOKEN);
 });
 
+Deno.test("a join token carries the id of its cluster, if that has one", () => {
+  const token = { ...TOKEN, id: "0123456789abcdef" };
+  assertEquals(parseJoinToken(formatJoinToken(token)), token);
+  const withoutId = { peers: ["192.0.2.1:3505"], label: "", keys: [btoa("k".repeat(32))] };
+  assertEquals(
+    "id" in parseJoinToken(`gossipcheck-join-1.${btoa(JSON.stringify(withoutId))}`),
+    false,
+  );
+});
+
 Deno.test("a join token that is cut or incomplete is refused, and not repeated", () => {
   const line = formatJoinToken(TOKEN);
   const cut = Array.from(line, (_, length) => line.slice(0, length));
-  const changes = [{ peers: [] }, { peers: ["no-port"] }, { keys: [] }];
+  const changes = [{ peers: [] }, { peers: ["no-port"] }, { keys: [] }, { id: "a\nb: c" }];
   for (const text of [...cut, ...changes.map((each) => formatJoinToken({ ...TOKEN, ...each }))]) {
     const { message } = assertThrows(() => parseJoinToken(text), UsageError);
     assert(!message.includes("AAAA") && !message.includes("eyJ"));

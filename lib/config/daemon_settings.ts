@@ -55,6 +55,7 @@ export function resolveDaemonSettings(given: readonly Given[]): DaemonSettings {
   }
   checkAccessSettings(sources);
   exclude("encrypt", "keyring-file");
+  if (settings.restoreCluster !== settings.clusterId) exclude("restore-cluster", "cluster-id");
   if (settings.noActions) exclude("no-actions", "allow-actions");
   if (settings.plaintext !== "refuse" && !sources.has("encrypt") && !sources.has("keyring-file")) {
     const remedy = "give -keyring-file as well";

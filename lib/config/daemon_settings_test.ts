@@ -54,6 +54,7 @@ const ACCEPTED: readonly [string[], Partial<DaemonSettings>][] = [
   [["-state-moved"], { stateMoved: true }],
   [["-max-parallel", "7"], { maxParallel: 7 }],
   [["-label", "blue"], { label: "blue" }],
+  [["-cluster-id", "0123456789abcdef"], { clusterId: "0123456789abcdef" }],
   [["-cluster-name", "production"], { clusterName: "production" }],
   [["-restore-cluster", "0123456789abcdef"], { restoreCluster: "0123456789abcdef" }],
   [["-encrypt", "k=="], { encryptionKey: "k==" }],

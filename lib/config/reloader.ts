@@ -2,7 +2,7 @@
  * Applies a changed configuration to a running daemon, on SIGHUP.
  * @module
  */
-import { errorText } from "../base/errors.ts";
+import { errorText, UsageError } from "../base/errors.ts";
 import type { Log } from "../runtime/runtime.ts";
 import type { Configuration } from "./configuration.ts";
 import { type DaemonSettings, resolveDaemonSettings } from "./daemon_settings.ts";
@@ -78,6 +78,10 @@ export class Reloader {
     const wanted = await load();
     this.#files = wanted.files;
     for (const message of wanted.warnings) log.write("warn", "doubtful_setting", message);
+    // The keys and peers of another cluster must not meet the state of this one.
+    if (differences(this.#applied, wanted.given).includes("cluster-id")) {
+      throw new UsageError("cluster-id has changed, which needs a restart");
+    }
     const isReloadable = (name: string) =>
       RELOADABLE.includes(name) && (isPermitted(wanted.settings) || !OF_PROCESSES.includes(name));
     const given = [

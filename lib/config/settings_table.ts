@@ -48,7 +48,8 @@ const FORGET_AFTER: ValueKind<number> = {
   parse: (text, earlier) => KEPT.parse(text, earlier) || Infinity,
 };
 
-const CLUSTER_ID: ValueKind<string> = {
+/** The id of a cluster: 16 hexadecimal digits. */
+export const CLUSTER_ID: ValueKind<string> = {
   placeholder: "ID",
   parse: (text) => {
     if (/^[0-9a-f]{16}$/.test(text)) return text;
@@ -192,6 +193,13 @@ export const DAEMON_SETTINGS = {
     value: LABEL,
     default: "",
     meaning: "Label of the cluster: traffic with another label is dropped. Not a secret.",
+  },
+  "cluster-id": {
+    field: "clusterId",
+    value: CLUSTER_ID,
+    unset: "the node learns it from the members",
+    meaning: "Id of the cluster, 16 hexadecimal digits, as gcheck init makes it. The node shares " +
+      "its state only with members of that cluster, and sets the state of another one aside.",
   },
   "cluster-name": {
     field: "clusterName",

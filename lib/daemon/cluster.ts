@@ -1,22 +1,25 @@
 /**
- * The boundary of a daemon's cluster, and the choice of the state that belongs to it.
+ * The keys and label of a daemon, and the choice of the state that belongs to its cluster.
  * @module
  */
 import { UsageError } from "../base/errors.ts";
 import type { Envelope } from "../cluster/wire/envelope.ts";
 import type { StateChoice } from "../journal/node_state.ts";
-import type { Claim } from "../members/cluster_claim.ts";
+import { type ClusterClaim, fixedClaim } from "../members/cluster_claim.ts";
 import {
-  type Boundary,
   CLUSTER_RECORDS,
-  type Move,
-  storedClusterId,
+  type ClusterMove,
+  judgeState,
+  type KeysAndLabel,
+  readIdentity,
 } from "../members/cluster_identity.ts";
 import { fingerprintOf } from "../model/encryption_key.ts";
+import { clusterEnvelope } from "../node/keyring_source.ts";
 import type { Log } from "../runtime/runtime.ts";
+import type { DaemonOptions, DaemonRuntime } from "./settings.ts";
 
 /** The label and the present keys of a node. */
-export function boundaryOf({ options }: Envelope): Boundary {
+export function readKeysAndLabel({ options }: Envelope): KeysAndLabel {
   const { label, keyring, acceptPlaintext, sendPlaintext } = options;
   if (keyring === undefined) return { label, keys: [""] };
   const keys = [
@@ -27,38 +30,84 @@ export function boundaryOf({ options }: Envelope): Boundary {
   return { label, keys: [...new Set(keys)] };
 }
 
+/** The id under which state is set aside that has none. */
+const NO_ID = "0".repeat(16);
+
+/** How the state of a node was chosen at its start. */
+export interface ChosenState {
+  /** The claim to start with; absent if the state has it. */
+  readonly claim?: ClusterClaim | undefined;
+  /** Set if the state of another cluster was set aside. */
+  readonly wasMoved?: true;
+}
+
+/** Options of `chooseState`. */
+export interface ChooseStateOptions {
+  readonly settings: DaemonOptions;
+  readonly runtime: DaemonRuntime;
+  /** What the daemon before this one has found. */
+  readonly move?: ClusterMove | undefined;
+}
+
 /**
- * Sets the state aside after a move, or brings back that of `-restore-cluster`. Returns the claim that
- * the node then starts with. Raises `UsageError` if there is nothing to restore, and `StoreError`.
+ * Sets the state aside if it is of another cluster, or brings back that of `-restore-cluster`. Raises
+ * `UsageError` if there is nothing to restore or if `cluster-id` must be wrong, and `StoreError`.
  */
 export function chooseState(
   choice: StateChoice,
-  { move, restore, log }: {
-    readonly move: Move | undefined;
-    readonly restore: string | undefined;
-    readonly log: Log;
-  },
-): Claim | undefined {
-  const present = storedClusterId(choice.records(CLUSTER_RECORDS));
-  if (move !== undefined) {
-    choice.exchange({ present: move.from });
-    const message = "this node was moved to another cluster, and has set the schedules, tokens, " +
-      "silences, batches, tags and members of the former one aside; if that is wrong, start it " +
-      `once with -restore-cluster ${move.from}`;
-    log.write("warn", "state_set_aside", message, { from: move.from, to: move.to?.id });
-    return move.to;
+  { settings, runtime, move }: ChooseStateOptions,
+): ChosenState {
+  const { clusterId, restoreCluster } = settings;
+  const { log } = runtime;
+  if (move !== undefined) return setAside(choice, move, log);
+  const stored = readIdentity(choice.records(CLUSTER_RECORDS));
+  if (restoreCluster !== undefined && restoreCluster !== stored?.id) {
+    return restore(choice, { present: stored?.id, wanted: restoreCluster }, log);
   }
-  if (restore === undefined || restore === present) return undefined;
-  if (!choice.aside.includes(restore)) {
+  if (clusterId === undefined || !choice.isInUse) return {};
+  const keysAndLabel = readKeysAndLabel(clusterEnvelope(settings, runtime));
+  const from = stored?.id ?? NO_ID;
+  switch (judgeState(stored, { id: clusterId, ...keysAndLabel })) {
+    case "keep":
+      return {};
+    case "set_aside":
+      return setAside(choice, { from, to: fixedClaim(clusterId) }, log);
+    case "refuse":
+      throw new UsageError(
+        `cluster-id is ${clusterId}, but with this key and label the state of this node is of ` +
+          `cluster ${from}: set cluster-id to that, or move the state directory away to start without it`,
+      );
+  }
+}
+
+function setAside(
+  choice: StateChoice,
+  { from, to }: Omit<ClusterMove, "addresses">,
+  log: Log,
+): ChosenState {
+  choice.exchange({ present: from });
+  const message = "this node was moved to another cluster, and has set the schedules, tokens, " +
+    "silences, batches, tags and members of the former one aside; if that is wrong, start it " +
+    `once with -restore-cluster ${from}, and without another cluster-id`;
+  log.write("warn", "state_set_aside", message, { from, to: to?.id });
+  return { claim: to, wasMoved: true };
+}
+
+function restore(
+  choice: StateChoice,
+  ids: { readonly present: string | undefined; readonly wanted: string },
+  log: Log,
+): ChosenState {
+  const { present, wanted } = ids;
+  if (!choice.aside.includes(wanted)) {
+    const known = [...new Set(choice.aside)].join(", ") || "none";
     throw new UsageError(
-      `-restore-cluster: this node has set no state of cluster ${restore} aside; expected one of ` +
-        `the ids that it has (${
-          [...new Set(choice.aside)].join(", ") || "none"
-        }), or remove the setting`,
+      `-restore-cluster: this node has set no state of cluster ${wanted} aside; expected one of ` +
+        `the ids that it has (${known}), or remove the setting`,
     );
   }
-  choice.exchange({ present, wanted: restore });
+  choice.exchange(ids);
   const message = "brought back the state of a cluster, and set the present state aside";
-  log.write("warn", "state_restored", message, { from: present, to: restore });
-  return { id: restore, standing: "carried" };
+  log.write("warn", "state_restored", message, { from: present, to: wanted });
+  return wanted === NO_ID ? {} : { claim: fixedClaim(wanted) };
 }

@@ -9,8 +9,7 @@ import { Replication } from "../cluster/replication/replication.ts";
 import { LAN_SETTINGS } from "../cluster/swim/config.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { NodeState } from "../journal/node_state.ts";
-import type { Claim } from "../members/cluster_claim.ts";
-import { CLUSTER_RECORDS, ClusterIdentity, type Move } from "../members/cluster_identity.ts";
+import { CLUSTER_RECORDS, ClusterIdentity, type ClusterMove } from "../members/cluster_identity.ts";
 import { ForgottenMembers } from "../members/forgotten.ts";
 import { MissedForgetting } from "../members/missed_forgetting.ts";
 import { OwnTags } from "../members/own_tags.ts";
@@ -24,7 +23,7 @@ import type { Runtime } from "../runtime/runtime.ts";
 import type { Trust } from "../trust/trust.ts";
 import { membersBefore } from "./absence.ts";
 import type { ClientAccess } from "./client_access.ts";
-import { boundaryOf } from "./cluster.ts";
+import { type ChosenState, readKeysAndLabel } from "./cluster.ts";
 import type { DaemonEvents } from "./events.ts";
 import type { FactWatch } from "./fact_watch.ts";
 import type { HttpService } from "./http.ts";
@@ -47,10 +46,10 @@ export interface Resources {
   readonly facts: FactWatch;
   /** The open address of `-http`. */
   readonly http: HttpService | undefined;
-  /** The cluster of this node, if its state does not say that. */
-  readonly claim: Claim | undefined;
+  /** What the choice of the state says about this node's cluster. */
+  readonly chosen: ChosenState;
   /** Why the daemon before this one has stopped; its state is then set aside. */
-  readonly move?: Move;
+  readonly move?: ClusterMove;
 }
 
 /** The options that most modules take. */
@@ -92,11 +91,12 @@ export class Core {
     };
     const cluster = this.cluster = new ClusterIdentity({
       name: settings.clusterName,
-      boundary: boundaryOf(envelope),
+      configuredId: settings.clusterId,
+      keysAndLabel: readKeysAndLabel(envelope),
       former: state.wasInUse ? former : undefined,
       hasPeers: settings.peers.length > 0,
-      claim: resources.claim,
-      wasMoved: resources.move !== undefined,
+      claim: resources.chosen.claim,
+      wasMoved: resources.chosen.wasMoved ?? false,
       node: () => this.node,
       hasEntries: () => this.common.replication.hasOperatorEntries,
       hasRetired: () => this.forgotten.hasRetired(name),
@@ -117,7 +117,7 @@ export class Core {
         runtime,
         envelope,
         cluster,
-        onKeysChange: () => cluster.keysChanged(boundaryOf(envelope)),
+        onKeysChange: () => cluster.keysChanged(readKeysAndLabel(envelope)),
         state,
         facts: facts.facts,
         http: resources.http?.endpoint(),

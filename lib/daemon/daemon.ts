@@ -25,7 +25,7 @@ import { nodePolicy } from "../trust/node_policy.ts";
 import { Trust } from "../trust/trust.ts";
 import { Batches } from "./batches.ts";
 import { ClientAccess } from "./client_access.ts";
-import { chooseState } from "./cluster.ts";
+import { chooseState, type ChosenState } from "./cluster.ts";
 import { Core, type Resources } from "./core.ts";
 import type { DaemonEvents } from "./events.ts";
 import { FactWatch } from "./fact_watch.ts";
@@ -80,14 +80,13 @@ export class Daemon {
     const { local: listen } = bound.sockets.datagrams;
     const { stateMoved = false } = settings;
     const place = { listen, address: bound.address, stateMoved };
-    let claim = move?.to;
+    let chosen: ChosenState = move ? { claim: move.to, wasMoved: true } : {};
     const state = openState({
       name,
       place,
       runtime,
       failedKeptMs: settings.forgetAfterMs,
-      choose: (choice) =>
-        claim = chooseState(choice, { move, restore: settings.restoreCluster, log: runtime.log }),
+      choose: (choice) => chosen = chooseState(choice, options),
     });
     cleanup.defer(() => void state.close());
     const listening = { bound: listen, clients: bound.clients?.local };
@@ -109,7 +108,7 @@ export class Daemon {
       access,
       facts,
       http,
-      claim,
+      chosen,
     });
     cleanup.move();
     return daemon;

@@ -78,6 +78,8 @@ export interface StateRuntime {
 export interface StateChoice {
   /** Those of the present state. */
   readonly records: OpenRecords;
+  /** Whether there is a present state. */
+  readonly isInUse: boolean;
   /** The ids of the clusters whose state is set aside. */
   readonly aside: readonly string[];
   /**
@@ -159,6 +161,7 @@ function choiceIn(store: Store): StateChoice {
   const aside = listAside(store);
   return {
     records: storedRecords(store).open,
+    isInUse: isInUse(store),
     aside: aside.map(({ id }) => id),
     exchange: ({ present = "", wanted }) =>
       store.transaction(() => {

@@ -1,173 +1,192 @@
 /**
- * What a node publishes about its cluster, and what it concludes from the claims of other members.
+ * The claim of a node: the id of its cluster and how sure it is of that, as it publishes them. A node
+ * with the setting `cluster-id` has a fixed claim. The rules here are for the others, which learn their
+ * id from the claims of their peers.
  *
  * Nodes that meet share a key and a label, so their ids normally merge. That proves nothing about a
  * node that has brought its state from another key or label: either its whole cluster has changed
- * them, or it was moved to another cluster. Such a node is on probation until its members show which.
- * No clock takes part.
+ * them, or it was moved to another cluster. Its claim is unverified until its peers show which.
+ * The rules compare no clocks.
  * @module
  */
 
 /**
- * How firmly a node holds the id of its cluster, the weakest first. Part of the protocol and the state.
+ * How firmly a node holds the id of its cluster, the weakest first. The names are stored, and the
+ * positions are part of the protocol.
  *
- * - `new`: it has no state of value, and has not reached all of its peers.
- * - `upgraded`: on probation; an earlier release wrote its state, under an unknown key and label.
- * - `rekeyed`: on probation; it was given another key or label.
- * - `empty`: its cluster is young, and operators have written nothing to it.
- * - `carried`: its cluster has brought its state from another key or label, and merges with no other.
- * - `native`: its cluster has always had this label, and this key or a regular successor of it.
+ * - `new`: the node has no state of value, and has not reached all of its configured peers.
+ * - `upgraded`: unverified; a release without ids wrote the state, under an unknown key and label.
+ * - `rekeyed`: unverified; the node was given another key or label.
+ * - `empty`: the cluster is young, and operators have written nothing to it.
+ * - `carried`: the cluster merges with no other. Its id is configured, or it has brought its state from
+ *   another key or label.
+ * - `native`: the cluster has always had this label, and this key or a regular successor of it.
  */
-export const STANDINGS = ["new", "upgraded", "rekeyed", "empty", "carried", "native"] as const;
-/** One of `STANDINGS`. */
-export type Standing = typeof STANDINGS[number];
+export const CLAIM_STATES = ["new", "upgraded", "rekeyed", "empty", "carried", "native"] as const;
+/** One of `CLAIM_STATES`. */
+export type ClaimState = typeof CLAIM_STATES[number];
 
 /** The cluster that a node belongs to. */
-export interface Claim {
+export interface ClusterClaim {
   /** 16 hexadecimal digits. */
   readonly id: string;
-  readonly standing: Standing;
+  readonly state: ClaimState;
 }
 
-/** Another member that is up and runs gossipcheck. */
-export interface Witness {
+/** The claim of another member that is up and runs gossipcheck, and what this node knew of it. */
+export interface PeerClaim {
   /** Absent if its release publishes none, or its tags leave no room. */
-  readonly claim: Claim | undefined;
-  /** Whether it has come from another cluster, which may be that of this node. */
+  readonly claim: ClusterClaim | undefined;
+  /** Whether the member has come from another cluster, which may be that of this node. */
   readonly wasMoved: boolean;
-  /** Whether this node knew its name before the probation. */
+  /** Whether this node knew the member's name before its own claim became unverified. */
   readonly hasKnownName: boolean;
-  /** Whether it also had this address then. */
+  /** Whether the member also had this address then. */
   readonly hasKnownAddress: boolean;
 }
 
 /** What a node knows besides the claims. */
-export interface Circumstances {
+export interface NodeSituation {
   /** Whether it holds an entry of an operator. */
   readonly hasEntries: boolean;
   /** Whether it has left the cluster of its state by `gcheck leave`. */
   readonly hasRetired: boolean;
   /** Which of its configured peers it has reached; `all` if it has none. */
   readonly reached: "all" | "some" | "none";
-  /** Whether it has had its standing for long. */
+  /** Whether its claim has stayed the same for `SETTLE_MS`. */
   readonly hasWaited: boolean;
-  /** Whether it knew no member before the probation. */
+  /** Whether it knew no member before its claim became unverified. */
   readonly wasAlone: boolean;
-  /** The number of other members that were up before the probation. */
+  /** The number of other members that were up before its claim became unverified. */
   readonly formerSize: number;
 }
 
 /** The next claim of a node, or that it was moved to a cluster, whose claim may be unknown. */
-export type Conclusion =
-  | { readonly isMoved: false; readonly claim: Claim }
-  | { readonly isMoved: true; readonly claim: Claim | undefined };
+export type ClaimDecision =
+  | { readonly isMoved: false; readonly claim: ClusterClaim }
+  | { readonly isMoved: true; readonly claim: ClusterClaim | undefined };
 
-/** One word of a node's metadata: the id, the digit of the standing, and `m` if the node was moved. */
-export function formatClaim({ id, standing }: Claim, { wasMoved = false } = {}): string {
-  return id + STANDINGS.indexOf(standing) + (wasMoved ? "m" : "");
+/** One word of a node's metadata: the id, the digit of the state, and `m` if the node was moved. */
+export function formatClaim({ id, state }: ClusterClaim, { wasMoved = false } = {}): string {
+  return id + CLAIM_STATES.indexOf(state) + (wasMoved ? "m" : "");
 }
 
 /** Reads what `formatClaim` wrote; anything else is no claim. */
-export function parseClaim(word: string | undefined): Pick<Witness, "claim" | "wasMoved"> {
+export function parseClaim(word: string | undefined): Pick<PeerClaim, "claim" | "wasMoved"> {
   const [, id, digit, mark] = /^([0-9a-f]{16})(\d)(m?)/.exec(word ?? "") ?? [];
-  const standing = STANDINGS[Number(digit)];
-  return { claim: id && standing ? { id, standing } : undefined, wasMoved: mark === "m" };
+  const state = CLAIM_STATES[Number(digit)];
+  return { claim: id && state ? { id, state } : undefined, wasMoved: mark === "m" };
 }
 
 /** Whether a node does not know yet if its state belongs to the cluster that it can reach. */
-export function isOnProbation(claim: Claim | undefined): boolean {
-  return claim?.standing === "upgraded" || claim?.standing === "rekeyed";
+export function isUnverified(claim: ClusterClaim | undefined): boolean {
+  return claim?.state === "upgraded" || claim?.state === "rekeyed";
 }
 
 /** Whether a node must exchange no batch and no call with a member: its state may be of another cluster. */
-export function isForeign(own: Claim, { claim, hasKnownAddress }: Witness): boolean {
-  if (claim === undefined) return isOnProbation(own) && !hasKnownAddress;
-  if (claim.id === own.id || claim.standing === "new" || own.standing === "new") return false;
-  return !(merges(own) && merges(claim));
+export function isForeign(own: ClusterClaim, { claim, hasKnownAddress }: PeerClaim): boolean {
+  if (claim === undefined) return isUnverified(own) && !hasKnownAddress;
+  if (claim.id === own.id || claim.state === "new" || own.state === "new") return false;
+  return !(canMerge(own) && canMerge(claim));
 }
 
-/** What a node concludes from the members that are up. Repeat it until the claim stays the same. */
-export function conclude(
-  own: Claim,
-  witnesses: readonly Witness[],
-  now: Circumstances,
-): Conclusion {
-  const taken = strongest(witnesses.filter((witness) => mayTake(own, witness)));
-  const isStronger = taken !== undefined && outranks(taken, own);
-  if (isStronger && (taken.id === own.id || !isOnProbation(own))) return stay(taken);
+/** Whether only a change of the key, the label or the configured id can end a claim's state. */
+export function isSettled({ state }: ClusterClaim): boolean {
+  return state === "carried" || state === "native";
+}
+
+/** The claim of a node whose id is configured. Members of all releases merge no other id with it. */
+export function fixedClaim(id: string): ClusterClaim {
+  return { id, state: "carried" };
+}
+
+/** Decides a node's next claim from those of its peers. Repeat it until the claim stays the same. */
+export function decideClaim(
+  own: ClusterClaim,
+  peers: readonly PeerClaim[],
+  now: NodeSituation,
+): ClaimDecision {
+  const adopted = findStrongest(peers.filter((peer) => mayAdopt(own, peer)));
+  const isStronger = adopted !== undefined && outranks(adopted, own);
+  if (isStronger && (adopted.id === own.id || !isUnverified(own))) return stayWith(adopted);
   // Time alone settles no node that has nothing to keep: it may still be given peers.
-  const isOld = now.hasWaited && (now.hasEntries || witnesses.length > 0);
-  if (!isOnProbation(own)) return stay({ id: own.id, standing: matured(own.standing, now, isOld) });
-  if (now.hasRetired) return { isMoved: true, claim: undefined };
-  const companions = witnesses.filter((witness) => isCompanion(own, witness));
-  const strangers = witnesses.filter((witness) =>
-    !isCompanion(own, witness) && witness.claim?.standing !== "new" && !isOnProbation(witness.claim)
-  );
-  // A companion may have been moved with this node, or before it.
-  const vouching = companions.filter(({ claim, wasMoved }) => !wasMoved && !isOnProbation(claim));
-  if (strangers.length >= Math.max(1, vouching.length)) {
-    return { isMoved: true, claim: strongest(strangers) };
+  const isOld = now.hasWaited && (now.hasEntries || peers.length > 0);
+  if (!isUnverified(own)) {
+    return stayWith({ id: own.id, state: advanceState(own.state, now, isOld) });
   }
-  if (isStronger) return stay(taken);
-  const known = companions.filter(({ hasKnownName }) => hasKnownName).length;
+  if (now.hasRetired) return { isMoved: true, claim: undefined };
+  const formerPeers = peers.filter((peer) => isFormerPeer(own, peer));
+  const outsiders = peers.filter((peer) =>
+    !isFormerPeer(own, peer) && peer.claim?.state !== "new" && !isUnverified(peer.claim)
+  );
+  // A former peer may have been moved with this node, or before it.
+  const confirming = formerPeers.filter(({ claim, wasMoved }) => !wasMoved && !isUnverified(claim));
+  if (outsiders.length >= Math.max(1, confirming.length)) {
+    return { isMoved: true, claim: findStrongest(outsiders) };
+  }
+  if (isStronger) return stayWith(adopted);
+  const known = formerPeers.filter(({ hasKnownName }) => hasKnownName).length;
   const hasMajority = known > 0 && 2 * (known + 1) > now.formerSize + 1;
-  // Nobody could vouch for a node that is upgraded as a cluster of its own.
-  const isWhole = own.standing === "upgraded" && now.wasAlone && now.reached === "all" &&
-    witnesses.length === 0;
+  // No peer could confirm a node that is upgraded as a cluster of its own.
+  const isWhole = own.state === "upgraded" && now.wasAlone && now.reached === "all" &&
+    peers.length === 0;
   // Machines that were moved together may find each other before they find their new peers.
   const ends = now.reached === "none" ? hasMajority && isOld : hasMajority || isOld || isWhole;
-  if (!ends) return stay(own);
-  const isNative = own.standing === "upgraded" && hasMajority && now.reached !== "none";
-  return stay({ id: own.id, standing: isNative ? "native" : "carried" });
+  if (!ends) return stayWith(own);
+  const isNative = own.state === "upgraded" && hasMajority && now.reached !== "none";
+  return stayWith({ id: own.id, state: isNative ? "native" : "carried" });
 }
 
-function stay(claim: Claim): Conclusion {
+function stayWith(claim: ClusterClaim): ClaimDecision {
   return { isMoved: false, claim };
 }
 
-function merges({ standing }: Claim): boolean {
-  return standing === "empty" || standing === "native";
+function canMerge({ state }: ClusterClaim): boolean {
+  return state === "empty" || state === "native";
 }
 
-/** Whether a node would take the claim of a member if it were stronger than its own. */
-function mayTake(own: Claim, witness: Witness): boolean {
-  const { claim } = witness;
+/** Whether a node would adopt the claim of a member if it were stronger than its own. */
+function mayAdopt(own: ClusterClaim, peer: PeerClaim): boolean {
+  const { claim } = peer;
   if (claim === undefined) return false;
-  if (claim.id === own.id || own.standing === "new" || own.standing === "empty") return true;
-  if (own.standing === "upgraded") return claim.standing !== "empty" && isCompanion(own, witness);
+  if (claim.id === own.id || own.state === "new" || own.state === "empty") return true;
+  if (own.state === "upgraded") return claim.state !== "empty" && isFormerPeer(own, peer);
   // Parts of a cluster that were upgraded while they were cut off have made several ids.
-  if (own.standing === "carried") return witness.hasKnownAddress && !witness.wasMoved;
-  return own.standing === "native" && claim.standing === "native";
+  if (own.state === "carried") return peer.hasKnownAddress && !peer.wasMoved;
+  return own.state === "native" && claim.state === "native";
 }
 
-/** Whether a member was in one cluster with a node before its probation. */
-function isCompanion(own: Claim, { claim, hasKnownName, hasKnownAddress }: Witness): boolean {
+/** Whether a member was in one cluster with a node before the node's claim became unverified. */
+function isFormerPeer(
+  own: ClusterClaim,
+  { claim, hasKnownName, hasKnownAddress }: PeerClaim,
+): boolean {
   // An `empty` member at a known address was installed anew, as after a theft.
-  if (claim === undefined || claim.standing === "empty") return hasKnownAddress;
+  if (claim === undefined || claim.state === "empty") return hasKnownAddress;
   if (claim.id === own.id) return true;
-  if (own.standing !== "upgraded") return false;
+  if (own.state !== "upgraded") return false;
   // Members that are upgraded at once may all get other addresses, as containers do.
-  return claim.standing === "upgraded" ? hasKnownName : hasKnownAddress;
+  return claim.state === "upgraded" ? hasKnownName : hasKnownAddress;
 }
 
-function matured(
-  standing: Standing,
-  { hasEntries, reached }: Circumstances,
+function advanceState(
+  state: ClaimState,
+  { hasEntries, reached }: NodeSituation,
   isOld: boolean,
-): Standing {
-  if (standing !== "new" && standing !== "empty") return standing;
+): ClaimState {
+  if (state !== "new" && state !== "empty") return state;
   if (hasEntries || (isOld && reached !== "none")) return "native";
-  return reached === "all" ? "empty" : standing;
+  return reached === "all" ? "empty" : state;
 }
 
-function outranks(claim: Claim, other: Claim): boolean {
-  const by = STANDINGS.indexOf(claim.standing) - STANDINGS.indexOf(other.standing);
+function outranks(claim: ClusterClaim, other: ClusterClaim): boolean {
+  const by = CLAIM_STATES.indexOf(claim.state) - CLAIM_STATES.indexOf(other.state);
   return by === 0 ? claim.id < other.id : by > 0;
 }
 
-function strongest(witnesses: readonly Witness[]): Claim | undefined {
-  let best: Claim | undefined;
-  for (const { claim } of witnesses) {
+function findStrongest(peers: readonly PeerClaim[]): ClusterClaim | undefined {
+  let best: ClusterClaim | undefined;
+  for (const { claim } of peers) {
     if (claim !== undefined && (best === undefined || outranks(claim, best))) best = claim;
   }
   return best;

@@ -15,7 +15,7 @@ export const CONNECT_BACK: Method<boolean, boolean> = {
 };
 
 /**
- * Serves the call, and returns the function that makes it. A member of 0.2.0 counts as connected if it
+ * Serves the call, and returns the function that makes it. A member also counts as connected if it
  * answers that it lacks the method.
  */
 export function serveConnectBack(

@@ -30,37 +30,37 @@ import { TimerSet } from "../runtime/timer_set.ts";
 export const FORGOTTEN = "forgotten";
 /** The newest entries that are kept, for nodes that are down: by age, a wrong clock could end them all. */
 const FORGOTTEN_KEPT = KEYS_MAX - 500;
-/** A member that asks to be forgotten has so long to stop: until then its acks are no return. */
+/** A member that asks to be forgotten has this long to stop: until then its acks are no return. */
 const LEAVING_MS = 60_000;
 const SWEEP_MS = 1_000;
 /** A new node learns of failed members without an event, in the seconds after others have joined. */
 const SWEEPS_AFTER_CHANGE = 10;
 
 /** The value of an entry of `forgotten`. */
-export interface Forgetting {
+export interface ForgetRecord {
   /** By the operator's clock, in Unix milliseconds. */
   readonly atMs: number;
   /** The local user who ran `gcheck`. */
   readonly user: string;
-  /** Whether the member itself has asked for it, just before it stops. Since 0.3.0. */
+  /** Whether the member itself has asked for it, just before it stops. */
   readonly leaving?: boolean;
 }
 
 /** The value of an entry of `returned`: the time and the counter of the entry that it ends. */
-export interface Return {
+export interface ReturnRecord {
   readonly atMs: number;
   readonly counter: number;
 }
 
-/** The encoding of a `Forgetting`. */
-export const FORGETTING: Codec<Forgetting> = row<Forgetting>({
+/** The encoding of a `ForgetRecord`. */
+export const FORGET_RECORD: Codec<ForgetRecord> = row<ForgetRecord>({
   atMs: count(),
   user: text({ max: NAME_MAX_BYTES }),
   leaving: optional(boolean),
 });
 
-/** The encoding of a `Return`. */
-export const RETURN: Codec<Return> = row({ atMs: count(), counter: count() });
+/** The encoding of a `ReturnRecord`. */
+export const RETURN_RECORD: Codec<ReturnRecord> = row({ atMs: count(), counter: count() });
 
 /** Options of `ForgottenMembers`. */
 export interface ForgottenOptions extends Runtime {
@@ -70,7 +70,7 @@ export interface ForgottenOptions extends Runtime {
     "self" | "size" | "member" | "forget" | "restore" | "lastAckMs"
   >;
   /** Called with each new entry of an operator. */
-  readonly onForget: (entry: Entry, forgetting: Forgetting) => void;
+  readonly onForget: (entry: Entry, record: ForgetRecord) => void;
 }
 
 /** Keeps the members that operators have forgotten out of one node's membership. */
@@ -82,12 +82,12 @@ export class ForgottenMembers {
   /** The forgotten members that are listed as alive or suspect, and since when this node knows both. */
   readonly #upSinceMs = new Map<string, number>();
   /** Removed members that this node knew only as failed: it may have missed their return. */
-  readonly #unheard = new BoundedMap<string, Member>({ max: KEYS_MAX });
+  readonly #neverSeenAlive = new BoundedMap<string, Member>({ max: KEYS_MAX });
   #sweepsLeft = 0;
   /** Whether this node has asked to be forgotten since its start. */
   #isLeaving = false;
   /** The time of the oldest entry that is kept; absent if that must be computed. */
-  #horizonMs: number | undefined;
+  #oldestKeptCacheMs: number | undefined;
 
   /** Opens the maps. Raises `StoreError` and `WireError`. */
   constructor(options: ForgottenOptions) {
@@ -97,17 +97,20 @@ export class ForgottenMembers {
     const rules = <T extends { readonly atMs: number }>(name: string, codec: Codec<T>) => ({
       name,
       maxKeys: KEYS_MAX,
-      refusal: (entry: Entry) => valueOf(entry, codec) ? undefined : "its value is malformed",
-      isObsolete: (entry: Entry) => (valueOf(entry, codec)?.atMs ?? Infinity) < this.#horizon(),
+      refusal: (entry: Entry) => decodeValue(entry, codec) ? undefined : "its value is malformed",
+      isObsolete: (entry: Entry) =>
+        (decodeValue(entry, codec)?.atMs ?? Infinity) < this.#oldestKeptMs(),
     });
-    this.#returned = replication.map(rules("returned", RETURN));
+    this.#returned = replication.map(rules("returned", RETURN_RECORD));
     this.#forgotten = replication.map({
-      ...rules(FORGOTTEN, FORGETTING),
+      ...rules(FORGOTTEN, FORGET_RECORD),
       byOperators: true,
       writeRefusal: (entry) => {
-        if (entry.writer === entry.key && valueOf(entry, FORGETTING)?.leaving) return undefined;
+        if (entry.writer === entry.key && decodeValue(entry, FORGET_RECORD)?.leaving) {
+          return undefined;
+        }
         const member = membership.member(entry.key);
-        return member && isActive(member.state) ? stillUp(member) : undefined;
+        return member && isActive(member.state) ? explainNotForgettable(member) : undefined;
       },
     });
     this.#returned.onChange(({ key, writer }) => {
@@ -116,9 +119,9 @@ export class ForgottenMembers {
       this.#restore(key);
     });
     this.#forgotten.onChange((entry, isLocal) => {
-      this.#horizonMs = undefined;
+      this.#oldestKeptCacheMs = undefined;
       if (isLocal && entry.key === membership.self().name) this.#isLeaving = true;
-      onForget(entry, valueOf(entry, FORGETTING)!);
+      onForget(entry, decodeValue(entry, FORGET_RECORD)!);
       this.#upSinceMs.delete(entry.key);
       this.#apply(entry.key);
       this.#keepSweeping();
@@ -144,7 +147,7 @@ export class ForgottenMembers {
   /** Whether a member has asked to be forgotten, and has not returned. */
   hasRetired(name: string): boolean {
     return this.#isForgotten(name) &&
-      valueOf(this.#forgotten.get(name), FORGETTING)?.leaving === true;
+      decodeValue(this.#forgotten.get(name), FORGET_RECORD)?.leaving === true;
   }
 
   /** Removes no more members. */
@@ -152,18 +155,18 @@ export class ForgottenMembers {
     this.#timers.close();
   }
 
-  #horizon(): number {
+  #oldestKeptMs(): number {
     const entries = this.#forgotten.entries();
     if (entries.length < FORGOTTEN_KEPT) return 0;
-    return this.#horizonMs ??= entries
-      .map((entry) => valueOf(entry, FORGETTING)?.atMs ?? 0)
+    return this.#oldestKeptCacheMs ??= entries
+      .map((entry) => decodeValue(entry, FORGET_RECORD)?.atMs ?? 0)
       .sort((a, b) => b - a)[FORGOTTEN_KEPT - 1]!;
   }
 
   #isForgotten(name: string): boolean {
     const entry = this.#forgotten.get(name);
     return entry !== undefined &&
-      entry.counter > (valueOf(this.#returned.get(name), RETURN)?.counter ?? 0);
+      entry.counter > (decodeValue(this.#returned.get(name), RETURN_RECORD)?.counter ?? 0);
   }
 
   #apply(name: string): void {
@@ -172,13 +175,13 @@ export class ForgottenMembers {
     const sinceMs = this.#upSinceMs.get(name) ?? clock.nowMs();
     this.#upSinceMs.delete(name);
     if (member === undefined || !this.#isForgotten(name)) return;
-    this.#unheard.delete(name);
+    this.#neverSeenAlive.delete(name);
     // Only the member itself knows that it has started again, and is back among the others.
     const isBack = name === membership.self().name && !this.#isLeaving && membership.size > 1;
     const graceMs = this.hasRetired(name) && !isBack ? LEAVING_MS : 0;
     const ackedMs = Math.min(membership.lastAckMs(name), clock.nowMs());
     if (!isActive(member.state)) {
-      if (member.incarnation === 0) this.#unheard.set(name, member);
+      if (member.incarnation === 0) this.#neverSeenAlive.set(name, member);
       membership.forget(name);
     } else if (ackedMs > sinceMs + graceMs) this.#writeReturn(name);
     // Old gossip makes a member seem alive. Each is probed about once a second, by any node.
@@ -187,16 +190,16 @@ export class ForgottenMembers {
 
   #writeReturn(name: string): void {
     const entry = this.#forgotten.get(name)!;
-    const value = { atMs: valueOf(entry, FORGETTING)!.atMs, counter: entry.counter };
-    this.#returned.write(name, encodeMessage(RETURN, value)).catch((error: Error) =>
+    const value = { atMs: decodeValue(entry, FORGET_RECORD)!.atMs, counter: entry.counter };
+    this.#returned.write(name, encodeMessage(RETURN_RECORD, value)).catch((error: Error) =>
       this.#options.log.write("error", "store_failed", error.message, { member: name })
     );
   }
 
   #restore(name: string): void {
-    const member = this.#unheard.get(name);
+    const member = this.#neverSeenAlive.get(name);
     if (member === undefined || this.#isForgotten(name)) return;
-    this.#unheard.delete(name);
+    this.#neverSeenAlive.delete(name);
     this.#options.membership.restore([{ ...member, goneMs: 0 }]);
   }
 
@@ -214,7 +217,7 @@ export class ForgottenMembers {
 }
 
 /** Why a member that is alive or suspect is not forgotten. */
-export function stillUp(
+export function explainNotForgettable(
   { name, state }: { readonly name: string; readonly state: string },
 ): string {
   const remedy = state === "suspect" ? "wait until it is failed" : "stop its daemon first";
@@ -223,6 +226,6 @@ export function stillUp(
 }
 
 /** Undefined if there is no entry, or its value is missing or malformed. */
-function valueOf<T>(entry: Entry | undefined, codec: Codec<T>): T | undefined {
+function decodeValue<T>(entry: Entry | undefined, codec: Codec<T>): T | undefined {
   return entry?.value && tryDecode(codec, entry.value);
 }

@@ -20,22 +20,22 @@ const NAMES_MAX = 3_000;
 const NAMES = list(text({ max: NAME_MAX_BYTES }), NAMES_MAX);
 
 /** What a member knows of some names. */
-export interface Recollection {
-  /** Those that it does not list. */
+export interface MemberLookup {
+  /** The names that the member does not list. */
   readonly unlisted: readonly string[];
-  /** Those that it lists, and has known alive since its start. */
-  readonly witnessed: readonly string[];
-  /** How long it has run with its state, over all restarts. */
+  /** The names that the member lists, and has known alive since its start. */
+  readonly seenAlive: readonly string[];
+  /** How long the member has run with its state, over all restarts. */
   readonly runningMs: number;
-  /** How long it lists a failed member. */
+  /** How long the member lists a failed member. */
   readonly keptMs: number;
 }
 
 /** Asks a member what it knows of some names. */
-export const RECOLLECT: Method<readonly string[], Recollection> = {
+export const LOOK_UP_MEMBERS: Method<readonly string[], MemberLookup> = {
   name: "members.recollect",
   request: NAMES,
-  response: row({ unlisted: NAMES, witnessed: NAMES, runningMs: count(), keptMs: count() }),
+  response: row({ unlisted: NAMES, seenAlive: NAMES, runningMs: count(), keptMs: count() }),
 };
 
 /** Options of `MissedForgetting`. */
@@ -45,9 +45,9 @@ export interface MissedForgettingOptions extends Runtime {
   readonly alive: () => readonly string[];
   /** Whether this node knew a member before its start. */
   readonly wasKnown: (name: string) => boolean;
-  /** See `Recollection`. */
+  /** How long this node has run with its state, over all restarts. */
   readonly runningMs: () => number;
-  /** See `Recollection`. */
+  /** How long this node lists a failed member. */
   readonly keptMs: number;
   readonly calls: PeerCalls;
 }
@@ -63,9 +63,9 @@ export class MissedForgetting {
     this.#options = options;
     this.#timers = new TimerSet(options.timers);
     this.#startMs = options.clock.nowMs();
-    calls.serve(RECOLLECT, (names) => ({
+    calls.serve(LOOK_UP_MEMBERS, (names) => ({
       unlisted: names.filter((name) => membership.member(name) === undefined),
-      witnessed: names.filter((name) => membership.member(name)?.incarnation),
+      seenAlive: names.filter((name) => membership.member(name)?.incarnation),
       runningMs: Math.floor(runningMs()),
       keptMs: Math.min(Math.floor(keptMs), Number.MAX_SAFE_INTEGER),
     }));
@@ -77,11 +77,11 @@ export class MissedForgetting {
     const names = membership.members().filter(({ incarnation }) => incarnation === 0)
       .map(({ name }) => name).slice(0, NAMES_MAX);
     if (names.length === 0 || keptMs === Infinity || this.#timers.closed) return;
-    const answers = await Promise.all(this.#chosen().map((peer) => this.#ask(peer, names)));
+    const answers = await Promise.all(this.#choosePeers().map((peer) => this.#ask(peer, names)));
     if (this.#timers.closed) return;
-    const witnessed = new Set(answers.flatMap((answer) => answer?.witnessed ?? []));
+    const seenAlive = new Set(answers.flatMap((answer) => answer?.seenAlive ?? []));
     for (const name of answers.flatMap((answer) => answer?.unlisted ?? [])) {
-      if (!witnessed.has(name) && membership.member(name)?.incarnation === 0) {
+      if (!seenAlive.has(name) && membership.member(name)?.incarnation === 0) {
         membership.forget(name);
       }
     }
@@ -93,7 +93,7 @@ export class MissedForgetting {
     this.#timers.close();
   }
 
-  #chosen(): string[] {
+  #choosePeers(): string[] {
     const { alive, random } = this.#options;
     const peers = [...alive()];
     return Array.from({ length: ASKED })
@@ -101,12 +101,13 @@ export class MissedForgetting {
   }
 
   /** The answer of a member, without the names that it may never have heard of. */
-  async #ask(peer: string, names: readonly string[]): Promise<Recollection | undefined> {
+  async #ask(peer: string, names: readonly string[]): Promise<MemberLookup | undefined> {
     const { calls, membership, keptMs, wasKnown, clock } = this.#options;
-    const asked = await calls.call(peer, RECOLLECT, names);
+    const asked = await calls.call(peer, LOOK_UP_MEMBERS, names);
     if (!asked.ok) return undefined;
     const answer = asked.response;
-    // A member that joined while this node was down was told of the failed members; of the left ones only since 0.3.0.
+    // A member that joined while this node was down has learned of the failed members.
+    // Not every release passes on those that have left.
     const joinedMeanwhile = !wasKnown(peer) && answer.runningMs > clock.nowMs() - this.#startMs;
     const unlisted = answer.unlisted.filter((name) =>
       answer.runningMs > keptMs ||

@@ -43,13 +43,13 @@ export class OwnTags {
 
   /** The tags in effect. */
   get tags(): Tags {
-    return applied(this.#configured, this.#overrides);
+    return applyOverrides(this.#configured, this.#overrides);
   }
 
   /** Calls `use` with the tags that a configuration gives, and names the changes in its error. */
   withTags<T>(configured: Tags, use: (tags: Tags) => T): T {
     try {
-      return use(applied(configured, this.#overrides));
+      return use(applyOverrides(configured, this.#overrides));
     } catch (error) {
       if (!(error instanceof UsageError) || this.#overrides.length === 0) throw error;
       const changed = tagsLabel(this.#overrides);
@@ -60,7 +60,7 @@ export class OwnTags {
   /** Takes the tags of the configuration, at the start and at each reload. */
   configure(configured: Tags): void {
     this.#configured = configured;
-    const kept = inForce(configured, this.#overrides);
+    const kept = selectValidOverrides(configured, this.#overrides);
     const ended = this.#overrides.filter((override) => !kept.includes(override));
     if (ended.length > 0) {
       this.#overrides = kept;
@@ -94,10 +94,10 @@ export class OwnTags {
         ...(configured !== undefined && { configured }),
       }];
     });
-    allow(applied(this.#configured, overrides));
+    allow(applyOverrides(this.#configured, overrides));
     const error = await this.#store(overrides);
     if (error !== undefined) throw error;
-    this.#overrides = inForce(this.#configured, overrides);
+    this.#overrides = selectValidOverrides(this.#configured, overrides);
   }
 
   #store(overrides: readonly Override[]): ReturnType<Records["put"]> {
@@ -105,13 +105,13 @@ export class OwnTags {
   }
 }
 
-function inForce(configured: Tags, overrides: readonly Override[]): Override[] {
+function selectValidOverrides(configured: Tags, overrides: readonly Override[]): Override[] {
   return overrides.filter((override) => configured.get(override.key) === override.configured);
 }
 
-function applied(configured: Tags, overrides: readonly Override[]): Tags {
+function applyOverrides(configured: Tags, overrides: readonly Override[]): Tags {
   const tags = new Map(configured);
-  for (const { key, value } of inForce(configured, overrides)) {
+  for (const { key, value } of selectValidOverrides(configured, overrides)) {
     if (value === undefined) tags.delete(key);
     else tags.set(key, value);
   }

@@ -76,7 +76,7 @@ export interface NodeOptions {
   /** Keeps the state of this node in its cluster. Default: nothing is published or excluded. */
   readonly cluster?: {
     /** The claim to publish. */
-    readonly word: string;
+    readonly publishedClaim: string;
     /** The members of this node that may be those of another cluster. */
     readonly withheldMembers: WithheldMembers;
     /** Whether a member may be of another cluster. */
@@ -137,7 +137,7 @@ export class Node {
       facts,
       version: VERSION,
       ...(http && { http }),
-      ...(cluster && { cluster: cluster.word }),
+      ...(cluster && { cluster: cluster.publishedClaim }),
       ...(settings.ephemeral && { ephemeral: true }),
     };
     this.membership = new Membership({

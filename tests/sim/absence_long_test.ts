@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { encodeMessage } from "../../lib/base/msgpack_codec.ts";
 import { encodeContent, ENTRY, entryOf, nextContent } from "../../lib/cluster/replication/entry.ts";
-import { FORGETTING, FORGOTTEN } from "../../lib/members/forgotten.ts";
+import { FORGET_RECORD, FORGOTTEN } from "../../lib/members/forgotten.ts";
 import { DaemonWorld, repaired, type WorldDaemon } from "./simulator/daemons.ts";
 
 const SEED = Number(Deno.env.get("ABSENCE_SEED") ?? 1);
@@ -109,7 +109,7 @@ Deno.test("the oldest forgotten names make room for new ones", async () => {
   using world = await DaemonWorld.of(1, { seed: SEED });
   const [node] = world.daemons;
   const rows = Array.from({ length: 2_510 }, (_, atMs) => {
-    const value = encodeMessage(FORGETTING, { atMs, user: "" });
+    const value = encodeMessage(FORGET_RECORD, { atMs, user: "" });
     const change = { collection: FORGOTTEN, key: `old${atMs}`, writer: "n0", value };
     const entry = entryOf(encodeContent(nextContent(undefined, change)));
     return `('replica.${FORGOTTEN}', '${entry.key}', x'${encodeMessage(ENTRY, entry).toHex()}')`;

@@ -2,7 +2,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { nextEntry } from "../../lib/api/entry_changes.ts";
 import { encodeMessage } from "../../lib/base/msgpack_codec.ts";
-import { FORGETTING, FORGOTTEN } from "../../lib/members/forgotten.ts";
+import { FORGET_RECORD, FORGOTTEN } from "../../lib/members/forgotten.ts";
 import { DaemonWorld, type WorldDaemon } from "./simulator/daemons.ts";
 
 const SEEDS = Array.from({ length: Number(Deno.env.get("FORGET_SEEDS") ?? 2) }, (_, seed) => seed);
@@ -18,7 +18,10 @@ async function forget(world: DaemonWorld, at: WorldDaemon): Promise<string | und
   const key = { collection: FORGOTTEN, key: "x" };
   const [current] = await world.until(at.ask({ type: "entry", ...key }), 30_000);
   assert(current?.type === "entry");
-  const value = encodeMessage(FORGETTING, { atMs: Math.floor(at.host.clock.wallMs()), user: "" });
+  const value = encodeMessage(FORGET_RECORD, {
+    atMs: Math.floor(at.host.clock.wallMs()),
+    user: "",
+  });
   const entry = nextEntry(current, { ...key, value });
   const [reply] = await world.until(at.ask({ type: "put_entry", entry, confirm: false }), 30_000);
   return reply?.type;
@@ -127,7 +130,7 @@ Deno.test("a member that retires, joins again and soon fails is not forgotten", 
   using world = new DaemonWorld({ seed: 1 });
   const [, , x] = await start(world);
   for (const isWiped of [false, true]) {
-    const value = encodeMessage(FORGETTING, { atMs: 1, user: "", leaving: true });
+    const value = encodeMessage(FORGET_RECORD, { atMs: 1, user: "", leaving: true });
     await world.until(x.daemon.replication.find(FORGOTTEN).write("x", value), 5_000);
     await world.pass(5_000);
     await world.until(x.stop({ graceMs: 0 }), 30_000);

@@ -4,7 +4,7 @@ import { UsageError } from "../../lib/base/errors.ts";
 import { formatKeyringFile } from "../../lib/cluster/wire/keyring.ts";
 import { SETTLE_MS } from "../../lib/members/cluster_identity.ts";
 import { encodeMessage } from "../../lib/base/msgpack_codec.ts";
-import { FORGETTING, FORGOTTEN } from "../../lib/members/forgotten.ts";
+import { FORGET_RECORD, FORGOTTEN } from "../../lib/members/forgotten.ts";
 import { DaemonWorld, repaired, WorldDaemon } from "./simulator/daemons.ts";
 
 const [STAGING, PRODUCTION, NEW] = [1, 2, 3].map((byte) => new Uint8Array(32).fill(byte));
@@ -164,7 +164,7 @@ Deno.test("a moved machine that cannot reach its new peers runs no old repair", 
 Deno.test("a machine that has left its cluster begins a new one without state", async () => {
   using world = new DaemonWorld({ seed: SEED });
   const [, node] = await cluster(world, "stag", STAGING, 2);
-  const value = encodeMessage(FORGETTING, { atMs: 1, user: "", leaving: true });
+  const value = encodeMessage(FORGET_RECORD, { atMs: 1, user: "", leaving: true });
   await node.daemon.replication.find(FORGOTTEN).write(node.name, value);
   await configure(node, [NEW], []).start();
   await world.pass(10_000);

@@ -7,7 +7,7 @@ import { UsageError } from "../../base/errors.ts";
 import { firstReleaseWith, supports } from "../../base/features.ts";
 import { encodeMessage } from "../../base/msgpack_codec.ts";
 import { nearWord } from "../../base/near_word.ts";
-import { FORGETTING, FORGOTTEN, stillUp } from "../../members/forgotten.ts";
+import { explainNotForgettable, FORGET_RECORD, FORGOTTEN } from "../../members/forgotten.ts";
 import { isPattern, matchesPattern, parseNodePatterns } from "../../model/node_patterns.ts";
 import { isTargeted } from "../../status/member_selection.ts";
 import { compareNames, sortNames } from "../../status/name_list.ts";
@@ -35,7 +35,7 @@ export async function forget(context: CommandContext): Promise<number> {
     if (current.entry === undefined) throw unknownMember(name, members);
   }
   const atMs = Math.floor(context.clock.wallMs());
-  const value = encodeMessage(FORGETTING, { atMs, user: context.user() });
+  const value = encodeMessage(FORGET_RECORD, { atMs, user: context.user() });
   const lines: { node: string; members: MemberReceipt[] }[] = [];
   try {
     for (const key of names) {
@@ -69,7 +69,7 @@ function namesOf(pattern: string, members: readonly MemberInfo[]): string[] {
   if (isPattern(pattern)) {
     throw new UsageError(`no member that is failed or has left matches ${JSON.stringify(pattern)}`);
   }
-  if (matched[0] !== undefined) throw new UsageError(stillUp(matched[0]));
+  if (matched[0] !== undefined) throw new UsageError(explainNotForgettable(matched[0]));
   return [pattern];
 }
 

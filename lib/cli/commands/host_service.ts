@@ -42,10 +42,10 @@ export async function nameOf({ settings }: Configuration): Promise<string> {
   return settings.name ?? defaultName(await hostname(), (settings.advertise ?? settings.bind).port);
 }
 
-/** Where a configuration names a key or peers; undefined if it is for no cluster. */
+/** Where a configuration names a key, peers or an id; undefined if it is for no cluster. */
 export function clusterSource({ given }: Configuration): string | undefined {
   return given.find(({ name, texts }) =>
-    /^(keyring-file|encrypt|peers)$/.test(name) && texts.join("")
+    /^(keyring-file|encrypt|peers|cluster-id)$/.test(name) && texts.join("")
   )?.source;
 }
 

@@ -9,7 +9,7 @@ import { printable } from "../../base/printable.ts";
 import { SETUP_MACHINE } from "../../deno/host/setup_machine.ts";
 import { runsInUnit, systemctl, unitProperty } from "../../deno/host/systemd_unit.ts";
 import { exists } from "../../deno/storage/exists.ts";
-import { FORGETTING, FORGOTTEN } from "../../members/forgotten.ts";
+import { FORGET_RECORD, FORGOTTEN } from "../../members/forgotten.ts";
 import { receiptsText } from "../schedule_output.ts";
 import { signerOf } from "../signed_submission.ts";
 import { warn } from "../slips.ts";
@@ -59,7 +59,7 @@ export async function leave(context: CommandContext): Promise<number> {
   context.print(`stopped and disabled the service${removed}\n`);
   const source = await configuration().then(clusterSource, () => undefined);
   if (source !== undefined) {
-    warn(context, `${source} still has a cluster key or peers: remove them`);
+    warn(context, `${source} still has a cluster key, peers or a cluster-id: remove them`);
   }
   if (isTold) return EXIT_STATUS.ok;
   const why = state === "active" ? "no other member has the change" : "the daemon did not run";
@@ -74,7 +74,7 @@ async function announce(context: CommandContext): Promise<boolean> {
   const members = await apiOf(context).members();
   const { name: key } = members.find(({ self }) => self)!;
   const atMs = Math.floor(context.clock.wallMs());
-  const value = encodeMessage(FORGETTING, { atMs, user: context.user(), leaving: true });
+  const value = encodeMessage(FORGET_RECORD, { atMs, user: context.user(), leaving: true });
   const current = await apiOf(context).entry(FORGOTTEN, key);
   const change = { collection: FORGOTTEN, key, value };
   const written = await writerOf(context, signer).write(current, change);

@@ -58,6 +58,9 @@ const UNIT_FILE = `/etc/systemd/system/${UNIT}`;
 const PROGRAM_FOLDERS = ["/usr/local/bin", "/usr/bin"];
 /** AES-256. */
 const CLUSTER_KEY_BYTES = 32;
+const CLUSTER_ID_BYTES = 8;
+/** The default of `state-dir` for the service. */
+const STATE_DIRECTORY = "/var/lib/gossipcheck";
 const TOKEN_PEERS_MAX = 5;
 const POLL_MS = 250;
 /** The members that are asked to answer a new node, and how often; a call takes up to 5 s. */
@@ -69,7 +72,7 @@ export async function init(context: CommandContext): Promise<number> {
   const { label = "" } = context.settings;
   if (present === undefined) {
     const keys = [context.random.bytes(CLUSTER_KEY_BYTES)];
-    return await setUp(context, { peers: [], label, keys });
+    return await setUp(context, { peers: [], label, keys, id: await makeClusterId(context) });
   }
   const { settings } = present.configuration;
   if (settings.peers.length > 0) {
@@ -84,6 +87,25 @@ export async function init(context: CommandContext): Promise<number> {
   return await keepRunning(context, present, []);
 }
 
+/**
+ * The id of a new cluster; undefined on a host that has state. Under a new id the daemon would set that
+ * state aside, and stop the schedules of a host that has run alone so far.
+ */
+async function makeClusterId(context: CommandContext): Promise<string | undefined> {
+  const { stateDirectory = STATE_DIRECTORY } = (await configuration()).settings;
+  if (stateDirectory === "none" || !SETUP_MACHINE.hasFiles(stateDirectory)) {
+    return context.random.bytes(CLUSTER_ID_BYTES).toHex();
+  }
+  warn(
+    context,
+    `${
+      printable(stateDirectory)
+    } holds earlier state, so no cluster-id is written: the node keeps ` +
+      "its schedules unless it has left their cluster, and logs its id as cluster_identified",
+  );
+  return undefined;
+}
+
 /** Joins the cluster of the token on stdin. Returns the exit status; raises as `init` does. */
 export async function join(context: CommandContext): Promise<number> {
   const present = await presentCluster();
@@ -92,7 +114,8 @@ export async function join(context: CommandContext): Promise<number> {
   }
   const token = parseJoinToken(decodeText(await readCheckFile("-")).text);
   if (present === undefined) return await setUp(context, token);
-  const isSame = token.label === present.configuration.settings.label &&
+  const { label, clusterId = token.id } = present.configuration.settings;
+  const isSame = token.label === label && (token.id === undefined || token.id === clusterId) &&
     present.keys.some((key) => token.keys.some((other) => equals(key, other)));
   if (isSame) return await keepRunning(context, present, token.peers);
   const difference = "the token is of another one, or older than its key";
@@ -102,7 +125,8 @@ export async function join(context: CommandContext): Promise<number> {
 /** Prints a join token. Returns the exit status; raises `UsageError` and `UnreachableError`. */
 export async function joinToken(context: CommandContext): Promise<number> {
   const configured = await configuration();
-  const { label, trustedKeysFile } = configured.settings;
+  // An id that the members have only agreed on may still change, so no new host may fix it.
+  const { label, clusterId: id, trustedKeysFile } = configured.settings;
   const keys = keysOf(configured);
   if (keys === undefined) {
     throw new UsageError(
@@ -120,7 +144,7 @@ export async function joinToken(context: CommandContext): Promise<number> {
     warn(context, "the token does not hold trusted-keys: set that on the new host before it joins");
   }
   const peers = addresses.map(formatAddress);
-  context.print(`${formatJoinToken({ peers, label, keys })}\n`);
+  context.print(`${formatJoinToken({ peers, label, keys, id })}\n`);
   return EXIT_STATUS.ok;
 }
 
@@ -329,12 +353,13 @@ async function requireReached(
 }
 
 /** The text of the configuration: YAML whose values are JSON. */
-function clusterFile({ settings }: CommandContext, { peers, label }: JoinToken): string {
+function clusterFile({ settings }: CommandContext, { peers, label, id }: JoinToken): string {
   const { nodeName, nodeTags, advertise, ephemeral } = settings;
   return Object.entries({
     "keyring-file": KEYRING_FILE,
     peers: peers.length === 0 ? undefined : peers,
     label: label || undefined,
+    "cluster-id": id,
     name: nodeName,
     advertise: advertise && formatAddress(advertise),
     tags: nodeTags && Object.fromEntries(nodeTags),

@@ -59,8 +59,8 @@ export interface MemberMeta {
 
 /**
  * Encodes this node's metadata. Within `META_MAX_BYTES` it has the facts, the HTTP endpoint, the
- * cluster and the release, in this order of preference: targets depend on the facts, nothing depends on
- * the release. Raises `UsageError` if a tag has the reserved name or if the tags do not fit even then.
+ * cluster and the release, in this order of preference: targets depend on the facts, and `supports`
+ * has a safe answer for a member without a release. Raises `UsageError` if a tag has the reserved name or if the tags do not fit even then.
  */
 export function encodeMeta(tags: ReadonlyMap<string, string>, presence?: Presence): Uint8Array {
   // The decoder refuses a map with the second one.

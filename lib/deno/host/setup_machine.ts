@@ -8,6 +8,14 @@ import { errorText, HostError } from "../../base/errors.ts";
 export const SETUP_MACHINE = {
   isRoot: (): boolean => Deno.uid() === 0,
   readsTerminal: (): boolean => Deno.stdin.isTerminal(),
+  /** Whether a folder exists, can be read and is not empty. */
+  hasFiles: (path: string): boolean => {
+    try {
+      return Array.from(Deno.readDirSync(path)).length > 0;
+    } catch {
+      return false;
+    }
+  },
   /** Creates a folder and its parents, unless it exists. */
   makeFolder: (path: string, mode: number): void =>
     change(path, () => Deno.mkdirSync(path, { recursive: true, mode })),

@@ -9,7 +9,7 @@ import {
   VERSIONS,
 } from "../../../lib/cluster/replication/methods.ts";
 import { CONNECT_BACK } from "../../../lib/members/connect_back.ts";
-import { RECOLLECT } from "../../../lib/members/missed_forgetting.ts";
+import { LOOK_UP_MEMBERS } from "../../../lib/members/missed_forgetting.ts";
 import { UsageError, WireError } from "../../../lib/base/errors.ts";
 import { BARS } from "../../../lib/fleet/availability.ts";
 import { SUMMARY } from "../../../lib/fleet/codec.ts";
@@ -107,7 +107,7 @@ const publication = { session: "1f", sequence: 1, validMs: 9, summary: Uint8Arra
 export const SCHEDULE_DECODERS: readonly Subject[] = [
   call(CURRENCY, true, "ready"),
   call(CONNECT_BACK, true, true),
-  call(RECOLLECT, ["a"], { unlisted: ["a"], witnessed: [], runningMs: 1, keptMs: 1 }),
+  call(LOOK_UP_MEMBERS, ["a"], { unlisted: ["a"], seenAlive: [], runningMs: 1, keptMs: 1 }),
   call(COMPARE, [{ name: key.name, digest: entry.hash }], [key.name]),
   call(VERSIONS, key.name, [entry]),
   call(FETCH, key, entry),
