@@ -67,10 +67,21 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
     assertStringIncludes(first, "PASS  3 nodes answered");
   });
 
+  await test.step("init makes an id, which the token brings to each host", async () => {
+    const { id } = parseJoinToken(token);
+    assertMatch(id, /^[0-9a-f]{16}$/);
+    for (const host of hosts.all) {
+      assertStringIncludes(
+        await host.sh("cat /etc/gossipcheck/config.d/cluster.yaml"),
+        `cluster-id: "${id}"`,
+      );
+    }
+  });
+
   await test.step("init and join can be repeated, and refuse what differs", async () => {
     const pids = () => Promise.all([web, db].map((host) => property(host, "MainPID")));
     const before = await pids();
-    const foreign = formatJoinToken({ ...parseJoinToken(token), keys: [new Uint8Array(32)] });
+    const changed = (changes: object) => formatJoinToken({ ...parseJoinToken(token), ...changes });
     for (
       const [host, line, input, code, text] of [
         [web, "init -label prod -tags role=web", "", 0, "nothing was changed"],
@@ -80,7 +91,9 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
         [web, "init", "", 2, 'its label is another: to stay in it, give -label "prod"'],
         [db, "init -label prod", "", 2, "it has joined one"],
         [db, "join -tags role=web", token, 2, "-tags differs"],
-        [db, "join", foreign, 2, "the token is of another one"],
+        [db, "join", changed({ id: undefined }), 0, "nothing was changed"],
+        [db, "join", changed({ keys: [new Uint8Array(32)] }), 2, "the token is of another one"],
+        [db, "join", changed({ id: "1".repeat(16) }), 2, "the token is of another one"],
       ]
     ) {
       const result = await gcheck(host, line, input);
@@ -119,6 +132,26 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
     assertStringIncludes(await spare.sh("gcheck leave"), "has left already");
     await spare.sh(`echo ${token} | gcheck join`);
     await awaitMembers(web, 3);
+  });
+
+  await test.step("a host with state starts a cluster without an id, and moves back", async () => {
+    await spare.sh("gcheck leave");
+    assertStringIncludes((await gcheck(spare, "init")).stderr, "no cluster-id is written");
+    assertEquals(parseJoinToken(await spare.sh("gcheck join-token")).id, undefined);
+    await spare.sh(`gcheck leave; echo ${token} | gcheck join`);
+    await awaitMembers(web, 3);
+    const moves = "journalctl -u gossipcheck -o cat | grep -c 'was moved to another cluster'";
+    assertEquals(await spare.sh(moves), "2");
+    await spare.sh(`echo 'cluster-id: "${"1".repeat(16)}"' >/etc/gossipcheck/config.d/id.yaml
+      systemctl reload gossipcheck; rm /etc/gossipcheck/config.d/id.yaml`);
+    await eventually(
+      async () =>
+        assertStringIncludes(
+          await spare.sh("journalctl -u gossipcheck -o cat"),
+          "cluster-id has changed",
+        ),
+      WAIT,
+    );
   });
 
   await test.step("an account of the group repairs all hosts, and no other account", async () => {

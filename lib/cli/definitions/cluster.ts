@@ -113,7 +113,7 @@ export const CLUSTER_COMMANDS = {
   "join-token": defineCommand({
     brief: "print a token for join",
     summary: "print the secret line with which gcheck join adds a host to this cluster",
-    details: "The line holds addresses of members, the label and the cluster keys. It lets its " +
+    details: "The line holds addresses of members, the label, the id and the keys. It lets its " +
       "holder run commands on the nodes. Exit status: 0 it was printed, 2 the configuration has " +
       "no key or cannot be read, 4 no daemon.",
     examples: ["join-token | ssh web-2 sudo gcheck join"],
