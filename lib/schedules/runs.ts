@@ -10,7 +10,8 @@
  * not go down while a service is missing here. Its further repairs use that lease.
  *
  * A repair may change what other checks have found. So in a stage, the first repair of each check
- * makes the run provisional, and another one follows at once.
+ * makes the run provisional, and another one follows at once. One also follows after a rollback, whose repairs
+ * undo what the withdrawn version has done.
  * @module
  */
 import {
@@ -256,7 +257,9 @@ export class Runs {
     if (!round.isPublished || disarm !== undefined) publish();
     const last = this.#last!;
     const leavesChecks = round !== last && (latest !== last.latest || this.#hasOrphans(latest));
-    if (leavesChecks || last.isEarly && repairsInStage(last.schedule)) this.#listener.undecided();
+    if (leavesChecks || last.isEarly && rerunsAfterRepair(last.schedule)) {
+      this.#listener.undecided();
+    }
   }
 
   #begin(schedule: Schedule): RunState {
@@ -308,6 +311,12 @@ export class Runs {
     this.#listener.published(schedule, held.filter(({ check }) => !this.#undecided.has(check)));
     return ran;
   }
+}
+
+/** Whether the first repair of each check is followed by a further run of all checks. */
+function rerunsAfterRepair(schedule: Schedule): boolean {
+  const { versions, definition } = schedule;
+  return repairsInStage(schedule) || !!versions.isRollback && definition.timing.type === "every";
 }
 
 /** Whether this node repairs as part of a stage. A stage of a cron schedule runs no actions. */

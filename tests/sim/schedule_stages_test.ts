@@ -28,6 +28,22 @@ for (const repairMs of [10, 2_000]) {
   });
 }
 
+Deno.test("after a rollback, a check that the old version's repair has mended passes", async () => {
+  using world = await DaemonWorld.of(1);
+  const [node] = world.daemons;
+  await node.addSchedule("base", "-every 1h", { ...repaired("m"), ...check("ok") });
+  await world.pass(2_000);
+  await node.addSchedule("base", "-every 1h", check("ok"));
+  await world.pass(2_000);
+  node.break("m");
+  node.break("ok");
+  node.machine.onRepaired = () => node.mend("ok");
+  await node.gcheck("schedule rollback base");
+  await world.pass(10_000);
+  const { status, stdout } = await node.gcheck("status");
+  assertEquals([status, world.repairs.length], [0, 1], stdout);
+});
+
 Deno.test("a check that needs its repair in every run does not hold up a stage", async () => {
   using world = await DaemonWorld.of(1);
   const [node] = world.daemons;

@@ -96,7 +96,8 @@ async function judgeMember(
     .flatMap((event) => event.type === "repair" ? event.result : []);
   return failing.map(({ result, held }) => {
     const repair = held && repairs.findLast(({ check }) => check === result.check);
-    return { node, check: result.check, reason: failureText(repair ?? result) };
+    const shown = repair && !isSuccess(repair.outcome) ? repair : result;
+    return { node, check: result.check, reason: failureText(shown) };
   });
 }
 
