@@ -197,7 +197,7 @@ export interface StateRecord {
   readonly partial?: true;
   /** The command of `gcheck run`, cut at 1 KiB; absent for a check file. */
   readonly command?: string;
-  /** Absent if its client or its origin is of version 0.1.0. */
+  /** Absent if its client or its origin is too old to name it. */
   readonly sender?: SenderRecord;
   /** The members that it is for. */
   readonly target: TargetRecord;
@@ -281,8 +281,8 @@ export interface MemberRecord {
   /** Whether it accepts batches. */
   readonly gossipcheck: boolean;
   /**
-   * Its version of gossipcheck, such as `0.2.0`. Absent if it publishes none (version 0.1.0, or tags
-   * that leave no room), and for all members if the daemon that replied is of version 0.1.0.
+   * Its version of gossipcheck. Absent if its tags leave no room for it, or if the member or the
+   * daemon that replied is too old to publish versions.
    */
   readonly version?: string;
   /** True if it runs with `-ephemeral`. */

@@ -217,6 +217,20 @@ Deno.test("links between documents lead to files and headings that exist", () =>
   }
 });
 
+Deno.test("old releases are named only where an upgrade or the protocol is described", () => {
+  const allowed = ["CHANGELOG.md", "docs/protocol.md", "docs/upgrading.md"];
+  const { version } = JSON.parse(text("deno.json"));
+  const releases = Array.from(text("CHANGELOG.md").matchAll(/^## (\d\S+)/gm), ([, name]) => name);
+  const old = [...releases.filter((name) => name !== version), "07511d8"];
+  assertGreater(old.length, 3);
+  const pattern = new RegExp(`(?<![\\w.])(${old.join("|").replaceAll(".", "\\.")})(?!\\.?\\d)`);
+  const pages = FILES.filter((path) => path.endsWith(".md") && !allowed.includes(path));
+  const found = pages.flatMap((path) =>
+    text(path).split("\n").filter((line) => pattern.test(line)).map((line) => `${path}: ${line}`)
+  );
+  assertEquals(found, [], "move these to docs/upgrading.md");
+});
+
 Deno.test("every task that a document names is there", () => {
   const tasks = Object.keys(JSON.parse(text("deno.json")).tasks);
   for (const path of FILES.filter((one) => one.endsWith(".md"))) {
