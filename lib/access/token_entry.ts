@@ -50,7 +50,7 @@ export interface TokenInfo extends TokenGrant {
   readonly refusal?: string;
 }
 
-/** A grant as it travels. Release 0.2.0 reads only its own roles, and skips `later`. */
+/** A grant as it travels. A daemon without `scoped_tokens` reads only its own roles, and skips `later`. */
 export interface SentGrant extends Pick<TokenGrant, "createdAtMs" | "author"> {
   readonly role: "view" | "check" | "admin";
   readonly later?: Pick<TokenGrant, "role" | "expiresAtMs" | "paths">;
@@ -71,7 +71,7 @@ export const GRANT_FIELDS: Fields<SentGrant> = {
   })),
 };
 
-/** A value with its grant as it travels. It has `later` unless release 0.2.0 enforces all of it. */
+/** A value with its grant as it travels. It has `later` unless a daemon without `scoped_tokens` enforces all of it. */
 export function sentGrant<T extends TokenGrant>(
   { role, expiresAtMs, paths, ...rest }: T,
 ): Omit<T, "role" | "expiresAtMs" | "paths"> & Pick<SentGrant, "role" | "later"> {
@@ -95,7 +95,7 @@ const KEY = checked(bytes({ max: TOKEN_KEY_BYTES }), (key, at) => {
 const { later, ...FIRST_FIELDS } = GRANT_FIELDS;
 
 /**
- * A token that release 0.2.0 would take for more than it is has its stored key behind `later`, and in
+ * A token that a daemon without `scoped_tokens` would take for more than it is has its stored key behind `later`, and in
  * the first place one that no proof matches. So such a node accepts the entry, which replaces any
  * earlier token of that name and is forwarded, but it never accepts the token.
  */

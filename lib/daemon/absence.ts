@@ -18,7 +18,7 @@ export interface MembersBeforeOptions {
   /** Read at once: no member may have joined yet. */
   readonly known: KnownMembers | undefined;
   readonly peers: PeerView;
-  /** False for members of 0.1.0, and for those of other programs. */
+  /** False for members without the feature `calls`, and for those of other programs. */
   readonly holdsEntries: (name: string) => boolean;
   /** Whether a member is of another cluster. */
   readonly excludes: (name: string) => boolean;

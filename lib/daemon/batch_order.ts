@@ -64,7 +64,7 @@ export function startBatchOrder(options: BatchOrderOptions): BatchOrder {
     batches,
     isUnderway: async ({ id, origin }) => {
       const result = await calls.call(origin.name, IS_UNDERWAY, id);
-      // A batch of release 0.1.0 that started on time overlaps with later ones, as it does there.
+      // An origin without `calls` orders no batches: if its batch started on time, later ones may overlap.
       return result.ok ? result.response : result.failure === "unsupported";
     },
     cutoff: saved && decodeMessage(saved[1], { codec: CUTOFF, what: "the order of batches" }),

@@ -217,7 +217,7 @@ export class Arbiter {
     return { ...known, problem: truncateUtf8(error.message, REASON_MAX_BYTES).text };
   }
 
-  /** A caller without a roster is of release 0.2.0, and counts the arbiters of the definition. */
+  /** A caller without a roster lacks `arbiter_succession`, and counts the arbiters of the definition. */
   #isChanging(schedule: Schedule, roster: string | undefined): boolean {
     const { rosters, seats } = this.#options;
     const { id, seats: present } = rosters.current(schedule);

@@ -26,7 +26,7 @@ export interface MemberInfo {
   readonly tags: Readonly<Record<string, string>>;
   /** Its facts; absent if it has published none. */
   readonly facts?: Readonly<Record<string, string>>;
-  /** Its release; absent if it publishes none, as 0.1.0 does. */
+  /** Its release; absent if it publishes none. Ask `supports` what that release can do. */
   readonly version?: string;
   /** Whether it runs with `-ephemeral`. */
   readonly ephemeral?: boolean;

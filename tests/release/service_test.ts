@@ -142,16 +142,6 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
     await awaitMembers(web, 3);
     const moves = "journalctl -u gossipcheck -o cat | grep -c 'was moved to another cluster'";
     assertEquals(await spare.sh(moves), "2");
-    await spare.sh(`echo 'cluster-id: "${"1".repeat(16)}"' >/etc/gossipcheck/config.d/id.yaml
-      systemctl reload gossipcheck; rm /etc/gossipcheck/config.d/id.yaml`);
-    await eventually(
-      async () =>
-        assertStringIncludes(
-          await spare.sh("journalctl -u gossipcheck -o cat"),
-          "cluster-id has changed",
-        ),
-      WAIT,
-    );
   });
 
   await test.step("an account of the group repairs all hosts, and no other account", async () => {

@@ -26,7 +26,7 @@ export async function tags(context: CommandContext): Promise<number> {
     context.settings;
   const changes = changesOf(words);
   const signer = await signerOf(context);
-  // Also without a signer: a daemon of 0.1.0 is then named as too old.
+  // Also without a signer: a daemon without `tag_changes` is then named as too old.
   const place = await apiOf(context).ask({ type: "precedence" });
   const members = await apiOf(context).members();
   const nodes = target.nodes ?? members.filter(({ self }) => self).map(({ name }) => name);

@@ -41,6 +41,6 @@ export interface PeerCalls {
     request: Request,
     timeoutMs?: number,
   ): Promise<CallResult<Response>>;
-  /** Whether a member's release has calls at all; 0.1.0 and other memberlist nodes have none. */
+  /** Whether a member has the feature `calls`, by the protocol that it publishes. Other memberlist nodes do not. */
   supports(name: string): boolean;
 }

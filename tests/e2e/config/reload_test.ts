@@ -34,6 +34,10 @@ Deno.test("SIGHUP applies tags, peers, policy and keys together or not at all", 
   assertStringIncludes(await reload(one), "absent does not exist; the previous settings stay");
   assertEquals((await one.members()).get("one")?.tags, { role: "web" });
 
+  configure(`tags: {role: db}\n${peers}\ncluster-id: ${"a".repeat(16)}`);
+  assertStringIncludes(await reload(one), "cluster-id has changed, which needs a restart");
+  assertEquals((await one.members()).get("one")?.tags, { role: "web" });
+
   configure(`tags: {role: db}\n${peers}\nno-actions: true\nlabel: other`);
   assertStringIncludes(await reload(one), "change only at a restart: label");
   await eventually(() => {

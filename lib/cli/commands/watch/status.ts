@@ -55,7 +55,7 @@ export async function history(context: CommandContext): Promise<number> {
     throw new UsageError(`the name is ${length} bytes long; maximum ${CHECK_FILTER_MAX_BYTES}`);
   }
   const period = periodOf(context.clock.wallMs(), since, until);
-  // Scripts for release 0.2.0 expect only events of checks and members.
+  // Scripts from before `-timeline` expect only events of checks and members.
   const timeline = context.settings.timeline || context.settings.output === "text";
   const query = { ...period, edits: timeline, timeline, nodes, ...(check && { check }) };
   const api = apiOf(context);
