@@ -1,22 +1,35 @@
 /**
  * Handles the errors that no code has caught: exceptions in callbacks, and unhandled rejections.
  *
- * An error that has passed through the daemon's own code has cut a step of a protocol short, so its
- * state cannot be trusted, and the daemon must end. An error in a timer or an event handler of a
- * library, of the runtime or of the HTTP server has changed none of that state. The stack trace tells
- * the two apart; `AsyncLocalStorage` cannot, since Deno leaves the context before it reports the error.
+ * Such an error may have cut a step of a protocol short, so the daemon's state cannot be trusted, and
+ * it must end. It survives only an error that stayed within one of `LIBRARIES`, which hold none of that
+ * state. The stack trace shows that; `AsyncLocalStorage` cannot, since Deno leaves the context before
+ * it reports the error.
  * @module
  */
 
 /** Frames that a stack trace keeps. With V8's 10, those of a library can hide its caller. */
 const STACK_FRAMES = 64;
 
+/** The libraries with timers or event handlers of their own, by a frame in a bundle or the sources. */
+const LIBRARIES: readonly RegExp[] = [
+  // The HTTP server.
+  /\/server\.js:|\/lib\/http\/[\w/]+\.ts:|\/(hono|prom-client)\/\d+\.\d+\.\d+\//,
+  // Mail.
+  /\/nodemailer(\.js:|\/\d+\.\d+\.\d+\/)/,
+  // The sockets of `node:tls` and `node:net`, which some checks and receivers use.
+  /\b(node:|ext:deno_node\/)([\w/]+\/)?(net|_?tls\w*|tcp_wrap|stream_wrap|stream_base_commons)[.:]/,
+];
+
+/** A frame of Deno or of V8, which any code may have called. */
+const RUNTIME_FRAME = /(^|[ (])(ext|node):|\((<anonymous>|index \d+)\)$/;
+
 /** What to do with an uncaught error. */
 export interface UncaughtHandlers {
-  /** For an error that has passed through the daemon's own code. */
-  readonly own: (error: unknown) => void;
-  /** For any other. `place` is the first frame of its stack trace, if it has one. */
+  /** For an error that stayed within a library. `place` is the first frame of its stack trace. */
   readonly foreign: (error: unknown, place: string | undefined) => void;
+  /** For any other. */
+  readonly own: (error: unknown) => void;
 }
 
 /** From now on, each uncaught error goes to one of the handlers, and does not end the process. */
@@ -24,22 +37,19 @@ export function handleUncaught(handlers: UncaughtHandlers): void {
   Error.stackTraceLimit = STACK_FRAMES;
   const handle = (event: Event, error: unknown) => {
     event.preventDefault();
-    const frames = framesOf(error);
-    if (frames.some(ownFrameTest())) handlers.own(error);
-    else handlers.foreign(error, frames[0]);
+    if (isLibraryError(error)) handlers.foreign(error, framesOf(error)[0]);
+    else handlers.own(error);
   };
   globalThis.addEventListener("unhandledrejection", (event) => handle(event, event.reason));
   globalThis.addEventListener("error", (event) => handle(event, event.error));
 }
 
-/**
- * Makes the test of whether a frame is the daemon's own. In a bundle that code is one script, and the
- * HTTP server and the libraries with callbacks are others. In the sources it is `lib/` without `http/`.
- */
-function ownFrameTest(): (frame: string) => boolean {
-  const script = /\w+:\/\/.*(?=:\d+:\d+)/.exec(framesOf(new Error())[0] ?? "")?.[0] ?? "";
-  const own = script.replace(/deno\/process\/uncaught_errors\.ts$/, "");
-  return (frame) => frame.includes(own) && !frame.includes(`${own}http/`);
+/** Whether the stack trace of an error has frames of `LIBRARIES`, and otherwise only of the runtime. */
+export function isLibraryError(error: unknown): boolean {
+  const frames = framesOf(error);
+  const isOfLibrary = (frame: string) => LIBRARIES.some((library) => library.test(frame));
+  return frames.some(isOfLibrary) &&
+    frames.every((frame) => isOfLibrary(frame) || RUNTIME_FRAME.test(frame));
 }
 
 function framesOf(error: unknown): string[] {

@@ -22,16 +22,33 @@ function messagesOf(node: GossipcheckNode, name: string): string[] {
 
 Deno.test("errors that a library leaves uncaught are logged", HOOKED, async () => {
   await using cluster = new TestCluster();
-  const fault = `setTimeout(() => { throw new TypeError("in a timer"); });
-    Promise.reject(new Error("in a promise"));
-    Promise.reject("no error");
-    queueMicrotask(() => new EventEmitter().emit("error", new Error("in an emitter")));`;
-  const node = await start(cluster, fault, 'import { EventEmitter } from "node:events"');
+  const library = cluster.path("nodemailer.js");
+  Deno.writeTextFileSync(
+    library,
+    `import { EventEmitter } from "node:events";
+    export function fail() {
+      setTimeout(() => { throw new TypeError("in a timer"); });
+      setTimeout(() => void Promise.reject(new Error("in a promise")));
+      queueMicrotask(() => new EventEmitter().emit("error", new Error("in an emitter")));
+    }`,
+  );
+  const node = await start(cluster, "fail()", `import { fail } from "file://${library}"`);
   node.signal("SIGUSR2");
-  const all = ["in a promise", "in a timer", "in an emitter", "no error"];
+  const all = ["in a promise", "in a timer", "in an emitter"];
   await eventually(() => assertEquals(messagesOf(node, "library_failed"), all));
   assertEquals((await node.gcheck(["run", "true"])).code, 0);
   await node.leave();
+});
+
+Deno.test("an error that names no library ends the daemon", HOOKED, async () => {
+  for (const fault of ['Deno.readFile("/nonexistent")', 'Promise.reject("no error")']) {
+    await using cluster = new TestCluster();
+    const node = await start(cluster, fault);
+    node.signal("SIGUSR2");
+    const last = await node.lines.wait((line) => !line.startsWith("{"), { what: "its last line" });
+    assertMatch(last, /^gossipcheckd: internal error: /);
+    assertEquals((await node.status).code, 1);
+  }
 });
 
 Deno.test("an error in a timer of the HTTP server is logged", HOOKED, async () => {
