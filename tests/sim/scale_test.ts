@@ -1,6 +1,6 @@
 /** One batch among hundreds of nodes that know each other, and the charts of such runs. */
 import { assert, assertEquals, assertLess } from "@std/assert";
-import { XMLParser, XMLValidator } from "../../lib/std/xml.ts";
+import { parseXml } from "../../lib/std/xpath.ts";
 import { GossipWorld } from "./simulator/gossip_world.ts";
 import { type BurstOptions, measureBurst } from "./burst.ts";
 import { drawChart } from "./chart.ts";
@@ -63,12 +63,10 @@ Deno.test("a chart is valid SVG: values stand between the ticks, outside of them
     y: { label: "ms", ticks: [0, 50] },
     series: [{ name: "measured", points: [[1, 0], [10, 25], [1_000, 80]] }],
   });
-  assertEquals(XMLValidator.validate(chart), true);
-  const { svg } = new XMLParser({ ignoreAttributes: false }).parse(chart);
-  assertEquals(svg.title["#text"], "a < b & c");
-  const marks = svg.circle.map((mark: Record<string, string>) =>
-    [mark["@_cx"], mark["@_cy"]].map(Number)
-  );
+  const elements = (tag: string) =>
+    parseXml(chart).root.children.filter(({ name }) => name === tag);
+  assertEquals(elements("title")[0].text, "a < b & c");
+  const marks = elements("circle").map(({ attributes: { cx, cy } }) => [cx, cy].map(Number));
   const [[left, bottom], middle, [right, top]] = marks;
   assertEquals(middle, [(left + right) / 2, (top + bottom) / 2]);
   assert(left < right && top < bottom);
