@@ -4,7 +4,7 @@
 #   curl -fsSL "$URL/install.sh" | GOSSIPCHECK_BASE_URL="$URL" sh
 #   GOSSIPCHECK_GIT_URL="$URL" sh install.sh
 #
-#   GOSSIPCHECK_BASE_URL     URL of a copy of dist/release/, such as https://host/path
+#   GOSSIPCHECK_BASE_URL     URL of the files of a release, such as https://host/path
 #   GOSSIPCHECK_SUMS         the release's SHA256SUMS as a local file, in place of that of the server
 #   GOSSIPCHECK_GIT_URL      repository to clone and build; needs git, and Deno or npx
 #   GOSSIPCHECK_GIT_REF      its branch or tag; default: the default branch
@@ -240,8 +240,15 @@ build_from_git() {
 
 download_executable() {
   target=$(platform)
-  fetch_sums "$target/SHA256SUMS"
-  fetch_verified "$target/gossipcheck"
+  # A release on GitHub has no folders. Older releases, and copies of one folder, have no other files.
+  (fetch_sums SHA256SUMS) 2>/dev/null || fetch_sums "$target/SHA256SUMS"
+  case $(awk '{ sub(/^[*]/, "", $2); printf " %s ", $2 }' "$work/SHA256SUMS") in
+    *" gossipcheck-$target "*) path=gossipcheck-$target ;;
+    *" gossipcheck "* | *" $target/gossipcheck "*) path=$target/gossipcheck ;;
+    *) fail "SHA256SUMS does not list gossipcheck-$target: nothing was installed" ;;
+  esac
+  fetch_verified "$path"
+  [ -e "$work/gossipcheck" ] || mv "$work/$path" "$work/gossipcheck"
   is_executable ||
     fail "gossipcheck cannot be started: it is no program for $target: nothing was installed"
   chmod 755 "$work/gossipcheck"

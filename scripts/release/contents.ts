@@ -6,7 +6,6 @@ import { dirname, join } from "@std/path";
 import { gzipSync } from "node:zlib";
 import { COMPLETION_SCRIPTS } from "../../lib/cli/completion/scripts.ts";
 import { manPages } from "../docs/man_pages.ts";
-import { thirdPartyLicences } from "./licences.ts";
 
 /** The folder of the documents. */
 export const DOCUMENTS = "share/doc/gossipcheck";
@@ -42,17 +41,21 @@ function copies(): [string, string][] {
 }
 
 /** The content of all regular files but the executable, by their paths. */
-async function files(): Promise<Map<string, Uint8Array | string>> {
+async function files(licences: string): Promise<Map<string, Uint8Array | string>> {
   const all = new Map<string, Uint8Array | string>(Object.entries(COMPLETIONS));
   for (const [path, source] of copies()) all.set(path, await Deno.readFile(source));
   for (const [path, page] of manPages(new Date())) {
     all.set(`share/man/${path}.gz`, gzipSync(page, { level: 9 }));
   }
-  return all.set(`${DOCUMENTS}/third-party-licences`, await thirdPartyLicences());
+  return all.set(`${DOCUMENTS}/third-party-licences`, licences);
 }
 
 /** Writes all files below `tree`, with the modes that they are installed with; returns their paths. */
-export async function writeTree(tree: string, executable: string): Promise<string[]> {
+export async function writeTree(
+  tree: string,
+  executable: string,
+  licences: string,
+): Promise<string[]> {
   const paths: string[] = [];
   const place = async (path: string) => {
     paths.push(path);
@@ -62,7 +65,7 @@ export async function writeTree(tree: string, executable: string): Promise<strin
   const program = await place("bin/gossipcheck");
   await Deno.copyFile(executable, program);
   await Deno.chmod(program, 0o755);
-  for (const [path, content] of await files()) {
+  for (const [path, content] of await files(licences)) {
     const file = await place(path);
     const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
     await Deno.writeFile(file, bytes);

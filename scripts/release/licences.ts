@@ -1,18 +1,22 @@
 /**
- * The licences of what the executable contains: Deno's runtime, and the npm packages that
- * `lib/std/` names, with their dependencies.
+ * The licences of what the executable contains: Deno's runtime, and the npm packages whose code is in
+ * the bundle, as its source maps show.
  * @module
  */
-import { join } from "@std/path";
+import { join, resolve } from "@std/path";
+import { BUNDLE } from "../build/compile.ts";
 import { BuildError, outputOf } from "../build/steps.ts";
 
-/** A package as `deno info --json` describes it. */
-interface NpmPackage {
-  readonly name: string;
-  readonly version: string;
-  readonly dependencies: readonly string[];
-  readonly registryUrl: string;
-}
+/** The larger parts of the runtime that are not Deno's own, each with its owner and its licence. */
+const RUNTIME_PARTS = [
+  "V8, by the V8 project authors: BSD-3-Clause",
+  "ICU and ICU4X, by Unicode, Inc.: Unicode-3.0",
+  "AWS-LC, by Amazon.com, Inc. and others: ISC and (Apache-2.0 or ISC) and OpenSSL",
+  "ring, by Brian Smith and others: Apache-2.0 and ISC",
+  "rustls, by its authors: Apache-2.0 or ISC or MIT",
+  "Tokio and hyper, by their authors: MIT",
+  "SQLite: public domain",
+];
 
 /** The MIT licence of Deno, which is also that of its standard library. */
 function denoLicence(): string {
@@ -20,48 +24,49 @@ function denoLicence(): string {
     .replace(/^Copyright .*/m, "Copyright 2018-2026 the Deno authors");
 }
 
-/** The packages that `lib/std/` names and those that they need, without packages of types. */
-async function usedPackages(): Promise<NpmPackage[]> {
-  const { npmPackages }: { npmPackages: Record<string, NpmPackage> } = JSON.parse(
-    await outputOf(Deno.execPath(), ["info", "--quiet", "--json", "gossipcheck.ts"]),
-  );
-  const sources = Array.from(Deno.readDirSync("lib/std"))
-    .map(({ name }) => Deno.readTextFileSync(join("lib/std", name))).join("\n");
-  // An id can have a suffix for its peer dependencies.
-  const used = new Set(
-    Object.entries(npmPackages)
-      .filter(([, { name, version }]) => sources.includes(`"npm:${name}@${version}`))
-      .map(([id]) => id).filter((id) => !id.startsWith("@types/")),
-  );
-  for (const id of used) for (const other of npmPackages[id]!.dependencies) used.add(other);
-  return [...used].sort().map((id) => npmPackages[id]!);
+function runtimeNotice(): string {
+  return [
+    denoLicence(),
+    "The runtime contains these works, under the licences with these SPDX names:\n",
+    ...RUNTIME_PARTS.map((part) => `- ${part}`),
+    "\nCargo.lock in its source lists all its libraries:",
+    `https://github.com/denoland/deno/tree/v${Deno.version.deno}`,
+  ].join("\n");
 }
 
-/** The licence and notice files of a package in Deno's cache. Raises `BuildError` if it has none. */
-function licenceOf({ name, version, registryUrl }: NpmPackage, cache: string): string {
+/** The folders in Deno's cache of the packages that the source maps in a folder name. */
+function packagesInMaps(folder: string): string[] {
+  const maps = Array.from(Deno.readDirSync(folder)).filter(({ name }) => name.endsWith(".map"));
+  return maps.flatMap(({ name }): string[] =>
+    JSON.parse(Deno.readTextFileSync(join(folder, name))).sources
+  ).flatMap((source) => /^\.\..*\/npm\/.*?\/\d+\.\d+\.\d+[^/]*(?=\/)/.exec(source) ?? [])
+    .map((path) => resolve(Deno.realPathSync(folder), path));
+}
+
+/** The name of a package, and its licence and notice files. Raises `BuildError` if it has none. */
+function licenceOf(folder: string): [title: string, text: string] {
+  const { name, version } = JSON.parse(Deno.readTextFileSync(join(folder, "package.json")));
+  const title = `${name} ${version}`;
   // This package republishes Deno's standard library without the file.
-  if (name === "deno-std") return denoLicence();
-  const { host, pathname } = new URL(registryUrl);
-  const folder = join(cache, host.replace(":", "_"), pathname, name, version);
+  if (name === "deno-std") return [title, denoLicence()];
   const files = Array.from(Deno.readDirSync(folder))
     .filter(({ name, isFile }) => isFile && /^(licen[cs]e|copying|notice)/i.test(name))
     .map(({ name }) => join(folder, name)).sort();
-  if (files.length === 0) {
-    throw new BuildError(`the package ${name}@${version} has no licence file`);
-  }
-  return files.map((path) => Deno.readTextFileSync(path)).join("\n");
+  if (files.length === 0) throw new BuildError(`the package ${title} has no licence file`);
+  return [title, files.map((path) => Deno.readTextFileSync(path)).join("\n")];
 }
 
-/** One text with all licences. Raises `BuildError`. */
-export async function thirdPartyLicences(): Promise<string> {
-  const { npmCache } = JSON.parse(await outputOf(Deno.execPath(), ["info", "--quiet", "--json"]));
-  const section = (title: string, text: string) =>
-    `${title}\n${"=".repeat(title.length)}\n\n${text.trim()}\n`;
-  const runtime = `${denoLicence()}\nThe runtime contains V8 and libraries in Rust and C. ` +
-    `Their licences are with\nits source: https://github.com/denoland/deno/tree/v${Deno.version.deno}`;
-  return [
-    section(`Deno ${Deno.version.deno}`, runtime),
-    ...(await usedPackages())
-      .map((each) => section(`${each.name} ${each.version}`, licenceOf(each, npmCache))),
-  ].join("\n\n");
+/** One text with all licences of the compiled bundle; `work` is a temporary folder. Raises `BuildError`. */
+export async function thirdPartyLicences(work: string): Promise<string> {
+  // The page is shipped without a source map.
+  const page = join(work, "page");
+  await outputOf(Deno.execPath(), [
+    ...["bundle", "--quiet", "--platform=browser", "--sourcemap=linked"],
+    ...[`--outdir=${page}`, "lib/http/page/main.tsx"],
+  ]);
+  const packages = [...new Set([BUNDLE, page].flatMap(packagesInMaps))].sort();
+  if (packages.length === 0) throw new BuildError(`the source maps in ${BUNDLE} name no package`);
+  return [[`Deno ${Deno.version.deno}`, runtimeNotice()] as const, ...packages.map(licenceOf)]
+    .map(([title, text]) => `${title}\n${"=".repeat(title.length)}\n\n${text.trim()}\n`)
+    .join("\n\n");
 }

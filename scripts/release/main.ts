@@ -1,7 +1,8 @@
 /**
  * `deno task release`: compiles the programs for each target whose runtime can be had, and writes
- * `dist/release/`: a .deb, an .rpm, a tarball and the bare executable of each, `install.sh` and
- * `SHA256SUMS`. That folder is what `install.sh` expects on a web server.
+ * `dist/release/`: a .deb, an .rpm, a tarball and the bare executable of each, their licences,
+ * `install.sh` and `SHA256SUMS`. `install.sh` needs only the files at the top of that folder, which are
+ * all that a release on GitHub can hold.
  * @module
  */
 import { join, resolve } from "@std/path";
@@ -10,10 +11,13 @@ import { compile, compileBundle, EXECUTABLE, NoRuntimeError } from "../build/com
 import { BuildError, outputOf, runTask, writeChecksums } from "../build/steps.ts";
 import { print, printError } from "../print.ts";
 import { writeTree } from "./contents.ts";
+import { thirdPartyLicences } from "./licences.ts";
 import { installNfpm, writePackages } from "./packages.ts";
 import { type Target, TARGETS } from "./targets.ts";
 
 const RELEASE = "dist/release";
+/** The files that lie beside each bare executable. */
+const NOTICES = ["LICENSE", "third-party-licences"];
 
 /** Compiles for a target and returns the executable's path. Raises `NoRuntimeError`. */
 async function executableOf(target: Target, work: string): Promise<string> {
@@ -32,17 +36,21 @@ async function executableOf(target: Target, work: string): Promise<string> {
 /** Writes the files of a target, and returns their paths within the release. */
 async function releaseTarget(
   target: Target,
-  { work, nfpm }: { readonly work: string; readonly nfpm: string },
+  { work, nfpm, licences }: Readonly<Record<"work" | "nfpm" | "licences", string>>,
 ): Promise<string[]> {
   const executable = await executableOf(target, work);
+  const bare = `gossipcheck-${target.triple}`;
+  await Deno.copyFile(executable, join(RELEASE, bare));
+  // The install.sh of an older release looks for it in a folder.
   const folder = join(RELEASE, target.triple);
   await Deno.mkdir(folder);
-  await Deno.copyFile(executable, join(folder, "gossipcheck"));
+  await Deno.link(join(RELEASE, bare), join(folder, "gossipcheck"));
+  for (const name of NOTICES) await Deno.link(join(RELEASE, name), join(folder, name));
   await writeChecksums(folder, ["gossipcheck"]);
 
   const name = `gossipcheck-${VERSION}-${target.triple}`;
   const tree = join(work, name);
-  const paths = await writeTree(tree, executable);
+  const paths = await writeTree(tree, executable, licences);
   const tarball = `${name}.tar.gz`;
   const [packages] = await Promise.all([
     writePackages(RELEASE, { target, tree, paths, nfpm }),
@@ -52,7 +60,7 @@ async function releaseTarget(
       ...[`--directory=${work}`, ...paths.map((path) => join(name, path))],
     ]),
   ]);
-  return [...packages, tarball, `${target.triple}/gossipcheck`];
+  return [...packages, tarball, bare, `${target.triple}/gossipcheck`];
 }
 
 async function release(): Promise<void> {
@@ -63,11 +71,14 @@ async function release(): Promise<void> {
   const nfpm = await installNfpm(work);
   await compile();
   await Deno.mkdir(RELEASE);
-  const files = ["install.sh"];
+  const files = ["install.sh", ...NOTICES];
+  const licences = await thirdPartyLicences(work);
+  await Deno.writeTextFile(join(RELEASE, "third-party-licences"), licences);
+  await Deno.copyFile("LICENSE", join(RELEASE, "LICENSE"));
   await Deno.copyFile("scripts/install.sh", join(RELEASE, "install.sh"));
   for (const target of TARGETS) {
     try {
-      files.push(...await releaseTarget(target, { work, nfpm }));
+      files.push(...await releaseTarget(target, { work, nfpm, licences }));
     } catch (error) {
       if (!(error instanceof NoRuntimeError)) throw error;
       printError(`release: ${target.triple} is left out: ${error.message}`);

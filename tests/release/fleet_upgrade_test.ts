@@ -53,7 +53,7 @@ testLastRelease(
     await web.sh(`${writePrograms(release, "/usr/local/bin")}
       cp -rs ${RELEASE} /srv/good
       cp -rs ${RELEASE} /srv/bad
-      for file in /srv/bad/*.deb /srv/bad/*/gossipcheck; do rm $file; echo changed >$file; done`);
+      for file in /srv/bad/*.deb /srv/bad/gossipcheck-*-gnu; do rm $file; echo changed >$file; done`);
     await db.sh(`${writePrograms(release, "/tmp/old/usr/bin")}
       mkdir /tmp/old/DEBIAN
       printf '%s\\n' 'Package: gossipcheck' 'Version: ${release.version}' 'Description: old' \\

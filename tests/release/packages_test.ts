@@ -1,5 +1,5 @@
 /** The files of `dist/release/`: their contents, lintian, the .rpm, the tarball and install.sh. */
-import { assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertNotEquals, assertNotMatch, assertStringIncludes } from "@std/assert";
 import { exists } from "../../lib/deno/storage/exists.ts";
 import {
   bootHosts,
@@ -11,6 +11,7 @@ import {
   testRelease,
 } from "../support/hosts/service_hosts.ts";
 import { mustRun, runCommand } from "../support/process.ts";
+import { PROJECT } from "../support/programs.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
 
 const INSTALL = "curl -fsS http://127.0.0.1:8000/install.sh | " +
@@ -37,10 +38,25 @@ testRelease("SHA256SUMS covers the release", async () => {
   }
 });
 
+testRelease("the notices name what the executable contains, and nothing else", async () => {
+  const licences = await Deno.readTextFile(`${RELEASE}/third-party-licences`);
+  // Of the runtime, of a library, of a library's library, and of the page.
+  for (const owner of ["the Deno authors", "V8", "Vitaly Puzrin", "Fabio Spampinato", "preact"]) {
+    assertStringIncludes(licences, owner);
+  }
+  // Only tests use the first two; the bundler leaves out the others.
+  assertNotMatch(licences, /^(ajv|playwright-core|argparse|@opentelemetry\/api) \d/m);
+});
+
 testRelease("the .rpm, the tarball and install.sh each end with a service", async (test) => {
   await using hosts = await bootHosts(["web-1"]);
   const [host] = hosts.all;
-  await serve(host, RELEASE);
+  // The server has exactly the files that the workflow uploads.
+  const workflow = Deno.readTextFileSync(`${PROJECT}.github/workflows/release.yml`);
+  const [, find] = /^ *(find dist\/release .*) \|\n *xargs -0 gh release create/m.exec(workflow)!;
+  await host.sh(`mkdir /srv/assets
+    ${find.replace("dist/release", RELEASE)} | xargs -0 ln -s -t /srv/assets`);
+  await serve(host, "/srv/assets");
   const runsBatch = async () => {
     const said = await host.sh("gcheck init 2>&1");
     assertStringIncludes(await host.sh("gcheck run hostname"), "PASS  1 node answered");
@@ -53,10 +69,8 @@ testRelease("the .rpm, the tarball and install.sh each end with a service", asyn
       test -s zsh/site-functions/_gcheck
       test -s fish/vendor_completions.d/gcheck.fish
       gcheck -file doc/gossipcheck/examples/disk_space.yaml validate`);
-    const licences = await host.sh(`cat ${prefix}/share/doc/gossipcheck/third-party-licences`);
-    // Of the runtime, of a library, and of a library's library.
-    for (const owner of ["the Deno authors", "Vitaly Puzrin", "Martin Heidegger"]) {
-      assertStringIncludes(licences, owner);
+    for (const [name, beside] of [["third-party-licences"], ["copyright", "LICENSE"]]) {
+      await host.sh(`cmp ${prefix}/share/doc/gossipcheck/${name} /srv/assets/${beside ?? name}`);
     }
   };
   const reset = "rm -rf /etc/gossipcheck /var/lib/gossipcheck";
@@ -102,5 +116,19 @@ testRelease("the .rpm, the tarball and install.sh each end with a service", asyn
 
   await test.step("after install.sh, init installs the unit", async () => {
     assertStringIncludes(await runsBatch(), "installed /etc/systemd/system/gossipcheck.service");
+  });
+
+  await test.step("the steps for a node that only checks work with secrets in its files", async () => {
+    const [, steps] = /^## A node that only checks$[^]*?```console\n([^]*?)```/m
+      .exec(Deno.readTextFileSync(`${PROJECT}docs/service.md`))!;
+    await host.sh(`cd /usr/local/share/gossipcheck; umask 077
+      echo 'notify: [{name: ops, webhook: "http://127.0.0.1:9/x"}]' >/etc/gossipcheck/config.yaml
+      echo 'tags: {zone: b}' >/etc/gossipcheck/config.d/zone.yaml
+      ${steps.replaceAll("$ sudo ", "")}
+      systemctl reload gossipcheck`);
+    const pid = await property(host, "MainPID");
+    assertEquals(await host.sh(`stat -c %U /proc/${pid}`), "gossipcheck");
+    assertStringIncludes(await host.sh("gcheck list-members"), "zone=b");
+    await host.sh("gcheck join-token");
   });
 });

@@ -24,7 +24,11 @@ export const CONFIG_MACHINE = {
     }
   },
   read: (path: string): string => readRulesFile(path),
-  mustBeSecret: (path: string): void => void readSecretFile(path),
+  mustBeSecret(path: string): void {
+    // Root can let the group of a daemon without privileges read a file, which it then cannot change.
+    const { uid, gid } = Deno.statSync(path);
+    readSecretFile(path, { groupReads: uid === 0 && gid !== 0 });
+  },
 } as const;
 
 function unreadable(path: string, cause: unknown): UsageError {

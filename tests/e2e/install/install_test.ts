@@ -72,6 +72,25 @@ Deno.test({ name: "replaces an older version, also one that is running", ignore 
   });
 });
 
+Deno.test(
+  { name: "installs from a release that has the executable in a folder", ignore },
+  async () => {
+    const [body, sums] = release("1").values();
+    const listed = (path: string) => sums.replace(`gossipcheck-${TARGET}`, path);
+    const folder = {
+      [`/${TARGET}/gossipcheck`]: body,
+      [`/${TARGET}/SHA256SUMS`]: listed("gossipcheck"),
+    };
+    for (const files of [folder, { ...folder, "/SHA256SUMS": listed(`${TARGET}/gossipcheck`) }]) {
+      await inWorld(new Map(Object.entries(files)), async (world) => {
+        const { code, output } = await world.install();
+        assertEquals(code, 0, output);
+        assertEquals(world.installed().gcheck, body);
+      });
+    }
+  },
+);
+
 interface Refusal {
   readonly name: string;
   /** What is changed about a good release. */
@@ -84,28 +103,28 @@ interface Refusal {
 const REFUSALS: readonly Refusal[] = [
   {
     name: "a changed executable",
-    spoil: (files) => files.set(`/${TARGET}/gossipcheck`, "something else"),
-    says: "gossipcheck: its SHA-256 is",
+    spoil: (files) => files.set(`/gossipcheck-${TARGET}`, "something else"),
+    says: `gossipcheck-${TARGET}: its SHA-256 is`,
   },
   {
     name: "an executable cut short",
-    spoil: (files) => files.set(`/${TARGET}/gossipcheck`, "#!/bin/sh\n"),
-    says: "gossipcheck: its SHA-256 is",
+    spoil: (files) => files.set(`/gossipcheck-${TARGET}`, "#!/bin/sh\n"),
+    says: `gossipcheck-${TARGET}: its SHA-256 is`,
   },
   {
     name: "a missing executable",
-    spoil: (files) => files.delete(`/${TARGET}/gossipcheck`),
+    spoil: (files) => files.delete(`/gossipcheck-${TARGET}`),
     says: "cannot download http://127.0.0.1",
   },
   {
     name: "missing checksums",
-    spoil: (files) => files.delete(`/${TARGET}/SHA256SUMS`),
+    spoil: (files) => files.delete("/SHA256SUMS"),
     says: "/SHA256SUMS",
   },
   {
     name: "checksums that leave one out",
-    spoil: (files) => files.set(`/${TARGET}/SHA256SUMS`, `${"0".repeat(64)}  other\n`),
-    says: "SHA256SUMS does not list gossipcheck:",
+    spoil: (files) => files.set("/SHA256SUMS", `${"0".repeat(64)}  other\n`),
+    says: `SHA256SUMS does not list gossipcheck-${TARGET}:`,
   },
   {
     name: "a system without executables",
@@ -130,7 +149,7 @@ const REFUSALS: readonly Refusal[] = [
   {
     name: "own checksums that do not list it",
     environment: { GOSSIPCHECK_SUMS: "/dev/null" },
-    says: "SHA256SUMS does not list gossipcheck:",
+    says: `SHA256SUMS does not list gossipcheck-${TARGET}:`,
   },
   {
     name: "a server that is not there",

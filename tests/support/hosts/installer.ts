@@ -8,7 +8,7 @@ import { removeFolder } from "../temporary_folder.ts";
 
 /** The path of the script. */
 export const SCRIPT: string = fromFileUrl(import.meta.resolve("../../../scripts/install.sh"));
-/** The folder of this platform. */
+/** The name of this platform. */
 export const TARGET: string = `${Deno.build.arch}-unknown-linux-gnu`;
 /** The names of the programs, which are links to one file. */
 export const NAMES = ["gossipcheckd", "gcheck"] as const;
@@ -23,8 +23,8 @@ export function release(
 ): Files {
   const sum = createHash("sha256").update(body).digest("hex");
   return new Map([
-    [`/${TARGET}/gossipcheck`, body],
-    [`/${TARGET}/SHA256SUMS`, `${sum}  gossipcheck\n`],
+    [`/gossipcheck-${TARGET}`, body],
+    ["/SHA256SUMS", `${sum}  gossipcheck-${TARGET}\n`],
   ]);
 }
 
