@@ -6,8 +6,9 @@
  *
  * With executables in `GOSSIPCHECKD` and `GCHECK` it measures those, otherwise the bundles.
  * `DENO_COMPILE` names the Deno that made the executables, if it is not the one that runs this.
- * With `--release`, the section `bursts` compares the executables with those in that folder; `--nodes`
- * limits it to the clusters of that size. `--hosts` is the size of the section `peers`; default 20.
+ * With `--release`, the sections `release` and `bursts` compare the executables with those in that
+ * folder. `--nodes` limits `bursts` to the clusters of that size. `--hosts` is the size of the section
+ * `peers`; default 20.
  * @module
  */
 import { parseArgs } from "@std/cli/parse-args";
@@ -23,7 +24,7 @@ import { NETWORKS } from "./networks.ts";
 import { PAGE } from "./page.ts";
 import { peers } from "./peers.ts";
 import { PROGRAMS } from "./programs.ts";
-import { burstsBeside } from "./release.ts";
+import { burstsBeside, programsBeside } from "./release.ts";
 import { REPAIR } from "./repair.ts";
 import { SCHEDULES } from "./schedules.ts";
 import { STATUS } from "./status.ts";
@@ -44,6 +45,7 @@ if (clusters.length === 0) {
 const BURSTS = typeof release === "string" ? burstsBeside(release, clusters) : bursts(clusters);
 const SECTIONS = [
   PROGRAMS,
+  programsBeside(release),
   BURSTS,
   peers(Number(hosts)),
   NETWORKS,

@@ -1,5 +1,5 @@
 /**
- * The section `bursts` beside an earlier release: two clusters of the same size run at once and get
+ * The sections that compare with an earlier release: two clusters of the same size run at once and get
  * their batches in turn, so that a change in the speed of the machine affects both alike.
  * @module
  */
@@ -11,18 +11,65 @@ import { type BurstCluster, REST_MS, ROUNDS, runRound, SETTLE_MS } from "./burst
 import { type Figure, median, type Section } from "./figure.ts";
 import { meanProcessorMs, memoryMb } from "./programs.ts";
 
-/** `release`: the folder with `gossipcheckd` and `gcheck` of the earlier release. */
+const NODES = 5;
+const RUNS = 41;
+/** Daemons give back the memory of their start and of their batches within this time. */
+const MEMORY_SETTLE_MS = 30_000;
+
+/** The section `bursts`. `release`: the folder with `gossipcheckd` and `gcheck` of the earlier release. */
 export function burstsBeside(release: string, clusters: readonly BurstCluster[]): Section {
   return {
     name: "bursts",
-    missing: () => {
-      const isCompiled = Deno.env.get("GOSSIPCHECKD") && Deno.env.get("GCHECK");
-      return Promise.resolve(isCompiled ? undefined : "executables in GOSSIPCHECKD and GCHECK");
-    },
+    missing: missingExecutables,
     measure: async (tell) => {
-      for (const cluster of clusters) await compare(Deno.realPathSync(release), cluster, tell);
+      for (const cluster of clusters) await compare(release, cluster, tell);
     },
   };
+}
+
+/** The section `release`: the own memory of a daemon, and the time of `gcheck run`. */
+export function programsBeside(release: string | undefined): Section {
+  return {
+    name: "release",
+    missing: () => release ? missingExecutables() : Promise.resolve("--release=FOLDER"),
+    async measure(tell) {
+      await using released = await startCluster({ size: NODES, wrap: () => ofRelease(release!) });
+      await using current = await startCluster({ size: NODES });
+      const figure = (what: string, unit: Figure["unit"], of: (cluster: TestCluster) => number) =>
+        tell({
+          what,
+          value: of(current),
+          unit,
+          floor: { what: "the release", value: of(released) },
+        });
+      const memory = async (when: string) => {
+        await pause(MEMORY_SETTLE_MS);
+        figure(`own memory of a daemon ${when}`, "MB", (cluster) => memoryMb(cluster, "Pss_Anon"));
+      };
+      await memory(`among ${NODES} members`);
+      const times = new Map<TestCluster, number[]>([[current, []], [released, []]]);
+      for (let round = 0; round < RUNS; round++) {
+        for (const cluster of round % 2 === 0 ? [current, released] : [released, current]) {
+          const startedMs = performance.now();
+          const { code, stderr } = await cluster.origin.gcheck(["run", "true"]);
+          times.get(cluster)!.push(performance.now() - startedMs);
+          if (code !== 0) throw new Error(`gcheck run has exited with ${code}: ${stderr}`);
+        }
+      }
+      figure(`gcheck run true, median of ${RUNS}`, "ms", (cluster) => median(times.get(cluster)!));
+      await memory("after these batches");
+    },
+  };
+}
+
+function missingExecutables(): Promise<string | undefined> {
+  const isCompiled = Deno.env.get("GOSSIPCHECKD") && Deno.env.get("GCHECK");
+  return Promise.resolve(isCompiled ? undefined : "executables in GOSSIPCHECKD and GCHECK");
+}
+
+/** Changes a command line so that it runs the program of the release in this folder. */
+function ofRelease(release: string): (line: CommandLine) => CommandLine {
+  return (line) => ({ ...line, program: join(Deno.realPathSync(release), basename(line.program)) });
 }
 
 async function compare(
@@ -31,11 +78,7 @@ async function compare(
   tell: (figure: Figure) => void,
 ): Promise<void> {
   const options = { size, flags: [`-gossip-group=${group}`] };
-  const ofRelease = (line: CommandLine) => ({
-    ...line,
-    program: join(release, basename(line.program)),
-  });
-  await using released = await startCluster({ ...options, wrap: () => ofRelease });
+  await using released = await startCluster({ ...options, wrap: () => ofRelease(release) });
   await using current = await startCluster(options);
   await pause(SETTLE_MS);
   const [ours, theirs] = [sideOf(current), sideOf(released)];
