@@ -20,7 +20,6 @@ import type { CheckType } from "./check_type.ts";
 import { commonOf, dependencyProblems } from "./common.ts";
 import { COMMON_FIELDS, type FieldProblem, fieldProblems, valueProblem } from "./fields.ts";
 import { fieldValueOf } from "./files/field_value.ts";
-import { parseJson } from "./files/json.ts";
 import { keptTwice } from "./files/kept_twice.ts";
 import { mistakesIn } from "./files/mistakes.ts";
 import { reviewFields } from "./files/review.ts";
@@ -91,19 +90,13 @@ interface Instance {
 
 const TYPE_NAMES = CHECK_TYPES.map((type) => type.name);
 
-/**
- * Parses a check file in JSON and returns its checks in order. Raises `CheckFileError` with all
- * errors of the file, or the first `CHECK_PROBLEMS_MAX`.
- */
-export function parseCheckFile(content: Uint8Array): Check[] {
-  const text = SourceText.decode(content);
-  return readCheckSources([{ root: parseJson(text), positions: text, variables: NO_VARIABLES }]);
-}
-
 /** Gets a warning: something in a file that is accepted, but probably not what its author meant. */
 export type Warn = (warning: Problem) => void;
 
-/** Reads the checks of several files as those of one. Raises `CheckFileError` as `parseCheckFile`. */
+/**
+ * Reads the checks of several files as those of one, in order. Raises `CheckFileError` with all errors,
+ * or the first `CHECK_PROBLEMS_MAX`.
+ */
 export function readCheckSources(sources: readonly CheckSource[], warn?: Warn): Check[] {
   return new CheckFileReader(warn).read(sources);
 }

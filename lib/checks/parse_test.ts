@@ -1,7 +1,8 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { CheckFileError } from "../base/errors.ts";
 import { CHECK_FILE_MAX_BYTES } from "../base/limits.ts";
-import { formatProblem, parseCheckFile } from "./parse.ts";
+import { formatProblem } from "./parse.ts";
+import { parseCheckFile } from "../../tests/support/samples/check_file.ts";
 import { CHECK_TYPES } from "./registry.ts";
 
 function parse(text: string): ReturnType<typeof parseCheckFile> {

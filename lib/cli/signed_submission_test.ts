@@ -1,10 +1,11 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { CommandBench } from "../../tests/support/fakes/command_bench.ts";
-import { type BatchContent, decodeBatchContent, encodeBatchContent } from "../model/batch.ts";
+import { assertHasAllBatchFields } from "../../tests/support/samples/batch_fields.ts";
+import { decodeBatchContent, encodeBatchContent } from "../model/batch.ts";
 import { type BatchBody, decodeBody, encodeBody } from "../model/body.ts";
 import { issueTimeOf } from "../model/id.ts";
 import type { Order } from "../model/order.ts";
-import { parseCheckFile } from "../checks/parse.ts";
+import { parseCheckFile } from "../../tests/support/samples/check_file.ts";
 import { decodeRequest, encodeRequest } from "../api/codec.ts";
 import type { Reply, Request } from "../api/protocol.ts";
 import { UsageError } from "../base/errors.ts";
@@ -90,16 +91,18 @@ Deno.test("-sign signs every part of the batch", async () => {
     }, args.join(" "));
     assertEquals(decodeBody(batch.body), body);
     assert(isSigned(order.content, order), args.join(" "));
-    const changes: { readonly [K in keyof BatchContent]: BatchContent[K] } = {
+    const changes = {
       id: "7ZZZZZZZZZZZZZZZZZZZZZZZZZ",
       originName: "other",
       issuedAtMs: batch.issuedAtMs + 1,
       expiresAtMs: batch.expiresAtMs + 1,
       target: { nodes: ["other"] },
       held: !batch.held,
+      sender: { user: "other" },
       precedence: { ...PRECEDENCE, rank: 8 },
       body: encodeBody({ type: "checks", checks: [] }),
     };
+    assertHasAllBatchFields(changes);
     assertEquals(encodeBatchContent(batch), order.content);
     for (const [key, value] of Object.entries(changes)) {
       assert(!isSigned(encodeBatchContent({ ...batch, [key]: value }), order), key);

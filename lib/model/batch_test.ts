@@ -6,6 +6,7 @@ import {
   assertThrows,
 } from "@std/assert";
 import { encode, type ValueType } from "@std/msgpack";
+import { assertHasAllBatchFields } from "../../tests/support/samples/batch_fields.ts";
 import { type DropReason, WireError } from "../base/errors.ts";
 import { decode } from "../std/msgpack_decode.ts";
 import {
@@ -143,7 +144,7 @@ Deno.test("the origin's address and the signature are no part of the content, al
     signature: Uint8Array.of(2),
   });
   assertEquals(encodeBatchContent({ ...batch, originName: batch.origin.name }), base);
-  const changes: { readonly [K in keyof BatchContent]: readonly BatchContent[K][] } = {
+  const changes = {
     id: [PLAIN.id],
     originName: ["other"],
     issuedAtMs: [FULL.issuedAtMs + 1],
@@ -155,7 +156,10 @@ Deno.test("the origin's address and the signature are no part of the content, al
     ],
     held: [false],
     body: [Uint8Array.of(1, 2, 4), Uint8Array.of(1, 2)],
+    sender: [{ user: "ada" }, { token: "ada" }],
+    precedence: [1, 2].map((rank) => ({ rank, after: [], endedRank: 0 })),
   };
+  assertHasAllBatchFields(changes);
   const seen = new Set([base.toHex()]);
   for (const [key, values] of Object.entries(changes)) {
     for (const value of values) {

@@ -4,7 +4,7 @@ import { runnerBench } from "../../tests/support/fakes/runner_bench.ts";
 import { settle } from "../../tests/support/fakes/virtual_time.ts";
 import { encodeBody, readBody } from "../model/body.ts";
 import type { Check, CheckResult } from "../model/check.ts";
-import { parseCheckFile } from "../checks/parse.ts";
+import { parseCheckFile } from "../../tests/support/samples/check_file.ts";
 
 /** The checks of a file; each is `file_exists` of `/NAME` if it does not say otherwise. */
 function checks(file: Readonly<Record<string, object>>): readonly Check[] {

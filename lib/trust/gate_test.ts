@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertMatch, assertThrows } from "@std/assert";
 import { encode, type ValueType } from "@std/msgpack";
+import { assertHasAllBatchFields } from "../../tests/support/samples/batch_fields.ts";
 import { makeBatch } from "../../tests/support/samples/batches.ts";
 import { type Batch, batchOf } from "../model/batch.ts";
 import { UsageError } from "../base/errors.ts";
@@ -84,7 +85,7 @@ Deno.test("an unsigned batch, another's and a strange signature are refused", ()
 Deno.test("a signed batch with any of its fields changed is refused", () => {
   const { gate } = bench();
   const batch = signed();
-  const changes: { [Field in Exclude<keyof Batch, "content" | "signature">]: Batch[Field][] } = {
+  const changes = {
     id: ["01M87TTH1KRSWHYDHYA51ZA34P"],
     origin: [{ ...batch.origin, name: "second" }],
     issuedAtMs: [batch.issuedAtMs + 1],
@@ -100,7 +101,10 @@ Deno.test("a signed batch with any of its fields changed is refused", () => {
     ],
     held: [true],
     body: [Uint8Array.of(1, 2, 4), Uint8Array.of(1, 2), Uint8Array.of(1, 2, 3, 0)],
+    sender: [{ user: "mallory" }, { token: "ci" }],
+    precedence: [{ rank: 1, after: [], endedRank: 0 }],
   };
+  assertHasAllBatchFields(changes);
   for (const [field, values] of Object.entries(changes)) {
     for (const value of values) {
       const { refusal, signer } = gate.judge(makeBatch({ ...batch, [field]: value }));

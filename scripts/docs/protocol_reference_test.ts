@@ -4,8 +4,8 @@ import { testId } from "../../tests/support/samples/batches.ts";
 import { encodeBatchContent } from "../../lib/model/batch.ts";
 import {
   encodeLinkHeader,
+  LINK_KINDS,
   linkHeaderBytes,
-  type LinkKind,
 } from "../../lib/cluster/transport/header.ts";
 import { decode } from "../../lib/std/msgpack_decode.ts";
 import { interfacesIn, sourceOf } from "./references.ts";
@@ -16,16 +16,8 @@ Deno.test("the link header has the documented parts, and its kinds their numbers
   const [header = ""] = PAGE.split("\n## Link\n")[1]!.split("\n## ");
   const lengths = Array.from(header.matchAll(/^\| (\d+) /gm), ([, bytes]) => Number(bytes));
   assertEquals(lengths.reduce((sum, bytes) => sum + bytes, 0), linkHeaderBytes(""));
-  const every: Record<LinkKind, true> = {
-    message: true,
-    message_ack: true,
-    fragment: true,
-    fragment_ack: true,
-    notice: true,
-    datagram: true,
-  };
   const session = "00".repeat(8);
-  const numbers = (Object.keys(every) as LinkKind[]).map((kind) => {
+  const numbers = Object.keys(LINK_KINDS).map((kind) => {
     const sessions = { toSession: session, fromSession: session };
     return `${encodeLinkHeader({ kind, ...sessions, from: "a", sequence: 1 })[1]} \`${kind}\``;
   });

@@ -164,15 +164,23 @@ export async function startCluster(options: ClusterOptions): Promise<TestCluster
   const cluster = starting.use(new TestCluster(options));
   const names = Array.from({ length: options.size }, (_, index) => nodeName(index));
   const settings = options.wrap === undefined ? {} : { wrap: options.wrap(cluster.directory) };
-  await cluster.add(names.shift() ?? nodeName(0), settings);
-  const startSome = async () => {
-    for (let name; (name = names.shift()) !== undefined;) await cluster.add(name, settings);
-  };
-  await Promise.all(Array.from({ length: STARTS_AT_ONCE }, startSome));
+  await startAll(names, (name) => cluster.add(name, settings));
   cluster.nodes.sort((a, b) => a.name < b.name ? -1 : 1);
   await cluster.together();
   starting.move();
   return cluster;
+}
+
+/** Starts the first daemon, through which the others join, and then those, a few at a time. */
+export async function startAll(
+  [first = nodeName(0), ...others]: readonly string[],
+  start: (name: string) => Promise<unknown>,
+): Promise<void> {
+  await start(first);
+  const startSome = async () => {
+    for (let name; (name = others.shift()) !== undefined;) await start(name);
+  };
+  await Promise.all(Array.from({ length: STARTS_AT_ONCE }, startSome));
 }
 
 /** A node name by its number: `n00`, `n01`, … */

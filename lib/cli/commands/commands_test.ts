@@ -13,7 +13,7 @@ import {
 import { settle } from "../../../tests/support/fakes/virtual_time.ts";
 import type { CheckResult } from "../../model/check.ts";
 import { decodeBody } from "../../model/body.ts";
-import { parseCheckFile } from "../../checks/parse.ts";
+import { parseCheckFile } from "../../../tests/support/samples/check_file.ts";
 import type { Order } from "../../model/order.ts";
 import type { Reply, Request } from "../../api/protocol.ts";
 import type { MemberInfo } from "../../status/read_model.ts";

@@ -124,11 +124,6 @@ export class MembershipTable {
     return this.#failed.size + this.#left.size;
   }
 
-  /** Entries in the list of those that failed or left recently, stale ones included. */
-  get recentCount(): number {
-    return this.#recent.length;
-  }
-
   /** The record of the member with this name. */
   get(name: string): TrackedMember | undefined {
     return this.#byName.get(name);

@@ -58,7 +58,7 @@ Deno.test("members that fail again and again do not grow the list of recently fa
   let most = 0;
   for (let time = 0; time < 2_000; time++) {
     for (const state of ["dead", "alive"] as const) setState(table, { name: "m0", state });
-    most = Math.max(most, table.recentCount);
+    most = Math.max(most, table.recentlyDeadOrLeft(-Infinity).length);
   }
   // Twice the one member that left, or the two while m0 is failed, and 256 stale entries.
   assertEquals(most, 2 * 2 + 256);

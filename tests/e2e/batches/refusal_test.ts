@@ -1,32 +1,15 @@
 /** Nodes that refuse a batch: the origin learns of it at once, and why, with real programs. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import type { BatchRecord } from "../../../lib/status/json_types.ts";
-import { PATIENCE_MS, TestCluster } from "../../support/cluster.ts";
+import { PATIENCE_MS } from "../../support/cluster.ts";
 import { missingForHook, shiftedClock, withCode } from "../../support/faults/hooked_node.ts";
-import { newSigner } from "../../support/samples/signers.ts";
+import { SignedCluster } from "../../support/signed_cluster.ts";
 
 const NO_HOOK = missingForHook() !== undefined;
-
-/** A cluster of nodes with and without trusted keys, to which alice and bob send batches. */
-class SignedCluster extends TestCluster {
-  readonly alice = newSigner("alice", { folder: this.directory });
-  readonly bob = newSigner("bob", { folder: this.directory });
-  /** Trusts alice alone. */
-  readonly trustedKeys = this.path("trusted-keys");
-  /** A cluster key, for the commands about keys. */
-  readonly keyed = [`-keyring-file=${this.path("keyring.json")}`];
-  readonly trusting = [`-trusted-keys=${this.trustedKeys}`];
-
-  constructor() {
-    super({ flags: ["-advertise-interval=300ms"] });
-    const key = crypto.getRandomValues(new Uint8Array(32)).toBase64();
-    Deno.writeTextFileSync(this.path("keyring.json"), JSON.stringify([key]), { mode: 0o600 });
-    Deno.writeTextFileSync(this.trustedKeys, `${this.alice.trustedLine}\n`);
-  }
-}
+const OPTIONS = { flags: ["-advertise-interval=300ms"] };
 
 Deno.test("a node that refuses a batch is refused with its reason in every output, at once", async () => {
-  await using cluster = new SignedCluster();
+  await using cluster = new SignedCluster(OPTIONS);
   await cluster.add("n1", { flags: cluster.keyed });
   await cluster.add("n2", { flags: [...cluster.keyed, ...cluster.trusting] });
   await cluster.add("n3", { flags: cluster.keyed });
@@ -77,7 +60,7 @@ Deno.test("a node that refuses a batch is refused with its reason in every outpu
 });
 
 Deno.test("a roll-out stops at a node that refuses the batch", async () => {
-  await using cluster = new SignedCluster();
+  await using cluster = new SignedCluster(OPTIONS);
   for (const name of ["n1", "n2", "n3"]) await cluster.add(name);
   await cluster.add("n4", { flags: cluster.trusting });
   await cluster.together();
@@ -92,7 +75,7 @@ Deno.test("a roll-out stops at a node that refuses the batch", async () => {
 });
 
 Deno.test("a node that refused a batch and accepts it later reports on it", async () => {
-  await using cluster = new SignedCluster();
+  await using cluster = new SignedCluster(OPTIONS);
   await cluster.add("n1");
   await cluster.add("n2", { flags: cluster.trusting });
   await cluster.together();
@@ -109,7 +92,7 @@ Deno.test("a node that refused a batch and accepts it later reports on it", asyn
 });
 
 Deno.test("what an origin knows of refusals survives its restart", async () => {
-  await using cluster = new SignedCluster();
+  await using cluster = new SignedCluster(OPTIONS);
   await cluster.add("n1");
   await cluster.add("n2", { flags: cluster.trusting });
   await cluster.together();
@@ -129,7 +112,7 @@ Deno.test({
   name: "a node whose clock is off refuses a signed batch and says by how much",
   ignore: NO_HOOK,
   fn: async () => {
-    await using cluster = new SignedCluster();
+    await using cluster = new SignedCluster(OPTIONS);
     await cluster.add("right", { flags: cluster.trusting });
     await cluster.add("slow", {
       flags: cluster.trusting,

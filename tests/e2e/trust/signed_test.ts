@@ -5,39 +5,18 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import type { Batch } from "../../../lib/model/batch.ts";
 import { encodeBody } from "../../../lib/model/body.ts";
-import { type BatchChanges, makeBatch } from "../../support/samples/batches.ts";
-import { PATIENCE_MS, TestCluster } from "../../support/cluster.ts";
+import { assertHasAllBatchFields } from "../../support/samples/batch_fields.ts";
+import { makeBatch } from "../../support/samples/batches.ts";
+import { PATIENCE_MS } from "../../support/cluster.ts";
+import { SignedCluster } from "../../support/signed_cluster.ts";
 import type { GossipcheckNode, LogLine } from "../../support/gossipcheck_node.ts";
 import { runs } from "../../support/programs.ts";
 import { LeasedFiles, missingForLeases } from "../../support/faults/hung_files.ts";
 import { missingForHook, shiftedClock, withCode } from "../../support/faults/hooked_node.ts";
-import { batchRunning, newSigner, signedBy } from "../../support/samples/signers.ts";
+import { batchRunning, signedBy } from "../../support/samples/signers.ts";
 import { referenceOf, StolenNode } from "../../support/faults/stolen_node.ts";
 
 const NO_HOOK = missingForHook() !== undefined;
-
-/** A cluster whose nodes trust alice alone, with bob beside her. */
-class SignedCluster extends TestCluster {
-  readonly alice = newSigner("alice", { folder: this.directory });
-  readonly bob = newSigner("bob", { folder: this.directory });
-  readonly trustedKeys = this.path("trusted-keys");
-  readonly trusting = [`-trusted-keys=${this.trustedKeys}`];
-
-  constructor() {
-    super();
-    Deno.writeTextFileSync(this.trustedKeys, `${this.alice.trustedLine}\n`);
-  }
-
-  /** A command that tells of every run. */
-  get stamp(): string {
-    return `echo "$GOSSIPCHECK_NODE" >> '${this.path("runs")}'`;
-  }
-
-  /** Somebody who has all that a node has, next to the first node. */
-  thief(name: string): Promise<StolenNode> {
-    return StolenNode.start({ name, peer: this.origin.address });
-  }
-}
 
 /** The next refusal at a node of the batch of that id. */
 async function refusalOf(node: GossipcheckNode, batch: Pick<Batch, "id">): Promise<string> {
@@ -135,8 +114,7 @@ Deno.test("no field of a signed batch can be changed on its way", async () => {
       actionTimeoutMs: 60_000,
     }],
   });
-  type Changes = Readonly<Record<keyof BatchChanges, (batch: Batch) => BatchChanges>>;
-  const changes: Changes = {
+  const changes = {
     id: () => ({ id: signed().id }),
     origin: () => ({ origin: { ...origin, name: "another" } }),
     issuedAtMs: ({ issuedAtMs }) => ({ issuedAtMs: issuedAtMs + 1 }),
@@ -144,9 +122,12 @@ Deno.test("no field of a signed batch can be changed on its way", async () => {
     target: () => ({ target: {} }),
     held: () => ({ held: true }),
     body: () => ({ body: evil }),
-    signature: ({ signature }) => ({ signature: signature.map((byte) => byte ^ 1) }),
+    sender: () => ({ sender: { user: "mallory" } }),
+    precedence: () => ({ precedence: { rank: 1, after: [], endedRank: 0 } }),
   };
-  for (const [field, change] of Object.entries(changes)) {
+  assertHasAllBatchFields(changes);
+  const signature = ({ signature }) => ({ signature: signature.map((byte) => byte ^ 1) });
+  for (const [field, change] of Object.entries({ ...changes, signature })) {
     const batch = signed();
     const changed = makeBatch({ ...batch, ...change(batch) });
     thief.send(changed);

@@ -12,7 +12,8 @@ import {
 import { parseExpression } from "../../../lib/model/target_expression.ts";
 import type { FormatName } from "../../../lib/model/format_names.ts";
 import { loadChecks } from "../../../lib/checks/files/load.ts";
-import { formatProblem, parseCheckFile } from "../../../lib/checks/parse.ts";
+import { formatProblem } from "../../../lib/checks/parse.ts";
+import { parseCheckFile } from "../../support/samples/check_file.ts";
 import { fillChecks } from "../../../lib/checks/variables/node.ts";
 import { CheckFileError, UsageError, WireError } from "../../../lib/base/errors.ts";
 import { formatDuration } from "../../../lib/base/duration.ts";

@@ -3,19 +3,15 @@
  * network namespace.
  * @module
  */
-import { join } from "@std/path";
 import { print } from "../../../scripts/print.ts";
 import { FaultBatches, type SentBatch } from "./fault_batches.ts";
 import { preloading, writePreload } from "./fault_preload.ts";
 import { GoPeer } from "../../interop/support/go_peer.ts";
-import { GossipcheckNode } from "../gossipcheck_node.ts";
+import { nodeName, startAll, TestCluster } from "../cluster.ts";
+import type { GossipcheckNode } from "../gossipcheck_node.ts";
 import { type NetworkHost, TestNetwork } from "../hosts/namespaces.ts";
 import { type CommandLine, eventually } from "../process.ts";
 import { runs } from "../programs.ts";
-import { removeFolder } from "../temporary_folder.ts";
-
-/** Number of daemons that start at the same time. */
-const STARTS_AT_ONCE = 2;
 
 /** How to start a cluster. */
 export interface FaultClusterOptions {
@@ -30,8 +26,7 @@ export interface FaultClusterOptions {
 /** A cluster in its own network. Disposing of it kills the nodes and removes the network. */
 export class FaultCluster implements AsyncDisposable {
   readonly #options: FaultClusterOptions;
-  readonly #directory: string;
-  readonly #nodes = new Map<string, GossipcheckNode>();
+  readonly #cluster = new TestCluster({ flags: ["-advertise-interval=5s", "-insecure"] });
   #bare: GoPeer | undefined;
   /** The network. Our nodes run on its first hosts. */
   readonly network: TestNetwork;
@@ -39,18 +34,16 @@ export class FaultCluster implements AsyncDisposable {
   readonly batches: FaultBatches;
 
   /** Takes what `start` has made. */
-  constructor(options: FaultClusterOptions & { network: TestNetwork; directory: string }) {
+  constructor(options: FaultClusterOptions & { network: TestNetwork }) {
     this.#options = options;
-    this.#directory = options.directory;
     this.network = options.network;
-    this.batches = new FaultBatches({ directory: options.directory });
+    this.batches = new FaultBatches({ directory: this.#cluster.directory });
   }
 
   /** Starts a cluster and waits until every node sees every other one. */
   static async start(options: FaultClusterOptions): Promise<FaultCluster> {
     const network = await TestNetwork.create(options.size + (options.peer === undefined ? 0 : 1));
-    const directory = await Deno.makeTempDir({ prefix: "gossipcheck-faults-" });
-    const cluster = new FaultCluster({ ...options, network, directory });
+    const cluster = new FaultCluster({ ...options, network });
     try {
       await cluster.#startAll();
       return cluster;
@@ -62,32 +55,33 @@ export class FaultCluster implements AsyncDisposable {
 
   /** Our daemons, sorted by name. */
   get nodes(): readonly GossipcheckNode[] {
-    return [...this.#nodes.values()].sort((a, b) => a.name < b.name ? -1 : 1);
+    return this.#cluster.nodes.toSorted((a, b) => a.name < b.name ? -1 : 1);
   }
 
   /** The sorted names of our daemons. */
   get names(): string[] {
-    return this.nodes.map(({ name }) => name);
+    return this.#cluster.names;
   }
 
   /** The hosts of these nodes; by default of all nodes, including the bare one. */
   hosts(
-    names: readonly string[] = this.network.hosts.map((_, index) => nameOf(index)),
+    names: readonly string[] = this.network.hosts.map((_, index) => nodeName(index)),
   ): NetworkHost[] {
     return names.map((name) => this.network.host(Number(name.slice(1))));
   }
 
   /** Our daemon of this name. */
   node(name: string): GossipcheckNode {
-    const node = this.#nodes.get(name);
+    const node = this.nodes.find((node) => node.name === name);
     if (node === undefined) throw new RangeError(`the cluster runs no node ${name}`);
     return node;
   }
 
   /** Kills a daemon with SIGKILL. */
   async kill(name: string): Promise<void> {
-    await this.node(name)[Symbol.asyncDispose]();
-    this.#nodes.delete(name);
+    const node = this.node(name);
+    await node[Symbol.asyncDispose]();
+    this.#cluster.nodes.splice(this.#cluster.nodes.indexOf(node), 1);
   }
 
   /** Starts a daemon; if it ran before, with the state that it had. */
@@ -101,20 +95,8 @@ export class FaultCluster implements AsyncDisposable {
       return this.network.on(host, daemon && preload ? preloading(line, preload) : line);
     };
     const seeds = [this.#bare, ...this.nodes].slice(0, 2).filter((seed) => seed !== undefined);
-    const node = await GossipcheckNode.start({
-      stateDirectory: join(this.#directory, "state"),
-      name,
-      wrap,
-      bind: `${host.address}:7946`,
-      join: seeds.map(({ address }) => address),
-      flags: [
-        "-advertise-interval=5s",
-        "-log-level=info",
-        "-insecure",
-      ],
-    });
-    this.#nodes.set(name, node);
-    return node;
+    const join = seeds.map(({ address }) => address);
+    return await this.#cluster.add(name, { wrap, bind: `${host.address}:7946`, join });
   }
 
   /** Waits until every one of our nodes lists all of them as alive. */
@@ -150,37 +132,27 @@ export class FaultCluster implements AsyncDisposable {
 
   /** Kills all nodes and removes the network and the folder. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node[Symbol.asyncDispose]()));
+    await this.#cluster[Symbol.asyncDispose]();
     await this.#bare?.[Symbol.asyncDispose]();
     await this.network[Symbol.asyncDispose]();
-    await removeFolder(this.#directory);
   }
 
   async #startAll(): Promise<void> {
     const { size, peer: program } = this.#options;
-    const names = Array.from({ length: size }, (_, index) => nameOf(index));
+    const names = Array.from({ length: size }, (_, index) => nodeName(index));
     if (program !== undefined) {
       const host = this.network.host(size);
       const wrap = (line: CommandLine) => this.network.on(host, line);
       const bind = `${host.address}:7946`;
-      this.#bare = await GoPeer.start({ program, name: nameOf(size), bind, wrap });
+      this.#bare = await GoPeer.start({ program, name: nodeName(size), bind, wrap });
     }
-    await this.add(names.shift() ?? nameOf(0));
-    const startSome = async () => {
-      for (let name; (name = names.shift()) !== undefined;) await this.add(name);
-    };
-    await Promise.all(Array.from({ length: STARTS_AT_ONCE }, startSome));
+    await startAll(names, (name) => this.add(name));
     await this.together();
   }
 
   #writeClock(name: string, shiftMs: number): string {
-    const path = join(this.#directory, `clock-${name}.ts`);
+    const path = this.#cluster.path(`clock-${name}.ts`);
     writePreload(path, { module: "fault_clock.ts", call: "shiftClock", argument: shiftMs });
     return path;
   }
-}
-
-/** The name of the node on a host: `n00`, `n01`, … */
-function nameOf(index: number): string {
-  return `n${String(index).padStart(2, "0")}`;
 }

@@ -5,7 +5,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import type { FieldValue } from "../../../lib/model/check.ts";
 import type { FieldValues } from "../../../lib/checks/check_type.ts";
-import { parseCheckFile } from "../../../lib/checks/parse.ts";
+import { parseCheckFile } from "./check_file.ts";
 import { checkType } from "../../../lib/checks/registry.ts";
 import { CheckFileError, HostError } from "../../../lib/base/errors.ts";
 import { FakeHost } from "../fakes/fake_host.ts";
