@@ -3,7 +3,7 @@
  * origin. Any number of clients may follow one batch; the batch continues without them.
  * @module
  */
-import { formatPeer, type Peer } from "../base/peers.ts";
+import { formatPeer, type PeerEntry } from "../base/peers.ts";
 import type { Batch } from "../model/batch.ts";
 import type { BatchId } from "../model/id.ts";
 import type { DoneProgress, MemberProgress } from "../model/progress.ts";
@@ -43,7 +43,7 @@ export interface BatchResultsOptions {
   /** Name of the trusted key that signed a batch. */
   readonly signerOf: (batch: Pick<Batch, "signature">) => string | undefined;
   /** The peers of a cluster that this node has not joined. */
-  readonly unjoinedPeers: () => readonly Peer[];
+  readonly unjoinedPeers: () => readonly PeerEntry[];
 }
 
 /** Answers the requests for batches and results. */

@@ -23,7 +23,7 @@ import {
 import { scopeOfAck } from "../silences/acks.ts";
 import { problemsIn, resolveScope, unmatchedOf } from "../silences/scope.ts";
 import { type From, fromTimeMs } from "../status/since.ts";
-import { membersText } from "../status/text/silences.ts";
+import { describeSilencedMembers } from "../status/text/silences.ts";
 import { isoTime } from "../status/text/times.ts";
 import type { ApiClient } from "./api_client.ts";
 import type { EntryWriter } from "./entry_changes.ts";
@@ -146,12 +146,13 @@ export class SilenceChanges {
       const names = [...new Set([...exact, ...members.map(({ name }) => name)])]
         .filter((name) => coversMember(silence, name));
       const staying = names.filter((name) => !coversMember(scope, name));
-      const isMeant = staying.length < names.length || membersText(silence) === membersText(scope);
+      const isMeant = staying.length < names.length ||
+        describeSilencedMembers(silence) === describeSilencedMembers(scope);
       return isMeant ? [{ silence, staying }] : [];
     });
     const { id } = ending.find(({ silence }) => silence.windows)?.silence ?? {};
     if (id) throw new UsageError(`this maintenance recurs: "gcheck silence remove ${id}" ends it`);
-    if (ending.length === 0) warn(`there is no maintenance of ${membersText(scope)}`);
+    if (ending.length === 0) warn(`there is no maintenance of ${describeSilencedMembers(scope)}`);
     const changes = [];
     for (const { silence, staying: nodes } of ending) {
       const { kind, comment, endsAtMs } = silence;
@@ -169,7 +170,7 @@ export class SilenceChanges {
     const { problems } = problemsIn(scope, await this.#options.api.status());
     if (problems.length === 0) {
       const what = schedule ?? check ? ` with ${schedule ?? "*"}/${check ?? "*"}` : "";
-      const where = scope.nodes ?? scope.target ? membersText(scope) : "any member";
+      const where = scope.nodes ?? scope.target ? describeSilencedMembers(scope) : "any member";
       throw new UsageError(
         `nothing to acknowledge: there is no problem${what} on ${where} now; ` +
           `"gcheck status" shows what fails`,

@@ -15,15 +15,15 @@ export interface PeerList {
 }
 
 /** An entry of `-peers`. */
-export type Peer = HostPort | PeerList;
+export type PeerEntry = HostPort | PeerList;
 
 /** Formats a peer as it is typed. */
-export function formatPeer(peer: Peer): string {
+export function formatPeer(peer: PeerEntry): string {
   return "list" in peer ? `${peer.list}:${peer.name}` : formatAddress(peer);
 }
 
 /** Parses `HOST[:PORT]`, `srv:NAME` or `file:PATH`. Raises `UsageError` and `AddressError`. */
-export function parsePeer(text: string, defaultPort: number): Peer {
+export function parsePeer(text: string, defaultPort: number): PeerEntry {
   // "srv:3505" is a host named srv.
   const [, list, name = ""] = /^(srv|file):(?!\d+$)(.+)$/.exec(text) ?? [];
   if (list === undefined) return parsePeerAddress(text, defaultPort);

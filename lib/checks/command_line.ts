@@ -11,7 +11,7 @@ import { encodeUtf8 } from "../base/utf8.ts";
 import type { ProbeContext } from "./check_type.ts";
 import { describe } from "./json_values.ts";
 import { COMMAND, type Kind, listOf, mapOf } from "./kinds.ts";
-import { bytesOf, type Input, interpreterOf } from "./probes/command_input.ts";
+import { type Input, interpreterOf, readInputBytes } from "./probes/command_input.ts";
 
 /** A shell command, or the words of one: a program and its arguments, in which nothing is expanded. */
 export const COMMAND_LINE: Kind<string> = {
@@ -115,7 +115,7 @@ export async function runCommand(
     ? `(${evaluate})`
     : `exec su -s /bin/sh -c ${quoteWord(evaluate)} ${quoteWord(user)}`;
   const inputs = {
-    ...(stdin !== undefined && { 6: await bytesOf(stdin, context) }),
+    ...(stdin !== undefined && { 6: await readInputBytes(stdin, context) }),
     ...(script !== undefined && { 7: encodeUtf8(script) }),
   };
   const redirect = stdin === undefined ? "" : "exec <&6 6<&-; ";

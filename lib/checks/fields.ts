@@ -20,7 +20,7 @@ import {
   BOOLEAN,
   choice,
   COMMAND,
-  DESCRIPTION,
+  DESCRIPTION_TEXT,
   duration,
   ITEMS,
   type Kind,
@@ -114,7 +114,7 @@ export const COMMON_FIELDS = {
   }),
   title: optional(TITLE, "One line about the check, which results show."),
   description: optional(
-    DESCRIPTION,
+    DESCRIPTION_TEXT,
     "More about the check, such as what to do if it fails; shown with -v and in JSON.",
   ),
 } as const;

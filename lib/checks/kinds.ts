@@ -145,7 +145,7 @@ export const TITLE: Kind<string> = textual("text", {
 });
 
 /** A text of at most `DESCRIPTION_MAX_BYTES`, for people. */
-export const DESCRIPTION: Kind<string> = textual("text", {
+export const DESCRIPTION_TEXT: Kind<string> = textual("text", {
   read: unless((text) => shortProblem(text, DESCRIPTION_MAX_BYTES)),
 });
 

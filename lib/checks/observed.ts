@@ -94,7 +94,7 @@ export function tenths(value: number): number {
 }
 
 /** What was observed. */
-export interface Observation {
+export interface ObservedValues {
   /** The thing, to begin a message: `/etc/passwd`, `user "www-data"`. */
   readonly subject: string;
   readonly exists: boolean;
@@ -110,7 +110,7 @@ export interface Observation {
  * was measured is its performance data. If only thresholds of `warn` are missed, it is `warning`.
  */
 export async function judge(
-  observation: Observation,
+  observation: ObservedValues,
 ): Promise<Outcome & Pick<CheckResult, "performance">> {
   const { subject, exists, absent = false, attributes = [] } = observation;
   if (absent) return exists ? { status: "fail", reason: `${subject} exists` } : { status: "pass" };

@@ -191,7 +191,7 @@ function amountText(bound: number, unit: Unit): string {
 }
 
 /** Shows a time in whole seconds, from 2 days on in days: `1h5m`, `12.5d`. */
-export function timeText(ms: number): string {
+export function formatTimeSpan(ms: number): string {
   if (ms >= 2 * DAY_MS) return `${Math.round(10 * ms / DAY_MS) / 10}d`;
   return formatDuration(1_000 * Math.floor(ms / 1_000));
 }

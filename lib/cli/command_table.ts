@@ -54,7 +54,7 @@ const CODE: Readonly<Record<string, Run>> = {
 } satisfies Record<Exclude<CommandName, "help" | "version">, Run>;
 
 /** Runs the command that the settings name. Returns the exit status; raises `GossipcheckError`. */
-export async function runCommand(context: CommandContext): Promise<number> {
+export async function dispatchCommand(context: CommandContext): Promise<number> {
   const { command, target } = context.settings;
   inFlag("-target", () => mustCompile(target));
   try {

@@ -7,7 +7,7 @@ import type { LoadOptions } from "../checks/files/load.ts";
 import { Client, type ClientOptions } from "../api/client.ts";
 import type { CommandContext, LocalRunner } from "./commands/context.ts";
 import { COMMANDS, takesFlag } from "./definitions/groups.ts";
-import { runCommand } from "./command_table.ts";
+import { dispatchCommand } from "./command_table.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
 import { withCluster } from "./access/clusters.ts";
 import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./find_token.ts";
@@ -221,7 +221,7 @@ function readGroupTokenFile(path: string): string | undefined {
 export async function runClient(settings: ClientSettings): Promise<number> {
   const context = await contextOf(settings);
   try {
-    return await runCommand(context);
+    return await dispatchCommand(context);
   } catch (error) {
     if (!(error instanceof UnreachableError) || error.reason !== "no_daemon") throw error;
     if (formatAddress(context.settings.server) !== CLIENT_FLAGS.server.default) throw error;

@@ -25,7 +25,7 @@ import {
   integerBetween,
   LABEL,
   LISTEN_ADDRESS,
-  NODE_NAME,
+  NODE_NAME_SETTING,
   oneOf,
   PEER_LIST,
   REMOTE_ADDRESS,
@@ -126,7 +126,7 @@ export const DAEMON_SETTINGS = {
   },
   name: {
     field: "name",
-    value: NODE_NAME,
+    value: NODE_NAME_SETTING,
     unset: `the host name, followed by :PORT if the port is not ${DEFAULT_NODE_PORT}`,
     meaning: "Name of this node, unique in the cluster.",
   },
@@ -203,7 +203,7 @@ export const DAEMON_SETTINGS = {
   },
   "cluster-name": {
     field: "clusterName",
-    value: NODE_NAME,
+    value: NODE_NAME_SETTING,
     unset: "the first 8 digits of the cluster's id",
     meaning: "Name of the cluster in notifications, such as production. Give all nodes the same.",
   },

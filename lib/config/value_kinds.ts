@@ -7,7 +7,7 @@
 import { type HostPort, isUnspecified, splitHostPort } from "../base/address.ts";
 import { formatDuration, parseDuration } from "../base/duration.ts";
 import { UsageError } from "../base/errors.ts";
-import { parsePeer, type Peer } from "../base/peers.ts";
+import { parsePeer, type PeerEntry } from "../base/peers.ts";
 import { LABEL_MAX_BYTES, NAME_MAX_BYTES, PATH_MAX_BYTES } from "../base/limits.ts";
 import { literalPath, unexpandedPart } from "../base/paths.ts";
 import { utf8Length } from "../base/utf8.ts";
@@ -101,7 +101,7 @@ export const REMOTE_ADDRESS: ValueKind<HostPort> = {
 };
 
 /** Addresses of peers to join through; one without a port gets the port of `bind`. */
-export const PEER_LIST: ValueKind<readonly Peer[]> = {
+export const PEER_LIST: ValueKind<readonly PeerEntry[]> = {
   placeholder: "HOST[:PORT],…",
   parse: (text, { bind }: { readonly bind: HostPort }) =>
     listEntries(text).map((peer) => parsePeer(peer, bind.port)),
@@ -188,7 +188,7 @@ function tagMap(tags: readonly Tag[]): ReadonlyMap<string, string> {
  * The name of a node: visible characters, at most 255 bytes, and nothing that has a meaning in
  * `-nodes`.
  */
-export const NODE_NAME: ValueKind<string> = {
+export const NODE_NAME_SETTING: ValueKind<string> = {
   placeholder: "NAME",
   parse: (text) => {
     const name = parseName(text);
@@ -203,7 +203,7 @@ export const NODE_NAME: ValueKind<string> = {
 };
 
 /**
- * The name of a signing key: as `NODE_NAME`, one word, because it begins a line of `-trusted-keys`.
+ * The name of a signing key: as `NODE_NAME_SETTING`, one word, because it begins a line of `-trusted-keys`.
  */
 export const SIGNER_NAME: ValueKind<string> = {
   placeholder: "NAME",

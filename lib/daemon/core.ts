@@ -8,7 +8,7 @@ import type { Refusal } from "../batches/types.ts";
 import { Replication } from "../cluster/replication/replication.ts";
 import { LAN_SETTINGS } from "../cluster/swim/config.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
-import type { NodeState } from "../journal/node_state.ts";
+import type { LocalState } from "../journal/node_state.ts";
 import { CLUSTER_RECORDS, ClusterIdentity, type ClusterMove } from "../members/cluster_identity.ts";
 import { ForgottenMembers } from "../members/forgotten.ts";
 import { MissedForgetting } from "../members/missed_forgetting.ts";
@@ -38,7 +38,7 @@ export interface Resources {
   readonly bound: Bound;
   /** Unique in the cluster. */
   readonly name: string;
-  readonly state: NodeState;
+  readonly state: LocalState;
   /** Token, signatures, policy and audit log. */
   readonly trust: Trust;
   /** The token of a group and the port with TLS. */

@@ -5,7 +5,7 @@
  */
 import type { BatchId } from "../model/id.ts";
 import type { DoneProgress } from "../model/progress.ts";
-import type { BatchStore, RunRecord } from "../journal/batch_store.ts";
+import type { BatchStore, RunJournalEntry } from "../journal/batch_store.ts";
 import { OWN_REPORTS_MAX_BYTES } from "../base/limits.ts";
 import type { Timers } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
@@ -14,7 +14,7 @@ import { TimerSet } from "../runtime/timer_set.ts";
 const PAUSE_MS = 2_000;
 
 /** The end of a run. */
-export type Ended = Omit<RunRecord & { readonly type: "finished" }, "type">;
+export type Ended = Omit<RunJournalEntry & { readonly type: "finished" }, "type">;
 
 /** Stores reports as soon as the journal can, oldest first. */
 export class UnstoredReports {

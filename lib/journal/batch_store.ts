@@ -23,7 +23,7 @@ import { TimerSet } from "../runtime/timer_set.ts";
  * it. `waiting`: the run waits for earlier batches, and is queued again after a restart. `begun`: its
  * wait has ended.
  */
-export type RunRecord =
+export type RunJournalEntry =
   | { readonly type: "waiting" | "begun"; readonly batchId: BatchId }
   | {
     readonly type: "action_starting";
@@ -46,7 +46,7 @@ export type RunRecord =
   };
 
 /** A record of the dissemination machine or of a run. */
-export type JournalRecord = DurableRecord | RunRecord;
+export type JournalRecord = DurableRecord | RunJournalEntry;
 
 /** Called with `undefined` if the record is durable, else with the reason why it is not. */
 export type Recorded = (error: StoreError | undefined) => void;
@@ -126,7 +126,7 @@ export class MemoryBatchStore implements BatchStore {
     this.#timers.close();
   }
 
-  #keepReport({ batch, report }: RunRecord & { type: "finished" }): void {
+  #keepReport({ batch, report }: RunJournalEntry & { type: "finished" }): void {
     this.#reports.set(batch.id, { report, origin: batch.origin.name });
     this.#bytes += report.length;
     for (const [oldest, { report: bytes }] of this.#reports) {

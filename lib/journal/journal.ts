@@ -16,7 +16,7 @@ import type { DurableRecord, RestoredCollection, RestoredState } from "../batche
 import { decodeMessage, encodeMessage } from "../base/msgpack_codec.ts";
 import type { Clock, Log, Store, Timers } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
-import type { BatchStore, JournalRecord, Recorded, RunRecord } from "./batch_store.ts";
+import type { BatchStore, JournalRecord, Recorded, RunJournalEntry } from "./batch_store.ts";
 import { bytesOf, memberColumns, textOf } from "./columns.ts";
 import {
   detachedOf,
@@ -187,7 +187,7 @@ export class Journal implements BatchStore {
   }
 
   /** The end of a batch's run, if the store does not have it yet. */
-  #unwrittenEnd(batchId: BatchId): RunRecord & { type: "finished" } | undefined {
+  #unwrittenEnd(batchId: BatchId): RunJournalEntry & { type: "finished" } | undefined {
     const waiting = [...this.#writing].flat().concat(this.#waiting);
     return waiting.map(({ record }) => record).filter((record) => record.type === "finished")
       .find(({ batch }) => batch.id === batchId);
@@ -314,7 +314,7 @@ export class Journal implements BatchStore {
   }
 
   /** If the acceptance could not be written, it is now, or the action does not start. */
-  #actionStarting(record: RunRecord & { type: "action_starting" }): void {
+  #actionStarting(record: RunJournalEntry & { type: "action_starting" }): void {
     const { batch, check, detached } = record;
     // To insert the run encodes the whole batch, which may have thousands of actions.
     if (this.#store.query("SELECT 1 FROM run WHERE id = ?", batch.id).length === 0) {
@@ -335,7 +335,7 @@ export class Journal implements BatchStore {
   }
 
   /** The acceptance of the batch may not have been written. */
-  #finished({ batch, passed, report }: RunRecord & { type: "finished" }): void {
+  #finished({ batch, passed, report }: RunJournalEntry & { type: "finished" }): void {
     this.#store.run("INSERT OR IGNORE INTO seen (id) VALUES (?)", batch.id);
     this.#insertOutcome(batch.id, { passed, report, header: encodeHeader(batch) });
   }

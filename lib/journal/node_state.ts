@@ -21,7 +21,7 @@ import { JOURNAL_SCHEMA, LAYOUT_VERSION } from "./schema.ts";
 import { bringBack, isInUse, listAside, setAside } from "./set_aside.ts";
 
 /** The state of one node. */
-export interface NodeState {
+export interface LocalState {
   /** Batches and the reports of this node. */
   readonly batches: BatchStore;
   /** The durable state of all other modules. */
@@ -106,7 +106,7 @@ export interface OpenStateOptions {
  * Opens the state of a node: in the store, or in memory without a state directory. Raises
  * `StoreError`, `IdentityError` and `UsageError`; nothing is then left open.
  */
-export function openState(options: OpenStateOptions): NodeState {
+export function openState(options: OpenStateOptions): LocalState {
   const { name, runtime } = options;
   const claim = claimOf(options);
   claim?.prepare();
@@ -200,7 +200,7 @@ function stateIn(
   { name, runtime, endActions, failedKeptMs }: OpenStateOptions & {
     readonly endActions: EndActions;
   },
-): Omit<NodeState, "formerNames"> {
+): Omit<LocalState, "formerNames"> {
   const { clock, timers, log, machine } = runtime;
   const journal = new Journal({ store, clock, timers, log, endActions, bootId: machine?.bootId });
   const restored = [journal.restored()];

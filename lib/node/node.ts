@@ -13,7 +13,7 @@ import { newSession, type Session } from "../cluster/transport/header.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "../batches/settings.ts";
 import type { GossipEvent, Refusal, RestoredState } from "../batches/types.ts";
-import type { Peer } from "../base/peers.ts";
+import type { PeerEntry } from "../base/peers.ts";
 import type { Address } from "../runtime/runtime.ts";
 import { LAN_SETTINGS, type SwimSettings } from "../cluster/swim/config.ts";
 import type { WithheldMembers } from "../cluster/swim/local_node.ts";
@@ -216,7 +216,7 @@ export class Node {
    * The configured peers that this node has not reached, as long as it has never had another member:
    * there may be a cluster that it has not joined.
    */
-  unjoinedPeers(): Peer[] {
+  unjoinedPeers(): PeerEntry[] {
     const [, other] = this.membership.members();
     return other === undefined ? this.#finder.unreached() : [];
   }

@@ -5,7 +5,7 @@
 import { formatAddress, type HostPort, isIp, sameAddress } from "../base/address.ts";
 import { backoffMs } from "../runtime/backoff.ts";
 import { AddressError, errorText } from "../base/errors.ts";
-import { formatPeer, type Peer, type PeerList } from "../base/peers.ts";
+import { formatPeer, type PeerEntry, type PeerList } from "../base/peers.ts";
 import type { Address, Log, Network, Random, Timers } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 
@@ -73,7 +73,7 @@ export class PeerFinder {
   }
 
   /** Begins to resolve these peers, in place of the earlier ones. */
-  find(...peers: readonly Peer[]): void {
+  find(...peers: readonly PeerEntry[]): void {
     const before = this.#watched;
     this.#named = peers.filter((peer) => "hostname" in peer);
     this.#watched = peers.filter((peer) => "list" in peer).map((list) =>
@@ -93,7 +93,7 @@ export class PeerFinder {
   }
 
   /** The peers that have no address, or that this node has not reached yet. */
-  unreached(): Peer[] {
+  unreached(): PeerEntry[] {
     const unread = this.#watched.filter(({ peers }) => peers === undefined).map(({ list }) => list);
     const unreached = this.#sought
       .filter(({ addresses }) => addresses.length === 0 || this.#options.awaits(addresses))

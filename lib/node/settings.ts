@@ -3,7 +3,7 @@
  * @module
  */
 import type { HostPort } from "../base/address.ts";
-import type { Peer, PeerList } from "../base/peers.ts";
+import type { PeerEntry, PeerList } from "../base/peers.ts";
 import type { Network, Runtime } from "../runtime/runtime.ts";
 
 /** The operator's choices about a node among the others. */
@@ -17,7 +17,7 @@ export interface NodeSettings {
   /** Peers contacted in a round. */
   readonly gossipGroup: number;
   /** Members to join through, as typed: names are to be resolved. */
-  readonly peers: readonly Peer[];
+  readonly peers: readonly PeerEntry[];
   /** What is published to all members. */
   readonly tags: ReadonlyMap<string, string>;
   /** How long failed and left members are kept; may be `Infinity`. Default: as in `LAN_SETTINGS`. */

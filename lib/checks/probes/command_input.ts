@@ -78,7 +78,10 @@ export function sha256Of(input: Input | string): string {
 }
 
 /** The bytes of an input, fetched from the origin if it holds them. Rejects with `HostError`. */
-export async function bytesOf(input: Input, { origin, signal }: ProbeContext): Promise<Uint8Array> {
+export async function readInputBytes(
+  input: Input,
+  { origin, signal }: ProbeContext,
+): Promise<Uint8Array> {
   if (!("sha256" in input)) return input;
   if (origin?.fetchInput === undefined) throw new HostError("no node holds the command's input");
   const bytes = await origin.fetchInput(input, signal);

@@ -4,7 +4,7 @@
  */
 import { HostError } from "../../base/errors.ts";
 import type { ProbeContext } from "../check_type.ts";
-import { linesOf, programError, runScript } from "./programs.ts";
+import { nonBlankLines, programError, runScript } from "./programs.ts";
 
 /**
  * Prints the release and the version of the running kernel, whether its modules are there, the
@@ -29,7 +29,7 @@ const IMAGE = /^(?:vmlinu[xz]-(\d+\.\d.*)|vmlinu[xz]-(?!0-rescue).*|vmlinuz|kern
 export async function pendingKernel(context: ProbeContext): Promise<string | undefined> {
   const output = await runScript(SCRIPT, [], context);
   if (output.code !== 0) throw programError("the installed kernels cannot be listed", output);
-  const [running = "", version = "", modules, header = "", ...files] = linesOf(output.stdout);
+  const [running = "", version = "", modules, header = "", ...files] = nonBlankLines(output.stdout);
   const images = files.map((file) => IMAGE.exec(file)).filter((found) => found !== null);
   const releases = images.flatMap(([, release]) => release ?? []);
   const related = releases.filter((release) => flavourOf(release) === flavourOf(running));

@@ -7,7 +7,7 @@ import { HostError } from "../../base/errors.ts";
 import { keepingLastResult } from "../../base/last_result.ts";
 import { quote } from "../../base/quote.ts";
 import type { ProbeContext } from "../check_type.ts";
-import { linesOf, programError, runScript } from "./programs.ts";
+import { nonBlankLines, programError, runScript } from "./programs.ts";
 
 /**
  * A shell function that prints the name of the package manager; nothing if there is none. It takes
@@ -103,7 +103,7 @@ export interface InstalledPackages {
 }
 
 const parseList = keepingLastResult((text): InstalledPackages => {
-  const [manager = "", ...lines] = linesOf(text);
+  const [manager = "", ...lines] = nonBlankLines(text);
   const packages = lines.flatMap((line) => {
     const [name = "", version = "", architecture = "", , flag, state] = line.split(" ");
     const found = { name, version, architecture };

@@ -6,7 +6,7 @@
 import { HostError } from "../../base/errors.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { FIND_MANAGER } from "./package_managers.ts";
-import { linesOf, programError, runScript } from "./programs.ts";
+import { nonBlankLines, programError, runScript } from "./programs.ts";
 
 /** An enabled repository of packages. */
 interface Repository {
@@ -79,7 +79,7 @@ async function listFiles(
 ): Promise<ListFile[]> {
   const output = await runScript(FILES_SCRIPT, directories, context);
   if (output.code !== 0) throw programError("the lists of packages cannot be read", output);
-  const [now, ...lines] = linesOf(output.stdout);
+  const [now, ...lines] = nonBlankLines(output.stdout);
   const withSecurity = new Set(lines.filter((line) => line.startsWith("/")));
   return lines.flatMap((line) => {
     const [, changed, path] = /^(\d+) (.*)/.exec(line) ?? [];
@@ -149,7 +149,7 @@ const APT: UpdateManager = {
 
   async repositories(context) {
     const names = new Map<string, string>();
-    for (const line of linesOf(await ask("apt", TARGETS_SCRIPT, [], context))) {
+    for (const line of nonBlankLines(await ask("apt", TARGETS_SCRIPT, [], context))) {
       const [path = "", key = "", ...name] = line.split(" ");
       // The list main/binary-amd64/Packages is in PREFIX_main_binary-amd64_Packages.
       const prefix = path.split("_").slice(0, -key.split("/").length).join("_");
@@ -180,7 +180,7 @@ const APT: UpdateManager = {
     return lackingSecurityFixes(await ask("apt", POLICY_SCRIPT, [], context));
   },
 
-  unfinished: async (context) => linesOf(await ask("apt", UNFINISHED_SCRIPT, [], context)),
+  unfinished: async (context) => nonBlankLines(await ask("apt", UNFINISHED_SCRIPT, [], context)),
 };
 
 /**
@@ -264,7 +264,7 @@ const PACMAN: UpdateManager = {
   name: "pacman",
 
   async repositories(context) {
-    const names = linesOf(await ask("pacman", "pacman-conf --repo-list", [], context));
+    const names = nonBlankLines(await ask("pacman", "pacman-conf --repo-list", [], context));
     const files = await listFiles(["/var/lib/pacman/sync"], context);
     // pacman does not touch a list that has not changed, so only the newest shows the last refresh.
     return names.map((name) =>

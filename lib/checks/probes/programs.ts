@@ -54,12 +54,12 @@ export async function runScript(
  * ```
  */
 export function programError(what: string, { code, stderr }: ProgramOutput): HostError {
-  const lines = linesOf(stderr);
+  const lines = nonBlankLines(stderr);
   const cause = lines.find((line) => /^(?:E:|error)/i.test(line)) ?? lines.at(-1);
   return new HostError(`${what}: ${cause?.trim() ?? `exit status ${code}`}`);
 }
 
 /** The lines of a text that are not blank. */
-export function linesOf(text: string): string[] {
+export function nonBlankLines(text: string): string[] {
   return text.split("\n").filter((line) => line.trim() !== "");
 }

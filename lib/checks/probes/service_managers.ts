@@ -7,7 +7,7 @@ import { HostError, UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { type Kind, NAME } from "../kinds.ts";
-import { linesOf, programError, runScript } from "./programs.ts";
+import { nonBlankLines, programError, runScript } from "./programs.ts";
 
 /** Unit names of systemd, with its escapes; those of init scripts are among them. */
 const NAME_PATTERN = "^[A-Za-z0-9_][A-Za-z0-9_.:@\\\\-]*$";
@@ -192,7 +192,7 @@ export async function serviceStatus(
   if (output.code === MISSING) return undefined;
   if (output.code === NO_MANAGER) throw new HostError(NO_MANAGER_MESSAGE);
   if (output.code !== 0) throw programError(`the state of ${name} is not known`, output);
-  const lines = linesOf(output.stdout);
+  const lines = nonBlankLines(output.stdout);
   const values = (key: string) =>
     lines.filter((line) => line.startsWith(`${key}=`)).map((line) => line.slice(key.length + 1));
   const [active] = values("ActiveState");

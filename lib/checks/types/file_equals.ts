@@ -15,7 +15,7 @@ import {
 import { contentOf } from "../content/file_content.ts";
 import { BOOLEAN, COMMAND, type Kind, PATH } from "../kinds.ts";
 import { outcomeOf } from "../observed.ts";
-import { bytesOf, INPUT } from "../probes/command_input.ts";
+import { INPUT, readInputBytes } from "../probes/command_input.ts";
 
 const LINE_FEED = 0x0a;
 
@@ -83,7 +83,7 @@ export const FILE_EQUALS: CheckType = defineCheckType({
       const name = (await accounts[kind](id, context))?.name ?? String(id);
       return `${kind === "user" ? "owner" : kind} is ${quote(name)}, expected ${quote(expected)}`;
     };
-    const line = await firstDifference(path, await bytesOf(content, context), context);
+    const line = await firstDifference(path, await readInputBytes(content, context), context);
     return outcomeOf(path, [
       line === undefined ? undefined : `content differs from line ${line} on`,
       mode === undefined || parseInt(mode, 8) === file.mode

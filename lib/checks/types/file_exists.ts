@@ -19,7 +19,7 @@ import { contentOf } from "../content/file_content.ts";
 import { BOOLEAN, type Kind, MATCHER, PATH, quantity } from "../kinds.ts";
 import type { Matcher } from "../matcher.ts";
 import { type Attribute, judge, measured, sized } from "../observed.ts";
-import { type Quantity, timeText } from "../quantity.ts";
+import { formatTimeSpan, type Quantity } from "../quantity.ts";
 
 /** Matchers whose values are compared with the mode itself. */
 const COMPARED_AS_MODE = ["equal", "not", "and", "or"];
@@ -170,7 +170,7 @@ export const FILE_EXISTS: CheckType = defineCheckType({
         measured("age", {
           expected: fields.age,
           read: () => ({ ms: ageOf(path, file, context) }),
-          text: ({ ms = 0 }) => timeText(ms),
+          text: ({ ms = 0 }) => formatTimeSpan(ms),
         }),
         ...(fields.content ? [{ ...fields.content(path, context), secret: fields.secret }] : []),
         ...(["md5", "sha256", "sha512"] as const).map((name) => ({
@@ -203,7 +203,7 @@ function ageOf(path: string, { modifiedMs }: FileStatus, { host }: ProbeContext)
   if (modifiedMs === undefined) throw new HostError(`${path} has no time of its last change`);
   const ageMs = host.services.clock.wallMs() - modifiedMs;
   if (ageMs >= -AHEAD_MAX_MS) return Math.max(0, ageMs);
-  throw new HostError(`${path} is dated ${timeText(-ageMs)} in the future; check the clocks`);
+  throw new HostError(`${path} is dated ${formatTimeSpan(-ageMs)} in the future; check the clocks`);
 }
 
 async function belowHome(path: string, name: string, context: ProbeContext): Promise<string> {

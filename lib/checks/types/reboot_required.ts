@@ -6,7 +6,7 @@ import { type CheckType, defineCheckType, type ProbeContext, withDefault } from 
 import { BOOLEAN } from "../kinds.ts";
 import { FIND_MANAGER } from "../probes/package_managers.ts";
 import { pendingKernel } from "../probes/kernels.ts";
-import { linesOf, programError, runScript } from "../probes/programs.ts";
+import { nonBlankLines, programError, runScript } from "../probes/programs.ts";
 
 /** Exit statuses of the script, beside 0 if no reboot is required. */
 const REQUIRED = 3;
@@ -82,7 +82,7 @@ export const REBOOT_REQUIRED: CheckType = defineCheckType({
 async function causesOfReboot(context: ProbeContext): Promise<string | undefined> {
   const output = await runScript(SCRIPT, [], context);
   if (output.code === 0) return undefined;
-  if (output.code === REQUIRED) return linesOf(output.stdout).join(", ");
+  if (output.code === REQUIRED) return nonBlankLines(output.stdout).join(", ");
   if (output.code === ASK_KERNELS) return await pendingKernel(context);
   throw programError("needs-restarting does not say whether a reboot is required", output);
 }

@@ -15,7 +15,7 @@ import { type Attribute, judge, measured } from "../observed.ts";
 import { PACKAGES_VARIABLE } from "../patch_script.ts";
 import { packageLockHolder } from "../probes/package_lock.ts";
 import { type UpdateManager, updateManager } from "../probes/pending_updates.ts";
-import { type Quantity, timeText } from "../quantity.ts";
+import { formatTimeSpan, type Quantity } from "../quantity.ts";
 
 /** Older lists do not show that nothing is pending. */
 const LIST_MAX_AGE_MS = 7 * 86_400_000;
@@ -95,7 +95,7 @@ export const UPDATES: CheckType = defineCheckType({
       .sort((a, b) => b.ageMs! - a.ageMs!);
     if (oldest === undefined) throw noList ?? new HostError(unmarked);
     const ageMs = oldest.ageMs!;
-    const age = timeText(ageMs);
+    const age = formatTimeSpan(ageMs);
 
     const outcome = await judge({
       // Without the age, members with the same updates have the same reason.

@@ -6,7 +6,7 @@ import { type CheckType, defineCheckType, required } from "../check_type.ts";
 import { kernelText } from "../probes/kernel_text.ts";
 import { quantity } from "../kinds.ts";
 import { judge, measured } from "../observed.ts";
-import { timeText } from "../quantity.ts";
+import { formatTimeSpan } from "../quantity.ts";
 
 /** The definition of `uptime`. */
 export const UPTIME: CheckType = defineCheckType({
@@ -28,7 +28,7 @@ export const UPTIME: CheckType = defineCheckType({
         measured("time", {
           expected: time,
           read: () => ({ ms: 1_000 * seconds }),
-          text: () => timeText(1_000 * seconds),
+          text: () => formatTimeSpan(1_000 * seconds),
         }),
       ],
     });

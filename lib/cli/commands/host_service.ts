@@ -38,7 +38,7 @@ export function keysOf({ settings }: Configuration): readonly Uint8Array[] | und
 }
 
 /** The name of the node that the service runs. */
-export async function nameOf({ settings }: Configuration): Promise<string> {
+export async function configuredNodeName({ settings }: Configuration): Promise<string> {
   return settings.name ?? defaultName(await hostname(), (settings.advertise ?? settings.bind).port);
 }
 

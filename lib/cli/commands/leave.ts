@@ -21,8 +21,8 @@ import {
   CLUSTER_FILE,
   clusterSource,
   configuration,
+  configuredNodeName,
   KEYRING_FILE,
-  nameOf,
   requireRoot,
   requireSystemd,
 } from "./host_service.ts";
@@ -51,7 +51,7 @@ export async function leave(context: CommandContext): Promise<number> {
       "the daemon runs this command, and would end it halfway: run leave on the host, as by ssh",
     );
   }
-  const name = await configuration().then(nameOf, () => "NAME");
+  const name = await configuration().then(configuredNodeName, () => "NAME");
   const isTold = state === "active" && await announce(context);
   if (await unitProperty("LoadState") === "loaded") await systemctl("disable", "--now");
   for (const path of files) SETUP_MACHINE.remove(path);

@@ -43,10 +43,10 @@ import {
   CLUSTER_FILE,
   clusterSource,
   configuration,
+  configuredNodeName,
   KEYRING_FILE,
   KEYS_FOLDER,
   keysOf,
-  nameOf,
   PARTS_FOLDER,
   requireRoot,
   requireSystemd,
@@ -192,7 +192,8 @@ async function keepRunning(
   const { nodeName, nodeTags, advertise, ephemeral } = context.settings;
   const { settings } = present.configuration;
   const differences = {
-    "-node-name": nodeName !== undefined && nodeName !== await nameOf(present.configuration),
+    "-node-name": nodeName !== undefined &&
+      nodeName !== await configuredNodeName(present.configuration),
     "-tags": nodeTags?.entries().some(([name, value]) => settings.tags.get(name) !== value),
     "-advertise": advertise !== undefined &&
       formatAddress(advertise) !== (settings.advertise && formatAddress(settings.advertise)),

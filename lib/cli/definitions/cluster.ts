@@ -2,7 +2,7 @@
  * The commands that show and change the members, and those that set up the service of this host.
  * @module
  */
-import { LABEL, NODE_NAME, REMOTE_ADDRESS, TAGS } from "../../config/value_kinds.ts";
+import { LABEL, NODE_NAME_SETTING, REMOTE_ADDRESS, TAGS } from "../../config/value_kinds.ts";
 import { defineCommand } from "./command.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
@@ -10,7 +10,7 @@ import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 const NODE = {
   "node-name": {
     field: "nodeName",
-    value: NODE_NAME,
+    value: NODE_NAME_SETTING,
     unset: "the host name",
     meaning: "For init and join: the name of this node, unique in the cluster.",
   },

@@ -69,7 +69,7 @@ export const FETCH: Method<KeyOfMap, Entry | undefined> = {
 };
 
 /** Asks what the receiver has made of an entry. */
-export const RECEIPT: Method<KeyOfMap & Version, Receipt> = {
+export const PUSH_RECEIPT: Method<KeyOfMap & Version, Receipt> = {
   name: "replica.receipt",
   request: row<KeyOfMap & Version>({
     name: NAME,

@@ -13,7 +13,7 @@ import type { Log, Random, Timers } from "../../runtime/runtime.ts";
 import { TimerSet } from "../../runtime/timer_set.ts";
 import { type Absence, CatchUp } from "./catch_up.ts";
 import { type Entry, isNewer } from "./entry.ts";
-import { COMPARE, FETCH, PUSH, RECEIPT, VERSIONS } from "./methods.ts";
+import { COMPARE, FETCH, PUSH, PUSH_RECEIPT, VERSIONS } from "./methods.ts";
 import { type MapRules, type Receipt, ReplicatedMap } from "./replicated_map.ts";
 
 /** Time between two rounds of anti-entropy. Lower repairs sooner, and costs two packets a round. */
@@ -81,7 +81,7 @@ export class Replication {
       }
       return holds;
     });
-    calls.serve(RECEIPT, (version) =>
+    calls.serve(PUSH_RECEIPT, (version) =>
       this.#maps.get(version.name)?.receipt(version) ??
         { state: "refused", reason: `its version has no ${version.name}` } as const);
     this.#scheduleRound(FIRST_ROUND_MS);
@@ -122,7 +122,7 @@ export class Replication {
   async confirm(member: string, entry: Entry): Promise<Receipt | undefined> {
     const { calls } = this.#options;
     const ask = async () => {
-      const asked = await calls.call(member, RECEIPT, { ...entry, name: entry.collection });
+      const asked = await calls.call(member, PUSH_RECEIPT, { ...entry, name: entry.collection });
       return asked.ok ? asked.response : undefined;
     };
     const receipt = await ask();

@@ -14,7 +14,7 @@ import type {
   OpenFile,
 } from "../../runtime/host.ts";
 import { fileStatusOf } from "./file_status.ts";
-import { mayStart, SHELL } from "./helper.ts";
+import { mayStart, SHELL_PATH } from "./helper.ts";
 import { isLockedFile } from "./locked_files.ts";
 import { DenoTimers } from "../runtime.ts";
 import { BatchedHelper, type BatchScript, CAT_FRAMES, FRAME_END_FILE } from "./batched_helper.ts";
@@ -131,7 +131,7 @@ export class HostFiles {
       ? undefined
       : await this.#readSmall(target, status.sizeBytes, call);
     if (content !== undefined) return fileInMemory(content);
-    const isDirect = !isGuarded && !(isReal && mayStart(SHELL)) &&
+    const isDirect = !isGuarded && !(isReal && mayStart(SHELL_PATH)) &&
       await this.#mayOpenDirectly(target, status.sizeBytes, call);
     const file = await this.#look<OpenFile>(target, call, {
       ...(isDirect && { direct: () => openDirectly(target) }),
@@ -149,7 +149,7 @@ export class HostFiles {
   /** The content of a small file; `undefined` if it must be read as a stream. */
   async #readSmall(path: string, bytes: number, call: HostCall): Promise<Uint8Array | undefined> {
     // A file of size 0 may be one that its file system generates while it is read.
-    if (bytes === 0 || bytes > SMALL_FILE_MAX_BYTES || !mayStart(SHELL)) return undefined;
+    if (bytes === 0 || bytes > SMALL_FILE_MAX_BYTES || !mayStart(SHELL_PATH)) return undefined;
     try {
       const { output } = await this.#smallFiles.ask(path, call);
       return output.length === bytes ? output : undefined;
@@ -161,7 +161,7 @@ export class HostFiles {
 
   /** A program that may start no process has to open every file itself. */
   async #mayOpenDirectly(path: string, bytes: number, call: HostCall): Promise<boolean> {
-    const hasShell = mayStart(SHELL);
+    const hasShell = mayStart(SHELL_PATH);
     const helper = (signal: AbortSignal) => isLocalThroughHelper(path, signal);
     if (hasShell && (bytes < LARGE_FILE_BYTES || !await this.#look(path, call, { helper }))) {
       return false;
@@ -170,8 +170,8 @@ export class HostFiles {
     if (!await this.#look(path, call, { direct })) return true;
     if (hasShell) return false;
     throw new HostError(
-      `${path} is the database of this daemon, which it reads only through ${SHELL}; ` +
-        `grant --allow-run=${SHELL}`,
+      `${path} is the database of this daemon, which it reads only through ${SHELL_PATH}; ` +
+        `grant --allow-run=${SHELL_PATH}`,
     );
   }
 
@@ -182,7 +182,7 @@ export class HostFiles {
     { direct, helper, discard }: Pick<FileCall<T | undefined>, "direct" | "helper" | "discard">,
   ): Promise<T | undefined> {
     try {
-      const hasHelper = () => direct === undefined || mayStart(SHELL);
+      const hasHelper = () => direct === undefined || mayStart(SHELL_PATH);
       const ways = { path, direct, inThread: true, helper, hasHelper, discard };
       return await this.#guard.run(ways, call);
     } catch (error) {

@@ -11,11 +11,14 @@ import { recordChild } from "../process/own_children.ts";
 import { startTimer } from "../runtime.ts";
 
 /** The program that runs all others. */
-export const SHELL = "/bin/sh";
+export const SHELL_PATH = "/bin/sh";
 /** Where util-linux and BusyBox have setsid(1), which starts a program in a session of its own. */
 const SETSID = ["/usr/bin/setsid", "/bin/setsid"] as const;
 /** How the command line of a shell begins, before and after setsid(1) has executed it. */
-const BEFORE_SCRIPT = [`${SHELL} -c `, ...SETSID.map((setsid) => `${setsid} ${SHELL} -c `)];
+const BEFORE_SCRIPT = [
+  `${SHELL_PATH} -c `,
+  ...SETSID.map((setsid) => `${setsid} ${SHELL_PATH} -c `),
+];
 /**
  * Defines `end_group SIGNAL PID`, which signals the group of a shell that leads a session or, while
  * it has none of its own yet, the shell alone.
@@ -135,7 +138,7 @@ export function runHelperSync(script: string, args: readonly string[]): string |
   try {
     workingDirectory();
     const options = { ...IN_ROOT, ...stdio, args: argumentsOf(args), env, clearEnv: true };
-    const { success, stdout } = new Deno.Command(SHELL, options).outputSync();
+    const { success, stdout } = new Deno.Command(SHELL_PATH, options).outputSync();
     return success ? new TextDecoder().decode(stdout) : undefined;
   } catch {
     return undefined;
@@ -181,10 +184,10 @@ export type SpawnOptions = Deno.CommandOptions & { readonly env: Record<string, 
  * it: so setsid(1) makes the session where there is one that may be run.
  */
 export function spawnSession(args: string[], options: SpawnOptions): Deno.ChildProcess {
-  const setsid = mayStart(SHELL) ? SETSID.find(mayStart) : undefined;
+  const setsid = mayStart(SHELL_PATH) ? SETSID.find(mayStart) : undefined;
   return setsid === undefined
     ? spawnShell(args, { ...options, detached: true })
-    : spawn(setsid, { ...options, args: [SHELL, ...args] });
+    : spawn(setsid, { ...options, args: [SHELL_PATH, ...args] });
 }
 
 /** Whether a program exists and may be started. A container image may lack even the shell. */
@@ -197,7 +200,7 @@ export function mayStart(command: string): boolean {
  * Starts the shell; its stdout is a pipe by default, its stderr goes nowhere. Raises `HostError`.
  */
 export function spawnShell(args: string[], options: SpawnOptions): Deno.ChildProcess {
-  return spawn(SHELL, { ...options, args });
+  return spawn(SHELL_PATH, { ...options, args });
 }
 
 function spawn(program: string, options: SpawnOptions): Deno.ChildProcess {
@@ -213,7 +216,7 @@ function spawn(program: string, options: SpawnOptions): Deno.ChildProcess {
     const message = cause instanceof Deno.errors.NotFound
       ? "this system has none"
       : cause.message.split("\n")[0];
-    throw new HostError(`${SHELL} cannot be started: ${message}${advice}`, { cause });
+    throw new HostError(`${SHELL_PATH} cannot be started: ${message}${advice}`, { cause });
   }
 }
 
@@ -272,5 +275,5 @@ export function missingProgram(name: string): HostError {
 }
 
 function helperError(what: string): HostError {
-  return new HostError(`a helper script of ${SHELL} ${what}`);
+  return new HostError(`a helper script of ${SHELL_PATH} ${what}`);
 }

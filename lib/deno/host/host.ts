@@ -24,7 +24,7 @@ import { KERNEL_TEXTS_MAX_BYTES } from "../../base/limits.ts";
 import { DenoAccounts } from "./accounts.ts";
 import { ActionShells, type ActionShellsOptions } from "../process/action_shells.ts";
 import { Batcher } from "./batcher.ts";
-import { mayStart, SHELL } from "./helper.ts";
+import { mayStart, SHELL_PATH } from "./helper.ts";
 import { BatchedHelper, END_FRAME } from "./batched_helper.ts";
 import { Computer } from "./computer.ts";
 import { HostFiles, PRINT_FILES } from "./files.ts";
@@ -62,7 +62,7 @@ export class DenoHost implements Host {
   /** The network services that checks look at. */
   readonly services: DenoServices = new DenoServices();
   /** The users and groups of this host. */
-  readonly accounts: DenoAccounts = new DenoAccounts({ mayAsk: () => mayStart(SHELL) });
+  readonly accounts: DenoAccounts = new DenoAccounts({ mayAsk: () => mayStart(SHELL_PATH) });
   readonly #files = new HostFiles();
   readonly #processes = new Batcher<void, ProcessList>({
     most: Infinity,

@@ -14,7 +14,7 @@ import { timeText } from "./times.ts";
 const NOTES_MAX = 5;
 
 /** The members of a scope: `web-[1-3]`, `role=db` or `all members`. */
-export function membersText({ nodes, target }: SilenceScope): string {
+export function describeSilencedMembers({ nodes, target }: SilenceScope): string {
   const names = nodes && foldNames(nodes).join(", ");
   return [names, target].filter(Boolean).join(" with ") || "all members";
 }
@@ -22,7 +22,7 @@ export function membersText({ nodes, target }: SilenceScope): string {
 /** What a silence does, when and why, without a subject: `drains web-2 and holds … until …: deploy`. */
 export function silenceText(silence: SilenceInfo, time = timeText): string {
   const { kind, schedule = "*", check = "*", comment } = silence;
-  const members = membersText(silence);
+  const members = describeSilencedMembers(silence);
   const scope = `${schedule}/${check} on ${members}`;
   const what = kind === "maintenance"
     ? `keeps ${members} in maintenance`
@@ -38,7 +38,8 @@ export function silenceText(silence: SilenceInfo, time = timeText): string {
 function problemsText(silence: SilenceInfo): string {
   const { problems = [] } = silence;
   const texts = problems.slice(0, NOTES_MAX).map(({ schedule, check, nodes, severity }) => {
-    const members = membersText(nodes ? { nodes } : silence) + (severity ? " as a warning" : "");
+    const members = describeSilencedMembers(nodes ? { nodes } : silence) +
+      (severity ? " as a warning" : "");
     if (schedule === undefined) return `the absence or drain of ${members}`;
     return `${check === undefined ? schedule : `${schedule}/${check}`} on ${members}`;
   });

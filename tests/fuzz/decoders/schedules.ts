@@ -5,7 +5,7 @@ import {
   CURRENCY,
   FETCH,
   PUSH,
-  RECEIPT,
+  PUSH_RECEIPT,
   VERSIONS,
 } from "../../../lib/cluster/replication/methods.ts";
 import { CONNECT_BACK } from "../../../lib/members/connect_back.ts";
@@ -112,7 +112,7 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
   call(VERSIONS, key.name, [entry]),
   call(FETCH, key, entry),
   call(PUSH, { entry: { ...entry, ancestors: [entry.hash] }, last: "z" }, true),
-  call(RECEIPT, { ...entry, ...key }, { state: "refused", reason: "it is not signed" }),
+  call(PUSH_RECEIPT, { ...entry, ...key }, { state: "refused", reason: "it is not signed" }),
   call(LEASE, { ...lease, version: entry.hash, slot: 1, durationMs: 9 }, {
     granted: true,
     taken: [0],

@@ -6,7 +6,7 @@ import { GossipcheckError } from "../../../lib/base/errors.ts";
 import { loadChecks } from "../../../lib/checks/files/load.ts";
 import { parseClientArguments } from "../../../lib/cli/client_settings.ts";
 import type { CommandContext } from "../../../lib/cli/commands/context.ts";
-import { runCommand } from "../../../lib/cli/command_table.ts";
+import { dispatchCommand } from "../../../lib/cli/command_table.ts";
 
 /** What a command has printed, and its exit status. */
 export interface CommandResult {
@@ -59,7 +59,7 @@ export async function startCommand(
       stdinIsFile: () => false,
       user: () => "ada",
     };
-    return await runCommand(context as CommandContext);
+    return await dispatchCommand(context as CommandContext);
   };
   const ended = run().catch((error) => {
     if (!(error instanceof GossipcheckError)) throw error;

@@ -14,7 +14,7 @@ import {
   type SilenceKind,
   silenceRecord,
 } from "../../../status/silence_model.ts";
-import { membersText, silenceText } from "../../../status/text/silences.ts";
+import { describeSilencedMembers, silenceText } from "../../../status/text/silences.ts";
 import { table, type TextOptions } from "../../../status/text/table.ts";
 import { printOutput } from "../../output.ts";
 import { receiptsStatus, receiptsText } from "../../schedule_output.ts";
@@ -150,7 +150,7 @@ function printChange(context: CommandContext, done: SilenceChange): number {
 function changeText(done: SilenceChange, options: TextOptions): string {
   const { silence, change, receipts, endsDrain } = done;
   if (endsDrain) {
-    const head = `drain of ${membersText(silence)} after a failed roll-out ended`;
+    const head = `drain of ${describeSilencedMembers(silence)} after a failed roll-out ended`;
     return receiptsText(printable(head), receipts, options);
   }
   const { id, kind, hold, target, nextAtMs, windows } = silence;
