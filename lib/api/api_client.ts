@@ -11,14 +11,14 @@ import type { SilenceInfo } from "../status/silence_model.ts";
 import type { LastReply, Reply, ReplyOf, Request } from "./protocol.ts";
 
 /** Sends a request and returns all its replies. Raises an `error` reply, and if the last is missing. */
-export type SendRequest = (request: Request) => Promise<readonly Reply[]>;
+export type RequestSender = (request: Request) => Promise<readonly Reply[]>;
 
 /** Makes requests of one daemon. `entry_changes.ts` has the requests that write entries. */
 export class ApiClient {
   /** All replies to a request. */
-  readonly replies: SendRequest;
+  readonly replies: RequestSender;
 
-  constructor(exchange: SendRequest) {
+  constructor(exchange: RequestSender) {
     this.replies = exchange;
   }
 

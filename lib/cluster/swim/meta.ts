@@ -48,7 +48,7 @@ export interface Presence {
 }
 
 /** Decoded metadata of a member. */
-export interface MemberMeta {
+export interface DecodedMeta {
   /** Whether the member runs gossipcheck. */
   readonly runsGossipcheck: boolean;
   /** Its tags without the reserved one; empty if its metadata has another format. */
@@ -82,7 +82,7 @@ export function encodeMeta(tags: ReadonlyMap<string, string>, presence?: Presenc
  * Decodes the metadata of any node. Never raises: metadata in another format belongs to another
  * program, and yields no tags.
  */
-export function decodeMeta(meta: Uint8Array): MemberMeta {
+export function decodeMeta(meta: Uint8Array): DecodedMeta {
   const tags = new Map<string, string>();
   if (meta[0] !== TAGS_FORM || meta.length > META_MAX_BYTES) {
     return { runsGossipcheck: false, tags };

@@ -6,7 +6,7 @@
 import type { NodeState } from "../wire/messages.ts";
 
 /** A message about a member, compared with the known state of the member. */
-export interface StateClaim {
+export interface ComparedMessage {
   /** The known state; `undefined` for an unknown member. */
   readonly known: NodeState | undefined;
   /** The state in the message; `left` is a dead message that the member itself sent. */
@@ -31,16 +31,16 @@ export interface StateClaim {
 export type Decision = "accept" | "ignore" | "confirm" | "stale" | "refute" | "answer";
 
 /** Decides what to do with a message about a member, or about this node while it is alive. */
-export function decide(claim: StateClaim): Decision {
+export function decide(claim: ComparedMessage): Decision {
   return claim.self ? decideAboutSelf(claim) : decideAboutOther(claim);
 }
 
-function decideAboutSelf({ claimed, newer }: StateClaim): Decision {
+function decideAboutSelf({ claimed, newer }: ComparedMessage): Decision {
   if (claimed === "alive") return newer > 0 ? "refute" : "ignore";
   return newer >= 0 ? "refute" : "answer";
 }
 
-function decideAboutOther({ known, claimed, newer }: StateClaim): Decision {
+function decideAboutOther({ known, claimed, newer }: ComparedMessage): Decision {
   if (known === undefined) return claimed === "alive" ? "accept" : "ignore";
   if (claimed === "alive") {
     if (newer > 0) return "accept";

@@ -4,7 +4,7 @@ import { encode } from "@std/msgpack";
 import { WireError } from "../../../lib/base/errors.ts";
 import { DATAGRAM_MAX_BYTES, DECOMPRESSED_MAX_BYTES } from "../../../lib/base/limits.ts";
 import { NODE_PROTOCOL } from "../../../lib/base/version.ts";
-import { decodeMeta, encodeMeta, type MemberMeta } from "../../../lib/cluster/swim/meta.ts";
+import { type DecodedMeta, decodeMeta, encodeMeta } from "../../../lib/cluster/swim/meta.ts";
 import { lamportTimeOf } from "../../../lib/cluster/swim/serf.ts";
 import {
   decodePacketMessage,
@@ -259,7 +259,7 @@ export const WIRE_DECODERS: readonly Subject[] = [
 ];
 
 /** Refuses, for the sake of counting, what is no meta of ours that tells the same again. */
-function strict(bytes: Uint8Array, meta: MemberMeta): MemberMeta {
+function strict(bytes: Uint8Array, meta: DecodedMeta): DecodedMeta {
   const texts = [...meta.tags].flat();
   if (meta.runsGossipcheck && bytes.length < 400 && texts.every((text) => text.isWellFormed())) {
     return meta;
