@@ -110,8 +110,9 @@ testEachRelease(
       await test.step(`a roll-out of ${node} drains ${other} until it passes`, async () => {
         await run(`-nodes=${other} run false`);
         await isReady("503");
-        assertEquals(outcomesOf(await run("run true")), onEach(fleet.names, "pass"));
+        assertEquals(outcomesOf(await run(`-nodes=${other} run true`)), { [other]: "pass" });
         await isReady("200");
+        assertEquals(outcomesOf(await run("run true")), onEach(fleet.names, "pass"));
       });
     }
     fleet.assertAllRead();

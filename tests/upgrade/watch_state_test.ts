@@ -12,7 +12,7 @@ import { callHttp, findingsOf, Inbox, Switches } from "./watching.ts";
 
 const BOTH = ["a", "b"];
 /** All that is stored stays as it is, also times and texts. */
-const NEXT_RUN = /\.nextRunAt$/;
+const NEXT_RUN = /\.(nextRunAt|next_run_at)$/;
 const TOLD = {
   "check lasts": ["firing"],
   "check recovers": ["firing"],
