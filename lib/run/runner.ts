@@ -46,7 +46,7 @@ import { actionText, builtInRepairOf } from "../checks/repairs.ts";
 import { type Revealed, Secrets } from "../checks/secrets/secrets.ts";
 import { Slots } from "../checks/slots.ts";
 import { HostError } from "../base/errors.ts";
-import type { DetachedActions, Host, SecretFiles } from "../runtime/host.ts";
+import type { DetachedActions, Host, ReadSecrets } from "../runtime/host.ts";
 import { ACTION_OUTPUT_MAX_BYTES, CHECK_TIMEOUT_MS } from "../base/limits.ts";
 import { abortReason, LinkedAbort, onAbort, pause } from "../runtime/on_abort.ts";
 import type { Records } from "../runtime/records.ts";
@@ -77,7 +77,7 @@ export interface RunnerOptions {
   /** Absent without a daemon. */
   readonly boot?: BootView;
   /** Reads the files of `{{secrets.NAME}}`, and never rejects. Default: there are none. */
-  readonly readSecrets?: (() => Promise<SecretFiles>) | undefined;
+  readonly readSecrets?: ReadSecrets | undefined;
   /** Default: all check types and actions are allowed. */
   readonly policy?: ActionPolicy;
   /** This node as targets see it; absent without a daemon. */
@@ -147,7 +147,7 @@ export class Runner {
     this.#changes = new HostChanges(options);
     this.#owed = new OwedActions(options.owedActions);
     this.#prober = new Prober(options);
-    this.#secrets = new Secrets(options.readSecrets, options.timers);
+    this.#secrets = new Secrets(options.readSecrets);
     this.#checkSlots = new Slots({ count: options.maxParallel });
     this.#actionSlots = new Slots({ count: options.maxParallel });
     this.#detached = new DetachedRunner(options.detached, this.#closing.signal);
@@ -169,10 +169,9 @@ export class Runner {
       const acts = run.mode === "repair" && check.action !== undefined && !decided.has(check.name);
       return { index, acts, place: acts ? this.#enterQueue(check) : undefined };
     });
-    const secrets = await this.#secrets.current();
     const results: CheckResult[] = [];
     await Promise.all(places.map(async ({ index, acts, place }) => {
-      const revealed = secrets.reveal(run.checks[index]!, { acts });
+      const revealed = await this.#secrets.reveal(run.checks[index]!, { acts });
       const task = {
         run,
         check: revealed.check,
@@ -203,7 +202,7 @@ export class Runner {
     const endChange = this.#changes.resume(
       changeOf({ run, check: resumed.check, stopping: stopping.signal }, found),
     );
-    const revealed = (await this.#secrets.current()).reveal(resumed.check, { acts: true });
+    const revealed = await this.#secrets.reveal(resumed.check, { acts: true });
     const { check } = revealed;
     const task = { run, check, revealed, index, place, stopping: stopping.signal, hasRebooted };
     const claim = this.#repairs.claim(check, run);
@@ -227,7 +226,7 @@ export class Runner {
 
   /** Whether a check is valid, and the node's policy allows it to look. */
   async allows(check: Check): Promise<boolean> {
-    const revealed = (await this.#secrets.current()).reveal(check, { acts: false });
+    const revealed = await this.#secrets.reveal(check, { acts: false });
     return checkProblem(revealed, this.#options.policy) === undefined;
   }
 

@@ -279,7 +279,7 @@ export interface SecretFiles {
  * Reads the files of all secrets. It waits for those of `names`; any other one that hangs is an error
  * in the result. Never rejects.
  */
-export type ReadSecrets = (names?: readonly string[]) => Promise<SecretFiles>;
+export type ReadSecrets = (names: readonly string[]) => Promise<SecretFiles>;
 
 /** A detached action to start. */
 export interface DetachedStart {

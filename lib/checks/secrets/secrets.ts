@@ -36,17 +36,16 @@ export class Secrets {
   readonly #reading = new Map<string, Promise<SecretValues>>();
 
   /** Without `read` there are no secrets. */
-  constructor(read: ReadSecrets | undefined, _timers?: unknown) {
+  constructor(read: ReadSecrets | undefined) {
     this.#read = read;
   }
 
   /** As `SecretValues.reveal`, with the values as they are now. Never rejects. */
   async reveal(check: Check, options: { readonly acts: boolean }): Promise<Revealed> {
-    return (await this.current(secretNames(check))).reveal(check, options);
+    return (await this.#current(secretNames(check))).reveal(check, options);
   }
 
-  /** The values as they are now; waits for those of `names`. */
-  current(names: readonly string[] = []): SecretValues | Promise<SecretValues> {
+  #current(names: readonly string[]): SecretValues | Promise<SecretValues> {
     if (this.#read === undefined) return this.#last;
     const key = names.join(" ");
     const reading = this.#reading.get(key) ?? this.#read(names).then((files) => {

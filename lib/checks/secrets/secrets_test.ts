@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { runnerBench } from "../../../tests/support/fakes/runner_bench.ts";
-import type { Check } from "../../model/check.ts";
+import type { Check, CheckResult } from "../../model/check.ts";
 import { fillChecks } from "../variables/node.ts";
 import { Revealed, SecretValues } from "./secrets.ts";
 
@@ -130,4 +130,18 @@ Deno.test("with secret: true no reason quotes a file that is not valid", async (
       assert(status !== "pass" && !reason.includes("hunter2"), `${type}: ${reason}`);
     }
   }
+});
+
+Deno.test("a check does not wait for a secret that only another check of its run names", async () => {
+  const bench = runnerBench({
+    readSecrets: (names) =>
+      names.length > 0
+        ? new Promise(() => {})
+        : Promise.resolve({ directories: [], files: new Map() }),
+  });
+  const checks = [S, "/"].map((path) => ({ name: path, type: "file_exists", fields: { path } }));
+  const decided = Promise.withResolvers<CheckResult>();
+  const filled = fillChecks(checks.map((each) => ({ ...each, templates: ["path"] })), {});
+  void bench.run(filled, { onResult: decided.resolve });
+  assertEquals((await decided.promise).check, "/");
 });

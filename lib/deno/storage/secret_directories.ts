@@ -27,7 +27,7 @@ export function secretDirectories(own: string, credentials: string | undefined):
 /** Reads the files of the directories; of two with one name the first counts. */
 export function secretsReader(directories: readonly string[]): ReadSecrets {
   const reader = new SecretsReader(directories);
-  return (names = []) => reader.read(names);
+  return (names) => reader.read(names);
 }
 
 class SecretsReader {
