@@ -21,6 +21,7 @@ const READS = [
   "member_status",
   "history",
   "availability",
+  "compare_hidden",
   "schedules",
   "silences",
   "entry",

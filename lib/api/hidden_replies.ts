@@ -1,11 +1,17 @@
 /**
- * Hides the passwords and other private values of checks from every role but `admin`. All replies
- * pass here, whether they go to `gcheck` or to the HTTP API.
+ * Applies the table of `visibility.ts` to the replies for every role but `admin`. All replies pass
+ * here, whether they go to `gcheck` or to the HTTP API.
  * @module
  */
+import { createHmac } from "node:crypto";
 import { equals } from "@std/bytes";
-import { encodeContent, entryOf } from "../cluster/replication/entry.ts";
-import { hiddenCheck, hiddenCommand } from "../model/passwords.ts";
+import { BoundedMap } from "../base/bounded_map.ts";
+import { WireError } from "../base/errors.ts";
+import { encodeContent, entryOf, HASH_BYTES } from "../cluster/replication/entry.ts";
+import type { CommandOutput } from "../model/check.ts";
+import { withoutContent, withoutDifference } from "../model/file_contents.ts";
+import { hiddenCommand, withheldCheck } from "../model/passwords.ts";
+import { decodeReport, encodeReport } from "../model/report.ts";
 import {
   decodeDefinition,
   type Definition,
@@ -14,29 +20,90 @@ import {
 } from "../schedules/definition.ts";
 import { decodeVersions, encodeVersions } from "../schedules/versions.ts";
 import type { Reply, ReplyOf } from "./protocol.ts";
+import { type Hiding, type Shape, VISIBILITY } from "./visibility.ts";
 
-/** A reply as a role other than `admin` gets it. */
-export function hiddenReply(reply: Reply): Reply {
-  switch (reply.type) {
-    case "entry":
-      return hiddenEntry(reply);
-    case "accepted":
-    case "state":
-      return reply.state ? { ...reply, state: hiddenBatch(reply.state) } : reply;
-    case "batches":
-      return { ...reply, batches: reply.batches.map(hiddenBatch) };
-    default:
-      return reply;
+/** The hash at the start of a version or an id; a mark may follow it. */
+const ENTRY_HASH = new RegExp(`^[0-9a-f]{${2 * HASH_BYTES}}`);
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Hides the replies of one daemon. */
+export class ReplyFilter {
+  /** Keys the hashes that other roles get, so that they can compare them, and guess nothing. */
+  readonly #key = crypto.randomUUID();
+  readonly #hashes = new BoundedMap<string, string>({ max: 1_000 });
+
+  readonly #hidings: { readonly [H in Hiding]: (value: never) => unknown } = {
+    all: (value: unknown) => Array.isArray(value) ? [] : undefined,
+    passwords: hiddenCommand,
+    content: withoutContent,
+    difference: withoutDifference,
+    output: hiddenOutput,
+    digest: (hash: string) => this.#keyed(hash),
+    report: (report: Uint8Array) => this.#report(report),
+    // The reply as a whole says that its entry was changed.
+    definition: (entry: unknown) => entry,
+  };
+
+  /** A reply as a role other than `admin` gets it. */
+  apply(reply: Reply): Reply {
+    const hidden = this.#shaped(reply, VISIBILITY[`${reply.type} reply`]) as Reply;
+    return hidden.type === "entry" ? hiddenEntry(hidden) : hidden;
+  }
+
+  /** Copies only what changes: the status of a large fleet has many results, and few to hide. */
+  #shaped(value: unknown, shape: Shape | undefined): unknown {
+    if (shape === undefined || (!shape.parts && !shape.admin)) return value;
+    if (Array.isArray(value)) {
+      const items = value.map((each) => this.#shaped(each, shape));
+      return items.some((each, index) => each !== value[index]) ? items : value;
+    }
+    let result = value as Fields;
+    const change = (field: string, hide: (value: never) => unknown) => {
+      if (result[field] === undefined) return;
+      const hidden = hide(result[field] as never);
+      if (hidden !== result[field]) result = { ...result, [field]: hidden };
+    };
+    const { parts = {}, admin = {} } = shape;
+    for (const field in parts) {
+      change(field, (part) => this.#shaped(part, VISIBILITY[parts[field]!]));
+    }
+    for (const field in admin) change(field, this.#hidings[admin[field]!]);
+    return result;
+  }
+
+  #report(bytes: Uint8Array): Uint8Array {
+    try {
+      const report = decodeReport(bytes);
+      const hidden = this.#shaped(report, VISIBILITY.Report) as typeof report;
+      return hidden === report ? bytes : encodeReport(hidden);
+    } catch (error) {
+      if (!(error instanceof WireError)) throw error;
+      return encodeReport({ type: "batch", outcome: { status: "error", reason: error.message } });
+    }
+  }
+
+  #keyed(text: string): string {
+    return text.replace(ENTRY_HASH, (hash) => {
+      const keyed = this.#hashes.get(hash) ??
+        createHmac("sha256", this.#key).update(hash).digest("hex").slice(0, hash.length);
+      this.#hashes.set(hash, keyed);
+      return keyed;
+    });
   }
 }
 
-function hiddenBatch<T extends { readonly command?: string | undefined }>(batch: T): T {
-  return batch.command === undefined ? batch : { ...batch, command: hiddenCommand(batch.command) };
+/** Of an output with a difference only the lines before it stay: its digest is one of the file. */
+function hiddenOutput(output: CommandOutput): CommandOutput {
+  const text = withoutDifference(output.text);
+  return text === output.text ? output : { text, droppedBytes: 0, status: output.status };
 }
 
 function hiddenEntry(reply: ReplyOf<"entry">): ReplyOf<"entry"> {
-  const { entry } = reply;
-  if (entry?.collection !== DEFINITIONS || entry.value === undefined) return reply;
+  if (reply.entry?.collection !== DEFINITIONS) return reply;
+  // The hashes of earlier versions are digests of their values.
+  const { ancestors: _, ...entry } = reply.entry;
+  if (entry.value === undefined) return { ...reply, entry };
   const { present, previous, stage, isRollback } = decodeVersions(entry.value);
   const encoded = (map: (definition: Definition) => Definition) =>
     encodeVersions({
@@ -45,7 +112,7 @@ function hiddenEntry(reply: ReplyOf<"entry">): ReplyOf<"entry"> {
       stage: stage && { ...stage, definition: map(stage.definition) },
       isRollback,
     });
-  const value = encoded((each) => ({ ...each, checks: each.checks.map(hiddenCheck) }));
-  if (equals(value, encoded((each) => each))) return reply;
+  const value = encoded((each) => ({ ...each, checks: each.checks.map(withheldCheck) }));
+  if (equals(value, encoded((each) => each))) return { ...reply, entry };
   return { ...reply, entry: entryOf(encodeContent({ ...entry, value })), hidden: true };
 }

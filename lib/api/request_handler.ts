@@ -18,7 +18,8 @@ import type { BatchLookup } from "./batch_catalog.ts";
 import { BatchIssuer, type BatchIssuerOptions } from "./batch_issuer.ts";
 import { BatchResults, type BatchResultsOptions, unknownBatch } from "./batch_results.ts";
 import { type EntryService, putEntry, readEntry } from "./entry_requests.ts";
-import { hiddenReply } from "./hidden_replies.ts";
+import { HiddenComparisons } from "./hidden_comparisons.ts";
+import { ReplyFilter } from "./hidden_replies.ts";
 import { historyPages, memberPages, statusPages } from "./paged_replies.ts";
 import type { Reply, ReplyOf, ReplyTo, Request } from "./protocol.ts";
 import { REQUESTS } from "./requests.ts";
@@ -78,6 +79,8 @@ export class RequestHandler implements ClientService {
   readonly #options: RequestHandlerOptions;
   readonly #issuer: BatchIssuer;
   readonly #results: BatchResults;
+  readonly #comparisons: HiddenComparisons;
+  readonly #filter = new ReplyFilter();
 
   readonly #handlers: { readonly [T in Request["type"]]: Handler<T> } = {
     check: (request, signal, caller) => this.#check(request, signal, caller),
@@ -128,6 +131,7 @@ export class RequestHandler implements ClientService {
     entry: (request, _signal, caller) => readEntry(request, this.#options.entries, caller),
     put_entry: (request, signal, caller) =>
       putEntry(request, this.#options.entries, signal, caller),
+    compare_hidden: (request, signal) => this.#comparisons.compare(request, signal),
     tokens: () => ({ type: "tokens", tokens: this.#options.tokens.list() }),
     login_link: (_request, _signal, caller) => {
       const link = this.#options.links(caller);
@@ -141,6 +145,7 @@ export class RequestHandler implements ClientService {
     this.#options = options;
     this.#issuer = new BatchIssuer(options);
     this.#results = new BatchResults(options);
+    this.#comparisons = new HiddenComparisons(options.entries, options.remote.timers);
   }
 
   /** Name of this node. */
@@ -193,7 +198,7 @@ export class RequestHandler implements ClientService {
     const answer = this.#handlers[request.type](request as never, signal, caller);
     const replies = Symbol.asyncIterator in answer ? answer : [await answer].flat();
     if (caller.role === "admin") return yield* replies;
-    for await (const reply of replies) yield hiddenReply(reply);
+    for await (const reply of replies) yield this.#filter.apply(reply);
   }
 
   async *#check(

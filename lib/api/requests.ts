@@ -5,7 +5,7 @@
  * @module
  */
 import type { Role } from "../access/caller.ts";
-import { INPUT_MAX_BYTES, INPUT_PART_BYTES, REASON_MAX_BYTES } from "../base/limits.ts";
+import { CHECKS_MAX, INPUT_MAX_BYTES, INPUT_PART_BYTES, REASON_MAX_BYTES } from "../base/limits.ts";
 import {
   boolean,
   bytes,
@@ -19,6 +19,7 @@ import {
 import { ENTRY, NAME } from "../cluster/replication/entry.ts";
 import { AVAILABILITY_ROW, EVENT, PERIOD, QUERY, RUN_STATE, TIME } from "../fleet/codec.ts";
 import { AMOUNT } from "../model/amount.ts";
+import { CHECK, FIELD_NAME } from "../model/check.ts";
 import { BATCH_ID_TEXT } from "../model/id.ts";
 import { ORDER } from "../model/order.ts";
 import { PRECEDENCE } from "../model/precedence.ts";
@@ -263,6 +264,15 @@ export const REQUESTS = {
     last: "entry_put",
     changes: ({ entry }) => `${entry.collection}/${entry.key}`,
   }),
+  /**
+   * Compares checks with the values of a schedule that `entry` hides. After a difference, the next
+   * reply for that schedule waits for a second.
+   */
+  compare_hidden: request({
+    role: "view",
+    fields: { "0.4.0": { schedule: NAME, checks: list(CHECK, CHECKS_MAX) } },
+    last: "hidden_differences",
+  }),
   /** Lists the named tokens. */
   tokens: request({ role: "admin", fields: { "0.2.0": {} }, last: "tokens" }),
   /** Asks for a link that logs in to the daemon's page, with the role of the client's token. */
@@ -364,6 +374,11 @@ export const REPLIES = {
   entry_put: {
     /** With `confirm`: of each member that runs gossipcheck and has not left. */
     receipts: list(RECEIPT),
+  },
+  /** The result of a comparison. */
+  hidden_differences: {
+    /** The hidden fields that differ, each an array of the names of its check and of itself. */
+    fields: list(FIELD_NAME),
   },
   /** The tokens that are not revoked, in the order of their names. */
   tokens: { tokens: list(TOKEN_INFO) },

@@ -48,6 +48,8 @@ const FEATURES = {
   summary_outcomes: { since: "0.3.0", isAssumed: true },
   /** Runs `gcheck patch`, and makes a reboot wait for other changes. */
   patching: { since: "0.4.0" },
+  /** Compares the values of a schedule that it hides from a token. */
+  hidden_comparisons: { since: "0.4.0" },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

@@ -31,6 +31,8 @@ export interface Codec<T> {
    * `at`.
    */
   decode(value: unknown, at: string): T;
+  /** The properties of its object, of all its variants, or of its items; absent if it has none. */
+  readonly properties?: readonly { readonly key: string; readonly codec: Codec<unknown> }[];
 }
 
 /** The type of the values of a codec. */
@@ -169,6 +171,7 @@ export function oneOf<const T extends string>(choices: readonly T[]): Codec<T> {
 /** An optional value; `undefined` is encoded as nil. */
 export function optional<T>(codec: Codec<T>): Codec<T | undefined> {
   return {
+    properties: codec.properties,
     encode: (value) => value === undefined ? null : codec.encode(value),
     decode: (value, at) =>
       value === undefined || value === null ? undefined : codec.decode(value, at),
@@ -178,6 +181,7 @@ export function optional<T>(codec: Codec<T>): Codec<T | undefined> {
 /** A codec with a further check: `check` returns the decoded value, or raises `WireError`. */
 export function checked<T>(codec: Codec<T>, check: (value: T, at: string) => T): Codec<T> {
   return {
+    properties: codec.properties,
     encode: (value) => codec.encode(value),
     decode: (value, at) => check(codec.decode(value, at), at),
   };
@@ -192,6 +196,7 @@ export function mapped<T, U>(
   options: { readonly write: (value: T) => U; readonly read: (value: U, at: string) => T },
 ): Codec<T> {
   return {
+    properties: codec.properties,
     encode: (value) => codec.encode(options.write(value)),
     decode: (value, at) => options.read(codec.decode(value, at), at),
   };
@@ -200,6 +205,7 @@ export function mapped<T, U>(
 /** An array of at most `max` values of one type (default: no maximum). */
 export function list<T>(codec: Codec<T>, max = Infinity): Codec<readonly T[]> {
   return {
+    properties: codec.properties,
     encode: (values) => values.map((value) => codec.encode(value)),
     decode: (value, at) => {
       if (!Array.isArray(value)) throw malformed(at, "a list");
@@ -219,6 +225,7 @@ function placeOf(at: string, part: string): string {
 /** A map from any text to values of one type. */
 export function dictionary<T>(codec: Codec<T>): Codec<Readonly<Record<string, T>>> {
   return {
+    properties: codec.properties,
     // The decoder refuses the key `__proto__`, which the tags of a foreign member may contain.
     encode: (values) =>
       Object.fromEntries(
@@ -243,6 +250,7 @@ export function dictionary<T>(codec: Codec<T>): Codec<Readonly<Record<string, T>
 export function record<T extends object>(fields: Fields<T>): Codec<T> {
   const entries = entriesOf(fields);
   return {
+    properties: entries,
     encode: (value) => {
       const map: Record<string, ValueType> = {};
       for (const { key, codec } of entries) {
@@ -264,6 +272,7 @@ export function record<T extends object>(fields: Fields<T>): Codec<T> {
 export function row<T extends object>(fields: Fields<T>): Codec<T> {
   const entries = entriesOf(fields);
   return {
+    properties: entries,
     encode: (value) => entries.map(({ key, codec }) => codec.encode(value[key])),
     decode: (value, at) => {
       if (!Array.isArray(value)) throw malformed(at, "an array");
@@ -282,6 +291,7 @@ export function tagged<T extends object, K extends keyof T & string>(
     (tag, fields) => record({ [key]: oneOf([tag]), ...fields }),
   );
   return {
+    properties: propertiesOf(codecs),
     encode: (value) => codecOf(codecs, value[key]).encode(value),
     decode: (value, at) => {
       const codec = codecs.get(own(mapOf(value, at), key));
@@ -301,6 +311,7 @@ export function taggedRow<T extends object, K extends keyof T & string>(
     (tag, fields) => row({ [key]: oneOf([tag]), ...fields }),
   );
   return {
+    properties: propertiesOf(codecs),
     encode: (value) => codecOf(codecs, value[key]).encode(value),
     decode: (value, at) => {
       if (!Array.isArray(value)) throw malformed(at, "an array");
@@ -320,6 +331,7 @@ const UNKNOWN_TAG_MAX_LENGTH = 32;
  */
 export function tolerant<T>(codec: Codec<T>, read: (tag: string) => T): Codec<T> {
   return {
+    properties: codec.properties,
     encode: (value) => codec.encode(value),
     decode: (value, at) => {
       try {
@@ -332,6 +344,10 @@ export function tolerant<T>(codec: Codec<T>, read: (tag: string) => T): Codec<T>
       }
     },
   };
+}
+
+function propertiesOf<T>(variants: ReadonlyMap<unknown, Codec<T>>): Codec<T>["properties"] {
+  return [...variants.values()].flatMap(({ properties = [] }) => properties);
 }
 
 function unknownTag(at: string, codecs: ReadonlyMap<unknown, unknown>): WireError {

@@ -441,6 +441,15 @@ export const CHECK: Codec<Check> = {
   },
 };
 
+/** A field of a check, by the names of both. */
+export interface FieldName {
+  readonly check: string;
+  readonly name: string;
+}
+
+/** The name of a field as it travels. */
+export const FIELD_NAME: Codec<FieldName> = row<FieldName>({ check: checkName, name: reason });
+
 /** One outcome as it travels in a report. One that only a later version knows decides nothing here. */
 export const OUTCOME: Codec<Outcome> = tolerant(
   taggedRow<Outcome, "status">("status", {

@@ -44,9 +44,21 @@ const COMMANDS = ["command", "script", "action", "request_body"];
 /** The fields that `secret: true` hides. */
 const SECRET_FIELDS = ["command", "script", "stdout", "stderr", "content", "values"];
 
-/** The check as it is shown to people, and to every role but `admin`. It cannot run. */
+/** The check as it is shown to people. It cannot run. */
 export function hiddenCheck(check: Check): Check {
   return mapCheck(check, () => () => HIDDEN);
+}
+
+/** The check for every role but `admin`: as `hiddenCheck`, and without scripts, which are files. */
+export function withheldCheck(check: Check): Check {
+  const withheld = <P extends Probed>(probed: P): P =>
+    "script" in probed.fields
+      ? { ...probed, fields: { ...probed.fields, script: HIDDEN } }
+      : probed;
+  const hidden = withheld(hiddenCheck(check));
+  const { onlyIf } = hidden;
+  if (onlyIf?.type !== "check") return hidden;
+  return { ...hidden, onlyIf: { ...onlyIf, check: withheld(onlyIf.check) } };
 }
 
 /** The private values of a check. */

@@ -56,7 +56,8 @@ export type Report =
 /** Maximum length of a note of a report. */
 export const NOTE_MAX_BYTES = 256;
 
-const REPORT: Codec<Report> = tolerant(
+/** A report as it travels. */
+export const REPORT: Codec<Report> = tolerant(
   taggedRow<Report, "type">("type", {
     checks: {
       results: list(CHECK_RESULT, CHECKS_MAX),

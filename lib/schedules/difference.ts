@@ -3,8 +3,8 @@
  * @module
  */
 import type { Amount } from "../model/amount.ts";
-import type { Check } from "../model/check.ts";
-import { hiddenCheck } from "../model/passwords.ts";
+import type { Check, FieldName } from "../model/check.ts";
+import { hiddenCheck, withheldCheck } from "../model/passwords.ts";
 import { formatDuration } from "../base/duration.ts";
 import type { ScheduleSettings } from "../status/schedule_model.ts";
 import { amountText } from "../status/schedule_records.ts";
@@ -82,6 +82,22 @@ export function diffDefinitions(
       }))
     ),
   ];
+}
+
+/** The fields of the checks `held` that are hidden from other roles, and differ in `wanted`. */
+export function diffHiddenValues(
+  held: readonly Check[],
+  wanted: readonly Check[],
+): FieldName[] {
+  const byName = new Map(wanted.map((check) => [check.name, check]));
+  return held.flatMap((check) => {
+    const other = byName.get(check.name);
+    if (other === undefined) return [];
+    const [shown, next] = [checkValues(withheldCheck(check)), checkValues(other)];
+    return [...checkValues(check)]
+      .filter(([name, value]) => value !== shown.get(name) && value !== next.get(name))
+      .map(([name]) => ({ check: check.name, name }));
+  });
 }
 
 function choiceValues(definition: Definition): NamedValues {

@@ -98,6 +98,7 @@ export const REQUESTS: {
   entry: [{ type: "entry", collection: "schedules", key: "base" }],
   schedules: [{ type: "schedules" }],
   tokens: [{ type: "tokens" }],
+  compare_hidden: [{ type: "compare_hidden", schedule: "web", checks: BODIES.checks[0].checks }],
   silences: [{ type: "silences" }],
   login_link: [{ type: "login_link" }],
   notify_test: [{ type: "notify_test" }, { type: "notify_test", name: "ops" }],
@@ -206,6 +207,7 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
       comment: "",
     },
   }],
+  hidden_differences: [{ type: "hidden_differences", fields: [{ check: "a", name: "password" }] }],
   login_link: [{ type: "login_link", url: "http://[::1]:3507/#login=code", expiresAtMs: 1 }],
   notify_tested: [{ type: "notify_tested", tests: [{ name: "ops", kind: "email", error: "why" }] }],
   entry_put: [{

@@ -6,6 +6,7 @@ import { CheckFileError, EXIT_STATUS, UsageError } from "../../../base/errors.ts
 import { withSource } from "../../../base/flag_errors.ts";
 import { shownPath } from "../../../base/paths.ts";
 import { SourceText } from "../../../checks/files/source.ts";
+import { SCHEDULES_MAX } from "../../../schedules/definition.ts";
 import type { ApplyRecord } from "../../../status/schedule_records.ts";
 import { parseFleetFile } from "../../fleet_file.ts";
 import { printOutput } from "../../output.ts";
@@ -23,22 +24,41 @@ import type { CommandContext } from "../context.ts";
 import { checkTarget, draftOf } from "./schedule_add.ts";
 import {
   type ClusterFacts,
+  type Draft,
   type Plan,
-  planOf,
+  planChange,
   readCluster,
   readStored,
   withSignature,
 } from "./schedule_plan.ts";
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
 
+/** A schedule of a fleet file, with its checks. */
+export interface Wanted {
+  /** Has the keys of the schedule as its flags. */
+  readonly context: CommandContext;
+  /** For messages. */
+  readonly place: string;
+  readonly draft: Draft;
+}
+
+/** The change of one schedule; `members` get it in stages. */
+interface Step {
+  readonly name: string;
+  readonly plan: Plan;
+  readonly members: string[];
+}
+
 /** Applies the file that the argument names. Returns the exit status. */
 export async function apply(context: CommandContext): Promise<number> {
   const { argument = "", prunes, dryRun, strict, output } = context.settings;
-  const planned = await planFile(context, argument);
-  if (planned === undefined) return invalidChecks(context);
-  const { plans, cluster } = planned;
+  const wanted = await readFleet(context, argument, await readSource(context, argument));
+  if (wanted === undefined) return invalidChecks(context);
+  const cluster = await readCluster(context);
+  const plans: Plan[] = [];
+  for (const each of wanted) plans.push(await planWanted(each, cluster));
   const signer = await signerOf(context);
-  const steps = plans.map((plan) => {
+  const writes = plans.map((plan): Step => {
     // Several operators may apply one file, each with a key that the cluster trusts.
     const isTrusted = cluster.schedules.some(({ name, signer }) => name === plan.name && signer);
     const members = stagedMembers(plan, cluster);
@@ -46,12 +66,14 @@ export async function apply(context: CommandContext): Promise<number> {
   });
   const unlisted = cluster.schedules.map(({ name }) => name)
     .filter((name) => !plans.some((plan) => plan.name === name));
+  const removals: Step[] = [];
   for (const name of prunes ? unlisted : []) {
     const stored = await readStored(context, name);
     const version = stored.current.entry!.counter + 1;
     const change = { schedule: name, version, change: "removed" } as const;
-    steps.push({ name, plan: { ...stored, context, change, next: {} }, members: [] });
+    removals.push({ name, plan: { ...stored, context, change, next: {} }, members: [] });
   }
+  const steps = withinLimit(writes, removals, cluster);
 
   const changes: ScheduleChange[] = [];
   for (const { name, plan, members } of steps) {
@@ -72,9 +94,38 @@ export async function apply(context: CommandContext): Promise<number> {
   };
   printOutput(context, { text: () => notesOf(record), document: record });
   const hasDrift = changes.some(({ change }) => change !== "unchanged");
-  const statuses = [...changes.map(changeStatus), strict && hasDrift && EXIT_STATUS.failed];
+  const statuses = [
+    ...changes.map(changeStatus),
+    strict && hasDrift && EXIT_STATUS.failed,
+    strict && plans.some(({ isUnsure }) => isUnsure) && EXIT_STATUS.unanswered,
+  ];
   return [EXIT_STATUS.failed, EXIT_STATUS.unanswered].find((each) => statuses.includes(each)) ??
     EXIT_STATUS.ok;
+}
+
+/**
+ * The order of the steps: removals come last, but for those that must make room for a new schedule.
+ * Raises `UsageError` if there is no room.
+ */
+function withinLimit(writes: Step[], removals: Step[], { schedules }: ClusterFacts): Step[] {
+  const isNew = ({ name }: Step) => !schedules.some((each) => each.name === name);
+  const [steps, left] = [[] as Step[], [...removals]];
+  let count = schedules.length;
+  for (const step of writes) {
+    for (count += Number(isNew(step)); isNew(step) && count > SCHEDULES_MAX; count--) {
+      const removal = left.shift();
+      if (removal !== undefined) steps.push(removal);
+      else {
+        const total = schedules.length + writes.filter(isNew).length;
+        throw new UsageError(
+          `the cluster would have ${total} schedules; maximum ${SCHEDULES_MAX}: give -prune to ` +
+            "remove those that the file lacks; nothing was sent",
+        );
+      }
+    }
+    steps.push(step);
+  }
+  return [...steps, ...left];
 }
 
 function notesOf({ skipped, unlisted }: ApplyRecord): string {
@@ -85,16 +136,16 @@ function notesOf({ skipped, unlisted }: ApplyRecord): string {
 }
 
 /**
- * Validates a file and all its checks, and then compares them with the cluster. Returns undefined
- * after it has printed the errors of check files. Raises `UsageError`.
+ * Validates a fleet file and all its checks. Returns undefined after it has printed the errors of
+ * check files. Raises `UsageError`.
  */
-export async function planFile(
+export async function readFleet(
   context: CommandContext,
   path: string,
-): Promise<{ readonly plans: readonly Plan[]; readonly cluster: ClusterFacts } | undefined> {
-  const source = await readSource(context, path);
+  source: SourceText,
+): Promise<Wanted[] | undefined> {
   const listed = await parseFleetFile(shownPath(path), source, (text) => warn(context, text));
-  const wanted = [];
+  const wanted: Wanted[] = [];
   for (const { name, place, settings } of listed) {
     const { rollout = settings.rollout } = context.settings;
     // A copy would read `interrupted`, and so end the effect of Control-C while files are read.
@@ -102,19 +153,21 @@ export async function planFile(
       settings: { value: { ...context.settings, ...settings, rollout } },
     });
     const draft = await withSource(place, () => draftOf(own, name));
-    wanted.push({ own, place, draft });
+    if (draft !== undefined) wanted.push({ context: own, place, draft });
   }
-  if (wanted.some(({ draft }) => draft === undefined)) return undefined;
-  const cluster = await readCluster(context);
-  const plans: Plan[] = [];
-  for (const { own, place, draft } of wanted) {
-    const facts = { ...cluster, ...await readStored(context, draft!.name) };
-    plans.push(withSource(place, () => {
-      checkTarget(own, cluster.members, `schedule ${facts.name}: `);
-      return planOf(own, draft!, facts);
-    }));
-  }
-  return { plans, cluster };
+  return wanted.length === listed.length ? wanted : undefined;
+}
+
+/** Compares a schedule of the file with the cluster. Raises `UsageError`. */
+export async function planWanted(
+  { context, place, draft }: Wanted,
+  cluster: ClusterFacts,
+): Promise<Plan> {
+  const facts = { ...cluster, ...await readStored(context, draft.name) };
+  return await withSource(place, () => {
+    checkTarget(context, cluster.members, `schedule ${facts.name}: `);
+    return planChange(context, draft, facts);
+  });
 }
 
 async function readSource({ checkFile }: CommandContext, path: string): Promise<SourceText> {

@@ -18,7 +18,7 @@ import { mistypedCondition, refuseOrWarn, warn } from "../../slips.ts";
 import { timeZoneWarning } from "../../time_zones.ts";
 import { invalidChecks, readChecks } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
-import { type Draft, planOf, readCluster, readStored, withSignature } from "./schedule_plan.ts";
+import { type Draft, planChange, readCluster, readStored, withSignature } from "./schedule_plan.ts";
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
 
@@ -29,7 +29,7 @@ export async function addSchedule(context: CommandContext, name: string): Promis
   const signer = await signerOf(context);
   const facts = { ...await readStored(context, name), ...await readCluster(context) };
   checkTarget(context, facts.members);
-  const plan = withSignature(planOf(context, draft, facts), signer);
+  const plan = withSignature(await planChange(context, draft, facts), signer);
   const members = stagedMembers(plan, facts);
   return printChange(context, await carryOut(plan, { members, signer }));
 }

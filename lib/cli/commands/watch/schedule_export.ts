@@ -7,6 +7,7 @@ import { join } from "@std/path";
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { printable } from "../../../base/printable.ts";
 import { yamlOf } from "../../../checks/files/extend.ts";
+import { SourceText } from "../../../checks/files/source.ts";
 import { writtenCheck } from "../../../checks/files/written.ts";
 import { writeYaml } from "../../../checks/files/yaml.ts";
 import { isGossFile } from "../../../checks/goss/recognize.ts";
@@ -20,15 +21,15 @@ import { printOutput } from "../../output.ts";
 import { warn } from "../../slips.ts";
 import { SCHEDULE_DEFAULTS } from "../../definitions/schedules.ts";
 import type { CommandContext } from "../context.ts";
-import { apiOf } from "../daemon_replies.ts";
-import { planFile } from "./apply.ts";
-import { readStored } from "./schedule_plan.ts";
+import { planWanted, readFleet } from "./apply.ts";
+import { type ClusterFacts, readCluster, readStored } from "./schedule_plan.ts";
 
 /** Exports to a directory. Returns the exit status: 1 if the files do not hold all of a schedule. */
 export async function exportSchedules(context: CommandContext, directory: string): Promise<number> {
   const texts = new Map<string, string>();
   const listed = new Map<string, object>();
-  for (const info of await apiOf(context).schedules()) {
+  const cluster = await readCluster(context);
+  for (const info of cluster.schedules) {
     const { name } = info;
     const { current, versions: { present } } = await readStored(context, name);
     if (current.hidden) {
@@ -44,8 +45,7 @@ export async function exportSchedules(context: CommandContext, directory: string
     listed.set(name, { file, ...(isGossFile(text) && { format: "yaml" }), ...keysOf(present) });
   }
   const file = join(directory, "fleet.yaml");
-  texts.set(file, writeYaml({ schedules: listed }));
-  for (const path of texts.keys()) {
+  for (const path of [...texts.keys(), file]) {
     if (await context.checkFile.read(path) === undefined) continue;
     throw new UsageError(`${path} exists, and is not overwritten: name a new directory`);
   }
@@ -53,20 +53,46 @@ export async function exportSchedules(context: CommandContext, directory: string
   // A check may hold a password.
   for (const [path, text] of texts) context.createSecret(path, text);
 
-  const schedules = [...listed.keys()];
-  const { plans } = await planFile(context, file) ?? {};
-  const inexact = plans?.filter(({ name, versions, next }) => {
-    const lost = diffDefinitions(versions.present, next.present!)
-      .map((each) => [each.check, each.name].filter(Boolean).join("/"));
-    if (lost.length > 0) warn(context, `the export of ${name} differs in ${lost.join(", ")}`);
-    return lost.length > 0;
-  }).map(({ name }) => name) ?? schedules;
+  const inexact: string[] = [];
+  for (const [name, keys] of listed) {
+    try {
+      const lost = await lostValues(context, { file, name, keys }, cluster);
+      if (lost.length === 0) continue;
+      warn(context, `the export of ${name} differs in ${lost.join(", ")}`);
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      listed.delete(name);
+      warn(
+        context,
+        `schedule ${name} is left out of ${file}, so "apply -prune" would remove it: ${error.message}`,
+      );
+    }
+    inexact.push(name);
+  }
+  context.createSecret(file, writeYaml({ schedules: listed }));
   const effect = inexact.length === 0 ? "" : `; not exact: ${inexact.join(", ")}`;
   printOutput(context, {
     text: () => `${printable(`wrote ${plural(listed.size, "schedule")} to ${file}${effect}`)}\n`,
-    document: { file, schedules, inexact } satisfies ExportRecord,
+    document: { file, schedules: [...listed.keys()], inexact } satisfies ExportRecord,
   });
   return inexact.length === 0 ? EXIT_STATUS.ok : EXIT_STATUS.failed;
+}
+
+/**
+ * The values of a schedule that `apply` of its export would change. Raises `UsageError` if `apply`
+ * would refuse it, as it does some schedules that an earlier release has stored.
+ */
+async function lostValues(
+  context: CommandContext,
+  { file, name, keys }: { readonly file: string; readonly name: string; readonly keys: object },
+  cluster: ClusterFacts,
+): Promise<string[]> {
+  const source = new SourceText(writeYaml({ schedules: new Map([[name, keys]]) }));
+  const [wanted] = await readFleet(context, file, source) ?? [];
+  if (wanted === undefined) throw new UsageError("correct its check file, and add it again");
+  const { versions, next } = await planWanted(wanted, cluster);
+  return diffDefinitions(versions.present, next.present!)
+    .map((each) => [each.check, each.name].filter(Boolean).join("/"));
 }
 
 /** The flags that differ from their defaults. */

@@ -4,8 +4,9 @@
  * @module
  */
 import type { ReplyOf } from "../../../api/protocol.ts";
+import { supports } from "../../../base/features.ts";
 import type { Check } from "../../../model/check.ts";
-import { hiddenCheck } from "../../../model/passwords.ts";
+import { HIDDEN, withheldCheck } from "../../../model/passwords.ts";
 import { decodeDefinition, DEFINITIONS, encodeDefinition } from "../../../schedules/definition.ts";
 import { diffDefinitions } from "../../../schedules/difference.ts";
 import {
@@ -54,6 +55,8 @@ export interface Plan extends Stored {
   readonly change: ScheduleChange;
   /** The versions afterwards; without `present` if the schedule is removed. */
   readonly next: DefinitionVersions;
+  /** Whether values that are hidden from the token may differ too: the daemon cannot compare them. */
+  readonly isUnsure?: boolean | undefined;
 }
 
 /** Reads the members and the schedules. */
@@ -69,11 +72,24 @@ export async function readStored(context: CommandContext, name: string): Promise
   return { name, current, versions: value ? decodeVersions(value) : {} };
 }
 
+/** As `planOf`; the daemon compares the values that it hides from the token, if it is able to. */
+export async function planChange(
+  context: CommandContext,
+  draft: Draft,
+  facts: ClusterFacts & Stored,
+): Promise<Plan> {
+  const isAble = facts.members.some((each) => each.self && supports(each, "hidden_comparisons"));
+  if (!facts.current.hidden || !isAble) return planOf(context, draft, facts);
+  const request = { type: "compare_hidden", schedule: draft.name, checks: draft.checks } as const;
+  return planOf(context, draft, facts, (await apiOf(context).ask(request)).fields);
+}
+
 /** The change from what is stored to a draft. Raises `UsageError`. */
 export function planOf(
   context: CommandContext,
   { name, ...draft }: Draft,
   facts: ClusterFacts & Stored,
+  hiddenChanges?: ReplyOf<"hidden_differences">["fields"],
 ): Plan {
   const { members, current, versions } = facts;
   const { present, stage } = versions;
@@ -85,10 +101,7 @@ export function planOf(
     : { arbiters: [] };
   const brakes = { ...draft.brakes, arbiters };
   // Such a token can only see the difference, and writes nothing.
-  if (current.hidden) {
-    warn(context, `schedule ${name}: values that are hidden from this token are not compared`);
-  }
-  const checks = current.hidden ? draft.checks.map(hiddenCheck) : draft.checks;
+  const checks = current.hidden ? draft.checks.map(withheldCheck) : draft.checks;
   const definition = decodeDefinition(encodeDefinition({ ...draft, ...choice, brakes, checks }));
   // Arbiters that give way to others are shown as they are now, not as they were at first.
   const isKept = arbiters.join() === before?.brakes.arbiters.join();
@@ -97,8 +110,16 @@ export function planOf(
     isMoved ? { ...present, brakes: info.brakes } : present,
     definition,
   );
+  const isUnsure = current.hidden && hiddenChanges === undefined;
+  if (isUnsure) {
+    warn(context, `schedule ${name}: values that are hidden from this token are not compared`);
+  }
+  for (const field of hiddenChanges ?? []) {
+    const isShown = found.some((each) => each.check === field.check && each.name === field.name);
+    if (!isShown) found.push({ ...field, before: HIDDEN, after: HIDDEN });
+  }
   if (found.length === 0 && stage !== undefined) return planToEndStage(context, facts);
-  const plan = { context, name, current, versions };
+  const plan = { context, name, current, versions, isUnsure };
   if (found.length === 0) {
     const change = { schedule: name, version: version - 1, differences: found };
     return { ...plan, change: { ...change, change: "unchanged" }, next: versions };

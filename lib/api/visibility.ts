@@ -1,0 +1,174 @@
+/**
+ * Who sees what: every field of every reply is declared here, as open to all roles that may make the
+ * request, or as for `admin` only. `hidden_replies.ts` hides by this table, and `visibility_test.ts`
+ * fails for a field of a codec that it lacks. JSON records and pages are made from replies alone, so
+ * they show no more.
+ * @module
+ */
+
+/** What other roles get of a field that is for `admin` only. */
+export type Hiding =
+  /** Nothing. */
+  | "all"
+  /** The command without the passwords that it can be seen to have. */
+  | "passwords"
+  /** The reason without what it quotes of a file, and without the digest of one. */
+  | "content"
+  /** The text up to the difference of a file. */
+  | "difference"
+  /** The same for the output of a command, with its end, bytes and digest. */
+  | "output"
+  /** Another hash, which is equal for equal hashes. */
+  | "digest"
+  /** The encoded report, hidden as `Report`. */
+  | "report"
+  /** The entry of a schedule without the private values of its checks; any other entry whole. */
+  | "definition";
+
+/** The fields of an object, or of all variants of a union. */
+export interface Shape {
+  /** The names of its open values, separated by blanks. */
+  readonly open?: string;
+  /** Its objects and lists of objects, with the names of their shapes. */
+  readonly parts?: Readonly<Record<string, string>>;
+  readonly admin?: Readonly<Record<string, Hiding>>;
+}
+
+const BATCH: Required<Shape> = {
+  open: "origin partial originUnreached held expiresAtMs cancelled signer left unjoinedPeers",
+  parts: { sender: "Author", target: "Target", rollout: "Rollout", conflicts: "Conflict" },
+  admin: { command: "passwords" },
+};
+
+/** The shapes of the replies, and of their parts. */
+export const VISIBILITY: Readonly<Record<string, Shape>> = {
+  "accepted reply": {
+    open: "batchId nodes warnings",
+    parts: { missing: "Progress", state: "BatchState" },
+  },
+  "progress reply": { parts: { members: "Progress" } },
+  "state reply": { parts: { state: "BatchState" } },
+  "lines reply": { open: "node skipped complete", admin: { lines: "all" } },
+  "settled reply": {},
+  "precedence reply": { admin: { precedence: "all" } },
+  "batches reply": { open: "more", parts: { batches: "BatchInfo" } },
+  "members reply": { parts: { members: "MemberInfo" } },
+  "schedule reply": { parts: { schedule: "ScheduleInfo" } },
+  "status reply": { open: "collectors unjoinedPeers", parts: { members: "MemberStatus" } },
+  "run reply": { parts: { run: "RunState" } },
+  "history reply": { open: "unanswered more", parts: { events: "Event" } },
+  "availability reply": { open: "fromMs unanswered", parts: { rows: "AvailabilityRow" } },
+  "silence reply": { parts: { silence: "Silence" } },
+  "notify_tested reply": { admin: { tests: "all" } },
+  "entry reply": { open: "node mayOverrule hidden token", admin: { entry: "definition" } },
+  "entry_put reply": { parts: { receipts: "Receipt" } },
+  "hidden_differences reply": { parts: { fields: "FieldName" } },
+  "tokens reply": { admin: { tokens: "all" } },
+  "login_link reply": { open: "url expiresAtMs" },
+  "done reply": { open: "origin", parts: { ended: "BatchEnd" } },
+  "error reply": { open: "code message" },
+
+  BatchState: BATCH,
+  BatchInfo: {
+    ...BATCH,
+    open: `${BATCH.open} batchId issuedAtMs`,
+    parts: { ...BATCH.parts, summary: "BodySummary", counts: "BatchCounts" },
+  },
+  BodySummary: { open: "type names dryRun step" },
+  BatchCounts: {
+    open: "targeted answered unreached owed skipped refused notPassing repaired provisional",
+    parts: { skippedFor: "SkipCounts" },
+  },
+  SkipCounts: { open: "rollout_stopped cancelled expired not_targeted not_alive" },
+  BatchEnd: { open: "reason reported" },
+  Rollout: { open: "stage stages failures maxFailures stopped paused objection" },
+  Conflict: { open: "name", parts: { member: "Address", other: "Address" } },
+  Progress: {
+    open: "state node awayMs waitsFor passed provisional memberState",
+    admin: { report: "report", reason: "content" },
+  },
+
+  Report: { open: "type notes", parts: { results: "Result", outcome: "Outcome", listing: "Keys" } },
+  Keys: { open: "primary held" },
+  Result: {
+    open: "check durationMs title description performance meta",
+    parts: { outcome: "Outcome", action: "Action" },
+    admin: { output: "output" },
+  },
+  Outcome: { open: "status planned accepted", admin: { reason: "content" } },
+  Action: {
+    open: "droppedBytes durationMs",
+    parts: { end: "ActionEnd" },
+    admin: { output: "difference" },
+  },
+  ActionEnd: {
+    open: "type code signal survivors name",
+    admin: { reason: "content", command: "content" },
+  },
+
+  MemberInfo: {
+    open: "name state tags facts version runsGossipcheck ephemeral unsupported degraded self",
+    parts: { address: "Address", conflict: "Address" },
+  },
+  MemberStatus: {
+    open: "name state tags version standing why stale heardAtMs schedules overdue waiting",
+    parts: {
+      runs: "RunState",
+      repairing: "Repair",
+      repairs: "Repair",
+      receivers: "Receiver",
+      drain: "Drain",
+    },
+  },
+  Drain: { open: "isChanging", admin: { failure: "content" } },
+  Receiver: { open: "name kind queued sent failed error refused refusal" },
+  RunState: {
+    open: "schedule atMs durationMs omitted outcomes provisional",
+    parts: { version: "Version", counts: "RunCounts", checks: "CheckState" },
+  },
+  RunCounts: { open: "pass repaired warning fail error skipped" },
+  CheckState: {
+    open: "sinceMs runs recent flapping held repairs failedRepairs lastRepairAtMs",
+    parts: { result: "Result" },
+  },
+  Repair: { open: "schedule atMs", parts: { result: "Result" } },
+  Event: {
+    open: "type atMs node schedule reason change seenBy kind name version signer detail check",
+    parts: { result: "Result", author: "Author" },
+    admin: { id: "digest" },
+  },
+  AvailabilityRow: { open: "schedule check bar" },
+
+  ScheduleInfo: {
+    open: "name writer signer brakes alertAfter paused haltedBy arbitersNamed missingArbiters " +
+      "nextRunAtMs awaitsRun unmatched",
+    parts: {
+      timing: "Timing",
+      target: "Target",
+      alertWhen: "Amount",
+      version: "Version",
+      author: "Author",
+      controlAuthor: "Author",
+      checks: "ScheduledCheck",
+      stage: "Stage",
+    },
+  },
+  Timing: { open: "type everyMs cron zone" },
+  Version: { open: "counter", admin: { hash: "digest" } },
+  ScheduledCheck: { open: "name type title severity hasAction description" },
+  Stage: { open: "nodes", parts: { checks: "ScheduledCheck" } },
+  FieldName: { open: "check name" },
+  Receipt: { open: "node state reason" },
+  Silence: {
+    open: "id nodes schedule check createdAtMs endsAtMs author comment kind hold target " +
+      "startsAtMs matched nextAtMs untilMs",
+    parts: { windows: "Windows", problems: "Problem" },
+  },
+  Windows: { open: "cron zone durationMs" },
+  Problem: { open: "schedule check nodes severity" },
+
+  Address: { open: "host ip port" },
+  Amount: { open: "type count percent" },
+  Author: { open: "user token atMs comment" },
+  Target: { open: "where nodes" },
+};

@@ -1,0 +1,99 @@
+/** Every field of a reply is declared, and the table hides what it declares as for admin only. */
+import { assert, assertEquals, assertNotEquals, assertStrictEquals } from "@std/assert";
+import { MEMBER_SAMPLE, RUN_SAMPLE } from "../../tests/support/samples/fleet_samples.ts";
+import type { Codec } from "../base/msgpack_codec.ts";
+import { decodeReport, encodeReport, REPORT } from "../model/report.ts";
+import { ReplyFilter } from "./hidden_replies.ts";
+import { REPLIES } from "./requests.ts";
+import { VISIBILITY } from "./visibility.ts";
+
+Deno.test("every field of a reply is declared as open or as for admin only", () => {
+  const missing = new Set<string>();
+  const used = new Set<string>();
+  const visit = (name: string, properties: NonNullable<Codec<unknown>["properties"]>) => {
+    const shape = VISIBILITY[name];
+    if (shape === undefined) {
+      const open = new Set(properties.map(({ key }) => key));
+      return missing.add(`add the line  "${name}": { open: "${[...open].join(" ")}" },`);
+    }
+    for (const { key, codec } of properties) {
+      used.add(`${name}.${key}`);
+      if (shape.admin?.[key]) continue;
+      if (codec.properties === undefined) {
+        if (shape.open?.split(" ").includes(key)) continue;
+        missing.add(`in "${name}", add ${key} to open, or  ${key}: "all"  to admin`);
+      } else if (shape.parts?.[key]) visit(shape.parts[key], codec.properties);
+      else missing.add(`in "${name}", add  ${key}: "NameOfItsShape"  to parts`);
+    }
+  };
+  for (const [type, codecs] of Object.entries(REPLIES)) {
+    visit(`${type} reply`, Object.entries(codecs).map(([key, codec]) => ({ key, codec })));
+  }
+  visit("Report", REPORT.properties);
+  for (const [name, { open, parts, admin }] of Object.entries(VISIBILITY)) {
+    for (const key of [...open?.split(" ") ?? [], ...Object.keys({ ...parts, ...admin })]) {
+      if (!used.has(`${name}.${key}`)) missing.add(`in "${name}", remove ${key}: no reply has it`);
+    }
+  }
+  assert(missing.size === 0, ["change lib/api/visibility.ts:", ...missing].join("\n  "));
+});
+
+const DIGEST = "ab".repeat(32);
+const DIFFERENCE = "would change: content\n--- old\n+++ new\n@@ -1 +1 @@\n-hunter2\n+hunter3";
+
+/** Results as release 0.3.0 stores them, and what other roles get in their place. */
+const RESULTS = [
+  [
+    { output: { text: DIFFERENCE, end: "+hunter4", droppedBytes: 9, digest: DIGEST, status: 0 } },
+    { output: { text: "would change: content\ndifference: (hidden)", droppedBytes: 0, status: 0 } },
+  ],
+  ...[
+    ['/f: content is "a\\"…hunter2", expected "x"', '/f: content is (hidden), expected "x"'],
+    [
+      '/f: mode is "0600", expected "0644"; content is "hunter2\\…, expected "x"',
+      '/f: mode is "0600", expected "0644"; content is (hidden), expected "x"',
+    ],
+    ['/f: content is "hunter2', "/f: content is (hidden)"],
+    [
+      '/f: content cannot be compared: "hunter2" is not valid JSON',
+      "/f: content cannot be compared: (hidden)",
+    ],
+  ].map((reasons) => reasons.map((reason) => ({ outcome: { status: "fail", reason } }))),
+  [`stdin:${DIGEST} copy`, "stdin:(hidden) copy"].map((command) => ({
+    action: { end: { type: "would_run", command }, output: "", droppedBytes: 0, durationMs: 0 },
+  })),
+].map((pair) =>
+  pair.map((each) => ({ check: "a", outcome: { status: "pass" }, durationMs: 1, ...each }))
+);
+
+Deno.test("no reply with a result has the content, the difference or the digest of a file", () => {
+  const filter = new ReplyFilter();
+  for (const [result, hidden] of RESULTS) {
+    const report = encodeReport({ type: "checks", results: [result] });
+    const progress = { type: "progress", members: [{ state: "done", node: "a", report }] };
+    assertEquals(decodeReport(filter.apply(progress).members[0].report).results, [hidden]);
+    const run = { ...RUN_SAMPLE, checks: [{ ...RUN_SAMPLE.checks[0], result }] };
+    assertEquals(filter.apply({ type: "run", run }).run.checks[0].result, hidden);
+    const member = { ...MEMBER_SAMPLE, runs: [run], repairs: [{ result }] };
+    const [{ runs, repairs }] = filter.apply({ type: "status", members: [member] }).members;
+    assertEquals([runs[0].checks[0].result, repairs[0].result], [hidden, hidden]);
+    assertEquals(filter.apply({ type: "history", events: [{ result }] }).events, [{
+      result: hidden,
+    }]);
+  }
+  const output = { text: "up 3 days", droppedBytes: 0 };
+  const open = { type: "history", events: [{ result: { ...RESULTS[0][0], output } }] };
+  assertStrictEquals(filter.apply(open), open);
+});
+
+Deno.test("the hashes of versions can be compared, and are no digest of the schedule", () => {
+  const filter = new ReplyFilter();
+  const hash = "ab".repeat(12);
+  const shown = (hash: string, by = filter) =>
+    by.apply({ type: "run", run: { version: { counter: 1, hash } } }).run.version.hash;
+  const { schedule } = filter.apply({ type: "schedule", schedule: { version: { hash } } });
+  assertEquals([shown(hash), shown(`${hash}+`)], [schedule.version.hash, `${shown(hash)}+`]);
+  for (const other of [hash, shown("cd".repeat(12)), shown(hash, new ReplyFilter())]) {
+    assertNotEquals(shown(hash), other);
+  }
+});
