@@ -6,13 +6,13 @@ import { UsageError } from "../base/errors.ts";
 import type { Envelope } from "../cluster/wire/envelope.ts";
 import type { StateChoice } from "../journal/node_state.ts";
 import { type ClusterClaim, fixedClaim } from "../members/cluster_claim.ts";
+import type { ClusterMove } from "../members/cluster_identity.ts";
 import {
   CLUSTER_RECORDS,
-  type ClusterMove,
   judgeState,
   type KeysAndLabel,
   readIdentity,
-} from "../members/cluster_identity.ts";
+} from "../members/own_claim.ts";
 import { fingerprintOf } from "../model/encryption_key.ts";
 import { clusterEnvelope } from "../node/keyring_source.ts";
 import type { Log } from "../runtime/runtime.ts";

@@ -9,9 +9,10 @@ import { Replication } from "../cluster/replication/replication.ts";
 import { LAN_SETTINGS } from "../cluster/swim/config.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { LocalState } from "../journal/node_state.ts";
-import { CLUSTER_RECORDS, ClusterIdentity, type ClusterMove } from "../members/cluster_identity.ts";
+import { ClusterIdentity, type ClusterMove } from "../members/cluster_identity.ts";
 import { ForgottenMembers } from "../members/forgotten.ts";
 import { MissedForgetting } from "../members/missed_forgetting.ts";
+import { CLUSTER_RECORDS, OwnClaim } from "../members/own_claim.ts";
 import { OwnTags } from "../members/own_tags.ts";
 import type { Batch } from "../model/batch.ts";
 import { readBody } from "../model/body.ts";
@@ -89,26 +90,20 @@ export class Core {
       members: known?.formerOrRemoved() ?? [],
       upCount: known?.lastAlive().length ?? 0,
     };
-    const cluster = this.cluster = new ClusterIdentity({
-      name: settings.clusterName,
+    const claim = new OwnClaim({
       configuredId: settings.clusterId,
       keysAndLabel: readKeysAndLabel(envelope),
       former: state.wasInUse ? former : undefined,
       hasPeers: settings.peers.length > 0,
       claim: resources.chosen.claim,
       wasMoved: resources.chosen.wasMoved ?? false,
-      node: () => this.node,
-      hasEntries: () => this.common.replication.hasOperatorEntries,
-      hasRetired: () => this.forgotten.hasRetired(name),
       records: records(CLUSTER_RECORDS),
-      timers,
       random,
       log,
     });
-    events.on("member_changed", ({ name }) => cluster.memberChanged(name));
 
     this.tags = new OwnTags(settings.tags, records("tags"), log);
-    this.node = this.tags.withTags(settings.tags, (tags) =>
+    const node = this.node = this.tags.withTags(settings.tags, (tags) =>
       new Node({
         name,
         address: bound.address,
@@ -116,8 +111,8 @@ export class Core {
         settings: { ...settings, tags },
         runtime,
         envelope,
-        cluster,
-        onKeysChange: () => cluster.keysChanged(readKeysAndLabel(envelope)),
+        cluster: claim,
+        onKeysChange: () => events.publish({ type: "keys_changed" }),
         state,
         facts: facts.facts,
         http: resources.http?.endpoint(),
@@ -132,14 +127,14 @@ export class Core {
       }));
     this.tags.configure(settings.tags);
 
-    const { membership, peers, calls } = this.node;
-    const members = memberView(this.node, cluster, facts);
+    const { membership, peers, calls } = node;
+    const members = memberView(node, claim, facts);
     const common = { clock, timers, random, log, members, calls, records };
     const before = membersBefore({
       known,
       peers,
       holdsEntries: (name) => calls.supports(name),
-      excludes: (name) => cluster.excludes(name),
+      excludes: (name) => claim.excludes(peers.peer(name)),
       onCurrent: () => events.publish({ type: "caught_up" }),
     });
     const startMs = clock.nowMs();
@@ -158,16 +153,28 @@ export class Core {
       self: name,
       alive: members.alive,
       absence: before,
-      onOperatorEntry: () => cluster.entryAdded(),
+      onOperatorEntry: () => events.publish({ type: "operator_entry" }),
       distrust: (entry) => trust.judgeEntry(entry).refusal?.reason,
     });
     this.common = { ...common, replication };
-    this.forgotten = new ForgottenMembers({
+    const forgotten = this.forgotten = new ForgottenMembers({
       ...this.common,
       membership,
       onForget: (entry, { user }) => trust.memberForgotten(entry, user),
     });
-    events.on("member_changed", ({ name }) => this.forgotten.memberChanged(name));
+    const cluster = this.cluster = new ClusterIdentity({
+      name: settings.clusterName,
+      own: claim,
+      node,
+      replication,
+      hasRetired: () => forgotten.hasRetired(name),
+      timers,
+      log,
+    });
+    events.on("member_changed", ({ name }) => cluster.memberChanged(name));
+    events.on("member_changed", ({ name }) => forgotten.memberChanged(name));
+    events.on("keys_changed", () => cluster.keysChanged(readKeysAndLabel(envelope)));
+    events.on("operator_entry", () => cluster.entryAdded());
   }
 
   /** Whether `close` was called. */

@@ -34,6 +34,10 @@ export type StateEvent =
   | { readonly type: "member_changed"; readonly name: string }
   /** The replicated maps of this node have become current since its start. */
   | { readonly type: "caught_up" }
+  /** This node has other keys. */
+  | { readonly type: "keys_changed" }
+  /** This node has got a new version of an entry that an operator wrote. */
+  | { readonly type: "operator_entry" }
   /** This node has published other tags. */
   | { readonly type: "tags_changed" }
   /** A silence or a drain may have begun or ended. */

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Peer } from "../batches/types.ts";
-import type { ClusterIdentity } from "../members/cluster_identity.ts";
+import { isUpMember, type OwnClaim } from "../members/own_claim.ts";
 import type { TargetedMember } from "../model/target.ts";
 import type { Node } from "../node/node.ts";
 import { isUp } from "../status/read_model.ts";
@@ -32,7 +32,7 @@ export interface MemberView {
 }
 
 /** The view of one node. */
-export function memberView(node: Node, cluster: ClusterIdentity, host: FactWatch): MemberView {
+export function memberView(node: Node, claim: OwnClaim, host: FactWatch): MemberView {
   const { peers, calls } = node;
   const self = peers.self.name;
   const asTarget = () => ({ ...peers.self, facts: host.facts });
@@ -43,13 +43,14 @@ export function memberView(node: Node, cluster: ClusterIdentity, host: FactWatch
     isUp: (name) => name === self || isUp(peers.peer(name)),
     up: () => peers.peers().filter(isUp).map(({ name }) => name),
     alive: () =>
-      peers.peers().filter(({ name, state }) => state === "alive" && !cluster.excludes(name))
+      peers.peers().filter((peer) => peer.state === "alive" && !claim.excludes(peer))
         .map(({ name }) => name),
     scheduling: () => [
       asTarget(),
       ...peers.peers().filter((peer) => isUp(peer) && calls.supports(peer.name)),
     ],
     isAlone: () => peers.peers().length === 0 && node.unjoinedPeers().length === 0,
-    mayBeMoved: () => cluster.mayBeMoved,
+    mayBeMoved: () =>
+      claim.isRekeyed && node.reachedPeers() === "none" && !peers.peers().some(isUpMember),
   };
 }

@@ -2,6 +2,7 @@
  * A node among the others: membership and dissemination on their sockets.
  * @module
  */
+import type { Peer } from "../batches/types.ts";
 import type { Batch } from "../model/batch.ts";
 import { formatAddress, isLoopback } from "../base/address.ts";
 import type { HttpEndpoint } from "../base/http_endpoint.ts";
@@ -80,7 +81,7 @@ export interface NodeOptions {
     /** The members of this node that may be those of another cluster. */
     readonly withheldMembers: WithheldMembers;
     /** Whether a member may be of another cluster. */
-    excludes(name: string): boolean;
+    excludes(member: Peer | undefined): boolean;
   };
   /** Called after the keys of this node have changed. */
   readonly onKeysChange?: () => void;
@@ -374,7 +375,7 @@ export class Node {
         gossipGroup: settings.gossipGroup,
         advertiseIntervalMs: settings.advertiseIntervalMs,
       },
-      excludes: (name) => this.#options.cluster?.excludes(name) ?? false,
+      excludes: (name) => this.#options.cluster?.excludes(this.peers.peer(name)) ?? false,
       store: state.batches,
       restored: state.takeRestored?.(),
       admit: this.#options.admit,

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { judgeState } from "./cluster_identity.ts";
+import { judgeState } from "./own_claim.ts";
 
 const STORED = { id: "a", state: "native", label: "", keys: ["old", "next"] };
 
