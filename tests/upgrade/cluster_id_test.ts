@@ -1,6 +1,6 @@
 /** A configured id beside nodes and clients of 0.3.0, which has no such setting. */
 import { assertEquals } from "@std/assert";
-import { join, toFileUrl } from "@std/path";
+import { join } from "@std/path";
 import { formatJoinToken, parseJoinToken } from "../../lib/cli/join_token.ts";
 import type { Json } from "../support/http_client.ts";
 import { eventually } from "../support/process.ts";
@@ -11,7 +11,7 @@ import { Inbox } from "./watching.ts";
 const ID = "f".repeat(16);
 
 testRelease("0.3.0", "join tokens of %s and of this version work with both", async (release) => {
-  const old = await import(toFileUrl(join(release.directory, "lib/cli/join_token.ts")).href);
+  const old = await import(join(release.directory, "lib/cli/join_token.ts"));
   const token = { peers: ["192.0.2.1:3505"], label: "prod", keys: [new Uint8Array(32)] };
   assertEquals(parseJoinToken(old.formatJoinToken(token)), token);
   assertEquals(old.parseJoinToken(formatJoinToken({ ...token, id: ID })), token);
