@@ -10,6 +10,7 @@ import { truncateUtf8, utf8Length } from "../../base/utf8.ts";
 import {
   type ActionResult,
   type Check,
+  isSuccess,
   namesOf,
   type Outcome,
   type Probed,
@@ -97,8 +98,12 @@ export class SecretValues {
     if (check.source === undefined || names.length === 0) {
       return new Revealed({ check, real: check, redacted });
     }
+    const padded = names.find((name) => isPadded(files.get(name)));
+    const note = padded &&
+      `the file of ${placeholderOf(padded)} ends with a blank or an empty line, ` +
+        "which is a part of the secret";
     const failed = (problem: string) =>
-      new Revealed({ check: { ...check, problem }, real: check, redacted });
+      new Revealed({ check: { ...check, problem }, real: check, redacted, note });
     const secrets = new Map<string, string>();
     for (const name of names) {
       const value = files.get(name) ?? (problem && new HostError(problem));
@@ -129,7 +134,7 @@ export class SecretValues {
         new Redacted(text, placeholderOf(name), NAMED_LEAST_LENGTH)
       )
     );
-    return new Revealed({ check: shown, real, redacted: [...named, ...redacted] });
+    return new Revealed({ check: shown, real, redacted: [...named, ...redacted], note });
   }
 }
 
@@ -140,9 +145,14 @@ export class Revealed {
   /** With the values. */
   readonly real: Check;
   readonly #secrets: readonly Redacted[];
+  readonly #note: string | undefined;
   #allValues: readonly Redacted[] | undefined;
 
-  constructor(parts: { check: Check; real: Check; redacted: readonly Redacted[] }) {
+  /** `note` is a likely cause of a failure, and follows its reason. */
+  constructor(
+    parts: { check: Check; real: Check; redacted: readonly Redacted[]; note?: string | undefined },
+  ) {
+    this.#note = parts.note;
     this.check = parts.check;
     this.real = parts.real;
     this.#secrets = parts.redacted;
@@ -164,8 +174,10 @@ export class Revealed {
 
   /** An outcome with such a reason. */
   outcome(outcome: Outcome): Outcome {
-    const { reason } = outcome;
-    return reason === undefined ? outcome : { ...outcome, reason: this.reason(reason) };
+    if (outcome.reason === undefined) return outcome;
+    const reason = this.reason(outcome.reason);
+    if (this.#note === undefined || isSuccess(outcome)) return { ...outcome, reason };
+    return { ...outcome, reason: truncateUtf8(`${reason}; ${this.#note}`, REASON_MAX_BYTES).text };
   }
 
   /** The result of the action, redacted. */
@@ -201,6 +213,11 @@ export class Revealed {
 
 function secretNames({ source }: Check): string[] {
   return source === undefined ? [] : namesOf(source.check, "secrets");
+}
+
+/** Whether a secret is one line with white space after it, which is seldom meant. */
+function isPadded(value: string | HostError | undefined): boolean {
+  return typeof value === "string" && /\s/.test(value.at(-1) ?? "") && !value.trim().includes("\n");
 }
 
 function placeholderOf(name: string): string {

@@ -87,6 +87,16 @@ Deno.test("a secret that cannot be looked for is an error that says why", async 
   }
 });
 
+Deno.test("a failure names white space at the end of a secret, which is kept", async () => {
+  for (const secret of ["word ", "word\n", "word\n  "]) {
+    const { reason } = await outcomeWith(secret, "word", "file_contains", { check: S });
+    assertStringIncludes(reason!, `; the file of ${S} ends with a blank or an empty line`);
+    assertEquals(await outcomeWith(secret, secret, "file_contains", { check: S }), {
+      status: "pass",
+    });
+  }
+});
+
 Deno.test("a request has a secret encoded as its template says, or is not sent", () => {
   const filled = (secret: string, fields: Check["fields"]) => {
     const check = { name: "a", type: "http", fields, templates: Object.keys(fields) };
