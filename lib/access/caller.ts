@@ -26,6 +26,9 @@ export const OWNER: Caller = { role: "admin" };
 /** A role, or several of which one is enough. */
 export type NeededRole = Role | readonly Role[];
 
+/** The roles that may pause a roll-out: `check` only one that its token has sent. */
+export const PAUSING: NeededRole = ["check", "operator"];
+
 /** The other roles whose rights a role has. */
 const INCLUDED: Readonly<Record<Role, readonly Role[]>> = {
   metrics: [],

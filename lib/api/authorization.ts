@@ -2,7 +2,13 @@
  * Whether a caller may make a request: its role, and what the role `check` may send and steer.
  * @module
  */
-import { type Caller, confinementOf, type NeededRole, roleRefusal } from "../access/caller.ts";
+import {
+  type Caller,
+  confinementOf,
+  type NeededRole,
+  PAUSING,
+  roleRefusal,
+} from "../access/caller.ts";
 import { confinedBody } from "../access/confinement.ts";
 import { effectOf } from "../access/read_only.ts";
 import { TOKENS } from "../access/token_entry.ts";
@@ -23,9 +29,6 @@ export type KnownBatch = Partial<Pick<Batch, "sender" | "body">>;
 
 /** The collections that the role `operator` may write. None of them holds a command. */
 const OPERATED: readonly string[] = [...SILENCE_COLLECTIONS, CONTROLS];
-
-/** The roles that may pause a roll-out: `check` only one that its token has sent. */
-export const PAUSING: NeededRole = ["check", "operator"];
 
 /** Why a caller may not make a request, in one line; undefined if it may. */
 export function denial(

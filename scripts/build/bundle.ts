@@ -28,12 +28,13 @@ const BUNDLES = [
   ["--format=cjs", ...LIBRARIES.map((path) => `lib/${path}.ts`)],
   ["--format=cjs", ...LIBRARIES.map(external), "lib/http/server.ts"],
   ["lib/deno/startup/bundled_script.ts"],
-  ["worker.ts"],
+  ["--format=cjs", "worker.ts"],
   ["--external=./main.ts", "--external=./cli.ts", "gossipcheck.ts"],
 ];
 
 const NAMES = ["main", "cli", ...LAZY_LIBRARIES];
-const SCRIPTS = NAMES.map((name) => `${name}.js`);
+// The worker has no code cache: few checks start it.
+const SCRIPTS = [...NAMES, "worker"].map((name) => `${name}.js`);
 const CACHES = NAMES.map((name) => `${name}.cache`);
 
 /** The scripts of a bundle and their code caches. */
@@ -43,13 +44,14 @@ export const SCRIPT_FILES = [...SCRIPTS, ...CACHES];
 function modulesOf(commit: string | undefined): Record<string, string> {
   const head = `import { runBundledScript } from "./bundled_script.js";
 globalThis.gossipcheckCommit = ${JSON.stringify(commit)};
-globalThis.gossipcheckWorker = import.meta.resolve("./worker.js");
+globalThis.gossipcheckWorker = import.meta.resolve("./worker.mjs");
 globalThis.gossipcheckPage = import.meta.resolve("./");
 const exportsOf = (script) => runBundledScript(new URL(script, import.meta.url)).exports;
 `;
   return {
     "main.mjs": `${head}export const { runDaemon } = exportsOf("main");\n`,
     "cli.mjs": `${head}export const { runGcheck } = exportsOf("cli");\n`,
+    "worker.mjs": `${head}exportsOf("worker");\n`,
     "gossipcheckd.js": 'import { runDaemon } from "./main.mjs";\nawait runDaemon(Deno.args);\n',
     "gcheck.js": 'import { runGcheck } from "./cli.mjs";\nawait runGcheck(Deno.args);\n',
   };

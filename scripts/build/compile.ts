@@ -59,7 +59,7 @@ export async function compileBundle(path: string, cross?: CrossTarget): Promise<
     ...(cross === undefined ? [] : [`--target=${cross.triple}`]),
     ...files.map((name) => `--include=${BUNDLE}/${name}.gz`),
     ...Object.keys(PAGE_TYPES).map((name) => `--include=${BUNDLE}/${name}.gz`),
-    `--include=${BUNDLE}/worker.js`,
+    `--include=${BUNDLE}/worker.mjs`,
     ...[`--output=${path}`, `${BUNDLE}/gossipcheck.js`],
   ], runtime === undefined ? {} : { DENORT_BIN: runtime });
   if (!ok) throw explain(output, variable);

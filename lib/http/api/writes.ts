@@ -4,10 +4,9 @@
  */
 import type { MemberReceipt } from "../../api/message_parts.ts";
 import { EntryWriter, STEP_DONE, type WrittenEntry } from "../../api/entry_changes.ts";
-import { PAUSING } from "../../api/authorization.ts";
 import { REQUESTS } from "../../api/requests.ts";
 import { SilenceChanges } from "../../api/silence_changes.ts";
-import { type NeededRole, roleRefusal } from "../../access/caller.ts";
+import { type NeededRole, PAUSING, roleRefusal } from "../../access/caller.ts";
 import { quote } from "../../base/quote.ts";
 import { type ControlStep, DEFINITIONS } from "../../schedules/definition.ts";
 import { cancelRecord } from "../../status/json_records.ts";

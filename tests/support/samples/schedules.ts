@@ -23,6 +23,5 @@ export function definitionWith({ brakes = {}, ...changes } = {}): Definition {
 export function scheduleWith({ hash = "v1", epoch = "0.0", ...changes } = {}): Schedule {
   const definition = definitionWith(changes);
   const timetable = timetableOf(definition.timing);
-  const entry = { hash, removals: 0, counter: 1 } as Schedule["entry"];
-  return { name: "base", entry, epoch, definition, timetable };
+  return { name: "base", entry: { hash, removals: 0, counter: 1 }, epoch, definition, timetable };
 }
