@@ -20,6 +20,7 @@ import {
   encodeReply,
   encodeRequest,
 } from "./codec.ts";
+import * as tables from "./requests.ts";
 
 /** Messages of one kind, and how they are read. */
 interface Kind {
@@ -42,6 +43,11 @@ const KINDS: readonly Kind[] = [
   kind(REQUESTS, { encode: encodeRequest, decode: decodeRequest }),
   kind(REPLIES, { encode: encodeReply, decode: decodeReply }),
 ];
+
+Deno.test("every request and reply has a sample, for the tests of codecs, roles and fuzzing", () => {
+  assertEquals(Object.keys(REQUESTS).sort(), Object.keys(tables.REQUESTS).sort());
+  assertEquals(Object.keys(REPLIES).sort(), Object.keys(tables.REPLIES).sort());
+});
 
 Deno.test("every message survives its encoding", () => {
   for (const { samples, encoded, decode } of KINDS) {

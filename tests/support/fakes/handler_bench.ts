@@ -132,6 +132,7 @@ export const BARE_NODE = {
     detailed: (status) => status,
     member: () => undefined,
     history: () => ({ events: [], unanswered: [], more: false }),
+    availability: () => ({ fromMs: 0, rows: [], unanswered: [] }),
   },
   alerts: { silences: { list: () => [] }, test: () => [] },
   entries: { replication: { find: () => undefined } },

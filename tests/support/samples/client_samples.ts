@@ -95,10 +95,14 @@ export const REQUESTS: {
   member_status: [{ type: "member_status", node: "a" }],
   connect_back: [{ type: "connect_back", node: "a" }],
   history: [{ type: "history", query: QUERY_SAMPLE }],
+  availability: [
+    { type: "availability", period: "day" },
+    { type: "availability", period: "month", schedule: "base", check: "motd" },
+  ],
   entry: [{ type: "entry", collection: "schedules", key: "base" }],
   schedules: [{ type: "schedules" }],
   tokens: [{ type: "tokens" }],
-  compare_hidden: [{ type: "compare_hidden", schedule: "web", checks: BODIES.checks[0].checks }],
+  compare_hidden: [{ type: "compare_hidden", schedule: "web", checks: BODIES.checks[0]!.checks }],
   silences: [{ type: "silences" }],
   login_link: [{ type: "login_link" }],
   notify_test: [{ type: "notify_test" }, { type: "notify_test", name: "ops" }],
@@ -179,6 +183,12 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
   status: [{ type: "status", members: [MEMBER_SAMPLE], collectors: ["a"] }],
   run: [{ type: "run", run: RUN_SAMPLE }],
   history: [{ type: "history", events: EVENT_SAMPLES, unanswered: ["b"], more: false }],
+  availability: [{
+    type: "availability",
+    fromMs: 1_735_689_600_000,
+    rows: [{ schedule: "base", bar: [] }, { schedule: "base", check: "motd", bar: [[9, 0, 1, 0]] }],
+    unanswered: ["b"],
+  }],
   entry: [{ type: "entry", node: "a" }, { type: "entry", node: "a", entry: ENTRY }],
   lines: [{ type: "lines", node: "a", skipped: 3, lines: ["", "größe"], complete: false }],
   schedule: [{
