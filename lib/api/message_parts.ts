@@ -259,7 +259,7 @@ export const SCHEDULE_INFO = record<ScheduleInfo>({
 });
 
 /** A member's summary, and how current it is. */
-export const MEMBER_STATUS = record<MemberStatus>({
+export const MEMBER_STATUS = record<Omit<MemberStatus, "stamp">>({
   ...SUMMARY_FIELDS,
   name: NODE_NAME,
   state: oneOf(["alive", "suspect", "left", "failed"]),

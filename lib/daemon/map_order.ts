@@ -10,6 +10,7 @@ export const MAP_ORDER: readonly string[] = [
   "silences2",
   "acks.open",
   "drains",
+  "notify_logs",
   "notify_ledgers",
   "notify_senders",
   "notify_matches",

@@ -74,6 +74,7 @@ export const RUN_STATE: Codec<RunState> = row<RunState>({
   omitted: optional(count(CHECKS_MAX)),
   outcomes: optional(bytes({ max: CHECKS_MAX })),
   provisional: optional(boolean),
+  isRestored: optional(boolean),
 });
 
 /** One repair. */

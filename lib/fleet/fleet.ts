@@ -35,6 +35,7 @@ import { BARS, gatherAvailability, ownBars } from "./availability.ts";
 import { withAccepted } from "../silences/accepted.ts";
 import { SUMMARY } from "./codec.ts";
 import { Collector } from "./collector.ts";
+import { CrashLoops } from "./crash_loops.ts";
 import { checksPage, Details, fetchChecks } from "./details.ts";
 import { Detour } from "./detour.ts";
 import { EventLog } from "./event_log.ts";
@@ -44,9 +45,9 @@ import { COLLECTORS, type FleetPeers, rankCollectors, readsOnlyDetails } from ".
 import { CHECKS, EVENTS, PUBLISH, READ } from "./methods.ts";
 import { Spans } from "./own_availability.ts";
 import { OwnChecks } from "./own_state.ts";
-import { Publisher } from "./publisher.ts";
+import { Publisher, type SummaryForm } from "./publisher.ts";
 import { Reader } from "./reader.ts";
-import { withDrain } from "./standing.ts";
+import { NO_SUMMARY, withDrain } from "./standing.ts";
 import { DETAILS_MAX_BYTES, detailsBytes, summaryOf } from "./summary.ts";
 import { isUp } from "../status/read_model.ts";
 
@@ -116,6 +117,7 @@ export class Fleet implements FleetView {
       self: name,
       records: records("fleet.runs"),
       spans: new Spans(records("fleet.spans")),
+      crashes: new CrashLoops(records("fleet.crashes"), clock),
       clock,
       overdueAfterMs: (schedule) => schedules.overdueAfterMs(schedule),
       record: (event) => this.#log.append(event),
@@ -126,11 +128,15 @@ export class Fleet implements FleetView {
       session,
       timers,
       detour: new Detour({ ...options, collector: this.#collector }),
-      summary: () => encodeMessage(SUMMARY, this.#summary()),
+      summary: (form) => encodeMessage(SUMMARY, this.#summary(form)),
       size: () => peers.peers().length + 1,
     });
     this.#reader = new Reader({ ...options, timers });
-    this.#table = new MemberTable({ ...options, own: () => this.#summary() });
+    this.#table = new MemberTable({
+      ...options,
+      own: () => this.#summary(),
+      ownStamp: () => this.#publisher.stamp,
+    });
     this.#details = new Details(calls, timers);
     calls.serve(PUBLISH, (publication, from) => {
       this.#collector.receive(from, publication);
@@ -223,6 +229,11 @@ export class Fleet implements FleetView {
     return this.#details.addTo(status);
   }
 
+  /** The time without a run after which a member is overdue with a schedule. */
+  overdueAfterMs(schedule: string): number {
+    return this.#options.schedules.overdueAfterMs(schedule);
+  }
+
   /** For how long a member has been down; at most since the start of this node. */
   downForMs(name: string): number {
     return this.#options.clock.nowMs() - (this.#down.get(name) ?? this.#startMs);
@@ -263,8 +274,10 @@ export class Fleet implements FleetView {
     if (this.#isActive) this.#log.append(this.#memberEvent(this.#name, "stopped"));
   }
 
-  #summary(): OwnState {
-    return summaryOf(this.own(), this.#schedules, this.#detailsBytes);
+  #summary(form: SummaryForm = "full"): OwnState {
+    if (form === "empty") return NO_SUMMARY;
+    if (form === "full") return summaryOf(this.own(), this.#schedules, this.#detailsBytes);
+    return summaryOf({ ...this.own(), repairs: [] }, this.#schedules, 0);
   }
 
   #publishChanges(): void {

@@ -7,7 +7,7 @@ import { tryDecode } from "../base/msgpack_codec.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { matchesTarget, type Target, type TargetedMember } from "../model/target.ts";
 import type { Clock } from "../runtime/runtime.ts";
-import type { MemberStatus, OwnState } from "../status/fleet_model.ts";
+import type { MemberStatus, OwnState, SummaryStamp } from "../status/fleet_model.ts";
 import { compareNames } from "../status/name_list.ts";
 import type { ScheduleInfo, ScheduleView } from "../status/schedule_model.ts";
 import { SUMMARY } from "./codec.ts";
@@ -23,6 +23,8 @@ export interface MemberTableOptions {
   readonly self: () => TargetedMember;
   /** The summary of this node. */
   readonly own: () => OwnState;
+  /** The stamp of that summary. */
+  readonly ownStamp: () => SummaryStamp;
   readonly schedules: Pick<ScheduleView, "applies">;
   readonly calls: Pick<PeerCalls, "supports">;
   readonly clock: Clock;
@@ -100,9 +102,9 @@ export class MemberTable {
   }
 
   #ownStatus(schedules: readonly ScheduleInfo[]): MemberStatus {
-    const { peers, clock, own, self } = this.#options;
+    const { peers, clock, own, ownStamp, self } = this.#options;
     const atMs = Math.floor(clock.wallMs());
-    const heard = { summary: own(), atMs, isOfSession: true, isExpired: false };
+    const heard = { summary: own(), atMs, stamp: ownStamp(), isOfSession: true, isExpired: false };
     return this.#status({ peer: peers.self, isCollected: true, heard }, self(), schedules);
   }
 
@@ -123,5 +125,6 @@ export class MemberTable {
 function heardOf(held: Held, { session }: FleetPeer, isExpired: boolean): Evidence["heard"] {
   const summary = tryDecode(SUMMARY, held.summary);
   const isOfSession = held.session === session;
-  return summary && { summary, atMs: held.heardAtMs, isOfSession, isExpired };
+  const stamp = { session: held.session, sequence: held.sequence };
+  return summary && { summary, atMs: held.heardAtMs, stamp, isOfSession, isExpired };
 }

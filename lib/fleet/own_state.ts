@@ -21,6 +21,7 @@ import type {
   ScheduleRan,
 } from "../status/schedule_model.ts";
 import { cutResult, RUN_STATE } from "./codec.ts";
+import type { CrashLoops } from "./crash_loops.ts";
 import type { Past, Spans } from "./own_availability.ts";
 
 /** The runs that decide whether a check flaps. */
@@ -44,6 +45,7 @@ export interface OwnChecksOptions {
   readonly self: string;
   readonly records: Records;
   readonly spans: Spans;
+  readonly crashes: CrashLoops;
   readonly clock: Clock;
   /** The time without a run after which a schedule is overdue. */
   readonly overdueAfterMs: (schedule: string) => number;
@@ -54,8 +56,10 @@ export interface OwnChecksOptions {
 /** A schedule that applies here. */
 interface AppliedSchedule {
   readonly info: ScheduleInfo;
-  /** Since when this session has had to run this version, by the monotonic clock. */
+  /** Since when this node has had to run this version, by the monotonic clock. */
   readonly sinceMs: number;
+  /** A restored run that is not the last one that was due. It counts as no recent run. */
+  readonly outdated: RunState | undefined;
 }
 
 /** The state of this node's checks. It survives restarts, except for the lists of repairs. */
@@ -75,8 +79,9 @@ export class OwnChecks {
   constructor(options: OwnChecksOptions) {
     this.#options = options;
     for (const [name, bytes] of options.records.list()) {
-      const run = tryDecode(RUN_STATE, bytes);
-      if (run === undefined) continue;
+      const stored = tryDecode(RUN_STATE, bytes);
+      if (stored === undefined) continue;
+      const run = { ...stored, isRestored: true };
       this.#runs.set(name, run);
       this.#stored.set(name, run);
     }
@@ -84,12 +89,19 @@ export class OwnChecks {
 
   /** Sets the schedules that apply to this node, and drops the state of all others. */
   setSchedules(schedules: readonly ScheduleInfo[]): void {
-    const nowMs = this.#options.clock.nowMs();
+    const { clock, crashes } = this.#options;
+    const nowMs = clock.nowMs();
     this.#applied = new Map(schedules.map((info) => {
       const before = this.#applied.get(info.name);
-      const isSame = before?.info.version.hash === info.version.hash && !before.info.paused;
-      return [info.name, { info, sinceMs: isSame ? before.sinceMs : nowMs }];
+      if (before === undefined) {
+        const run = this.#runs.get(info.name);
+        const outdated = run && hasMissedRun(info, run) ? run : undefined;
+        return [info.name, { info, sinceMs: nowMs - crashes.begin(info.name), outdated }];
+      }
+      const isSame = before.info.version.hash === info.version.hash && !before.info.paused;
+      return [info.name, { ...before, info, sinceMs: isSame ? before.sinceMs : nowMs }];
     }));
+    crashes.retain((name) => this.#applied.has(name));
     this.#beforeBoot = new Set(schedules.filter((each) => each.awaitsRun).map(({ name }) => name));
     for (const name of [...this.#runs.keys(), ...this.#uncounted.keys()]) {
       if (this.#applied.has(name)) continue;
@@ -103,10 +115,10 @@ export class OwnChecks {
   state(): Omit<OwnState, "receivers"> {
     const { clock, overdueAfterMs } = this.#options;
     const late = { overdue: [] as string[], waiting: [] as string[] };
-    for (const [name, { info, sinceMs }] of this.#applied) {
+    for (const [name, { info, sinceMs, outdated }] of this.#applied) {
       const run = this.#runOf(name);
       const limitMs = overdueAfterMs(name);
-      const isRecent = run?.version.hash === info.version.hash &&
+      const isRecent = run?.version.hash === info.version.hash && run !== outdated &&
         clock.wallMs() - run.atMs <= limitMs;
       if (isRecent || info.paused) continue;
       late[clock.nowMs() - sinceMs > limitMs ? "overdue" : "waiting"].push(name);
@@ -184,15 +196,18 @@ export class OwnChecks {
       counts,
       checks,
       ...(event.provisional && { provisional: true }),
+      isRestored: false,
     };
+    this.#options.crashes.retain((name) => name !== schedule);
     this.#options.spans.ran(run, this.#runs.get(schedule), this.#validMs(schedule));
     this.#runs.set(schedule, run);
     const storedAgeMs = Math.abs(atMs - (this.#stored.get(schedule)?.atMs ?? 0));
     if (isChanged || storedAgeMs >= STORE_EVERY_MS) this.#store(run);
   }
 
-  /** Stores the runs that are not stored yet. */
+  /** Stores the runs that are not stored yet, before an orderly stop. */
   flush(): void {
+    this.#options.crashes.retain(() => false);
     for (const [name, run] of this.#runs) if (this.#stored.get(name) !== run) this.#store(run);
   }
 
@@ -211,6 +226,16 @@ export class OwnChecks {
     this.#stored.set(run.schedule, run);
     void this.#options.records.put(run.schedule, encodeMessage(RUN_STATE, run), { lazy: true });
   }
+}
+
+/**
+ * Whether a further run was due after a stored one: the disk was full, the daemon was killed before it
+ * stored that run, or it was down. Runs are at least half an interval apart. A cron schedule needs no
+ * such rule, since its last run is recent only until the next one is due.
+ */
+function hasMissedRun({ timing, nextRunAtMs }: ScheduleInfo, { atMs }: RunState): boolean {
+  if (timing.type !== "every" || nextRunAtMs === undefined) return false;
+  return nextRunAtMs - timing.everyMs >= atMs + timing.everyMs / 2;
 }
 
 /** A check that was skipped for its dependency has neither succeeded nor failed. */

@@ -1,36 +1,53 @@
 /**
  * Sends the summary of this node to its collectors: on a change, to each new collector, and as a
- * heartbeat.
+ * periodic refresh.
+ *
+ * A path may lose large packets and pass small ones. A collector would then keep the last small summary,
+ * which is usually a good one. So a large summary that does not arrive is followed by smaller forms.
  * @module
  */
 import { backoffMs } from "../runtime/backoff.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
-import type { Random, Timers } from "../runtime/runtime.ts";
+import type { Clock, Random, Timers } from "../runtime/runtime.ts";
+import type { SummaryStamp } from "../status/fleet_model.ts";
 import type { Detour } from "./detour.ts";
 import type { FleetPeer } from "./members.ts";
 import { type Publication, PUBLISH } from "./methods.ts";
 
-/** The shortest time between two heartbeats. */
-const HEARTBEAT_MIN_MS = 120_000;
+/** The shortest time between two refreshes. */
+const REFRESH_MIN_MS = 120_000;
 /** The time grows by this for each member, so that the traffic of a collector does not grow. */
-const HEARTBEAT_PER_MEMBER_MS = 1_200;
-/** A summary is current for this many times between heartbeats. */
-const VALID_HEARTBEATS = 2.5;
+const REFRESH_PER_MEMBER_MS = 1_200;
+/** A summary is current for this many times between refreshes. */
+const VALID_REFRESHES = 2.5;
 /** The members spread their first summaries to a new collector over this time for each of them. */
 const SPREAD_PER_MEMBER_MS = 1;
 
 /** The longest time between two attempts to reach a collector. */
 const RETRY_MAX_MS = 10_000;
 
+/** A summary of up to this size fits a packet on any path, so a smaller form would not help. */
+const SMALL_BYTES = 900;
+
+/**
+ * The forms of a summary, the largest first. `brief` has the outcomes without details. `empty` has
+ * nothing and is expired at once: it only says that the summary before it no longer holds.
+ */
+const FORMS = ["full", "brief", "empty"] as const;
+
+/** One form of a summary. */
+export type SummaryForm = typeof FORMS[number];
+
 /** Options of `Publisher`. */
 export interface PublisherOptions {
   readonly session: string;
   /** The encoded summary as it is now. */
-  readonly summary: () => Uint8Array;
+  readonly summary: (form: SummaryForm) => Uint8Array;
   /** The number of members. */
   readonly size: () => number;
   readonly calls: PeerCalls;
   readonly detour: Pick<Detour, "send">;
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
 }
@@ -50,10 +67,16 @@ interface Route {
 export class Publisher {
   readonly #options: PublisherOptions;
   #routes: readonly Route[] = [];
-  #sequence = 0;
+  /** Rises with each change and refresh, but not with a retry: see `#sequence`. */
+  #edition = { number: 0, atMs: -Infinity };
 
   constructor(options: PublisherOptions) {
     this.#options = options;
+  }
+
+  /** The stamp of the present summary. */
+  get stamp(): SummaryStamp {
+    return { session: this.#options.session, sequence: this.#sequence("full") };
   }
 
   /** Sets the collectors. One that is new or has restarted gets the summary. */
@@ -72,6 +95,7 @@ export class Publisher {
 
   /** Sends the summary now, except to a collector that waits for a retry. */
   changed(): void {
+    this.#nextEdition();
     for (const route of this.#routes) {
       if (route.isSending) route.isBehind = true;
       else if (route.failures === 0) this.#plan(route, 0);
@@ -84,18 +108,14 @@ export class Publisher {
   }
 
   async #send(route: Route): Promise<void> {
-    const { calls, detour, random, session, size, summary } = this.#options;
-    const heartbeatMs = Math.max(HEARTBEAT_MIN_MS, size() * HEARTBEAT_PER_MEMBER_MS);
-    const publication: Publication = {
-      session,
-      sequence: ++this.#sequence,
-      validMs: Math.ceil(heartbeatMs * VALID_HEARTBEATS),
-      summary: summary(),
-    };
+    const { clock, random, size } = this.#options;
+    const refreshMs = Math.max(REFRESH_MIN_MS, size() * REFRESH_PER_MEMBER_MS);
+    if (route.failures === 0 || clock.nowMs() - this.#edition.atMs >= refreshMs) {
+      this.#nextEdition();
+    }
     route.isSending = true;
     route.isBehind = false;
-    const ok = (await calls.call(route.name, PUBLISH, publication)).ok ||
-      this.#routes.includes(route) && await detour.send(route.name, publication);
+    const ok = await this.#deliver(route, Math.ceil(refreshMs * VALID_REFRESHES)) === "full";
     route.isSending = false;
     if (!this.#routes.includes(route)) return;
     if (!ok) {
@@ -104,6 +124,33 @@ export class Publisher {
     }
     route.failures = 0;
     // The jitter takes apart the members that a common change has brought into step.
-    this.#plan(route, route.isBehind ? 0 : heartbeatMs * (1 - random.next() / 4));
+    this.#plan(route, route.isBehind ? 0 : refreshMs * (1 - random.next() / 4));
+  }
+
+  /** Resolves with the form that has arrived, directly or through another member. */
+  async #deliver(route: Route, validMs: number): Promise<SummaryForm | undefined> {
+    const { calls, detour, session, summary } = this.#options;
+    for (const form of FORMS) {
+      const publication: Publication = {
+        session,
+        sequence: this.#sequence(form),
+        validMs: form === "empty" ? 0 : validMs,
+        summary: summary(form),
+      };
+      if ((await calls.call(route.name, PUBLISH, publication)).ok) return form;
+      if (!this.#routes.includes(route)) break;
+      if (await detour.send(route.name, publication)) return form;
+      if (publication.summary.length <= SMALL_BYTES) break;
+    }
+    return undefined;
+  }
+
+  #nextEdition(): void {
+    this.#edition = { number: this.#edition.number + 1, atMs: this.#options.clock.nowMs() };
+  }
+
+  /** A reader prefers the highest sequence: a newer edition, and then the larger form of one edition. */
+  #sequence(form: SummaryForm): number {
+    return (this.#edition.number + 1) * FORMS.length - FORMS.indexOf(form);
   }
 }

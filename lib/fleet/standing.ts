@@ -4,12 +4,20 @@
  * @module
  */
 import { isSuccess } from "../model/check.ts";
-import type { Drain, MemberStatus, OwnState, RunState, Standing } from "../status/fleet_model.ts";
+import type {
+  Drain,
+  MemberStatus,
+  OwnState,
+  RunState,
+  Standing,
+  SummaryStamp,
+} from "../status/fleet_model.ts";
 import { memberStateName } from "../status/read_model.ts";
 import { type ScheduleInfo, scheduleOn } from "../status/schedule_model.ts";
 import type { FleetPeer } from "./members.ts";
 
-const NO_SUMMARY: OwnState = {
+/** The summary of a member of which nothing is known. */
+export const NO_SUMMARY: OwnState = {
   runs: [],
   overdue: [],
   waiting: [],
@@ -30,9 +38,10 @@ export interface Evidence {
   readonly heard?: {
     readonly summary: OwnState;
     readonly atMs: number;
+    readonly stamp: SummaryStamp;
     /** Whether it is of the member's present session. */
     readonly isOfSession: boolean;
-    /** Whether heartbeats are missing since. */
+    /** Whether its validity has ended without a refresh. */
     readonly isExpired: boolean;
   };
 }
@@ -43,9 +52,9 @@ export function memberStatus(evidence: Evidence): MemberStatus {
   const schedules = evidence.schedules.map(({ name }) => name);
   const summary = heard?.summary ?? NO_SUMMARY;
   const ofMember = evidence.schedules.map((info) => scheduleOn(info, name));
-  const silence = whyStale(evidence);
+  const staleness = whyStale(evidence);
   // A current summary may have a schedule that this node lacks; an old one may have a removed one.
-  const runs = summary.runs.filter(({ schedule }) => !silence || schedules.includes(schedule));
+  const runs = summary.runs.filter(({ schedule }) => !staleness || schedules.includes(schedule));
   return {
     name,
     state: memberStateName(state),
@@ -53,9 +62,9 @@ export function memberStatus(evidence: Evidence): MemberStatus {
     ...(version !== undefined && { version }),
     ...summary,
     runs,
-    ...(silence ? { ...silence, repairing: [] } : standingOf(summary, ofMember)),
-    stale: silence !== undefined,
-    ...(heard && { heardAtMs: heard.atMs }),
+    ...(staleness ? { ...staleness, repairing: [] } : standingOf(summary, ofMember)),
+    stale: staleness !== undefined,
+    ...(heard && { heardAtMs: heard.atMs, stamp: heard.stamp }),
     schedules,
   };
 }

@@ -1,11 +1,10 @@
 /**
- * Alerts, and the notifications about them.
+ * Incidents, the alerts that group them, and the notifications about alerts.
  * @module
  */
 import type { Severity } from "../model/check.ts";
-import type { FleetStatus, MemberStatus } from "../status/fleet_model.ts";
 
-/** What people are told of. `overflow` stands for the alerts of a schedule that a ledger has no place for. */
+/** The kinds of alerts. `overflow` stands for the alerts of a schedule that a log has no place for. */
 export const ALERT_KINDS = [
   "check",
   "repair",
@@ -19,92 +18,59 @@ export const ALERT_KINDS = [
 ] as const;
 
 /** What an alert is about. The same problem on any number of members is one alert. */
-export interface Subject {
+export interface AlertSubject {
   readonly kind: typeof ALERT_KINDS[number];
   readonly schedule?: string;
   readonly check?: string;
+  /** The member, if the receiver has `per_member` and this alert is about one member alone. */
+  readonly node?: string;
 }
 
-/** A problem on one member. */
-export interface Case {
+/** One problem on one member, as the status shows it. */
+export interface Incident {
   readonly node: string;
   readonly reason: string;
-  /** Tells apart the repairs on one member. */
+  /** The end of a repair, which distinguishes the repairs on one member. */
   readonly atMs?: number;
   /** Since when its check has failed, by the member's clock; absent if that is not known. */
   readonly sinceMs?: number | undefined;
   /** Set if it is only a warning on this member, whatever the severity of the alert. */
   readonly isWarning?: true;
+  /** Set if it is only the last known state of the member. That begins no incident. */
+  readonly isStale?: true;
+  /** Set if it is acknowledged, so that it causes no reminder. */
+  readonly isAcknowledged?: true;
 }
 
-/** A problem that the status shows. */
-export interface Alert extends Subject {
+/** The incidents of one subject that the status shows. */
+export interface Alert extends AlertSubject {
   readonly severity: Severity;
-  /** Those that no silence covers. Without any, the alert is neither sent nor resolved. */
-  readonly cases: readonly Case[];
-  /** The cases that are not told: they are silenced or paused, or have not lasted long enough. */
-  readonly held?: readonly Case[];
+  /** The incidents that a receiver should know of. */
+  readonly incidents: readonly Incident[];
+  /** The others: they are silenced or paused, or have not lasted long enough. */
+  readonly held?: readonly Incident[];
   readonly title?: string;
-  /** That of its check. */
+  /** The description of its check. */
   readonly description?: string | undefined;
   /** When this node first saw it, in Unix milliseconds. */
   readonly seenAtMs?: number;
   /** The setting `http-url`. */
   readonly pageUrl?: string | undefined;
   readonly flapping?: boolean;
-  /** Set if all its cases are acknowledged: it gets no reminders. */
-  readonly isAcknowledged?: true;
   /** For how long further members may find the same failure in their first run after it. */
   readonly spreadMs?: number;
-}
-
-/** An alert whose cases are known by their number, and by the marks of all or of some. */
-export interface Marked extends Subject {
-  readonly count: number;
-  readonly marks: readonly number[];
-}
-
-/** What has become of a problem. `ended` says why it is over, unless the members pass. */
-export type Fate = "unknown" | { readonly ended?: string };
-
-/** Why a problem is over for a receiver whose `match` does not select it. */
-export const UNMATCHED = "the receiver's match no longer selects it";
-
-/** Whether a receiver gets a problem, on one member or else on any. */
-export type Selector = (subject: Subject, member?: MemberStatus) => boolean;
-
-/** Why problems are not in the status. */
-export interface Fates {
-  /** The fate of a whole alert. */
-  of(alert: Marked): Fate;
-  /** The fate of a problem on the member with a mark. */
-  ofMember(subject: Subject, mark: number): Fate;
-  /** The number of members that may have a problem although the status does not show it. */
-  unknownCount(subject: Subject): number;
-  /** The fates for a receiver that gets only some problems. */
-  within(selects: Selector): Fates;
-}
-
-/** What the notifier needs of the status of the fleet. */
-export interface Observation {
-  readonly alerts: readonly Alert[];
-  readonly fates: Fates;
-  /** What it was made of. */
-  readonly status: FleetStatus;
-  /** Names of receivers that a node has failed to send to. */
-  readonly downReceivers: readonly string[];
-  /** The tags of all members, by their names. */
-  readonly tags: ReadonlyMap<string, Readonly<Record<string, string>>>;
+  /** For the kind `overflow`: the alerts that it stands for, the critical ones first. */
+  readonly parts?: readonly Alert[];
 }
 
 /** One alert in a notification. `update`: it has further members, or has become critical. */
-export interface AlertNews extends Subject {
+export interface AlertNews extends AlertSubject {
   readonly state: "firing" | "update" | "flapping" | "reminder" | "resolved";
   readonly severity: Severity;
   readonly title?: string;
   /** That of its check. */
   readonly description?: string;
-  /** When the problem began, in ISO 8601; absent if a node of release 0.2.0 has sent it before. */
+  /** When the problem began, in ISO 8601; absent if an older node has sent the alert without it. */
   readonly started_at?: string;
   /** Its view on the page; absent without `http-url`. */
   readonly url?: string;
@@ -149,20 +115,44 @@ export interface Notification {
 }
 
 /** Identifies an alert. */
-export function keyOf({ kind, schedule = "", check = "" }: Subject): string {
-  return `${kind}/${schedule}/${check}`;
+export function alertKey({ kind, schedule = "", check = "", node }: AlertSubject): string {
+  return `${kind}/${schedule}/${check}${node === undefined ? "" : `\0${node}`}`;
+}
+
+/** Identifies an incident within its alert. */
+export function incidentKey({ node, atMs }: Pick<Incident, "node" | "atMs">): string {
+  return atMs === undefined ? node : `${node}\0${atMs}`;
 }
 
 /** The subject of an alert, without its other fields. */
-export function subjectOf({ kind, schedule, check }: Subject): Subject {
-  return { kind, ...(schedule && { schedule }), ...(check && { check }) };
+export function pickSubject({ kind, schedule, check, node }: AlertSubject): AlertSubject {
+  return { kind, ...(schedule && { schedule }), ...(check && { check }), ...(node && { node }) };
 }
 
-/** When the first case of an alert began, or else when this node first saw it. */
-export function startOf({ cases, seenAtMs }: Alert): number | undefined {
-  const firstMs = cases.reduce(
+/** Whether a sender concludes the incidents of an alert from not hearing of their members. */
+export function isAboutAbsence({ kind }: AlertSubject): boolean {
+  return ["member_failed", "member_left", "member_overdue", "no_majority"].includes(kind);
+}
+
+/** When the first incident of an alert began, or else when this node first saw the alert. */
+export function findStartMs(
+  { incidents, seenAtMs }: Pick<Alert, "incidents" | "seenAtMs">,
+): number | undefined {
+  const firstMs = incidents.reduce(
     (ms, each) => Math.min(ms, each.sinceMs ?? each.atMs ?? ms),
     Infinity,
   );
   return firstMs === Infinity ? seenAtMs : firstMs;
+}
+
+/** The alert with only some of its incidents. It is a warning if all of those are. */
+export function narrowAlert(alert: Alert, isKept: (incident: Incident) => boolean): Alert {
+  const [incidents, held] = [alert.incidents.filter(isKept), alert.held?.filter(isKept)];
+  const isMinor = incidents.length > 0 && incidents.every(({ isWarning }) => isWarning);
+  return { ...alert, severity: isMinor ? "warning" : alert.severity, incidents, held };
+}
+
+/** Whether an alert has no incident, held or not. */
+export function isEmptyAlert({ incidents, held = [] }: Alert): boolean {
+  return incidents.length + held.length === 0;
 }

@@ -1,25 +1,29 @@
 /**
  * The alerts of one node in one Alertmanager. As with replicas of Prometheus, every sender posts all
- * that fires, again and again, and Alertmanager merges them: there are no turns and no ledger. A new
+ * that fires, again and again, and Alertmanager merges them: there are no turns and no log. A new
  * sender asks Alertmanager what fires, and so keeps or ends what others have posted. What no sender
- * knows of ends by Alertmanager's `resolve_timeout`.
+ * knows of ends by Alertmanager's `resolve_timeout`. What Alertmanager has not accepted yet is stored,
+ * and is posted even if it is over by then.
  * @module
  */
 import type { ReceiverState } from "../status/receiver_model.ts";
-import { keyOf, type Observation, UNMATCHED } from "./alert.ts";
-import type { Channel, DispatcherHost } from "./dispatcher.ts";
-import { labelChangesOf, type LabelSets } from "./label_changes.ts";
-import { decodeLedger } from "./ledger.ts";
+import { alertKey, isAboutAbsence } from "./alert.ts";
+import type { Channel, ChannelHost, ChannelRound } from "./channel.ts";
+import { diffLabelSets, type LabelSets } from "./label_changes.ts";
+import type { Observation } from "./observation.ts";
+import { decodeLedger } from "./old_ledger.ts";
 import { ReceiverHealth } from "./receiver_health.ts";
 import type { Receiver } from "./receiver_settings.ts";
 import {
   alertsEndpoint,
   decodeFiring,
-  fingerprintOf,
   firingEndpoint,
+  labelKey,
   type LabelSet,
-  subjectOfLabels,
+  readSubject,
 } from "./receivers/alertmanager.ts";
+import { UnpostedAlerts } from "./unposted_alerts.ts";
+import { END_TEXTS } from "./wording.ts";
 
 /** Time between two posts of an alert. The default of `resolve_timeout` is five times as long. */
 const REPOST_MS = 60_000;
@@ -44,11 +48,11 @@ interface Change {
 
 /** Posts to one Alertmanager. */
 export class AlertPoster implements Channel {
-  readonly #host: DispatcherHost;
+  readonly #host: ChannelHost;
   readonly #firing: LabelSets = new Map();
   readonly #ended = new Map<string, Ended>();
   #changes = new Map<string, Change>();
-  /** The fingerprints to post: those that have changed, and after them those that are repeated. */
+  /** The keys of the sets to post: those that have changed, and after them those that are repeated. */
   readonly #unsent = { news: new Set<string>(), repeats: new Set<string>() };
   /** What `#changes` were computed from. */
   #inputs: readonly unknown[] = [];
@@ -61,14 +65,29 @@ export class AlertPoster implements Channel {
   /** How far this node's clock is ahead of Alertmanager's: an end must not lie in its future. */
   #aheadMs = 0;
   #isSending = false;
+  #isIsolated = false;
+  /** The sets that this node has found while it was isolated, and has not posted. */
+  readonly #tentative = new Set<string>();
+  readonly #unposted: UnpostedAlerts;
+  #receiver: Receiver & { readonly kind: "alertmanager" };
 
   readonly health: ReceiverHealth;
-  receiver: Receiver & { readonly kind: "alertmanager" };
 
-  constructor(receiver: Receiver & { readonly kind: "alertmanager" }, host: DispatcherHost) {
-    this.receiver = receiver;
+  /** Reads the stored alerts. Raises `StoreError`. */
+  constructor(receiver: Receiver & { readonly kind: "alertmanager" }, host: ChannelHost) {
+    this.#receiver = receiver;
     this.#host = host;
     this.health = new ReceiverHealth(receiver.name, host);
+    this.#unposted = new UnpostedAlerts(receiver.name, host);
+    for (const [key, set] of this.#unposted.sets) {
+      this.#firing.set(key, set);
+      this.#unsent.news.add(key);
+    }
+    this.#leaveAtMs = host.clock.nowMs() + ENDED_MS;
+  }
+
+  get receiver(): Receiver & { readonly kind: "alertmanager" } {
+    return this.#receiver;
   }
 
   get state(): ReceiverState {
@@ -81,7 +100,17 @@ export class AlertPoster implements Channel {
     return this.#firing.size > 0;
   }
 
-  round(observed: Observation | undefined, rank: number | undefined, waitMs: number): void {
+  configure(receiver: Receiver): boolean {
+    if (receiver.kind !== "alertmanager") return false;
+    this.#receiver = receiver;
+    return true;
+  }
+
+  tested(): void {
+    this.health.expire({ isTested: true });
+  }
+
+  round({ observation: observed, rank, waitMs, isCurrent }: ChannelRound): void {
     const nowMs = this.#host.clock.nowMs();
     if (this.#isSender !== (rank !== undefined)) {
       this.#isSender = !this.#isSender;
@@ -91,9 +120,10 @@ export class AlertPoster implements Channel {
     if (!this.#isSender && nowMs >= this.#leaveAtMs) {
       this.#firing.clear();
       this.#changes.clear();
+      this.#unposted.drop([...this.#unposted.sets.keys()]);
     } else if (observed) {
       this.#compare(observed);
-      this.#apply(waitMs);
+      this.#apply(waitMs, isCurrent);
     }
     this.#repeat();
     void this.#flush();
@@ -102,14 +132,10 @@ export class AlertPoster implements Channel {
   /** Finds the changes, unless nothing that they depend on has changed. */
   #compare(observed: Observation): void {
     const { clock, cluster: { id, name } } = this.#host;
-    const { severity: least } = this.receiver;
-    const inputs = [observed, id, name, least, this.#isSender];
+    const inputs = [observed, id, name, this.#isSender];
     if (inputs.every((each, index) => each === this.#inputs[index])) return;
     this.#inputs = inputs;
-    const { wanted, over } = labelChangesOf(observed, this.#firing, {
-      cluster: { id, name },
-      least,
-    });
+    const { wanted, over } = diffLabelSets(observed, this.#firing, { id, name });
     const before = this.#changes;
     this.#changes = new Map();
     const change = (key: string, set: LabelSet, isEnd: boolean) =>
@@ -118,19 +144,27 @@ export class AlertPoster implements Channel {
       if (this.#firing.has(key)) this.#firing.set(key, set);
       else if (this.#isSender) change(key, set, false);
     }
+    // An isolated node does not report the members that it has found again.
+    this.#isIsolated = observed.isIsolated;
+    for (const key of this.#tentative) {
+      if (wanted.has(key)) continue;
+      for (const each of [this.#tentative, this.#firing, over]) each.delete(key);
+      this.#unposted.drop([key]);
+    }
     for (const [key, set] of over) {
       // Another receiver may post it to the same Alertmanager.
-      if (set.annotations.ended === UNMATCHED) this.#firing.delete(key);
+      if (set.annotations.ended === END_TEXTS.not_matched) this.#firing.delete(key);
       else change(key, set, true);
     }
   }
 
   /** A set whose end waits is not repeated, so that wait is limited. */
-  #apply(waitMs: number): void {
+  #apply(waitMs: number, isCurrent: boolean): void {
     const { clock } = this.#host;
     const atMs = clock.nowMs();
     for (const [key, { set, isEnd, sinceMs }] of this.#changes) {
       if (atMs - sinceMs < (isEnd ? Math.min(waitMs, REPOST_MS) : waitMs)) continue;
+      if (isEnd && (!isCurrent || !this.#unposted.mayEnd(key))) continue;
       this.#changes.delete(key);
       this.#unsent.news.add(key);
       if (isEnd) {
@@ -155,7 +189,7 @@ export class AlertPoster implements Channel {
     }
     if (!this.#isSender) return;
     for (const key of [...this.#firing.keys(), ...this.#ended.keys()]) {
-      if (!this.#changes.has(key)) this.#unsent.repeats.add(key);
+      if (!this.#changes.has(key) || !this.#unposted.mayEnd(key)) this.#unsent.repeats.add(key);
     }
   }
 
@@ -168,7 +202,7 @@ export class AlertPoster implements Channel {
     if (askAtMs !== undefined && (news.size > 0 || this.#host.clock.nowMs() >= askAtMs)) {
       await this.#adopt();
     }
-    while (news.size + repeats.size > 0) {
+    while (news.size + repeats.size > 0 && await this.#confirmAbsence()) {
       const unsent = news.size > 0 ? news : repeats;
       const keys = unsent.values().take(BATCH.usual).toArray();
       for (const key of keys) for (const each of [news, repeats]) each.delete(key);
@@ -180,6 +214,19 @@ export class AlertPoster implements Channel {
     this.#isSending = false;
   }
 
+  /** Whether the next request may go, if this node is isolated and reports absent members in it. */
+  async #confirmAbsence(): Promise<boolean> {
+    const absences = [...this.#isIsolated ? this.#unsent.news : []].filter((key) => {
+      const set = this.#firing.get(key);
+      return set && isAboutAbsence(readSubject(set.labels)!);
+    });
+    if (absences.length === 0) return true;
+    for (const key of absences) this.#tentative.add(key);
+    const result = await this.#host.isolation.confirm(this.receiver);
+    if (typeof result !== "string") this.health.failed(result, {});
+    return result === "isolated";
+  }
+
   /** Resolves with false if Alertmanager is down. What it refuses is posted again with the repeats. */
   async #post(keys: readonly string[], isNews: boolean): Promise<boolean> {
     const { client, clock } = this.#host;
@@ -188,7 +235,13 @@ export class AlertPoster implements Channel {
     const body = JSON.stringify(alerts);
     const result = await client.request(alertsEndpoint(this.receiver), { body });
     const fields = { alerts: alerts.length };
+    if ("reason" in result) {
+      const news = isNews ? keys.filter((key) => this.#firing.has(key)) : [];
+      this.#unposted.add(news.map((key) => [key, this.#firing.get(key)!]));
+    }
     if (!("reason" in result)) {
+      this.#unposted.posted(keys);
+      for (const key of keys) this.#tentative.delete(key);
       this.#askAtMs = undefined;
       // The header has whole seconds.
       this.#aheadMs = Math.max(0, clock.wallMs() - (result.dateMs ?? Infinity) - 1_000);
@@ -196,7 +249,7 @@ export class AlertPoster implements Channel {
     } else if (result.type !== "refusal") {
       this.health.failed(result, fields);
       return false;
-    } else if (keys.length <= BATCH.small) this.health.gaveUp(result, fields);
+    } else if (keys.length <= BATCH.small) this.health.rejected(result, fields);
     else {
       this.health.shortened(result, fields);
       for (let start = 0; start < keys.length; start += BATCH.small) {
@@ -208,28 +261,31 @@ export class AlertPoster implements Channel {
 
   #postable(key: string): object | undefined {
     const ended = this.#ended.get(key);
-    if (ended === undefined) return this.#firing.get(key);
-    const { atMs: _, wallMs, ...set } = ended;
-    return { ...set, endsAt: new Date(wallMs - this.#aheadMs).toISOString() };
+    const set = ended ?? this.#firing.get(key);
+    if (set === undefined) return undefined;
+    const { labels, annotations, generatorURL } = set;
+    const endsAt = ended && new Date(ended.wallMs - this.#aheadMs).toISOString();
+    return { labels, annotations, generatorURL, endsAt };
   }
 
-  /** Learns what fires. The alerts of version 0.2.0 name no cluster, but are in its ledger. */
+  /** Learns what fires. The oldest senders name no cluster in their alerts, but have them in a ledger. */
   async #adopt(): Promise<void> {
     const { client, clock, ledgers, cluster } = this.#host;
     const ledger = ledgers.get(this.receiver.name)?.value;
-    const told = (ledger ? decodeLedger(ledger).told : []).filter(({ state, kind }) =>
+    const sent = (ledger ? decodeLedger(ledger).told : []).filter(({ state, kind }) =>
       state !== "resolved" && kind !== "repair"
     );
-    const toldKeys = new Set(told.map(keyOf));
+    const sentKeys = new Set(sent.map(alertKey));
     this.#askAtMs = clock.nowMs() + REPOST_MS;
-    for (const id of told.length > 0 ? [cluster.id, ""] : [cluster.id]) {
+    for (const id of sent.length > 0 ? [cluster.id, ""] : [cluster.id]) {
       const endpoint = firingEndpoint(this.receiver, id);
       const result = await client.request(endpoint, { responseMaxBytes: FIRING_MAX_BYTES });
       if ("reason" in result) return;
       for (const set of decodeFiring(result.body)) {
         const { cluster_id = "", severity } = set.labels;
-        const [subject, key] = [subjectOfLabels(set.labels), fingerprintOf(set)];
-        const isOwn = subject && cluster_id === id && (id !== "" || toldKeys.has(keyOf(subject))) &&
+        const [subject, key] = [readSubject(set.labels), labelKey(set)];
+        const isOwn = subject && cluster_id === id &&
+          (id !== "" || sentKeys.has(alertKey(subject))) &&
           (severity === "critical" || this.receiver.severity === "warning");
         if (!isOwn || this.#firing.has(key) || this.#ended.has(key)) continue;
         this.#firing.set(key, set);

@@ -1,9 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
 import { check, DaemonWorld } from "../../tests/sim/simulator/daemons.ts";
-import { labelChangesOf, MEMBER_ALERTS_MAX } from "./label_changes.ts";
-import { encodeLedger } from "./ledger.ts";
+import { diffLabelSets, MEMBER_ALERTS_MAX } from "./label_changes.ts";
+import { encodeLedger } from "./old_ledger.ts";
 import { parseReceivers } from "./receiver_settings.ts";
-import { fingerprintOf } from "./receivers/alertmanager.ts";
+import { labelKey } from "./receivers/alertmanager.ts";
 
 const TIMEOUT_MS = 5 * 60_000;
 const receivers = parseReceivers('[{"name": "pager", "alertmanager": "http://receiver.test"}]');
@@ -31,7 +31,7 @@ async function started(size, senders = size) {
     const before = firing();
     if (body === "") return { status: 200, body: JSON.stringify(before) };
     for (const alert of JSON.parse(body)) {
-      const key = fingerprintOf(alert);
+      const key = labelKey(alert);
       const { ended } = alert.annotations;
       if (!alert.endsAt && !alerts.has(key)) events.push(`firing: ${name(alert)}`);
       if (!alert.endsAt) alerts.set(key, { ...alert, atMs });
@@ -97,7 +97,7 @@ Deno.test("an alert of version 0.2.0 is kept while it holds, and then ended", as
   n1.break("a");
   await world.after(30_000);
   const alert = { labels: { alertname: "gossipcheck_check", ...old }, atMs: world.nowMs };
-  world.alerts.set(fingerprintOf(alert), alert);
+  world.alerts.set(labelKey(alert), alert);
   await n0.start();
   assertEquals(await world.after(TIMEOUT_MS + 10_000), []);
   n1.mend("a");
@@ -118,12 +118,16 @@ Deno.test("members beyond the limit share an alert, and leave room for another s
     schedule,
     check: "a",
     severity: "critical",
-    cases: Array.from({ length }, (_, index) => ({ node: `n${index}`, reason: "no" })),
+    incidents: Array.from({ length }, (_, index) => ({ node: `n${index}`, reason: "no" })),
   });
-  const { wanted } = labelChangesOf(
-    { alerts: [failure("audit", MEMBER_ALERTS_MAX + 2), failure("web", 1)], tags: new Map() },
+  const { wanted } = diffLabelSets(
+    {
+      alerts: [failure("audit", MEMBER_ALERTS_MAX + 2), failure("web", 1)],
+      status: { members: [] },
+      proofs: { stamp() {} },
+    },
     new Map(),
-    { cluster: { id: "1", name: "prod" }, least: "warning" },
+    { id: "1", name: "prod" },
   );
   const sets = [...wanted.values()];
   assert(sets.some(({ labels }) => labels.schedule === "web" && labels.node === "n0"));

@@ -1,326 +1,283 @@
 /**
- * The notifications of one node to one receiver: wait, compare with the ledger, send, retry, record.
+ * The notifications of one node to one receiver. In each round, every sender records the incidents in
+ * its log. What the log then says is due, the first sender sends; the others wait, and find it done.
+ * Ranks and turns only make duplicates rare: no message depends on which sender survives.
  * @module
  */
-import { type Entry, isConcurrent } from "../cluster/replication/entry.ts";
-import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
-import type { Timers } from "../runtime/runtime.ts";
+import { weightOf } from "../base/rendezvous.ts";
 import type { ReceiverState } from "../status/receiver_model.ts";
-import { keyOf, type Notification, type Observation } from "./alert.ts";
-import { applied, type Change, changesOf } from "./changes.ts";
-import { DeferredMail } from "./deferred_mail.ts";
-import {
-  decodeLedger,
-  encodeLedger,
-  type Ledger,
-  type NotifiedAlert,
-  reconciled,
-} from "./ledger.ts";
-import { type ClusterName, compose, formsOf } from "./notification.ts";
-import { type HealthHost, ReceiverHealth } from "./receiver_health.ts";
+import { type Alert, isAboutAbsence } from "./alert.ts";
+import type { Channel, ChannelHost, ChannelRound } from "./channel.ts";
+import { compareAlerts, type ComparedAlert, type ComparedIncident } from "./comparison.ts";
+import { recordAcceptance, recordAttempt } from "./delivery_edits.ts";
+import { describeMessage, type DueMessage, findDueMessages } from "./due_messages.ts";
+import { findIncidentChanges, type IncidentChange } from "./incident_changes.ts";
+import { lastSerial, type LoggedAlert, readLog } from "./logged_alerts.ts";
+import { composeNotification } from "./notification.ts";
+import type { NotificationLog } from "./notification_log.ts";
+import type { Observation } from "./observation.ts";
+import { LedgerBridge } from "./old_ledger.ts";
+import { placeAlerts } from "./places.ts";
+import { ReceiverHealth } from "./receiver_health.ts";
 import type { Receiver } from "./receiver_settings.ts";
-import { type Failure, SEND_TIMEOUT_MS } from "./receivers/attempt.ts";
-import type { ReceiverClient } from "./receivers/deliver.ts";
-import { RENEW_MS, type Turns } from "./turns.ts";
+import { SEND_TIMEOUT_MS } from "./receivers/attempt.ts";
+import { Refusals } from "./refusals.ts";
+import { SENDERS_MAX } from "./senders.ts";
+import { SharedLog } from "./shared_log.ts";
+import { Stopwatches } from "./stopwatches.ts";
+import { Transmitter } from "./transmitter.ts";
 
-/** Maximum notifications that wait for a receiver. If it is reached, later changes are merged. */
-export const QUEUE_MAX = 100;
 /** How much longer each rank waits than the one before: more than an attempt and its record take. */
 export const TAKEOVER_MS: number = 2 * SEND_TIMEOUT_MS;
 /** The least time between notifications about one alert, as a multiple of the wait. */
 const UPDATE_WAITS = 6;
 
-/** What a dispatcher needs of its node. */
-export interface DispatcherHost extends HealthHost {
-  readonly self: string;
-  readonly cluster: ClusterName;
-  /** The ledgers, by the names of receivers. */
-  readonly ledgers: Pick<ReplicatedMap, "get" | "write">;
-  readonly turns: Pick<Turns, "take" | "leave">;
-  readonly client: ReceiverClient;
-  readonly timers: Timers;
-}
+/** A round of a sender that has the status. */
+type SenderRound = ChannelRound & { readonly observation: Observation; readonly rank: number };
 
-/** The part of one node in telling one receiver. */
-export interface Channel {
-  /** May be replaced by one with the same name and kind. */
-  receiver: Receiver;
-  readonly health: ReceiverHealth;
-  /** For the status. */
-  readonly state: ReceiverState;
-  /** Whether it needs the status also if the node is no sender. */
-  readonly needsStatus: boolean;
-  /**
-   * Takes the status, if there is one, and starts to send what is due. `rank` is undefined if the node
-   * is no sender; a change must last for `waitMs`.
-   */
-  round(observed: Observation | undefined, rank: number | undefined, waitMs: number): void;
-}
-
-/** A notification, if the changes need one, and the ledger after it. */
-interface Step {
-  readonly notification: Notification | undefined;
-  readonly ledger: Ledger;
-  /** The index of its first form that the receiver has not refused. */
-  form?: number;
-}
-
-/** When this node first saw a record of the ledger, and last saw its alert. */
-interface Seen {
-  readonly serial: number;
-  readonly toldAtMs: number;
-  presentAtMs: number;
+/** The alerts and the log as they were last read, and what that was made of. */
+interface Placed {
+  readonly inputs: readonly unknown[];
+  readonly alerts: ReadonlyMap<string, Alert>;
+  readonly logged: ReadonlyMap<string, LoggedAlert>;
 }
 
 /** Sends notifications to one receiver. */
 export class Dispatcher implements Channel {
-  readonly #host: DispatcherHost;
-  /** The entry that `#ledger` comes from. */
-  #entry: Entry | undefined;
-  #ledger: Ledger = { serial: 0, told: [] };
-  /** The entry that this node had at its start, until another one replaces it. */
-  #restored: Entry | undefined;
-  /** The serial of the last ledger that this session has not written itself. */
-  #readSerial = 0;
-  #queue: Step[] = [];
-  /** What a sender of an earlier rank is trying to send. It is queued if that attempt fails. */
-  #spare: { readonly steps: readonly Step[]; readonly untilMs: number } | undefined;
-  /** Since when each change has been due. */
-  #dueSinceMs = new Map<string, number>();
-  #seen = new Map<string, Seen>();
+  readonly #host: ChannelHost;
+  readonly #log: SharedLog;
+  readonly #ledger: LedgerBridge;
+  readonly #transmitter: Transmitter;
+  /** For how long each change of an incident, and each message, has been due. */
+  readonly #waits: Record<"changes" | "messages", Stopwatches>;
+  #receiver: Receiver;
+  #refusals: Refusals;
+  #round: SenderRound | undefined;
+  #placed: Placed | undefined;
+  /** The messages that this node should send now. */
+  #due: readonly DueMessage[] = [];
+  /** The number of notifications that the receiver had accepted when this node last looked. */
+  #serial = 0;
   #isSending = false;
-  readonly #deferred: DeferredMail;
+  /** When to publish the log; absent while the replicated map has its records. */
+  #publishAtMs: number | undefined;
 
   readonly health: ReceiverHealth;
   readonly needsStatus = false;
-  receiver: Receiver;
 
-  constructor(receiver: Receiver, host: DispatcherHost) {
-    this.receiver = receiver;
+  /** Reads the stored log. Raises `StoreError`. */
+  constructor(receiver: Receiver, host: ChannelHost) {
+    this.#receiver = receiver;
     this.#host = host;
     this.health = new ReceiverHealth(receiver.name, host);
-    this.#deferred = new DeferredMail(host, this.health);
-    this.#restored = host.ledgers.get(receiver.name);
+    this.#log = new SharedLog(receiver.name, host);
+    this.#ledger = new LedgerBridge(receiver.name, host.ledgers);
+    this.#transmitter = new Transmitter(host, this.health);
+    this.#refusals = new Refusals(host.clock);
+    this.#waits = { changes: new Stopwatches(host.clock), messages: new Stopwatches(host.clock) };
+  }
+
+  get receiver(): Receiver {
+    return this.#receiver;
   }
 
   get state(): ReceiverState {
-    const { name, kind } = this.receiver;
-    const waiting = this.#queue.filter(({ notification }) => notification).length;
-    return { name, kind, queued: waiting + this.#deferred.size, ...this.health.state };
+    const { name, kind, split } = this.#receiver;
+    const waiting = split ? this.#due.length : Math.min(1, this.#due.length);
+    return { name, kind, queued: waiting + this.#transmitter.deferred.size, ...this.health.state };
   }
 
-  round(observed: Observation | undefined, rank: number | undefined, waitMs: number): void {
-    this.#recallLostLedger();
-    if (rank === undefined) this.#standDown();
-    else if (observed) this.#observe(observed, rank, waitMs);
-    void this.#flush();
-    void this.#deferred.flush(this.receiver);
-  }
-
-  /**
-   * Queues the changes of which one has lasted for `waitMs`, and longer for each rank. While the
-   * receiver is down no rank waits longer, so that what waits outlives a sender.
-   */
-  #observe(observed: Observation, rank: number, waitMs: number): void {
-    if (!this.#isSending) this.#readLedger();
-    const nowMs = this.#host.clock.nowMs();
-    const isDown = observed.downReceivers.includes(this.receiver.name);
-    if (this.#spare && (isDown || nowMs > this.#spare.untilMs)) {
-      if (nowMs <= this.#spare.untilMs) this.#queue.push(...this.#spare.steps);
-      this.#spare = undefined;
+  configure(receiver: Receiver): boolean {
+    if (receiver.kind === "alertmanager") return false;
+    if (JSON.stringify(receiver) !== JSON.stringify(this.#receiver)) {
+      this.#refusals = new Refusals(this.#host.clock);
+      this.health.retryNow();
     }
-    const ledger = this.#queue.at(-1)?.ledger ?? this.#ledger;
-    const changes = this.#changes(observed, ledger, waitMs);
-    const stamp = ({ key, told, news }: Change) => `${key} ${told?.state} ${news !== undefined}`;
-    this.#dueSinceMs = new Map(
-      changes.map(stamp).map((key) => [key, this.#dueSinceMs.get(key) ?? nowMs]),
+    this.#receiver = receiver;
+    return true;
+  }
+
+  tested(): void {
+    this.health.expire({ isTested: true });
+    this.#refusals.retrySoon();
+  }
+
+  /** Merges the log of another sender, and returns the result. */
+  exchangeLog(other: NotificationLog): NotificationLog {
+    this.#log.merge(other);
+    return this.#log.log;
+  }
+
+  round(input: ChannelRound): void {
+    const { observation, rank } = input;
+    // A former sender may hold what the other side of a partition lacks.
+    if (rank !== undefined || this.#log.log.seen.size > 0) this.#log.readPublished();
+    this.#round = observation && rank !== undefined ? { ...input, observation, rank } : undefined;
+    if (this.#round) this.#recordIncidents(this.#round);
+    else this.#waits.changes.keep([]);
+    this.#findDue();
+    if (rank === undefined) this.health.reset();
+    void this.#flush(rank ?? SENDERS_MAX);
+    void this.#transmitter.deferred.flush(this.#receiver);
+  }
+
+  /** Makes the changes that have lasted for `waitMs`. If a message is due then, all others go with it. */
+  #recordIncidents(round: SenderRound): void {
+    const { observation, isCurrent, waitMs } = round;
+    this.#log.edit(this.#ledger.read(this.#log.log, observation));
+    const findChanges = () =>
+      findIncidentChanges(this.#compare(round), { observation, isCurrent, ages: this.#log });
+    const changes = findChanges();
+    const name = ({ key, type }: IncidentChange) => `${type} ${key}`;
+    const waitedMs = this.#waits.changes.keep(changes.map(name));
+    const ripe = changes.filter((each) =>
+      each.type === "immediate" || waitedMs(name(each)) >= waitMs
     );
-    const lateMs = (change: Change) =>
-      nowMs - this.#dueSinceMs.get(stamp(change))! - (change.news ? waitMs : 0);
-    const due = changes.filter((change) => lateMs(change) >= (isDown ? 0 : rank * TAKEOVER_MS));
-    const isIdle = due.length + this.#queue.length === 0;
-    if (isIdle && changes.some((change) => change.news && lateMs(change) >= 0)) {
-      this.#spare ??= { steps: this.#steps(changes, ledger), untilMs: nowMs + TAKEOVER_MS };
+    this.#log.edit(ripe);
+    this.#waits.changes.restart(ripe.map(name));
+    const hadDue = this.#due.some(({ compared }) => !this.#refusals.has(compared.key));
+    if (ripe.length === changes.length || hadDue) return;
+    this.#findDue();
+    if (this.#nextNotification().length > 0) this.#log.edit(findChanges());
+  }
+
+  #compare({ observation }: SenderRound): ComparedAlert[] {
+    const { log } = this.#log;
+    const inputs = [observation, log, this.#receiver];
+    if (this.#placed?.inputs.every((each, index) => each === inputs[index]) !== true) {
+      const logged = readLog(log);
+      const alerts = placeAlerts(observation.alerts, logged, this.#receiver.perMember);
+      this.#placed = { inputs, alerts, logged };
     }
-    if (due.length === 0 || this.#queue.length >= QUEUE_MAX) return;
-    const step = due.some(({ news }) => news) ? changes : due;
-    for (const change of step) this.#dueSinceMs.delete(stamp(change));
-    this.#spare = undefined;
-    this.#queue.push(...this.#steps(step, ledger));
+    const { alerts, logged } = this.#placed!;
+    return compareAlerts(alerts, logged, observation, this.#log);
   }
 
-  /** Forgets what waits: other nodes send. */
-  #standDown(): void {
-    this.#dueSinceMs.clear();
-    this.#spare = undefined;
-    if (this.#isSending) return;
-    if (this.#queue.some(({ notification }) => notification)) this.#drop();
-    // A former sender may hold what the ledger of the other side of a partition lacks.
-    if (this.#entry !== undefined) this.#readLedger();
+  /** Finds the messages that have been due for long enough for the rank of this node. */
+  #findDue(): void {
+    const round = this.#round;
+    if (round === undefined) return void (this.#due = []);
+    const serial = lastSerial(this.#log.log);
+    if (serial > this.#serial) {
+      this.health.reset();
+      this.#refusals.retrySoon();
+    }
+    this.#serial = serial;
+    const compared = this.#compare(round);
+    const all = findDueMessages(compared, {
+      ages: this.#log,
+      isCurrent: round.isCurrent,
+      repeatMs: this.#receiver.repeatMs,
+      updateMs: UPDATE_WAITS * round.waitMs,
+      endId: weightOf(String(serial), this.#host.self) * 2 ** 32,
+    });
+    const name = ({ compared: { key, message }, state }: DueMessage) =>
+      `${state === "resolved"} ${message?.serial ?? 0} ${key}`;
+    const waitedMs = this.#waits.messages.keep(all.map(name));
+    const lateMs = (due: DueMessage) => waitedMs(name(due)) - due.delayMs;
+    // If one message is this node's to send, the others go with it.
+    const isOwn = all.some((due) => lateMs(due) >= round.rank * TAKEOVER_MS);
+    const ready = all.filter((due) => lateMs(due) >= 0);
+    this.#due = isOwn ? ready : [];
+    this.#refusals.retain(new Set(ready.map(({ compared }) => compared.key)));
+    // An incident that is about to be closed is due again then.
+    const isEnding = ({ state, record }: ComparedIncident) =>
+      state === "ending" && record.delivery !== "accepted";
+    if (ready.length > 0 || compared.some(({ incidents }) => incidents.some(isEnding))) return;
+    this.health.reset();
   }
 
-  /** Sends what is queued, unless a retry is not due yet. Never rejects. */
-  async #flush(): Promise<void> {
+  /** The alerts of the next notification: new ones before refused ones, with `split` the most urgent. */
+  #nextNotification(): readonly DueMessage[] {
+    const fresh = this.#due.filter(({ compared }) => !this.#refusals.has(compared.key));
+    const byKey = new Map(this.#due.map((due) => [due.compared.key, due]));
+    const all = fresh.length > 0
+      ? fresh
+      : this.#refusals.next().flatMap((key) => byKey.get(key) ?? []);
+    if (!this.#receiver.split) return all;
+    const urgent = fresh.find(({ record }) => record.severity === "critical");
+    return urgent ? [urgent] : all.slice(0, 1);
+  }
+
+  /** Sends what is due, unless a retry is not due yet, and publishes the log. Never rejects. */
+  async #flush(rank: number): Promise<void> {
     const { health, receiver: { name } } = this;
     const { turns } = this.#host;
-    if (this.#isSending || this.#queue.length === 0) return;
-    // The turn is kept, so that the other senders follow Retry-After too.
-    if (health.isAskedToWait) await turns.take(name);
-    if (this.#isSending || !health.isDue) return;
+    if (this.#isSending) return;
     this.#isSending = true;
-    while (this.#queue.length > 0 && await turns.take(name)) {
-      this.#readLedger();
-      const [step] = this.#queue;
-      if (step === undefined || !await this.#send(step)) break;
-      await this.#record(step.ledger);
+    if (this.#nextNotification().length > 0) {
+      // The turn is kept, so that the other senders follow Retry-After too.
+      if (health.isAskedToWait) await turns.take(name);
+      else if (health.isDue) {
+        while (await turns.take(name) && await this.#sendNext()) await this.#publish(0);
+        if (!health.isAskedToWait) await turns.leave(name);
+      }
     }
-    if (!health.isAskedToWait) await turns.leave(name);
+    await this.#publish(rank * TAKEOVER_MS);
     this.#isSending = false;
   }
 
-  #changes(observed: Observation, ledger: Ledger, waitMs: number): Change[] {
-    const nowMs = this.#host.clock.nowMs();
-    const present = new Set(observed.alerts.map(keyOf));
-    this.#seen = new Map(ledger.told.map((told) => {
-      const [key, { serial }] = [keyOf(told), told];
-      const known = this.#seen.get(key);
-      const seen = known?.serial === serial
-        ? known
-        : { serial, toldAtMs: nowMs, presentAtMs: nowMs };
-      if (present.has(key)) seen.presentAtMs = nowMs;
-      return [key, seen];
-    }));
-    const seenOf = (told: NotifiedAlert) => this.#seen.get(keyOf(told))!;
-    const { severity, repeatMs } = this.receiver;
-    // An alert that has dropped below the receiver's severity is resolved for it.
-    const alerts = observed.alerts.filter((alert) =>
-      severity === "warning" || alert.severity === severity
-    );
-    return changesOf({ ...observed, alerts }, ledger, {
-      self: this.#host.self,
-      // A receiver that is down gets no pile of reminders.
-      repeatMs: this.#queue.length === 0 ? repeatMs : 0,
-      updateMs: UPDATE_WAITS * waitMs,
-      isOwn: ({ serial }) => serial > this.#readSerial,
-      ageMs: (told) => nowMs - seenOf(told).toldAtMs,
-      absentMs: (told) => nowMs - seenOf(told).presentAtMs,
-    });
-  }
-
-  /** One step for all changes; for a receiver with `split`, one for each alert, the critical ones first. */
-  #steps(changes: readonly Change[], ledger: Ledger): Step[] {
-    const isMinor = ({ told }: Change) => Number(told?.severity !== "critical");
-    const [first, ...further] = changes.filter(({ news }) => news && this.receiver.split)
-      .sort((a, b) => isMinor(a) - isMinor(b));
-    const groups = first
-      ? [[first, ...changes.filter(({ news }) => !news)], ...further.map((change) => [change])]
-      : [changes];
-    return groups.map((group) => (
-      { notification: this.#compose(group, ledger), ledger: ledger = applied(ledger, group) }
-    ));
-  }
-
-  #compose(changes: readonly Change[], { serial }: Ledger): Notification | undefined {
-    const alerts = changes.flatMap(({ news, told }) => {
-      const startedAtMs = told?.startedAtMs;
-      const start = startedAtMs !== undefined &&
-        { started_at: new Date(startedAtMs).toISOString() };
-      return news ? [{ ...news(), ...start }] : [];
-    });
-    if (alerts.length === 0) return undefined;
+  /** Sends one notification. Resolves with false if none is due, or the receiver is down. */
+  async #sendNext(): Promise<boolean> {
     const { self: sender, cluster, clock } = this.#host;
-    return compose(alerts, serial, {
-      cluster,
-      receiver: this.receiver,
-      sender,
-      wallMs: clock.wallMs(),
-    });
-  }
+    if (this.#nextNotification().length === 0 || !await this.#confirmAbsence()) return false;
+    await this.#log.exchange();
+    if (this.#round) this.#log.edit(this.#ledger.read(this.#log.log, this.#round.observation));
+    this.#findDue();
+    const messages = this.#nextNotification();
+    if (messages.length === 0) return false;
+    const attempts = messages.flatMap(recordAttempt);
+    this.#log.edit(attempts);
+    const before = readLog(this.#log.log);
+    if (attempts.length > 0) await this.#log.exchange();
 
-  /** Sends the longest form that the receiver accepts, or none. Resolves with false if it is down. */
-  async #send(step: Step): Promise<boolean> {
-    const { notification } = step;
-    if (notification === undefined) return true;
-    const { health } = this;
-    const fields = { id: notification.id };
-    const forms = formsOf(notification, this.receiver.textBytes);
-    for (let index = step.form ?? 0;; index++) {
-      const form = forms[index]!;
-      const failure = await this.#deliver(form);
-      if (failure === undefined || failure.type === "partial") {
-        health.accepted(fields);
-        if (failure) health.refused(failure.reason, fields);
-        this.#deferred.add(form, failure?.deferred ?? []);
-        return true;
-      }
-      const isLast = index === forms.length - 1;
-      if (failure.type === "outage" || failure.type === "forbidden" && isLast) {
-        health.failed(failure, fields);
-        return false;
-      }
-      if (isLast) {
-        health.gaveUp(failure, fields);
-        return true;
-      }
-      if (!health.isRetrying || failure.type === "refusal") health.shortened(failure, fields);
-      if (failure.type === "refusal") step.form = index + 1;
+    const serial = Math.max(this.#serial, this.#ledger.serial) + 1;
+    const alerts = messages.map(describeMessage);
+    const envelope = { cluster, receiver: this.#receiver, sender, wallMs: clock.wallMs() };
+    const notification = composeNotification(alerts, serial - 1, envelope);
+    const result = await this.#transmitter.send(this.#receiver, notification);
+    if (result === "outage") return false;
+    const keys = messages.map(({ compared }) => compared.key);
+    if (result === "accepted") {
+      const now = readLog(this.#log.log);
+      this.#log.edit(messages.map((due, index) => {
+        const [key, { count }] = [keys[index]!, alerts[index]!];
+        return recordAcceptance(due, { serial, count, before: before.get(key), now: now.get(key) });
+      }));
+      await this.#log.exchange();
+    } else {
+      const isRetry = keys.every((key) => this.#refusals.has(key));
+      this.health.rejected(result.refusal, { id: notification.id }, { isRetry });
+      this.#refusals.add(keys);
     }
+    this.#findDue();
+    return true;
   }
 
-  /** Renews the turn during an attempt: a mail server may take minutes. */
-  async #deliver(notification: Notification): Promise<Failure | undefined> {
-    const { client, turns, timers } = this.#host;
-    const renew = () => {
-      void turns.take(this.receiver.name);
-      cancel = timers.after(RENEW_MS, renew);
-    };
-    let cancel = timers.after(RENEW_MS, renew);
-    return await client.deliver(this.receiver, notification).finally(() => cancel());
+  /** Whether the next notification may go, if this node is isolated and reports absent members in it. */
+  async #confirmAbsence(): Promise<boolean> {
+    const reportsAbsence = this.#nextNotification()
+      .some(({ compared, state }) => state !== "resolved" && isAboutAbsence(compared.subject));
+    if (!this.#round?.observation.isIsolated || !reportsAbsence) return true;
+    const result = await this.#host.isolation.confirm(this.#receiver);
+    if (typeof result !== "string") this.health.failed(result, {});
+    return result === "isolated";
   }
 
-  /** If the disk refuses the ledger, this node remembers it, and another one sends again. */
-  async #record(ledger: Ledger): Promise<void> {
-    const { ledgers, log } = this.#host;
+  /** Publishes the log if the replicated map has lacked some of it for `delayMs`. Never rejects. */
+  async #publish(delayMs: number): Promise<void> {
+    const { clock, log } = this.#host;
+    if (this.#log.isPublished) return void (this.#publishAtMs = undefined);
+    if (clock.nowMs() < (this.#publishAtMs ??= clock.nowMs() + delayMs)) return;
     try {
-      this.#entry = await ledgers.write(this.receiver.name, encodeLedger(ledger));
+      await this.#log.publish();
+      await this.#ledger.write(this.#log.log);
+      this.#publishAtMs = undefined;
     } catch (error) {
-      log.write("error", "store_failed", (error as Error).message);
+      log.write("error", "store_failed", (error as Error).message, {
+        receiver: this.#receiver.name,
+      });
+      this.#publishAtMs = clock.nowMs() + TAKEOVER_MS;
     }
-    this.#ledger = ledger;
-    this.#queue.shift();
-  }
-
-  /** A ledger from before the start may lose before it is read. Its alerts still need their recoveries. */
-  #recallLostLedger(): void {
-    const [restored, entry] = [this.#restored, this.#host.ledgers.get(this.receiver.name)];
-    if (restored?.value === undefined || entry === undefined || entry.hash === restored.hash) {
-      return;
-    }
-    this.#restored = undefined;
-    if (this.#entry !== undefined || !isConcurrent(entry, restored)) return;
-    this.#entry = restored;
-    this.#ledger = decodeLedger(restored.value);
-  }
-
-  /** Takes over a ledger that another node has written; what waited here was based on the old one. */
-  #readLedger(): void {
-    const entry = this.#host.ledgers.get(this.receiver.name);
-    if (entry?.value === undefined || entry.hash === this.#entry?.hash) return;
-    const concurrent = this.#entry !== undefined && isConcurrent(entry, this.#entry);
-    this.#entry = entry;
-    const won = decodeLedger(entry.value);
-    this.#readSerial = won.serial;
-    const merged = reconciled(won, this.#ledger, { concurrent });
-    // A serial is part of an id, so none that the other side of a partition has used may return.
-    const { serial } = this.#ledger;
-    const ledger = this.#ledger = serial > merged.serial ? { ...merged, serial } : merged;
-    this.#drop();
-    if (ledger !== won) this.#queue.push({ notification: undefined, ledger });
-  }
-
-  #drop(): void {
-    this.#queue = [];
-    this.#spare = undefined;
-    this.health.reset();
   }
 }

@@ -1,7 +1,9 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { check, DaemonWorld, notifying } from "../../tests/sim/simulator/daemons.ts";
 import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
-import { Dispatcher } from "./dispatcher.ts";
+import { composeTest } from "./notification.ts";
+import { ReceiverHealth } from "./receiver_health.ts";
+import { Transmitter } from "./transmitter.ts";
 
 /** Daemons whose webhook answers as `respond` says; `attempts` has the notifications that it got. */
 async function started(size, respond) {
@@ -17,22 +19,36 @@ async function started(size, respond) {
   return Object.assign(world, { attempts, statusText: status });
 }
 
-Deno.test("a refused message is shortened, given up and reported, and the next one arrives", async () => {
-  const refusal = { status: 400, body: "<h1>Bad\n text</h1> for /hook" };
+Deno.test("a refused alert is reported, holds up no other, and is sent when it is accepted", async () => {
+  let refusal = { status: 400, body: "<h1>Bad\n text</h1> for /hook" };
   using world = await started(3, ({ text }) => text.includes("base/a") ? refusal : undefined);
   world.daemons[1].break("a");
-  await world.pass(80_000);
+  await world.pass(30_000);
   assertEquals(world.attempts.map(({ shortened }) => shortened), [undefined, true]);
   assertStringIncludes(await world.statusText(), "receiver ops is down: it has refused the last");
+  await world.pass(50_000);
   world.daemons[1].break("b");
-  await world.pass(30_000);
+  await world.pass(40_000);
   assertMatch(world.web.take().join("|"), /^\[CRITICAL] base\/b fails on [^|]* \(cluster prod\)$/);
   const status = await world.statusText();
   assertMatch(status, /receiver ops refused a notification at .* status 400: Bad text for … /);
   assert(!status.includes("is down"));
+  refusal = undefined;
   for (const daemon of world.daemons) await daemon.gcheck("notify test ops");
-  await world.pass(5_000);
+  await world.pass(10_000);
+  assertEquals(world.web.take().filter((text) => !text.startsWith("[TEST]")), [
+    "[CRITICAL] base/a fails on 1 member: n1: /checks/a does not exist (cluster prod)",
+  ]);
   assert(!(await world.statusText()).includes("refused"));
+});
+
+Deno.test("of alerts that were refused together, those arrive that the receiver accepts", async () => {
+  using world = await started(1, ({ alerts }) => (
+    alerts.some(({ check }) => check === "a") ? { status: 400 } : undefined
+  ));
+  world.daemons[0].break("a", "b");
+  await world.pass(5 * 60_000);
+  assertMatch(world.web.take().join("|"), /^\[CRITICAL] base\/b fails on [^|]*$/);
 });
 
 Deno.test("a message whose reason is forbidden arrives without it", async () => {
@@ -93,28 +109,22 @@ Deno.test("a deferred recipient gets the mail later, and the others get it once"
     return Promise.resolve(isDeferred ? failure : undefined);
   };
   const receiver = { name: "mail", kind: "email", to: ["a@x", "b@x"], severity: "warning" };
-  const dispatcher = new Dispatcher(receiver, {
-    self: "n0",
-    cluster: { id: "1", name: "prod" },
-    ledgers: { get() {}, write: () => ({}) },
-    turns: { take: () => true, leave() {} },
+  const host = {
     client: { deliver },
     onChange() {},
     clock: time,
     timers: time,
     log: { write() {} },
-  });
-  const cases = [{ node: "n1", reason: "failed" }];
-  const observed = {
-    alerts: [{ kind: "member_failed", severity: "critical", cases }],
-    fates: { unknownCount: () => 0 },
-    downReceivers: [],
   };
+  const health = new ReceiverHealth("mail", host);
+  const transmitter = new Transmitter(host, health);
+  const envelope = { cluster: { id: "1", name: "prod" }, receiver, sender: "n0", wallMs: 0 };
+  assertEquals(await transmitter.send(receiver, composeTest(envelope)), "accepted");
   for (let round = 0; round < 10; round++) {
-    dispatcher.round(observed, 0, 0);
     await time.pass(30_000);
+    await transmitter.deferred.flush(receiver);
   }
   assertEquals(tried, ["a@x,b@x", "b@x", "b@x"]);
-  assertMatch(dispatcher.state.refusal, /450 greylisted$/);
-  assertEquals(dispatcher.state.queued, 0);
+  assertMatch(health.state.refusal, /450 greylisted$/);
+  assertEquals(transmitter.deferred.size, 0);
 });

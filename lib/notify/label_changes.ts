@@ -2,66 +2,66 @@
  * Compares the alerts with the sets of labels that fire in an Alertmanager. A pure function.
  * @module
  */
-import type { Severity } from "../model/check.ts";
 import { tagLabels } from "../status/tag_labels.ts";
-import { type Alert, type Fate, keyOf, type Observation } from "./alert.ts";
-import { markOf } from "./ledger.ts";
+import { type Alert, alertKey } from "./alert.ts";
 import type { ClusterName } from "./notification.ts";
+import type { Observation } from "./observation.ts";
+import type { Resolution } from "./proofs.ts";
 import {
-  fingerprintOf,
+  findSeverity,
   groupAlert,
+  labelKey,
   type LabelSet,
   memberAlert,
-  severityOf,
-  subjectOfLabels,
+  readSubject,
 } from "./receivers/alertmanager.ts";
+import { END_TEXTS } from "./wording.ts";
 
 /** Maximum alerts of single members for one schedule and severity. Further members share an alert. */
 export const MEMBER_ALERTS_MAX = 5_000;
 
-/** Sets of labels by their fingerprints. */
+/** Sets of labels by their `labelKey`. */
 export type LabelSets = Map<string, LabelSet>;
 
 /** What Alertmanager should have. A set that fires and is in neither of these is held. */
 export interface LabelChanges {
-  /** The sets of all cases that are told. */
+  /** The sets of all incidents that a receiver should know of. */
   readonly wanted: LabelSets;
   /** The sets that fire and no longer hold, with the annotations of their end. */
   readonly over: LabelSets;
 }
 
-/** The changes for a receiver that gets alerts of the severity `least` and above. */
-export function labelChangesOf(
+/** Compares what a receiver gets of the status with the sets that fire there. */
+export function diffLabelSets(
   observed: Observation,
   firing: ReadonlyMap<string, LabelSet>,
-  { cluster, least }: { readonly cluster: ClusterName; readonly least: Severity },
+  cluster: ClusterName,
 ): LabelChanges {
-  const wanted = wantedOf(observed, [...firing.values()], cluster, least);
-  let told: ReadonlySet<string> | undefined;
-  const fateOf = fatesIn(observed);
+  const wanted = findWanted(observed, [...firing.values()], cluster);
+  let wantedIncidents: ReadonlySet<string> | undefined;
+  const resolve = resolverFor(observed);
   const over: LabelSets = new Map();
-  for (const [fingerprint, set] of firing) {
-    if (wanted.has(fingerprint)) continue;
-    const { labels, annotations } = set;
-    told ??= new Set(Array.from(wanted.values(), caseKeyOf));
-    const isReplaced = labels.at === undefined && told.has(caseKeyOf(set));
-    const fate = isReplaced ? { ended: "it continues with other labels" } : fateOf(set);
-    if (fate === "unknown") continue;
-    const { ended } = fate;
+  for (const [key, set] of firing) {
+    if (wanted.has(key)) continue;
+    wantedIncidents ??= new Set(Array.from(wanted.values(), incidentKeyOfSet));
+    const isReplaced = set.labels.at === undefined && wantedIncidents.has(incidentKeyOfSet(set));
+    const resolution = isReplaced ? undefined : resolve(set);
+    if (!isReplaced && resolution === undefined) continue;
+    const ended = resolution ? END_TEXTS[resolution] : "it continues with other labels";
     const why = ended && { ended, description: `this is no recovery: ${ended}` };
-    over.set(fingerprint, { ...set, annotations: { ...annotations, ...why } });
+    over.set(key, { ...set, annotations: { ...set.annotations, ...why } });
   }
   return { wanted, over };
 }
 
-function wantedOf(
-  { alerts, tags }: Observation,
+function findWanted(
+  { alerts, status, proofs }: Observation,
   firing: readonly LabelSet[],
   cluster: ClusterName,
-  least: Severity,
 ): LabelSets {
   const wanted: LabelSets = new Map();
-  const want = (set: LabelSet) => wanted.set(fingerprintOf(set), set);
+  const want = (set: LabelSet) => wanted.set(labelKey(set), set);
+  const tags = new Map(status.members.map(({ name, tags }) => [name, tags]));
   const tagged = new Map<string, Record<string, string>>();
   const tagsOf = (node: string) => {
     if (!tagged.has(node)) {
@@ -70,22 +70,23 @@ function wantedOf(
     return tagged.get(node)!;
   };
   const singles = firing.filter(({ labels }) => labels.node);
-  const byAlert = Map.groupBy(singles, alertKeyOf);
+  const byAlert = Map.groupBy(singles, alertKeyOfSet);
   const bySchedule = Map.groupBy(singles, ({ labels }) => labels.schedule);
   const used = new Map(Array.from(bySchedule, ([schedule, sets]) => {
     const critical = sets.filter(({ labels }) => labels.severity === "critical").length;
     return [schedule, { critical, warning: sets.length - critical }];
   }));
   // A failure of few members gets its places before one of many.
-  for (const alert of alerts.toSorted((a, b) => a.cases.length - b.cases.length)) {
-    const placed = new Set(byAlert.get(keyOf(alert))?.map(({ labels }) => labels.node));
+  for (const alert of alerts.toSorted((a, b) => a.incidents.length - b.incidents.length)) {
+    const placed = new Set(byAlert.get(alertKey(alert))?.map(({ labels }) => labels.node));
     const counts = used.get(alert.schedule) ?? { critical: 0, warning: 0 };
     used.set(alert.schedule, counts);
-    const rest = alert.cases.filter((each) => {
-      const severity = severityOf(alert, each);
-      if (severity === "warning" && least === "critical") return false;
+    const rest = alert.incidents.filter((each) => {
+      const severity = findSeverity(alert, each);
+      if (!placed.has(each.node) && each.isStale) return false;
       if (!placed.has(each.node) && counts[severity]++ >= MEMBER_ALERTS_MAX) return true;
-      want(memberAlert(alert, each, tagsOf(each.node), cluster));
+      const set = memberAlert(alert, each, tagsOf(each.node), cluster);
+      want(Object.assign(set, { stamp: proofs.stamp(alert, each.node) }));
       return false;
     });
     if (rest.length > 0) want(groupAlert(alert, rest, cluster));
@@ -93,33 +94,34 @@ function wantedOf(
   return wanted;
 }
 
-/** What has become of a set that is not told any more; `unknown` also if it is held. */
-function fatesIn({ alerts, fates }: Observation): (set: LabelSet) => Fate {
-  const present = new Map(alerts.map((alert) => [keyOf(alert), alert]));
-  const held = new Map<Alert, Set<string>>();
-  const isHeld = (alert: Alert, node: string) => {
-    if (!held.has(alert)) held.set(alert, new Set(alert.held?.map((each) => each.node)));
-    return held.get(alert)!.has(node);
+/** Returns a function that says why a set that is not wanted is over; undefined if it is held or not known. */
+function resolverFor({ alerts, proofs }: Observation): (set: LabelSet) => Resolution | undefined {
+  const present = new Map(alerts.map((alert) => [alertKey(alert), alert]));
+  const lasting = new Map<Alert, Set<string>>();
+  const lasts = (alert: Alert, node: string) => {
+    if (!lasting.has(alert)) {
+      const incidents = [...alert.held ?? [], ...alert.incidents.filter(({ isStale }) => isStale)];
+      lasting.set(alert, new Set(incidents.map((each) => each.node)));
+    }
+    return lasting.get(alert)!.has(node);
   };
-  return ({ labels }) => {
-    const subject = subjectOfLabels(labels)!;
-    if (subject.kind === "repair") return {};
-    const alert = present.get(keyOf(subject));
+  return ({ labels, stamp }) => {
+    const subject = readSubject(labels)!;
+    if (subject.kind === "repair") return "passed";
+    const alert = present.get(alertKey(subject));
     const { node, severity } = labels;
     if (node === undefined) {
-      return alert?.severity === severity
-        ? "unknown"
-        : fates.of({ ...subject, count: Infinity, marks: [] });
+      return alert?.severity === severity ? undefined : proofs.resolveOthers(subject, () => false);
     }
-    if (alert && isHeld(alert, node)) return "unknown";
-    return fates.of({ ...subject, count: 1, marks: [markOf({ node })] });
+    if (alert && lasts(alert, node)) return undefined;
+    return proofs.resolve(subject, { node, stamp, isSettled: true });
   };
 }
 
-function alertKeyOf({ labels }: LabelSet): string {
-  return keyOf(subjectOfLabels(labels)!);
+function alertKeyOfSet({ labels }: LabelSet): string {
+  return alertKey(readSubject(labels)!);
 }
 
-function caseKeyOf(set: LabelSet): string {
-  return JSON.stringify([alertKeyOf(set), set.labels.node]);
+function incidentKeyOfSet(set: LabelSet): string {
+  return JSON.stringify([alertKeyOfSet(set), set.labels.node]);
 }

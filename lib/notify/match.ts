@@ -8,7 +8,8 @@ import { matchesPattern } from "../model/node_patterns.ts";
 import { matchesTarget, TARGET, type Target, type TargetedMember } from "../model/target.ts";
 import type { MemberStatus } from "../status/fleet_model.ts";
 import { allChecks, type ScheduleInfo } from "../status/schedule_model.ts";
-import type { Alert, Case, Observation, Subject } from "./alert.ts";
+import { type Alert, type AlertSubject, isEmptyAlert, narrowAlert } from "./alert.ts";
+import type { Observation } from "./observation.ts";
 
 /** Maximum patterns of one key. */
 export const PATTERNS_MAX = 100;
@@ -50,7 +51,7 @@ export function matchesSchedule(match: Match, info: ScheduleInfo, check?: string
  * What a receiver with a match gets of an observation. An alert about a member itself, such as its
  * failure, is selected if one of the member's schedules is: its checks no longer run.
  */
-export function matched(
+export function selectByMatch(
   observed: Observation,
   match: Match,
   targeted: (name: string) => TargetedMember | undefined,
@@ -66,30 +67,34 @@ export function matched(
       matchesTarget(target, targeted(name) ?? { name, tags: new Map(Object.entries(tags)) })
     ).map((member) => [member.name, member]),
   );
-  const hasSubject = ({ schedule, check }: Subject) =>
+  const hasSubject = ({ schedule, check }: AlertSubject) =>
     schedule === undefined || infos.has(schedule) &&
       (check === undefined || matchesSchedule(match, infos.get(schedule)!, check));
-  const hasMember = ({ schedule }: Subject, member: MemberStatus | undefined) =>
+  const hasMember = ({ schedule }: AlertSubject, member: MemberStatus | undefined) =>
     member !== undefined && chosen.has(member.name) &&
     (schedule !== undefined || !match.schedule && !match.check ||
       member.schedules.some((name) => infos.has(name)));
   const narrowed = (alert: Alert): Alert[] => {
     const { kind, schedule = "", check } = alert;
-    // The cases of these are the arbiters or the failed repairs, and all members are affected.
+    // The incidents of these are the arbiters or the failed repairs, and all members are affected.
     if (kind === "no_majority" || kind === "brake" && check === undefined) {
       return chosen.values().some(({ schedules }) => schedules.includes(schedule)) ? [alert] : [];
     }
-    const isChosen = ({ node }: Case) => hasMember(alert, chosen.get(node));
-    const [cases, held] = [alert.cases.filter(isChosen), alert.held?.filter(isChosen)];
-    const isMinor = cases.length > 0 && cases.every(({ isWarning }) => isWarning);
-    const severity = isMinor ? "warning" : alert.severity;
-    return cases.length > 0 || held?.length ? [{ ...alert, severity, cases, held }] : [];
+    const part = narrowAlert(alert, ({ node }) => hasMember(alert, chosen.get(node)));
+    return isEmptyAlert(part) ? [] : [part];
   };
   return {
     ...observed,
     alerts: observed.alerts.filter(hasSubject).flatMap(narrowed),
-    fates: observed.fates.within((subject, member) =>
+    proofs: observed.proofs.within((subject, member) =>
       hasSubject(subject) && (member === undefined || hasMember(subject, member))
     ),
   };
+}
+
+/** The alerts without their warnings, for a receiver that gets only critical incidents. */
+export function withoutWarnings(alerts: readonly Alert[]): Alert[] {
+  return alerts.filter(({ severity }) => severity === "critical")
+    .map((alert) => narrowAlert(alert, ({ isWarning }) => !isWarning))
+    .filter((alert) => !isEmptyAlert(alert));
 }

@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import { truncateUtf8, utf8Length } from "../base/utf8.ts";
 import type { AlertNews, Notification } from "./alert.ts";
 import { type Receiver, TEXT_MIN_BYTES } from "./receiver_settings.ts";
-import { adviceOf, detailsOf, headlineOf } from "./wording.ts";
+import { describeMembers, listAdvice, makeHeadline } from "./wording.ts";
 
 const LINES_MAX = 30;
 /** Slack recommends 4,000 characters at most, and Telegram refuses more than 4,096. */
@@ -33,7 +33,7 @@ export interface Envelope {
 }
 
 /** The notification about some alerts; `serial` counts the notifications to the receiver. */
-export function compose(
+export function composeNotification(
   alerts: readonly AlertNews[],
   serial: number,
   { cluster, receiver, sender, wallMs }: Envelope,
@@ -49,7 +49,7 @@ export function compose(
     receiver: receiver.name,
     sender,
     at: new Date(wallMs).toISOString(),
-    text: textOf(alerts, cluster.name, maxBytes),
+    text: renderText(alerts, cluster.name, maxBytes),
     alerts,
   };
 }
@@ -70,7 +70,7 @@ export function composeTest(envelope: Envelope, url?: string): Notification {
     ...(url && { url }),
   };
   return {
-    ...compose([alert], 0, envelope),
+    ...composeNotification([alert], 0, envelope),
     id: `test-${crypto.randomUUID()}`,
     text: `[TEST] ${sender}: ${reason}${clusterNote(cluster.name)}${url ? `\n  ${url}` : ""}`,
     test: true,
@@ -81,13 +81,13 @@ export function composeTest(envelope: Envelope, url?: string): Notification {
  * A notification and its shorter forms, the longest first. The last one has no reasons, titles and
  * descriptions, in case it is their words that the receiver refuses.
  */
-export function formsOf(full: Notification, textBytes = Infinity): Notification[] {
+export function listForms(full: Notification, textBytes = Infinity): Notification[] {
   const { cluster } = full;
   const brief = full.alerts.map((news) => ({ ...news, reasons: news.reasons.slice(0, 1) }));
   const short = {
     ...full,
     alerts: brief,
-    text: textOf(brief, cluster, Math.min(textBytes, SHORT_TEXT_BYTES)),
+    text: renderText(brief, cluster, Math.min(textBytes, SHORT_TEXT_BYTES)),
   };
   const bare = brief.map(({ title: _title, description: _description, ...news }) => ({
     ...news,
@@ -97,7 +97,7 @@ export function formsOf(full: Notification, textBytes = Infinity): Notification[
   const shortest = {
     ...full,
     alerts: byUrgency(bare).slice(0, SHORTEST.alerts),
-    text: textOf(bare, cluster, SHORTEST.textBytes),
+    text: renderText(bare, cluster, SHORTEST.textBytes),
     ...(omitted > 0 && { omitted }),
   };
   const forms = new Map([full, short, shortest].map((form) => [JSON.stringify(form), form]));
@@ -105,11 +105,13 @@ export function formsOf(full: Notification, textBytes = Infinity): Notification[
 }
 
 /** The subject of a mail. */
-export function subjectLineOf({ alerts, omitted = 0, cluster, text, test }: Notification): string {
+export function makeSubjectLine(
+  { alerts, omitted = 0, cluster, text, test }: Notification,
+): string {
   if (test) return text.split("\n")[0]!;
   const further = alerts.length + omitted - 1;
   const more = further > 0 ? `, and ${further} more` : "";
-  return headlineOf(byUrgency(alerts)[0]!) + more + clusterNote(cluster);
+  return makeHeadline(byUrgency(alerts)[0]!) + more + clusterNote(cluster);
 }
 
 /**
@@ -131,14 +133,14 @@ export function escapeForChat(text: string): string {
  * One line for each alert, within `maxBytes` also if it is escaped. Indented lines under it have its
  * advice; if they do not fit, only the most urgent alert keeps them.
  */
-function textOf(alerts: readonly AlertNews[], cluster: string, maxBytes: number): string {
+function renderText(alerts: readonly AlertNews[], cluster: string, maxBytes: number): string {
   const chosen = byUrgency(alerts).slice(0, LINES_MAX);
   const render = (count: number, detailBytes: number, advised: readonly AlertNews[]) => {
     const lines = chosen.slice(0, count)
-      .sort((a, b) => urgencyOf(a) - urgencyOf(b) || alerts.indexOf(a) - alerts.indexOf(b))
+      .sort((a, b) => rankUrgency(a) - rankUrgency(b) || alerts.indexOf(a) - alerts.indexOf(b))
       .flatMap((news) => [
-        [headlineOf(news), cut(detailsOf(news), detailBytes)].filter(Boolean).join(": "),
-        ...advised.includes(news) ? adviceOf(news, (text) => cut(text, detailBytes)) : [],
+        [makeHeadline(news), cut(describeMembers(news), detailBytes)].filter(Boolean).join(": "),
+        ...advised.includes(news) ? listAdvice(news, (text) => cut(text, detailBytes)) : [],
       ]);
     const further = alerts.length - count;
     if (further > 0) lines.push(`and ${further} more; "gcheck status" shows all`);
@@ -159,14 +161,14 @@ function textOf(alerts: readonly AlertNews[], cluster: string, maxBytes: number)
 
 /** The most urgent alerts first. Schedules take turns, so that none crowds out another. */
 function byUrgency(alerts: readonly AlertNews[]): AlertNews[] {
-  const groups = Map.groupBy(alerts, (news) => `${urgencyOf(news)} ${news.schedule}`);
+  const groups = Map.groupBy(alerts, (news) => `${rankUrgency(news)} ${news.schedule}`);
   return [...groups.values()].flatMap((group) => group.map((news, turn) => ({ news, turn })))
-    .sort((a, b) => urgencyOf(a.news) - urgencyOf(b.news) || a.turn - b.turn)
+    .sort((a, b) => rankUrgency(a.news) - rankUrgency(b.news) || a.turn - b.turn)
     .map(({ news }) => news);
 }
 
 /** Lower is more urgent. */
-function urgencyOf({ state, severity }: AlertNews): number {
+function rankUrgency({ state, severity }: AlertNews): number {
   if (state === "resolved") return 2;
   return (state === "reminder" ? 3 : 0) + Number(severity === "warning");
 }

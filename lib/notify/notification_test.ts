@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { utf8Length } from "../base/utf8.ts";
-import { compose, escapeForChat, formsOf, subjectLineOf } from "./notification.ts";
+import { composeNotification, escapeForChat, listForms, makeSubjectLine } from "./notification.ts";
 
 const ENVELOPE = {
   cluster: { id: "0123456789abcdef", name: "prod" },
@@ -17,7 +17,7 @@ function failure(schedule, check, { reason = "it is missing", node = "n1", ...fi
 
 Deno.test("an id depends on the cluster and on all that is told, but not on the sender", () => {
   const idOf = (news, changes = {}, serial = 1) =>
-    compose([news], serial, { ...ENVELOPE, ...changes }).id;
+    composeNotification([news], serial, { ...ENVELOPE, ...changes }).id;
   const news = failure("base", "motd");
   assertEquals(idOf(news, { sender: "n1", wallMs: 9 }), idOf(news));
   const others = [
@@ -36,7 +36,7 @@ Deno.test("each form fits its limit, and an audit does not crowd out another sch
     ...Array.from({ length: 400 }, (_, index) => failure("audit", `rule_${index}`, { reason })),
     failure("web", "site"),
   ];
-  const forms = formsOf(compose(alerts, 1, ENVELOPE));
+  const forms = listForms(composeNotification(alerts, 1, ENVELOPE));
   assertEquals(forms.map(({ alerts, omitted, shortened }) => [alerts.length, omitted, shortened]), [
     [402, undefined, undefined],
     [402, undefined, true],
@@ -49,13 +49,17 @@ Deno.test("each form fits its limit, and an audit does not crowd out another sch
   }
   assert(!JSON.stringify(forms[2]).includes("é"));
   assertEquals(
-    subjectLineOf(forms[2]),
+    makeSubjectLine(forms[2]),
     "[CRITICAL] audit/rule_0 fails on 1 member, and 401 more (cluster prod)",
   );
 });
 
 Deno.test("a single line that is too long is cut", () => {
-  const { text } = compose([failure("a", "b", { title: "&".repeat(5_000) })], 1, ENVELOPE);
+  const { text } = composeNotification(
+    [failure("a", "b", { title: "&".repeat(5_000) })],
+    1,
+    ENVELOPE,
+  );
   assert(escapeForChat(text).length <= 4_000);
 });
 

@@ -13,30 +13,48 @@ import type { ReceiverKind, ReceiverState } from "../status/receiver_model.ts";
 import type { Host } from "../runtime/host.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
-import type { Observation } from "./alert.ts";
+import type { OpenRecords } from "../runtime/records.ts";
 import { AlertPoster } from "./alert_poster.ts";
-import { type Channel, Dispatcher, type DispatcherHost } from "./dispatcher.ts";
-import { decodeLedger } from "./ledger.ts";
-import { decodeMatch, MATCH, type Match, matched, matchesSchedule } from "./match.ts";
+import type { Channel, ChannelHost } from "./channel.ts";
+import { Dispatcher } from "./dispatcher.ts";
+import { Isolation } from "./isolation.ts";
+import { decodeLog } from "./log_codec.ts";
+import {
+  decodeMatch,
+  MATCH,
+  type Match,
+  matchesSchedule,
+  selectByMatch,
+  withoutWarnings,
+} from "./match.ts";
+import { EMPTY_LOG } from "./notification_log.ts";
+import type { Observation } from "./observation.ts";
+import { decodeLedger } from "./old_ledger.ts";
 import { type ClusterName, composeTest } from "./notification.ts";
-import { type ObservedFleet, Observer, type ObserverOptions } from "./observer.ts";
+import {
+  type ObservedFleet,
+  Observer,
+  type ObserverOptions,
+  type ObserverSettings,
+} from "./observer.ts";
 import type { Receiver } from "./receiver_settings.ts";
 import { receiverClient } from "./receivers/deliver.ts";
 import { openMap } from "../cluster/replication/open_map.ts";
 import { Senders, type UpMembers } from "./senders.ts";
+import { EXCHANGE_LOG } from "./shared_log.ts";
 import { Turns } from "./turns.ts";
 
 /** Time between two readings of the status. */
 export const ROUND_MS = 2_000;
 /** Time between two calls of the heartbeat. */
 export const HEARTBEAT_MS = 60_000;
-/** How long a node that has started waits for a peer's ledgers before it acts by its own. */
+/** How long a node that has started waits for a peer's logs before it sends alerts by its own. */
 const START_MS = 15_000;
 /** The heartbeat in the lists of senders; no receiver can have this name. */
 const HEARTBEAT = "/heartbeat";
 
 /** The settings of a notifier. */
-export interface NotifySettings {
+export interface NotifySettings extends ObserverSettings {
   readonly receivers?: readonly Receiver[];
   /** A URL. */
   readonly heartbeat?: string;
@@ -45,20 +63,16 @@ export interface NotifySettings {
   readonly heartbeatCaFile?: string;
   /** How long a change waits for others that go into the same notification. */
   readonly notifyWaitMs: number;
-  /** The time after which a member that was shut down alerts; 0 if it never does. */
-  readonly alertLeftAfterMs: number;
-  /** The address of the page, for links. */
-  readonly httpUrl?: string;
 }
 
 /** What a notifier needs of its node. */
-export interface NotifierOptions extends Runtime, ObserverOptions {
-  readonly members: UpMembers & { readonly member?: (name: string) => TargetedMember | undefined };
+export interface NotifierOptions extends Runtime, Omit<ObserverOptions, "fleet"> {
+  readonly members: UpMembers & { readonly isAlone: () => boolean };
   readonly cluster: ClusterName;
   readonly replication: Pick<Replication, "map" | "synced">;
   readonly calls: PeerCalls;
   readonly host: Host;
-  /** Not called before `configure`. */
+  readonly records: OpenRecords;
   readonly fleet: () => ObservedFleet & { setReceivers(receivers: readonly ReceiverState[]): void };
 }
 
@@ -73,12 +87,12 @@ export interface ReceiverTest {
 /** Sends notifications to the receivers of one node. */
 export class Notifier {
   readonly #options: NotifierOptions;
-  readonly #host: DispatcherHost;
+  readonly #host: ChannelHost;
   readonly #senders: Senders;
   /** The matches of the cluster's receivers, by their names. */
   readonly #matches: ReplicatedMap;
-  /** By match: the last observation, and the part of it that the match selects. */
-  readonly #selected = new WeakMap<Match, readonly [Observation, Observation]>();
+  /** By receiver: the last observation, and the part of it that the receiver gets. */
+  readonly #selected = new WeakMap<Receiver, readonly [Observation, Observation]>();
   readonly #observer: Observer;
   readonly #stopping = new AbortController();
   readonly #timers: TimerSet;
@@ -92,31 +106,39 @@ export class Notifier {
 
   /** Opens the replicated maps. Raises `StoreError` and `WireError`. */
   constructor(options: NotifierOptions) {
-    const { replication, members, calls, clock, timers, host, fleet } = options;
+    const { replication, members, calls, clock, timers, host, fleet, records } = options;
     this.#options = options;
     const ledgers = openMap(replication, "notify_ledgers", decodeLedger);
     const turns = new Turns({ calls, ledgers, clock, first: (key) => this.#senders.first(key) });
     this.#senders = new Senders(replication, members, clock);
     this.#matches = openMap(replication, "notify_matches", decodeMatch);
     this.#timers = new TimerSet(timers);
-    this.#observer = new Observer(options);
+    const client = receiverClient(host, timers, this.#stopping.signal);
+    const isolation = new Isolation({ self: members.self, calls, client, clock });
+    this.#observer = new Observer({ ...options, fleet: fleet() }, isolation);
     this.#host = {
       ...options,
       self: members.self,
+      stored: records("notify.logs"),
+      published: openMap(replication, "notify_logs", decodeLog),
+      otherSenders: (receiver) => this.#senders.others(receiver),
       ledgers,
       turns,
+      isolation,
       timers: this.#timers,
-      client: receiverClient(host, timers, this.#stopping.signal),
+      client,
       onChange: () => fleet().setReceivers(this.#withProblems()),
     };
     this.#startMs = clock.nowMs();
+    calls.serve(EXCHANGE_LOG, ({ receiver, log }) => {
+      const channel = this.#channels.get(receiver);
+      return channel instanceof Dispatcher ? channel.exchangeLog(log) : EMPTY_LOG;
+    });
   }
 
-  /** Starts with settings, or changes them. A receiver that keeps its name keeps its queue. */
+  /** Starts with settings, or changes them. A receiver that keeps its name keeps its log. */
   configure(settings: NotifySettings): void {
     this.#settings = settings;
-    this.#observer.leftAfterMs = settings.alertLeftAfterMs;
-    this.#observer.pageUrl = settings.httpUrl;
     const hadProblem = this.#withProblems().length > 0;
     this.#channels = new Map(settings.receivers?.map((each) => [each.name, this.#channel(each)]));
     if (hadProblem) this.#host.onChange();
@@ -147,12 +169,13 @@ export class Notifier {
   test(only?: string): Promise<ReceiverTest[]> {
     const { client, clock, cluster, self: sender } = this.#host;
     const trials = [
-      ...Array.from(this.#channels.values(), ({ receiver, health }) => {
+      ...Array.from(this.#channels.values(), (channel) => {
+        const { receiver } = channel;
         const run = async () => {
           const envelope = { cluster, receiver, sender, wallMs: clock.wallMs() };
           const notification = composeTest(envelope, this.#settings.httpUrl);
           const failure = await client.deliver(receiver, notification);
-          if (failure === undefined) health.expire({ isTested: true });
+          if (failure === undefined) channel.tested();
           return failure?.reason;
         };
         return { name: receiver.name, kind: receiver.kind, run };
@@ -181,11 +204,10 @@ export class Notifier {
 
   #channel(receiver: Receiver): Channel {
     const known = this.#channels.get(receiver.name);
-    const isPosted = receiver.kind === "alertmanager";
-    if (known && known instanceof AlertPoster === isPosted) {
-      return Object.assign(known, { receiver });
-    }
-    return isPosted ? new AlertPoster(receiver, this.#host) : new Dispatcher(receiver, this.#host);
+    if (known?.configure(receiver)) return known;
+    return receiver.kind === "alertmanager"
+      ? new AlertPoster(receiver, this.#host)
+      : new Dispatcher(receiver, this.#host);
   }
 
   #keys(): string[] {
@@ -210,17 +232,15 @@ export class Notifier {
     const sends = [...this.#channels].some(([name, { needsStatus }]) =>
       ranks.get(name) !== undefined || needsStatus
     );
-    const observed = sends || beats ? await this.#observer.observe() : undefined;
+    const observed = sends || beats ? await this.#observer.observe(this.#settings) : undefined;
     if (this.#timers.closed) return;
+    const isCurrent = this.#options.replication.synced || this.#options.members.isAlone();
     for (const [name, channel] of this.#channels) {
       channel.health.expire();
-      const { match } = channel.receiver;
-      if (ranks.get(name) === 0) this.#publish(name, match);
-      channel.round(
-        observed && match ? this.#select(observed, match) : observed,
-        ranks.get(name),
-        this.#settings.notifyWaitMs,
-      );
+      const [{ receiver }, rank] = [channel, ranks.get(name)];
+      if (rank === 0) this.#publish(name, receiver.match);
+      const observation = observed && this.#select(observed, receiver);
+      channel.round({ observation, rank, waitMs: this.#settings.notifyWaitMs, isCurrent });
     }
     if (beats) void this.#beat(observed);
   }
@@ -232,12 +252,19 @@ export class Notifier {
     this.#matches.write(name, value).catch(() => {});
   }
 
-  /** The same object while the observation is the same. */
-  #select(observed: Observation, match: Match): Observation {
-    const [of, known] = this.#selected.get(match) ?? [];
-    const { member } = this.#options.members;
-    const selected = of === observed ? known! : matched(observed, match, (name) => member?.(name));
-    this.#selected.set(match, [observed, selected]);
+  /** What a receiver gets. It is the same object while the observation is the same. */
+  #select(observed: Observation, receiver: Receiver): Observation {
+    const [of, known] = this.#selected.get(receiver) ?? [];
+    if (of === observed) return known!;
+    const { match, severity } = receiver;
+    const { members } = this.#options;
+    const matched = match
+      ? selectByMatch(observed, match, (name) => members.member(name))
+      : observed;
+    const selected = severity === "warning"
+      ? matched
+      : { ...matched, alerts: withoutWarnings(matched.alerts) };
+    this.#selected.set(receiver, [observed, selected]);
     return selected;
   }
 

@@ -212,7 +212,7 @@ Deno.test("a receiver that was down gets all in order, and stops the heartbeat m
   n0.mend("c0");
   await world.after(2 * MINUTE);
   const [{ queued, error }] = n0.daemon.notifier.receivers();
-  assertEquals([queued, web.beats], [2, []]);
+  assertEquals([queued, web.beats], [1, []]);
   assertMatch(error, /503/);
   web.respond = () => ({ status: 200 });
   assertEquals(await world.after(3 * MINUTE), [FIRING, RESOLVED]);

@@ -1,9 +1,10 @@
 /**
- * Finds the alerts in the status of the fleet. A pure function.
+ * Finds the incidents in the status of the fleet, and groups them into alerts. A pure function.
  * @module
  */
 import { resolveAmount } from "../model/amount.ts";
-import { endText, isSuccess, type Severity } from "../model/check.ts";
+import { endText, isSuccess } from "../model/check.ts";
+import { findHold } from "../silences/holds.ts";
 import type { FleetStatus, MemberStatus, Repair } from "../status/fleet_model.ts";
 import { type Finding, findingsOf } from "../status/outcomes.ts";
 import {
@@ -12,13 +13,12 @@ import {
   lacksMajority,
   type ScheduledCheck,
   type ScheduleInfo,
+  scheduleOn,
 } from "../status/schedule_model.ts";
 import { blockedText } from "../status/schedule_records.ts";
-import { findHold } from "../silences/holds.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
-import type { Alert, Case, Observation } from "./alert.ts";
-import { Recoveries, type RecoveriesOptions } from "./recoveries.ts";
-import { isUp } from "../status/read_model.ts";
+import { type Alert, type AlertSubject, type Incident, isAboutAbsence } from "./alert.ts";
+import type { Proofs } from "./proofs.ts";
 
 /** Older repairs are no news, for example to a new receiver. */
 const REPAIR_NEWS_MS = 3_600_000;
@@ -32,27 +32,46 @@ const BRAKES: Readonly<Partial<Record<HoldReason, string>>> = {
   no_lease: "gets no lease from the arbiters",
 };
 
+/** What a sender needs of the status of the fleet. */
+export interface Observation {
+  readonly alerts: readonly Alert[];
+  readonly proofs: Proofs;
+  /** The status that it was made of. */
+  readonly status: FleetStatus;
+  /** Whether a hold covers an incident, also one that the status no longer shows. */
+  readonly isHeld: (subject: AlertSubject, node: string) => boolean;
+  /** Whether this node has lost all other members. */
+  readonly isIsolated: boolean;
+  /** Names of receivers that a node has failed to send to. */
+  readonly downReceivers: readonly string[];
+}
+
+/** What a sender knows beside the status. All of it is JSON, so that a change is easy to find. */
+export interface AlertContext {
+  readonly silences: readonly SilenceInfo[];
+  /** The members that were shut down long enough ago to alert; absent if none ever does. */
+  readonly notBack: readonly string[] | undefined;
+  /** The schedules whose members take turns to repair, so that waiting for a lease is no problem. */
+  readonly repairing: readonly string[];
+  /** By schedule: the members that are up, and have been without a run for too long. */
+  readonly late: Readonly<Record<string, readonly string[]>>;
+  /** Whether this node is returning from isolation, so that it cannot say yet who is absent. */
+  readonly isReturning: boolean;
+}
+
 /** One check on one member. */
 interface Found {
-  readonly node: string;
+  readonly incident: Incident;
   readonly finding: Finding;
 }
 
-/**
- * The alerts of a status; undefined if no collector has answered. `notBack` names the members that
- * were shut down long enough ago to alert; without it, none ever does. `repairing` names the schedules
- * whose members take turns to repair, so that it is no problem if one waits for a lease.
- */
-export function observe(
-  status: FleetStatus,
-  silences: readonly SilenceInfo[],
-  { notBack, repairing = [], isForgotten }: Pick<RecoveriesOptions, "isForgotten"> & {
-    readonly notBack: readonly string[] | undefined;
-    readonly repairing?: readonly string[];
-  },
-): Observation | undefined {
-  const { members, schedules, collectors } = status;
-  if (collectors.length === 0) return undefined;
+/** Sorts the incidents of an alert into those that are sent and those that are held. */
+type ApplyHolds = (alert: Alert) => Alert;
+
+/** The alerts of a status, each with its held incidents apart. */
+export function findAlerts({ members, schedules }: FleetStatus, context: AlertContext): Alert[] {
+  const { notBack } = context;
+  const applyHolds = holdsIn(members, context);
   const failed = members.filter(({ state }) => state === "failed")
     .map(({ name }) => ({ node: name, reason: "failed" }));
   const isLate = new Set(notBack);
@@ -63,166 +82,190 @@ export function observe(
   const drained = members.flatMap(({ name: node, drain }) =>
     drain?.failure ? [{ node, reason: drain.failure }] : []
   );
-  const alerts: Alert[] = [
-    ...alertOf({ kind: "member_failed", severity: "critical" }, failed),
-    ...alertOf({ kind: "member_left", severity: "critical" }, missed),
-    ...alertOf({ kind: "member_drained", severity: "critical" }, drained),
+  return [
+    ...[
+      ...criticalAlert({ kind: "member_failed" }, failed),
+      ...criticalAlert({ kind: "member_left" }, missed),
+      ...criticalAlert({ kind: "member_drained" }, drained),
+    ].map(applyHolds),
     ...schedules.flatMap((info) => [
-      ...alertsOfSchedule(info, members).map((alert) =>
-        alert.kind === "brake" && repairing.includes(info.name)
-          ? holding(alert, ({ reason }) => reason === BRAKES.no_lease)
-          : alert
-      ),
-      ...alertOfArbiters(info, expected),
+      ...findScheduleAlerts(info, members, context, applyHolds),
+      ...findArbiterAlert(info, expected).map(applyHolds),
     ]),
   ];
-  const down = members.filter(isUp).flatMap(({ receivers }) =>
-    receivers.filter(({ error }) => error)
-  );
-  return {
-    alerts: withHolds(alerts, silences, members),
-    fates: new Recoveries(status, { alertsOfLeft: notBack !== undefined, isForgotten }),
-    status,
-    downReceivers: [...new Set(down.map(({ name }) => name))],
-    tags: new Map(members.map(({ name, tags }) => [name, tags])),
+}
+
+function holdsIn(members: readonly MemberStatus[], context: AlertContext): ApplyHolds {
+  const byName = new Map(members.map((member) => [member.name, member]));
+  return (alert) => {
+    if (context.isReturning && isAboutAbsence(alert)) return holding(alert, () => true);
+    const { schedule, check } = alert;
+    const [incidents, held] = [[] as Incident[], [...alert.held ?? []]];
+    for (const incident of alert.incidents) {
+      const { node, isWarning } = incident;
+      const problem = { node, schedule, check, severity: isWarning ? "warning" : alert.severity };
+      const hold = findHold(context.silences, byName.get(node), problem);
+      if (hold === "alerts") held.push(incident);
+      else incidents.push(hold === "reminders" ? { ...incident, isAcknowledged: true } : incident);
+    }
+    return { ...alert, incidents, held };
   };
 }
 
-/** The alerts with what holds do to them. */
-function withHolds(
-  alerts: readonly Alert[],
-  silences: readonly SilenceInfo[],
-  members: readonly MemberStatus[],
-): Alert[] {
-  const byName = new Map(members.map((member) => [member.name, member]));
-  return alerts.map((whole) => {
-    const { schedule, check } = whole;
-    const holdOf = ({ node, isWarning }: Case) => {
-      const severity = isWarning ? "warning" : whole.severity;
-      return findHold(silences, byName.get(node), { node, schedule, check, severity });
-    };
-    const alert = holding(whole, (each) => holdOf(each) === "alerts");
-    const isAcknowledged = alert.cases.length > 0 &&
-      alert.cases.every((each) => holdOf(each) === "reminders");
-    return isAcknowledged ? { ...alert, isAcknowledged } : alert;
-  });
-}
-
-/** The alert with some of its cases held. */
-function holding(alert: Alert, isHeld: (each: Case) => boolean): Alert {
-  const { cases = [], held } = Object.groupBy(
-    alert.cases,
-    (each) => isHeld(each) ? "held" : "cases",
+/** The alert with some of its incidents held. */
+function holding(alert: Alert, isHeld: (each: Incident) => boolean): Alert {
+  const { incidents = [], held } = Object.groupBy(
+    alert.incidents,
+    (each) => isHeld(each) ? "held" : "incidents",
   );
-  return held ? { ...alert, cases, held: [...alert.held ?? [], ...held] } : alert;
+  return held ? { ...alert, incidents, held: [...alert.held ?? [], ...held] } : alert;
 }
 
-function alertOf(alert: Omit<Alert, "cases">, cases: readonly Case[]): Alert[] {
-  return cases.length === 0 ? [] : [{ ...alert, cases }];
+function criticalAlert(subject: AlertSubject, incidents: readonly Incident[]): Alert[] {
+  return incidents.length === 0 ? [] : [{ ...subject, severity: "critical", incidents }];
 }
 
-function alertsOfSchedule(info: ScheduleInfo, all: readonly MemberStatus[]): Alert[] {
+function findScheduleAlerts(
+  info: ScheduleInfo,
+  all: readonly MemberStatus[],
+  { late, repairing }: AlertContext,
+  applyHolds: ApplyHolds,
+): Alert[] {
   const { name: schedule } = info;
   const members = all.filter(({ state, schedules }) =>
     state !== "left" && schedules.includes(schedule)
   );
-  const checks = allChecks(info);
-  const byCheck = new Map(checks.map(({ name }) => [name, [] as Found[]]));
-  for (const { name: node, runs } of members) {
-    const run = runs.find((each) => each.schedule === schedule);
-    const findings = run ? findingsOf(run, info).findings : [];
-    for (const finding of findings) {
-      const { check, outcome, flapping } = finding;
-      if (flapping || !isSuccess(outcome)) byCheck.get(check)?.push({ node, finding });
-    }
-  }
+  const byCheck = findFailures(info, members);
+  const isLate = new Set(Object.hasOwn(late, schedule) ? late[schedule] : []);
   const overdue = members
-    .filter((member) => member.state !== "failed" && isOverdue(member, schedule))
+    .filter((each) =>
+      each.state !== "failed" && (isOverdue(each, schedule) || isLate.has(each.name))
+    )
     .map(({ name, why }) => ({ node: name, reason: why ?? "it has not run" }));
+  const halted = (info.haltedBy ?? []).map((node) => ({
+    node,
+    reason: `its repair failed; all repairs are halted until "gcheck schedule resume ${schedule}"`,
+  }));
+  const isQueued = ({ reason }: Incident) =>
+    reason === BRAKES.no_lease && repairing.includes(schedule);
   const alerts = [
-    ...checks.flatMap((check) =>
-      alertsOfCheck(info, check, byCheck.get(check.name)!, members.length)
-    ),
-    ...alertOf({ kind: "member_overdue", severity: "critical", schedule }, overdue),
-    ...alertOf(
-      { kind: "brake", severity: "critical", schedule },
-      (info.haltedBy ?? []).map((node) => ({
-        node,
-        reason:
-          `its repair failed; all repairs are halted until "gcheck schedule resume ${schedule}"`,
-      })),
-    ),
+    ...allChecks(info).flatMap((check) => {
+      const found = byCheck.get(check.name)!;
+      return found.length === 0 ? [] : [
+        ...findBrakeAlert(info, check, found).map((alert) => applyHolds(holding(alert, isQueued))),
+        ...findCheckAlert({ info, check, found, targeted: members.length }, applyHolds),
+      ];
+    }),
+    ...criticalAlert({ kind: "member_overdue", schedule }, overdue).map(applyHolds),
+    ...criticalAlert({ kind: "brake", schedule }, halted).map(applyHolds),
   ];
   return [
-    // A pause is no recovery.
     ...info.paused ? alerts.map((alert) => holding(alert, () => true)) : alerts,
-    ...alertsOfRepairs(schedule, members),
+    ...findRepairAlerts(schedule, members).map(applyHolds),
   ];
 }
 
+/** By the name of each check of a schedule: the members on which it flaps or does not succeed. */
+function findFailures(info: ScheduleInfo, members: readonly MemberStatus[]): Map<string, Found[]> {
+  const byCheck = new Map(allChecks(info).map(({ name }) => [name, [] as Found[]]));
+  for (const { name: node, runs, stale, waiting } of members) {
+    const run = runs.find(({ schedule }) => schedule === info.name);
+    if (run === undefined) continue;
+    const isStale = stale || run.version.hash !== scheduleOn(info, node).version.hash ||
+      run.isRestored && waiting.includes(info.name);
+    for (const finding of findingsOf(run, info).findings) {
+      const { check, outcome, flapping, state } = finding;
+      if (!flapping && isSuccess(outcome)) continue;
+      const incident: Incident = {
+        node,
+        reason: flapping ? "it is flapping" : outcome.reason ?? outcome.status,
+        sinceMs: state?.sinceMs,
+        ...(outcome.status === "warning" && { isWarning: true }),
+        ...(isStale && { isStale: true }),
+      };
+      byCheck.get(check)?.push({ incident, finding });
+    }
+  }
+  return byCheck;
+}
+
 /** The alert waits while the arbiters that are `expected` back would restore the majority. */
-function alertOfArbiters(info: ScheduleInfo, expected: ReadonlySet<string>): Alert[] {
+function findArbiterAlert(info: ScheduleInfo, expected: ReadonlySet<string>): Alert[] {
   if (!lacksMajority(info)) return [];
   const { name: schedule, missingArbiters = [], paused } = info;
-  const cases = missingArbiters.map((node) => ({ node, reason: blockedText(info) }));
+  const incidents = missingArbiters.map((node) => ({ node, reason: blockedText(info) }));
   const lost = missingArbiters.filter((name) => !expected.has(name));
   const isHeld = paused || !lacksMajority({ ...info, missingArbiters: lost });
-  return [holding({ kind: "no_majority", severity: "critical", schedule, cases }, () => isHeld)];
+  return criticalAlert({ kind: "no_majority", schedule }, incidents)
+    .map((alert) => holding(alert, () => isHeld));
 }
 
 function isOverdue({ overdue, stale, standing }: MemberStatus, schedule: string): boolean {
   return overdue.includes(schedule) || stale && standing === "overdue";
 }
 
-/**
- * An alert begins when enough members have failed for long enough. It then names all that fail: by
- * its second run, a failure has been found by every member that has it. A check that was skipped for
- * its dependency neither alerts nor has recovered.
- */
-function alertsOfCheck(
-  { name: schedule, timing, alertAfter, alertWhen }: ScheduleInfo,
-  { name: check, title, severity: declared }: ScheduledCheck,
+function findBrakeAlert(
+  { name: schedule }: ScheduleInfo,
+  { name: check, severity }: ScheduledCheck,
   found: readonly Found[],
-  targeted: number,
 ): Alert[] {
-  const isSkipped = ({ finding: { outcome } }: Found) =>
-    outcome.status === "skipped" && !outcome.planned;
-  const failing = found.filter((each) => !isSkipped(each));
-  const lasting = failing.filter(({ finding }) => finding.isLasting);
-  const braked = lasting.filter(({ finding: { held } }) => held && BRAKES[held])
-    .map(({ node, finding }) => ({ node, reason: BRAKES[finding.held!]! }));
-  const brakes = alertOf({ kind: "brake", severity: declared, schedule, check }, braked);
+  const incidents = found
+    .filter(({ finding }) => finding.held && BRAKES[finding.held] && finding.isLasting)
+    .map(({ incident: { node, isStale }, finding }) => (
+      { node, reason: BRAKES[finding.held!]!, isStale }
+    ));
+  return incidents.length === 0 ? [] : [{ kind: "brake", schedule, check, severity, incidents }];
+}
+
+/** The failures of one check. */
+interface CheckFailures {
+  readonly info: ScheduleInfo;
+  readonly check: ScheduledCheck;
+  readonly found: readonly Found[];
+  /** The number of members that run its schedule. */
+  readonly targeted: number;
+}
+
+/**
+ * An alert begins when enough members that are not held have failed for long enough. It then names all
+ * that fail: by its second run, a failure has been found by every member that has it. A check that was
+ * skipped for its dependency neither alerts nor has recovered.
+ */
+function findCheckAlert(
+  { info, check: { name: check, title, severity }, found, targeted }: CheckFailures,
+  applyHolds: ApplyHolds,
+): Alert[] {
+  const { name: schedule, timing, alertAfter, alertWhen } = info;
   const needed = alertWhen === undefined ? 1 : resolveAmount(alertWhen, targeted);
-  if (found.length < needed || found.length === 0) return brakes;
-  const isWarning = ({ finding }: Found) => finding.outcome.status === "warning";
-  const severity: Severity = failing.length > 0 && failing.every(isWarning) ? "warning" : declared;
+  if (found.length < needed) return [];
+  const { failing = [], skipped = [] } = Object.groupBy(
+    found,
+    ({ finding: { outcome } }) =>
+      outcome.status === "skipped" && !outcome.planned ? "skipped" : "failing",
+  );
   const everyMs = timing.type === "every" ? timing.everyMs : CRON_SPREAD_MS;
-  const isDue = lasting.length >= needed;
-  const held = (isDue ? found.filter(isSkipped) : found).map(caseOf);
-  return [...brakes, {
+  const alert = applyHolds({
     kind: "check",
     schedule,
     check,
     severity,
-    cases: isDue ? failing.map(caseOf) : [],
-    ...(held.length > 0 && { held }),
-    flapping: failing.every(({ finding }) => finding.flapping),
+    incidents: failing.map(({ incident }) => incident),
+    held: skipped.map(({ incident }) => incident),
     spreadMs: alertAfter > 1 ? 0 : Math.min(everyMs, SPREAD_MAX_MS),
     ...(title && { title }),
+  });
+  const held = new Set(alert.held);
+  const sent = failing.filter(({ incident }) => !held.has(incident));
+  const isDue = sent.filter(({ finding }) => finding.isLasting).length >= needed;
+  const isMinor = (isDue ? sent : failing).every(({ incident }) => incident.isWarning);
+  return [{
+    ...isDue ? alert : holding(alert, () => true),
+    severity: isMinor && failing.length > 0 ? "warning" : severity,
+    flapping: sent.every(({ finding }) => finding.flapping),
   }];
 }
 
-function caseOf({ node, finding: { flapping, outcome, state } }: Found): Case {
-  const reason = flapping ? "it is flapping" : outcome.reason ?? outcome.status;
-  return {
-    node,
-    reason,
-    sinceMs: state?.sinceMs,
-    ...(outcome.status === "warning" && { isWarning: true }),
-  };
-}
-
-function alertsOfRepairs(schedule: string, members: readonly MemberStatus[]): Alert[] {
+function findRepairAlerts(schedule: string, members: readonly MemberStatus[]): Alert[] {
   const repairs = members.flatMap(({ name: node, runs, repairs }) => {
     const latestMs = Math.max(...runs.map(({ atMs }) => atMs));
     return repairs.filter((each) =>
@@ -235,7 +278,11 @@ function alertsOfRepairs(schedule: string, members: readonly MemberStatus[]): Al
     severity: "warning",
     schedule,
     check,
-    cases: group.map((each) => ({ node: each.node, atMs: each.atMs, reason: repairText(each) })),
+    incidents: group.map((each) => ({
+      node: each.node,
+      atMs: each.atMs,
+      reason: repairText(each),
+    })),
   }));
 }
 

@@ -82,11 +82,14 @@ export class ReceiverHealth {
     this.#write("info", "notification_shortened", `shortened a notification: ${reason}`, fields);
   }
 
-  /** A message is given up. The receiver counts as down until it accepts another one. */
-  gaveUp({ reason }: Failure, fields: LogFields): void {
+  /**
+   * The receiver has refused a message in all its forms. It counts as down until it accepts one; not
+   * again for a retry of that message, since it may well accept all others.
+   */
+  rejected({ reason }: Failure, fields: LogFields, { isRetry = false } = {}): void {
     this.#counts.failed++;
     this.#retry = { attempt: 0, atMs: 0 };
-    this.#error = "it has refused the last notification";
+    if (!isRetry) this.#error = "it has refused the last notification";
     this.refused(reason, fields);
   }
 
@@ -98,6 +101,12 @@ export class ReceiverHealth {
     this.#refusal = { text: `at ${at}: ${reason}`, untilMs: clock.nowMs() + REFUSAL_SHOWN_MS };
     this.#write("error", "notification_refused", `a notification was refused: ${reason}`, fields);
     onChange();
+  }
+
+  /** The settings of the receiver have changed, so the next attempt need not wait. */
+  retryNow(): void {
+    this.#retry = { ...this.#retry, atMs: 0 };
+    this.#retryAfterAtMs = 0;
   }
 
   /** Nothing waits for the receiver any more. */

@@ -24,6 +24,7 @@ export const RECEIVER_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
 export const DOMAIN_NAME = /^(?:[a-z\d](?:[a-z\d-]*[a-z\d])?\.)+[a-z](?:[a-z\d-]*[a-z\d])?$/i;
 const REPEAT_DEFAULT_MS = 4 * 3_600_000;
 const REPEAT_MIN_MS = 1_000;
+const PER_MEMBER_MAX = 100;
 /** The size of the shortest text of a notification. */
 export const TEXT_MIN_BYTES = 500;
 /** The headers that describe the connection and the length of a request. */
@@ -78,6 +79,8 @@ export type Receiver = Destination & {
   readonly match?: Match;
   /** Whether each alert is a notification of its own. */
   readonly split?: boolean;
+  /** So many members of one problem get an alert of their own, each in a notification of its own. */
+  readonly perMember?: number;
   /** The maximum size of a text. */
   readonly textBytes?: number;
 };
@@ -92,11 +95,12 @@ const KEYS: Readonly<Record<ReceiverKind, readonly string[]>> = {
     "headers",
     "body",
     "split",
+    "per_member",
     "text_limit",
   ],
   alertmanager: ["token", "proxy", "ca_file"],
-  email: ["repeat", "smtp", "from", "helo", "ca_file"],
-  command: ["repeat"],
+  email: ["repeat", "smtp", "from", "helo", "ca_file", "per_member"],
+  command: ["repeat", "per_member"],
 };
 
 type Item = Readonly<Record<string, unknown>>;
@@ -151,10 +155,11 @@ function parseReceiver(item: Item): Receiver {
     throw new UsageError(`${kind} has no key ${JSON.stringify(unknown)}: expected ${hint}`);
   }
   return {
-    ...destinationOf(kind, item),
+    ...parseDestination(kind, item),
     ...("ca_file" in item && { caFile: field(item, "ca_file", parseCaFile) }),
     ...("match" in item && { match: withSource("match", () => parseMatch(item.match)) }),
     ...("split" in item && { split: parseSplit(item.split) }),
+    ...("per_member" in item && { perMember: parsePerMember(item), split: true }),
     ...("text_limit" in item && { textBytes: parseTextLimit(item.text_limit) }),
     name: field(item, "name", parseName),
     severity: "severity" in item ? field(item, "severity", parseSeverity) : "warning",
@@ -162,7 +167,7 @@ function parseReceiver(item: Item): Receiver {
   };
 }
 
-function destinationOf(kind: ReceiverKind, item: Item): Destination {
+function parseDestination(kind: ReceiverKind, item: Item): Destination {
   if (kind === "command") return { kind, command: field(item, kind, String) };
   if (kind === "email") {
     const email = Array.isArray(item.email) ? item.email.join(",") : item.email;
@@ -247,6 +252,17 @@ function parseHeaders(value: unknown): Record<string, string> {
 function parseSplit(value: unknown): boolean {
   if (typeof value === "boolean") return value;
   throw new UsageError(`split: bad value ${JSON.stringify(value)}: expected true or false`);
+}
+
+function parsePerMember({ per_member: value, split }: Item): number {
+  if (split === false) {
+    throw new UsageError("per_member sends each alert by itself, and split is false: remove split");
+  }
+  if (Number.isInteger(value) && Number(value) >= 1 && Number(value) <= PER_MEMBER_MAX) {
+    return Number(value);
+  }
+  const expected = `expected a number of members from 1 to ${PER_MEMBER_MAX}`;
+  throw new UsageError(`per_member: bad value ${JSON.stringify(value)}: ${expected}`);
 }
 
 function parseTextLimit(value: unknown): number {

@@ -9,10 +9,11 @@ import type { Replication } from "../cluster/replication/replication.ts";
 import { NAME_MAX_BYTES } from "../base/limits.ts";
 import { decodeMessage, encodeMessage, list, text } from "../base/msgpack_codec.ts";
 import { rendezvous, weightOf } from "../base/rendezvous.ts";
+import type { TargetedMember } from "../model/target.ts";
 import type { Clock } from "../runtime/runtime.ts";
 
 /** Maximum senders of one receiver. */
-const SENDERS_MAX = 3;
+export const SENDERS_MAX = 3;
 /** A node takes a free place after this time for each doubling of its rank among all members. */
 const CLAIM_STEP_MS = 1_000;
 const NAMES = list(text({ min: 1, max: NAME_MAX_BYTES }), SENDERS_MAX);
@@ -20,6 +21,8 @@ const NAMES = list(text({ min: 1, max: NAME_MAX_BYTES }), SENDERS_MAX);
 /** The members as one node sees them. Alive and suspect ones are up, and so is the node itself. */
 export interface UpMembers {
   readonly self: string;
+  /** A member in any state; undefined if it is forgotten. */
+  member(name: string): TargetedMember | undefined;
   /** Whether a member is up. */
   isUp(name: string): boolean;
   /** The names of the other members that are up. */
@@ -51,9 +54,11 @@ export class Senders {
     return this.#keys().filter((key) => this.#listed(key).includes(this.#members.self));
   }
 
-  /** The receivers that have senders. */
+  /** The receivers that have senders which are not forgotten. */
   all(): string[] {
-    return this.#keys().filter((key) => this.#listed(key).length > 0);
+    return this.#keys().filter((key) =>
+      this.#listed(key).some((name) => this.#members.member(name))
+    );
   }
 
   /** The receivers that have senders, of which none is up. */
@@ -80,6 +85,11 @@ export class Senders {
     return up.length;
   }
 
+  /** The senders of a receiver that are up, without this node. */
+  others(key: string): string[] {
+    return this.#up(key).filter((name) => name !== this.#members.self);
+  }
+
   /** The sender with the first rank; undefined if none is up. */
   first(key: string): string | undefined {
     return rendezvous(key, this.#up(key))[0];
@@ -87,7 +97,7 @@ export class Senders {
 
   /** Leaves the list of a receiver that this node no longer has. */
   release(key: string): void {
-    this.#write(key, this.#up(key).filter((name) => name !== this.#members.self));
+    this.#write(key, this.others(key));
   }
 
   /** Keeps 10,000 nodes with one configuration from writing at once. */

@@ -1,6 +1,6 @@
 /**
  * Keeps the senders of a receiver from sending at the same moment, as their retries could when it
- * comes back. The first sender gives out turns and passes on the newest ledger with each. A node that
+ * comes back. The first sender gives out turns and passes on the newest ledger of older senders with each. A node that
  * gets no answer sends all the same: a duplicate is better than no notification.
  * @module
  */

@@ -5,7 +5,8 @@
 import { printable } from "../base/printable.ts";
 import { foldNames } from "../status/name_list.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
-import type { Alert, AlertNews, Case } from "./alert.ts";
+import type { Alert, AlertNews, Incident } from "./alert.ts";
+import type { Resolution } from "./proofs.ts";
 
 const REASONS_MAX = 5;
 const REASON_BYTES = 300;
@@ -35,7 +36,22 @@ const RECOVERIES: Readonly<Record<AlertNews["kind"], string>> = {
   member_drained: "has no drained members",
 };
 
-/** Tells apart the alerts of one name that end without a recovery. */
+/** Why an alert is over, as the field `ended` says it. A recovery has no such field. */
+export const END_TEXTS: Readonly<Record<Resolution, string | undefined>> = {
+  passed: undefined,
+  forgotten: "a member that had it was forgotten",
+  schedule_removed: "the schedule was removed",
+  check_removed: "the check was removed",
+  not_targeted: "the schedule no longer applies to a member that had it",
+  not_matched: "the receiver's match no longer selects it",
+  accepted: "the finding is accepted",
+  skipped: "the check is skipped",
+  still_warning: "it is still a warning",
+  below_threshold: "it still fails, but below -alert-when or the receiver's severity",
+  shut_down: "a member is shut down",
+};
+
+/** Distinguishes the alerts of one name that end without a recovery. */
 const TOPICS: Readonly<Record<AlertNews["kind"], string>> = {
   check: "",
   repair: " about its repair",
@@ -48,9 +64,18 @@ const TOPICS: Readonly<Record<AlertNews["kind"], string>> = {
   member_drained: " about drained members",
 };
 
+/** The members of the alerts that an `overflow` alert stands for, with a reason that names those. */
+export function listOverflowIncidents(parts: readonly Alert[]): Incident[] {
+  const nodes = new Set(parts.flatMap(({ incidents }) => incidents.map(({ node }) => node)));
+  const names = new Set(parts.map(({ check }) => check));
+  const reason = `${parts.length} further alert${parts.length === 1 ? "" : "s"}, which ` +
+    `"gcheck status" shows: ${[...names].join(", ")}`;
+  return Array.from(nodes, (node) => ({ node, reason }));
+}
+
 /** Groups members by their reason. */
-export function reasonsOf(cases: readonly Case[]): AlertNews["reasons"] {
-  return Array.from(Map.groupBy(cases, ({ reason }) => reason))
+export function groupReasons(incidents: readonly Incident[]): AlertNews["reasons"] {
+  return Array.from(Map.groupBy(incidents, ({ reason }) => reason))
     .sort(([a, some], [b, others]) => others.length - some.length || (a < b ? -1 : 1))
     .slice(0, REASONS_MAX).map(([reason, group]) => {
       const names = new Set(group.map(({ node }) => node));
@@ -63,7 +88,7 @@ export function reasonsOf(cases: readonly Case[]): AlertNews["reasons"] {
 }
 
 /** What has happened, to a number of members or to a `member`: `base/motd fails on 2 members`. */
-export function summaryOf(news: AlertNews, member?: string): string {
+export function summarizeAlert(news: AlertNews, member = news.node): string {
   const { kind, schedule, check, title, state, ended, count, unknown, recurring } = news;
   const isDrain = kind === "member_drained" && state !== "resolved";
   const name = [schedule ?? (isDrain ? "a failed roll-out" : "the cluster"), check].filter(Boolean)
@@ -71,7 +96,9 @@ export function summaryOf(news: AlertNews, member?: string): string {
   const flaps = kind === "check" && state === "flapping" && !recurring;
   const verb = flaps ? "is flapping on" : PROBLEMS[kind];
   const what = state === "resolved"
-    ? ended === undefined ? RECOVERIES[kind] : `no longer alerts${TOPICS[kind]}: ${ended}`
+    ? ended === undefined
+      ? describeRecovery(kind, news.node)
+      : `no longer alerts${TOPICS[kind]}${news.node ? ` for ${news.node}` : ""}: ${ended}`
     : `${verb} ${member ?? `${count} member${count === 1 ? "" : "s"}`}`;
   const note = recurring ? " (this alert keeps returning)" : "";
   const further = unknown
@@ -80,10 +107,18 @@ export function summaryOf(news: AlertNews, member?: string): string {
   return printable(`${name}${title ? ` (${title})` : ""} ${what}${note}${further}`);
 }
 
+function describeRecovery(kind: AlertNews["kind"], node: string | undefined): string {
+  if (node === undefined) return RECOVERIES[kind];
+  if (kind === "member_failed" || kind === "member_left") return `has ${node} back`;
+  return kind === "member_drained" ? `no longer drains ${node}` : `${RECOVERIES[kind]} on ${node}`;
+}
+
 /** Which members have the problem, and why: `web-[1-9]: it does not exist`. */
-export function detailsOf({ reasons, count }: AlertNews): string {
+export function describeMembers({ reasons, count }: AlertNews): string {
   const parts = reasons.map(({ nodes, reason }) =>
-    `${nodes.join(", ")}${nodes.length === NAMES_MAX ? ", …" : ""}: ${reason}`
+    [nodes.join(", ") + (nodes.length === NAMES_MAX ? ", …" : ""), reason].filter(Boolean).join(
+      ": ",
+    )
   );
   const further = count - reasons.reduce((sum, each) => sum + each.count, 0);
   if (parts.length > 0 && further > 0) parts.push(`${further} with other reasons`);
@@ -91,20 +126,20 @@ export function detailsOf({ reasons, count }: AlertNews): string {
 }
 
 /** The summary after a label, such as `[CRITICAL]` or `[RESOLVED]`. */
-export function headlineOf(news: AlertNews): string {
+export function makeHeadline(news: AlertNews): string {
   const { kind, state, ended, severity } = news;
   const label = kind === "repair"
     ? "repair"
     : { firing: severity, resolved: ended ? "ended" : state }[state as string] ??
       `${severity}, ${state}`;
-  return `[${label.toUpperCase()}] ${summaryOf(news)}`;
+  return `[${label.toUpperCase()}] ${summarizeAlert(news)}`;
 }
 
 /**
  * The indented lines under an alert that lasts: since when, what to do, and its link. An alert
  * without description and link has none.
  */
-export function adviceOf(news: AlertNews, cut: (description: string) => string): string[] {
+export function listAdvice(news: AlertNews, cut: (description: string) => string): string[] {
   const { state, description, url, started_at: at } = news;
   if (state === "resolved" || !description && !url) return [];
   const since = at && `since ${at.slice(0, 19).replace("T", " ")} UTC`;
@@ -114,14 +149,14 @@ export function adviceOf(news: AlertNews, cut: (description: string) => string):
   );
 }
 
-/** The link to what an alert is about, for some of its cases; undefined without `http-url`. */
-export function linkOf(
+/** The link to what an alert is about, for some of its incidents; undefined without `http-url`. */
+export function makeLink(
   { pageUrl, schedule, check }: Alert,
-  cases: readonly Case[],
+  incidents: readonly Incident[],
 ): string | undefined {
   if (pageUrl === undefined) return undefined;
   const path = schedule === undefined
-    ? cases.length === 1 ? ["members", cases[0]!.node] : [""]
+    ? incidents.length === 1 ? ["members", incidents[0]!.node] : [""]
     : check === undefined
     ? ["schedules", schedule]
     : ["check", schedule, check];

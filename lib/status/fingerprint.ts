@@ -1,5 +1,5 @@
 /**
- * Tells a change of a member's state from a repetition of it.
+ * Distinguishes a change of a member's state from a repetition of it.
  * @module
  */
 import type { MemberStatus, OwnState } from "./fleet_model.ts";
@@ -12,10 +12,11 @@ export function fingerprintOf(
   state: OwnState | MemberStatus,
   alertAfter: (schedule: string) => number,
 ): string {
-  const runs = state.runs.map(({ schedule, version, counts, checks, outcomes, provisional }) => [
+  const runs = state.runs.map(({ schedule, version, counts, checks, outcomes, ...run }) => [
     schedule,
     version.hash,
-    provisional,
+    run.provisional,
+    run.isRestored,
     counts,
     outcomes?.toBase64(),
     checks.map(({ result: { check, outcome }, runs, flapping, held }) => [
@@ -26,5 +27,5 @@ export function fingerprintOf(
       held,
     ]),
   ]);
-  return JSON.stringify({ ...state, runs, heardAtMs: undefined });
+  return JSON.stringify({ ...state, runs, heardAtMs: undefined, stamp: undefined });
 }

@@ -51,6 +51,11 @@ export interface RunState {
   readonly outcomes?: Uint8Array;
   /** As in `ScheduleRan`. */
   readonly provisional?: boolean;
+  /**
+   * Whether the member has read this run from its disk at its start. A later run may have been lost,
+   * so it proves no recovery. Absent if the member's release does not say.
+   */
+  readonly isRestored?: boolean;
 }
 
 /** A repair that runs or has ended. */
@@ -98,6 +103,12 @@ export interface Drain {
   readonly failure?: string;
 }
 
+/** Orders the summaries of one member: within a session, a later summary has a higher sequence. */
+export interface SummaryStamp {
+  readonly session: string;
+  readonly sequence: number;
+}
+
 /** One member, with its summary; that is empty if none is known. */
 export interface MemberStatus extends OwnState {
   readonly name: string;
@@ -112,6 +123,8 @@ export interface MemberStatus extends OwnState {
   readonly stale: boolean;
   /** When its summary arrived, by the clock of a collector. */
   readonly heardAtMs?: number;
+  /** The stamp of its summary. Clients do not get it. */
+  readonly stamp?: SummaryStamp;
   /** Present if a roll-out has drained it. */
   readonly drain?: Drain;
   /** The schedules that apply to it. */

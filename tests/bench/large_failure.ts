@@ -23,9 +23,10 @@ export const LARGE_FAILURE: Section = {
   name: "large-failure",
   measure: async (tell) => {
     for (const [size, failing] of [[1_000, 300], [10_000, 20]]) {
-      const { bytes, changedMs, restMs } = await measure(size, failing);
+      const { bytes, logBytes, changedMs, restMs } = await measure(size, failing);
       const what = `${size} members with ${failing} failing checks`;
       tell({ what: `${what}, into a collector`, value: bytes / 1e6, unit: "MB" });
+      tell({ what: `${what}, the log of a receiver`, value: logBytes / 1e3, unit: "kB" });
       tell({ what: `${what}, a sender's round with a change`, value: changedMs, unit: "ms" });
       tell({ what: `${what}, without a change, median`, value: restMs, unit: "ms" });
     }
@@ -63,10 +64,10 @@ async function measure(size: number, failing: number) {
   const publish = (name, changes = {}) =>
     sender.handlers.get(PUBLISH.name)({ ...last, sequence: ++sequence, ...changes }, name);
   for (const { name } of members) publish(name);
-  const { round, told } = startSender(sender.fleet, time);
+  const { round, told, published } = startSender(sender.fleet, time);
   const timesMs = [];
   for (let index = 0; index < 2 * ROUNDS; index++) {
-    // Heartbeats go on.
+    // Refreshes go on.
     publish(members[index].name);
     timesMs.push(await round());
   }
@@ -79,7 +80,8 @@ async function measure(size: number, failing: number) {
     publish(members[index].name, { summary: first.summary });
     changesMs.push(await round());
   }
-  return { bytes, changedMs: median(changesMs), restMs: median(timesMs.slice(ROUNDS)) };
+  const logBytes = published.get().value.length;
+  return { bytes, logBytes, changedMs: median(changesMs), restMs: median(timesMs.slice(ROUNDS)) };
 }
 
 function scheduleOf(length: number) {
@@ -137,19 +139,25 @@ function startFleet([self, ...others], schedule, time, onCall = () => {}) {
 /** `round` lets two seconds pass, and returns how long a round of a webhook's sender then takes. */
 function startSender(fleet, time) {
   const told = [];
-  const observer = new Observer({
-    fleet: () => fleet,
-    silences: () => [],
-    forgotten: () => [],
-    forgetAfterMs: 0,
-    clock: time,
-  });
-  observer.leftAfterMs = 600_000;
+  const isolation = { update() {}, isIsolated: false, isReturning: false };
+  const observer = new Observer(
+    { fleet, silences: () => [], forgotten: () => [], forgetAfterMs: 0, clock: time },
+    isolation,
+  );
   const [receiver] = parseReceivers('[{ "name": "ops", "webhook": "http://127.0.0.1/" }]');
+  const map = () => {
+    let entry;
+    let hash = 0;
+    return { get: () => entry, write: (_, value) => entry = { value, hash: ++hash } };
+  };
+  const published = map();
   const dispatcher = new Dispatcher(receiver, {
     self: "web-0",
     cluster: { id: "0123456789abcdef", name: "bench" },
-    ledgers: { get: () => undefined, write: () => Promise.resolve({}) },
+    stored: memoryRecords()("logs"),
+    published,
+    ledgers: map(),
+    otherSenders: () => [],
     turns: { take: () => true, leave: () => {} },
     client: { deliver: (_, notification) => Promise.resolve(void told.push(notification)) },
     onChange: () => {},
@@ -161,8 +169,9 @@ function startSender(fleet, time) {
   const round = async () => {
     await time.pass(2_000);
     const startMs = performance.now();
-    dispatcher.round(await observer.observe(), 0, WAIT_MS);
+    const observation = await observer.observe({ alertLeftAfterMs: 600_000 });
+    dispatcher.round({ observation, rank: 0, waitMs: WAIT_MS, isCurrent: true });
     return performance.now() - startMs;
   };
-  return { round, told };
+  return { round, told, published };
 }

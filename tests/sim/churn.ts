@@ -134,7 +134,7 @@ class Churn {
     await this.#awaitArbiters();
     const ledgers = () =>
       world.running.map(({ daemon }) =>
-        daemon.replication.find("notify_ledgers")!.get("ops")?.hash
+        daemon.replication.find("notify_logs")!.get("ops")?.hash
       );
     // In this time a sender joins two ledgers, and an arbiter notices that it has lost its state.
     await world.passUntil(async () => {

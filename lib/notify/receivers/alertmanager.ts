@@ -7,15 +7,16 @@ import {
   type Alert,
   ALERT_KINDS,
   type AlertNews,
-  type Case,
+  type AlertSubject,
+  findStartMs,
+  type Incident,
   type Notification,
-  startOf,
-  type Subject,
 } from "../alert.ts";
 import type { Severity } from "../../model/check.ts";
 import { type ClusterName, withoutMentions } from "../notification.ts";
+import type { IncidentStamp } from "../proofs.ts";
 import type { Endpoint } from "../receiver_settings.ts";
-import { detailsOf, linkOf, reasonsOf, summaryOf } from "../wording.ts";
+import { describeMembers, groupReasons, makeLink, summarizeAlert } from "../wording.ts";
 
 const PREFIX = "gossipcheck_";
 /** The members that the description of a shared alert names. */
@@ -28,16 +29,18 @@ export interface LabelSet {
   readonly labels: Labels;
   readonly annotations: Labels;
   readonly generatorURL?: string | undefined;
+  /** The summary in which this node has seen it. It is not posted. */
+  readonly stamp?: IncidentStamp | undefined;
 }
 
 /** Identifies an alert of Alertmanager, which drops empty labels. */
-export function fingerprintOf({ labels }: LabelSet): string {
+export function labelKey({ labels }: LabelSet): string {
   return Object.keys(labels).sort()
     .reduce((text, name) => labels[name] ? `${text}${name}=${labels[name]}\0` : text, "");
 }
 
 /** The subject that some labels stand for; undefined for a test, or the alert of another program. */
-export function subjectOfLabels({ alertname, schedule, check }: Labels): Subject | undefined {
+export function readSubject({ alertname, schedule, check }: Labels): AlertSubject | undefined {
   const kind = ALERT_KINDS.find((each) => PREFIX + each === alertname);
   return kind && { kind, ...(schedule && { schedule }), ...(check && { check }) };
 }
@@ -48,32 +51,36 @@ export function subjectOfLabels({ alertname, schedule, check }: Labels): Subject
  */
 export function memberAlert(
   alert: Alert,
-  member: Case,
+  member: Incident,
   tags: Labels,
   cluster: ClusterName,
 ): LabelSet {
   const { node, atMs } = member;
-  const severity = severityOf(alert, member);
+  const severity = findSeverity(alert, member);
   const at = atMs === undefined ? undefined : new Date(atMs).toISOString();
   return {
-    labels: Object.assign(labelsOf(alert, severity, cluster), { node, at }, tags),
-    generatorURL: linkOf(alert, [member]),
+    labels: Object.assign(makeLabels(alert, severity, cluster), { node, at }, tags),
+    generatorURL: makeLink(alert, [member]),
     get annotations() {
-      return annotationsOf(newsOf(alert, severity, [member]), node);
+      return makeAnnotations(makeNews(alert, severity, [member]), node);
     },
   };
 }
 
 /** One alert for several members, which only its description names. */
-export function groupAlert(alert: Alert, cases: readonly Case[], cluster: ClusterName): LabelSet {
+export function groupAlert(
+  alert: Alert,
+  incidents: readonly Incident[],
+  cluster: ClusterName,
+): LabelSet {
   return {
-    labels: labelsOf(alert, alert.severity, cluster),
-    generatorURL: linkOf(alert, cases),
+    labels: makeLabels(alert, alert.severity, cluster),
+    generatorURL: makeLink(alert, incidents),
     get annotations() {
-      const news = newsOf(alert, alert.severity, cases.slice(0, NAMED_MAX));
-      const more = cases.length > NAMED_MAX ? '; "gcheck status" shows all' : "";
-      const { summary } = annotationsOf({ ...news, count: cases.length });
-      const annotations = annotationsOf(news);
+      const news = makeNews(alert, alert.severity, incidents.slice(0, NAMED_MAX));
+      const more = incidents.length > NAMED_MAX ? '; "gcheck status" shows all' : "";
+      const { summary } = makeAnnotations({ ...news, count: incidents.length });
+      const annotations = makeAnnotations(news);
       return { ...annotations, summary, description: annotations.description + more };
     },
   };
@@ -81,16 +88,16 @@ export function groupAlert(alert: Alert, cases: readonly Case[], cluster: Cluste
 
 /** The alert of `gcheck notify test`. */
 export function testAlert({ alerts: [news], sender, cluster, cluster_id }: Notification): LabelSet {
-  const labels = labelsOf(news!, news!.severity, { id: cluster_id, name: cluster });
+  const labels = makeLabels(news!, news!.severity, { id: cluster_id, name: cluster });
   return {
     labels: { ...labels, alertname: `${PREFIX}test`, node: sender },
-    annotations: annotationsOf(news!, sender),
+    annotations: makeAnnotations(news!, sender),
     generatorURL: news!.url,
   };
 }
 
 /** The severity of an alert on one member. */
-export function severityOf({ severity }: Alert, { isWarning }: Case): Severity {
+export function findSeverity({ severity }: Alert, { isWarning }: Incident): Severity {
   return isWarning ? "warning" : severity;
 }
 
@@ -101,7 +108,7 @@ export function alertsEndpoint(server: Endpoint): Endpoint {
   return { ...server, url: url.href };
 }
 
-/** Where the firing alerts of a cluster are read. Those of version 0.2.0 have the id "". */
+/** Where the firing alerts of a cluster are read. Older senders have posted some with the id "". */
 export function firingEndpoint(server: Endpoint, clusterId: string): Endpoint {
   const url = new URL(alertsEndpoint(server).url);
   url.searchParams.append("filter", `alertname=~"${PREFIX}.+"`);
@@ -124,16 +131,16 @@ export function decodeFiring(json: string): LabelSet[] {
   }
 }
 
-function newsOf(alert: Alert, severity: Severity, cases: readonly Case[]): AlertNews {
+function makeNews(alert: Alert, severity: Severity, incidents: readonly Incident[]): AlertNews {
   const state = alert.flapping ? "flapping" : "firing";
-  const count = new Set(cases.map(({ node }) => node)).size;
-  const startedAtMs = startOf({ ...alert, cases });
+  const count = new Set(incidents.map(({ node }) => node)).size;
+  const startedAtMs = findStartMs({ ...alert, incidents });
   const start = startedAtMs !== undefined && { started_at: new Date(startedAtMs).toISOString() };
-  return { ...alert, ...start, state, severity, count, reasons: reasonsOf(cases) };
+  return { ...alert, ...start, state, severity, count, reasons: groupReasons(incidents) };
 }
 
-function labelsOf(
-  { kind, schedule, check }: Subject,
+function makeLabels(
+  { kind, schedule, check }: AlertSubject,
   severity: Severity,
   { id, name }: ClusterName,
 ): Labels {
@@ -141,10 +148,10 @@ function labelsOf(
 }
 
 /** Alertmanager passes them on to chat services as they are. */
-function annotationsOf(news: AlertNews, node?: string): Labels {
+function makeAnnotations(news: AlertNews, node?: string): Labels {
   return {
-    summary: withoutMentions(summaryOf(news, node)),
-    description: withoutMentions(detailsOf(news)),
+    summary: withoutMentions(summarizeAlert(news, node)),
+    description: withoutMentions(describeMembers(news)),
     ...(news.description && { check_description: withoutMentions(news.description) }),
     // A `startsAt` in the past would end Alertmanager's `group_wait` at the first member.
     ...(news.started_at && { started_at: news.started_at }),

@@ -2,6 +2,7 @@
  * One attempt to reach a receiver: what it needs, and how it fails.
  * @module
  */
+import type { HostPort } from "../../base/address.ts";
 import { errorText } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
@@ -43,8 +44,18 @@ export class DeliveryError extends Error {
   }
 }
 
+/** The host and the port of a URL of HTTP or SMTP. */
+export function findServer(url: string): HostPort {
+  const { protocol, hostname, port, username } = new URL(url);
+  const ports = { "http:": 80, "https:": 443, "smtps:": 465, "smtp:": username ? 587 : 25 };
+  return {
+    hostname: hostname.replace(/^\[(.*)\]$/, "$1"),
+    port: Number(port) || ports[protocol as keyof typeof ports],
+  };
+}
+
 /** The failure of an attempt that has thrown an error. */
-export function failureOf(error: unknown): Failure {
+export function toFailure(error: unknown): Failure {
   const reason = truncateUtf8(printable(errorText(error)), ERROR_MAX_BYTES).text;
   return { reason, ...error instanceof DeliveryError ? error.details : { type: "outage" } };
 }

@@ -7,7 +7,7 @@ import { CheckFileError, UsageError } from "../../base/errors.ts";
 import { withSource } from "../../base/flag_errors.ts";
 import { renderValue } from "../../checks/goss/template.ts";
 import type { AlertNews, Notification } from "../alert.ts";
-import { compose, composeTest, withoutMentions } from "../notification.ts";
+import { composeNotification, composeTest, withoutMentions } from "../notification.ts";
 import type { Receiver, Webhook } from "../receiver_settings.ts";
 
 /** A missing field is an error in a template, so those that a notification may lack are empty. */
@@ -15,6 +15,7 @@ const NOTIFICATION = { shortened: false, omitted: 0, test: false };
 const ALERT = {
   schedule: "",
   check: "",
+  node: "",
   title: "",
   description: "",
   started_at: "",
@@ -59,7 +60,12 @@ export function tryBody(receiver: Receiver & Webhook): void {
     [{ ...failure, state: "resolved", reasons: [] }],
     [{ kind: "member_failed", state: "firing", severity: "critical", count: 1, reasons }],
   ];
-  for (const notification of [test, ...samples.map((alerts) => compose(alerts, 0, envelope))]) {
+  for (
+    const notification of [
+      test,
+      ...samples.map((alerts) => composeNotification(alerts, 0, envelope)),
+    ]
+  ) {
     withSource(`notify: receiver ${receiver.name}`, () => renderBody(receiver, notification));
   }
 }

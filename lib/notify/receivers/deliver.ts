@@ -14,8 +14,9 @@ import {
   DeliveryError,
   ERROR_MAX_BYTES,
   type Failure,
-  failureOf,
+  findServer,
   SEND_TIMEOUT_MS,
+  toFailure,
 } from "./attempt.ts";
 import { postWebhook, type Request, request, type Response } from "./http.ts";
 
@@ -26,6 +27,8 @@ const REFUSED_STATUS = 65;
 export interface ReceiverClient {
   /** Sends a notification; Alertmanager gets only tests this way. Undefined if it was accepted. */
   deliver(receiver: Receiver, notification: Notification): Promise<Failure | undefined>;
+  /** Connects to the server of a receiver, and sends nothing. Undefined if that works, or it has none. */
+  reach(receiver: Receiver): Promise<Failure | undefined>;
   /** Sends a request of HTTP. */
   request(to: Endpoint, request?: Request): Promise<Response | Failure>;
 }
@@ -56,9 +59,17 @@ export function receiverClient(host: Host, timers: Timers, signal: AbortSignal):
   };
   return {
     deliver: (receiver, notification) =>
-      send(receiver, notification).then(() => undefined, failureOf),
+      send(receiver, notification).then(() => undefined, toFailure),
+    async reach(receiver) {
+      if (receiver.kind === "command") return undefined;
+      const to = findServer(
+        receiver.kind === "email" ? receiver.smtp : receiver.proxy ?? receiver.url,
+      );
+      return await host.services.connect(to, { timeoutMs: SEND_TIMEOUT_MS, signal })
+        .then((stream) => void stream.close(), toFailure);
+    },
     request: (to, content = {}) =>
-      attempt(to).then((each) => request(to, content, each)).catch(failureOf),
+      attempt(to).then((each) => request(to, content, each)).catch(toFailure),
   };
 }
 

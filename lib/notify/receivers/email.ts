@@ -13,9 +13,9 @@ import type { Timers } from "../../runtime/runtime.ts";
 import type { ServiceOptions, ServiceStream } from "../../runtime/services.ts";
 import { createTransport } from "../../std/nodemailer.ts";
 import type { Notification } from "../alert.ts";
-import { subjectLineOf } from "../notification.ts";
+import { makeSubjectLine } from "../notification.ts";
 import { type Destination, DOMAIN_NAME } from "../receiver_settings.ts";
-import { type Attempt, DeliveryError } from "./attempt.ts";
+import { type Attempt, DeliveryError, findServer } from "./attempt.ts";
 import { isRefusal, type Reply, replyText, SmtpDialogue } from "./smtp.ts";
 
 /** Servers delay their greeting and their replies to slow down spam. */
@@ -43,7 +43,7 @@ export async function sendMail(
   const mail = await composer.sendMail({
     from: mailbox.from,
     to: [...mailbox.to],
-    subject: subjectLineOf(notification),
+    subject: makeSubjectLine(notification),
     date: new Date(at),
     messageId: `<${id}@gossipcheck>`,
     headers: { "Auto-Submitted": "auto-generated" },
@@ -107,11 +107,8 @@ class Session implements Disposable {
     this.#mailbox = mailbox;
     this.#sender = sender;
     this.#attempt = attempt;
-    const { protocol, hostname, port, username } = this.#url = new URL(mailbox.smtp);
-    this.#to = {
-      hostname: hostname.replace(/^\[(.*)\]$/, "$1"),
-      port: Number(port) || (protocol === "smtps:" ? 465 : username ? 587 : 25),
-    };
+    this.#url = new URL(mailbox.smtp);
+    this.#to = findServer(mailbox.smtp);
     this.subject = formatAddress(this.#to);
     attempt.signal.addEventListener("abort", this.#end);
     if (attempt.signal.aborted) this.#end();

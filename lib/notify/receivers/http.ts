@@ -44,7 +44,7 @@ export async function postWebhook(
   notification: Notification,
   attempt: Attempt,
 ): Promise<Response> {
-  const body = await bodyOf(webhook, notification);
+  const body = await makeBody(webhook, notification);
   const signature = webhook.secret &&
     createHmac("sha256", webhook.secret).update(body).digest("hex");
   const headers = {
@@ -58,7 +58,7 @@ export async function postWebhook(
 }
 
 /** A template that fails for one notification must not hold up the next. */
-async function bodyOf(webhook: Webhook, notification: Notification): Promise<string> {
+async function makeBody(webhook: Webhook, notification: Notification): Promise<string> {
   if (webhook.body === undefined) {
     return JSON.stringify({ ...notification, text: escapeForChat(notification.text) });
   }
@@ -113,7 +113,7 @@ export async function request(
     if (status >= 200 && status < 300) {
       return { body: responseMaxBytes ? await text(responseMaxBytes) : "", dateMs };
     }
-    const said = excerptOf(await text().catch(() => ""), url, [
+    const said = quoteBody(await text().catch(() => ""), url, [
       authorization,
       to.token,
       ...secrets,
@@ -121,7 +121,7 @@ export async function request(
     throw new DeliveryError(
       `${url.host}: it answered with status ${status}${said && `: ${said}`}`,
       {
-        type: typeOf(status),
+        type: classifyStatus(status),
         retryAfterMs: retryAfterMs(head, dateMs ?? services.clock.wallMs()),
       },
     );
@@ -130,7 +130,7 @@ export async function request(
   }
 }
 
-function typeOf(status: number): Failure["type"] {
+function classifyStatus(status: number): Failure["type"] {
   if (status === FORBIDDEN) return "forbidden";
   return status >= 400 && status < 500 && !OUTAGES.has(status) ? "refusal" : "outage";
 }
@@ -143,7 +143,7 @@ function retryAfterMs({ headers }: HttpHead, nowMs: number): number {
 }
 
 /** The start of a body in one line. Error pages repeat the request, and the status is no secret. */
-function excerptOf(body: string, url: URL, secrets: readonly (string | undefined)[]): string {
+function quoteBody(body: string, url: URL, secrets: readonly (string | undefined)[]): string {
   const paths = [url.pathname, url.search].flatMap((part) => [part, encodeURIComponent(part)]);
   const parts = [...url.pathname.split("/"), ...url.searchParams.values()];
   const hidden = [

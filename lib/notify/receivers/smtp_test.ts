@@ -1,6 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { Buffer } from "node:buffer";
-import { failureOf } from "./attempt.ts";
+import { toFailure } from "./attempt.ts";
 import { SmtpDialogue } from "./smtp.ts";
 
 /** A dialogue with a server that sends these lines; `sent` has those of the client. */
@@ -40,7 +40,7 @@ Deno.test("a server without EHLO is greeted with HELO", async () => {
 
 Deno.test("only a permanent reply about the mail is a refusal", async () => {
   const typeOf = async (reply, step = (smtp) => smtp.demand("DATA", "the mail", 3)) =>
-    failureOf(await assertRejects(() => step(dialogue(reply).smtp))).type;
+    toFailure(await assertRejects(() => step(dialogue(reply).smtp))).type;
   assertEquals(await typeOf("552 too large"), "refusal");
   for (const reply of ["451 later", "530 log in", "HTTP/1.1 400"]) {
     assertEquals(await typeOf(reply), "outage");

@@ -3,7 +3,9 @@ import { ServiceError, WireError } from "../../../lib/base/errors.ts";
 import { decodeMessage, encodeMessage } from "../../../lib/base/msgpack_codec.ts";
 import { encodeUtf8 } from "../../../lib/base/utf8.ts";
 import { decodeDrain } from "../../../lib/silences/drains.ts";
-import { decodeLedger, encodeLedger } from "../../../lib/notify/ledger.ts";
+import { decodeLedger, encodeLedger } from "../../../lib/notify/old_ledger.ts";
+import { decodeLog, NOTIFICATION_LOG } from "../../../lib/notify/log_codec.ts";
+import { editLog, EMPTY_LOG } from "../../../lib/notify/notification_log.ts";
 import { decodeFiring } from "../../../lib/notify/receivers/alertmanager.ts";
 import { DeliveryError } from "../../../lib/notify/receivers/attempt.ts";
 import { SmtpDialogue } from "../../../lib/notify/receivers/smtp.ts";
@@ -25,6 +27,21 @@ const TOLD = {
   severity: "warning",
 } as const;
 
+const LOG = editLog(EMPTY_LOG, 7, [{
+  subject: TOLD,
+  message: {
+    value: { ...TOLD, isAccepted: true, serial: 1, starts: 1, lastEnd: 0, count: 1 },
+    replaces: [],
+  },
+  incidents: new Map([["n", {
+    node: "n",
+    delivery: "accepted",
+    severity: "warning",
+    reason: "r",
+    stamp: { session: 1, sequence: 2, runAtMs: 3 },
+  }]]),
+}]);
+
 /** Every decoder of `lib/notify`. */
 export const ALERT_DECODERS: readonly Subject[] = [
   subject({
@@ -34,6 +51,13 @@ export const ALERT_DECODERS: readonly Subject[] = [
       encodeSilence({ nodes: ["a*"], createdAtMs: 1, endsAtMs: 2, author: "a", comment: "b" }),
     ],
     decode: decodeSilence,
+  }),
+  subject({
+    ...common,
+    name: "logs of receivers",
+    samples: [encodeMessage(NOTIFICATION_LOG, LOG)],
+    decode: decodeLog,
+    again: (log) => decodeLog(encodeMessage(NOTIFICATION_LOG, log)),
   }),
   subject({
     ...common,

@@ -1,0 +1,82 @@
+/**
+ * A node that has lost all other members cannot know who has failed: they, or its own network. It
+ * reports them only if it reaches the receiver and still none of them. When it returns, it waits for
+ * the membership to heal before it says who is absent.
+ * @module
+ */
+import { CURRENCY } from "../cluster/replication/methods.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import type { Clock } from "../runtime/runtime.ts";
+import type { MemberStatus } from "../status/fleet_model.ts";
+import type { Receiver } from "./receiver_settings.ts";
+import type { Failure } from "./receivers/attempt.ts";
+import type { ReceiverClient } from "./receivers/deliver.ts";
+
+/** The time that the membership gets to heal: after a member has answered, and after the first is back. */
+const HEALING_MS = { answered: 60_000, back: 15_000 };
+/** How many of the lost members are asked, and how long they have to answer. */
+const PROBES = { count: 5, timeoutMs: 2_000 };
+
+/** Options of `Isolation`. */
+export interface IsolationOptions {
+  readonly self: string;
+  readonly calls: PeerCalls;
+  readonly client: Pick<ReceiverClient, "reach">;
+  readonly clock: Clock;
+}
+
+/** Whether one node is isolated, or returns from that. */
+export class Isolation {
+  readonly #options: IsolationOptions;
+  /** Some of the members that this node has lost; empty unless it is isolated. */
+  #lost: readonly string[] = [];
+  /** Whether a lost member has answered in this isolation. That delays the alert only once. */
+  #hasAnswer = false;
+  #returningUntilMs = -Infinity;
+
+  constructor(options: IsolationOptions) {
+    this.#options = options;
+  }
+
+  /** Whether some members have failed, and no other one is alive. */
+  get isIsolated(): boolean {
+    return this.#lost.length > 0;
+  }
+
+  /** Whether the members that this node lists as failed may be about to come back. */
+  get isReturning(): boolean {
+    return this.#options.clock.nowMs() < this.#returningUntilMs;
+  }
+
+  /** To be called with each status. */
+  update(members: readonly MemberStatus[]): void {
+    const { self, clock } = this.#options;
+    if (members.some(({ name, state }) => state === "alive" && name !== self)) {
+      if (this.isIsolated) this.#returningUntilMs = clock.nowMs() + HEALING_MS.back;
+      this.#lost = [];
+      this.#hasAnswer = false;
+    } else {
+      const failed = members.values().filter(({ state }) => state === "failed");
+      this.#lost = failed.take(PROBES.count).map(({ name }) => name).toArray();
+    }
+  }
+
+  /**
+   * To be called just before an isolated node reports absent members. Resolves with `isolated` if it
+   * may do so, and with the failure if the receiver cannot be reached. The receiver comes first: if it
+   * is reached because the network is back, the members answer too.
+   */
+  async confirm(receiver: Receiver): Promise<"isolated" | "returning" | Failure> {
+    const { client, calls, clock } = this.#options;
+    const failure = await client.reach(receiver);
+    if (failure !== undefined) return failure;
+    const answers = await Promise.all(
+      this.#lost.map((name) => calls.call(name, CURRENCY, true, PROBES.timeoutMs)),
+    );
+    if (!this.#hasAnswer && answers.some(({ ok }) => ok)) {
+      this.#hasAnswer = true;
+      this.#returningUntilMs = clock.nowMs() + HEALING_MS.answered;
+    }
+    return this.isReturning ? "returning" : "isolated";
+  }
+}
