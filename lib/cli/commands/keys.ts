@@ -2,7 +2,8 @@
  * The command `keys`: lists the cluster keys of all nodes, or changes them, one step at a time.
  *
  * A step that only some nodes carry out could split the cluster. So `use` and `remove` first list
- * the keys of all nodes, and are sent only if every node can carry them out.
+ * the keys of all nodes, and are sent only if every node can carry them out. A member that is shut
+ * down cannot, and would return with a key that the others no longer use.
  * @module
  */
 import { addReply } from "../../api/batch_replies.ts";
@@ -20,8 +21,10 @@ import { reportFormat } from "../../status/formats/registry.ts";
 import { formatReport } from "../../status/report_format.ts";
 import { batchRequest, signerOf } from "../signed_submission.ts";
 import { shownPath } from "../../base/paths.ts";
+import { printable } from "../../base/printable.ts";
+import { describeNames } from "../../status/name_list.ts";
 import type { CommandContext } from "./context.ts";
-import { follow, silent } from "./daemon_replies.ts";
+import { apiOf, follow, silent } from "./daemon_replies.ts";
 import { ifInterrupted } from "./interrupted.ts";
 
 /**
@@ -39,6 +42,8 @@ export async function keys(context: CommandContext): Promise<number> {
     // A node of an older release that cannot list its keys cannot carry out the step either.
     const isKnown = before.exitStatus === EXIT_STATUS.ok;
     if (!isKnown || reasons.size > 0) return refuse(context, before, reasons);
+    const absent = context.settings.aliveOnly ? [] : await shutDownMembers(context, before);
+    if (absent.length > 0) return refuseForAbsent(context, absent);
   }
   const report = await ifInterrupted(
     sendOperation(context, operation),
@@ -95,6 +100,22 @@ async function sendOperation(
   await follow(context, request, (reply) => addReply(builder, reply));
   if (builder.batchId === undefined) throw silent(context);
   return builder.report({ elapsedMs: clock.nowMs() - startMs });
+}
+
+/** The members that have left and may return. An ephemeral one does not. */
+async function shutDownMembers(context: CommandContext, { state }: BatchReport): Promise<string[]> {
+  if (!state?.left) return [];
+  const members = await apiOf(context).members();
+  return state.left.filter((name) => !members.find((each) => each.name === name)?.ephemeral);
+}
+
+function refuseForAbsent(context: CommandContext, names: readonly string[]): number {
+  const shown = printable(describeNames(names, { maxColumns: 60 }));
+  context.printError(
+    `gcheck: nothing was changed: this step may lock out members that are shut down (${shown}); ` +
+      'start them, or run "gcheck forget" if they are retired; -alive-only leaves them out\n',
+  );
+  return EXIT_STATUS.unanswered;
 }
 
 /** The reasons why nodes cannot carry out the step, by node. */

@@ -206,3 +206,19 @@ Deno.test("Control-C says whether anything was changed", async () => {
   assertEquals(await installing, 130);
   assertStringIncludes(late.stderr, "gcheck keys list");
 });
+
+Deno.test("no key is used or removed while a member that may return is shut down", async () => {
+  const state = { type: "state", state: { target: {}, cancelled: false, left: ["c"] } };
+  const listed = [ACCEPTED, state, holds("a", NEW, OLD), holds("b", NEW, OLD), SETTLED];
+  const changed = [ACCEPTED, done("a"), done("b"), SETTLED];
+  const members = (ephemeral) => [{ type: "members", members: [{ name: "c", ephemeral }] }];
+  for (const step of [["use", NEW], ["remove", OLD]]) {
+    const bench = new CommandBench({ script: [listed, members(false)] });
+    assertEquals(await bench.run("keys", ...step), 3);
+    assertStringIncludes(bench.stderr, "may lock out members that are shut down (c)");
+    const gone = new CommandBench({ script: [listed, members(true), changed] });
+    assertEquals(await gone.run("keys", ...step), 0);
+    const forced = new CommandBench({ script: [listed, changed] });
+    assertEquals(await forced.run("keys", ...step, "-alive-only"), 0);
+  }
+});
