@@ -50,6 +50,12 @@ const FEATURES = {
   patching: { since: "0.4.0" },
   /** Compares the values of a schedule that it hides from a token. */
   hidden_comparisons: { since: "0.4.0" },
+  /** Asks the others before a guarded change, and reports only when it is back for the time of `-drain`. */
+  shared_guard: { since: "0.4.0" },
+  /** Accepts a schedule with `-drain`. */
+  drained_repairs: { since: "0.4.0" },
+  /** Gives up its seats as an arbiter when it has asked to be forgotten, before it stops. */
+  seat_handover: { since: "0.4.0" },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

@@ -40,6 +40,7 @@ import type {
   RestoredCollection,
   RestoredState,
   StageDue,
+  StageVerdict,
   Submission,
 } from "./types.ts";
 
@@ -255,10 +256,10 @@ export class Dissemination {
     this.#rollouts[step](collected, collected.rollout);
   }
 
-  /** Answers `stage_due`: starts the stage or, with an objection, stops the roll-out before it. */
-  clearStage({ batchId, nodes }: StageDue, objection: string | undefined): void {
+  /** Answers `stage_due`: starts the stage, changes its members, or stops the roll-out before it. */
+  clearStage({ batchId, nodes }: StageDue, verdict: StageVerdict): void {
     const collected = this.#results.get(batchId);
-    if (collected !== undefined) this.#rollouts.clear(collected, nodes, objection);
+    if (collected !== undefined) this.#rollouts.clear(collected, nodes, verdict);
   }
 
   /** The batches that are remembered whole, newest first. */

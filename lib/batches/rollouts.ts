@@ -18,9 +18,11 @@ import {
   isFailure,
   isResumable,
   isSettled,
+  putFirst,
   rolloutStanding,
   rolloutState,
 } from "./stages.ts";
+import type { StageVerdict } from "./types.ts";
 
 /** A roll-out that has unsettled members. */
 interface ActiveRollout {
@@ -108,10 +110,14 @@ export class Rollouts {
   }
 
   /** Applies the answer to `stage_due`. If other members are due by now, it asks again. */
-  clear(collected: CollectedBatch, nodes: readonly string[], objection: string | undefined): void {
+  clear(collected: CollectedBatch, nodes: readonly string[], verdict: StageVerdict): void {
+    const { first, objection } = verdict;
     const active = this.#active.get(collected);
     if (!active?.isAsking) return;
     active.isAsking = false;
+    if (first !== undefined && this.#bringForward(collected, active, first)) {
+      return this.advance(collected);
+    }
     if (objection === undefined) active.cleared = new Set(nodes);
     else if (this.#unstarted(collected, active).some((name) => nodes.includes(name))) {
       this.#replace(collected, { ...collected.rollout!, paused: true, objection });
@@ -173,6 +179,22 @@ export class Rollouts {
     this.#parts.results.reopen(collected, skipped);
   }
 
+  /** Puts members before all others that have not started. Returns false if the open stage has begun. */
+  #bringForward(
+    collected: CollectedBatch,
+    active: ActiveRollout,
+    names: readonly string[],
+  ): boolean {
+    const unstarted = new Set(this.#unstarted(collected, active));
+    if (active.open.size === 0 || !active.open.isSubsetOf(unstarted)) return false;
+    const order = [...collected.members.keys()];
+    const earlier = order.slice(0, order.findIndex((name) => unstarted.has(name)));
+    const first = [...earlier, ...names.filter((name) => unstarted.has(name))];
+    putFirst(collected.members, first);
+    this.#replace(collected, { ...collected.rollout!, first });
+    return true;
+  }
+
   #replace(collected: CollectedBatch, rollout: Rollout): void {
     collected.rollout = rollout;
     // A record with a callback is synced to the disk at once.
@@ -215,14 +237,26 @@ export class Rollouts {
 
   /** Whether the open stage waits for `clear`. Every member that starts was named in a `stage_due`. */
   #asks(collected: CollectedBatch, rollout: ActiveRollout): boolean {
-    const { batchId, target, rollout: { healthy: schedule } = ALL_AT_ONCE } = collected;
+    const { batchId, members, target, rollout: stages = ALL_AT_ONCE } = collected;
+    const { healthy: schedule, maxFailures } = stages;
     if (schedule === undefined) return false;
     const { open, cleared, isAsking } = rollout;
     const isDue = (name: string) => open.has(name) && !cleared?.has(name);
     if (!this.#unstarted(collected, rollout).some(isDue)) return false;
     rollout.isAsking = true;
     if (isAsking) return true;
-    this.#context.effects.emit({ type: "stage_due", batchId, target, schedule, nodes: [...open] });
+    const { waiting, failures } = rolloutState(members, stages);
+    this.#context.effects.emit({
+      type: "stage_due",
+      batchId,
+      target,
+      schedule,
+      nodes: [...open],
+      passed: [...members].filter(([, part]) => part.state === "done" && part.passed)
+        .map(([name]) => name),
+      waiting,
+      spareFailures: maxFailures - failures,
+    });
     return true;
   }
 

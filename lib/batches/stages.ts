@@ -69,6 +69,15 @@ export function rolloutState(
   return { open, waiting, failures, stopped: failures > maxFailures && waiting.length > 0 };
 }
 
+/** Changes the order of the members: those of `first` come first, and the others keep their order. */
+export function putFirst(members: Map<string, MemberProgress>, first: readonly string[]): void {
+  const before = new Map(members);
+  members.clear();
+  for (const name of new Set([...first, ...before.keys()])) {
+    if (before.has(name)) members.set(name, before.get(name)!);
+  }
+}
+
 /** Whether the member was skipped because the roll-out stopped or was paused. */
 export function isResumable(progress: MemberProgress): boolean {
   return progress.state === "skipped" && progress.reason === "rollout_stopped";

@@ -269,6 +269,19 @@ export interface StageDue {
   readonly schedule: string;
   /** The members of the stage that have not ended. */
   readonly nodes: readonly string[];
+  /** The members that have passed their part. */
+  readonly passed: readonly string[];
+  /** The members of later stages. */
+  readonly waiting: readonly string[];
+  /** How many more members may fail. */
+  readonly spareFailures: number;
+}
+/** The answer to `stage_due`. Without a field, the stage starts. */
+export interface StageVerdict {
+  /** Why the roll-out stops before the stage. */
+  readonly objection?: string;
+  /** The members that must go before all others that have not started. */
+  readonly first?: readonly string[];
 }
 /** Something received or to be sent was dropped; `reason` names its counter. */
 export interface GossipDropped {

@@ -126,8 +126,8 @@ const NEEDED_FLAGS = [
 
 function checkCombinations({ name, given, settings }: Line): void {
   for (const [flag, needed] of NEEDED_FLAGS) {
-    // For a schedule it is a brake of repairs.
-    if (name === "schedule" && flag === "max-failures") continue;
+    // The others have rules of their own for a schedule: `checkScheduleFlags`.
+    if (name === "schedule" && flag !== "stage-delay" && flag !== "sleep") continue;
     if (!given.has(flag) || given.has(needed) || !takesFlag(name, needed)) continue;
     if (needed === "batch-size" && goesOneByOne(name, settings)) continue;
     throw new UsageError(`flag -${flag} needs -${needed}: give both, or leave it out`);
@@ -165,6 +165,8 @@ function checkStdin(settings: ClientFlagSettings): void {
 
 /** Whether a batch is a roll-out also without `-batch-size`. */
 function goesOneByOne(command: string, { healthy }: Pick<ClientFlagSettings, "healthy">): boolean {
+  // For a schedule, -healthy guards its repairs.
+  if (command === "schedule") return false;
   return command === "reboot" || command === "patch" || healthy !== undefined;
 }
 

@@ -55,6 +55,8 @@ Deno.test("every key takes its value as the flag of that name does", async () =>
     "time-zone": { every: undefined, cron: "0 3 * * *" },
     arbiters: { "max-repairing": "1" },
     "stage-delay": { "batch-size": "1" },
+    healthy: { drain: "1s" },
+    "healthy-timeout": { drain: "1s" },
   };
   for (const key of Object.keys(properties)) {
     const others = Object.entries({ file: "a.yaml", every: "1m", ...beside[key] })

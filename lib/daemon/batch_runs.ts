@@ -31,6 +31,7 @@ import type { EarlierBatches } from "./earlier_batches.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
 import { withSilenceNotes } from "../silences/report_notes.ts";
 import type { GuardedRuns } from "./guarded_runs.ts";
+import type { OrphanedRollouts } from "./orphaned_rollouts.ts";
 import { UnstoredReports } from "./unstored_reports.ts";
 import { within } from "../runtime/on_abort.ts";
 
@@ -47,6 +48,8 @@ export interface BatchRunsOptions {
   readonly queue?: Pick<BatchQueue, "enter" | "resume">;
   /** Objects to batches from before this session. Default: all of them run. */
   readonly earlier?: Pick<EarlierBatches, "objection">;
+  /** Default: no origin is forgotten. */
+  readonly orphans?: Pick<OrphanedRollouts, "cancelIfOrphaned">;
   /** Runs the batches that have a guard. */
   readonly guarded: Pick<GuardedRuns, "run" | "resume">;
   /** The silences that hold repairs on this node now, for the notes of reports. Default: none. */
@@ -98,7 +101,8 @@ export class BatchRuns {
       if (targeted) this.#begin(batch, body, cancelled);
     });
     events.on("batch_released", ({ batch, cancelled }) => {
-      this.#begin(batch, readBody(batch.body), cancelled);
+      const isCancelled = cancelled || options.orphans?.cancelIfOrphaned(batch) === true;
+      this.#begin(batch, readBody(batch.body), isCancelled);
     });
     events.on("batch_cancelled", ({ batchId }) => this.#stop(batchId, "the batch was cancelled"));
     events.on("report_confirmed", ({ batchId }) => this.#settled(batchId));
@@ -323,7 +327,7 @@ export class BatchRuns {
         };
         const guard = guardOf(body);
         if (guard === undefined) return await work();
-        const guarded = { ...run, id: batch.id, guard, signal };
+        const guarded = { ...run, id: batch.id, target: batch.target, guard, signal };
         return await this.#options.guarded.run(guarded, (hold) => work({ hold }));
       }
       default:
@@ -336,7 +340,8 @@ export class BatchRuns {
     const work = () => this.#resumeChecks(run, signal);
     if (body.type !== "checks" || body.guard === undefined) return await work();
     const { checks, guard } = body;
-    return await this.#options.guarded.resume({ id: run.batch.id, checks, guard, signal }, work);
+    const { id, target } = run.batch;
+    return await this.#options.guarded.resume({ id, target, checks, guard, signal }, work);
   }
 
   async #resumeChecks(run: ResumableRun, signal: AbortSignal): Promise<Report | undefined> {

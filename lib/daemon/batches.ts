@@ -18,6 +18,7 @@ import { EarlierBatches } from "./earlier_batches.ts";
 import { logBatches } from "./events.ts";
 import type { GuardedRuns } from "./guarded_runs.ts";
 import { OriginClocks } from "./origin_clocks.ts";
+import { OrphanedRollouts } from "./orphaned_rollouts.ts";
 import type { Running } from "./running.ts";
 
 /** The parts of a daemon that its batches use. */
@@ -69,6 +70,14 @@ export class Batches {
         }),
       },
       runner,
+      orphans: new OrphanedRollouts({
+        events,
+        dissemination,
+        isMember: (member) => node.membership.member(member) !== undefined,
+        isForgotten: (member) => core.forgotten.names.includes(member),
+        records: records("orphaned_rollouts"),
+        log,
+      }),
       guarded,
       values,
       silences: () => silences.own("repairs").filter((each) => coversMember(each, name)),

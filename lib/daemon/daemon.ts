@@ -21,6 +21,7 @@ import type { Silences } from "../silences/silences.ts";
 import type { Runner } from "../run/runner.ts";
 import { within } from "../runtime/on_abort.ts";
 import type { Schedules } from "../schedules/schedules.ts";
+import { coversMember } from "../status/silence_model.ts";
 import { nodePolicy } from "../trust/node_policy.ts";
 import { Trust } from "../trust/trust.ts";
 import { Batches } from "./batches.ts";
@@ -30,6 +31,8 @@ import { Core, type Resources } from "./core.ts";
 import type { DaemonEvents } from "./events.ts";
 import { FactWatch } from "./fact_watch.ts";
 import { GuardedRuns } from "./guarded_runs.ts";
+import { serveHealth } from "./member_health.ts";
+import { ServiceGuard } from "./service_guard.ts";
 import { guardStages } from "./stage_guard.ts";
 import { createRunner } from "./running.ts";
 import { Serving } from "./serving.ts";
@@ -138,7 +141,10 @@ export class Daemon {
 
     const running = createRunner(core, stores);
     const runner = this.#runner = running.runner;
-    const { schedules, fleet } = startWatching(core, stores, running);
+    const isDrained = () =>
+      drains.of(name) !== undefined || silences.matches({ node: name }, "drain");
+    const service = new ServiceGuard({ ...common, peers: node.peers, drains, isDrained });
+    const { schedules, fleet } = startWatching(core, stores, running, service);
     this.schedules = schedules;
     this.fleet = fleet;
     const ackReviews = this.#ackReviews = new AckReviews({ ...common, silences, fleet });
@@ -153,14 +159,13 @@ export class Daemon {
       forgetAfterMs: core.forgetAfterMs,
     });
 
-    const guarded = new GuardedRuns({ ...common, self: name, drains, runner, schedules });
+    const guarded = new GuardedRuns({ ...common, self: name, drains, service, runner, schedules });
     this.#guarded = guarded;
     events.on("maintenance_removed", () => {
       if (!silences.matches({ node: name }, "drain")) guarded.endFailed();
     });
     const batches = this.#batches = new Batches(core, { ...running, silences, guarded });
-    const isDrained = () =>
-      drains.of(name) !== undefined || silences.matches({ node: name }, "drain");
+    serveHealth({ ...common, schedules, isDrained, isChanging: () => service.isChanging });
     guardStages({
       ...common,
       events,
@@ -168,7 +173,9 @@ export class Daemon {
       peers: node.peers,
       schedules,
       fleet,
-      isOut: () => guarded.isBusy || isDrained(),
+      drains,
+      isInMaintenance: (member) =>
+        silences.list().some((each) => each.kind === "maintenance" && coversMember(each, member)),
       signal: guarded.closing,
     });
 

@@ -1,111 +1,160 @@
 /**
- * Keeps the last healthy member of a target serving. Before each stage of a roll-out with `-healthy`,
- * the origin asks other members to run the schedule, since their last runs may be hours old.
+ * The origin's decision before each stage of a roll-out with `-healthy`: the members of earlier stages
+ * must still be healthy, members that do not serve go first, and a member outside the stage must serve.
  * @module
  */
-import { boolean } from "../base/msgpack_codec.ts";
+import { supports } from "../base/features.ts";
+import { REASON_MAX_BYTES } from "../base/limits.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
 import type { Dissemination } from "../batches/dissemination.ts";
-import { sample } from "../batches/sample.ts";
-import type { Peer, PeerView, StageDue } from "../batches/types.ts";
-import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
-import { GUARD_SCHEDULE } from "../model/guard.ts";
+import type { Peer, PeerView, StageDue, StageVerdict } from "../batches/types.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { guardOf, readBody } from "../model/body.ts";
 import { matchesTarget } from "../model/target.ts";
 import { pause } from "../runtime/on_abort.ts";
-import type { Clock, Random, Timers } from "../runtime/runtime.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
 import type { Schedules } from "../schedules/schedules.ts";
+import type { Drains } from "../silences/drains.ts";
 import type { FleetView } from "../status/fleet_model.ts";
 import { foldNames } from "../status/name_list.ts";
 import { healthProblem } from "../status/schedule_model.ts";
 import type { DaemonEvents } from "./events.ts";
+import { askHealth, CHANGE_WAIT_MS, type HealthAnswer, isServing } from "./member_health.ts";
 
-/** Asks a member whether it passes a schedule now, and is neither drained nor being changed. */
-const IS_HEALTHY: Method<string, boolean> = {
-  name: "rollout.healthy",
-  request: GUARD_SCHEDULE,
-  response: boolean,
-};
-
-/** How long a member has for its run. */
-const ANSWER_MS = 60_000;
 /** Members that are asked at once. */
-const PARALLEL = 16;
+const PARALLEL = 32;
 /** For this long after its start, an origin waits for the members that it has not heard of. */
 const REJOIN_MS = 60_000;
 const RETRY_MS = 2_000;
+/** The pause between two questions while another roll-out or a schedule changes a member. */
+const CHANGE_RETRY_MS = 10_000;
 
 /** Options of `guardStages`. */
 export interface StageGuardOptions {
   readonly events: DaemonEvents;
-  readonly dissemination: Pick<Dissemination, "clearStage">;
+  readonly dissemination: Pick<Dissemination, "batch" | "clearStage" | "isCancelled">;
   readonly peers: PeerView;
   readonly calls: PeerCalls;
-  readonly schedules: Pick<Schedules, "list" | "whyNotRun" | "checkHealth">;
+  readonly drains: Pick<Drains, "of">;
+  readonly schedules: Pick<Schedules, "list">;
   readonly fleet: Pick<FleetView, "member">;
-  /** Whether this node is drained, or a roll-out changes it. */
-  readonly isOut: () => boolean;
+  /** Whether an operator has taken a member out of service. */
+  readonly isInMaintenance: (member: string) => boolean;
   readonly clock: Clock;
   readonly timers: Timers;
-  readonly random: Random;
   /** Aborts when this node stops. */
   readonly signal: AbortSignal;
 }
 
-/** Answers the questions of other origins, and decides on the stages of this one. */
+/** Decides on the stages of the roll-outs of this node. */
 export function guardStages(options: StageGuardOptions): void {
-  const { events, dissemination, peers, calls, schedules, isOut, clock, timers, signal } = options;
+  const { events, dissemination, peers, clock, timers, signal } = options;
   const startMs = clock.nowMs();
-  const mayServe = (name: string) => !isOut() && schedules.whyNotRun(name) === undefined;
-  calls.serve(
-    IS_HEALTHY,
-    async (name) => mayServe(name) && !await schedules.checkHealth(name) && mayServe(name),
-  );
   events.on("stage_due", async (stage) => {
-    const targeted = () =>
-      [peers.self, ...peers.peers()]
-        .filter((peer) => peer.runsGossipcheck && matchesTarget(stage.target, peer));
     const isRejoining = () =>
-      clock.nowMs() - startMs < REJOIN_MS && targeted().some(({ unheard }) => unheard);
+      clock.nowMs() - startMs < REJOIN_MS && targeted(stage, peers).some(({ unheard }) => unheard);
     while (!signal.aborted && isRejoining()) await pause(RETRY_MS, timers, signal);
-    const objection = await objectionTo(stage, targeted(), options);
-    if (!signal.aborted) dissemination.clearStage(stage, objection);
+    const backMs = unwaitedBackMs(stage, options);
+    if (backMs > 0 && !signal.aborted) await pause(backMs, timers, signal);
+    const untilMs = clock.nowMs() + CHANGE_WAIT_MS;
+    while (!signal.aborted && !dissemination.isCancelled(stage.batchId)) {
+      const verdict = await decide(stage, clock.nowMs() < untilMs, options);
+      if (signal.aborted) return;
+      if (verdict !== undefined) return dissemination.clearStage(stage, verdict);
+      await pause(CHANGE_RETRY_MS, timers, signal);
+    }
   });
 }
 
-/** Why a stage must not start; undefined if it may. */
-async function objectionTo(
-  { nodes, schedule }: StageDue,
-  targeted: readonly Peer[],
-  options: StageGuardOptions,
-): Promise<string | undefined> {
-  if (targeted.length < 2) return undefined;
-  const inStage = new Set(nodes);
-  const alive = targeted.filter(({ state }) => state === "alive").map(({ name }) => name);
-  const rest = alive.filter((name) => !inStage.has(name));
-  const others = sample(rest, rest.length, options.random);
-  const ask = (names: readonly string[]) =>
-    Promise.all(names.map((name) => isHealthy(name, schedule, options)));
-  // The first answer usually decides.
-  for (let size = 1; others.length > 0; size = PARALLEL) {
-    if ((await ask(others.splice(0, size))).includes(true)) return undefined;
-  }
-  // A stage without a healthy member takes nothing down. One that does not answer may be healthy.
-  const answers = await ask(nodes.filter((name) => alive.includes(name)));
-  if (answers.every((answer) => answer === false)) return undefined;
-  const names = foldNames(nodes).slice(0, 3).join(", ");
-  return `no member of the target is healthy by schedule ${schedule} outside of ${names}`;
+function targeted({ target }: StageDue, peers: PeerView): Peer[] {
+  return [peers.self, ...peers.peers()]
+    .filter((peer) => peer.runsGossipcheck && matchesTarget(target, peer));
 }
 
-/** Undefined if the member does not answer. */
-async function isHealthy(
+/** A member without `shared_guard` reports as soon as its drain has ended, so the origin waits. */
+function unwaitedBackMs({ batchId, passed }: StageDue, options: StageGuardOptions): number {
+  const { dissemination, peers } = options;
+  if (passed.every((name) => supports(peers.peer(name) ?? peers.self, "shared_guard"))) return 0;
+  const batch = dissemination.batch(batchId);
+  return (batch && guardOf(readBody(batch.body))?.drainMs) ?? 0;
+}
+
+/** Resolves with undefined if the decision must wait for the end of another change. */
+async function decide(
+  stage: StageDue,
+  mayWait: boolean,
+  options: StageGuardOptions,
+): Promise<StageVerdict | undefined> {
+  const { nodes, passed, waiting, schedule, spareFailures } = stage;
+  const { isInMaintenance, peers } = options;
+  const changed = passed.filter((name) => !isInMaintenance(name))
+    .flatMap((name) => peers.peer(name) ?? []);
+  const earlier = await askAll(changed, schedule, options);
+  const relapsed = [...earlier].filter(([, { problem, failure }]) => problem ?? failure);
+  if (relapsed.length > spareFailures) return { objection: relapseText(schedule, relapsed) };
+  if (mayWait && earlier.values().some(({ isChanging }) => isChanging)) return undefined;
+  const members = targeted(stage, peers);
+  if (members.length < 2 || earlier.values().some(isServing)) return {};
+
+  const unasked = members.filter(({ name }) => !earlier.has(name));
+  const answers = await askAll(unasked, schedule, options);
+  // A member that does not answer may serve.
+  const isOut = (name: string) => {
+    const { isDrained = false, problem } = answers.get(name) ?? {};
+    return isDrained || problem !== undefined;
+  };
+  const isHarmless = nodes.every((name) => isOut(name) || answers.get(name)?.failure === "down");
+  if (isHarmless) return {};
+  if (waiting.some(isOut)) return { first: [...nodes, ...waiting].filter(isOut) };
+  const inStage = new Set(nodes);
+  const others = [...answers].filter(([name]) => !inStage.has(name)).map(([, answer]) => answer);
+  if (others.some(isServing)) return {};
+  if (mayWait && others.some(({ isChanging }) => isChanging)) return undefined;
+  const names = shortList(nodes);
+  return {
+    objection: `no member of the target is healthy by schedule ${schedule} outside of ${names}`,
+  };
+}
+
+function relapseText(schedule: string, relapsed: readonly [string, HealthAnswer][]): string {
+  const [, { problem, failure }] = relapsed[0]!;
+  const names = shortList(relapsed.map(([name]) => name));
+  const why = problem ?? (failure === "down" ? "it is down" : "it does not answer");
+  const text =
+    `${names} passed an earlier stage, but schedule ${schedule} no longer passes there: ${why}`;
+  return truncateUtf8(text, REASON_MAX_BYTES).text;
+}
+
+function shortList(names: readonly string[]): string {
+  return foldNames(names).slice(0, 3).join(", ");
+}
+
+async function askAll(
+  members: readonly Peer[],
+  schedule: string,
+  options: StageGuardOptions,
+): Promise<Map<string, HealthAnswer>> {
+  const answers = new Map<string, HealthAnswer>();
+  const queue = members.values();
+  await Promise.all(Array.from({ length: PARALLEL }, async () => {
+    for (const member of queue) {
+      const answer = await askHealth(member, schedule, options);
+      const isOld = answer.failure === "unsupported";
+      answers.set(member.name, isOld ? await lastRun(member.name, schedule, options) : answer);
+    }
+  }));
+  return answers;
+}
+
+/** A member without `guarded_rollouts` can only show its last run. */
+async function lastRun(
   name: string,
   schedule: string,
-  { calls, fleet, schedules }: StageGuardOptions,
-): Promise<boolean | undefined> {
-  const result = await calls.call(name, IS_HEALTHY, schedule, ANSWER_MS);
-  if (result.ok) return result.response;
-  if (result.failure !== "unsupported") return undefined;
-  // Release 0.2.0 can only show its last run.
+  { fleet, schedules }: StageGuardOptions,
+): Promise<HealthAnswer> {
   const run = (await fleet.member(name))?.find((each) => each.schedule === schedule);
   const info = schedules.list().find((each) => each.name === schedule);
-  return run && info && !healthProblem(run.checks.map(({ result }) => result), info.checks);
+  if (run === undefined || info === undefined) return { failure: "unanswered" };
+  const problem = healthProblem(run.checks.map(({ result }) => result), info.checks);
+  return problem === undefined ? {} : { problem };
 }

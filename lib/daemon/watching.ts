@@ -5,6 +5,7 @@
 import { formatPeer } from "../base/peers.ts";
 import { fillChecks } from "../checks/variables/node.ts";
 import { Fleet } from "../fleet/fleet.ts";
+import type { ServiceLock } from "../schedules/repair_drain.ts";
 import { Schedules } from "../schedules/schedules.ts";
 import type { Core } from "./core.ts";
 import { logRepairs } from "./events.ts";
@@ -25,18 +26,19 @@ export function startWatching(
   { node, events, common, forgotten, resources: { name, runtime, trust } }: Core,
   { silences, drains, catalog, boot }: Stores,
   { runner, detached, values }: Running,
+  service: ServiceLock,
 ): { readonly schedules: Schedules; readonly fleet: Fleet } {
   logRepairs(events, common.log);
   const schedules = new Schedules({
     ...common,
     catalog,
     boot,
+    service,
     trust,
     runner,
     detached,
     fill: (checks) => fillChecks(checks, values()),
-    holdsRepairs: (schedule, check) =>
-      drains.of(name)?.isChanging || silences.matches({ node: name, schedule, check }),
+    holdsRepairs: (schedule, check) => silences.matches({ node: name, schedule, check }),
     isAccepted: (schedule, check) => silences.matches({ node: name, schedule, check }, "accept"),
     publish: (event) => events.publish(event),
     endActions: runtime.endActions,
@@ -57,5 +59,6 @@ export function startWatching(
   events.on("edited", (edit) => fleet.edited(edit));
   events.on("holds_changed", () => fleet.acceptedChanged());
   events.on("tags_changed", () => schedules.refresh());
+  drains.onChange((member) => member === name && schedules.drainChanged());
   return { schedules, fleet };
 }

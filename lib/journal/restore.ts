@@ -3,6 +3,7 @@
  * @module
  */
 import type { BatchId } from "../model/id.ts";
+import { putFirst } from "../batches/stages.ts";
 import type { MemberProgress, Rollout } from "../model/progress.ts";
 import type { NodeReference } from "../base/address.ts";
 import { BATCH, type Batch, lifetimeMs, NODE_REFERENCE } from "../model/batch.ts";
@@ -10,7 +11,12 @@ import { type BatchDescription, DESCRIPTION } from "../model/description.ts";
 import { GUARD_SCHEDULE } from "../model/guard.ts";
 import { STAGE_SIZES_MAX } from "../model/stage_sizes.ts";
 import { TARGET, type Target } from "../model/target.ts";
-import { CLOCK_STEP_MIN_MS, REASON_MAX_BYTES, RESULTS_IN_MEMORY_MAX } from "../base/limits.ts";
+import {
+  CLOCK_STEP_MIN_MS,
+  NAME_MAX_BYTES,
+  REASON_MAX_BYTES,
+  RESULTS_IN_MEMORY_MAX,
+} from "../base/limits.ts";
 import {
   boolean,
   type Codec,
@@ -58,6 +64,7 @@ const HEADER: Codec<Header> = row<Header>({
     excused: optional(count()),
     healthy: optional(GUARD_SCHEDULE),
     objection: optional(text({ max: REASON_MAX_BYTES })),
+    first: optional(list(text({ max: NAME_MAX_BYTES }))),
   })),
 });
 
@@ -179,7 +186,9 @@ function restoredCollection(store: Store, row: Record<string, StoreValue>): Rest
       maxFailures: orInfinity(row.max_failures),
     },
   };
-  return { batchId, target, held, members: restoredMembers(store, batchId), ...rollout };
+  const members = restoredMembers(store, batchId);
+  if (stages?.first) putFirst(members, stages.first);
+  return { batchId, target, held, members, ...rollout };
 }
 
 function restoredMembers(store: Store, batchId: BatchId): Map<string, MemberProgress> {

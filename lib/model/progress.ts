@@ -90,6 +90,8 @@ export interface Rollout {
   readonly paused?: boolean;
   /** Why its next stage must not start. */
   readonly objection?: string;
+  /** The members that come first, in this order, if the order has changed since the issue. */
+  readonly first?: readonly string[];
   /** The failures of this many members, from the first, do not count: it was resumed after them. */
   readonly excused?: number;
   /** The roll-out stops if more members than this failed or were unreached. */
@@ -110,7 +112,7 @@ export interface RolloutStanding {
   readonly stopped: boolean;
   /** With `stopped`: whether it was paused, and has no more failures than it allows. */
   readonly paused?: boolean;
-  /** With `stopped`: why the next stage would have taken down the last healthy member. */
+  /** With `stopped`: why the next stage must not start, by the schedule of `-healthy`. */
   readonly objection?: string;
 }
 

@@ -75,8 +75,11 @@ export interface Halt {
   readonly members: readonly string[];
 }
 
+const { guard: GUARD_FIELD, ...FIRST_FIELDS } = SETTINGS_FIELDS;
+
+/** The guard is last, so that a node without `drained_repairs` refuses a schedule that has one. */
 const SETTINGS_AND_CHECKS = exactRow<Omit<Definition, "choice">>({
-  ...SETTINGS_FIELDS,
+  ...FIRST_FIELDS,
   checks: mapped<readonly Check[], Uint8Array>(bytes({ max: SCHEDULE_MAX_BYTES }), {
     write: (checks) => encodeBody({ type: "checks", checks }),
     read: (encoded, at) => {
@@ -85,6 +88,7 @@ const SETTINGS_AND_CHECKS = exactRow<Omit<Definition, "choice">>({
       throw malformed(at, "checks");
     },
   }),
+  guard: GUARD_FIELD,
 });
 
 const CHOICE = optional(row<ArbiterChoice>({ named: boolean, since: count() }));
@@ -94,7 +98,9 @@ const CHOICE_AT = 3;
 /** Release 0.2.0 refuses further items of a definition, and ignores those of its timing. */
 export const DEFINITION: Codec<Definition> = {
   encode: (definition) => {
-    const [encoded, { choice }] = [SETTINGS_AND_CHECKS.encode(definition), definition];
+    const { choice, guard } = definition;
+    const items = SETTINGS_AND_CHECKS.encode(definition) as ValueType[];
+    const encoded = guard ? items : items.slice(0, -1);
     return choice ? withTimingItem(encoded, CHOICE_AT, CHOICE.encode(choice)) : encoded;
   },
   decode: (value, at) => {

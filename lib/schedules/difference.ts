@@ -25,7 +25,7 @@ export type NamedValues = ReadonlyMap<string, string>;
 
 /** The settings that are set, by the names of their flags. */
 export function settingValues(settings: ScheduleSettings): NamedValues {
-  const { timing, target, brakes, alertAfter, alertWhen } = settings;
+  const { timing, target, brakes, guard, alertAfter, alertWhen } = settings;
   return formatValues({
     ...(timing.type === "every"
       ? { every: formatDuration(timing.everyMs) }
@@ -37,6 +37,9 @@ export function settingValues(settings: ScheduleSettings): NamedValues {
     "repair-window": formatDuration(brakes.repairWindowMs),
     "max-failures": brakes.maxFailures,
     arbiters: brakes.arbiters.join(",") || undefined,
+    drain: guard && formatDuration(guard.drainMs ?? 0),
+    healthy: guard?.schedule,
+    "healthy-timeout": guard && formatDuration(guard.timeoutMs),
     "alert-after": alertAfter,
     "alert-when": amountValue(alertWhen),
   });

@@ -6,14 +6,15 @@ import { backoffMs } from "../runtime/backoff.ts";
 import { weightOf } from "../base/rendezvous.ts";
 import type { HeldRepair, ScheduleRan } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
-import { Runs, type RunsHost, withoutAction } from "./runs.ts";
-import type { LeaseUser } from "./shared_lease.ts";
+import { type RunOptions, Runs, type RunsHost } from "./runs.ts";
 import { repairMs } from "./timing.ts";
 
 /** A cron schedule reads the wall clock this often, and skips a run that is later than this. */
 const WALL_CHECK_MS = 60_000;
 /** After a step of the clock back by less than this, a cron schedule repeats no run. */
 const REPEAT_GUARD_MS = 3 * 3_600_000;
+/** How late a timer may fire. */
+const TIMER_LAG_MS = 250;
 /** How long after a run a repair waits for a lease or a peer. */
 const RETRY_MAX_MS = 3_600_000;
 
@@ -58,10 +59,12 @@ export class Planner {
     this.#host = host;
     this.#phase = weightOf(name, host.self);
     this.#runs = new Runs(name, host, {
-      undecided: () => this.update("undecided"),
+      undecided: (looksOnly) =>
+        this.update(looksOnly && this.#due !== "undecided" ? "staged" : "undecided"),
       published: (schedule, held) => {
         const waiting = held.find(({ why }) => why === "no_lease" || why === "not_synced");
-        if (waiting !== undefined) this.#retry(schedule, waiting, this.#wait = Symbol(), 0);
+        if (waiting === undefined || this.#wait !== undefined) return;
+        this.#retry(schedule, waiting, this.#wait = Symbol(), 0);
       },
     });
     this.update();
@@ -79,12 +82,17 @@ export class Planner {
 
   /**
    * Starts a run as soon as the present one is published. Resolves with its results; with undefined if
-   * the schedule does not run here any more.
+   * the schedule does not run here any more. A cron schedule runs no actions for this.
    */
   runNow(): Promise<ScheduleRan | undefined> {
     const { promise } = this.#runNowResult ??= Promise.withResolvers();
     this.update();
     return promise;
+  }
+
+  /** Ends a lease that is no longer needed. */
+  reviewLease(): void {
+    this.#runs.reviewLease();
   }
 
   /** Plans the next run again. */
@@ -99,13 +107,13 @@ export class Planner {
       this.#runNowResult?.resolve(undefined);
       return this.#due = this.#runNowResult = undefined;
     }
-    if (this.#runNowResult !== undefined) return this.#arm(0, () => this.#start());
+    if (this.#runNowResult !== undefined) return this.#arm(0, () => this.#startDue(schedule));
     const { timetable, definition: { timing }, control: { paused } } = schedule;
     const wallMs = clock.wallMs();
     const isDue = this.#due !== undefined && (this.#due !== "changed" || timing.type === "every");
     if (this.#due === "asked" || isDue && !paused) {
       const delayMs = this.#phase * Math.min(spreadMs(), timetable.intervalMs(wallMs));
-      return this.#arm(delayMs, () => this.#start());
+      return this.#arm(delayMs, () => this.#startDue(schedule));
     }
     this.#due = undefined;
     if (paused) return;
@@ -135,26 +143,44 @@ export class Planner {
     if (!this.#isRunning) this.#disarm = timers.after(delayMs, callback);
   }
 
-  /** `retry`: present if the run is for a repair that has waited. */
-  #start(retry?: { readonly lease?: LeaseUser }): void {
-    const active = this.#host.active(this.#name);
-    if (active === undefined) return this.update();
-    const { definition } = active;
-    const schedule = this.#due === "staged" && definition.timing.type === "cron"
-      ? { ...active, definition: { ...definition, checks: definition.checks.map(withoutAction) } }
-      : active;
+  /** Starts the run that is due at once. A cron schedule repairs only at its times, or if asked to. */
+  #startDue({ definition }: Schedule): void {
+    const repairs = this.#due === "asked" || this.#due === "undecided";
+    this.#start({ looksOnly: definition.timing.type === "cron" && !repairs });
+  }
+
+  /** `isRetry`: whether the run is for a repair that has waited. */
+  #start({ isRetry, ...options }: RunOptions & { readonly isRetry?: boolean } = {}): void {
+    const { active, clock } = this.#host;
+    const schedule = active(this.#name);
+    if (schedule === undefined) return this.update();
     this.#due = undefined;
-    this.#wait = undefined;
-    if (retry === undefined) this.#lastStartMs = this.#host.clock.nowMs();
+    // A run without actions replaces neither a repair that waits nor the run of a cron time.
+    if (!options.looksOnly) this.#wait = undefined;
+    if (!options.looksOnly && !isRetry) this.#lastStartMs = clock.nowMs();
+    const startMs = clock.wallMs();
     this.#isRunning = true;
     const urgent = this.#runNowResult;
     this.#runNowResult = undefined;
-    void this.#runs.start(schedule, retry?.lease).then((ran) => {
+    void this.#runs.start(schedule, options).then((ran) => {
       urgent?.resolve(ran);
       this.#isRunning = false;
-      this.update();
+      this.update(options.looksOnly && this.#takeCronTime(startMs) ? "undecided" : undefined);
     });
     this.update();
+  }
+
+  /** Whether a time of the cron expression has come since `sinceMs`; it then counts as run. */
+  #takeCronTime(sinceMs: number): boolean {
+    const { active, clock } = this.#host;
+    const schedule = active(this.#name);
+    const dueMs = schedule?.timetable.next(
+      Math.max(sinceMs - TIMER_LAG_MS, this.#lastCronMs),
+      this.#phase,
+    );
+    if (dueMs === undefined || dueMs > clock.wallMs() || schedule!.control.paused) return false;
+    this.#lastCronMs = dueMs;
+    return true;
   }
 
   /**
@@ -169,14 +195,14 @@ export class Planner {
     const later = () => this.#retry(schedule, held, wait, attempt + 1);
     timers.after(backoffMs({ attempt, firstMs: 1_000, maxMs: 30_000, random }), async () => {
       if (!isWanted()) return;
-      if (externalHold(schedule, held.check) !== undefined) return later();
-      if (held.why === "not_synced") return this.#start({});
+      if (this.#isRunning || externalHold(schedule, held.check) !== undefined) return later();
+      if (held.why === "not_synced") return this.#start({ isRetry: true });
       const longestMs = Math.max(...schedule.definition.checks.map(repairMs));
       const lease = this.#runs.leaseUser(schedule);
-      const refused = await lease.cover(longestMs);
-      if (refused === undefined && isWanted()) return this.#start({ lease });
+      const refused = await lease.cover(longestMs) ?? await this.#runs.isDrainRefused(schedule);
+      if (!refused && isWanted() && !this.#isRunning) return this.#start({ isRetry: true, lease });
       lease.end();
-      if (refused !== undefined) later();
+      later();
     });
   }
 }

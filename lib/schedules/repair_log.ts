@@ -9,6 +9,7 @@ import { CHECK, type Check, CHECK_RESULT, type CheckResult, isSuccess } from "..
 import { formatDuration } from "../base/duration.ts";
 import { CHECK_NAME_MAX_BYTES } from "../base/limits.ts";
 import {
+  boolean,
   count,
   decodeMessage,
   encodeMessage,
@@ -63,6 +64,10 @@ interface History {
   readonly running?: RunningRepair | undefined;
   /** The hash of the check. Release 0.2.0 stores none: its repairs count for the present check. */
   readonly content?: string | undefined;
+  /** For each of `startsMs`, from the last backwards, whether the check had found only a warning. */
+  readonly forWarning?: readonly boolean[] | undefined;
+  /** Whether all `tries` were for a warning. */
+  readonly triedWarning?: boolean | undefined;
 }
 
 const HISTORY = row<History>({
@@ -84,6 +89,8 @@ const HISTORY = row<History>({
     boot: optional(TOKEN),
   })),
   content: optional(TOKEN),
+  forWarning: optional(list(boolean)),
+  triedWarning: optional(boolean),
 });
 
 const checkHashes = new WeakMap<Check, string>();
@@ -93,6 +100,11 @@ function hashCheck(check: Check): string {
     createHash("sha256").update(JSON.stringify([...checkValues(check)].sort())).digest("hex");
   checkHashes.set(check, content);
   return content;
+}
+
+/** The repairs that count for the back-off: it starts anew when a warning becomes a failure. */
+function countTries({ tries, triedWarning }: History, isWarning: boolean): number {
+  return triedWarning && !isWarning ? 0 : tries;
 }
 
 /** The hold of a schedule whose repairs have failed on these members. */
@@ -130,11 +142,17 @@ export class RepairLog {
       }));
   }
 
-  /** Returns the brake that forbids a repair of the check now, if any. */
-  findHold(schedule: Schedule, check: string): RepairHold | undefined {
-    const { startsMs, tries, endMs } = this.#current(schedule, check);
+  /**
+   * Returns the brake that forbids a repair of the check now, if any. Repairs for a warning count only
+   * against further ones for a warning.
+   */
+  findHold(schedule: Schedule, check: string, isWarning = false): RepairHold | undefined {
+    const history = this.#current(schedule, check);
+    const { startsMs, forWarning = [], endMs } = history;
+    const uncounted = isWarning ? 0 : forWarning.filter(Boolean).length;
+    const tries = countTries(history, isWarning);
     const { maxRepairs, repairWindowMs } = schedule.definition.brakes;
-    if (startsMs.length >= maxRepairs) {
+    if (startsMs.length - uncounted >= maxRepairs) {
       const times = maxRepairs === 1 ? "once" : `${maxRepairs} times`;
       const window = formatDuration(repairWindowMs);
       return { why: "max_repairs", reason: `it was repaired ${times} in ${window} (-max-repairs)` };
@@ -152,8 +170,16 @@ export class RepairLog {
     const running = { ...repair, boot: this.#boot };
     const history = this.#current(schedule, running.check.name);
     const nowMs = this.#clock.nowMs();
-    const startsMs = [...history.startsMs, nowMs];
-    return this.#store({ ...history, startsMs, tries: history.tries + 1, endMs: nowMs, running });
+    const isWarning = repair.found.outcome.status === "warning";
+    return this.#store({
+      ...history,
+      startsMs: [...history.startsMs, nowMs],
+      forWarning: [isWarning, ...history.forWarning ?? []],
+      tries: countTries(history, isWarning) + 1,
+      triedWarning: isWarning && (history.tries === 0 || history.triedWarning),
+      endMs: nowMs,
+      running,
+    });
   }
 
   /** Records the end of an action whose check is to run again. */
@@ -167,11 +193,16 @@ export class RepairLog {
   recordEnd(schedule: string, { check, outcome, action }: CheckResult): void {
     const history = this.#histories.get(`${schedule}/${check}`);
     if (history === undefined) return;
-    const { startsMs, tries } = history;
+    const { startsMs, forWarning, tries } = history;
     const nowMs = this.#clock.nowMs();
     // The back-off before a refused repair was over.
     const counted = action?.end.type === "refused"
-      ? { startsMs: startsMs.slice(0, -1), tries: tries - 1, endMs: nowMs - BACK_OFF_MAX_MS }
+      ? {
+        startsMs: startsMs.slice(0, -1),
+        forWarning: forWarning?.slice(1),
+        tries: tries - 1,
+        endMs: nowMs - BACK_OFF_MAX_MS,
+      }
       : { tries: isSuccess(outcome) ? 0 : tries, endMs: nowMs };
     void this.#store({ ...history, ...counted, running: undefined });
   }
@@ -216,9 +247,12 @@ export class RepairLog {
       return { ...none, endMs: this.#clock.nowMs() };
     }
     const sinceMs = this.#clock.nowMs() - definition.brakes.repairWindowMs;
+    const startsMs = history.startsMs.filter((startMs) => startMs > sinceMs);
     return {
       ...none,
-      startsMs: history.startsMs.filter((startMs) => startMs > sinceMs),
+      startsMs,
+      forWarning: history.forWarning?.slice(0, startsMs.length),
+      triedWarning: history.triedWarning,
       tries: history.version === entry.hash ? history.tries : 0,
       endMs: history.endMs,
     };

@@ -19,7 +19,7 @@ function member(schedule = SCHEDULE) {
     nowMs: 0,
     disk: new MemoryRecords(),
     restart: (boot = "b1") => node.log = new RepairLog(node.disk.open, clock, boot),
-    start: () => node.log.recordStart(schedule, { ...REPAIR, found: FAILED }),
+    start: (found = FAILED) => node.log.recordStart(schedule, { ...REPAIR, found }),
     repair(...results) {
       for (const result of results) {
         node.start();
@@ -98,4 +98,20 @@ Deno.test("the next session finds a started repair, and whether the machine has 
   assertEquals([rebooted("b1"), rebooted("b2")], [[false], [true]]);
   node.log.recordEnd("base", FAILED);
   assertEquals([rebooted("b2"), node.brake()], [[], "back_off"]);
+});
+
+Deno.test("repairs for a warning brake only those for a warning", () => {
+  const node = member();
+  const WARNED = { ...FAILED, outcome: { status: "warning", reason: "large" } };
+  const holds = () => [true, false].map((warns) => node.log.findHold(SCHEDULE, "motd", warns)?.why);
+  for (let count = 0; count < 3; count++) {
+    node.start(WARNED);
+    node.log.recordEnd("base", WARNED);
+  }
+  node.restart();
+  assertEquals(holds(), ["max_repairs", undefined]);
+  node.repair(FAILED);
+  assertEquals([node.brake(1), node.brake(0.5)], ["back_off", undefined]);
+  node.repair(REFUSED, REPAIRED, REPAIRED);
+  assertEquals(holds(), ["max_repairs", "max_repairs"]);
 });

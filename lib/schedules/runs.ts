@@ -22,29 +22,23 @@ import {
   resultOf,
 } from "../model/check.ts";
 import { dependencyOrder } from "../model/dependencies.ts";
-import type { Timers } from "../runtime/runtime.ts";
 import type { HeldRepair, ScheduleRan } from "../status/schedule_model.ts";
 import type { Boot } from "./boot.ts";
 import type { Schedule } from "./catalog.ts";
-import type { Lease } from "./leases.ts";
+import { type DrainHost, RepairDrain } from "./repair_drain.ts";
 import { recoverRepairs, type RunHost, ScheduledRun } from "./scheduled_run.ts";
-import { type LeaseUser, SharedLease } from "./shared_lease.ts";
+import { type KeptShare, type LeaseUser, SharedLease } from "./shared_lease.ts";
 
 /** A run waits this long for its repairs before it is published without them. */
 const REPAIR_WAIT_MS = 500;
 
 /** What the runs of a schedule need of their node. */
-export interface RunsHost extends RunHost {
-  /** Returns the schedule if it applies to this node and the node is not stopping. */
-  readonly active: (name: string) => Schedule | undefined;
+export interface RunsHost extends RunHost, DrainHost {
   /** Whether the schedule applies to this node, also while that is stopping. */
   readonly applies: (name: string) => boolean;
-  /** Whether an operator has accepted the failure of a check on this node. Default: of none. */
-  readonly isAccepted?: (schedule: string, check: string) => boolean;
   readonly boot: Pick<Boot, "isBooting" | "finished" | "recordRun">;
   /** Kills running actions. */
   readonly signal: AbortSignal;
-  readonly timers: Timers;
 }
 
 /** Callbacks from the runs to their planner. */
@@ -52,7 +46,15 @@ export interface RunsListener {
   /** Results were published, with these holds of decided checks. */
   published(schedule: Schedule, held: readonly HeldRepair[]): void;
   /** Checks were left undecided for a reason that is over: a further run is due. */
-  undecided(): void;
+  undecided(looksOnly?: boolean): void;
+}
+
+/** How a run differs from the usual one. */
+export interface RunOptions {
+  /** A share in the lease that the caller has got for the run. */
+  readonly lease?: LeaseUser;
+  /** Whether it runs no actions. A repair that waits for a lease then goes on waiting. */
+  readonly looksOnly?: boolean;
 }
 
 /** The newest result of a check. */
@@ -77,13 +79,6 @@ interface RunState {
   isPublished: boolean;
 }
 
-/** The lease of a repair that has rebooted the machine. */
-interface KeptLease {
-  readonly lease: Lease;
-  readonly shared: SharedLease;
-  readonly end: () => void;
-}
-
 /** The runs of the schedule with one name, through all its versions. */
 export class Runs {
   readonly #name: string;
@@ -97,12 +92,15 @@ export class Runs {
   readonly #waiting = new Map<string, CheckResult>();
   readonly #unfinished = new Set<Promise<void>>();
   #lease: { readonly of: string; readonly shared: SharedLease } | undefined;
-  #kept: KeptLease | undefined;
+  readonly #drain: RepairDrain;
+  /** The lease of a repair that has rebooted the machine. */
+  #kept: KeptShare | undefined;
   /** What was published last under the kept lease. */
   #keptResults: readonly CheckResult[] | undefined;
   #isRecovered = false;
   #last: RunState | undefined;
-  #awaitsBoot = false;
+  /** Present if a run is due when the boot has finished. */
+  #afterBoot: { looksOnly: boolean } | undefined;
 
   /** Starts the recovery of the repairs that an earlier session left unfinished. */
   constructor(name: string, host: RunsHost, listener: RunsListener) {
@@ -113,19 +111,26 @@ export class Runs {
     for (const { check, found } of interrupted) this.#acting.set(check.name, found);
     const rebooted = interrupted.find(({ check, hasRebooted }) => hasRebooted && check.recheckMs);
     const lease = host.leases.keep(name, rebooted?.check.name);
-    if (lease !== undefined) {
-      const shared = new SharedLease(host.leases);
-      this.#kept = { lease, shared, end: shared.keep(lease) };
-    }
+    const shared = new SharedLease(host.leases);
+    this.#kept = lease && shared.keep(lease);
+    this.#drain = new RepairDrain(name, host, () => this.#decided(), () => {
+      const held = lease ??
+        host.leases.restored.find(({ schedule, slot }) => schedule === name && slot !== undefined);
+      return held && shared.keep(held);
+    });
     this.#track(
-      recoverRepairs(host, name, host.signal, lease).then((isRecovered) => {
-        this.#isRecovered = isRecovered;
-        this.reviewLease();
-        for (const { check } of interrupted) this.#acting.delete(check.name);
-        // An upgrade may have restarted the daemon before the checks that depend on it have run.
-        const hasUpgraded = interrupted.some(({ check }) => installsUpdates(check));
-        if (this.#kept || hasUpgraded || interrupted.length > 0 && this.#last) listener.undecided();
-      }),
+      recoverRepairs(host, name, host.signal, lease ?? this.#drain.kept?.lease).then(
+        (isRecovered) => {
+          this.#isRecovered = isRecovered;
+          this.reviewLease();
+          for (const { check } of interrupted) this.#acting.delete(check.name);
+          // An upgrade may have restarted the daemon before the checks that depend on it have run.
+          const hasUpgraded = interrupted.some(({ check }) => installsUpdates(check));
+          if (this.#kept || hasUpgraded || interrupted.length > 0 && this.#last) {
+            listener.undecided();
+          } else if (this.#drain.isChanging) listener.undecided(true);
+        },
+      ),
     );
   }
 
@@ -139,6 +144,7 @@ export class Runs {
    * epoch or target has changed.
    */
   reviewLease(results = this.#keptResults): void {
+    this.#drain.review();
     if (this.#kept === undefined || !this.#isRecovered) return;
     const { lease: { epoch, rebootedBy }, end } = this.#kept;
     const { applies, catalog, isAccepted } = this.#host;
@@ -154,7 +160,8 @@ export class Runs {
 
   /** A new user of this node's lease for a schedule. */
   leaseUser(schedule: Schedule): LeaseUser {
-    if (this.#kept?.lease.epoch === schedule.epoch) return this.#kept.shared.user(schedule);
+    const kept = this.#kept ?? this.#drain.kept;
+    if (kept?.lease.epoch === schedule.epoch) return kept.shared.user(schedule);
     const of = `${schedule.entry.hash} ${schedule.epoch}`;
     if (this.#lease?.of !== of) this.#lease = { of, shared: new SharedLease(this.#host.leases) };
     return this.#lease.shared.user(schedule);
@@ -166,9 +173,26 @@ export class Runs {
    */
   start(
     schedule: Schedule,
-    lease: LeaseUser = this.leaseUser(schedule),
+    { lease = this.leaseUser(schedule), looksOnly = false }: RunOptions = {},
   ): Promise<ScheduleRan | undefined> {
-    return new Promise((resolve) => this.#track(this.#run(schedule, lease, resolve)));
+    return new Promise((resolve) =>
+      this.#track(this.#run(schedule, { lease, looksOnly }, resolve))
+    );
+  }
+
+  /** Whether this node could not drain itself for a repair now. */
+  isDrainRefused(schedule: Schedule): Promise<boolean> {
+    return this.#drain.isRefused(schedule);
+  }
+
+  /** The newest results, unless a check or a repair is still to decide one. */
+  #decided(): CheckResult[] | undefined {
+    if (!this.#isRecovered || this.#undecided.size > 0) return undefined;
+    if (!this.#host.applies(this.#name)) return [];
+    const all = this.#last?.isPublished ? [...this.#last.latest.values()] : undefined;
+    return all?.some(({ state }) => state === "pending")
+      ? undefined
+      : all?.map(({ result }) => result);
   }
 
   #track(work: Promise<void>): void {
@@ -178,7 +202,7 @@ export class Runs {
 
   async #run(
     schedule: Schedule,
-    lease: LeaseUser,
+    { lease, looksOnly }: Required<RunOptions>,
     onPublished: (ran?: ScheduleRan) => void,
   ): Promise<void> {
     const { boot, catalog, clock, repairs, signal, timers } = this.#host;
@@ -190,9 +214,9 @@ export class Runs {
     const blocked = withDependents(schedule.definition.checks, this.#acting);
     for (const result of blocked.values()) pending(result);
     const checks = schedule.definition.checks.filter(({ name }) => !blocked.has(name))
-      .map((check) => this.#undecided.has(check.name) ? withoutAction(check) : check);
+      .map((check) => looksOnly || this.#undecided.has(check.name) ? withoutAction(check) : check);
     const open = new Set(checks.map(({ name }) => name));
-    const own = open.difference(this.#undecided);
+    const own = looksOnly ? new Set<string>() : open.difference(this.#undecided);
     for (const name of own) this.#undecided.add(name);
     const inRepair = new Map<string, CheckResult>();
     let disarm: (() => void) | undefined;
@@ -219,6 +243,7 @@ export class Runs {
     await new ScheduledRun(schedule, this.#host, {
       checks,
       lease,
+      drain: this.#drain,
       isBooting,
       hasSucceeded: (name) => isSuccess(latest.get(name)!.result.outcome),
       onRepair,
@@ -249,7 +274,7 @@ export class Runs {
         if (!own.has(check) && !isSuccess(outcome)) held = latest.get(check)?.held;
         const wait = isSuccess(outcome) ? undefined : this.#waiting.get(check)?.action;
         latest.set(check, { result: wait ? { ...result, action: wait } : result, state, held });
-        if (state === "pending") this.#runAfterBoot();
+        if (state === "pending") this.#runAfterBoot(looksOnly);
         if (round.isPublished) disarm ??= timers.after(0, publish);
       },
     }).run(signal);
@@ -258,8 +283,9 @@ export class Runs {
     const last = this.#last!;
     const leavesChecks = round !== last && (latest !== last.latest || this.#hasOrphans(latest));
     if (leavesChecks || last.isEarly && rerunsAfterRepair(last.schedule)) {
-      this.#listener.undecided();
+      this.#listener.undecided(looksOnly);
     }
+    this.#drain.review();
   }
 
   #begin(schedule: Schedule): RunState {
@@ -277,9 +303,10 @@ export class Runs {
       .some(([name, { state }]) => state === "pending" && !this.#undecided.has(name));
   }
 
-  #runAfterBoot(): void {
-    if (!this.#awaitsBoot) void this.#host.boot.finished.then(() => this.#listener.undecided());
-    this.#awaitsBoot = true;
+  #runAfterBoot(looksOnly: boolean): void {
+    if (this.#afterBoot) return void (this.#afterBoot.looksOnly &&= looksOnly);
+    const due = this.#afterBoot = { looksOnly };
+    void this.#host.boot.finished.then(() => this.#listener.undecided(due.looksOnly));
   }
 
   /** Publishes the newest results. While the last run is still checking, late results wait for it. */
@@ -346,7 +373,7 @@ function withDependents(
 }
 
 /** Returns a copy of the check without its action. */
-export function withoutAction(
+function withoutAction(
   { action: _, serial: _serial, detach: _detach, ...check }: Check,
 ): Check {
   return check;

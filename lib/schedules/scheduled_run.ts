@@ -17,8 +17,9 @@ import { BOOT_HOLD } from "./boot.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
 import type { Lease, Leases } from "./leases.ts";
 import { haltedHold, type RepairHold, type RepairLog, type RunningRepair } from "./repair_log.ts";
+import type { RepairDrain } from "./repair_drain.ts";
 import type { LeaseUser } from "./shared_lease.ts";
-import { repairMs } from "./timing.ts";
+import { guardMs, repairMs } from "./timing.ts";
 
 /** A run, as the audit log and the node's policy see it. */
 export interface RunSubject
@@ -58,6 +59,7 @@ export interface RunPlan {
   readonly checks: readonly Check[];
   /** The run's share of the node's lease; the run ends it. */
   readonly lease: LeaseUser;
+  readonly drain: Pick<RepairDrain, "begin" | "starting">;
   /** Whether the machine was booting when the run began. */
   readonly isBooting: boolean;
   /** Whether a check that this run has decided has succeeded in its newest run. */
@@ -79,6 +81,8 @@ export class ScheduledRun {
   readonly #plan: RunPlan;
   readonly #subject: RunSubject;
   readonly #held = new Map<string, HeldRepair["why"]>();
+  /** The checks that have found only a warning. */
+  readonly #warned = new Set<string>();
   /** The repairs that have started and not ended, by check. */
   readonly #running = new Map<string, RunningRepair>();
 
@@ -116,7 +120,10 @@ export class ScheduledRun {
       mode: "repair",
       signal,
       schedule: this.#schedule.name,
-      onRepair,
+      onRepair: (found) => {
+        if (found.outcome.status === "warning") this.#warned.add(found.check);
+        onRepair(found);
+      },
       onWait: (_, what, found) => what !== undefined && onWait(found),
       hold: (check) => this.#hold(check),
       journal: {
@@ -143,8 +150,10 @@ export class ScheduledRun {
     if (broken !== undefined) {
       return `held: it depends on ${JSON.stringify(broken)}, which has failed meanwhile`;
     }
-    // A halt or a silence may arrive while the arbiters are asked.
-    const hold = this.#localHold(check) ?? await this.#leaseHold(check) ?? this.#localHold(check);
+    const { drain, lease } = this.#plan;
+    // A halt or a silence may arrive while the arbiters are asked, and during the drain.
+    const hold = this.#localHold(check) ?? await this.#leaseHold(check) ?? this.#localHold(check) ??
+      await drain.begin(this.#schedule, lease) ?? this.#localHold(check);
     if (hold === undefined) return undefined;
     this.#held.set(check.name, hold.why);
     return `held: ${hold.reason}`;
@@ -163,12 +172,13 @@ export class ScheduledRun {
     if (this.#plan.isBooting) return BOOT_HOLD;
     const haltedBy = catalog.get(schedule.name)?.haltedBy;
     return externalHold(schedule, name) ?? (haltedBy && haltedHold(schedule, haltedBy)) ??
-      repairs.findHold(schedule, name);
+      repairs.findHold(schedule, name, this.#warned.has(name));
   }
 
   #leaseHold(check: Check): Promise<RepairHold | undefined> | undefined {
-    const { arbiters } = this.#schedule.definition.brakes;
-    return arbiters.length === 0 ? undefined : this.#plan.lease.cover(repairMs(check));
+    const { brakes, guard } = this.#schedule.definition;
+    if (brakes.arbiters.length === 0) return undefined;
+    return this.#plan.lease.cover(repairMs(check) + guardMs(guard));
   }
 
   async #starting(check: Check, found: CheckResult): Promise<void> {
@@ -187,6 +197,8 @@ export class ScheduledRun {
     if (lease && !leases.covers(lease, repairMs(check))) {
       throw new HostError("not started: the lease would end before the repair; the disk is slow");
     }
+    const unrecorded = await this.#plan.drain.starting(this.#schedule);
+    if (unrecorded !== undefined) throw new HostError(`not started: ${unrecorded}`);
     publish({
       type: "repair_started",
       schedule: repair.schedule,
@@ -257,18 +269,27 @@ function withOutput(check: Check): Check {
 
 function endRepair(
   host: RunHost,
-  { schedule, check, runId, index }: RunningRepair,
+  { schedule, check, runId, index, found }: RunningRepair,
   result: CheckResult,
   leases: readonly Lease[],
 ): void {
-  if (hasFailed(check, result)) { for (const lease of leases) host.leases.fail(lease); }
+  if (hasFailed(check, found, result)) { for (const lease of leases) host.leases.fail(lease); }
   host.repairs.recordEnd(schedule, result);
   if (check.detach) void host.detached?.remove(detachedId(runId, index));
   host.publish({ type: "repair_ended", schedule, check: check.name, result });
 }
 
-/** Without a recheck, an action that exits with 0 has not failed. */
-function hasFailed({ recheckMs = 0 }: Check, { outcome, action }: CheckResult): boolean {
+/**
+ * An action that exits with 0 has not failed without a recheck, nor if a check that can be critical
+ * had only a warning before and after it.
+ */
+function hasFailed(
+  { recheckMs = 0, severity }: Check,
+  found: CheckResult,
+  { outcome, action }: CheckResult,
+): boolean {
   if (isSuccess(outcome) || action === undefined || action.end.type === "refused") return false;
-  return recheckMs > 0 || action.end.type !== "exited" || action.end.code !== 0;
+  const isWarning = severity !== "warning" &&
+    [found.outcome, outcome].every(({ status }) => status === "warning");
+  return recheckMs > 0 && !isWarning || action.end.type !== "exited" || action.end.code !== 0;
 }

@@ -33,6 +33,7 @@ import type { Catalog, CatalogChange, Schedule } from "./catalog.ts";
 import { CONTROLS, decodeControl, DEFINITIONS, hasNamedArbiters } from "./definition.ts";
 import { Leases } from "./leases.ts";
 import { type RepairHold, RepairLog } from "./repair_log.ts";
+import type { HealthSource, ServiceLock } from "./repair_drain.ts";
 import { Rosters } from "./rosters.ts";
 import type { RunHost, RunSubject } from "./scheduled_run.ts";
 import { Seats } from "./seats.ts";
@@ -71,6 +72,7 @@ export interface SchedulesOptions
     Pick<BootOptions, "bootId"> {
   readonly catalog: Catalog;
   readonly boot: Boot;
+  readonly service: ServiceLock;
   readonly members: ScheduleMembers;
   readonly publish: (event: ScheduleEvent | Edited) => void;
   readonly replication: Pick<Replication, "map" | "synced">;
@@ -108,7 +110,7 @@ export class Schedules implements ScheduleView {
   /** The schedules that applied to this node when they were last compared with it. */
   readonly #applying = new Set<string>();
   #verdicts = new WeakMap<Entry, ReturnType<Trust["judgeEntry"]>>();
-  #stopping = false;
+  readonly #stopping = new AbortController();
 
   /** Plans the runs of the stored schedules. Raises `StoreError` and `WireError`. */
   constructor(options: SchedulesOptions) {
@@ -139,7 +141,11 @@ export class Schedules implements ScheduleView {
       leases,
       repairs,
       signal: this.#kill.signal,
-      active: (name) => this.#stopping || !this.#applying.has(name) ? undefined : catalog.get(name),
+      stopping: this.#stopping.signal,
+      health: (name) => this.health(name),
+      whyNotRun: (name) => this.whyNotRun(name),
+      active: (name) =>
+        this.#stopping.signal.aborted || !this.#applying.has(name) ? undefined : catalog.get(name),
       applies: (name) => this.#applying.has(name),
       spreadMs: () => SPREAD_PER_MEMBER_MS * members.scheduling().length,
       refusalReason: ({ entry }) => this.#verdict(entry).refusal?.reason,
@@ -157,7 +163,7 @@ export class Schedules implements ScheduleView {
     }
     // After this turn, so that all subscribers get the ends of interrupted repairs.
     const unfinished = [...repairs.interrupted, ...leases.restored].map((each) => each.schedule);
-    const names = [...this.#applying, ...unfinished];
+    const names = [...this.#applying, ...unfinished].concat(options.service.drain?.schedule ?? []);
     const start = (name: string) =>
       this.#planner(name).update(boot.awaitsRun(name) ? "changed" : undefined);
     if (names.length > 0) timers.after(0, () => names.forEach(start));
@@ -224,6 +230,19 @@ export class Schedules implements ScheduleView {
     return healthProblem(results, schedule.definition.checks);
   }
 
+  /** A schedule as the measure of whether members serve. */
+  health(schedule: string): HealthSource {
+    const target = this.#catalog.get(schedule)?.definition.target;
+    return { schedule, target, check: () => this.checkHealth(schedule) };
+  }
+
+  /** To be called when the drain of this node has changed: a schedule may keep its lease for it. */
+  drainChanged(): void {
+    const schedule = this.#options.service.drain?.schedule;
+    if (schedule !== undefined) this.#planner(schedule);
+    for (const planner of this.#planners.values()) planner.reviewLease();
+  }
+
   /** Returns the age from which a member's last run of a schedule counts as overdue. */
   overdueAfterMs(name: string): number {
     const schedule = this.#catalog.get(name);
@@ -252,7 +271,7 @@ export class Schedules implements ScheduleView {
    * `STATE_GRACE_MS` later the wait ends. Close the runner first, so that detached actions go on.
    */
   async stop(graceMs: number): Promise<void> {
-    this.#stopping = true;
+    this.#stopping.abort();
     this.#timers.after(graceMs, () => this.#kill.abort("this node is stopping"));
     const idle = Promise.all(Array.from(this.#planners.values(), (planner) => planner.idle));
     await within(idle, graceMs + STATE_GRACE_MS, this.#timers);
@@ -370,9 +389,13 @@ export class Schedules implements ScheduleView {
     return { ...context, audit: this.#audited.once(context.audit, schedule, entry.hash) };
   }
 
-  #externalHold({ name, entry }: Schedule, check: string): RepairHold | undefined {
-    const { clock, holdsRepairs, members, replication } = this.#options;
-    if (holdsRepairs(name, check)) return { why: "silence", reason: "a silence holds repairs" };
+  #externalHold({ name, entry, definition }: Schedule, check: string): RepairHold | undefined {
+    const { clock, holdsRepairs, members, replication, service } = this.#options;
+    // A schedule with a guard waits for the lock of the service instead.
+    const isDrained = service.drain?.isChanging && definition.guard === undefined;
+    if (isDrained || holdsRepairs(name, check)) {
+      return { why: "silence", reason: "a silence holds repairs" };
+    }
     if (members.mayBeMoved() && !this.#fresh.has(entry)) {
       const reason = "the schedule may be of another cluster: this node has another key or label " +
         "than its state, and has reached none of its peers";

@@ -28,15 +28,18 @@ export class SharedLease {
         return this.#lastCall = this.#lastCall.then(call);
       },
       lease: () => this.#lease,
+      keep: () => this.#lease && this.keep(this.#lease),
       end: () => this.#end(user),
     };
     return user;
   }
 
-  /** Starts with a lease of an earlier session, which counts as a user until the result is called. */
-  keep(lease: Lease): () => void {
-    this.#users.add(this.#lease = lease);
-    return () => this.#end(lease);
+  /** Keeps the present lease, or one of an earlier session, until the share is ended. */
+  keep(lease: Lease): KeptShare {
+    const share: KeptShare = { lease, shared: this, end: () => this.#end(share) };
+    this.#lease = lease;
+    this.#users.add(share);
+    return share;
   }
 
   #end(user: object): void {
@@ -54,6 +57,14 @@ export class SharedLease {
   }
 }
 
+/** A share in a `SharedLease` that outlasts the runs. */
+export interface KeptShare {
+  readonly lease: Lease;
+  readonly shared: SharedLease;
+  /** Releases the lease if no other user is left. */
+  readonly end: () => void;
+}
+
 /** The share of one run in a `SharedLease`. */
 export interface LeaseUser {
   /**
@@ -63,6 +74,8 @@ export interface LeaseUser {
   cover(repairMs: number): Promise<RepairHold | undefined>;
   /** The lease, once a user has got it. */
   lease(): Lease | undefined;
+  /** Keeps the lease beyond the end of this user; undefined if there is none. */
+  keep(): KeptShare | undefined;
   /** Releases the lease if no other user is left. */
   end(): void;
 }

@@ -1,6 +1,6 @@
 /**
- * Replaces the arbiters of a schedule that have been missing for long, and gives a seat back to one
- * that has lost its state. Any arbiter may do so at any time, in four steps:
+ * Replaces the arbiters of a schedule that retire or have been missing for long, and gives a seat back
+ * to one that has lost its state. Any arbiter may do so at any time, in four steps:
  *
  * 1. _Seal._ A majority of the roster durably stops granting leases, and returns its lease tables.
  * 2. _Copy._ A majority of the next roster stores the merge of these tables.
@@ -80,6 +80,8 @@ export interface SuccessionOptions extends Runtime {
   readonly members: ArbiterMembers;
   /** Whether a member is alive or suspect. */
   readonly isUp: (name: string) => boolean;
+  /** Whether a member is forgotten. One that retires is so before it stops, and votes until then. */
+  readonly isForgotten: (name: string) => boolean;
   readonly calls: PeerCalls;
 }
 
@@ -175,16 +177,17 @@ export class Succession {
 
   /** Chooses the members of the next roster. `canVote`: whether a member can take a seat now. */
   #choose(schedule: Schedule, watch: Watch, canVote: (name: string) => boolean): string[] {
-    const { clock, members, rosters } = this.#options;
+    const { clock, isForgotten, members, rosters } = this.#options;
     const names = seatNames(rosters.current(schedule).seats);
     if (hasNamedArbiters(schedule.definition)) return names;
-    const known = names.flatMap((name) => members.member(name) ?? []);
+    const known = names.filter((name) => !isForgotten(name))
+      .flatMap((name) => members.member(name) ?? []);
     const kept = known.filter(({ name }) =>
       clock.nowMs() - (watch.missingSinceMs.get(name) ?? Infinity) < REPLACE_AFTER_MS
     ).sort((a, b) => Number(canVote(b.name)) - Number(canVote(a.name)));
     // A full roster needs no list of all members.
     if (kept.length === ARBITERS_MAX && !kept.some(({ ephemeral }) => ephemeral)) return names;
-    const others = this.#candidates().filter(({ name }) => canVote(name));
+    const others = this.#candidates().filter(({ name }) => canVote(name) && !isForgotten(name));
     const chosen = chooseArbiters(schedule.name, others, kept);
     // One arbiter is worse than two and a third that may return.
     const isWorse = chosen.length === 1 &&

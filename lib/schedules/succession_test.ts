@@ -21,6 +21,7 @@ async function cluster(names, { named = false } = {}) {
     time,
     known: [...names],
     down: "",
+    retiring: "",
     roster: { id: "l/0", lineage: "l", generation: 0, seats },
     /** The failed repairs in each member's lease table. */
     failed: { a: ["x"], b: ["x"] },
@@ -46,6 +47,7 @@ async function cluster(names, { named = false } = {}) {
     const shared = { self, catalog: { get: () => schedule }, rosters, members, isUp, random };
     return new Succession({
       ...shared,
+      isForgotten: (name) => world.retiring.includes(name),
       seats: new Seats({ ...shared, records: new MemoryRecords().open }),
       arbiter: {
         leaseTable: () => ({ leases: [], failed: world.failed[self] ?? [] }),
@@ -65,7 +67,7 @@ async function cluster(names, { named = false } = {}) {
 Deno.test("the arbiters follow the fleet, and their successors know the failed repairs", async () => {
   const LONG = REPLACE_AFTER_MS + 30_000;
   for (
-    const { names, named, down = "", forgotten, ms = 30_000, arbiters } of [
+    const { names, named, down = "", retiring = "", forgotten, ms = 30_000, arbiters } of [
       { names: "abcd", arbiters: "abc" },
       { names: "abcde", arbiters: "abcde" },
       { names: "abcde", named: true, arbiters: "abc" },
@@ -74,11 +76,18 @@ Deno.test("the arbiters follow the fleet, and their successors know the failed r
       { names: "abcd", down: "c", forgotten: "c", arbiters: "abd" },
       { names: "abcd", named: true, down: "c", forgotten: "c", ms: LONG, arbiters: "abc" },
       { names: "abc", down: "c", ms: LONG, arbiters: "abc" },
+      { names: "abcd", retiring: "c", arbiters: "abd" },
+      { names: "abcd", retiring: "ab", arbiters: "c" },
+      { names: "abc", retiring: "abc", arbiters: "abc" },
       { names: "abcd", down: "bc", ms: LONG, arbiters: "abc" },
     ]
   ) {
     const world = await cluster(names, { named });
-    Object.assign(world, { down, known: world.known.filter((name) => name !== forgotten) });
+    Object.assign(world, {
+      down,
+      retiring,
+      known: world.known.filter((name) => name !== forgotten),
+    });
     await world.time.pass(ms);
     assertEquals(world.arbiters(), arbiters, JSON.stringify({ names, named, down, forgotten, ms }));
     for (const { name, stateId } of world.roster.seats) {

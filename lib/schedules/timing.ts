@@ -3,6 +3,7 @@
  * @module
  */
 import type { Check } from "../model/check.ts";
+import type { Guard } from "../model/guard.ts";
 import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
 import type { Timing } from "../status/schedule_model.ts";
 import { cronTimes } from "./cron.ts";
@@ -94,4 +95,9 @@ export function repairMs(check: Check): number {
 /** The time that the slowest check may take with its repair. */
 export function runMs(checks: readonly Check[]): number {
   return checks.reduce((most, check) => Math.max(most, probeMs(check) + repairMs(check)), 0);
+}
+
+/** The time that a drain adds to a repair: before it, until the member has passed, and after that. */
+export function guardMs(guard: Guard | undefined): number {
+  return guard === undefined ? 0 : 2 * (guard.drainMs ?? 0) + guard.timeoutMs;
 }

@@ -116,8 +116,9 @@ export function definitionForMember(
 ): Definition | undefined {
   const { present, stage } = versions;
   if (!stage?.nodes.includes(node)) return present && sharedDefinition(versions);
-  const { checks, timing, target } = stage.definition;
-  return { ...sharedDefinition(versions), checks, timing, target };
+  const { checks, timing, target, guard } = stage.definition;
+  const { guard: _, ...shared } = sharedDefinition(versions);
+  return { ...shared, checks, timing, target, ...(guard && { guard }) };
 }
 
 /** Encodes the versions; without `previous` if that does not fit. Raises `UsageError`. */

@@ -1,5 +1,5 @@
 /**
- * The members that a roll-out has drained: a replicated map by member, which each member writes itself.
+ * The members that a roll-out or a schedule has drained: a replicated map by member, which each member writes itself.
  * It is no silence, since a daemon cannot sign one.
  *
  * A drain holds alerts only while the member changes, and for a time that the member states. Each node
@@ -25,24 +25,19 @@ import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
 import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Clock } from "../runtime/runtime.ts";
+import type { StoredDrain } from "../schedules/repair_drain.ts";
 import type { Drain } from "../status/fleet_model.ts";
+import { SCHEDULE_NAME } from "../status/schedule_codec.ts";
 
 /** The limit of a changing drain whose member states none. */
 const LIMIT_DEFAULT_MS = 3_600_000;
-
-/** A drain as its member stores it. */
-export interface StoredDrain extends Drain {
-  /** Set until the time of `-drain` is over: the change has not started. */
-  readonly isWaiting?: boolean;
-  /** With `isChanging`: the longest time until the member replaces or ends this version of its drain. */
-  readonly limitMs?: number;
-}
 
 const DRAIN = row<StoredDrain>({
   isChanging: boolean,
   failure: optional(text({ max: REASON_MAX_BYTES })),
   isWaiting: optional(boolean),
   limitMs: optional(count()),
+  schedule: optional(SCHEDULE_NAME),
 });
 
 /** When this node got the version of a drain that has this hash, by its own wall clock. */

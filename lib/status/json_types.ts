@@ -156,7 +156,7 @@ export interface RolloutRecord {
   readonly stopped: boolean;
   /** True if it stopped because it was paused. */
   readonly paused?: true;
-  /** Present if it stopped since the next stage would take down the last healthy node. */
+  /** Present if it stopped since a changed node is no longer healthy, or to keep the last healthy one. */
   readonly objection?: string;
 }
 

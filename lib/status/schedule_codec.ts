@@ -18,6 +18,7 @@ import {
   text,
 } from "../base/msgpack_codec.ts";
 import { AMOUNT } from "../model/amount.ts";
+import { GUARD } from "../model/guard.ts";
 import { TARGET } from "../model/target.ts";
 import type { Brakes, ScheduleSettings, Timing } from "./schedule_model.ts";
 
@@ -89,6 +90,7 @@ export const SETTINGS_FIELDS: Fields<ScheduleSettings> = {
   brakes: BRAKES,
   alertAfter: between(1, SCHEDULE_COUNT_MAX),
   alertWhen: optional(AMOUNT),
+  guard: optional(GUARD),
 };
 
 /** Whether members must ask arbiters before they repair. */

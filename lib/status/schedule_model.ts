@@ -4,6 +4,7 @@
  */
 import type { Amount } from "../model/amount.ts";
 import { type CheckResult, isSuccess, type Severity } from "../model/check.ts";
+import type { Guard } from "../model/guard.ts";
 import type { Author } from "../model/sender.ts";
 import type { Target, TargetedMember } from "../model/target.ts";
 
@@ -34,6 +35,8 @@ export interface ScheduleSettings {
   readonly alertAfter: number;
   /** Members on which a check must fail before it alerts. Default: one. */
   readonly alertWhen?: Amount;
+  /** Present if a member drains itself for its repairs. */
+  readonly guard?: Guard;
 }
 
 /** One check of a schedule, in short. */

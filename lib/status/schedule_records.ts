@@ -38,6 +38,12 @@ export interface ScheduleRecord {
   readonly missing_arbiters?: readonly string[];
   /** The members whose failed repairs have halted all repairs. */
   readonly halted_by?: readonly string[];
+  /** How long a member is drained before its repairs; absent if it is not drained. */
+  readonly drain_ms?: Integer;
+  /** With `drain_ms`: the schedule that a member must pass before its drain ends. */
+  readonly healthy?: string;
+  /** The time that it has for that. */
+  readonly healthy_timeout_ms?: Integer;
   /** The failing runs in a row before a check alerts. */
   readonly alert_after: Integer;
   /** The members on which a check must fail before it alerts: `2` or `10%`. */
@@ -154,7 +160,7 @@ export function amountText(amount: Amount): string {
 
 /** The record of a schedule. */
 export function scheduleRecord(schedule: ScheduleInfo): ScheduleRecord {
-  const { timing, brakes, alertWhen, nextRunAtMs } = schedule;
+  const { timing, brakes, guard, alertWhen, nextRunAtMs } = schedule;
   return withOldNames<ScheduleRecord>("Schedule", {
     name: schedule.name,
     version: schedule.version.counter,
@@ -172,6 +178,9 @@ export function scheduleRecord(schedule: ScheduleInfo): ScheduleRecord {
     arbiters_named: schedule.arbitersNamed || undefined,
     missing_arbiters: schedule.missingArbiters,
     halted_by: schedule.haltedBy,
+    drain_ms: guard?.drainMs,
+    healthy: guard?.schedule,
+    healthy_timeout_ms: guard?.timeoutMs,
     alert_after: schedule.alertAfter,
     alert_when: alertWhen && amountText(alertWhen),
     unmatched: schedule.unmatched || undefined,

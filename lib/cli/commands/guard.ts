@@ -1,8 +1,9 @@
 /**
- * The flags `-healthy` and `-drain` of the commands that send a batch.
+ * The flags `-healthy` and `-drain` of the commands that send a batch, and of schedules.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
+import { firstReleaseWith, supports } from "../../base/features.ts";
 import { CHECKS_MAX } from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
 import type { Check } from "../../model/check.ts";
@@ -10,11 +11,16 @@ import { type Guard, HEALTHY_TIMEOUT_MS } from "../../model/guard.ts";
 import type { Target } from "../../model/target.ts";
 import { isTargeted } from "../../status/member_selection.ts";
 import { foldNames } from "../../status/name_list.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
+import type { ScheduleInfo, ScheduleSettings } from "../../status/schedule_model.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 
 /** A member adds up to two results of its own to its report. */
 const GUARDED_CHECKS_MAX = CHECKS_MAX - 2;
+
+/** A schedule that `-healthy` may name: one of the cluster, or of the same file. */
+type HealthSchedule = Pick<ScheduleInfo, "name" | "target"> & { readonly paused?: boolean };
 
 /** The guard that the flags ask for. Raises `UsageError` if a member could never pass it. */
 export async function guardFor(
@@ -23,11 +29,44 @@ export async function guardFor(
   target: Target,
 ): Promise<Guard> {
   const { healthy: schedule = "", healthyTimeoutMs, drainMs } = context.settings;
-  const refuse = (why: string) => new UsageError(`flag -healthy: ${printable(why)}`);
   if (checks.length > GUARDED_CHECKS_MAX) {
     throw refuse(`${checks.length} checks; maximum ${GUARDED_CHECKS_MAX}: split the file`);
   }
-  const info = (await apiOf(context).schedules()).find(({ name }) => name === schedule);
+  const api = apiOf(context);
+  requireWatched(schedule, target, await api.schedules(), await api.members());
+  const timeoutMs = healthyTimeoutMs ?? HEALTHY_TIMEOUT_MS;
+  return { schedule, timeoutMs, ...(drainMs !== undefined && { drainMs }) };
+}
+
+/** Raises `UsageError` if a member could never drain for the repairs of a schedule. */
+export function checkScheduleGuard(
+  { name, target, guard }: ScheduleSettings & Pick<ScheduleInfo, "name">,
+  schedules: readonly HealthSchedule[],
+  members: readonly MemberInfo[],
+): void {
+  if (guard === undefined) return;
+  if (guard.schedule !== name) requireWatched(guard.schedule, target, schedules, members);
+  // Any member may become an arbiter, and a member that refuses a version goes on with the one before.
+  const tooOld = members.filter((member) =>
+    member.runsGossipcheck && member.state !== "left" && supports(member, "calls") &&
+    !supports(member, "drained_repairs")
+  );
+  if (tooOld.length === 0) return;
+  const names = printable(foldNames(tooOld.map(({ name }) => name)).join(", "));
+  const needed = firstReleaseWith("drained_repairs");
+  throw new UsageError(
+    `flag -drain: a schedule needs gossipcheckd ${needed} or later for it: upgrade ${names}`,
+  );
+}
+
+/** Raises `UsageError` unless a schedule runs on all members of a target. */
+function requireWatched(
+  schedule: string,
+  target: Target,
+  schedules: readonly HealthSchedule[],
+  members: readonly MemberInfo[],
+): void {
+  const info = schedules.find(({ name }) => name === schedule);
   if (info === undefined) {
     throw refuse(
       `there is no schedule ${JSON.stringify(schedule)}: "gcheck schedule list" shows all`,
@@ -36,7 +75,7 @@ export async function guardFor(
   if (info.paused) {
     throw refuse(`schedule ${schedule} is paused: run "gcheck schedule resume ${schedule}"`);
   }
-  const unwatched = (await apiOf(context).members()).filter((member) =>
+  const unwatched = members.filter((member) =>
     member.runsGossipcheck && member.state !== "left" && isTargeted(member, target) &&
     !isTargeted(member, info.target)
   );
@@ -44,6 +83,8 @@ export async function guardFor(
     const names = foldNames(unwatched.map(({ name }) => name)).join(", ");
     throw refuse(`schedule ${schedule} does not run on ${names}: leave them out with -target`);
   }
-  const timeoutMs = healthyTimeoutMs ?? HEALTHY_TIMEOUT_MS;
-  return { schedule, timeoutMs, ...(drainMs !== undefined && { drainMs }) };
+}
+
+function refuse(why: string): UsageError {
+  return new UsageError(`flag -healthy: ${printable(why)}`);
 }

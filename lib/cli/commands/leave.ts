@@ -26,6 +26,7 @@ import {
   requireRoot,
   requireSystemd,
 } from "./host_service.ts";
+import { handOverSeats } from "./seat_handover.ts";
 
 /** Returns the exit status: 3 if no other member was told. Raises `UsageError` and `HostError`. */
 export async function leave(context: CommandContext): Promise<number> {
@@ -70,9 +71,9 @@ export async function leave(context: CommandContext): Promise<number> {
 /** Tells the members to forget this node. Resolves with whether one has that, or none needs it. */
 async function announce(context: CommandContext): Promise<boolean> {
   const signer = await signerOf(context);
-  const schedules = await apiOf(context).schedules();
   const members = await apiOf(context).members();
-  const { name: key } = members.find(({ self }) => self)!;
+  const own = members.find(({ self }) => self)!;
+  const { name: key } = own;
   const atMs = Math.floor(context.clock.wallMs());
   const value = encodeMessage(FORGET_RECORD, { atMs, user: context.user(), leaving: true });
   const current = await apiOf(context).entry(FORGOTTEN, key);
@@ -86,7 +87,7 @@ async function announce(context: CommandContext): Promise<boolean> {
   // The receipts would say that the change follows later, but this daemon is about to stop.
   if (others.every(({ state }) => state === "unreached")) return false;
   context.print(receiptsText(`${printable(key)} forgotten`, others, context));
-  for (const schedule of schedules) {
+  for (const schedule of await handOverSeats(context, own)) {
     const missingArbiters = [...schedule.missingArbiters ?? [], key];
     warnOfArbiters(context, { ...schedule, missingArbiters }, { forgotten: [key], members });
   }

@@ -6,7 +6,6 @@ import { UsageError } from "../../base/errors.ts";
 import { ACTION_TIMEOUT_MAX_MS } from "../../base/limits.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { durationBetween, INPUT_FILE } from "../../config/value_kinds.ts";
-import { GUARD_MAX_MS, HEALTHY_TIMEOUT_MS } from "../../model/guard.ts";
 import { AMOUNT, anyText, matching } from "../flag_values.ts";
 import { defineCommand, refuseReportFlags, requireChecks } from "./command.ts";
 import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
@@ -33,28 +32,7 @@ const SENDING = {
     meaning: "Only a random sample of the selected members: N members, or N percent.",
   },
   ...shared("dry-run", "batch-size", "max-failures", "stage-delay"),
-  healthy: {
-    field: "healthy",
-    value: anyText("SCHEDULE"),
-    unset: "none",
-    meaning: "Roll out, by default one member at a time, and end a stage when its members have " +
-      "passed a new run of this schedule. No stage starts that would take down the last healthy " +
-      "member of a target of several.",
-  },
-  "healthy-timeout": {
-    field: "healthyTimeoutMs",
-    value: durationBetween({ least: 1_000, most: GUARD_MAX_MS }),
-    unset: formatDuration(HEALTHY_TIMEOUT_MS),
-    meaning: "With -healthy: a member has failed if it has not passed this long after its change.",
-  },
-  drain: {
-    field: "drainMs",
-    value: durationBetween({ least: 0, most: GUARD_MAX_MS }),
-    unset: "none",
-    meaning: "With -healthy: from this long before its change until it has passed, a member's " +
-      "health routes answer 503, and its schedules neither alert nor repair. A member that fails " +
-      "stays drained, and alerts.",
-  },
+  ...shared("healthy", "healthy-timeout", "drain"),
   ...shared("expires", "no-wait", "quiet", "sign", "v"),
   ...ASKING,
   timeout: {

@@ -76,6 +76,22 @@ export const SCHEDULE_FLAGS = {
     meaning: "The members that enforce -max-repairing and -max-failures; best three or five. " +
       "With auto, up to five members are chosen, and replaced when they are forgotten or stay down.",
   },
+  drain: {
+    ...SHARED_FLAGS.drain,
+    meaning: "From this long before its repairs until it has passed, a member's health routes " +
+      "answer 503. The next member begins when it has been back for as long. One that fails " +
+      "stays drained, and alerts. -max-repairing is then 1 by default.",
+  },
+  healthy: {
+    ...SHARED_FLAGS.healthy,
+    unset: "the schedule itself",
+    meaning: "With -drain: the schedule that a member must pass after its repairs. The last " +
+      "member of a target of several that passes it is not drained.",
+  },
+  "healthy-timeout": {
+    ...SHARED_FLAGS["healthy-timeout"],
+    meaning: "With -drain: a member has failed if it has not passed this long after its repairs.",
+  },
   "alert-after": {
     field: "alertAfter",
     value: COUNT,
@@ -193,7 +209,12 @@ export function checkScheduleFlags(given: Pick<ReadonlySet<string>, "has">): voi
   if (given.has("time-zone") && !given.has("cron")) {
     throw new UsageError("flag -time-zone needs -cron: an interval has no time zone");
   }
-  if (given.has("arbiters") && !given.has("max-repairing") && !given.has("max-failures")) {
+  const needsDrain = ["healthy", "healthy-timeout"].find((flag) => given.has(flag));
+  if (needsDrain !== undefined && !given.has("drain")) {
+    throw new UsageError(`flag -${needsDrain} needs -drain: give both, or leave it out`);
+  }
+  const hasBrake = ["max-repairing", "max-failures", "drain"].some((flag) => given.has(flag));
+  if (given.has("arbiters") && !hasBrake) {
     throw new UsageError("flag -arbiters needs -max-repairing or -max-failures");
   }
 }

@@ -28,11 +28,13 @@ import {
   OUTPUT_FILE,
   VARIABLE_VALUES,
 } from "../../config/value_kinds.ts";
+import { GUARD_MAX_MS, HEALTHY_TIMEOUT_MS } from "../../model/guard.ts";
 import { FORMAT_NAMES } from "../../model/format_names.ts";
 import { limitedPatterns, parseNodePatterns } from "../../model/node_patterns.ts";
 import { parseExpression, withPlainSizes } from "../../model/target_expression.ts";
 import { REPORT_FORMATS } from "../../status/formats/registry.ts";
 import {
+  anyText,
   CLUSTER_NAME,
   FAILURE_LIMIT,
   SERVER_ADDRESS,
@@ -312,6 +314,29 @@ export const SHARED_FLAGS = {
     value: COMMENT,
     unset: "none",
     meaning: "Why a schedule is changed or a silence is made; others see it with your name.",
+  },
+  healthy: {
+    field: "healthy",
+    value: anyText("SCHEDULE"),
+    unset: "none",
+    meaning: "Roll out, by default one member at a time, and end a stage when its members have " +
+      "passed a new run of this schedule. Members that do not pass it go first. No stage starts " +
+      "while a changed member fails it, or that would take down the last healthy member of a " +
+      "target of several.",
+  },
+  "healthy-timeout": {
+    field: "healthyTimeoutMs",
+    value: durationBetween({ least: 1_000, most: GUARD_MAX_MS }),
+    unset: formatDuration(HEALTHY_TIMEOUT_MS),
+    meaning: "With -healthy: a member has failed if it has not passed this long after its change.",
+  },
+  drain: {
+    field: "drainMs",
+    value: durationBetween({ least: 0, most: GUARD_MAX_MS }),
+    unset: "none",
+    meaning: "With -healthy: from this long before its change until it has passed, a member's " +
+      "health routes answer 503, and its schedules neither alert nor repair. The next stage starts " +
+      "when it has been back for as long. A member that fails stays drained, and alerts.",
   },
 } as const satisfies ClientFlagTable;
 

@@ -218,7 +218,7 @@ export function standingLines(
     return [
       ...lines,
       `roll-out stopped to keep a member serving: ${printable(rollout.objection)}`,
-      "repair another member and resume, or use smaller stages",
+      "repair the members that are not healthy and resume, or use smaller stages",
     ];
   }
   if (rollout.paused) {

@@ -4,6 +4,7 @@
  */
 import { SCHEDULE_COUNT_MAX } from "../../../base/limits.ts";
 import type { Check } from "../../../model/check.ts";
+import { HEALTHY_TIMEOUT_MS } from "../../../model/guard.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { inFlag } from "../../../base/flag_errors.ts";
 import { CRON_MAX_BYTES } from "../../../status/schedule_codec.ts";
@@ -18,6 +19,7 @@ import { mistypedCondition, refuseOrWarn, warn } from "../../slips.ts";
 import { timeZoneWarning } from "../../time_zones.ts";
 import { invalidChecks, readChecks } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
+import { checkScheduleGuard } from "../guard.ts";
 import { type Draft, planChange, readCluster, readStored, withSignature } from "./schedule_plan.ts";
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
@@ -29,6 +31,7 @@ export async function addSchedule(context: CommandContext, name: string): Promis
   const signer = await signerOf(context);
   const facts = { ...await readStored(context, name), ...await readCluster(context) };
   checkTarget(context, facts.members);
+  checkScheduleGuard(draft, facts.schedules, facts.members);
   const plan = withSignature(await planChange(context, draft, facts), signer);
   const members = stagedMembers(plan, facts);
   return printChange(context, await carryOut(plan, { members, signer }));
@@ -36,14 +39,14 @@ export async function addSchedule(context: CommandContext, name: string): Promis
 
 /** The schedule of the flags; undefined after its check files had errors. Raises `UsageError`. */
 export async function draftOf(context: CommandContext, name: string): Promise<Draft | undefined> {
-  const settings = settingsOf(context);
+  const settings = settingsOf(context, name);
   const checks = await readChecks(context);
   checks?.forEach(requireSchedulable);
   return checks && { ...settings, name, checks };
 }
 
 /** The settings of the flags, without arbiters. Raises `UsageError`. */
-function settingsOf(context: CommandContext): ScheduleSettings {
+function settingsOf(context: CommandContext, name: string): ScheduleSettings {
   const given = { ...SCHEDULE_DEFAULTS, ...context.settings };
   const { target, maxRepairing, maxRepairs, repairWindowMs, alertWhen } = given;
   const { haltAfter: maxFailures, everyMs, cron = "", timeZone: zone } = given;
@@ -60,15 +63,18 @@ function settingsOf(context: CommandContext): ScheduleSettings {
   }
   const ambiguity = timeZoneWarning(zone);
   if (ambiguity !== undefined) warn(context, `flag -time-zone: ${ambiguity}`);
+  const { drainMs, healthy: schedule = name, healthyTimeoutMs: timeoutMs = HEALTHY_TIMEOUT_MS } =
+    given;
+  const guard = drainMs === undefined ? undefined : { schedule, timeoutMs, drainMs };
   const brakes = {
-    maxRepairing,
+    maxRepairing: maxRepairing ?? (guard && { type: "count", count: 1 } as const),
     maxRepairs,
     repairWindowMs,
     maxFailures,
     arbiters: [],
   };
   const alertAfter = given.alertAfter ?? defaultAlertAfter(timing);
-  return { timing, target, brakes, alertAfter, alertWhen };
+  return { timing, target, brakes, alertAfter, alertWhen, ...(guard && { guard }) };
 }
 
 function requireRuns(timing: Timing & { type: "cron" }, wallMs: number): void {

@@ -1,0 +1,95 @@
+/**
+ * Asks members whether they serve. Each runs the schedule anew, since its last run may be hours old.
+ * @module
+ */
+import { REASON_MAX_BYTES } from "../base/limits.ts";
+import { boolean, optional, record, text } from "../base/msgpack_codec.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
+import type { Peer } from "../batches/types.ts";
+import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { GUARD_SCHEDULE } from "../model/guard.ts";
+import type { Schedules } from "../schedules/schedules.ts";
+import type { Drains } from "../silences/drains.ts";
+
+/** What a member says of itself. It serves if no field is set. */
+export interface Health {
+  /** Set if a roll-out or a schedule is changing it; it then has not run the schedule. */
+  readonly isChanging?: boolean;
+  readonly isDrained?: boolean;
+  /** Why it does not pass the schedule. */
+  readonly problem?: string;
+}
+
+/** The answer of a member, or why there is none. */
+export interface HealthAnswer extends Health {
+  readonly failure?: "down" | "unanswered" | "unsupported";
+}
+
+/** Asks a member for its health by a schedule. */
+export const HEALTH: Method<string, Health> = {
+  name: "rollout.health",
+  request: GUARD_SCHEDULE,
+  response: record<Health>({
+    isChanging: optional(boolean),
+    isDrained: optional(boolean),
+    problem: optional(text({ max: REASON_MAX_BYTES })),
+  }),
+};
+
+/** Asks only whether a member serves: the call of members without `shared_guard`. */
+const IS_HEALTHY: Method<string, boolean> = {
+  name: "rollout.healthy",
+  request: GUARD_SCHEDULE,
+  response: boolean,
+};
+
+/** How long a member has for its run. */
+const ANSWER_MS = 60_000;
+/** The longest wait for a change of another member. */
+export const CHANGE_WAIT_MS: number = 3_600_000;
+
+/** Whether a member passes the schedule and takes requests. */
+export function isServing({ isChanging, isDrained, problem, failure }: HealthAnswer): boolean {
+  return !isChanging && !isDrained && problem === undefined && failure === undefined;
+}
+
+/** Options of `serveHealth`. */
+export interface ServeHealthOptions {
+  readonly calls: PeerCalls;
+  readonly schedules: Pick<Schedules, "checkHealth">;
+  readonly isChanging: () => boolean;
+  readonly isDrained: () => boolean;
+}
+
+/** Answers the questions of other members. */
+export function serveHealth({ calls, schedules, isChanging, isDrained }: ServeHealthOptions): void {
+  const health = async (schedule: string): Promise<Health> => {
+    const problem = isChanging() ? undefined : await schedules.checkHealth(schedule);
+    // Also a change that has begun during the run.
+    if (isChanging()) return { isChanging: true };
+    return {
+      isDrained: isDrained(),
+      ...(problem !== undefined && { problem: truncateUtf8(problem, REASON_MAX_BYTES).text }),
+    };
+  };
+  calls.serve(HEALTH, health);
+  calls.serve(IS_HEALTHY, async (schedule) => isServing(await health(schedule)));
+}
+
+/** Asks one member. One that is down in a drain, as in a reboot, counts as changing. */
+export async function askHealth(
+  { name, state }: Peer,
+  schedule: string,
+  { calls, drains }: { readonly calls: PeerCalls; readonly drains: Pick<Drains, "of"> },
+): Promise<HealthAnswer> {
+  const without = (failure: Required<HealthAnswer>["failure"]): HealthAnswer =>
+    drains.of(name)?.isChanging ? { isChanging: true } : { failure };
+  if (state === "dead" || state === "left") return without("down");
+  const answer = await calls.call(name, HEALTH, schedule, ANSWER_MS);
+  if (answer.ok) return answer.response;
+  if (answer.failure !== "unsupported") return without("unanswered");
+  if (drains.of(name)?.isChanging) return { isChanging: true };
+  const short = await calls.call(name, IS_HEALTHY, schedule, ANSWER_MS);
+  if (short.ok) return short.response ? {} : { problem: "it fails a check, or is drained" };
+  return without(short.failure === "unsupported" ? "unsupported" : "unanswered");
+}

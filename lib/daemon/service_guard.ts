@@ -1,0 +1,157 @@
+/**
+ * Lets one guarded change at a time take this member out of service, and only while another one serves.
+ *
+ * A member first counts as changing, and then asks the others. So of two members that begin together at
+ * least one sees the other, whichever roll-outs or schedules they belong to. It steps back, and tries
+ * again after a random time.
+ * @module
+ */
+import { GossipcheckError } from "../base/errors.ts";
+import { sample } from "../batches/sample.ts";
+import type { Peer, PeerView } from "../batches/types.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { matchesTarget, type Target } from "../model/target.ts";
+import { backoffMs } from "../runtime/backoff.ts";
+import { LinkedAbort, pause } from "../runtime/on_abort.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+import type {
+  HealthSource,
+  Objection,
+  ServiceLock,
+  StoredDrain,
+} from "../schedules/repair_drain.ts";
+import type { Drains } from "../silences/drains.ts";
+import { askHealth, CHANGE_WAIT_MS, type HealthAnswer, isServing } from "./member_health.ts";
+
+/** The most members that are asked at once. */
+const PARALLEL = 16;
+
+/** Options of `ServiceGuard`. */
+export interface ServiceGuardOptions extends Runtime {
+  readonly peers: PeerView;
+  readonly calls: PeerCalls;
+  readonly drains: Pick<Drains, "of" | "set">;
+  /** Whether the health routes of this node answer 503. */
+  readonly isDrained: () => boolean;
+}
+
+/** The guard of one member. */
+export class ServiceGuard implements ServiceLock {
+  readonly #options: ServiceGuardOptions;
+  #holder: string | undefined;
+  #released = new AbortController();
+  #isChanging = false;
+
+  constructor(options: ServiceGuardOptions) {
+    this.#options = options;
+  }
+
+  /** Whether this member is out of service for a change, is about to be, or has just returned. */
+  get isChanging(): boolean {
+    return this.#isChanging;
+  }
+
+  get holder(): string | undefined {
+    return this.#holder;
+  }
+
+  get drain(): StoredDrain | undefined {
+    const { drains, peers } = this.#options;
+    return drains.of(peers.self.name);
+  }
+
+  async setDrain(drain: StoredDrain | undefined): Promise<string | undefined> {
+    const { drains, peers } = this.#options;
+    try {
+      await drains.set(peers.self.name, drain);
+      return undefined;
+    } catch (error) {
+      if (!(error instanceof GossipcheckError)) throw error;
+      return error.message;
+    }
+  }
+
+  lock(holder: string, { isChanging = false } = {}): boolean {
+    if ((this.#holder ??= holder) !== holder) return false;
+    this.#isChanging ||= isChanging;
+    return true;
+  }
+
+  unlock(holder: string): void {
+    if (this.#holder !== holder) return;
+    this.#holder = undefined;
+    this.#isChanging = false;
+    const released = this.#released;
+    this.#released = new AbortController();
+    released.abort();
+  }
+
+  /** Waits for the lock, up to `CHANGE_WAIT_MS`. Resolves with whether it has got it. */
+  async waitForLock(holder: string, signal: AbortSignal): Promise<boolean> {
+    const { clock, timers } = this.#options;
+    const untilMs = clock.nowMs() + CHANGE_WAIT_MS;
+    while (!this.lock(holder)) {
+      if (signal.aborted || clock.nowMs() >= untilMs) return false;
+      using woken = new LinkedAbort([this.#released.signal, signal]);
+      await pause(untilMs - clock.nowMs(), timers, woken.signal);
+    }
+    return true;
+  }
+
+  async takeOut(target: Target, health: HealthSource): Promise<Objection | undefined> {
+    if (this.#isChanging) return undefined;
+    this.#isChanging = true;
+    const objection = await this.objection(target, health);
+    this.#isChanging = objection === undefined;
+    return objection;
+  }
+
+  /** Repeats `takeOut` while other members are changing. Resolves with why it has not succeeded. */
+  async waitToTakeOut(
+    target: Target,
+    health: HealthSource,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const { clock, random, timers } = this.#options;
+    const untilMs = clock.nowMs() + CHANGE_WAIT_MS;
+    for (let attempt = 0;; attempt++) {
+      const objection = await this.takeOut(target, health);
+      if (!objection?.isTemporary || clock.nowMs() >= untilMs) return objection?.reason;
+      const delayMs = backoffMs({ attempt, firstMs: 1_000, maxMs: 10_000, random });
+      if (!signal.aborted) await pause(delayMs, timers, signal);
+      if (signal.aborted) return objection.reason;
+    }
+  }
+
+  async objection(target: Target, health: HealthSource): Promise<Objection | undefined> {
+    const { isDrained, peers, random } = this.#options;
+    const others = (of: Target | undefined) =>
+      [...peers.peers()].filter((peer) => of && peer.runsGossipcheck && matchesTarget(of, peer));
+    // A target of one member may be meant to go down, but not during the change of another one.
+    const targeted = others(target);
+    const members = targeted.length > 0 ? targeted : others(health.target);
+    if (members.length === 0 || isDrained()) return undefined;
+    const queue = sample(members, members.length, random);
+    let changing: Peer | undefined;
+    // The first answer usually decides.
+    for (let size = 1; queue.length > 0; size = Math.min(PARALLEL, 2 * size)) {
+      const asked = queue.splice(0, size);
+      const answers = await Promise.all(
+        asked.map((member) => askHealth(member, health.schedule, this.#options)),
+      );
+      if (answers.some(mayServe)) return undefined;
+      changing ??= asked.find((_, index) => answers[index]!.isChanging);
+    }
+    if (changing === undefined && targeted.length === 0) return undefined;
+    // A member that is not healthy takes nothing down.
+    if (await health.check() !== undefined) return undefined;
+    const reason = `no other member of the target is healthy by schedule ${health.schedule}`;
+    if (changing === undefined) return { reason, isTemporary: false };
+    return { reason: `${reason} while ${changing.name} is being changed`, isTemporary: true };
+  }
+}
+
+/** A member that cannot be asked is left to the origin, which knows its last run. */
+function mayServe(answer: HealthAnswer): boolean {
+  return isServing(answer) || answer.failure === "unsupported";
+}
