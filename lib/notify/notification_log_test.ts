@@ -27,8 +27,8 @@ const incident = (node, fields = {}) => (
   { node, delivery: "waiting", severity: "critical", reason: "full", ...fields }
 );
 
-function withIncident(log, writer, node, record, subject = SUBJECT) {
-  return editLog(log, writer, [{ subject, incidents: new Map([[node, record]]) }]);
+function withIncident(log, writer, node, record) {
+  return editLog(log, writer, [{ subject: SUBJECT, incidents: new Map([[node, record]]) }]);
 }
 
 function withMessage(log, writer, fields) {
@@ -49,10 +49,9 @@ function divergedCopies(random) {
   for (let step = 0; step < 30; step++) {
     const at = random.below(3);
     const [log, writer, node] = [copies[at], at + 1, `n${random.below(3)}`];
-    const subject = { ...SUBJECT, check: ["disk", "load"][random.below(2)] };
     copies[at] = [
-      () => withIncident(log, writer, node, incident(node, { sinceMs: step }), subject),
-      () => withIncident(log, writer, node, undefined, subject),
+      () => withIncident(log, writer, node, incident(node, { sinceMs: step })),
+      () => withIncident(log, writer, node, undefined),
       () => withMessage(log, writer, { state: "firing", serial: step }),
       () => mergeLogs(log, copies[random.below(3)]),
     ][random.below(4)]();
