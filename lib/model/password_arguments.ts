@@ -7,6 +7,8 @@
 /** Gives what is shown in place of a password. */
 type Replace = (password: string) => string;
 
+/** How deep a command may be quoted within others. */
+const NESTING_MAX = 2;
 /** A word of the shell with its quotes and templates, or what ends a command. */
 const TOKEN = /(?:'[^']*'|"(?:[^"\\]|\\.)*"|\\.|\{\{[^{}]*\}\}|[^\s;&|'"\\])+|\\\n|[;&|\n]/g;
 const USER_FLAG = /^(?:-[uU]|--(?:[a-z]+-)?(?:user|username|login))/;
@@ -37,7 +39,7 @@ export function inArguments(words: readonly string[], replace: Replace): string[
 }
 
 /** A shell command, with the passwords among the arguments of its programs replaced. */
-export function inShellArguments(command: string, replace: Replace): string {
+export function inShellArguments(command: string, replace: Replace, depth = 0): string {
   const commands: string[][] = [[]];
   for (const [token] of command.matchAll(TOKEN)) {
     if (/^[;&|\n]$/.test(token)) commands.push([]);
@@ -47,9 +49,10 @@ export function inShellArguments(command: string, replace: Replace): string {
   return command.replace(TOKEN, (token) => {
     if (/^(?:[;&|]|\\?\n)$/.test(token)) return token;
     const word = words.next().value!;
+    if (depth === NESTING_MAX) return word;
     // The command of `sh -c` or `ssh`.
     const [, quote, inner] = /^(['"])(\S+ .*)\1$/s.exec(word) ?? [];
-    return inner === undefined ? word : quote + inShellArguments(inner, replace) + quote;
+    return inner === undefined ? word : quote + inShellArguments(inner, replace, depth + 1) + quote;
   });
 }
 

@@ -133,6 +133,38 @@ Deno.test({
     }),
 });
 
+Deno.test({
+  name: "a secret or a key whose open blocks costs only the checks that name it",
+  ignore: await missingForLeases() !== undefined,
+  fn: () =>
+    inDirectory(async (directory) => {
+      const [hung, other, keyring] = ["hung", "other", "keyring"].map((name) =>
+        join(directory, name)
+      );
+      for (const path of [hung, other]) await Deno.writeTextFile(path, "passwd\n");
+      await Deno.writeTextFile(keyring, `["${"A".repeat(43)}="]`, { mode: 0o600 });
+      await using daemon = await GossipcheckNode.start({
+        name: "one",
+        stateDirectory: join(directory, "state"),
+        flags: ["-secrets-dir", directory, "-keyring-file", keyring],
+      });
+      const naming = (name: string) => ({ type: "file_exists", path: `/etc/{{secrets.${name}}}` });
+      const checks = {
+        hung: naming("hung"),
+        other: naming("other"),
+        none: { ...naming(""), path: "/" },
+      };
+      await using leases = await LeasedFiles.hold([hung, keyring]);
+      daemon.signal("SIGHUP");
+      const { outcomes } = await check(daemon, checks);
+      assertEquals([outcomes.other, outcomes.none], ["pass", "pass"]);
+      assertStringIncludes(outcomes.hung, `error: {{secrets.hung}} is not known: ${hung}`);
+      await leases.release();
+      await eventually(() => assertStringIncludes(daemon.lines.all.join(), "reloaded"));
+      assertEquals((await check(daemon, checks)).outcomes.hung, "pass");
+    }),
+});
+
 /** The command lines of the children of a process. */
 async function helpersOf(pid: number): Promise<string[]> {
   const children = await Deno.readTextFile(`/proc/${pid}/task/${pid}/children`);
