@@ -4,6 +4,7 @@
  */
 import { resolveAmount } from "../model/amount.ts";
 import { endText, isSuccess } from "../model/check.ts";
+import { withoutContent } from "../model/file_contents.ts";
 import { findHold } from "../silences/holds.ts";
 import type { FleetStatus, MemberStatus, Repair } from "../status/fleet_model.ts";
 import { type Finding, findingsOf } from "../status/outcomes.ts";
@@ -80,7 +81,7 @@ export function findAlerts({ members, schedules }: FleetStatus, context: AlertCo
     .map(({ name }) => ({ node: name, reason: "it was shut down, and its checks do not run" }));
   const expected = new Set(notBack && left.map(({ name }) => name)).difference(isLate);
   const drained = members.flatMap(({ name: node, drain }) =>
-    drain?.failure ? [{ node, reason: drain.failure }] : []
+    drain?.failure ? [{ node, reason: withoutContent(drain.failure) }] : []
   );
   return [
     ...[
@@ -178,7 +179,7 @@ function findFailures(info: ScheduleInfo, members: readonly MemberStatus[]): Map
       if (!flapping && isSuccess(outcome)) continue;
       const incident: Incident = {
         node,
-        reason: flapping ? "it is flapping" : outcome.reason ?? outcome.status,
+        reason: flapping ? "it is flapping" : withoutContent(outcome.reason ?? outcome.status),
         sinceMs: state?.sinceMs,
         ...(outcome.status === "warning" && { isWarning: true }),
         ...(isStale && { isStale: true }),
@@ -281,7 +282,7 @@ function findRepairAlerts(schedule: string, members: readonly MemberStatus[]): A
     incidents: group.map((each) => ({
       node: each.node,
       atMs: each.atMs,
-      reason: repairText(each),
+      reason: withoutContent(repairText(each)),
     })),
   }));
 }
