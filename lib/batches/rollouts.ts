@@ -15,7 +15,7 @@ import type { Relays } from "./relays.ts";
 import type { CollectedBatch, Results } from "./results.ts";
 import {
   ALL_AT_ONCE,
-  isFailure,
+  countsAsFailure,
   isResumable,
   isSettled,
   putFirst,
@@ -290,7 +290,7 @@ export class Rollouts {
 /** Whether a member of the open stage has passed, or begun, and others are still to answer. */
 function isSameStage({ open }: ActiveRollout, collected: CollectedBatch, changed: string): boolean {
   const progress = collected.members.get(changed);
-  if (!open.has(changed) || progress === undefined || isFailure(progress)) return false;
+  if (!open.has(changed) || progress === undefined || countsAsFailure(progress)) return false;
   if (isSettled(progress)) open.delete(changed);
   return open.size > 0;
 }

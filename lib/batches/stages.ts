@@ -33,7 +33,7 @@ function isLeftOut(progress: MemberProgress): boolean {
 }
 
 /** Whether it counts against `maxFailures`. */
-export function isFailure(progress: MemberProgress): boolean {
+export function countsAsFailure(progress: MemberProgress): boolean {
   const { state } = progress;
   return state === "unreached" || state === "refused" || (state === "done" && !progress.passed);
 }
@@ -63,7 +63,7 @@ export function rolloutState(
       }
       stageEnd += sizeOfStage(rollout, ++stage);
     }
-    if (position++ >= excused && isFailure(progress)) failures++;
+    if (position++ >= excused && countsAsFailure(progress)) failures++;
     else if (!isSettled(progress)) open.push(name);
   }
   return { open, waiting, failures, stopped: failures > maxFailures && waiting.length > 0 };
@@ -97,7 +97,7 @@ export function rolloutStanding(
   for (let stage = 1, start = 0;; stage++) {
     const end = start + sizeOfStage(rollout, stage);
     const ofStage = parts.slice(start, end);
-    failures += ofStage.slice(Math.max(0, excused - start)).filter(isFailure).length;
+    failures += ofStage.slice(Math.max(0, excused - start)).filter(countsAsFailure).length;
     start = end;
     const isLast = stage >= stages || failures > maxFailures ||
       (stopped && firstSkipped < end + sizeOfStage(rollout, stage + 1));

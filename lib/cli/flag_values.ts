@@ -88,7 +88,7 @@ export const CLUSTER_NAME: ValueKind<string> = {
 };
 
 /** `10` members, or `10%` of them. */
-export const AMOUNT: ValueKind<Amount> = { placeholder: "N|N%", parse: parseAmount };
+export const AMOUNT_FLAG: ValueKind<Amount> = { placeholder: "N|N%", parse: parseAmount };
 
 /** A number of members, or a share of them. */
 export type FailureLimit = number | { readonly percent: number };

@@ -28,7 +28,7 @@ export interface HostChangesOptions {
 }
 
 /** A check that may change the host. */
-export interface Change {
+export interface HostChange {
   readonly check: Check;
   /** For the checks that wait for it: `"updates" of batch 01JG`. */
   readonly name: string;
@@ -53,8 +53,8 @@ export interface HostTurn extends Disposable {
 /** The changes of one node. */
 export class HostChanges {
   readonly #options: HostChangesOptions;
-  readonly #changes = new Set<Change>();
-  readonly #reboots = new Set<Change>();
+  readonly #changes = new Set<HostChange>();
+  readonly #reboots = new Set<HostChange>();
   /** Called after each release. */
   readonly #waiters = new Set<() => void>();
 
@@ -63,7 +63,7 @@ export class HostChanges {
   }
 
   /** The turn of a change that has not started. */
-  turn(change: Change): HostTurn {
+  turn(change: HostChange): HostTurn {
     const isReboot = rebootOptions(change.check) !== undefined;
     let hasWaited = false;
     const watched = {
@@ -86,30 +86,30 @@ export class HostChanges {
   }
 
   /** Counts a change that an earlier session has started, until the result is called. */
-  resume(change: Change): () => void {
+  resume(change: HostChange): () => void {
     if (rebootOptions(change.check) === undefined) this.#changes.add(change);
     return () => this.#release(change);
   }
 
   /** The drain counts as a part of the change. */
-  async #takeShared(change: Change, hold: Parameters<HostTurn["take"]>[0]) {
+  async #takeShared(change: HostChange, hold: Parameters<HostTurn["take"]>[0]) {
     return await this.#wait(change, () => this.#changes.add(change)) ?? await hold?.();
   }
 
   /** A change may begin during the drain, and a lease may end during the wait for that change. */
-  async #takeAlone(change: Change, hold: Parameters<HostTurn["take"]>[0]) {
+  async #takeAlone(change: HostChange, hold: Parameters<HostTurn["take"]>[0]) {
     const refusal = await hold?.();
     if (refusal !== undefined) return refusal;
     return await this.#wait(change, () => this.#reboots.add(change)) ?? await hold?.();
   }
 
-  #release(change: Change): void {
+  #release(change: HostChange): void {
     if (!this.#changes.delete(change) && !this.#reboots.delete(change)) return;
     for (const wake of this.#waiters) wake();
   }
 
   /** Calls `onFree` in the same turn of the event loop in which it finds nothing in the way. */
-  async #wait(change: Change, onFree?: () => void): Promise<string | undefined> {
+  async #wait(change: HostChange, onFree?: () => void): Promise<string | undefined> {
     const { clock } = this.#options;
     const { stopping, onWait } = change;
     const untilMs = clock.nowMs() + HOST_WAIT_MAX_MS;
@@ -133,7 +133,7 @@ export class HostChanges {
     }
   }
 
-  #ownObstacle({ check }: Change): string | undefined {
+  #ownObstacle({ check }: HostChange): string | undefined {
     const reboot = rebootOptions(check);
     if (reboot?.force) return undefined;
     const [other] = reboot === undefined ? this.#reboots : this.#changes;

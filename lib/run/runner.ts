@@ -53,7 +53,7 @@ import type { Records } from "../runtime/records.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import { type ActionPolicy, actionRefusal, checkProblem } from "./authorize.ts";
 import { DetachedRunner, type ResumedCheck } from "./detached.ts";
-import { type Change, HostChanges, type HostTurn } from "./host_changes.ts";
+import { type HostChange, HostChanges, type HostTurn } from "./host_changes.ts";
 import { OwedActions } from "./owed_actions.ts";
 import { renewLists } from "./package_lists.ts";
 import { Dependencies, unmetCondition } from "./preconditions.ts";
@@ -571,7 +571,7 @@ export class Runner {
 function changeOf(
   { run, check, stopping }: Pick<Task, "run" | "check" | "stopping">,
   found: CheckResult | undefined,
-): Change {
+): HostChange {
   const of = run.schedule === undefined ? `batch ${run.id}` : `schedule ${run.schedule}`;
   const onWait = (what: string | undefined) => {
     const reason = `waiting for ${what}`;

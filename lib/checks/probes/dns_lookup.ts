@@ -15,7 +15,7 @@ import {
   isAnswerTo,
   isTruncated,
 } from "./dns_messages.ts";
-import { StreamReader } from "./stream_reader.ts";
+import { ServiceReader } from "./stream_reader.ts";
 import { readText } from "../content/read_text.ts";
 import { isIpWithZone } from "./service.ts";
 
@@ -97,7 +97,7 @@ async function askByTcp(
   const stream = await services.connect(server, call());
   try {
     await stream.write(Uint8Array.of(request.length >> 8, request.length & 0xff, ...request));
-    const reader = new StreamReader(stream);
+    const reader = new ServiceReader(stream);
     const [high = 0, low = 0] = await reader.bytes(2);
     return await reader.bytes(high * 256 + low);
   } finally {

@@ -6,7 +6,7 @@ import { concat } from "@std/bytes";
 import type { ServiceStream } from "../../runtime/services.ts";
 
 /** Buffers what a service sends. Its methods reject as those of the stream do. */
-export class StreamReader {
+export class ServiceReader {
   readonly #stream: ServiceStream;
   #pending: Uint8Array = new Uint8Array();
 

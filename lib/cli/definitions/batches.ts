@@ -6,7 +6,7 @@ import { UsageError } from "../../base/errors.ts";
 import { ACTION_TIMEOUT_MAX_MS } from "../../base/limits.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { durationBetween, INPUT_FILE } from "../../config/value_kinds.ts";
-import { AMOUNT, anyText, matching } from "../flag_values.ts";
+import { AMOUNT_FLAG, anyText, matching } from "../flag_values.ts";
 import { defineCommand, refuseReportFlags, requireChecks } from "./command.ts";
 import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
@@ -27,7 +27,7 @@ const SENDING = {
   ...shared("alive-only"),
   limit: {
     field: "limit",
-    value: AMOUNT,
+    value: AMOUNT_FLAG,
     unset: "no limit",
     meaning: "Only a random sample of the selected members: N members, or N percent.",
   },

@@ -6,7 +6,7 @@ import { formatDuration } from "../../base/duration.ts";
 import { UsageError } from "../../base/errors.ts";
 import { EVERY_MAX_MS, EVERY_MIN_MS, SCHEDULE_COUNT_MAX } from "../../base/limits.ts";
 import { durationBetween, integerBetween, wordList } from "../../config/value_kinds.ts";
-import { AMOUNT } from "../flag_values.ts";
+import { AMOUNT_FLAG } from "../flag_values.ts";
 import { DEFAULT_TIME_ZONE } from "../time_zones.ts";
 import { defineCommand } from "./command.ts";
 import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
@@ -47,7 +47,7 @@ export const SCHEDULE_FLAGS = {
   ...shared("cron", "time-zone", "target", "nodes"),
   "max-repairing": {
     field: "maxRepairing",
-    value: AMOUNT,
+    value: AMOUNT_FLAG,
     unset: "no limit",
     meaning: "At most N members, or N percent of the targeted ones, repair for the schedule at " +
       "once. A member that reaches no majority of the arbiters does not repair.",
@@ -100,7 +100,7 @@ export const SCHEDULE_FLAGS = {
   },
   "alert-when": {
     field: "alertWhen",
-    value: AMOUNT,
+    value: AMOUNT_FLAG,
     unset: "1",
     meaning: "A check alerts only if it fails on N members, or N percent of the targeted ones.",
   },

@@ -8,7 +8,7 @@ import { createHmac } from "node:crypto";
 import { ServiceError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
-import { StreamReader } from "../../checks/probes/stream_reader.ts";
+import { ServiceReader } from "../../checks/probes/stream_reader.ts";
 import type { ServiceStream } from "../../runtime/services.ts";
 import { DeliveryError, ERROR_MAX_BYTES } from "./attempt.ts";
 
@@ -35,7 +35,7 @@ export function replyText({ code, lines }: Reply): string {
 /** Commands and replies on one stream. Methods reject with `DeliveryError` or `ServiceError`. */
 export class SmtpDialogue {
   readonly #stream: ServiceStream;
-  readonly #reader: StreamReader;
+  readonly #reader: ServiceReader;
   readonly #subject: string;
   /** The extensions of the server with their parameters, in upper case. */
   #extensions: readonly string[][] = [];
@@ -43,7 +43,7 @@ export class SmtpDialogue {
   /** `subject` names the server in messages. */
   constructor(stream: ServiceStream, subject: string) {
     this.#stream = stream;
-    this.#reader = new StreamReader(stream);
+    this.#reader = new ServiceReader(stream);
     this.#subject = subject;
   }
 

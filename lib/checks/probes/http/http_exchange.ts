@@ -10,7 +10,7 @@ import type { ServiceStream } from "../../../runtime/services.ts";
 import { utf8Length } from "../../../base/utf8.ts";
 import { VERSION } from "../../../base/version.ts";
 import { decodeUndeclared } from "./http_body.ts";
-import { StreamReader } from "../stream_reader.ts";
+import { ServiceReader } from "../stream_reader.ts";
 
 /** A request. */
 export interface HttpRequest {
@@ -62,7 +62,7 @@ export function headerList({ headers }: HttpHead, name: string): string[] {
 
 /** Reads the answer to a request. Its methods reject with `ServiceError`. */
 export class AnswerReader {
-  readonly #reader: StreamReader;
+  readonly #reader: ServiceReader;
   readonly #request: HttpRequest;
   /** One byte more than a body may have; `#bodyBytes` of it are used. */
   #body = new Uint8Array();
@@ -71,7 +71,7 @@ export class AnswerReader {
   #lineBytes = 0;
 
   constructor(stream: ServiceStream, request: HttpRequest) {
-    this.#reader = new StreamReader(stream);
+    this.#reader = new ServiceReader(stream);
     this.#request = request;
   }
 

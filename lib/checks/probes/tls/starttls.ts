@@ -7,7 +7,7 @@ import { ServiceError, WireError } from "../../../base/errors.ts";
 import { quote } from "../../../base/quote.ts";
 import type { ServiceStream } from "../../../runtime/services.ts";
 import { DerReader, TAG } from "./der.ts";
-import { StreamReader } from "../stream_reader.ts";
+import { ServiceReader } from "../stream_reader.ts";
 
 /** The protocols, by the names of `openssl s_client -starttls`, with their usual ports. */
 export const STARTTLS_PORTS = { smtp: 25, imap: 143, ldap: 389, postgres: 5432 } as const;
@@ -89,13 +89,13 @@ async function ldapResultCode(service: Dialogue): Promise<number | undefined> {
 
 class Dialogue {
   readonly #stream: ServiceStream;
-  readonly #reader: StreamReader;
+  readonly #reader: ServiceReader;
   readonly #subject: string;
   #remainingBytes = DIALOGUE_MAX_BYTES;
 
   constructor(stream: ServiceStream, subject: string) {
     this.#stream = stream;
-    this.#reader = new StreamReader(stream);
+    this.#reader = new ServiceReader(stream);
     this.#subject = subject;
   }
 

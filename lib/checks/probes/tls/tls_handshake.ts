@@ -10,7 +10,7 @@ import type { ServiceStream } from "../../../runtime/services.ts";
 import { decodeCertificate } from "./certificate.ts";
 import type { Chain } from "./certificate_path.ts";
 import type { SignedData } from "./signatures.ts";
-import { StreamReader } from "../stream_reader.ts";
+import { ServiceReader } from "../stream_reader.ts";
 import type { HandshakeKeys, RecordCipher } from "./tls_keys.ts";
 import {
   type ClientHello,
@@ -198,7 +198,7 @@ function chainOf(body: Uint8Array, version: number): Chain {
 
 /** Reads the handshake messages of a server from its records. */
 class ServerMessages {
-  readonly #reader: StreamReader;
+  readonly #reader: ServiceReader;
   readonly #subject: string;
   /** Bytes of messages that are not complete or not read. */
   #pending: Uint8Array = new Uint8Array();
@@ -208,7 +208,7 @@ class ServerMessages {
   cipher: RecordCipher | undefined;
 
   constructor(stream: ServiceStream, subject: string, clientHello: Uint8Array) {
-    this.#reader = new StreamReader(stream);
+    this.#reader = new ServiceReader(stream);
     this.#subject = subject;
     this.transcript = [clientHello];
   }
