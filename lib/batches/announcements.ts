@@ -16,7 +16,7 @@ import { BoundedMap } from "../base/bounded_map.ts";
 import { decodeNotice, encodeGossip, encodeNotice } from "./codec.ts";
 import { decodeOrDrop, type GossipContext, selfReference } from "./context.ts";
 import { idsOf } from "./digests.ts";
-import type { History, RememberedBatch } from "./history.ts";
+import type { BatchHistory, RememberedBatch } from "./history.ts";
 import type { DigestMessage } from "./messages.ts";
 import { choosePeers } from "./sample.ts";
 import type { CollectedBatch, Results } from "./results.ts";
@@ -47,7 +47,7 @@ const STRAGGLERS_INTERVAL_MS = 20;
 /** The announcements of one node. */
 export class Announcements {
   readonly #context: GossipContext;
-  readonly #history: History;
+  readonly #history: BatchHistory;
   /** By id, the oldest first: when the notices name it. */
   readonly #noticed = new BoundedMap<BatchId, { fromMs: number; untilMs: number }>({
     max: NOTICE_MAX_IDS,
@@ -63,7 +63,7 @@ export class Announcements {
   /** The results whose stragglers are, or were, looked for. */
   readonly #watched = new WeakSet<CollectedBatch>();
 
-  constructor(context: GossipContext, history: History, results: Results) {
+  constructor(context: GossipContext, history: BatchHistory, results: Results) {
     this.#context = context;
     this.#history = history;
     results.onChange((collected, node) => this.#answered(collected, node));

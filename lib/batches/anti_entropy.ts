@@ -13,7 +13,7 @@ import { DIGEST_MAX_IDS } from "../base/limits.ts";
 import { encodeGossip } from "./codec.ts";
 import { agesValidUntilMs, dropUnexpected, type GossipContext, selfReference } from "./context.ts";
 import { differingBuckets, idsOf, idSums, isInBuckets } from "./digests.ts";
-import type { History } from "./history.ts";
+import type { BatchHistory } from "./history.ts";
 import { choosePeers } from "./sample.ts";
 
 /** A `want` is answered in messages of about this size, so that none delays the others. */
@@ -29,13 +29,13 @@ const MAX_REFUSED = 20_000;
 /** Anti-entropy of one node. */
 export class AntiEntropy {
   readonly #context: GossipContext;
-  readonly #history: History;
+  readonly #history: BatchHistory;
   /** By id: until when no other member is asked for the batch. */
   readonly #askedUntilMs = new Map<BatchId, number>();
   /** By `refusalKey`: until when a member is not asked again for a batch. */
   readonly #refusedUntilMs = new BoundedMap<string, number>({ max: MAX_REFUSED });
 
-  constructor(context: GossipContext, history: History) {
+  constructor(context: GossipContext, history: BatchHistory) {
     this.#context = context;
     this.#history = history;
   }

@@ -12,7 +12,7 @@ import type { OutgoingMessage } from "../cluster/transport/send_queue.ts";
 import { AntiEntropy } from "./anti_entropy.ts";
 import { decodeGossip } from "./codec.ts";
 import { idSums } from "./digests.ts";
-import { History } from "./history.ts";
+import { BatchHistory } from "./history.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "./settings.ts";
 
 const MINUTE = 60_000;
@@ -49,7 +49,7 @@ function make(options: { random?: number; maxBatches?: number } = {}) {
   };
   const { maxIds, maxBatchBytes: maxBytes } = settings;
   const { maxBatches = settings.maxBatches } = options;
-  const history = new History({ maxIds, maxBatches, maxBytes, clock, seed: 1 });
+  const history = new BatchHistory({ maxIds, maxBatches, maxBytes, clock, seed: 1 });
   const antiEntropy = new AntiEntropy(context, history);
   const messages = () => sent.splice(0).map(({ message }) => decodeGossip(message));
   const wanted = () => messages().flatMap((message) => message.type === "want" ? message.ids : []);

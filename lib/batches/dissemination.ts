@@ -24,13 +24,13 @@ import {
   receiveGossip,
   selfReference,
 } from "./context.ts";
-import { History } from "./history.ts";
+import { BatchHistory } from "./history.ts";
 import { hashSeed, Intake } from "./intake.ts";
 import { issueBatch } from "./issue.ts";
 import { LocalRuns } from "./local_runs.ts";
 import type { BundleMessage, RelayedMessage } from "./messages.ts";
 import { Outbox } from "./outbox.ts";
-import { Refusals } from "./refusals.ts";
+import { BatchRefusals } from "./refusals.ts";
 import { Relays } from "./relays.ts";
 import { Results } from "./results.ts";
 import { Rollouts } from "./rollouts.ts";
@@ -65,7 +65,7 @@ export interface DisseminationStatus {
 /** The dissemination machine of one node. */
 export class Dissemination {
   readonly #context: GossipContext;
-  readonly #history: History;
+  readonly #history: BatchHistory;
   readonly #runs: LocalRuns;
   readonly #relays: Relays;
   readonly #results: Results;
@@ -73,7 +73,7 @@ export class Dissemination {
   readonly #announcements: Announcements;
   readonly #rollouts: Rollouts;
   readonly #confirmations: Confirmations;
-  readonly #refusals: Refusals;
+  readonly #refusals: BatchRefusals;
   readonly #outbox: Outbox;
   readonly #intake: Intake;
   /** The session of each alive member that runs gossipcheck, to notice one that has restarted. */
@@ -88,7 +88,7 @@ export class Dissemination {
     const madeAtMs = clock.nowMs();
     const context = { settings, peers, transport, effects, clock, random, ages, admit, madeAtMs };
     this.#context = context;
-    const history = this.#history = new History({
+    const history = this.#history = new BatchHistory({
       maxIds: settings.maxIds,
       maxBatches: settings.maxBatches,
       maxBytes: settings.maxBatchBytes,
@@ -102,7 +102,7 @@ export class Dissemination {
     this.#announcements = new Announcements(context, history, results);
     this.#rollouts = new Rollouts(context, { results, relays, runs });
     this.#confirmations = new Confirmations(context, { results, relays, runs });
-    this.#refusals = new Refusals(context, history, results);
+    this.#refusals = new BatchRefusals(context, history, results);
     this.#outbox = new Outbox(context, { history, relays, results });
     this.#intake = new Intake(context, {
       history,

@@ -4,7 +4,7 @@ import { concat } from "@std/bytes";
 import { Envelope } from "../cluster/wire/envelope.ts";
 import { Keyring } from "../cluster/wire/keyring.ts";
 import { decodeGossip, encodeGossip } from "./codec.ts";
-import { History } from "./history.ts";
+import { BatchHistory } from "./history.ts";
 import { type BatchId, idFromBytes } from "../model/id.ts";
 import type { DigestMessage } from "./messages.ts";
 import { encodeLinkHeader, type LinkHeader } from "../cluster/transport/header.ts";
@@ -91,7 +91,7 @@ Deno.bench("add an id to a full million", { group: "history" }, () => {
   full.add(idOf(numbers.next++));
 });
 
-const history = new History({
+const history = new BatchHistory({
   maxIds: 1_000_000,
   maxBatches: 2_000,
   maxBytes: 2 ** 30,

@@ -35,7 +35,7 @@ export interface RememberedBatch {
   readonly pushes: { batch?: Coverage; cancel?: Coverage };
 }
 
-/** Options of `History`. */
+/** Options of `BatchHistory`. */
 export interface HistoryOptions {
   /** Bound on ids. */
   readonly maxIds: number;
@@ -53,7 +53,7 @@ export interface HistoryOptions {
 const BATCH_OVERHEAD_BYTES = 512;
 
 /** The batches that one node remembers. */
-export class History {
+export class BatchHistory {
   readonly #options: HistoryOptions;
   readonly #seen: SeenIds;
   readonly #whole = new Map<BatchId, RememberedBatch>();

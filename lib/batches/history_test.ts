@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { makeBatch } from "../../tests/support/samples/batches.ts";
-import { History } from "./history.ts";
+import { BatchHistory } from "./history.ts";
 import { type BatchId, idFromBytes } from "../model/id.ts";
 import type { Batch } from "../model/batch.ts";
 import { SeenIds } from "./seen_ids.ts";
@@ -22,7 +22,7 @@ function batchOf(number: number, options: { lifeMs?: number; bytes?: number } = 
 
 function makeHistory(options: { maxIds?: number; maxBatches?: number; maxBytes?: number } = {}) {
   const time = { nowMs: 0 };
-  const history = new History({
+  const history = new BatchHistory({
     ...{ maxIds: 100, maxBatches: 10, maxBytes: 1e6, seed: 1, ...options },
     clock: { nowMs: () => time.nowMs },
   });

@@ -19,14 +19,14 @@ import {
   type GossipContext,
   selfReference,
 } from "./context.ts";
-import type { History } from "./history.ts";
+import type { BatchHistory } from "./history.ts";
 import { type IssuedBatch, openCollection } from "./issue.ts";
 import type { LocalRuns } from "./local_runs.ts";
 import type { BatchMessage, CancelMessage, DigestMessage, StartMessage } from "./messages.ts";
 import { OriginRates } from "./origin_rates.ts";
 import type { Outbox } from "./outbox.ts";
 import { push, type PushSource } from "./push_tree.ts";
-import type { Refusals } from "./refusals.ts";
+import type { BatchRefusals } from "./refusals.ts";
 import type { Results } from "./results.ts";
 import type { Rollouts } from "./rollouts.ts";
 import { SeenIds } from "./seen_ids.ts";
@@ -41,12 +41,12 @@ const MAX_EARLY_STARTS = 1_000;
 
 /** The parts of the machine that an `Intake` uses; none of them uses the intake. */
 export interface IntakeParts {
-  readonly history: History;
+  readonly history: BatchHistory;
   readonly runs: LocalRuns;
   readonly announcements: Announcements;
   readonly antiEntropy: AntiEntropy;
   readonly outbox: Outbox;
-  readonly refusals: Refusals;
+  readonly refusals: BatchRefusals;
   readonly results: Results;
   readonly rollouts: Rollouts;
 }
@@ -55,7 +55,7 @@ export interface IntakeParts {
 export class Intake {
   readonly #context: GossipContext;
   readonly #parts: IntakeParts;
-  readonly #history: History;
+  readonly #history: BatchHistory;
   /** Cancelled ids, also of batches that have not come. */
   readonly #cancelled: SeenIds;
   readonly #rates: OriginRates;

@@ -5,16 +5,16 @@
 import type { NodeReference } from "../base/address.ts";
 import type { BatchId } from "../model/id.ts";
 import type { GossipContext } from "./context.ts";
-import type { History } from "./history.ts";
+import type { BatchHistory } from "./history.ts";
 
 /** The reports that the local runner owes. */
 export class LocalRuns {
   readonly #context: GossipContext;
-  readonly #history: History;
+  readonly #history: BatchHistory;
   /** By id, the origin: a run may outlast its batch in the history. */
   readonly #origins = new Map<BatchId, NodeReference>();
 
-  constructor(context: GossipContext, history: History) {
+  constructor(context: GossipContext, history: BatchHistory) {
     this.#context = context;
     this.#history = history;
   }

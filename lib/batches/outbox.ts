@@ -21,7 +21,7 @@ import {
   selfReference,
   untilAnswered,
 } from "./context.ts";
-import type { History } from "./history.ts";
+import type { BatchHistory } from "./history.ts";
 import type { ConfirmMessage, NodeReport } from "./messages.ts";
 import type { Relays } from "./relays.ts";
 import { reportWay } from "./report_spread.ts";
@@ -56,7 +56,7 @@ interface Entry {
 
 /** The parts of the machine that an `Outbox` uses. */
 export interface OutboxParts {
-  readonly history: History;
+  readonly history: BatchHistory;
   readonly relays: Relays;
   /** Takes the reports whose origin is this node. */
   readonly results: Results;

@@ -23,7 +23,7 @@ import {
   isGone,
   selfReference,
 } from "./context.ts";
-import type { History } from "./history.ts";
+import type { BatchHistory } from "./history.ts";
 import type { RefusalMessage } from "./messages.ts";
 import type { Results } from "./results.ts";
 import { matchesTarget } from "../model/target.ts";
@@ -52,16 +52,16 @@ interface Undelivered {
 }
 
 /** The refusals that a node sends, and those that it receives as an origin. */
-export class Refusals {
+export class BatchRefusals {
   readonly #context: GossipContext;
-  readonly #history: History;
+  readonly #history: BatchHistory;
   readonly #results: Results;
   /** By batch and origin: until when the refusal is not sent again. */
   readonly #sentUntilMs = new BoundedMap<string, number>({ max: MAX_REMEMBERED });
   /** By batch and origin. */
   readonly #undelivered = new Map<string, Undelivered>();
 
-  constructor(context: GossipContext, history: History, results: Results) {
+  constructor(context: GossipContext, history: BatchHistory, results: Results) {
     this.#context = context;
     this.#history = history;
     this.#results = results;

@@ -9,7 +9,7 @@ import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { Clock } from "../runtime/runtime.ts";
 import type { MemberStatus } from "../status/fleet_model.ts";
 import type { Receiver } from "./receiver_settings.ts";
-import type { Failure } from "./receivers/attempt.ts";
+import type { DeliveryFailure } from "./receivers/attempt.ts";
 import type { ReceiverClient } from "./receivers/deliver.ts";
 
 /** The time that the membership gets to heal: after a member has answered, and after the first is back. */
@@ -66,7 +66,7 @@ export class Isolation {
    * may do so, and with the failure if the receiver cannot be reached. The receiver comes first: if it
    * is reached because the network is back, the members answer too.
    */
-  async confirm(receiver: Receiver): Promise<"isolated" | "returning" | Failure> {
+  async confirm(receiver: Receiver): Promise<"isolated" | "returning" | DeliveryFailure> {
     const { client, calls, clock } = this.#options;
     const failure = await client.reach(receiver);
     if (failure !== undefined) return failure;

@@ -25,7 +25,7 @@ export interface ClusterName {
 }
 
 /** Who sends a notification to whom, and when. */
-export interface Envelope {
+export interface NotificationHeader {
   readonly cluster: ClusterName;
   readonly receiver: Receiver;
   readonly sender: string;
@@ -36,7 +36,7 @@ export interface Envelope {
 export function composeNotification(
   alerts: readonly AlertNews[],
   serial: number,
-  { cluster, receiver, sender, wallMs }: Envelope,
+  { cluster, receiver, sender, wallMs }: NotificationHeader,
 ): Notification {
   // Another sender may know another start, and have another page.
   const shared = alerts.map(({ started_at: _at, url: _url, description: _text, ...news }) => news);
@@ -55,7 +55,7 @@ export function composeNotification(
 }
 
 /** The notification of `gcheck notify test`. */
-export function composeTest(envelope: Envelope, url?: string): Notification {
+export function composeTest(envelope: NotificationHeader, url?: string): Notification {
   const { sender, cluster, wallMs } = envelope;
   const reason = "this is a test of gossipcheck; nothing is wrong";
   const alert: AlertNews = {

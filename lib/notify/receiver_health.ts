@@ -5,7 +5,7 @@
 import { backoffMs } from "../runtime/backoff.ts";
 import type { Clock, Log, LogFields, Random } from "../runtime/runtime.ts";
 import type { ReceiverState } from "../status/receiver_model.ts";
-import type { Failure } from "./receivers/attempt.ts";
+import type { DeliveryFailure } from "./receivers/attempt.ts";
 
 const RETRY = { firstMs: 2_000, maxMs: 60_000 };
 /** How long the status shows a refusal. */
@@ -64,7 +64,7 @@ export class ReceiverHealth {
   }
 
   /** The receiver is down; the message is tried again. */
-  failed({ reason, retryAfterMs = 0 }: Failure, fields: LogFields): void {
+  failed({ reason, retryAfterMs = 0 }: DeliveryFailure, fields: LogFields): void {
     const { clock, random } = this.#host;
     const { attempt } = this.#retry;
     this.#counts.failed++;
@@ -77,7 +77,7 @@ export class ReceiverHealth {
   }
 
   /** The receiver has refused a message that is tried again in a smaller form. */
-  shortened({ reason }: Failure, fields: LogFields): void {
+  shortened({ reason }: DeliveryFailure, fields: LogFields): void {
     this.#counts.failed++;
     this.#write("info", "notification_shortened", `shortened a notification: ${reason}`, fields);
   }
@@ -86,7 +86,7 @@ export class ReceiverHealth {
    * The receiver has refused a message in all its forms. It counts as down until it accepts one; not
    * again for a retry of that message, since it may well accept all others.
    */
-  rejected({ reason }: Failure, fields: LogFields, { isRetry = false } = {}): void {
+  rejected({ reason }: DeliveryFailure, fields: LogFields, { isRetry = false } = {}): void {
     this.#counts.failed++;
     this.#retry = { attempt: 0, atMs: 0 };
     if (!isRetry) this.#error = "it has refused the last notification";

@@ -8,11 +8,11 @@ import { DeferredMail } from "./deferred_mail.ts";
 import { listForms } from "./notification.ts";
 import type { ReceiverHealth } from "./receiver_health.ts";
 import type { Receiver } from "./receiver_settings.ts";
-import type { Failure } from "./receivers/attempt.ts";
+import type { DeliveryFailure } from "./receivers/attempt.ts";
 import { RENEW_MS } from "./turns.ts";
 
 /** How a transmission has ended: the receiver has it, is down, or has refused all its forms. */
-export type Transmission = "accepted" | "outage" | { readonly refusal: Failure };
+export type Transmission = "accepted" | "outage" | { readonly refusal: DeliveryFailure };
 
 /** Sends the notifications of one node to one receiver, one at a time. */
 export class Transmitter {
@@ -57,7 +57,10 @@ export class Transmitter {
   }
 
   /** Renews the turn during an attempt: a mail server may take minutes. */
-  async #deliver(receiver: Receiver, notification: Notification): Promise<Failure | undefined> {
+  async #deliver(
+    receiver: Receiver,
+    notification: Notification,
+  ): Promise<DeliveryFailure | undefined> {
     const { client, turns, timers } = this.#host;
     const renew = () => {
       void turns.take(receiver.name);

@@ -18,7 +18,7 @@ export const ERROR_MAX_BYTES = 300;
 export interface Attempt extends ServiceCall, TlsTrust {}
 
 /** Why an attempt has failed. */
-export interface Failure {
+export interface DeliveryFailure {
   /**
    * - `outage`: the receiver accepts nothing now.
    * - `refusal`: it does not accept this message.
@@ -36,9 +36,9 @@ export interface Failure {
 
 /** Ends an attempt with a failure of its own type. Any other error is an outage. */
 export class DeliveryError extends Error {
-  readonly details: Omit<Failure, "reason">;
+  readonly details: Omit<DeliveryFailure, "reason">;
 
-  constructor(message: string, details: Omit<Failure, "reason">) {
+  constructor(message: string, details: Omit<DeliveryFailure, "reason">) {
     super(message);
     this.details = details;
   }
@@ -55,7 +55,7 @@ export function findServer(url: string): HostPort {
 }
 
 /** The failure of an attempt that has thrown an error. */
-export function toFailure(error: unknown): Failure {
+export function toFailure(error: unknown): DeliveryFailure {
   const reason = truncateUtf8(printable(errorText(error)), ERROR_MAX_BYTES).text;
   return { reason, ...error instanceof DeliveryError ? error.details : { type: "outage" } };
 }

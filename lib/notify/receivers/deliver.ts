@@ -12,13 +12,13 @@ import { alertsEndpoint, testAlert } from "./alertmanager.ts";
 import {
   type Attempt,
   DeliveryError,
+  type DeliveryFailure,
   ERROR_MAX_BYTES,
-  type Failure,
   findServer,
   SEND_TIMEOUT_MS,
   toFailure,
 } from "./attempt.ts";
-import { postWebhook, type Request, request, type Response } from "./http.ts";
+import { type HttpDelivery, postWebhook, request, type Response } from "./http.ts";
 
 /** `EX_DATAERR` of sysexits.h: the exit status by which a command refuses a notification. */
 const REFUSED_STATUS = 65;
@@ -26,11 +26,11 @@ const REFUSED_STATUS = 65;
 /** The way out of a node. Each method makes one attempt, and never rejects. */
 export interface ReceiverClient {
   /** Sends a notification; Alertmanager gets only tests this way. Undefined if it was accepted. */
-  deliver(receiver: Receiver, notification: Notification): Promise<Failure | undefined>;
+  deliver(receiver: Receiver, notification: Notification): Promise<DeliveryFailure | undefined>;
   /** Connects to the server of a receiver, and sends nothing. Undefined if that works, or it has none. */
-  reach(receiver: Receiver): Promise<Failure | undefined>;
+  reach(receiver: Receiver): Promise<DeliveryFailure | undefined>;
   /** Sends a request of HTTP. */
-  request(to: Endpoint, request?: Request): Promise<Response | Failure>;
+  request(to: Endpoint, request?: HttpDelivery): Promise<Response | DeliveryFailure>;
 }
 
 /** Sends from a host; `signal` ends the attempts. */

@@ -16,7 +16,7 @@ import type { Notification } from "../alert.ts";
 import { makeSubjectLine } from "../notification.ts";
 import { type Destination, DOMAIN_NAME } from "../receiver_settings.ts";
 import { type Attempt, DeliveryError, findServer } from "./attempt.ts";
-import { isRefusal, type Reply, replyText, SmtpDialogue } from "./smtp.ts";
+import { isRefusal, replyText, SmtpDialogue, type SmtpReply } from "./smtp.ts";
 
 /** Servers delay their greeting and their replies to slow down spam. */
 const DIALOGUE_TIMEOUT_MS = 60_000;
@@ -70,10 +70,10 @@ async function sendEnvelope(
   smtp: SmtpDialogue,
   { envelope: { from, to } }: Mail,
   subject: string,
-): Promise<Map<string, Reply>> {
+): Promise<Map<string, SmtpReply>> {
   const isUtf8 = /\P{ASCII}/u.test(from + to) && smtp.offers("SMTPUTF8");
   await smtp.demand(`MAIL FROM:<${from}>${isUtf8 ? " SMTPUTF8" : ""}`, `the sender ${from}`);
-  const refused = new Map<string, Reply>();
+  const refused = new Map<string, SmtpReply>();
   for (const recipient of to) {
     const reply = await smtp.ask(`RCPT TO:<${recipient}>`);
     if (reply.code >= 300) refused.set(recipient, reply);
@@ -86,7 +86,7 @@ async function sendEnvelope(
   return refused;
 }
 
-function refusalText(subject: string, refused: ReadonlyMap<string, Reply>): string {
+function refusalText(subject: string, refused: ReadonlyMap<string, SmtpReply>): string {
   const [first] = refused.values();
   return `${subject}: it refused mail to ${[...refused.keys()].join(", ")}: ${replyText(first!)}`;
 }

@@ -10,7 +10,7 @@ import { HttpSender } from "../../checks/probes/http/http_sender.ts";
 import type { Notification } from "../alert.ts";
 import { escapeForChat } from "../notification.ts";
 import type { Endpoint, Webhook } from "../receiver_settings.ts";
-import { type Attempt, DeliveryError, type Failure } from "./attempt.ts";
+import { type Attempt, DeliveryError, type DeliveryFailure } from "./attempt.ts";
 
 /** The statuses of 4xx that concern the address, the login or the moment, and so every message. */
 const OUTAGES = new Set([401, 404, 405, 407, 408, 410, 421, 423, 425, 429]);
@@ -21,7 +21,7 @@ const RETRY_AFTER_MAX_MS = 3_600_000;
 const LIKE_KEY = /[\w+/=-]{12,}/g;
 
 /** A POST of JSON, or without a body a GET. */
-export interface Request {
+export interface HttpDelivery {
   readonly body?: string;
   readonly headers?: Readonly<Record<string, string>>;
   /** Texts that an error must not repeat. */
@@ -76,7 +76,7 @@ async function makeBody(webhook: Webhook, notification: Notification): Promise<s
  */
 export async function request(
   to: Endpoint,
-  { body, headers, secrets = [], responseMaxBytes }: Request,
+  { body, headers, secrets = [], responseMaxBytes }: HttpDelivery,
   { services, further, timeoutMs, signal }: Attempt,
 ): Promise<Response> {
   const url = new URL(to.url);
@@ -130,7 +130,7 @@ export async function request(
   }
 }
 
-function classifyStatus(status: number): Failure["type"] {
+function classifyStatus(status: number): DeliveryFailure["type"] {
   if (status === FORBIDDEN) return "forbidden";
   return status >= 400 && status < 500 && !OUTAGES.has(status) ? "refusal" : "outage";
 }

@@ -16,19 +16,19 @@ const REPLY_MAX_BYTES = 64 * 1024;
 const AUTHENTICATION_REQUIRED = 530;
 
 /** A reply of the server. */
-export interface Reply {
+export interface SmtpReply {
   readonly code: number;
   /** Without their codes. */
   readonly lines: readonly string[];
 }
 
 /** Whether a reply refuses a mail for good. Without a login, the server would refuse any. */
-export function isRefusal({ code }: Reply): boolean {
+export function isRefusal({ code }: SmtpReply): boolean {
   return code >= 500 && code !== AUTHENTICATION_REQUIRED;
 }
 
 /** The start of a reply, in one line. */
-export function replyText({ code, lines }: Reply): string {
+export function replyText({ code, lines }: SmtpReply): string {
   return `${code} ${lines.join(" ")}`.trim().slice(0, ERROR_MAX_BYTES);
 }
 
@@ -89,17 +89,22 @@ export class SmtpDialogue {
   }
 
   /** Sends a line, and reads the reply. */
-  async ask(command: string): Promise<Reply> {
+  async ask(command: string): Promise<SmtpReply> {
     await this.#stream.write(encodeUtf8(`${command}\r\n`));
     return await this.#reply();
   }
 
-  #expect(reply: Reply, what: string, digit = 2, type: "outage" | "refusal" = "outage"): Reply {
+  #expect(
+    reply: SmtpReply,
+    what: string,
+    digit = 2,
+    type: "outage" | "refusal" = "outage",
+  ): SmtpReply {
     if (Math.floor(reply.code / 100) === digit) return reply;
     throw new DeliveryError(`${this.#subject}: it refused ${what}: ${replyText(reply)}`, { type });
   }
 
-  async #reply(): Promise<Reply> {
+  async #reply(): Promise<SmtpReply> {
     const lines = [];
     for (let restBytes = REPLY_MAX_BYTES;;) {
       const bytes = await this.#reader.line(restBytes);
