@@ -285,7 +285,7 @@ export const ADVERTISE_INTERVAL_DEFAULT_MS = 20_000;
 export const RESULTS_TIMEOUT_DEFAULT_MS = 30_000;
 /** Default time until a batch without actions expires: nodes accept it only before that. */
 export const BATCH_EXPIRES_DEFAULT_MS = 3_600_000;
-/** The same for a batch with actions, which a node that returns late should not run unexpectedly. */
+/** Default time until a batch with actions expires, so that a late node makes no old change. */
 export const ACTIONS_EXPIRE_DEFAULT_MS = 900_000;
 /** Default time until a roll-out expires. Its members start only when the origin says so. */
 export const ROLLOUT_EXPIRES_DEFAULT_MS = 30 * 24 * 3_600_000;

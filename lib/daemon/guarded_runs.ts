@@ -24,7 +24,7 @@ import type { ServiceGuard } from "./service_guard.ts";
 
 /** Shown in place of a check's name if a member has not passed the schedule. */
 const HEALTHY_LABEL = "(healthy)";
-/** The same if it is still drained. */
+/** Shown in place of a check's name if a member is still drained. */
 const DRAIN_LABEL = "(drain)";
 const STOPPED_IN_DRAIN = "the daemon stopped during the drain, before the change started";
 const STAYS_DRAINED: Outcome = {

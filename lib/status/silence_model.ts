@@ -74,7 +74,6 @@ export interface Silence extends SilenceScope {
   readonly kind?: SilenceKind;
   /** Its only effect. Default: those of its kind. */
   readonly hold?: Hold;
-  /** See `ListedScope`. */
   readonly problems?: readonly AcknowledgedProblemRecord[];
   readonly createdAtMs: number;
   /** Default: at once. */

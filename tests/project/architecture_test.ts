@@ -88,6 +88,19 @@ Deno.test("imports form no cycle, neither between files nor between modules", ()
   assertEquals(findCycle(moduleOf), []);
 });
 
+Deno.test("the name of an exported type or class has one meaning", () => {
+  const exports = SOURCES.filter((path) => !path.startsWith("lib/std/")).flatMap((path) =>
+    Array.from(
+      text(path).matchAll(/^export (?:abstract )?(?:type|interface|class) (\w+)/gm),
+      ([, name]) => ({ name, path }),
+    )
+  );
+  assertGreater(exports.length, 100);
+  const repeated = [...Map.groupBy(exports, ({ name }) => name)].filter(([, all]) => all.length > 1)
+    .map(([name, all]) => `${name}: ${all.map(({ path }) => path).join(", ")}`);
+  assertEquals(repeated, [], "give the rarer meaning a longer name");
+});
+
 const LIBRARY_FILES = SOURCES.filter((path) => /^lib\/std\/.+(?<!\.d)\.ts$/.test(path));
 
 Deno.test("npm packages are named in lib/std alone", () => {

@@ -22,7 +22,7 @@ import { redact, Redacted, RedactedStream } from "./redactor.ts";
 
 /** A password, or a part of a secret that its check names, is redacted from this length. */
 const NAMED_LEAST_LENGTH = 4;
-/** The same for other values, which are likelier to be equal to an ordinary word. */
+/** Other values are redacted from this length: a short one may equal an ordinary word. */
 const OTHER_LEAST_LENGTH = 8;
 /** A longer private value of a check is the content of a file, and is not searched for. */
 const PRIVATE_MAX_LENGTH = 4_096;
@@ -200,7 +200,7 @@ export class Revealed {
     return redact(text, this.#secrets, { isCut: true });
   }
 
-  /** The same for output as it arrives. Output that nobody asked for also loses the passwords. */
+  /** Redacts output as it arrives. Output that nobody asked for also loses the passwords. */
   stream(write: (chunk: Uint8Array) => void): RedactedStream {
     return new RedactedStream(this.check.isOutputUnasked ? this.#all() : this.#secrets, write);
   }
