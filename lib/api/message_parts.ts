@@ -255,6 +255,7 @@ export const SCHEDULE_INFO = record<ScheduleInfo>({
   missingArbiters: optional(list(NODE_NAME)),
   nextRunAtMs: optional(count()),
   awaitsRun: optional(boolean),
+  isRollback: optional(boolean),
   unmatched: optional(boolean),
 });
 

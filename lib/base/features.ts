@@ -56,6 +56,8 @@ const FEATURES = {
   drained_repairs: { since: "0.4.0" },
   /** Gives up its seats as an arbiter when it has asked to be forgotten, before it stops. */
   seat_handover: { since: "0.4.0" },
+  /** Keeps the severities of acknowledged problems, and narrows acknowledgements without being asked. */
+  ack_reviews: { since: "0.4.0", isAssumed: true },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

@@ -17,6 +17,7 @@ import { bindAll } from "../node/bind.ts";
 import { AckReviews } from "../silences/ack_reviews.ts";
 import type { Drains } from "../silences/drains.ts";
 import { Notifier } from "../notify/notifier.ts";
+import { SenderHolds } from "../silences/holds.ts";
 import type { Silences } from "../silences/silences.ts";
 import type { Runner } from "../run/runner.ts";
 import { within } from "../runtime/on_abort.ts";
@@ -149,12 +150,13 @@ export class Daemon {
     this.fleet = fleet;
     const ackReviews = this.#ackReviews = new AckReviews({ ...common, silences, fleet });
     events.on("holds_changed", () => ackReviews.holdsChanged());
+    const holds = new SenderHolds({ ...common, silences, drains });
     const notifier = this.notifier = new Notifier({
       ...common,
       cluster,
       host: runtime.host,
       fleet: () => fleet,
-      silences: () => silences.list(),
+      silences: () => holds.list(),
       forgotten: () => core.forgotten.names,
       forgetAfterMs: core.forgetAfterMs,
     });

@@ -40,7 +40,7 @@ export type StateEvent =
   | { readonly type: "operator_entry" }
   /** This node has published other tags. */
   | { readonly type: "tags_changed" }
-  /** A silence or a drain may have begun or ended. */
+  /** A silence or the drain of this node may have begun or ended, or the runs after its end have. */
   | { readonly type: "holds_changed" }
   /** An operator has removed a maintenance that covered this node. */
   | { readonly type: "maintenance_removed" }

@@ -29,12 +29,13 @@ export class Stores {
 
   /** Opens the stores. Raises `StoreError` and `WireError`. */
   constructor(core: Core) {
-    const { node, common, resources: { name, runtime } } = core;
+    const { node, events, common, resources: { name, runtime } } = core;
     this.silences = openSilences(core);
     this.drains = new Drains({
       ...common,
       isMember: (member) => member === name || node.membership.member(member) !== undefined,
     });
+    this.drains.onChange((member) => member === name && events.publish({ type: "holds_changed" }));
     this.tokens = openTokens(core);
     this.catalog = new Catalog({ ...common, self: name });
     const timers = this.#bootTimers = new TimerSet(common.timers);

@@ -6,6 +6,7 @@ import { formatPeer } from "../base/peers.ts";
 import { fillChecks } from "../checks/variables/node.ts";
 import { Fleet } from "../fleet/fleet.ts";
 import type { ServiceLock } from "../schedules/repair_drain.ts";
+import { Rechecks } from "../silences/rechecks.ts";
 import { Schedules } from "../schedules/schedules.ts";
 import type { Core } from "./core.ts";
 import { logRepairs } from "./events.ts";
@@ -45,19 +46,30 @@ export function startWatching(
     isForgotten: (member) => forgotten.names.includes(member),
     bootId: runtime.machine?.bootId,
   });
+  const rechecks = new Rechecks({
+    self: name,
+    silences,
+    drains,
+    schedules,
+    timers: common.timers,
+    onRechecked: () => events.publish({ type: "holds_changed" }),
+  });
+  events.on("holds_changed", () => rechecks.holdsChanged());
+  events.on("schedule_ran", (ran) => rechecks.scheduleRan(ran));
   const fleet = new Fleet({
     ...common,
     peers: node.peers,
     self: common.members.asTarget,
     unjoinedPeers: () => node.unjoinedPeers().map(formatPeer),
     drainOf: (member) => drains.status(member),
+    heldBy: () => rechecks.heldBy(),
     accepted: () => silences.own("accept"),
     schedules,
   });
   for (const type of STATUS_EVENTS) events.on(type, (event) => fleet.notice(event));
   events.on("member_changed", ({ name }) => fleet.memberChanged(name));
   events.on("edited", (edit) => fleet.edited(edit));
-  events.on("holds_changed", () => fleet.acceptedChanged());
+  events.on("holds_changed", () => fleet.holdsChanged());
   events.on("tags_changed", () => schedules.refresh());
   drains.onChange((member) => member === name && schedules.drainChanged());
   return { schedules, fleet };

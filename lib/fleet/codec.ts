@@ -104,6 +104,7 @@ export const SUMMARY_FIELDS: Fields<OwnState> = {
   repairing: list(REPAIR),
   repairs: list(REPAIR),
   receivers: list(RECEIVER),
+  heldBy: optional(list(TOKEN)),
 };
 
 /** A summary. */

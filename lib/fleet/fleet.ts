@@ -50,6 +50,8 @@ import { Reader } from "./reader.ts";
 import { NO_SUMMARY, withDrain } from "./standing.ts";
 import { DETAILS_MAX_BYTES, detailsBytes, summaryOf } from "./summary.ts";
 import { isUp } from "../status/read_model.ts";
+import { isFinding } from "../status/outcomes.ts";
+import { dropWithdrawn } from "./withdrawn.ts";
 
 /** Changes of the membership are gathered for this long before the collectors are chosen again. */
 const REGROUP_MS = 100;
@@ -69,6 +71,8 @@ export interface FleetOptions extends Runtime {
   readonly unjoinedPeers: () => readonly string[];
   /** The silences that accept findings now. */
   readonly accepted: () => readonly SilenceInfo[];
+  /** The ids of the holds under which the results of this node may have been found. Default: none. */
+  readonly heldBy?: () => readonly string[];
   /** The drain of a member by a roll-out. Default: none. */
   readonly drainOf?: (member: string) => Drain | undefined;
   readonly schedules: ScheduleView;
@@ -201,12 +205,17 @@ export class Fleet implements FleetView {
   /** See `FleetView`. */
   own(): OwnState {
     const state = this.#own.state();
-    const runs = withAccepted(state.runs, this.#name, this.#options.accepted());
-    return { ...state, runs, receivers: this.#receivers };
+    const counting = dropWithdrawn(state.runs, [...this.#schedules.values()]);
+    const runs = withAccepted(counting, this.#name, this.#options.accepted());
+    // A member without findings has nothing to hold, so a silence of all members causes few summaries.
+    const hasFindings = state.overdue.length > 0 ||
+      runs.some(({ checks }) => checks.some(isFinding));
+    const heldBy = hasFindings && this.#options.heldBy?.() || [];
+    return { ...state, runs, receivers: this.#receivers, ...(heldBy.length > 0 && { heldBy }) };
   }
 
-  /** To be called when the accepted findings may have changed. */
-  acceptedChanged(): void {
+  /** To be called when `accepted` or `heldBy` may answer differently. */
+  holdsChanged(): void {
     if (!this.#timers.closed) this.#publishChanges();
   }
 

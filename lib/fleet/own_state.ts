@@ -23,6 +23,7 @@ import type {
 import { cutResult, RUN_STATE } from "./codec.ts";
 import type { CrashLoops } from "./crash_loops.ts";
 import type { Past, Spans } from "./own_availability.ts";
+import { isWithdrawn } from "./withdrawn.ts";
 
 /** The runs that decide whether a check flaps. */
 const RECENT_RUNS = 20;
@@ -161,9 +162,10 @@ export class OwnChecks {
   ran(event: ScheduleRan): void {
     const { schedule, version, atMs, durationMs, results, held, pending, repeated } = event;
     const { self: node, record } = this.#options;
-    const earlier = new Map(
-      this.#runs.get(schedule)?.checks.map((state) => [state.result.check, state]),
-    );
+    const last = this.#runs.get(schedule);
+    const earlier = new Map(last?.checks.map((state) => [state.result.check, state]));
+    // The runs of a withdrawn version do not count towards `-alert-after`.
+    const countsAnew = last !== undefined && isWithdrawn(last, this.#applied.get(schedule)?.info);
     // Release 0.2.0 cannot decode `booting`; the result has the reason.
     const holds = new Map(
       held.map(({ check, why }) => [check, why === "booting" ? undefined : why]),
@@ -178,7 +180,7 @@ export class OwnChecks {
       if (pending?.has(check)) return pendingState(before, result, atMs);
       if (before !== undefined && repeated?.has(check)) return before;
       const run = { atMs, held: holds.get(check), repairs: repairs.get(check) ?? [] };
-      const state = nextState(before, result, run);
+      const state = { ...nextState(before, result, run), ...(countsAnew && { runs: 1 }) };
       const type = eventType(before, state);
       if (type !== undefined) {
         record({ type, atMs, node, schedule, result: withoutRepair(result) });

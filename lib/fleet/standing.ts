@@ -15,6 +15,7 @@ import type {
 import { memberStateName } from "../status/read_model.ts";
 import { type ScheduleInfo, scheduleOn } from "../status/schedule_model.ts";
 import type { FleetPeer } from "./members.ts";
+import { dropWithdrawn } from "./withdrawn.ts";
 
 /** The summary of a member of which nothing is known. */
 export const NO_SUMMARY: OwnState = {
@@ -50,7 +51,8 @@ export interface Evidence {
 export function memberStatus(evidence: Evidence): MemberStatus {
   const { peer: { name, state, tags, version }, heard } = evidence;
   const schedules = evidence.schedules.map(({ name }) => name);
-  const summary = heard?.summary ?? NO_SUMMARY;
+  const sent = heard?.summary ?? NO_SUMMARY;
+  const summary = { ...sent, runs: dropWithdrawn(sent.runs, evidence.schedules) };
   const ofMember = evidence.schedules.map((info) => scheduleOn(info, name));
   const staleness = whyStale(evidence);
   // A current summary may have a schedule that this node lacks; an old one may have a removed one.

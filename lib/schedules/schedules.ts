@@ -199,6 +199,7 @@ export class Schedules implements ScheduleView {
         ...(stage && {
           stage: { nodes: stage.nodes, checks: stage.definition.checks.map(scheduledCheck) },
         }),
+        ...(versions.isRollback && { isRollback: true }),
         paused: control.paused,
         ...(haltedBy && { haltedBy }),
         ...(nextRunAtMs !== undefined && { nextRunAtMs }),
@@ -309,7 +310,9 @@ export class Schedules implements ScheduleView {
     const isAsked = step === "run" &&
       Math.abs(clock.wallMs() - (after?.control.runAtMs ?? 0)) < RUN_REQUEST_MS;
     const isNew = step === "resumed" || entry.collection === DEFINITIONS;
-    const due = after?.isStaged ? "staged" : "changed";
+    // A rollback voids the last results, so a cron schedule must replace them as in a stage.
+    const isVoided = step === "rolled_back" && change.before !== undefined;
+    const due = after?.isStaged || isVoided ? "staged" : "changed";
     const planner = this.#applying.has(name) ? this.#planner(name) : this.#planners.get(name);
     planner?.update(isAsked ? "asked" : isNew ? due : undefined);
     publish({ type: "schedules_changed" });

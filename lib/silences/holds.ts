@@ -1,14 +1,36 @@
 /**
- * Decides whether an incident's alert, or only its reminders, are held. A pure function.
+ * Decides whether an incident's alert, or only its reminders, are held.
+ *
+ * What a member has found under a hold may be over when the hold ends, as after a deploy. So the member
+ * names the hold in its summary until it has run its schedules again (`rechecks.ts`), and a sender keeps
+ * the hold for that member so long, but for at most `RECHECK_MS` by the sender's own clock.
  * @module
  */
 import type { Severity } from "../model/check.ts";
+import type { Clock } from "../runtime/runtime.ts";
 import type { MemberStatus } from "../status/fleet_model.ts";
-import { covers, effectsOf, type Silenced, type SilenceInfo } from "../status/silence_model.ts";
+import {
+  covers,
+  effectsOf,
+  type Silenced,
+  type SilenceInfo,
+  withEffect,
+} from "../status/silence_model.ts";
+
+/** After the end of a hold, its alerts wait at most this long for a member's new runs. */
+export const RECHECK_MS: number = 2 * 60_000;
+/** The id by which a member names its drain among its holds. No silence has it. */
+export const DRAIN_ID = "drain";
 
 /** One incident: of a member itself, of its runs of a schedule, or of one check. */
 export interface HeldProblem extends Silenced {
   readonly severity: Severity;
+}
+
+/** A silence, or a hold that has just ended. */
+export interface ListedHold extends SilenceInfo {
+  /** If set, it holds only the alerts of the members that still name it in `heldBy`. */
+  readonly hasEnded?: true;
 }
 
 /**
@@ -17,17 +39,62 @@ export interface HeldProblem extends Silenced {
  * `member` that `fingerprintOf` leaves out.
  */
 export function findHold(
-  silences: readonly SilenceInfo[],
+  holds: readonly ListedHold[],
   member: MemberStatus | undefined,
   problem: HeldProblem,
 ): "alerts" | "reminders" | undefined {
-  if (problem.schedule !== undefined && member?.drain?.isChanging) return "alerts";
-  let hold: "reminders" | undefined;
-  for (const silence of silences) {
-    if (silence.nextAtMs !== undefined || !covers(silence, problem)) continue;
-    const effects = effectsOf(silence);
+  const isOfSchedule = problem.schedule !== undefined;
+  if (isOfSchedule && member?.drain?.isChanging) return "alerts";
+  let held: "reminders" | undefined;
+  for (const hold of holds) {
+    const isInEffect = hold.hasEnded
+      ? isOfSchedule && member?.heldBy?.includes(hold.id)
+      : hold.nextAtMs === undefined;
+    if (!isInEffect || !covers(hold, problem)) continue;
+    const effects = effectsOf(hold);
     if (effects.includes("alerts")) return "alerts";
-    if (effects.includes("reminders")) hold = "reminders";
+    if (effects.includes("reminders")) held = "reminders";
   }
-  return hold;
+  return held;
+}
+
+/** Options of `SenderHolds`. */
+export interface SenderHoldsOptions {
+  readonly silences: { list(): readonly SilenceInfo[] };
+  readonly drains: { changing(): readonly string[] };
+  readonly clock: Pick<Clock, "nowMs">;
+}
+
+/** The holds that a sender of alerts passes to `findHold`. */
+export class SenderHolds {
+  readonly #options: SenderHoldsOptions;
+  /** By id: the silences that held alerts, and when they last did. */
+  readonly #silences = new Map<string, { readonly silence: SilenceInfo; readonly atMs: number }>();
+  /** By member: when its drain last held alerts. */
+  readonly #drains = new Map<string, number>();
+
+  constructor(options: SenderHoldsOptions) {
+    this.#options = options;
+  }
+
+  /** The silences, and the holds that were in effect at a call within the last `RECHECK_MS`. */
+  list(): ListedHold[] {
+    const { silences, drains, clock } = this.#options;
+    const [nowMs, all, changing] = [clock.nowMs(), silences.list(), new Set(drains.changing())];
+    const holding = new Map(withEffect(all, "alerts").map((each) => [each.id, each]));
+    for (const [id, silence] of holding) this.#silences.set(id, { silence, atMs: nowMs });
+    for (const name of changing) this.#drains.set(name, nowMs);
+    for (const [id, { atMs }] of this.#silences) {
+      if (nowMs - atMs > RECHECK_MS) this.#silences.delete(id);
+    }
+    for (const [name, atMs] of this.#drains) {
+      if (nowMs - atMs > RECHECK_MS) this.#drains.delete(name);
+    }
+    const ended = this.#silences.values().map(({ silence }) => silence)
+      .filter(({ id }) => !holding.has(id));
+    const nodes = [...this.#drains.keys()].filter((name) => !changing.has(name));
+    const drain = { id: DRAIN_ID, nodes, createdAtMs: 0, endsAtMs: 0, author: "", comment: "" };
+    const over: SilenceInfo[] = [...ended, ...nodes.length > 0 ? [drain] : []];
+    return [...all, ...over.map((each) => ({ ...each, hasEnded: true as const }))];
+  }
 }

@@ -27,7 +27,7 @@ export function resolveScope(
 ): SilenceScope {
   const [, schedule, check] = /^([\w.*?-]+)\/(.+)$/s.exec(scope.check ?? "") ?? [];
   if (schedule === undefined || check === undefined) return scope;
-  if (covered(scope, schedules).length > 0) return scope;
+  if (schedulesIn(scope, schedules).length > 0) return scope;
   const agrees = scope.schedule === undefined || matchesPattern(scope.schedule, schedule);
   return agrees ? { ...scope, schedule, check } : scope;
 }
@@ -46,10 +46,10 @@ export function unmatchedOf(
   if (where && !members.some((member) => isTargeted(member, { where, nodes }))) {
     unknown.push(`no member matches the target ${JSON.stringify(where)} now`);
   }
-  if (schedule !== undefined && covered({ schedule }, schedules).length === 0) {
+  if (schedule !== undefined && schedulesIn({ schedule }, schedules).length === 0) {
     return [...unknown, none("schedule", schedule)];
   }
-  const found = covered(scope, schedules);
+  const found = schedulesIn(scope, schedules);
   if (check !== undefined && found.length === 0) return [...unknown, none("check", check)];
   if (nodes === undefined || unknown.length > 0 || (schedule ?? check) === undefined) {
     return unknown;
@@ -65,7 +65,7 @@ export function problemsIn(
   { members, schedules }: FleetStatus,
 ): { readonly problems: Silenced[]; readonly unknown: Silenced[] } {
   const unknown: Silenced[] = [];
-  const infos = covered(scope, schedules).filter(({ name }) =>
+  const infos = schedulesIn(scope, schedules).filter(({ name }) =>
     scope.problems?.some(({ schedule }) => schedule === name) ?? true
   );
   const problemsOf = (member: MemberStatus, info: ScheduleInfo): Silenced[] => {
@@ -107,7 +107,7 @@ function severityOf({ check, outcome, held }: Finding, info: ScheduleInfo): Seve
 }
 
 /** The schedules that match the scope, and have a check that does. */
-function covered(
+export function schedulesIn(
   { schedule = "*", check }: SilenceScope,
   schedules: readonly ScheduleInfo[],
 ): ScheduleInfo[] {

@@ -79,6 +79,8 @@ export interface OwnState {
   /** The latest repairs that have ended, the oldest first. */
   readonly repairs: readonly Repair[];
   readonly receivers: readonly ReceiverState[];
+  /** The ids of the holds under which its findings may have been made; see `lib/silences/holds.ts`. */
+  readonly heldBy?: readonly string[];
 }
 
 /** The standings of a member. Only `ok` is good. */

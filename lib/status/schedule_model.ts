@@ -71,6 +71,8 @@ export interface ScheduleInfo extends ScheduleSettings {
   readonly checks: readonly ScheduledCheck[];
   /** A new version that only some members run so far. */
   readonly stage?: ScheduleStage;
+  /** Whether a rollback has restored this version. */
+  readonly isRollback?: boolean;
   readonly paused: boolean;
   /** The members whose failed repairs have halted all repairs; absent if they are not halted. */
   readonly haltedBy?: readonly string[];

@@ -1,0 +1,30 @@
+/**
+ * After a rollback, the failures that the withdrawn version has found do not count.
+ * @module
+ */
+import type { RunState } from "../status/fleet_model.ts";
+import type { ScheduleInfo } from "../status/schedule_model.ts";
+
+/** Whether a run is from before the rollback that has restored the present version of its schedule. */
+export function isWithdrawn({ version }: RunState, info: ScheduleInfo | undefined): boolean {
+  return info?.isRollback === true && version.counter < info.version.counter;
+}
+
+/**
+ * The runs without the withdrawn ones that have failures. A withdrawn run that has passed stays until the
+ * next one, or a rollback would take all members out of their load balancer at once.
+ */
+export function dropWithdrawn(
+  runs: readonly RunState[],
+  schedules: readonly ScheduleInfo[],
+): readonly RunState[] {
+  return schedules.filter(({ isRollback }) => isRollback).reduce(
+    (kept, info) =>
+      kept.filter((run) => {
+        const { fail, warning, error } = run.counts;
+        return run.schedule !== info.name || !isWithdrawn(run, info) ||
+          fail + warning + error === 0;
+      }),
+    runs,
+  );
+}
