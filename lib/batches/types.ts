@@ -26,11 +26,11 @@ export interface Peer extends NodeReference {
   readonly tags: ReadonlyMap<string, string>;
   /** What it has published of its machine; absent if it has published nothing. */
   readonly facts?: Facts;
-  /** Its release; absent if it publishes none, as 0.1.0 does. */
+  /** Its release; absent if it publishes none. Ask `supports` what that release can do. */
   readonly version?: string;
   /** Where it serves HTTP; absent if it publishes no such address. */
   readonly http?: HttpEndpoint;
-  /** The cluster that it claims to belong to; absent if it publishes none, as 0.2.0 does. */
+  /** The cluster that it claims to belong to; absent if it publishes none. */
   readonly cluster?: string;
   /** Whether it runs with `-ephemeral`. */
   readonly ephemeral?: true;

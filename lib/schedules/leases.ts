@@ -310,7 +310,7 @@ export class Leases {
     asked.forEach(async (arbiter) => {
       const answer = await this.#options.calls.call(arbiter, LEASE, request);
       open--;
-      // Release 0.2.0 knows no rosters, and has a vote only in the first.
+      // A member without `arbiter_succession` knows no rosters, and has a vote only in the first.
       if (answer.ok && (answer.response.changing !== undefined || roster.generation === 0)) {
         addVote(votes, arbiter, answer.response);
       }

@@ -25,8 +25,6 @@ import type { Replication } from "../cluster/replication/replication.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
 import { ARBITERS_MAX, MEMBER, TOKEN } from "../status/schedule_codec.ts";
 
-/** The only release with leases and without rosters. */
-export const OLD_RELEASE = "0.2.0";
 const ROSTERS = "schedule_arbiters";
 
 /** One arbiter in a roster. */

@@ -22,11 +22,12 @@
  * Generation 0 has no ids, so it is replaced at once, by the same members. Clocks and the membership
  * decide only when a change is tried, and who is proposed.
  *
- * A member of release 0.2.0 asks the arbiters of the definition, and cannot seal. While one is up, no
+ * A member without `arbiter_succession` asks the arbiters of the definition, and cannot seal. While one is up, no
  * other members are proposed; if it comes later, the sealed majority refuses it.
  * @module
  */
 import { GossipcheckError } from "../base/errors.ts";
+import { supports } from "../base/features.ts";
 import { rendezvous } from "../base/rendezvous.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";
@@ -40,7 +41,6 @@ import { hasNamedArbiters } from "./definition.ts";
 import {
   type ArbiterCandidate,
   chooseArbiters,
-  OLD_RELEASE,
   quorumSize,
   type Roster,
   type Rosters,
@@ -198,14 +198,14 @@ export class Succession {
   #candidates(): ArbiterCandidate[] {
     const { members } = this.#options;
     return members.scheduling().flatMap(({ name }) => members.member(name) ?? [])
-      .filter(({ version }) => version !== OLD_RELEASE);
+      .filter((member) => supports(member, "arbiter_succession"));
   }
 
-  /** Whether a member of release 0.2.0 is up that runs a schedule, or is one of its first arbiters. */
+  /** Whether a member without `arbiter_succession` is up that runs a schedule, or is one of its first arbiters. */
   #hasOldMember({ definition: { brakes, target } }: Schedule): boolean {
     const { members } = this.#options;
     return members.scheduling().some((member) =>
-      members.member(member.name)?.version === OLD_RELEASE &&
+      !supports(members.member(member.name) ?? {}, "arbiter_succession") &&
       (brakes.arbiters.includes(member.name) || matchesTarget(target, member))
     );
   }
@@ -280,7 +280,7 @@ export class Succession {
     );
     const names = this.#choose(schedule, watch, (name) => ids.has(name));
     const isNeeded = roster.generation === 0
-      // An arbiter that is up may get the definition late, or be of release 0.2.0.
+      // An arbiter that is up may get the definition late, or lack `arbiter_succession`.
       ? present.every((name) => ids.has(name) || !isUp(name)) ||
         watch.attempts >= FIRST_ATTEMPTS && !this.#hasOldMember(schedule)
       : !hasSameNames(names, present) || rosters.stateless(schedule).some((name) => ids.has(name));

@@ -15,6 +15,9 @@ testEachRelease("the flags of gossipcheckd %s are accepted", async (release) => 
   assertListed(flags, await helpOf(CURRENT, "gossipcheckd"));
 });
 
+/** The help of this version by command, which is compared with that of each release. */
+const COMMAND_HELP = new Map<string, Help>();
+
 testEachRelease("the commands and flags of gcheck %s are accepted", async (release, test) => {
   const { commands, flags } = await helpOf(release, "gcheck");
   assert(commands.length > 5 && flags.size > 10, "the help of the release was not understood");
@@ -24,7 +27,9 @@ testEachRelease("the commands and flags of gcheck %s are accepted", async (relea
   for (const command of commands) {
     await test.step(command, async () => {
       const before = await helpOf(release, "gcheck", ["help", command]);
-      assertListed(before.flags, await helpOf(CURRENT, "gcheck", ["help", command]));
+      const after = COMMAND_HELP.get(command) ?? await helpOf(CURRENT, "gcheck", ["help", command]);
+      COMMAND_HELP.set(command, after);
+      assertListed(before.flags, after);
     });
   }
 });

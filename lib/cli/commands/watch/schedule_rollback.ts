@@ -36,7 +36,7 @@ function restoring(context: CommandContext, facts: ClusterFacts & Stored): Plan 
   if (present === undefined) throw unknownSchedule(name, facts.schedules);
   if (previous === undefined) {
     throw new UsageError(
-      `schedule ${name} has no earlier version: it is new, was written by release 0.2.0, or is ` +
+      `schedule ${name} has no earlier version: it is new, was written by an older gcheck, or is ` +
         'too large; "gcheck schedule add" replaces it',
     );
   }
