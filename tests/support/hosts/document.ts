@@ -94,10 +94,12 @@ function withoutEmptyEnd(lines: readonly string[]): readonly string[] {
 const VARYING: readonly (readonly [RegExp, string])[] = [
   [/#login=[\w-]+/g, "#login=CODE"],
   [/\b\d{4}-\d\d-\d\dT[\d:.]+Z/g, "TIME"],
+  [/\b\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\b/g, "TIME"],
   [/\b[0-9A-HJKMNP-TV-Z]{26}\b/g, "BATCH"],
   [/\bSHA256:[\w+/]{43}/g, "FINGERPRINT"],
   [/\b[A-Za-z0-9+/]{40,}=*/g, "BASE64"],
   [/\b[0-9a-f]{16}\b/g, "KEY"],
+  [/\b(silence|maintenance|ack|accept) [0-9a-f]{8}\b/g, "$1 ID"],
   [/\b\d+\.\d+\.\d+\.\d+:\d+\b/g, "ADDRESS"],
   [/\b\d+(?:\.\d+)?(?:ms|s|m|h)\b/g, "DURATION"],
   [/ {2,}/g, "  "],
