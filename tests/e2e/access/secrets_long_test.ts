@@ -1,4 +1,4 @@
-/** A secret with awkward characters goes through every field, and is then searched for everywhere. */
+/** A secret with awkward characters goes through every field, and markers stand in files; all are then searched for everywhere. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
 import { CHECK_TYPES } from "../../../lib/checks/registry.ts";
@@ -7,6 +7,7 @@ import { TestCluster } from "../../support/cluster.ts";
 import { bearer, httpUrlOf } from "../../support/http_client.ts";
 import { eventually, runCommand } from "../../support/process.ts";
 import { commandOf } from "../../support/programs.ts";
+import { assertFilesHidden, PLACES } from "./file_markers.ts";
 
 const SEED = Number(Deno.env.get("SECRET_SEED") ?? 1);
 const AWKWARD = [...":'\"\\$` %&+/?#<>|;(é€"];
@@ -31,7 +32,9 @@ function everyField(url: string): Record<string, unknown> {
     const base = { type, ...example, ...Object.fromEntries(local) };
     if (type === "command") Object.assign(base, { command: "false" });
     // The client reads a source, and in a script the secret would be code.
-    const names = Object.keys(fields).filter((name) => !/^(source|script|warn|repair)$/.test(name));
+    const names = Object.keys(fields).filter((name) =>
+      !/^(source|script|warn|repair|validate)$/.test(name)
+    );
     return names.flatMap((field) =>
       (fields[field]!.kind.name.startsWith("path") ? [PW, `/none/${PW}`] : [PW])
         .map((value, index) => [`${type} ${field} ${index}`, { ...base, [field]: value }])
@@ -75,7 +78,8 @@ Deno.test(`a secret stays on its node (SECRET_SEED=${SEED})`, async (t) => {
   const file = put("secrets/pw", `${pw!.value}\n`);
   put("secrets/url", `http://me:${plain!.value}@${host}/${plain!.words[0]}?q=1`);
   put("credentials/lines", lines!.value);
-  const notify = [{ name: "ops", webhook: `http://${host}/hook` }];
+  const markers = Object.fromEntries(PLACES.map((place) => [place, madeUp(random, ["-"]).value]));
+  const notify = [{ token: markers.configuration, name: "ops", webhook: `http://${host}/hook` }];
   const config = put("config.json", JSON.stringify({ notify, "notify-wait": "1s" }));
   const flags = [`-config=${config}`, "-log-level=debug"];
   const origin = await cluster.add("a", {
@@ -223,6 +227,12 @@ Deno.test(`a secret stays on its node (SECRET_SEED=${SEED})`, async (t) => {
     assertStringIncludes(await gcheck(token, ...add, "-dry-run", "-output=json"), '"unchanged"');
     const exported = await gcheck(token, "schedule", "export", cluster.path("export"));
     assertStringIncludes(exported, "export it with the role admin");
+  });
+
+  await t.step("no command, route or notification shows a file to another role", async () => {
+    const notifications = () =>
+      [...seen].filter(([place]) => place.startsWith("notification")).map(([, text]) => text);
+    await assertFilesHidden({ cluster, markers, config, notifications });
   });
 
   for (const node of cluster.nodes) {
