@@ -257,6 +257,8 @@ export const SCHEDULE_INFO = record<ScheduleInfo>({
   awaitsRun: optional(boolean),
   isRollback: optional(boolean),
   unmatched: optional(boolean),
+  unmatchedChecks: optional(list(FREE_TEXT)),
+  unmatchedNodes: optional(list(NODE_NAME)),
 });
 
 /** A member's summary, and how current it is. */

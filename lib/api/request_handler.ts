@@ -12,7 +12,7 @@ import type { ReceiverTest } from "../notify/notifier.ts";
 import { collectionOf, SILENCES } from "../silences/entry.ts";
 import type { Silences } from "../silences/silences.ts";
 import type { FleetView } from "../status/fleet_model.ts";
-import type { ScheduleInfo, ScheduleView } from "../status/schedule_model.ts";
+import type { ScheduleInfo, ScheduleView, UnmatchedAlerts } from "../status/schedule_model.ts";
 import { denial, withSender } from "./authorization.ts";
 import type { BatchLookup } from "./batch_catalog.ts";
 import { BatchIssuer, type BatchIssuerOptions } from "./batch_issuer.ts";
@@ -46,8 +46,10 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
     readonly silences: Pick<Silences, "list">;
     /** Sends a test to each receiver, or to the one with a name. */
     test(name?: string): Promise<ReceiverTest[]>;
-    /** Whether there are receivers, and none gets the alerts of a schedule. */
-    isUnmatched?(schedule: ScheduleInfo): boolean;
+    /** What no receiver gets of a schedule. */
+    findUnmatched?(schedule: ScheduleInfo): UnmatchedAlerts;
+    /** Sentences about all that the matches of receivers leave out. */
+    listWarnings?(): string[];
   };
   /** Whether a member can open a TCP connection to this node. */
   readonly connectsBack: (member: string) => Promise<boolean>;
@@ -126,7 +128,9 @@ export class RequestHandler implements ClientService {
     },
     silences: ({ allKinds }) => [...this.#silences(allKinds), SETTLED],
     notify_test: async ({ name }) => {
-      return { type: "notify_tested", tests: await this.#options.alerts.test(name) };
+      const { alerts } = this.#options;
+      const warnings = alerts.listWarnings?.();
+      return { type: "notify_tested", tests: await alerts.test(name), warnings };
     },
     entry: (request, _signal, caller) => readEntry(request, this.#options.entries, caller),
     put_entry: (request, signal, caller) =>
@@ -232,8 +236,8 @@ export class RequestHandler implements ClientService {
 
   #scheduleReplies(schedules: readonly ScheduleInfo[]): ReplyOf<"schedule">[] {
     return schedules.map((info) => {
-      const unmatched = this.#options.alerts.isUnmatched?.(info);
-      return { type: "schedule", schedule: unmatched ? { ...info, unmatched } : info };
+      const unmatched = this.#options.alerts.findUnmatched?.(info);
+      return { type: "schedule", schedule: { ...info, ...unmatched } };
     });
   }
 

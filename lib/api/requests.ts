@@ -356,7 +356,11 @@ export const REPLIES = {
   /** One silence. */
   silence: { silence: SILENCE_INFO },
   /** The result for each receiver; none if the daemon has no such receiver. */
-  notify_tested: { tests: list(RECEIVER_TEST) },
+  notify_tested: {
+    tests: list(RECEIVER_TEST),
+    /** The matches that select nothing, and the checks and members that no receiver matches. */
+    warnings: optional(list(FREE_TEXT)),
+  },
   /** The newest version of a key. */
   entry: {
     /** The daemon's node: the writer of the next version. */

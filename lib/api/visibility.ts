@@ -59,7 +59,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "history reply": { open: "unanswered more", parts: { events: "Event" } },
   "availability reply": { open: "fromMs unanswered", parts: { rows: "AvailabilityRow" } },
   "silence reply": { parts: { silence: "Silence" } },
-  "notify_tested reply": { admin: { tests: "all" } },
+  "notify_tested reply": { admin: { tests: "all", warnings: "all" } },
   "entry reply": { open: "node mayOverrule hidden token", admin: { entry: "definition" } },
   "entry_put reply": { parts: { receipts: "Receipt" } },
   "hidden_differences reply": { parts: { fields: "FieldName" } },
@@ -111,7 +111,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     parts: { address: "Address", conflict: "Address" },
   },
   MemberStatus: {
-    open: "name state tags version standing why stale heardAtMs schedules overdue waiting",
+    open: "name state tags version standing why stale heardAtMs schedules overdue waiting heldBy",
     parts: {
       runs: "RunState",
       repairing: "Repair",
@@ -121,9 +121,9 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     },
   },
   Drain: { open: "isChanging", admin: { failure: "content" } },
-  Receiver: { open: "name kind queued sent failed error refused refusal" },
+  Receiver: { open: "name kind queued sent failed error refused refusal idle" },
   RunState: {
-    open: "schedule atMs durationMs omitted outcomes provisional",
+    open: "schedule atMs durationMs omitted outcomes provisional isRestored",
     parts: { version: "Version", counts: "RunCounts", checks: "CheckState" },
   },
   RunCounts: { open: "pass repaired warning fail error skipped" },
@@ -139,9 +139,10 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   },
   AvailabilityRow: { open: "schedule check bar" },
 
+  Guard: { open: "schedule drainMs timeoutMs" },
   ScheduleInfo: {
     open: "name writer signer brakes alertAfter paused haltedBy arbitersNamed missingArbiters " +
-      "nextRunAtMs awaitsRun unmatched",
+      "nextRunAtMs awaitsRun unmatched unmatchedChecks unmatchedNodes isRollback",
     parts: {
       timing: "Timing",
       target: "Target",
@@ -151,6 +152,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
       controlAuthor: "Author",
       checks: "ScheduledCheck",
       stage: "Stage",
+      guard: "Guard",
     },
   },
   Timing: { open: "type everyMs cron zone" },

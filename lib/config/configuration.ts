@@ -6,6 +6,7 @@ import { isIp } from "../base/address.ts";
 import { UsageError } from "../base/errors.ts";
 import { withSource } from "../base/flag_errors.ts";
 import { printable } from "../base/printable.ts";
+import { describeDoubtfulMatch } from "../notify/match.ts";
 import { type DaemonSettings, readDaemonFlags, resolveDaemonSettings } from "./daemon_settings.ts";
 import type { Flag } from "./flag_table.ts";
 import type { HelpRequest } from "./help.ts";
@@ -55,7 +56,7 @@ export async function loadConfiguration(
   const settings = resolveDaemonSettings(given);
   for (const receiver of settings.receivers ?? []) {
     if (receiver.kind !== "webhook" || receiver.body === undefined) continue;
-    (await import("../notify/receivers/body.ts")).tryBody(receiver);
+    warnings.push(...(await import("../notify/receivers/body.ts")).tryBody(receiver));
   }
   return { settings, given, files: paths, warnings: [...warnings, ...doubtsOf(settings)] };
 }
@@ -147,7 +148,16 @@ function doubtsOf(settings: DaemonSettings): string[] {
   if (stateDirectory !== "none" && LIKE_NONE.test(stateDirectory)) {
     doubts.push(`state-dir is the directory ${stateDirectory}: write none to keep no state`);
   }
-  for (const receiver of settings.receivers ?? []) {
+  const { receivers = [], checkConfig } = settings;
+  doubts.push(...receivers.flatMap(({ name, match }) => describeDoubtfulMatch(name, match)));
+  // Only a daemon that runs knows the checks and the members, and names those that are left out.
+  if (checkConfig && receivers.length > 0 && receivers.every(({ match }) => match)) {
+    doubts.push(
+      "every receiver has a match, so other checks and members may alert nobody: " +
+        '"gcheck notify test" and "gcheck status" name them',
+    );
+  }
+  for (const receiver of receivers) {
     if (receiver.kind !== "command") continue;
     if (!receiver.command.split("\n").every((line) => /^\s*(#|$)/.test(line))) continue;
     doubts.push(

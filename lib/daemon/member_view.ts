@@ -17,6 +17,8 @@ export interface MemberView {
   readonly asTarget: () => TargetedMember;
   /** A member in any state, this node included. */
   readonly member: (name: string) => Peer | undefined;
+  /** All members in any state, this node included. */
+  readonly all: () => readonly TargetedMember[];
   /** Whether a member is this node, alive or suspect. */
   readonly isUp: (name: string) => boolean;
   /** The names of the other members that are alive or suspect. */
@@ -40,6 +42,7 @@ export function memberView(node: Node, claim: OwnClaim, host: FactWatch): Member
     self,
     asTarget,
     member: (name) => peers.peer(name),
+    all: () => [asTarget(), ...peers.peers().filter((peer) => peer.runsGossipcheck)],
     isUp: (name) => name === self || isUp(peers.peer(name)),
     up: () => peers.peers().filter(isUp).map(({ name }) => name),
     alive: () =>

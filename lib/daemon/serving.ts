@@ -49,12 +49,8 @@ export class Serving {
       alerts: {
         silences,
         test: (name) => served.notifier.test(name),
-        isUnmatched: (info) =>
-          served.notifier.isUnmatched(
-            info,
-            () =>
-              common.members.scheduling().filter((member) => schedules.applies(info.name, member)),
-          ),
+        findUnmatched: (info) => served.notifier.findUnmatched(info),
+        listWarnings: () => served.notifier.listWarnings(),
       },
       tokens,
       audit: (change) => trust.changeRequested(change),

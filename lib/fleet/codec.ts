@@ -94,6 +94,7 @@ export const RECEIVER: Codec<ReceiverState> = record<ReceiverState>({
   error: optional(line),
   refused: optional(count()),
   refusal: optional(line),
+  idle: optional(line),
 });
 
 /** The fields of a summary. */

@@ -1,13 +1,14 @@
 /**
  * Mail that a server has accepted for some recipients and deferred for others, as greylisting or a
- * full mailbox does. It is sent again to those alone, and holds up no later notification.
+ * full mailbox does. It is sent again to those alone, and holds up no later notification. It is
+ * stored, and gets its full time again after a restart.
  * @module
  */
-import type { Clock } from "../runtime/runtime.ts";
+import { readRecord } from "../runtime/records.ts";
 import type { Notification } from "./alert.ts";
+import type { ChannelHost } from "./channel.ts";
 import type { ReceiverHealth } from "./receiver_health.ts";
 import type { Receiver } from "./receiver_settings.ts";
-import type { ReceiverClient } from "./receivers/deliver.ts";
 
 const RETRY_MS = 60_000;
 const KEPT_MS = 3_600_000;
@@ -21,20 +22,27 @@ interface Deferred {
 
 /** The deferred mail of one receiver. */
 export class DeferredMail {
-  readonly #client: ReceiverClient;
-  readonly #clock: Clock;
+  readonly #key: string;
+  readonly #host: Pick<ChannelHost, "client" | "clock" | "stored">;
   readonly #health: ReceiverHealth;
-  readonly #mails = new Set<Deferred>();
+  readonly #mails: Set<Deferred>;
   #dueAtMs = 0;
   #isSending = false;
 
+  /** Reads the stored mail. Raises `StoreError`. */
   constructor(
-    host: { readonly client: ReceiverClient; readonly clock: Clock },
+    receiver: string,
+    host: Pick<ChannelHost, "client" | "clock" | "stored">,
     health: ReceiverHealth,
   ) {
-    this.#client = host.client;
-    this.#clock = host.clock;
+    this.#key = `${receiver}/deferred`;
+    this.#host = host;
     this.#health = health;
+    const bytes = readRecord(host.stored, this.#key);
+    const stored: Deferred[] = bytes ? JSON.parse(new TextDecoder().decode(bytes)) : [];
+    this.#mails = new Set(
+      stored.map((mail) => ({ ...mail, untilMs: host.clock.nowMs() + KEPT_MS })),
+    );
   }
 
   /** The number of mails that wait. */
@@ -45,24 +53,36 @@ export class DeferredMail {
   /** Keeps a mail for an hour. The caller has reported the refusal, so one too many is dropped. */
   add(notification: Notification, to: readonly string[]): void {
     if (to.length === 0 || this.size >= MAILS_MAX) return;
-    const nowMs = this.#clock.nowMs();
+    const nowMs = this.#host.clock.nowMs();
     if (this.size === 0) this.#dueAtMs = nowMs + RETRY_MS;
     this.#mails.add({ notification, to, untilMs: nowMs + KEPT_MS });
+    this.#store();
   }
 
   /** Tries each mail once if that is due. Never rejects. */
   async flush(receiver: Receiver): Promise<void> {
-    if (this.#isSending || this.#clock.nowMs() < this.#dueAtMs || receiver.kind !== "email") return;
+    if (this.#isSending || this.#host.clock.nowMs() < this.#dueAtMs || receiver.kind !== "email") {
+      return;
+    }
     this.#isSending = true;
     for (const mail of this.#mails) {
       const { notification, to, untilMs } = mail;
-      const failure = await this.#client.deliver({ ...receiver, to }, notification);
+      const failure = await this.#host.client.deliver({ ...receiver, to }, notification);
       mail.to = failure?.type === "outage" ? to : failure?.deferred ?? [];
-      if (mail.to.length > 0 && this.#clock.nowMs() < untilMs) continue;
+      if (mail.to.length > 0 && this.#host.clock.nowMs() < untilMs) continue;
       this.#mails.delete(mail);
+      this.#store();
       if (failure) this.#health.refused(failure.reason, { id: notification.id });
     }
-    this.#dueAtMs = this.#clock.nowMs() + RETRY_MS;
+    this.#dueAtMs = this.#host.clock.nowMs() + RETRY_MS;
     this.#isSending = false;
+  }
+
+  #store(): void {
+    const json = JSON.stringify([...this.#mails]);
+    void this.#host.stored.put(
+      this.#key,
+      this.size > 0 ? new TextEncoder().encode(json) : undefined,
+    );
   }
 }

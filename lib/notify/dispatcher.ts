@@ -72,7 +72,7 @@ export class Dispatcher implements Channel {
     this.health = new ReceiverHealth(receiver.name, host);
     this.#log = new SharedLog(receiver.name, host);
     this.#ledger = new LedgerBridge(receiver.name, host.ledgers);
-    this.#transmitter = new Transmitter(host, this.health);
+    this.#transmitter = new Transmitter(receiver.name, host, this.health);
     this.#refusals = new Refusals(host.clock);
     this.#waits = { changes: new Stopwatches(host.clock), messages: new Stopwatches(host.clock) };
   }

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { check, DaemonWorld, notifying } from "../../tests/sim/simulator/daemons.ts";
 import { VirtualTime } from "../../tests/support/fakes/virtual_time.ts";
+import { memoryRecords } from "../journal/records.ts";
 import { composeTest } from "./notification.ts";
 import { ReceiverHealth } from "./receiver_health.ts";
 import { Transmitter } from "./transmitter.ts";
@@ -100,7 +101,7 @@ Deno.test("a slow receiver gets one copy", async () => {
   assertEquals(world.attempts.length, 1);
 });
 
-Deno.test("a deferred recipient gets the mail later, and the others get it once", async () => {
+Deno.test("a deferred recipient gets the mail later, also after a restart, and the others get it once", async () => {
   const time = new VirtualTime();
   const tried = [];
   const deliver = ({ to }) => {
@@ -117,11 +118,14 @@ Deno.test("a deferred recipient gets the mail later, and the others get it once"
     log: { write() {} },
   };
   const health = new ReceiverHealth("mail", host);
-  const transmitter = new Transmitter(host, health);
+  host.stored = memoryRecords()("logs");
+  let transmitter = new Transmitter("mail", host, health);
   const envelope = { cluster: { id: "1", name: "prod" }, receiver, sender: "n0", wallMs: 0 };
   assertEquals(await transmitter.send(receiver, composeTest(envelope)), "accepted");
   for (let round = 0; round < 10; round++) {
     await time.pass(30_000);
+    // The daemon restarts.
+    if (round === 1) transmitter = new Transmitter("mail", host, health);
     await transmitter.deferred.flush(receiver);
   }
   assertEquals(tried, ["a@x,b@x", "b@x", "b@x"]);

@@ -6,6 +6,7 @@ import { NAME_MAX_BYTES } from "../base/limits.ts";
 import { type Codec, decodeMessage, list, optional, record, text } from "../base/msgpack_codec.ts";
 import { matchesPattern } from "../model/node_patterns.ts";
 import { matchesTarget, TARGET, type Target, type TargetedMember } from "../model/target.ts";
+import { parseExpression, type TargetExpression } from "../model/target_expression.ts";
 import type { MemberStatus } from "../status/fleet_model.ts";
 import { allChecks, type ScheduleInfo } from "../status/schedule_model.ts";
 import { type Alert, type AlertSubject, isEmptyAlert, narrowAlert } from "./alert.ts";
@@ -33,6 +34,21 @@ export const MATCH: Codec<Match> = record<Match>({
 /** Decodes a match. Raises `WireError`. */
 export function decodeMatch(value: Uint8Array): Match {
   return decodeMessage(value, { codec: MATCH, what: "the match of a receiver" });
+}
+
+/** Warnings about the conditions of a receiver's match that take a wildcard for a character. */
+export function describeDoubtfulMatch(receiver: string, match: Match | undefined): string[] {
+  const describe = (part: TargetExpression): string[] => {
+    if (part.type !== "condition") return [part.of].flat().flatMap(describe);
+    const { name, operator, value } = part;
+    if (operator !== "=" || !/[*?]/.test(value)) return [];
+    return [
+      `the match of the receiver ${receiver} may select nothing, since ${name}=${value} has no ` +
+      `wildcards: write the whole value, or a regular expression after ${name}~`,
+    ];
+  };
+  const where = match?.target?.where;
+  return where === undefined ? [] : describe(parseExpression(where));
 }
 
 /** Whether a match selects a check of a schedule; without `check`, any of them. */

@@ -4,29 +4,29 @@
  * @module
  */
 import { encodeMessage } from "../base/msgpack_codec.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
 import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
-import { matchesTarget, type TargetedMember } from "../model/target.ts";
-import type { ScheduleInfo } from "../status/schedule_model.ts";
-import type { ReceiverKind, ReceiverState } from "../status/receiver_model.ts";
+import type { TargetedMember } from "../model/target.ts";
+import type { ScheduleInfo, ScheduleView, UnmatchedAlerts } from "../status/schedule_model.ts";
+import {
+  describeUnmatched,
+  type ReceiverKind,
+  receiverProblems,
+  type ReceiverState,
+} from "../status/receiver_model.ts";
 import type { Host } from "../runtime/host.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 import type { OpenRecords } from "../runtime/records.ts";
 import { AlertPoster } from "./alert_poster.ts";
 import type { Channel, ChannelHost } from "./channel.ts";
+import { explainIdleMatch, findUnmatched } from "./coverage.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import { Isolation } from "./isolation.ts";
 import { decodeLog } from "./log_codec.ts";
-import {
-  decodeMatch,
-  MATCH,
-  type Match,
-  matchesSchedule,
-  selectByMatch,
-  withoutWarnings,
-} from "./match.ts";
+import { decodeMatch, MATCH, type Match, selectByMatch, withoutWarnings } from "./match.ts";
 import { EMPTY_LOG } from "./notification_log.ts";
 import type { Observation } from "./observation.ts";
 import { decodeLedger } from "./old_ledger.ts";
@@ -38,6 +38,7 @@ import {
   type ObserverSettings,
 } from "./observer.ts";
 import type { Receiver } from "./receiver_settings.ts";
+import { ERROR_MAX_BYTES } from "./receivers/attempt.ts";
 import { receiverClient } from "./receivers/deliver.ts";
 import { openMap } from "../cluster/replication/open_map.ts";
 import { Senders, type UpMembers } from "./senders.ts";
@@ -66,14 +67,19 @@ export interface NotifySettings extends ObserverSettings {
 }
 
 /** What a notifier needs of its node. */
-export interface NotifierOptions extends Runtime, Omit<ObserverOptions, "fleet"> {
-  readonly members: UpMembers & { readonly isAlone: () => boolean };
+export interface NotifierOptions extends Runtime, ObserverOptions {
+  readonly members: UpMembers & {
+    readonly isAlone: () => boolean;
+    /** This node and the other members, in any state. */
+    readonly all: () => readonly TargetedMember[];
+  };
+  readonly schedules: Pick<ScheduleView, "list" | "applies">;
   readonly cluster: ClusterName;
   readonly replication: Pick<Replication, "map" | "synced">;
   readonly calls: PeerCalls;
   readonly host: Host;
   readonly records: OpenRecords;
-  readonly fleet: () => ObservedFleet & { setReceivers(receivers: readonly ReceiverState[]): void };
+  readonly fleet: ObservedFleet & { setReceivers(receivers: readonly ReceiverState[]): void };
 }
 
 /** The result of a test of one receiver. */
@@ -99,6 +105,10 @@ export class Notifier {
   readonly #startMs: number;
   #settings: NotifySettings = { notifyWaitMs: 0, alertLeftAfterMs: 0 };
   #channels = new Map<string, Channel>();
+  /** By receiver: why its match selects nothing. */
+  #idle = new Map<string, string>();
+  /** The observation for which `#idle` was found. */
+  #reviewed: Observation | undefined;
   #isRunning = false;
   #nextBeatMs = 0;
   /** Why the heartbeat was last not called, or failed. */
@@ -115,7 +125,7 @@ export class Notifier {
     this.#timers = new TimerSet(timers);
     const client = receiverClient(host, timers, this.#stopping.signal);
     const isolation = new Isolation({ self: members.self, calls, client, clock });
-    this.#observer = new Observer({ ...options, fleet: fleet() }, isolation);
+    this.#observer = new Observer(options, isolation);
     this.#host = {
       ...options,
       self: members.self,
@@ -127,7 +137,7 @@ export class Notifier {
       isolation,
       timers: this.#timers,
       client,
-      onChange: () => fleet().setReceivers(this.#withProblems()),
+      onChange: () => fleet.setReceivers(this.#withProblems()),
     };
     this.#startMs = clock.nowMs();
     calls.serve(EXCHANGE_LOG, ({ receiver, log }) => {
@@ -140,6 +150,7 @@ export class Notifier {
   configure(settings: NotifySettings): void {
     this.#settings = settings;
     const hadProblem = this.#withProblems().length > 0;
+    this.#reviewMatches(undefined);
     this.#channels = new Map(settings.receivers?.map((each) => [each.name, this.#channel(each)]));
     if (hadProblem) this.#host.onChange();
     if (!this.#isRunning) this.#scheduleRound();
@@ -147,22 +158,29 @@ export class Notifier {
 
   /** The receivers of this node. */
   receivers(): ReceiverState[] {
-    return Array.from(this.#channels.values(), ({ state }) => state);
+    return Array.from(this.#channels, ([name, { state }]) => {
+      const idle = this.#idle.get(name);
+      return idle === undefined ? state : { ...state, idle };
+    });
   }
 
-  /**
-   * Whether the cluster has receivers, and none of them matches a schedule. `members` gives those that
-   * the schedule applies to.
-   */
-  isUnmatched(info: ScheduleInfo, members: () => readonly TargetedMember[]): boolean {
-    const names = this.#senders.all().filter((name) => name !== HEARTBEAT);
-    return names.length > 0 && !names.some((name) => {
-      const value = this.#matches.get(name)?.value;
-      const match = value ? decodeMatch(value) : {};
-      const { target } = match;
-      return matchesSchedule(match, info) &&
-        (!target || members().some((member) => matchesTarget(target, member)));
+  /** What no receiver of the cluster gets of a schedule. */
+  findUnmatched(info: ScheduleInfo): UnmatchedAlerts {
+    const names = new Set([...this.#senders.all(), ...this.#channels.keys()]);
+    const matches = [...names].filter((name) => name !== HEARTBEAT).map((name) => {
+      const [own, value] = [this.#channels.get(name), this.#matches.get(name)?.value];
+      return own ? own.receiver.match ?? {} : value ? decodeMatch(value) : {};
     });
+    return findUnmatched(info, matches, (name) => this.#listMembers(name));
+  }
+
+  /** Sentences about this node's matches that select nothing, and about what no receiver gets. */
+  listWarnings(): string[] {
+    const schedules = this.#options.schedules.list();
+    return [
+      ...[...this.#findIdle(schedules)].flatMap(([name, idle]) => receiverProblems({ name, idle })),
+      ...schedules.flatMap((info) => describeUnmatched({ ...info, ...this.findUnmatched(info) })),
+    ];
   }
 
   /** Sends a test to each receiver and calls the heartbeat, or only the one with a name. */
@@ -199,7 +217,31 @@ export class Notifier {
   }
 
   #withProblems(): ReceiverState[] {
-    return this.receivers().filter(({ error, refusal }) => error ?? refusal);
+    return this.receivers().filter(({ error, refusal, idle }) => error ?? refusal ?? idle);
+  }
+
+  #listMembers(schedule: string): TargetedMember[] {
+    const { members, schedules } = this.#options;
+    return members.all().filter((member) => schedules.applies(schedule, member));
+  }
+
+  /** By each receiver of this node whose match selects nothing: why. */
+  #findIdle(schedules: readonly ScheduleInfo[]): Map<string, string> {
+    return new Map(
+      this.#channels.values().flatMap(({ receiver: { name, match } }) => {
+        const idle = match && explainIdleMatch(match, schedules, (each) => this.#listMembers(each));
+        return idle ? [[name, truncateUtf8(idle, ERROR_MAX_BYTES).text]] : [];
+      }),
+    );
+  }
+
+  /** Only a node that reads the status reports idle receivers, so that not all members do. */
+  #reviewMatches(observed: Observation | undefined): void {
+    if (observed === this.#reviewed) return;
+    this.#reviewed = observed;
+    const before = JSON.stringify([...this.#idle]);
+    this.#idle = this.#findIdle(observed?.status.schedules ?? []);
+    if (JSON.stringify([...this.#idle]) !== before) this.#host.onChange();
   }
 
   #channel(receiver: Receiver): Channel {
@@ -234,6 +276,7 @@ export class Notifier {
     );
     const observed = sends || beats ? await this.#observer.observe(this.#settings) : undefined;
     if (this.#timers.closed) return;
+    this.#reviewMatches(sends ? observed : undefined);
     const isCurrent = this.#options.replication.synced || this.#options.members.isAlone();
     for (const [name, channel] of this.#channels) {
       channel.health.expire();

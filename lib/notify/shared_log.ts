@@ -10,7 +10,7 @@ import { NAME } from "../cluster/replication/entry.ts";
 import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { within } from "../runtime/on_abort.ts";
-import type { Records } from "../runtime/records.ts";
+import { readRecord, type Records } from "../runtime/records.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { VersionAges } from "./comparison.ts";
 import { decodeLog, NOTIFICATION_LOG } from "./log_codec.ts";
@@ -73,7 +73,7 @@ export class SharedLog implements VersionAges {
   constructor(receiver: string, host: LogHost) {
     this.#receiver = receiver;
     this.#host = host;
-    const [, bytes] = host.stored.list({ from: receiver, before: `${receiver} ` })[0] ?? [];
+    const bytes = readRecord(host.stored, receiver);
     this.#replace(bytes && tryDecode(NOTIFICATION_LOG, bytes) || EMPTY_LOG, true);
   }
 

@@ -24,10 +24,11 @@ export class Transmitter {
   /** The mail that only some recipients have got. */
   readonly deferred: DeferredMail;
 
-  constructor(host: ChannelHost, health: ReceiverHealth) {
+  /** Reads the stored mail. Raises `StoreError`. */
+  constructor(receiver: string, host: ChannelHost, health: ReceiverHealth) {
     this.#host = host;
     this.#health = health;
-    this.deferred = new DeferredMail(host, health);
+    this.deferred = new DeferredMail(receiver, host, health);
   }
 
   /** Makes one attempt for each form until one is accepted. Never rejects. */

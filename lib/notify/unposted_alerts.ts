@@ -4,6 +4,7 @@
  * begins and ends during an outage still notifies somebody, also if the sender restarts.
  * @module
  */
+import { readRecord } from "../runtime/records.ts";
 import type { ChannelHost } from "./channel.ts";
 import type { LabelSets } from "./label_changes.ts";
 import { decodeFiring, labelKey, type LabelSet } from "./receivers/alertmanager.ts";
@@ -25,8 +26,7 @@ export class UnpostedAlerts {
   constructor(receiver: string, host: Pick<ChannelHost, "stored" | "clock">) {
     const key = this.#key = `${receiver}/unposted`;
     this.#host = host;
-    const [, bytes] = host.stored.list({ from: key, before: `${key} ` })[0] ?? [];
-    const sets = decodeFiring(new TextDecoder().decode(bytes));
+    const sets = decodeFiring(new TextDecoder().decode(readRecord(host.stored, key)));
     this.#sets = new Map(sets.map((set) => [labelKey(set), set]));
   }
 

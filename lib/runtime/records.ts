@@ -48,3 +48,9 @@ export interface Records {
 
 /** Opens the collection with a name. */
 export type OpenRecords = (collection: string) => Records;
+
+/** The value of one key; undefined if it is not set. Raises `StoreError`. */
+export function readRecord(records: Records, key: string): Uint8Array | undefined {
+  const [found, value] = records.list({ from: key, limit: 1 })[0] ?? [];
+  return found === key ? value : undefined;
+}

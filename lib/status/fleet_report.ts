@@ -18,7 +18,7 @@ import type { AnsweredNode } from "./node_results.ts";
 import { type Finding, findingsOf } from "./outcomes.ts";
 import { checkOf, lacksMajority, type ScheduleInfo, scheduleOfVersion } from "./schedule_model.ts";
 import { blockedText, stageNotes } from "./schedule_records.ts";
-import { receiverProblems } from "./receiver_model.ts";
+import { describeUnmatched, receiverProblems } from "./receiver_model.ts";
 import { unjoinedLines } from "./text/batch_status.ts";
 import { countIfAny } from "./text/counts.ts";
 import { silenceText } from "./text/silences.ts";
@@ -272,7 +272,7 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus): string[] {
     ...others,
     ...schedules.flatMap(stageNotes),
     ...schedules.flatMap(scheduleNotes),
-    ...schedules.filter(({ unmatched }) => unmatched).map(unmatchedNote),
+    ...schedules.flatMap(describeUnmatched),
     ...held,
   ];
 }
@@ -296,10 +296,6 @@ function lastKnownText(group: readonly MemberStatus[]): string {
     ...countIfAny(sum(runs, "fail") + sum(runs, "warning") + sum(runs, "error"), "did not"),
   ];
   return `; last known at ${timeText(heardAtMs)}: ${counts.join(", ")}`;
-}
-
-function unmatchedNote({ name }: ScheduleInfo): string {
-  return `no receiver matches the schedule ${name}, so nobody is told of it: see match in notify`;
 }
 
 function scheduleNotes(schedule: ScheduleInfo): string[] {

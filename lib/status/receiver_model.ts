@@ -3,6 +3,8 @@
  * @module
  */
 import type { Integer } from "./json_types.ts";
+import { foldNames } from "./name_list.ts";
+import type { ScheduleInfo } from "./schedule_model.ts";
 
 /** The kinds of receivers. */
 export const RECEIVER_KINDS = ["webhook", "alertmanager", "email", "command"] as const;
@@ -26,12 +28,31 @@ export interface ReceiverState {
   readonly refused?: Integer;
   /** When and why the last of these was refused: `at TIME: REASON`; absent after a day. */
   readonly refusal?: string;
+  /** Why it can get no alert: its `match` selects nothing. */
+  readonly idle?: string;
 }
 
 /** What is wrong with a receiver, as sentences that begin with `receiver NAME`. */
-export function receiverProblems({ name, error, refusal }: ReceiverState): string[] {
+export function receiverProblems({ name, error, refusal, idle }: Partial<ReceiverState>): string[] {
   return [
     ...error === undefined ? [] : [`receiver ${name} is down: ${error}`],
     ...refusal === undefined ? [] : [`receiver ${name} refused a notification ${refusal}`],
+    ...idle === undefined ? [] : [`receiver ${name} gets no alert, since ${idle}`],
   ];
+}
+
+/** Sentences about what no receiver gets of a schedule. */
+export function describeUnmatched(schedule: ScheduleInfo): string[] {
+  const { name, unmatched, unmatchedChecks: checks, unmatchedNodes: nodes } = schedule;
+  const some = (names: readonly string[]) =>
+    names.slice(0, 5).join(", ") + (names.length > 5 ? ` and ${names.length - 5} more` : "");
+  return [
+    ...unmatched ? [`the schedule ${name}, so nobody is told of it`] : [],
+    ...checks
+      ? [`${some(checks.map((check) => `${name}/${check}`))}, so no failure of that alerts`]
+      : [],
+    ...nodes
+      ? [`all checks of ${name} on ${some(foldNames(nodes))}, so not every failure alerts`]
+      : [],
+  ].map((what) => `no receiver matches ${what}: see match in notify`);
 }

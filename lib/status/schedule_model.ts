@@ -57,7 +57,7 @@ export interface ScheduleVersion {
 }
 
 /** A schedule as one node holds it. `brakes.arbiters` are the present arbiters. */
-export interface ScheduleInfo extends ScheduleSettings {
+export interface ScheduleInfo extends ScheduleSettings, UnmatchedAlerts {
   readonly name: string;
   readonly version: ScheduleVersion;
   /** The node through which this version was added. */
@@ -84,8 +84,16 @@ export interface ScheduleInfo extends ScheduleSettings {
   readonly nextRunAtMs?: number;
   /** Whether this node has booted and not run it since. */
   readonly awaitsRun?: boolean;
-  /** Whether the cluster has receivers, and none matches it; the API adds this. */
+}
+
+/** What no receiver gets of a schedule, if the cluster has receivers. The API adds these fields. */
+export interface UnmatchedAlerts {
+  /** Whether no receiver gets anything of it. The other fields are absent then. */
   readonly unmatched?: boolean;
+  /** The checks that no receiver gets from any member. */
+  readonly unmatchedChecks?: readonly string[];
+  /** The members from which no receiver gets one of the other checks. */
+  readonly unmatchedNodes?: readonly string[];
 }
 
 /** The checks of a new version, and the members that run them. */

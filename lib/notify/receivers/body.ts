@@ -48,8 +48,11 @@ export function renderBody({ body = "", headers }: Webhook, notification: Notifi
   return rendered;
 }
 
-/** Tries the body of a receiver on a test, a failure, a recovery and a lost member. Raises `UsageError`. */
-export function tryBody(receiver: Receiver & Webhook): void {
+/**
+ * Tries the body of a receiver on a test, a failure, a recovery and a lost member. Raises `UsageError`
+ * if it fails on one of them. Returns a warning if it fails only on an unusual name of a check.
+ */
+export function tryBody(receiver: Receiver & Webhook): string[] {
   const envelope = { cluster: { id: "0", name: "c" }, receiver, sender: "web-1", wallMs: 0 };
   const test = composeTest(envelope);
   const hard = 'a "text"\\\nof two lines';
@@ -67,5 +70,15 @@ export function tryBody(receiver: Receiver & Webhook): void {
     ]
   ) {
     withSource(`notify: receiver ${receiver.name}`, () => renderBody(receiver, notification));
+  }
+  try {
+    renderBody(receiver, composeNotification([{ ...failure, check: 'a "b" \\c' }], 0, envelope));
+    return [];
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    return [
+      `the receiver ${receiver.name} would get no alert of a check with a quote or a backslash in ` +
+      `its name: ${error.message}`,
+    ];
   }
 }

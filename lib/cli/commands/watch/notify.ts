@@ -7,6 +7,7 @@ import { NAME_MAX_BYTES } from "../../../base/limits.ts";
 import { printable } from "../../../base/printable.ts";
 import { truncateUtf8 } from "../../../base/utf8.ts";
 import { printOutput } from "../../output.ts";
+import { warn } from "../../slips.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 
@@ -15,7 +16,7 @@ export async function notify(context: CommandContext): Promise<number> {
   const { secondArgument = "" } = context.settings;
   const name = truncateUtf8(secondArgument, NAME_MAX_BYTES).text;
   const reply = await apiOf(context).ask({ type: "notify_test", ...(name && { name }) });
-  const { tests } = reply;
+  const { tests, warnings = [] } = reply;
   if (tests.length === 0) {
     const which = name ? `receiver ${JSON.stringify(name)}` : "receivers";
     throw new UsageError(`the daemon has no ${which}: see notify in its configuration file`);
@@ -27,5 +28,6 @@ export async function notify(context: CommandContext): Promise<number> {
     document: { receivers: tests },
     lines: tests,
   });
+  for (const warning of warnings) warn(context, warning);
   return tests.some(({ error }) => error !== undefined) ? EXIT_STATUS.failed : EXIT_STATUS.ok;
 }
