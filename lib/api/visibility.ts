@@ -141,11 +141,12 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
 
   Guard: { open: "schedule drainMs timeoutMs" },
   ScheduleInfo: {
-    open: "name writer signer brakes alertAfter paused haltedBy arbitersNamed missingArbiters " +
+    open: "name writer signer alertAfter paused haltedBy arbitersNamed missingArbiters " +
       "nextRunAtMs awaitsRun unmatched unmatchedChecks unmatchedNodes isRollback",
     parts: {
       timing: "Timing",
       target: "Target",
+      brakes: "Brakes",
       alertWhen: "Amount",
       version: "Version",
       author: "Author",
@@ -156,6 +157,10 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     },
   },
   Timing: { open: "type everyMs cron zone" },
+  Brakes: {
+    open: "maxRepairs repairWindowMs maxFailures arbiters",
+    parts: { maxRepairing: "Amount" },
+  },
   Version: { open: "counter", admin: { hash: "digest" } },
   ScheduledCheck: { open: "name type title severity hasAction description" },
   Stage: { open: "nodes", parts: { checks: "ScheduledCheck" } },

@@ -51,7 +51,7 @@ function between(least: number, most: number): Codec<number> {
 export function exactRow<T extends object>(fields: Fields<T>): Codec<T> {
   const codec = row(fields);
   return {
-    encode: (value) => codec.encode(value),
+    ...codec,
     decode: (value, at) => {
       const further = Array.isArray(value) ? value.slice(Object.keys(fields).length) : [];
       if (further.every((item) => item === null)) return codec.decode(value, at);

@@ -139,7 +139,7 @@ export interface ExportRecord {
   /** The path of `fleet.yaml`. */
   readonly file: string;
   readonly schedules: readonly string[];
-  /** The schedules that `apply` would change, since a check file cannot hold all of them. */
+  /** The schedules that `apply` would change, and those that it would refuse and `file` lacks. */
   readonly inexact: readonly string[];
 }
 
