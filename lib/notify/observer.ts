@@ -135,7 +135,7 @@ export class Observer {
     return {
       silences: silences(),
       notBack,
-      repairing: this.#repairing(status.members),
+      repairing: this.#repairing(status),
       late: this.#deadlines.findLate(status, (name) => fleet.overdueAfterMs(name), clock.nowMs()),
       isReturning: this.#isolation.isReturning,
     };
@@ -155,13 +155,16 @@ export class Observer {
     }));
   }
 
-  /** The schedules of which a member repairs, or has within `HANDOVER_MS`. */
-  #repairing(members: readonly MemberStatus[]): string[] {
+  /** The schedules of which a member repairs or is drained, or was within `HANDOVER_MS`. */
+  #repairing({ members, schedules }: FleetStatus): string[] {
     const nowMs = this.#options.clock.nowMs();
     const sums = new Map<string, number>();
     const add = (schedule: string, ms: number) =>
       sums.set(schedule, (sums.get(schedule) ?? 0) + ms);
-    for (const { repairing, repairs } of members) {
+    const draining = schedules.filter(({ guard }) => guard).map(({ name }) => name);
+    for (const { drain, repairing, repairs } of members) {
+      // A schedule that drains also waits for the drains of other schedules and of roll-outs.
+      if (drain?.isChanging) { for (const schedule of draining) add(schedule, nowMs); }
       for (const { schedule, atMs } of repairs) add(schedule, atMs);
       // A repair that runs changes the sum in each round.
       for (const { schedule } of repairing) add(schedule, nowMs);

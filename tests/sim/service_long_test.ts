@@ -145,7 +145,8 @@ Deno.test("a schedule drains one member at a time, also over a reboot", async ()
   first.mend("nginx");
   await world.pass(8 * MINUTE);
   assertEquals([balancer, drained(world), world.repairs.length], [{ lost: 0, fewest: 2 }, [], 3]);
-  assertEquals(world.web.take().filter((text) => text.includes("] web/")), []);
+  // Neither the drained member nor the wait for its lease alerts.
+  assertEquals(world.web.take().filter((text) => /\] web\/|no lease/.test(text)), []);
 });
 
 Deno.test("a member that fails after a scheduled repair stays drained, alerts and keeps its turn", async () => {

@@ -1,4 +1,4 @@
-/** A member of 0.2.0 cannot honour `-healthy` and `-drain`, so it is not changed. */
+/** `-healthy` and `-drain` with members of earlier releases. */
 import { assertEquals, assertMatch, assertNotEquals } from "@std/assert";
 import { eventually } from "../support/process.ts";
 import { Fleet } from "./fleet.ts";
@@ -32,5 +32,26 @@ testRelease(
     const throughOld = await fleet.gcheck("old", line, CURRENT);
     assertMatch(throughOld.stderr, /0\.3\.0/);
     assertNotEquals(throughOld.code, 0);
+  },
+);
+
+testRelease(
+  "0.3.0",
+  "a member of %s takes part in a roll-out with -drain, and prevents a schedule with it",
+  async (release) => {
+    await using fleet = await Fleet.create(release);
+    await fleet.add("new", CURRENT);
+    await fleet.add("old", release);
+    await fleet.converged();
+    const file = fleet.file("root", { root: { type: "file_exists", path: "/" } });
+    await fleet.change("new", `schedule add web ${file} -every=1s`);
+    for (const origin of ["new", "old"]) {
+      const line = "-drain 100ms -healthy web run echo changed".split(" ");
+      assertMatch((await fleet.gcheck(origin, line, CURRENT)).stdout, /2 nodes answered: 2 passed/);
+    }
+    const line = ["schedule", "add", "web", file, "-every=1s", "-drain=1s"];
+    const { code, stderr } = await fleet.gcheck("new", line, CURRENT);
+    assertMatch(stderr, /needs gossipcheckd 0\.4\.0 or later for it: upgrade old/);
+    assertEquals(code, 2);
   },
 );

@@ -129,6 +129,7 @@ function Checks({ schedule, members, route }: Props): VNode {
 
 function Settings({ schedule }: { schedule: ScheduleRecord }): VNode {
   const { next_run_at, max_repairs, max_repairing, max_failures, arbiters, alert_when } = schedule;
+  const { drain_ms, healthy } = schedule;
   const { node } = useShell().session;
   const window = formatDuration(schedule.repair_window_ms);
   const next = next_run_at === undefined
@@ -147,6 +148,9 @@ function Settings({ schedule }: { schedule: ScheduleRecord }): VNode {
           Target: describeTarget(schedule.target),
           Repairs: `at most ${max_repairs} of a check in ${window}`,
           Repairing: max_repairing && `at most ${max_repairing} at once`,
+          Drains: drain_ms === undefined
+            ? undefined
+            : `${formatDuration(drain_ms)} before a repair, until ${healthy} passes`,
           Halts: max_failures && `after failed repairs on ${counted(max_failures, "member")}`,
           Arbiters: arbiters.join(", "),
           Alerts: `after ${counted(schedule.alert_after, "failing run")}` +
