@@ -85,6 +85,26 @@ Deno.test("a change that fills the disk and fails ends the hold of its drain", a
   assertStringIncludes(sent, "web/app");
 });
 
+Deno.test("the others end the hold of a drain whose member does not, at its deadline", async () => {
+  using world = await started(check("app"));
+  const { n0, n1 } = world;
+  await n0.gcheck("-nodes n1 -drain 0s -healthy web -no-wait run repair patch");
+  await world.passUntil(() => n0.daemon.drains.of("n1")?.isWaiting === false, 5_000, 10);
+  n1.kill();
+  assertEquals((await world.after(14 * MINUTE)).includes("drains"), false);
+  assertStringIncludes(await world.after(2 * MINUTE), "its change has not ended within 15m");
+});
+
+Deno.test("a silence does not hold the recovery of an alert that was sent", async () => {
+  using world = await started(check("app"));
+  await world.failChecks("app");
+  assertStringIncludes(await world.after(10_000), "[CRITICAL] web/app");
+  await world.n0.gcheck("maintenance start -nodes n1");
+  world.n1.mend("app");
+  await world.failChecks();
+  assertStringIncludes(await world.after(10_000), "[RESOLVED] web/app");
+});
+
 Deno.test("the results of a version that was rolled back do not count", async () => {
   const cron = ["-cron", "0 4 * * 0"];
   using world = await started(repaired("app"), cron);
