@@ -72,7 +72,12 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
   }],
   [["history", "-until=1h"], { command: "history", until: { ageMs: 3_600_000 } }],
   [["history", "-timeline"], { command: "history", timeline: true }],
-  [["apply", "fleet.yaml", "-prune"], { command: "apply", argument: "fleet.yaml", prunes: true }],
+  [["apply", "fleet.yaml", "-prune", "-diff"], {
+    command: "apply",
+    argument: "fleet.yaml",
+    prunes: true,
+    showsFiles: true,
+  }],
   [["silence", "add", "-schedule=a", "-for=1h", "-from=2h", "-hold=repairs"], {
     command: "silence",
     argument: "add",

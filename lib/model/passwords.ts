@@ -40,7 +40,7 @@ const URL_QUERY = /(:\/\/[^\s?"']{1,2000}\?)([^\s"']+?)(?=[:;,)\\]{0,4}(?:[\s"']
 const REFERENCE = /\{\{(?:secrets|env)\.[^\s}|]+(?: *\| *(?:json|url))?(?:\}\}|$)|^\(hidden\)?$/;
 
 /** The fields whose texts are read by a shell or a server. */
-const COMMANDS = ["command", "script", "action", "request_body"];
+const COMMANDS = ["command", "script", "action", "validate", "request_body"];
 /** The fields that `secret: true` hides. */
 const SECRET_FIELDS = ["command", "script", "stdout", "stderr", "content", "values"];
 

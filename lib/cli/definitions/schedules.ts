@@ -183,6 +183,13 @@ export const SCHEDULE_COMMANDS = {
       },
       ...STAGES,
       ...DRY_RUN,
+      diff: {
+        field: "showsFiles",
+        on: true,
+        meaning:
+          "Also show the changed lines of the files of file_equals, unless they are secret. " +
+          "It needs the role admin, and the format text.",
+      },
       strict: {
         ...SHARED_FLAGS.strict,
         meaning: "With -dry-run: exit with status 1 if a schedule would change.",
@@ -191,7 +198,10 @@ export const SCHEDULE_COMMANDS = {
       ...shared("v"),
       ...ASKING,
     },
-    validate({ settings: { strict, dryRun } }) {
+    validate({ settings: { strict, dryRun, showsFiles, output } }) {
+      if (showsFiles && output !== "text") {
+        throw new UsageError(`flag -diff does not go with -output ${output}: leave one out`);
+      }
       if (!strict || dryRun) return;
       throw new UsageError("flag -strict needs -dry-run: give both, or leave it out");
     },

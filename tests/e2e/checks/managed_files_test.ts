@@ -1,12 +1,12 @@
 /** `file_equals` with its repair, the age of files, `writable` and `warn`, on a daemon. */
-import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertMatch, assertNotMatch, assertStringIncludes } from "@std/assert";
 import { withCluster } from "../../support/cluster.ts";
 
 const HOUR_MS = 3_600_000;
 
 Deno.test("files that must be equal or recent, and two thresholds", (t) =>
   withCluster({ size: 1 }, async (cluster) => {
-    const node = cluster.node(0);
+    let node = cluster.node(0);
     const at = (name: string) => cluster.path(name);
     const read = (name: string) => Deno.readTextFileSync(at(name));
     const send = async (checks: Record<string, unknown>, ...flags: string[]) => {
@@ -69,6 +69,86 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
       assertEquals([again("reloaded"), read("seen")], ["pass:", text]);
     });
 
+    await t.step("validate sees the new file first, and its refusal changes nothing", async () => {
+      const validate =
+        'grep good "$GOSSIPCHECK_FILE" || { echo no; echo "in ${GOSSIPCHECK_FILE##*/}"; exit 3; }';
+      const kept = (name: string, content: string, more = {}) =>
+        equals(name, {
+          source: undefined,
+          content,
+          validate,
+          action: `touch ${at("acted")}`,
+          ...more,
+        });
+      Deno.writeTextFileSync(at("a b.conf"), "old");
+      const refused = await send({
+        a: kept("a b.conf", "bad"),
+        b: kept("b", "bad", { secret: true }),
+      });
+      assertMatch(
+        refused("a"),
+        /^fail: .*; not written: validate exited with 3: no in a b.conf \{/,
+      );
+      assertMatch(refused("b"), /^fail: b does not exist; not written: validate exited with 3 \{/);
+      Deno.writeTextFileSync(at("bad"), "bad");
+      const copy = await node.gcheck(["copy", "-validate", validate, at("bad"), at("a b.conf")]);
+      assertMatch(copy.stdout, /not written: validate exited with 3: no in a b.conf/);
+      const left = [...Deno.readDirSync(at(""))].filter(({ name }) =>
+        /^(\.gcheck|acted|b$)/.test(name)
+      );
+      assertEquals([copy.code, read("a b.conf"), left], [1, "old", []]);
+      assertMatch((await send({ a: kept("a b.conf", "good") }))("a"), /^repaired/);
+      assertEquals([read("a b.conf"), read("acted")], ["good", ""]);
+    });
+
+    await t.step("a written file does not pass until its action has succeeded", async () => {
+      const check = equals("owed.conf", { action: "sleep 60", action_timeout: "2s" });
+      assertMatch((await send({ check }))("check"), /^fail: .*timed.out/);
+      assertEquals(read("owed.conf"), read("site.conf"));
+      await node.leave();
+      node = await cluster.restart(0);
+      const owed = /owed.conf was written, but the action after that has not succeeded/;
+      assertMatch((await send({ check }, "-dry-run"))("check"), owed);
+      const failing = { check: equals("owed.conf", { action: "false" }) };
+      assertMatch((await send(failing))("check"), owed);
+      const working = { check: equals("owed.conf", { action: "true" }) };
+      assertMatch((await send(working))("check"), /^repaired/);
+      assertEquals((await send(failing))("check"), "pass:");
+    });
+
+    await t.step(
+      "apply warns of a shared path, and shows differences and a failed action",
+      async () => {
+        const apply = (checks: Record<string, object>, ...flags: string[]) => {
+          const schedules = Object.entries(checks).map(([name, check]) => {
+            return [name, { file: cluster.writeChecks(`${name}.json`, { check }), every: "1h" }];
+          });
+          const file = cluster.writeChecks("fleet.json", {
+            schedules: Object.fromEntries(schedules),
+          });
+          return node.gcheck(["apply", file, ...flags]);
+        };
+        const action = `grep -q good ${at("kept")} || { echo error in line 2; exit 1; }`;
+        const kept = (content: string, more = {}) =>
+          equals("kept", { source: undefined, content: `a\n${content}\n`, action, ...more });
+        assertEquals((await apply({ one: kept("good") }, "-batch-size", "1")).stderr, "");
+        const { stderr } = await apply({ two: kept("other") }, "-dry-run");
+        assertMatch(stderr, /warning: the checks two\/check and one\/check both keep .*kept/);
+
+        const shown = async (check: object, ...flags: string[]) =>
+          (await apply({ one: check }, "-dry-run", ...flags)).stdout;
+        assertMatch(
+          await shown(kept("bad"), "-diff"),
+          /kept of .*\n.*@@\n.* a\n.* -good\n.* \+bad\n/,
+        );
+        assertNotMatch(await shown(kept("bad")), /\+bad/);
+        assertMatch(await shown(kept("bad", { secret: true }), "-diff"), /check: it is secret\n/);
+        const { stdout } = await apply({ one: kept("bad") }, "-batch-size", "1");
+        assertMatch(stdout, /failed on .* its action ended with exit 1: .*error in line 2/);
+        await node.gcheck(["schedule", "remove", "one"]);
+      },
+    );
+
     await t.step("mistakes are refused before anything is sent", async () => {
       const validate = async (check: object) =>
         Object.values(
@@ -79,10 +159,18 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
         [equals("x", { source: "missing" }), "missing"],
         [equals("x", { mode: undefined }), "needs a mode"],
         [equals("x", { content: "x" }), 'cannot be given with "content"'],
+        [equals("x", { repair: undefined, validate: "true" }), "has no effect without a repair"],
+        [
+          { type: "updates", pending: 0, repair: true, detach: false },
+          'must be true with "repair"',
+        ],
         [{ ...disk, warn: { path: "/" } }, 'has "path"; expected free, used'],
         [{ ...disk, warn: { free: "20%" } }, "free is 20%, which means exactly 20%"],
       ];
       for (const [check, text] of mistakes) assertStringIncludes(await validate(check), text);
+      const twice = cluster.writeChecks("twice.json", { a: equals("x"), b: equals("./x") });
+      const { stderr } = await node.gcheck(["validate", "-file", twice]);
+      assertMatch(stderr, /check "b", field "path": warning: .* which check "a" keeps too/);
     });
 
     await t.step("age, newest, writable and warn", async () => {

@@ -9,6 +9,7 @@ import { SourceText } from "../../../checks/files/source.ts";
 import { SCHEDULES_MAX } from "../../../schedules/definition.ts";
 import type { ApplyRecord } from "../../../status/schedule_records.ts";
 import { parseFleetFile } from "../../fleet_file.ts";
+import { fileDifferences, sharedPathWarnings } from "../../kept_files.ts";
 import { printOutput } from "../../output.ts";
 import {
   changeRecord,
@@ -51,7 +52,7 @@ interface Step {
 
 /** Applies the file that the argument names. Returns the exit status. */
 export async function apply(context: CommandContext): Promise<number> {
-  const { argument = "", prunes, dryRun, strict, output } = context.settings;
+  const { argument = "", prunes, dryRun, strict, output, showsFiles } = context.settings;
   const wanted = await readFleet(context, argument, await readSource(context, argument));
   if (wanted === undefined) return invalidChecks(context);
   const cluster = await readCluster(context);
@@ -67,19 +68,34 @@ export async function apply(context: CommandContext): Promise<number> {
   const unlisted = cluster.schedules.map(({ name }) => name)
     .filter((name) => !plans.some((plan) => plan.name === name));
   const removals: Step[] = [];
-  for (const name of prunes ? unlisted : []) {
+  const remaining = plans.map(({ name, next }) => ({ name, ...next.present! }));
+  for (const name of unlisted) {
     const stored = await readStored(context, name);
+    const { present } = stored.versions;
+    if (!prunes) {
+      if (present !== undefined) remaining.push({ name, ...present });
+      continue;
+    }
     const version = stored.current.entry!.counter + 1;
     const change = { schedule: name, version, change: "removed" } as const;
     removals.push({ name, plan: { ...stored, context, change, next: {} }, members: [] });
   }
   const steps = withinLimit(writes, removals, cluster);
+  for (const warning of sharedPathWarnings(remaining, cluster.members)) warn(context, warning);
+  if (showsFiles && plans.some(({ current }) => current.hidden)) {
+    throw new UsageError("flag -diff needs a token of the role admin: leave it out");
+  }
 
   const changes: ScheduleChange[] = [];
   for (const { name, plan, members } of steps) {
     const { change: planned, differences = [] } = plan.change;
     if (differences.length > 0 && (dryRun || planned !== "added")) {
       printLine(context, `schedule ${name}`);
+    }
+    if (showsFiles && differences.length > 0) {
+      context.print(
+        await fileDifferences(plan.versions.present?.checks, plan.next.present?.checks),
+      );
     }
     const change = await carryOut(plan, { members, signer });
     changes.push(change);

@@ -1,0 +1,75 @@
+/**
+ * What `apply` says about the files that schedules keep: two checks for one path, and the difference of
+ * a file for `-diff`.
+ * @module
+ */
+import { printable } from "../base/printable.ts";
+import { quote } from "../base/quote.ts";
+import { decodeUtf8 } from "../base/utf8.ts";
+import { keptTwice } from "../checks/files/kept_twice.ts";
+import { INPUT } from "../checks/probes/command_input.ts";
+import type { Check } from "../model/check.ts";
+import type { Target } from "../model/target.ts";
+import { isTargeted } from "../status/member_selection.ts";
+import type { MemberInfo } from "../status/read_model.ts";
+import { blockOf } from "../status/text/action_output.ts";
+
+/** A difference with more changed lines takes long to find, and nobody reads it. */
+const CHANGED_LINES_MAX = 5_000;
+
+/** A schedule as it will be. */
+interface KeepingSchedule {
+  readonly name: string;
+  readonly target: Target;
+  readonly checks: readonly Check[];
+}
+
+/** A warning for each path that two schedules keep on one member. */
+export function sharedPathWarnings(
+  schedules: readonly KeepingSchedule[],
+  members: readonly MemberInfo[],
+): string[] {
+  const all = schedules.flatMap((schedule) =>
+    schedule.checks.map((check) => ({ schedule, check }))
+  );
+  const overlap = ({ target: one }: KeepingSchedule, { target: other }: KeepingSchedule) =>
+    JSON.stringify(one) === JSON.stringify(other) ||
+    members.some((member) => isTargeted(member, one) && isTargeted(member, other));
+  const nameOf = ({ schedule, check }: typeof all[number]) => `${schedule.name}/${check.name}`;
+  // The reader of check files warns of two checks of one schedule.
+  return keptTwice(all, (a, b) => a.schedule !== b.schedule && overlap(a.schedule, b.schedule))
+    .map(({ path, first, second }) =>
+      `the checks ${nameOf(first)} and ${nameOf(second)} both keep ${quote(path)} on the same ` +
+      "members, and may overwrite it in turn: remove one"
+    );
+}
+
+/** The changed lines of each file of `file_equals`, from one version of a schedule to the next. */
+export async function fileDifferences(
+  before: readonly Check[] = [],
+  after: readonly Check[] = [],
+): Promise<string> {
+  const { structuredPatch } = await import("../std/diff.ts");
+  return after.filter(({ type }) => type === "file_equals").map((check) => {
+    const old = before.find(({ name, type }) => name === check.name && type === check.type);
+    if (JSON.stringify(old?.fields.content) === JSON.stringify(check.fields.content)) return "";
+    const head = printable(`file ${check.fields.path} of check ${check.name}:`);
+    if (check.fields.secret || old?.fields.secret) return `${head} it is secret\n`;
+    const [from, to] = [old === undefined ? "" : textOf(old), textOf(check)];
+    if (from === undefined || to === undefined) return `${head} it is not text\n`;
+    const options = { context: 3, maxEditLength: CHANGED_LINES_MAX };
+    const hunks = structuredPatch("", "", from, to, undefined, undefined, options)?.hunks;
+    if (hunks === undefined) return `${head} over ${CHANGED_LINES_MAX} lines differ\n`;
+    const lines = hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
+      `@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`,
+      ...lines.map(printable),
+    ]);
+    return blockOf(head, lines);
+  }).join("");
+}
+
+function textOf({ fields: { content = "" } }: Check): string | undefined {
+  if (typeof content === "string") return content;
+  const bytes = INPUT.read(content);
+  return bytes instanceof Uint8Array && !bytes.includes(0) ? decodeUtf8(bytes) : undefined;
+}
