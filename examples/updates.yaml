@@ -1,8 +1,6 @@
 # yaml-language-server: $schema=../docs/checks.schema.json
+# Each run renews the lists of packages, and installs the security updates that are pending.
 no_security_update_is_pending:
   type: updates
   security: 0
-  list_age: <3d
-  action: apt-get update && apt-get upgrade -y
-  action_timeout: 30m
-  serial: apt
+  repair: true

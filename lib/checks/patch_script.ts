@@ -45,8 +45,10 @@ step() {
 fail() {
   tr -d '\\r' <"$work/step" | grep . >"$work/lines"
   tail -n 20 "$work/lines"
-  { grep -m 1 -A 1 '^dpkg: error' "$work/lines" || grep -m 1 -iE '^(E:|error|problem)' "$work/lines" ||
-    tail -n 1 "$work/lines"; } | tr -s '\\n ' ' ' | sed 's/ $//'
+  # An error that ends with a colon has its cause in the next line.
+  awk '/^(dpkg: error|E:|[Ee]rror|Problem)/ { last = $0; if (/:$/ && getline) last = last $0; exit }
+    { last = $0 }
+    END { gsub(/ +/, " ", last); print last }' "$work/lines"
   exit "$1"
 }
 
@@ -62,7 +64,12 @@ install_apt() {
   apt_get --fix-broken install
   [ "$1" = security ] || { apt_get --with-new-pkgs upgrade; return; }
   apt-mark showhold >"$work/held"
-  apt_get --only-upgrade install $(printf '%s\\n' $${PACKAGES_VARIABLE} | grep -vxFf "$work/held")
+  packages=$(printf '%s\\n' $${PACKAGES_VARIABLE} | grep -vxFf "$work/held") || return $status
+  # install marks its packages as wanted by the user, which would keep them from autoremove.
+  automatic=$(apt-mark showauto $packages)
+  apt_get --only-upgrade install $packages
+  [ -z "$automatic" ] || apt-mark auto $automatic >/dev/null
+  return $status
 }
 
 refresh_dnf() { step dnf -y --refresh --setopt='*.skip_if_unavailable=0' makecache; }

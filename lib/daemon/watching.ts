@@ -71,6 +71,6 @@ export function startWatching(
   events.on("edited", (edit) => fleet.edited(edit));
   events.on("holds_changed", () => fleet.holdsChanged());
   events.on("tags_changed", () => schedules.refresh());
-  drains.onChange((member) => member === name && schedules.drainChanged());
+  events.on("holds_changed", () => schedules.holdsChanged());
   return { schedules, fleet };
 }

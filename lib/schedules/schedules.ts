@@ -237,8 +237,11 @@ export class Schedules implements ScheduleView {
     return { schedule, target, check: () => this.checkHealth(schedule) };
   }
 
-  /** To be called when the drain of this node has changed: a schedule may keep its lease for it. */
-  drainChanged(): void {
+  /**
+   * To be called when the drain or the accepted findings of this node may have changed: they decide
+   * whether a schedule keeps its lease.
+   */
+  holdsChanged(): void {
     const schedule = this.#options.service.drain?.schedule;
     if (schedule !== undefined) this.#planner(schedule);
     for (const planner of this.#planners.values()) planner.reviewLease();

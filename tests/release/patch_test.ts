@@ -4,6 +4,8 @@ import { setTimeout as delay } from "node:timers/promises";
 import { Haproxy, hasHaproxy } from "../support/haproxy.ts";
 import type { Container } from "../support/hosts/container.ts";
 import { unpack } from "../support/hosts/debian_root.ts";
+import { stepsOf } from "../support/hosts/document.ts";
+import { MAKE_DEBS } from "../support/hosts/packages.ts";
 import {
   awaitMembers,
   bootHosts,
@@ -16,10 +18,31 @@ import { eventually } from "../support/process.ts";
 import { PROJECT } from "../support/programs.ts";
 
 const NAMES = ["web-1", "web-2", "web-3"] as const;
-const GUARD = "-target role=web -drain 3s -healthy web";
+const GUARD = "-target role=web -drain 4s -healthy web";
 const NGINX = { type: "http", url: "http://127.0.0.1/" };
 
-/** Version 2 of the package `site` stops nginx for a second, and asks for a reboot. */
+const PAGE = Deno.readTextFileSync(`${PROJECT}docs/patch.md`);
+
+/** The command of the manual with these words; its drain is shorter, to save time. */
+function documented(words: string): string {
+  const commands = Array.from(PAGE.matchAll(/^\$ (.*)/gm), ([, command]) => command!);
+  return commands.find((command) => command.includes(words))!.replace("-drain 10s", "-drain 4s");
+}
+
+/**
+ * Publishes a kernel, which asks for a reboot, and a version of `site`. That stops nginx for a second,
+ * restarts the daemon as the package of gossipcheck does, and waits while /hold exists.
+ */
+function newVersions(version: number): string {
+  return `${MAKE_DEBS}
+    echo ${version} >/packages/site/etc/site.conf
+    make_deb linux-image ${version} 'Depends: linux-image-${version}'
+    postinst='touch /run/reboot-required'; make_deb linux-image-${version} 1
+    postinst='systemctl stop nginx; sleep 1; systemctl start nginx; systemctl restart gossipcheck
+      touch /upgrading; while [ -e /hold ]; do sleep 0.2; done'
+    make_deb site ${version}; publish`;
+}
+
 const SETUP = `
   cp ${PROJECT}dist/gcheck /usr/local/bin; ln -s gcheck /usr/local/bin/gossipcheckd
   ${unpack("nginx", "nginx-common")}
@@ -29,17 +52,11 @@ const SETUP = `
   printf '[Service]\\nExecStartPre=test ! -e /broken\\n' >/etc/systemd/system/nginx.service.d/a.conf
   systemctl enable --now nginx
 
-  mkdir -p /site/DEBIAN /repository
-  control() { printf 'Package: site\\nVersion: %s\\nArchitecture: all\\nMaintainer: x\\nDescription: x\\n' $1; }
-  control 1 >/site/DEBIAN/control
-  dpkg-deb --build /site /site.deb; dpkg --install /site.deb
-  control 2 >/site/DEBIAN/control
-  printf '#!/bin/sh\\nsystemctl stop nginx; sleep 1; systemctl start nginx; touch /run/reboot-required\\n' \\
-    >/site/DEBIAN/postinst
-  chmod +x /site/DEBIAN/postinst
-  cd /repository; dpkg-deb --build /site site.deb
-  { control 2; echo Filename: ./site.deb; stat -c 'Size: %s' site.deb; } >Packages
-  echo "SHA256: $(sha256sum site.deb | cut -d ' ' -f 1)" >>Packages
+  ${MAKE_DEBS}
+  mkdir -p /packages/site/etc /packages/site/DEBIAN
+  echo 1 >/packages/site/etc/site.conf; echo /etc/site.conf >/packages/site/DEBIAN/conffiles
+  make_deb site 1; make_deb linux-image 1; dpkg --install /repository/*.deb; publish
+  echo edited >/etc/site.conf
   echo 'deb [trusted=yes] file:/repository ./' >/etc/apt/sources.list
   apt-get update -qq
 
@@ -66,6 +83,8 @@ testRelease("hosts behind HAProxy are patched and rebooted without an outage", a
       NAMES.map((name, index) => [name, { address: `192.0.2.${index + 1}:80`, healthPort: 3507 }]),
     ),
     healthPath: "/healthz/web",
+    // It takes a server out after 1.5 s, and in again after 2.5 s.
+    checking: "inter 500ms fall 3 rise 5",
     isolated: true,
   });
   const places = [...hosts.all, proxy];
@@ -132,20 +151,46 @@ testRelease("hosts behind HAProxy are patched and rebooted without an outage", a
       assertMatch(from.join(), new RegExp(`${text}[^"]*${nameOf(about)}`));
     }, WAIT);
 
-  await step("an upgrade loses no request", async () => {
-    assertMatch(await origin.sh(`gcheck ${GUARD} run 'apt-get -y upgrade'`), /PASS {2}3 nodes/);
-    assertEquals(await onAll("dpkg-query -W -f '${Version}' site"), ["2", "2", "2"]);
-    await serving(...hosts.all);
-  });
+  const assertPatched = async (version: number) => {
+    const state = `dpkg-query -W -f '\${Version} ' site linux-image-${version}; cat /etc/site.conf`;
+    assertEquals(await onAll(state), NAMES.map(() => `1 ${version} edited`));
+  };
 
-  await step("a reboot loses no request, and the origin is the last", async () => {
+  await step("patch loses no request, and a reboot in the middle waits", async () => {
+    await onAll(newVersions(2));
+    const listed = await origin.sh(`${documented("-dry-run")} || [ $? = 1 ]`);
+    assertMatch(listed, /\nweb-.*3.*:\n.* linux-image\n.* site\n/);
+
+    await Promise.all(others.map((host) => host.sh("touch /hold")));
     // A command of the test must not run in a container that shuts down: nsenter would hang.
-    await origin.sh(`systemd-run --quiet sh -c 'gcheck ${GUARD} reboot -if-required >/sent'`);
+    await origin.sh(`systemd-run --quiet sh -c '${documented("-reboot")} >/sent'`);
+    const first = await eventually(
+      () => Promise.any(others.map((host) => host.sh("test -e /upgrading").then(() => host))),
+      WAIT,
+    );
+    const results = `results ${/^batch (\w+)/.exec(await origin.sh("cat /sent"))?.[1]}`;
+    const shows = (command: string, text: RegExp) =>
+      eventually(async () => assertMatch((await gcheck(origin, command)).stdout, text), WAIT);
+    const reboot = `results ${await origin.sh(`gcheck reboot -no-wait -nodes ${nameOf(first)}`)}`;
+    await shows(reboot, /waiting for the change "updates" of batch/);
+    const second = others.find((host) => host !== first)!;
+    await second.sh(`systemd-run --quiet --unit backup \\
+      systemd-inhibit --what=shutdown --who=backup --why=copying sleep infinity`);
+    assertEquals(rebooted.length, 0);
+    await onAll("rm -f /hold");
+    await shows(reboot, /PASS {2}1 node/);
+    await shows(results, /waiting for the inhibitor of backup \(pid \d+\): copying/);
+    await second.sh("systemctl stop backup");
+
     await eventually(() => assertEquals(rebooted.length, 3), WAIT);
-    const results = `gcheck results ${/^batch (\w+)/.exec(await origin.sh("cat /sent"))?.[1]}`;
     await serving(...hosts.all);
-    await eventually(async () => assertMatch(await origin.sh(results), /PASS {2}3 nodes/), WAIT);
-    assertEquals(rebooted.indexOf(origin), 2);
+    await shows(results, /PASS {2}3 nodes/);
+    await shows(
+      results,
+      /\nweb-.*3.*:\n.*\n.* linux-image-2 1 \(new\)\n.* site 1 -> 2\n.* kept the/,
+    );
+    assertEquals(rebooted.map(nameOf), [first, second, origin].map(nameOf));
+    await assertPatched(2);
   });
 
   await step("a host whose nginx does not come back stops the roll-out", async () => {
@@ -158,8 +203,7 @@ testRelease("hosts behind HAProxy are patched and rebooted without an outage", a
     await serving(...allBut(broken));
     assertEquals([code, rebooted.length], [1, 1]);
     await onAll("rm /broken");
-    await origin.sh(`gcheck -nodes ${nameOf(broken)} -drain 0s -healthy web run \\
-      systemctl start nginx`);
+    await origin.sh(documented("restart nginx").replace("web-2", nameOf(broken)!));
     await serving(...hosts.all);
   });
 
@@ -176,19 +220,23 @@ testRelease("hosts behind HAProxy are patched and rebooted without an outage", a
     assertEquals(rebooted.length, 1);
   });
 
-  // A schedule does not drain: the load balancer must try another host.
+  await step("a weekly schedule patches and reboots, and loses no request", async () => {
+    await onAll(newVersions(3));
+    const file = stepsOf(PAGE).find((step) => step.type === "file")!;
+    await origin.sh(`echo '${file.content}' >${file.name}; ${documented("schedule add")}`);
+    await origin.sh(`systemd-run --quiet ${documented("schedule run")}`);
+    await eventually(() => assertEquals(new Set(rebooted).size, 3), { timeoutMs: 300_000 });
+    await serving(...hosts.all);
+    await eventually(() => origin.sh("gcheck status"), WAIT);
+    assertEquals(rebooted.length, 3);
+    await assertPatched(3);
+  });
+
+  // This schedule does not drain: the load balancer must try another host.
   load.retries = true;
   await schedule("reboots -every 2s -max-repairing 1 -max-repairs 9", {
     nginx: NGINX,
     kernel: { type: "reboot_required", action: "reboot" },
-  });
-
-  await step("a schedule reboots one host at a time", async () => {
-    await onAll("touch /run/reboot-required");
-    await eventually(() => assertEquals(new Set(rebooted).size, 3), WAIT);
-    await serving(...hosts.all);
-    await eventually(() => origin.sh("gcheck status"), WAIT);
-    assertEquals(rebooted.length, 3);
   });
 
   await step("a schedule waits for a broken nginx, and for a host that stays away", async () => {

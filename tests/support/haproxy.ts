@@ -14,8 +14,10 @@ export async function hasHaproxy(): Promise<boolean> {
 export interface HaproxyOptions {
   /** By name: `HOST:PORT` of a server, and the port of `-http` of the daemon on that host. */
   readonly servers: Readonly<Record<string, { address: string; healthPort: number }>>;
-  /** Such as `/healthz/web`. It is asked four times a second. */
+  /** Such as `/healthz/web`. */
   readonly healthPath: string;
+  /** How it checks the health of a server. Default: `inter 250ms fall 1 rise 1`. */
+  readonly checking?: string;
   /** Whether it has a network namespace of its own, without links. Default false. */
   readonly isolated?: boolean;
 }
@@ -32,11 +34,12 @@ export class Haproxy implements AsyncDisposable {
   }
 
   /** Starts it, and waits until it answers. */
-  static async start({ servers, healthPath, isolated }: HaproxyOptions): Promise<Haproxy> {
+  static async start(options: HaproxyOptions): Promise<Haproxy> {
+    const { servers, healthPath, checking = "inter 250ms fall 1 rise 1", isolated } = options;
     const folder = await Deno.makeTempDir();
     const all = Object.entries(servers);
     const checked = all.map(([name, { address, healthPort }]) =>
-      `server ${name} ${address} check port ${healthPort} inter 250ms fall 1 rise 1`
+      `server ${name} ${address} check port ${healthPort} ${checking}`
     );
     const tracked = all.map(([name, { address }]) => `server ${name} ${address} track web/${name}`);
     await Deno.writeTextFile(

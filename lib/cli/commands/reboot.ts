@@ -76,10 +76,11 @@ function overReboot(context: CommandContext, origin: string): Requester {
       }
     }
   }
-  /** The id of the batch if this reply says that the origin will reboot; it then warns. */
+  /** The id of the batch if this reply says that the origin may restart; it warns of a reboot. */
   function rebootOfOrigin(reply: Reply): string | undefined {
     if (reply.type !== "accepted" || !reply.nodes.includes(origin) || dryRun) return undefined;
-    if (wait && !quiet) {
+    const { command, reboots } = context.settings;
+    if (wait && !quiet && (command === "reboot" || reboots)) {
       printError(
         `gcheck: ${
           printable(origin)

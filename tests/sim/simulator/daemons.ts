@@ -18,7 +18,7 @@ import { Service } from "../../../lib/daemon/service.ts";
 import type { DaemonOptions, DaemonRuntime } from "../../../lib/daemon/settings.ts";
 import { UsageError } from "../../../lib/base/errors.ts";
 import { parseReceivers } from "../../../lib/notify/receiver_settings.ts";
-import type { Host } from "../../../lib/runtime/host.ts";
+import type { DetachedActions, Host } from "../../../lib/runtime/host.ts";
 import type { Clock, LogFields, Timers } from "../../../lib/runtime/runtime.ts";
 import type { FleetStatus, History, HistoryQuery } from "../../../lib/status/fleet_model.ts";
 import type { ScheduleRan } from "../../../lib/status/schedule_model.ts";
@@ -457,6 +457,20 @@ export class WorldDaemon {
     });
   }
 
+  /** Its detached actions as one process sees them, as in `#hostOf`. */
+  #detachedOf(process: VirtualProcess): DetachedActions {
+    const { detached } = this;
+    return {
+      start: (id, start) => detached.start(id, start),
+      remove: (id) => detached.remove(id),
+      keepOnly: () => detached.keepOnly(),
+      wait: async (id, wait) => {
+        const result = await detached.wait(id, wait);
+        return this.host.process === process ? result : new Promise(() => {});
+      },
+    };
+  }
+
   #runtime(process: VirtualProcess): DaemonRuntime {
     const random = new SeededRandom(`${this.name} ${++this.#starts} ${this.#world.seed}`);
     const files = this.files;
@@ -503,7 +517,7 @@ export class WorldDaemon {
         reopen() {},
         close() {},
       }),
-      detachedActions: () => this.detached,
+      detachedActions: () => this.#detachedOf(process),
       openStore: ({ schema }) => this.disk.open(schema, process),
     };
   }
