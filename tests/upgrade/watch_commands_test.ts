@@ -48,6 +48,7 @@ async function session(cast: Cast): Promise<Transcript> {
     await fleetFile(fleet, operator);
     await holds(fleet, operator);
     await roles(fleet, operator);
+    await changedFleetFile(fleet, operator);
   }
   return operator.transcript;
 }
@@ -161,23 +162,28 @@ async function fleetFile(fleet: Fleet, operator: Operator): Promise<void> {
   const switches = new Switches(fleet);
   switches.break("known", "b");
   switches.file("web", ["serves", "known"]);
-  const path = fleet.path("fleet.json");
-  const write = (every: string) => {
-    const web = { file: "web.json", every, "alert-after": 1 };
-    Deno.writeTextFileSync(path, JSON.stringify({ schedules: { web } }));
-  };
-  write("168h");
+  const path = writeFleetFile(fleet, "168h");
   await operator.run("apply", ["apply", path, "-comment=first"]);
   await operator.run("apply, unchanged", ["apply", path, "-dry-run", "-strict"]);
-  write("100h");
-  await operator.run("apply, with drift", ["apply", path, "-dry-run", "-strict"]);
-  await operator.run("apply a change", ["apply", path, "-prune"]);
-  await operator.run("schedule rollback", ["schedule", "rollback", "web"]);
   await eventually(async () => {
     const status = await fleet.json("a", ["status"]);
     assertEquals(findingsOf(status), ["b web/known fail"]);
     assertEquals(status.nodes.map(({ standing }: Json) => standing), ["ok", "failing"]);
   });
+}
+
+async function changedFleetFile(fleet: Fleet, operator: Operator): Promise<void> {
+  const path = writeFleetFile(fleet, "100h");
+  await operator.run("apply, with drift", ["apply", path, "-dry-run", "-strict"]);
+  await operator.run("apply a change", ["apply", path, "-prune"]);
+  await operator.run("schedule rollback", ["schedule", "rollback", "web"]);
+}
+
+function writeFleetFile(fleet: Fleet, every: string): string {
+  const path = fleet.path("fleet.json");
+  const web = { file: "web.json", every, "alert-after": 1 };
+  Deno.writeTextFileSync(path, JSON.stringify({ schedules: { web } }));
+  return path;
 }
 
 async function holds(fleet: Fleet, operator: Operator): Promise<void> {
