@@ -5,7 +5,7 @@
  */
 import { checkType } from "../checks/registry.ts";
 import { guardOf, type ReadBody } from "../model/body.ts";
-import type { Check, Probed } from "../model/check.ts";
+import { type Check, installsUpdates, type Probed } from "../model/check.ts";
 
 /** The safe methods of HTTP (RFC 9110 section 9.2.1). */
 const SAFE_METHODS: readonly unknown[] = ["GET", "HEAD", "OPTIONS"];
@@ -29,7 +29,9 @@ function effectOfCheck(check: Check, { isDryRun }: { isDryRun: boolean }): strin
   if (own !== undefined) return own;
   const ofCondition = check.onlyIf?.type === "check" && effectOfProbe(check.onlyIf.check);
   if (ofCondition) return `has an only_if that ${ofCondition}`;
-  return check.action === undefined || isDryRun ? undefined : "has an action";
+  if (check.action === undefined) return undefined;
+  if (!isDryRun) return "has an action";
+  return installsUpdates(check) ? "renews the lists of packages" : undefined;
 }
 
 function effectOfProbe({ type, fields }: Probed): string | undefined {

@@ -117,6 +117,11 @@ Deno.test("role check: what changes something, or might on a later release, is f
   for (const [request, why] of cases) assertStringIncludes(denialOf(request) ?? "allowed", why);
   for (const method of ["GET", "HEAD", "OPTIONS"]) assert(!denialOf(checking(http(method))));
   assert(!denialOf(sending({ type: "dry_run", checks: [{ ...FILE, action: "reboot" }] })));
+  const patch = { ...FILE, type: "updates", fields: { pending: 0, repair: true }, action: ":" };
+  assertStringIncludes(
+    denialOf(sending({ type: "dry_run", checks: [patch] }))!,
+    "renews the lists",
+  );
 });
 
 Deno.test("role check: steers only its own batches, and none that changes something", () => {

@@ -298,8 +298,7 @@ export class Runner {
     using claim = mayAct ? this.#repairs.claim(check, task.run) : undefined;
     const refusal = () =>
       actionRefusal(check, policy) ?? task.run.refusal ?? this.#detached.refusal(check);
-    const mayRenew = command !== undefined && mode !== "look" && !check.confinedTo;
-    if (mayRenew && installsUpdates(check)) {
+    if (command !== undefined && mode !== "look" && installsUpdates(check)) {
       const failure = await this.#renewLists(task, probe, refusal());
       if (failure !== undefined) return notRun(failure);
       if (!await slot.take(stopping)) return stopped();

@@ -236,10 +236,13 @@ testRelease("hosts behind HAProxy are patched and rebooted without an outage", a
   load.retries = true;
   await schedule("reboots -every 2s -max-repairing 1 -max-repairs 9", {
     nginx: NGINX,
-    kernel: { type: "reboot_required", action: "reboot" },
+    kernel: { type: "reboot_required", action: "reboot", recheck: "100ms" },
   });
 
   await step("a schedule waits for a broken nginx, and for a host that stays away", async () => {
+    // logind delays the shutdown by five seconds, long after the end of the repair.
+    await onAll(`systemd-run --quiet systemd-inhibit --what=shutdown --mode=delay sleep infinity
+      until systemd-inhibit --list | grep -q 'sleep infinity'; do sleep 0.1; done`);
     await Promise.all(others.map((host) => host.sh("touch /broken /run/reboot-required")));
     const broken = await nextRebooted();
     await eventually(() => broken.sh("systemctl is-failed nginx"), WAIT);
