@@ -29,6 +29,9 @@ testRelease(
       1,
     );
 
+    const patch = await fleet.gcheck("new", [...fleet.signing, "patch", "-nodes=old"], CURRENT);
+    assertMatch(patch.stdout, /old: not changed: patch needs gossipcheckd 0\.4\.0 or later/);
+
     const throughOld = await fleet.gcheck("old", line, CURRENT);
     assertMatch(throughOld.stderr, /0\.3\.0/);
     assertNotEquals(throughOld.code, 0);
