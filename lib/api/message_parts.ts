@@ -41,7 +41,7 @@ import {
   tagged,
   text,
 } from "../base/msgpack_codec.ts";
-import { NAME } from "../cluster/replication/entry.ts";
+import { ENTRY_NAME } from "../cluster/replication/entry.ts";
 import { SUMMARY_FIELDS, TIME } from "../fleet/codec.ts";
 import { AMOUNT, PERCENT } from "../model/amount.ts";
 import { ADDRESS } from "../model/batch.ts";
@@ -284,14 +284,14 @@ type ReceiverTest = { name: string; kind: ReceiverKind | "heartbeat"; error?: st
 
 /** The result of a test notification at one receiver. */
 export const RECEIVER_TEST = record<ReceiverTest>({
-  name: NAME,
+  name: ENTRY_NAME,
   kind: oneOf([...RECEIVER_KINDS, "heartbeat"]),
   error: optional(text({ max: 1024 })),
 });
 
 /** A row of the list of tokens, which has no secret. */
 export const TOKEN_INFO = mapped<TokenInfo, SentGrant & Pick<TokenInfo, "name" | "refusal">>(
-  record({ name: NAME, ...GRANT_FIELDS, refusal: optional(text({ max: 8 * 1024 })) }),
+  record({ name: ENTRY_NAME, ...GRANT_FIELDS, refusal: optional(text({ max: 8 * 1024 })) }),
   { write: sentGrant, read: receivedGrant },
 );
 
@@ -305,7 +305,7 @@ export interface MemberReceipt {
 
 /** One member's answer to a written entry. */
 export const RECEIPT = record<MemberReceipt>({
-  node: NAME,
+  node: ENTRY_NAME,
   state: oneOf(["held", "replaced", "refused", "unreached", "too_old"]),
   reason: optional(text({ max: REASON_MAX_BYTES })),
 });

@@ -16,7 +16,7 @@ import {
   optional,
   text,
 } from "../base/msgpack_codec.ts";
-import { ENTRY, NAME } from "../cluster/replication/entry.ts";
+import { ENTRY, ENTRY_NAME } from "../cluster/replication/entry.ts";
 import { AVAILABILITY_ROW, EVENT, PERIOD, QUERY, RUN_STATE, TIME } from "../fleet/codec.ts";
 import { AMOUNT } from "../model/amount.ts";
 import { CHECK, FIELD_NAME } from "../model/check.ts";
@@ -233,7 +233,7 @@ export const REQUESTS = {
     fields: {
       "0.2.0": {
         /** The receiver; absent for all of this daemon. */
-        name: optional(NAME),
+        name: optional(ENTRY_NAME),
       },
     },
     last: "notify_tested",
@@ -244,7 +244,7 @@ export const REQUESTS = {
    */
   entry: request({
     role: "view",
-    fields: { "0.2.0": { collection: NAME, key: NAME } },
+    fields: { "0.2.0": { collection: ENTRY_NAME, key: ENTRY_NAME } },
     last: "entry",
   }),
   /**
@@ -270,7 +270,7 @@ export const REQUESTS = {
    */
   compare_hidden: request({
     role: "view",
-    fields: { "0.4.0": { schedule: NAME, checks: list(CHECK, CHECKS_MAX) } },
+    fields: { "0.4.0": { schedule: ENTRY_NAME, checks: list(CHECK, CHECKS_MAX) } },
     last: "hidden_differences",
   }),
   /** Lists the named tokens. */
@@ -364,7 +364,7 @@ export const REPLIES = {
   /** The newest version of a key. */
   entry: {
     /** The daemon's node: the writer of the next version. */
-    node: NAME,
+    node: ENTRY_NAME,
     /** Absent if the key was never written; without a value if it was removed. */
     entry: optional(ENTRY),
     /** Whether the daemon accepts a version that wins against all concurrent ones. */
@@ -372,7 +372,7 @@ export const REPLIES = {
     /** True if private values of checks were replaced, as for every role but `admin`. */
     hidden: optional(boolean),
     /** The name of the client's token, for the author of the next version. */
-    token: optional(NAME),
+    token: optional(ENTRY_NAME),
   },
   /** The entry is stored. */
   entry_put: {

@@ -6,7 +6,7 @@
  * @module
  */
 import { encodeMessage, row, tryDecode } from "../base/msgpack_codec.ts";
-import { NAME } from "../cluster/replication/entry.ts";
+import { ENTRY_NAME } from "../cluster/replication/entry.ts";
 import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { within } from "../runtime/on_abort.ts";
@@ -40,7 +40,7 @@ export interface LogMessage {
 /** Merges the caller's copy into that of another sender, and answers with the result. */
 export const EXCHANGE_LOG: Method<LogMessage, NotificationLog> = {
   name: "notify.log",
-  request: row<LogMessage>({ receiver: NAME, log: NOTIFICATION_LOG }),
+  request: row<LogMessage>({ receiver: ENTRY_NAME, log: NOTIFICATION_LOG }),
   response: NOTIFICATION_LOG,
 };
 

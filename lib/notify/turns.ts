@@ -4,7 +4,7 @@
  * gets no answer sends all the same: a duplicate is better than no notification.
  * @module
  */
-import { ENTRY, type Entry, NAME } from "../cluster/replication/entry.ts";
+import { ENTRY, type Entry, ENTRY_NAME } from "../cluster/replication/entry.ts";
 import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { boolean, optional, row } from "../base/msgpack_codec.ts";
@@ -24,7 +24,7 @@ export interface TurnMessage {
   readonly ledger: Entry | undefined;
 }
 
-const MESSAGE = row<TurnMessage>({ receiver: NAME, holds: boolean, ledger: optional(ENTRY) });
+const MESSAGE = row<TurnMessage>({ receiver: ENTRY_NAME, holds: boolean, ledger: optional(ENTRY) });
 
 /** Takes, renews or returns a turn. */
 export const TURN: Method<TurnMessage, TurnMessage> = {

@@ -68,15 +68,15 @@ export interface Entry extends EntryContent, Version {
 }
 
 /** The name of a collection, or a key. */
-export const NAME: Codec<string> = text({ min: 1, max: KEY_MAX_BYTES });
+export const ENTRY_NAME: Codec<string> = text({ min: 1, max: KEY_MAX_BYTES });
 
 const CONTENT = row<EntryContent & { readonly context: typeof CONTEXT }>({
   context: oneOf([CONTEXT]),
-  collection: NAME,
-  key: NAME,
+  collection: ENTRY_NAME,
+  key: ENTRY_NAME,
   removals: count(),
   counter: count(),
-  writer: NAME,
+  writer: ENTRY_NAME,
   value: optional(bytes({ max: VALUE_MAX_BYTES })),
   author: optional(AUTHOR),
 });

@@ -5,7 +5,7 @@
 import { REASON_MAX_BYTES } from "../../base/limits.ts";
 import type { Method } from "../transport/peer_calls.ts";
 import { boolean, count, list, oneOf, optional, row, text } from "../../base/msgpack_codec.ts";
-import { ENTRY, type Entry, HASH_BYTES, NAME, type Version } from "./entry.ts";
+import { ENTRY, type Entry, ENTRY_NAME, HASH_BYTES, type Version } from "./entry.ts";
 import { KEYS_MAX, type Receipt } from "./replicated_map.ts";
 
 const MAPS_MAX = 64;
@@ -47,16 +47,16 @@ export const CURRENCY: Method<boolean, Currency> = {
 /** Compares digests; the response names the maps that the receiver has too and that differ. */
 export const COMPARE: Method<readonly MapDigest[], readonly string[]> = {
   name: "replica.compare",
-  request: list(row<MapDigest>({ name: NAME, digest: HASH }), MAPS_MAX),
-  response: list(NAME, MAPS_MAX),
+  request: list(row<MapDigest>({ name: ENTRY_NAME, digest: HASH }), MAPS_MAX),
+  response: list(ENTRY_NAME, MAPS_MAX),
 };
 
 /** Lists the versions that the receiver holds of a map. */
 export const VERSIONS: Method<string, readonly Version[]> = {
   name: "replica.versions",
-  request: NAME,
+  request: ENTRY_NAME,
   response: list(
-    row<Version>({ key: NAME, removals: count(), counter: count(), hash: HASH }),
+    row<Version>({ key: ENTRY_NAME, removals: count(), counter: count(), hash: HASH }),
     KEYS_MAX,
   ),
 };
@@ -64,7 +64,7 @@ export const VERSIONS: Method<string, readonly Version[]> = {
 /** Fetches the newest version of a key. */
 export const FETCH: Method<KeyOfMap, Entry | undefined> = {
   name: "replica.fetch",
-  request: row<KeyOfMap>({ name: NAME, key: NAME }),
+  request: row<KeyOfMap>({ name: ENTRY_NAME, key: ENTRY_NAME }),
   response: optional(ENTRY),
 };
 
@@ -72,8 +72,8 @@ export const FETCH: Method<KeyOfMap, Entry | undefined> = {
 export const PUSH_RECEIPT: Method<KeyOfMap & Version, Receipt> = {
   name: "replica.receipt",
   request: row<KeyOfMap & Version>({
-    name: NAME,
-    key: NAME,
+    name: ENTRY_NAME,
+    key: ENTRY_NAME,
     removals: count(),
     counter: count(),
     hash: HASH,
@@ -87,6 +87,6 @@ export const PUSH_RECEIPT: Method<KeyOfMap & Version, Receipt> = {
 /** Pushes an entry; the response says whether the receiver holds it, and so forwards it. */
 export const PUSH: Method<Push, boolean> = {
   name: "replica.push",
-  request: row<Push>({ entry: ENTRY, last: optional(NAME) }),
+  request: row<Push>({ entry: ENTRY, last: optional(ENTRY_NAME) }),
   response: boolean,
 };
