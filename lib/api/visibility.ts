@@ -16,7 +16,7 @@ export type Hiding =
   | "content"
   /** The text up to the difference of a file. */
   | "difference"
-  /** The same for the output of a command, with its end, bytes and digest. */
+  /** A command's output up to the difference of a file; likewise its end, bytes and digest. */
   | "output"
   /** Another hash, which is equal for equal hashes. */
   | "digest"

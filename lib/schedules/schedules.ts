@@ -51,7 +51,7 @@ const RUN_REQUEST_MS = 5 * 60_000;
 const SPREAD_PER_MEMBER_MS = 20;
 
 /** The membership, as schedules need it. */
-export interface ScheduleMembers extends ArbiterMembers {
+export interface SchedulerMembership extends ArbiterMembers {
   /** The name of this node. */
   readonly self: string;
   /** This node as targets see it. */
@@ -73,7 +73,7 @@ export interface SchedulesOptions
   readonly catalog: Catalog;
   readonly boot: Boot;
   readonly service: ServiceLock;
-  readonly members: ScheduleMembers;
+  readonly members: SchedulerMembership;
   readonly publish: (event: ScheduleEvent | Edited) => void;
   readonly replication: Pick<Replication, "map" | "synced">;
   readonly calls: PeerCalls;
