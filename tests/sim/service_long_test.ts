@@ -208,6 +208,16 @@ Deno.test("a schedule does not drain the last healthy member, and refuses what c
     const refused = await n0.addSchedule("x", `-every 1m ${flags}`).catch((error) => `${error}`);
     assertStringIncludes(refused, message);
   }
+
+  // In a fleet file, `healthy` may name a schedule that the same file adds, and none that it prunes.
+  const apply = (healthy) => {
+    const of = { file: "c.json", every: "1m" };
+    const input = { schedules: { x: { ...of, drain: "1s", healthy }, y: of } };
+    return n0.gcheck("apply f.json -prune", { input, file: check("ok") });
+  };
+  const pruned = await apply("web").catch((error) => ({ stderr: `${error}` }));
+  assertStringIncludes(pruned.stderr, 'schedule x: flag -healthy: there is no schedule "web"');
+  assertEquals((await apply("y")).status, 0);
 });
 
 Deno.test("a question for health neither starts nor displaces the repairs of a cron schedule", async () => {

@@ -22,6 +22,7 @@ import { signerOf } from "../../signed_submission.ts";
 import { warn } from "../../slips.ts";
 import { invalidChecks } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
+import { checkScheduleGuard } from "../guard.ts";
 import { checkTarget, draftOf } from "./schedule_add.ts";
 import {
   type ClusterFacts,
@@ -56,6 +57,11 @@ export async function apply(context: CommandContext): Promise<number> {
   const wanted = await readFleet(context, argument, await readSource(context, argument));
   if (wanted === undefined) return invalidChecks(context);
   const cluster = await readCluster(context);
+  const kept = context.settings.prunes ? [] : cluster.schedules;
+  const schedules = [...wanted.map(({ draft }) => draft), ...kept];
+  for (const { place, draft } of wanted) {
+    withSource(place, () => checkScheduleGuard(draft, schedules, cluster.members));
+  }
   const plans: Plan[] = [];
   for (const each of wanted) plans.push(await planWanted(each, cluster));
   const signer = await signerOf(context);
