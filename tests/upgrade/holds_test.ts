@@ -9,7 +9,7 @@ import { Fleet, onEach, outcomesOf, PATIENT } from "./fleet.ts";
 import { CURRENT, testEachRelease } from "./programs.ts";
 import { releasesSince } from "./releases.ts";
 import { assertStillStated, statementsOf } from "./statements.ts";
-import { callHttp, findingsOf, Inbox, Switches } from "./watching.ts";
+import { callHttp, findingsOf, Inbox, silencesAt, Switches } from "./watching.ts";
 
 /** Each node is named after its part. */
 const NODES = ["drained", "maintained", "serving"];
@@ -191,8 +191,8 @@ async function readiness(fleet: Fleet): Promise<Record<string, string>> {
 
 /** What a node says of all that is stored. Only times that each node computes may differ. */
 async function storedAt(fleet: Fleet, name: string): Promise<string[]> {
-  const documents: Record<string, unknown> = {};
-  for (const line of ["schedule show web", "silence list", "token list"]) {
+  const documents: Record<string, unknown> = { silences: await silencesAt(fleet, name) };
+  for (const line of ["schedule show web", "token list"]) {
     documents[line] = await fleet.json(name, line.split(" "));
   }
   return statementsOf(documents, /\.(nextRunAt|next_run_at)$/);

@@ -8,7 +8,7 @@ import { Fleet } from "./fleet.ts";
 import { CURRENT, testEachRelease } from "./programs.ts";
 import { releasesSince } from "./releases.ts";
 import { assertStillStated, statementsOf } from "./statements.ts";
-import { callHttp, findingsOf, Inbox, Switches } from "./watching.ts";
+import { callHttp, findingsOf, Inbox, silencesAt, Switches } from "./watching.ts";
 
 const BOTH = ["a", "b"];
 /** All that is stored stays as it is, also times and texts. */
@@ -99,9 +99,9 @@ async function fill(fleet: Fleet, switches: Switches): Promise<void> {
 
 /** What a node says of all that is stored. */
 async function storedAt(fleet: Fleet, name: string): Promise<string[]> {
-  const documents: Record<string, unknown> = {};
+  const documents: Record<string, unknown> = { silences: await silencesAt(fleet, name) };
   for (
-    const line of ["schedule list", "schedule show brakes", "silence list", "token list", "history"]
+    const line of ["schedule list", "schedule show brakes", "token list", "history"]
   ) {
     documents[line] = await fleet.json(name, line.split(" "));
   }

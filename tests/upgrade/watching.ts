@@ -105,6 +105,18 @@ export function findingsOf({ nodes }: Json): string[] {
   ).sort();
 }
 
+/**
+ * The silences of a node, each with its duration in place of its two times. Those move by the time in
+ * which the nodes were down, since that does not count for a silence.
+ */
+export async function silencesAt(fleet: Fleet, node: string): Promise<Json[]> {
+  const { silences } = await fleet.json(node, ["silence", "list"]);
+  return silences.map(({ created_at, ends_at, createdAt, endsAt, ...silence }: Json) => ({
+    ...silence,
+    durationMs: Date.parse(ends_at ?? endsAt) - Date.parse(created_at ?? createdAt),
+  }));
+}
+
 /** Calls `METHOD PATH` of a node's `-http` with the token in a file, by default the node's own. */
 export async function callHttp(
   fleet: Fleet,
