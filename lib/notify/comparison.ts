@@ -61,16 +61,18 @@ export interface ComparedAlert {
   readonly unrecorded: { readonly shown: number; readonly stale: number };
 }
 
-/** The incidents of an alert by their keys. An alert stays the same object while nothing changes. */
-const INDEXES = new WeakMap<Alert, IncidentIndex>();
-
+/** The incidents of an alert that have a record, and the numbers of all. */
 interface IncidentIndex {
+  /** The records that it was made for. */
+  readonly versions: LoggedAlert["incidents"];
   readonly shown: ReadonlyMap<string, Incident>;
   readonly held: ReadonlySet<string>;
   readonly staleCount: number;
 }
 
-const NO_INCIDENTS: IncidentIndex = { shown: new Map(), held: new Set(), staleCount: 0 };
+/** An alert and its records stay the same objects while nothing changes. */
+const INDEXES = new WeakMap<Alert, IncidentIndex>();
+const NO_RECORDS: LoggedAlert["incidents"] = new Map();
 
 /** Compares each alert, in the order of the keys. */
 export function compareAlerts(
@@ -81,7 +83,7 @@ export function compareAlerts(
 ): ComparedAlert[] {
   return [...new Set([...alerts.keys(), ...logged.keys()])].sort().map((key) => {
     const [alert, known] = [alerts.get(key), logged.get(key)];
-    const { subject = alert!, message, messageVersions = [], incidents = new Map() } = known ?? {};
+    const { subject = alert!, message, messageVersions = [], incidents = NO_RECORDS } = known ?? {};
     const compared = compareIncidents({ subject, alert, versions: incidents }, observation, ages);
     return { key, subject, alert, message, messageVersions, ...compared };
   });
@@ -104,7 +106,7 @@ function compareIncidents(
   { proofs, isHeld }: Observation,
   ages: VersionAges,
 ): Pick<ComparedAlert, "incidents" | "unrecorded"> {
-  const index = alert ? indexIncidents(alert) : NO_INCIDENTS;
+  const index = indexIncidents(alert, versions);
   const start = ([key, version]: [string, RecordVersion<IncidentRecord>]) => ({
     key,
     record: version.value,
@@ -126,7 +128,7 @@ function compareIncidents(
   });
   const shown = incidents.flatMap(({ incident }) => incident ?? []);
   const unrecorded = {
-    shown: index.shown.size - shown.length,
+    shown: (alert?.incidents.length ?? 0) - shown.length,
     stale: index.staleCount - shown.filter(({ isStale }) => isStale).length,
   };
   if (others === undefined) return { incidents, unrecorded };
@@ -135,7 +137,8 @@ function compareIncidents(
   const compareOthers = (): ComparedIncident => {
     if (others.record.resolution !== undefined) return { ...others, state: "closed" };
     if (unrecorded.shown > 0 || alert?.parts?.length) return { ...others, state: "shown" };
-    if (alert?.parts || !index.held.isSubsetOf(open)) return { ...others, state: "held" };
+    const hasHeld = (alert?.held?.length ?? 0) > index.held.intersection(open).size;
+    if (alert?.parts || hasHeld) return { ...others, state: "held" };
     const resolution = others.isSettled && proofs.resolveOthers(subject, (node) => open.has(node));
     return resolution
       ? { ...others, state: "ending", resolution }
@@ -144,16 +147,20 @@ function compareIncidents(
   return { incidents: [...incidents, compareOthers()], unrecorded };
 }
 
-function indexIncidents(alert: Alert): IncidentIndex {
-  const known = INDEXES.get(alert);
-  if (known !== undefined) return known;
-  const shown = new Map<string, Incident>();
-  let staleCount = 0;
-  for (const incident of alert.incidents) {
-    shown.set(incidentKey(incident), incident);
-    if (incident.isStale) staleCount++;
-  }
-  const index = { shown, held: new Set(alert.held?.map(incidentKey)), staleCount };
-  INDEXES.set(alert, index);
+function indexIncidents(
+  alert: Alert | undefined,
+  versions: LoggedAlert["incidents"],
+): IncidentIndex {
+  const known = alert && INDEXES.get(alert);
+  if (known?.versions === versions) return known;
+  const { incidents = [], held = [] } = alert ?? {};
+  const recorded = incidents.filter((each) => versions.has(incidentKey(each)));
+  const index = {
+    versions,
+    shown: new Map(recorded.map((each) => [incidentKey(each), each])),
+    held: new Set(held.map(incidentKey).filter((key) => versions.has(key))),
+    staleCount: incidents.filter(({ isStale }) => isStale).length,
+  };
+  if (alert) INDEXES.set(alert, index);
   return index;
 }

@@ -54,6 +54,7 @@ export class Dispatcher implements Channel {
   #refusals: Refusals;
   #round: SenderRound | undefined;
   #placed: Placed | undefined;
+  #compared: { round: SenderRound; log: NotificationLog; alerts: ComparedAlert[] } | undefined;
   /** The messages that this node should send now. */
   #due: readonly DueMessage[] = [];
   /** The number of notifications that the receiver had accepted when this node last looked. */
@@ -141,8 +142,10 @@ export class Dispatcher implements Channel {
     if (this.#nextNotification().length > 0) this.#log.edit(findChanges());
   }
 
-  #compare({ observation }: SenderRound): ComparedAlert[] {
-    const { log } = this.#log;
+  /** The same array within a round, until the log changes. */
+  #compare(round: SenderRound): readonly ComparedAlert[] {
+    const [{ observation }, { log }] = [round, this.#log];
+    if (this.#compared?.round === round && this.#compared.log === log) return this.#compared.alerts;
     const inputs = [observation, log, this.#receiver];
     if (this.#placed?.inputs.every((each, index) => each === inputs[index]) !== true) {
       const logged = readLog(log);
@@ -150,7 +153,8 @@ export class Dispatcher implements Channel {
       this.#placed = { inputs, alerts, logged };
     }
     const { alerts, logged } = this.#placed!;
-    return compareAlerts(alerts, logged, observation, this.#log);
+    this.#compared = { round, log, alerts: compareAlerts(alerts, logged, observation, this.#log) };
+    return this.#compared.alerts;
   }
 
   /** Finds the messages that have been due for long enough for the rank of this node. */

@@ -181,8 +181,8 @@ function findFailures(info: ScheduleInfo, members: readonly MemberStatus[]): Map
         node,
         reason: flapping ? "it is flapping" : withoutContent(outcome.reason ?? outcome.status),
         sinceMs: state?.sinceMs,
-        ...(outcome.status === "warning" && { isWarning: true }),
-        ...(isStale && { isStale: true }),
+        isWarning: outcome.status === "warning" || undefined,
+        isStale: isStale || undefined,
       };
       byCheck.get(check)?.push({ incident, finding });
     }

@@ -1,0 +1,167 @@
+/** Alerts where two faults meet: an incident ends only on proof, and no message depends on one sender. */
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { parseReceivers } from "../../lib/notify/receiver_settings.ts";
+import { check, DaemonWorld, notifying } from "./simulator/daemons.ts";
+
+const MINUTE = 60_000;
+const FAILS = "[CRITICAL] base/disk fails on 1 member: n1: /checks/disk does not exist";
+const FULL = ({ sql }) => /INSERT/.test(sql) && /record/.test(sql) ? "disk is full" : undefined;
+const RESOLVED = "[RESOLVED] base/disk no longer fails";
+
+async function watched(size, { flags = "-every 10s", settings = notifying() } = {}) {
+  const world = await DaemonWorld.of(size, { settings });
+  await world.daemons[0].addSchedule("base", flags, check("disk"));
+  await world.pass(20_000);
+  const after = async (ms) => {
+    await world.pass(ms);
+    return world.web.take().flatMap((text) => text.replace(/ \(cluster \w+\)/, "").split("\n"));
+  };
+  return Object.assign(world, { after });
+}
+
+const aboutDisk = (lines) => lines.filter((line) => line.includes("base/disk"));
+
+Deno.test("a restart on a full disk is no recovery, and is not green", async () => {
+  using world = await watched(2, { flags: "-every 2m -alert-after 1" });
+  const [n0, n1] = world.daemons;
+  n1.disk.failure = FULL;
+  n1.break("disk");
+  await world.passUntil(() => world.web.notifications.length > 0, 4 * MINUTE);
+  assertEquals(await world.after(0), [FAILS]);
+  await n1.start();
+  assertEquals(await world.after(40_000), []);
+  assertEquals((await n0.status()).members[1].standing, "unknown");
+  n1.mend("disk");
+  assertEquals(await world.after(3 * MINUTE), [RESOLVED]);
+});
+
+Deno.test("a failure in an outage of the receiver outlives a restart of all senders", async () => {
+  using world = await watched(3);
+  world.web.reachable = () => false;
+  world.daemons[1].break("disk");
+  await world.pass(MINUTE);
+  world.daemons[1].mend("disk");
+  await world.pass(MINUTE);
+  for (const daemon of world.daemons) daemon.kill();
+  world.web.reachable = () => true;
+  for (const daemon of world.daemons) await daemon.start();
+  assertEquals(aboutDisk(await world.after(2 * MINUTE)), [FAILS, RESOLVED]);
+});
+
+Deno.test("an alert whose sender loses its disk as it sends gets its end", async () => {
+  using world = await watched(4, { flags: "-every 10s -nodes n1", settings: {} });
+  const [n0, n1, n2, n3] = world.daemons;
+  for (const daemon of [n0, n2, n3]) await daemon.start(notifying());
+  n1.break("disk");
+  await world.passUntil(() => world.web.notifications.length > 0, 2 * MINUTE, 20);
+  world.daemons.find(({ name }) => name === world.web.notifications[0].sender).wipe();
+  n1.mend("disk");
+  assertEquals(aboutDisk(await world.after(2 * MINUTE)).at(-1), RESOLVED);
+});
+
+Deno.test("an alert that the other side of a long partition has resolved is sent again", async () => {
+  using world = await watched(2);
+  const [n0, n1] = world.daemons;
+  world.partition([n0]);
+  for (const daemon of world.daemons) daemon.break("disk");
+  await world.pass(2 * MINUTE);
+  n0.mend("disk");
+  assertEquals(aboutDisk(await world.after(15 * MINUTE)).at(-1), RESOLVED);
+  world.heal();
+  assertEquals(aboutDisk(await world.after(2 * MINUTE)), [FAILS]);
+  n1.mend("disk");
+  assertEquals(await world.after(MINUTE), [RESOLVED]);
+});
+
+Deno.test("a sender that has not caught up since its start ends no alert", async () => {
+  using world = await watched(2);
+  const [n0, n1] = world.daemons;
+  n1.break("disk");
+  assertEquals(await world.after(MINUTE), [FAILS]);
+  world.partition([n1]);
+  n1.mend("disk");
+  await n1.start();
+  assertEquals(aboutDisk(await world.after(3 * MINUTE)), []);
+  world.heal();
+  assertEquals(aboutDisk(await world.after(2 * MINUTE)), [RESOLVED]);
+  assertEquals((await n0.gcheck("status")).status, 0);
+});
+
+Deno.test("a host that was cut off does not report the others when it returns", async () => {
+  using world = await watched(3);
+  const n2 = world.daemons[2];
+  world.partition([n2]);
+  world.web.reachable = (from) => from !== "n2";
+  const lost = await world.after(3 * MINUTE);
+  assertEquals(lost, ["[CRITICAL] the cluster lost contact with 1 member: n2: failed"]);
+  world.heal();
+  world.web.reachable = () => true;
+  assertEquals(await world.after(3 * MINUTE), ["[RESOLVED] the cluster has no failed members"]);
+});
+
+for (const hasDisk of [true, false]) {
+  Deno.test(`a daemon that dies in every run is overdue, ${hasDisk ? "with" : "without"} a disk`, async () => {
+    using world = await watched(1, { flags: "-every 10s -nodes n1" });
+    const n1 = await world.add("n1", { receivers: [] });
+    await world.pass(30_000);
+    if (!hasDisk) n1.disk.failure = FULL;
+    for (let start = 0; start < 40; start++) {
+      await n1.start({ receivers: [] });
+      await n1.daemon.schedules.stop(0);
+      await world.pass(5_000);
+    }
+    assertMatch(
+      (await world.after(0)).join("|"),
+      /^\[CRITICAL] base is overdue on 1 member: n1[^|]*$/,
+    );
+    if (hasDisk) assertEquals((await world.daemons[0].status()).members[1].standing, "overdue");
+    await n1.start({ receivers: [] });
+    assertEquals(await world.after(MINUTE), ["[RESOLVED] base is no longer overdue"]);
+  });
+}
+
+Deno.test("with per_member, each member has its alert and its recovery", async () => {
+  using world = await watched(3, { settings: notifying({ per_member: 5 }) });
+  const [, n1, n2] = world.daemons;
+  n1.kill();
+  await world.pass(MINUTE);
+  n2.kill();
+  await world.pass(MINUTE);
+  await n1.start();
+  await world.pass(2 * MINUTE);
+  const sent = world.web.notifications.map(({ alerts: [{ state, node }] }) => `${state} ${node}`);
+  assertEquals(sent, ["firing n1", "firing n2", "resolved n1"]);
+});
+
+Deno.test("the receiver of a forgotten member does not stop the heartbeat", async () => {
+  using world = await watched(1);
+  const receivers = parseReceivers('[{"name": "old", "webhook": "http://r.test/old"}]');
+  const retired = await world.add("retired", { receivers, heartbeat: undefined });
+  await world.pass(20_000);
+  await retired.shutDown();
+  await world.pass(5_000);
+  world.web.requests.length = 0;
+  await world.pass(2 * MINUTE);
+  assertEquals(world.web.beats, []);
+  await world.daemons[0].gcheck("forget retired");
+  await world.pass(MINUTE);
+  assert(world.web.beats.length > 0);
+});
+
+Deno.test("Alertmanager gets a problem that was over before it was back, after a restart too", async () => {
+  const receivers = parseReceivers('[{"name": "am", "alertmanager": "http://r.test"}]');
+  using world = await watched(1, { settings: { receivers } });
+  const [n0] = world.daemons;
+  world.web.reachable = () => false;
+  n0.break("disk");
+  await world.pass(MINUTE);
+  n0.mend("disk");
+  await world.pass(MINUTE);
+  await n0.start();
+  world.web.reachable = () => true;
+  await world.pass(3 * MINUTE);
+  const posts = world.web.requests.filter(({ body }) => body)
+    .map(({ body, atMs }) => ({ ...JSON.parse(body)[0], atMs }));
+  assertEquals([posts[0].labels.check, posts[0].endsAt], ["disk", undefined]);
+  assert(posts.find(({ endsAt }) => endsAt).atMs - posts[0].atMs >= MINUTE);
+});
