@@ -8,13 +8,13 @@ import { allChecks, type ScheduleInfo, type UnmatchedAlerts } from "../status/sc
 import { type Match, matchesSchedule } from "./match.ts";
 
 /** Returns the members that run a schedule, in any state. */
-export type ScheduleMembers = (schedule: string) => readonly TargetedMember[];
+export type MemberLister = (schedule: string) => readonly TargetedMember[];
 
 /** What none of the matches selects of a schedule. A cluster without receivers lacks nothing. */
 export function findUnmatched(
   info: ScheduleInfo,
   matches: readonly Match[],
-  listMembers: ScheduleMembers,
+  listMembers: MemberLister,
 ): UnmatchedAlerts {
   if (matches.length === 0 || matches.some((match) => !match.target && selectsAll(match, info))) {
     return {};
@@ -47,7 +47,7 @@ export function findUnmatched(
 export function explainIdleMatch(
   match: Match,
   schedules: readonly ScheduleInfo[],
-  listMembers: ScheduleMembers,
+  listMembers: MemberLister,
 ): string | undefined {
   const { target } = match;
   const selected = schedules.filter((info) => matchesSchedule(match, info));
