@@ -51,7 +51,10 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
   }
   if (name === "help") return helpOn(args, overviewHelp);
   if (args[0] === "ls" && steps?.list) args[0] = "list";
-  const { given, settings, hasTerminator } = parsed;
+  const { hasTerminator } = parsed;
+  const { given, settings } = COMMANDS[name]!.argument === "[FILE]" && args.length > 0
+    ? withFile(parsed, name, args.pop()!)
+    : parsed;
   checkLine({ name, args, given, settings });
   const [argument, secondArgument] = args;
   return {
@@ -68,6 +71,16 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
     waitsForMissing: given.has("timeout"),
     ...combined(name, settings),
   };
+}
+
+/** The flags as if an argument were the value of `-file`. */
+function withFile(
+  { given, settings }: Pick<Line, "given" | "settings">,
+  name: string,
+  path: string,
+): Pick<Line, "given" | "settings"> {
+  if (given.has("file")) throw unexpectedArgument(name, path);
+  return { given: new Set([...given, "file" as const]), settings: { ...settings, files: [path] } };
 }
 
 function helpOn([command, step]: readonly string[], general: () => string): HelpRequest {

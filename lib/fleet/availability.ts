@@ -53,7 +53,7 @@ export async function ownBars(
   request: BarsRequest,
   { log, own, timers, nowMs }: { log: EventLog; own: OwnChecks; timers: Timers; nowMs: number },
 ): Promise<Bars> {
-  const marks = new Map<string, Mark[]>();
+  const marks = new Map(request.schedules.map((name) => [name, new Map<string, Mark[]>()]));
   let oldestMs = 0;
   let events = 0;
   let before: number | undefined;
@@ -67,8 +67,10 @@ export async function ownBars(
     for (const event of page.events) {
       if (!("result" in event)) continue;
       oldestMs = event.atMs;
-      const key = `${event.schedule}/${event.result.check}`;
-      marks.set(key, marks.get(key) ?? []).get(key)!.push(...marksOf(event).reverse());
+      const [ofSchedule, { check }] = [marks.get(event.schedule), event.result];
+      if (ofSchedule === undefined) continue;
+      if (!ofSchedule.has(check)) ofSchedule.set(check, []);
+      ofSchedule.get(check)!.push(...marksOf(event).reverse());
     }
     before = page.next;
     if (before !== undefined) await new Promise<void>((resolve) => timers.after(0, resolve));
@@ -76,7 +78,9 @@ export async function ownBars(
   const lines = request.schedules.map((schedule) =>
     timelines({
       ...own.past(schedule),
-      events: (check) => marks.get(`${schedule}/${check}`)?.toReversed() ?? [],
+      events: new Map(
+        Array.from(marks.get(schedule)!, ([check, all]) => [check, all.toReversed()]),
+      ),
       knownFromMs: events >= HISTORY_MAX_EVENTS ? oldestMs : 0,
     })
   );
@@ -98,7 +102,7 @@ export interface Gatherer {
   readonly downForMs: (member: string) => number;
 }
 
-/** Adds up the bars of the members that the selected schedules apply to, except those that have left. */
+/** Adds up the bars of the members that have not left. A member outside a target may have been in it. */
 export async function gatherAvailability(
   { period, schedule, check }: AvailabilityQuery,
   status: FleetStatus,
@@ -116,15 +120,13 @@ export async function gatherAvailability(
     ...checks.map((check) => ({ schedule: schedule!, check })),
   ].map((names) => ({ ...names, bar: barOf([], request, nowMs) as number[][] }));
   const unanswered: string[] = [];
-  const members = status.members.filter((member) =>
-    member.state !== "left" && member.schedules.some((name) => schedules.includes(name))
-  );
-  await askEach(members, async ({ name, state, schedules }) => {
+  const members = status.members.filter(({ state }) => state !== "left" && schedules.length > 0);
+  await askEach(members, async ({ name, state, schedules: applied }) => {
     const result = state === "failed" ? undefined : await calls.call(name, BARS, request);
-    if (!result?.ok) unanswered.push(name);
+    if (!result?.ok && applied.some((each) => schedules.includes(each))) unanswered.push(name);
     const down = barOf(result ? [] : [[nowMs - downForMs(name), UNKNOWN]], request, nowMs);
     rows.forEach(({ schedule, bar }, index) => {
-      if (!schedules.includes(schedule)) return;
+      if (!result?.ok && !applied.includes(schedule)) return;
       const its = result?.ok ? result.response.bars[result.response.rows[index] ?? -1] : down;
       bar.forEach((sums, step) => sums.forEach((_, at) => sums[at]! += its?.[step]?.[at] ?? 0));
     });

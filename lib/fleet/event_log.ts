@@ -24,6 +24,8 @@ export class EventLog {
   readonly #records: Records;
   readonly #clock: Clock;
   readonly #self: string;
+  /** The Unix time at which the monotonic clock was 0, as of the start. */
+  readonly #epochMs: number;
   #next: number;
 
   /** Raises `StoreError`. */
@@ -31,6 +33,7 @@ export class EventLog {
     this.#self = self;
     this.#records = records;
     this.#clock = clock;
+    this.#epochMs = clock.wallMs() - clock.nowMs();
     const [last] = records.list({ reverse: true, limit: 1 });
     this.#next = last === undefined ? 0 : Number(last[0]) + 1;
   }
@@ -45,7 +48,9 @@ export class EventLog {
 
   /** Evicts up to `SCAN_EVENTS` events that are too old. Raises `StoreError`. */
   prune(): void {
-    const oldestMs = this.#clock.wallMs() - HISTORY_KEPT_MS;
+    // A clock that has jumped ahead must not evict the whole history.
+    const nowMs = Math.min(this.#clock.wallMs(), this.#epochMs + this.#clock.nowMs());
+    const oldestMs = nowMs - HISTORY_KEPT_MS;
     const oldest = this.#records.list({ limit: SCAN_EVENTS });
     const kept = oldest.findIndex(([, bytes]) => (tryDecode(EVENT, bytes)?.atMs ?? 0) >= oldestMs);
     const last = kept < 0 ? oldest.at(-1) : oldest[kept - 1];

@@ -168,7 +168,8 @@ export class Fleet implements FleetView {
       const { schedules, self } = this.#options;
       const all = schedules.list().map((info) => scheduleOn(info, this.#name));
       this.#schedules = new Map(all.map((info) => [info.name, info]));
-      this.#own.setSchedules(all.filter(({ name }) => schedules.applies(name, self())));
+      const applied = all.filter(({ name }) => schedules.applies(name, self()));
+      this.#own.setSchedules(applied, new Set(this.#schedules.keys()));
     }
     this.#publishChanges();
   }

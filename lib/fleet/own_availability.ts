@@ -4,6 +4,7 @@
  * @module
  */
 import {
+  boolean,
   count,
   encodeMessage,
   list,
@@ -17,7 +18,6 @@ import type { Records } from "../runtime/records.ts";
 import type { Bar } from "../status/availability.ts";
 import type { CheckState, HistoryEvent, RunState } from "../status/fleet_model.ts";
 import { CHECK_FILTER_MAX_BYTES } from "./codec.ts";
-import { HISTORY_KEPT_MS } from "./event_log.ts";
 
 /** The positions in a step of a `Bar`; `NONE` is the time before a check existed. */
 export const [OK, WARNING, FAILING, UNKNOWN, NONE] = [0, 1, 2, 3, 4] as const;
@@ -32,12 +32,15 @@ interface Span {
   toMs: number;
   /** The checks that were new at its start. */
   readonly added?: readonly string[];
+  /** Set if the schedule stopped applying at its end, so that the time after it does not count. */
+  isReleased?: boolean;
 }
 
 const SPANS = list(row<Span>({
   fromMs: count(),
   toMs: count(),
   added: optional(list(text({ max: CHECK_FILTER_MAX_BYTES }))),
+  isReleased: optional(boolean),
 }));
 
 /** A state that holds from a Unix time until the next mark. */
@@ -53,7 +56,10 @@ export interface Steps {
 /** When each schedule has run on this node. */
 export class Spans {
   readonly #records: Records;
+  /** In the order in which they began, which is not that of their times if the clock was wrong. */
   readonly #spans = new Map<string, Span[]>();
+  /** The schedules whose last span is of this session. No span covers a time without the daemon. */
+  readonly #open = new Set<string>();
 
   /** Raises `StoreError`. */
   constructor(records: Records) {
@@ -63,19 +69,37 @@ export class Spans {
     }
   }
 
-  /** Notes a run. It continues the last span if that has ended at most `gapMs` before. */
+  /** Notes a run. It continues the open span if that ends within `gapMs` of its start. */
   ran({ schedule, atMs, checks }: RunState, before: RunState | undefined, gapMs: number): void {
-    const spans = (this.#spans.get(schedule) ?? [])
-      .filter(({ fromMs, toMs }) => fromMs <= atMs && toMs >= atMs - HISTORY_KEPT_MS);
     const known = new Set(before?.checks.map(({ result }) => result.check));
     const added = before
       ? checks.map(({ result }) => result.check).filter((c) => !known.has(c))
       : [];
-    const last = spans.at(-1);
-    const continues = last !== undefined && atMs - last.toMs <= gapMs;
-    if (continues) last.toMs = atMs;
-    if (!continues || added.length > 0) spans.push({ fromMs: atMs, toMs: atMs, added });
+    const last = this.#openSpan(schedule);
+    const continues = last !== undefined && Math.abs(atMs - last.toMs) <= gapMs;
+    if (continues) last.toMs = Math.max(last.toMs, atMs);
+    if (!continues || added.length > 0) this.begin(schedule, atMs, added);
+  }
+
+  /** Opens a span. */
+  begin(schedule: string, atMs: number, added: readonly string[] = []): void {
+    const spans = [...this.#spans.get(schedule) ?? [], { fromMs: atMs, toMs: atMs, added }];
     this.#spans.set(schedule, spans.slice(-SPANS_MAX));
+    this.#open.add(schedule);
+  }
+
+  /** Lets the open span last until a time. */
+  extend(schedule: string, toMs: number): void {
+    const last = this.#openSpan(schedule);
+    if (last !== undefined) last.toMs = Math.max(last.toMs, toMs);
+  }
+
+  /** Ends the last span of a schedule that no longer applies. */
+  release(schedule: string): void {
+    const last = this.#spans.get(schedule)?.at(-1);
+    if (last !== undefined) last.isReleased = true;
+    this.#open.delete(schedule);
+    this.store(schedule);
   }
 
   /** Stores the spans of a schedule, without waiting for the disk. */
@@ -84,23 +108,36 @@ export class Spans {
     void this.#records.put(schedule, spans && encodeMessage(SPANS, spans), { lazy: true });
   }
 
-  /** Drops the spans of a schedule. */
-  delete(schedule: string): void {
-    this.#spans.delete(schedule);
-    this.store(schedule);
+  /** Drops the spans of all other schedules. */
+  retain(schedules: ReadonlySet<string>): void {
+    for (const name of this.#spans.keys()) {
+      if (schedules.has(name)) continue;
+      this.#spans.delete(name);
+      this.store(name);
+    }
   }
 
-  /** `OK` while a schedule has run, else `UNKNOWN`. Its last run counts until now if it `isCurrent`. */
+  /** `OK` while a schedule has run, else `UNKNOWN`. The open span lasts until now if it `isCurrent`. */
   marks(schedule: string, isCurrent: boolean): Mark[] {
-    const marks = (this.#spans.get(schedule) ?? [])
-      .flatMap(({ fromMs, toMs }): Mark[] => [[fromMs, OK], [toMs, UNKNOWN]]);
-    return isCurrent ? marks.slice(0, -1) : marks;
+    const lasting = isCurrent ? this.#openSpan(schedule) : undefined;
+    const marks: Mark[] = [];
+    for (const span of this.#spans.get(schedule)?.toSorted((a, b) => a.fromMs - b.fromMs) ?? []) {
+      const end: Mark = [span === lasting ? Infinity : span.toMs, span.isReleased ? NONE : UNKNOWN];
+      const lastMs = marks.at(-1)?.[0] ?? -1;
+      if (span.fromMs > lastMs) marks.push([span.fromMs, OK], end);
+      else if (end[0] >= lastMs) marks.splice(-1, 1, end);
+    }
+    return marks.filter(([atMs]) => atMs < Infinity);
   }
 
   /** When checks were added to a schedule, by their names. */
   added(schedule: string): Map<string, number> {
     const spans = this.#spans.get(schedule) ?? [];
     return new Map(spans.flatMap(({ fromMs, added = [] }) => added.map((name) => [name, fromMs])));
+  }
+
+  #openSpan(schedule: string): Span | undefined {
+    return this.#open.has(schedule) ? this.#spans.get(schedule)?.at(-1) : undefined;
   }
 }
 
@@ -116,8 +153,8 @@ export function marksOf(event: Extract<HistoryEvent, { readonly result: unknown 
 export interface Past {
   /** The checks of its last run. */
   readonly checks: readonly CheckState[];
-  /** The marks of a check's events, the oldest first. */
-  readonly events: (check: string) => readonly Mark[];
+  /** The marks of the events of each check, also of a removed one, in the order of the log. */
+  readonly events: ReadonlyMap<string, readonly Mark[]>;
   /** Events before this time were evicted. */
   readonly knownFromMs: number;
   readonly spans: readonly Mark[];
@@ -127,11 +164,19 @@ export interface Past {
 /** The marks of a schedule as a whole, and a function for those of each check. */
 export function timelines(past: Past): { whole: Mark[]; of: (check: string) => Mark[] } {
   const lines = new Map(past.checks.map((state) => [state.result.check, lineOf(state, past)]));
+  for (const [check, marks] of past.events) {
+    if (!lines.has(check)) lines.set(check, formerLine(marks));
+  }
+  // A member outside the target has no checks, and those without events have passed.
+  const plain: Mark[] = past.checks.length === 0 ? [[0, OK]] : [];
   const evicted: Mark[] = [[0, UNKNOWN], [past.knownFromMs, OK]];
   const known = merged([past.spans, evicted], ([ran, kept]) => Math.max(ran!, kept!));
   const covered = (line: readonly Mark[]) =>
     merged([known, line], ([ran, state]) => ran === OK || state === NONE ? state! : ran!);
-  return { whole: covered(worstOf([...lines.values()])), of: (c) => covered(lines.get(c) ?? []) };
+  return {
+    whole: covered(worstOf([plain, ...lines.values()])),
+    of: (c) => covered(lines.get(c) ?? plain),
+  };
 }
 
 /** The seconds of each state in each step, until `nowMs`. A failure takes at least one. */
@@ -162,7 +207,7 @@ function stateOf(outcome: Outcome): number {
 
 /** The first event has changed the state, so before it a check was in the opposite one. */
 function lineOf({ result, sinceMs, flapping }: CheckState, { events, added }: Past): Mark[] {
-  const marks = events(result.check);
+  const marks = events.get(result.check) ?? [];
   const now = flapping ? FAILING : stateOf(result.outcome);
   const first = marks[0]?.[1];
   // The start of a failure that lasts may be older than all events.
@@ -171,14 +216,26 @@ function lineOf({ result, sinceMs, flapping }: CheckState, { events, added }: Pa
     [0, first === OK ? FAILING : OK],
     ...isOld ? [[sinceMs, now] as const] : [],
   ];
-  const [lastMs, last] = marks.at(-1) ?? [0, now];
+  // After the clock was set back, the last event is not the one with the latest time.
+  const [lastMs, last] = marks.toSorted(byTime).at(-1) ?? [0, now];
   const latest: Mark[] = last === now ? [] : [[Math.max(sinceMs, lastMs), now]];
   const startMs = added.get(result.check) ?? 0;
   // Runs overlap, and an event has the start of its run.
   return [...line, ...marks, ...latest].map((
     [atMs, state],
   ): Mark => [Math.max(atMs, startMs), state])
-    .sort(([a], [b]) => a - b);
+    .sort(byTime);
+}
+
+/** The line of a check that this node no longer runs. No failure outlasts its last event. */
+function formerLine(marks: readonly Mark[]): Mark[] {
+  const sorted = marks.toSorted(byTime);
+  if (sorted.length === 0) return [];
+  return [[0, sorted[0]![1] === OK ? FAILING : OK], ...sorted, [sorted.at(-1)![0], OK]];
+}
+
+function byTime([a]: Mark, [b]: Mark): number {
+  return a - b;
 }
 
 /** The marks of several lines in the order of time, each with the index of its line. */

@@ -88,9 +88,13 @@ export class OwnChecks {
     }
   }
 
-  /** Sets the schedules that apply to this node, and drops the state of all others. */
-  setSchedules(schedules: readonly ScheduleInfo[]): void {
-    const { clock, crashes } = this.#options;
+  /**
+   * Sets the schedules that apply to this node, and drops the state of all others. Those that are
+   * `existing` keep their availability.
+   */
+  setSchedules(schedules: readonly ScheduleInfo[], existing: ReadonlySet<string>): void {
+    const { clock, crashes, spans } = this.#options;
+    const added = schedules.filter(({ name }) => !this.#applied.has(name));
     const nowMs = clock.nowMs();
     this.#applied = new Map(schedules.map((info) => {
       const before = this.#applied.get(info.name);
@@ -104,12 +108,18 @@ export class OwnChecks {
     }));
     crashes.retain((name) => this.#applied.has(name));
     this.#beforeBoot = new Set(schedules.filter((each) => each.awaitsRun).map(({ name }) => name));
+    // A restored run counts again from the start of this session.
+    for (const { name } of added) if (this.#isCurrent(name)) spans.begin(name, this.#wallMs());
     for (const name of [...this.#runs.keys(), ...this.#uncounted.keys()]) {
       if (this.#applied.has(name)) continue;
+      const why = existing.has(name) ? "no longer applies to this member" : "was removed";
+      this.#endFailures(name, this.#runs.get(name)?.checks ?? [], `the schedule ${why}`);
+      if (this.#isCurrent(name)) spans.extend(name, this.#wallMs());
+      spans.release(name);
       for (const map of [this.#runs, this.#stored, this.#uncounted]) map.delete(name);
-      this.#options.spans.delete(name);
       void this.#options.records.put(name, undefined, { lazy: true });
     }
+    spans.retain(existing);
   }
 
   /** The state now, with the runs in the order of their schedules. */
@@ -130,12 +140,10 @@ export class OwnChecks {
 
   /** What availability needs of a schedule, besides the events. */
   past(schedule: string): Pick<Past, "checks" | "spans" | "added"> {
-    const { clock, spans } = this.#options;
-    const run = this.#runs.get(schedule);
-    const isCurrent =
-      clock.wallMs() - (this.#runOf(schedule)?.atMs ?? 0) <= this.#validMs(schedule);
+    const { spans } = this.#options;
+    const checks = this.#runs.get(schedule)?.checks ?? [];
     const added = spans.added(schedule);
-    return { checks: run?.checks ?? [], spans: spans.marks(schedule, isCurrent), added };
+    return { checks, spans: spans.marks(schedule, this.#isCurrent(schedule)), added };
   }
 
   /** Notes the start or the end of a repair. */
@@ -188,7 +196,11 @@ export class OwnChecks {
       isChanged ||= type !== undefined || state.runs === 1;
       return state;
     });
-    for (const { result } of checks) counts[result.outcome.status]++;
+    for (const { result } of checks) {
+      counts[result.outcome.status]++;
+      earlier.delete(result.check);
+    }
+    this.#endFailures(schedule, [...earlier.values()], "the check was removed");
     this.#uncounted.set(schedule, [...pending ?? []].flatMap((check) => repairs.get(check) ?? []));
     const run = {
       schedule,
@@ -210,7 +222,32 @@ export class OwnChecks {
   /** Stores the runs that are not stored yet, before an orderly stop. */
   flush(): void {
     this.#options.crashes.retain(() => false);
-    for (const [name, run] of this.#runs) if (this.#stored.get(name) !== run) this.#store(run);
+    for (const [name, run] of this.#runs) {
+      if (this.#isCurrent(name)) this.#options.spans.extend(name, this.#wallMs());
+      if (this.#stored.get(name) !== run) this.#store(run);
+      else this.#options.spans.store(name);
+    }
+  }
+
+  /** Records that the failures among checks that this node no longer runs are over. */
+  #endFailures(schedule: string, checks: readonly CheckState[], reason: string): void {
+    const { self: node, record } = this.#options;
+    const outcome = { status: "skipped", planned: true, reason } as const;
+    for (const { result: { check, outcome: last }, flapping, runs } of checks) {
+      if (!flapping && (isSuccess(last) || runs === 0)) continue;
+      const result = { check, outcome, durationMs: 0 };
+      record({ type: "change", atMs: this.#wallMs(), node, schedule, result });
+    }
+  }
+
+  /** Whether the last run of a schedule still says what the state is. */
+  #isCurrent(schedule: string): boolean {
+    const run = this.#runOf(schedule);
+    return run !== undefined && this.#wallMs() - run.atMs <= this.#validMs(schedule);
+  }
+
+  #wallMs(): number {
+    return Math.floor(this.#options.clock.wallMs());
   }
 
   #runOf(schedule: string): RunState | undefined {

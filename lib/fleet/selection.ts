@@ -13,13 +13,28 @@ import {
   type Repair,
 } from "../status/fleet_model.ts";
 import { runOfCheck } from "../status/outcomes.ts";
-import { type ScheduleInfo, scheduleOn } from "../status/schedule_model.ts";
+import { allChecks, type ScheduleInfo, scheduleOn } from "../status/schedule_model.ts";
 
 /** The error for a name that none of the schedules has. */
 export function unknownSchedule(name: string, schedules: readonly ScheduleInfo[]): UsageError {
   const nearest = nearWord(name, schedules.map((each) => each.name));
   const hint = nearest ? `the nearest known one is ${nearest}` : '"gcheck schedule list" shows all';
   return new UsageError(`there is no schedule ${JSON.stringify(name)}: ${hint}`);
+}
+
+/** The status of `SCHEDULE` or `SCHEDULE/CHECK`. Raises `UsageError`. */
+export function statusOfName(status: FleetStatus, name: string): FleetStatus {
+  const [schedule = "", ...rest] = name.split("/");
+  const ofSchedule = statusOfSchedule(status, schedule);
+  if (rest.length === 0) return ofSchedule;
+  const check = rest.join("/");
+  const names = allChecks(ofSchedule.schedules[0]!).map(({ name }) => name);
+  if (names.includes(check)) return statusOfCheck(ofSchedule, check);
+  const nearest = nearWord(check, names);
+  const hint = nearest
+    ? `the nearest known one is ${nearest}`
+    : `"gcheck schedule show ${schedule}" shows all`;
+  throw new UsageError(`the schedule ${schedule} has no check ${JSON.stringify(check)}: ${hint}`);
 }
 
 /** The status of a schedule and its members, as if there were no other. Raises `UsageError`. */

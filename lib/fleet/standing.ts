@@ -4,6 +4,7 @@
  * @module
  */
 import { isSuccess } from "../model/check.ts";
+import { listAwaited } from "../status/awaited_runs.ts";
 import type {
   Drain,
   MemberStatus,
@@ -103,18 +104,14 @@ function whyStale(evidence: Evidence): Judgement | undefined {
 
 /** The standing of a member with a current summary, on the schedules that apply to it. */
 export function standingOf(summary: OwnState, schedules: readonly ScheduleInfo[]): Judgement {
-  const { runs, overdue, waiting } = summary;
+  const { runs, overdue } = summary;
   if (overdue.length > 0) {
     return { standing: "overdue", why: `it has not run ${overdue.join(", ")} in time` };
   }
-  const active = schedules.filter(({ paused }) => !paused);
-  const missing = active.filter(({ name, version }) =>
-    waiting.includes(name) ||
-    !runs.some((run) => run.schedule === name && run.version.hash === version.hash)
-  ).map(({ name }) => name);
+  const missing = listAwaited(summary, schedules);
   const why = missing.length > 0
     ? `it has no recent run of the present version of ${missing.join(", ")}`
-    : active.length === 0 && schedules.length > 0
+    : schedules.length > 0 && schedules.every(({ paused }) => paused)
     ? "all its schedules are paused"
     : undefined;
   const fails = runs.some(isFailing) || summary.repairing.length > 0;

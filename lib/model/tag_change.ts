@@ -31,6 +31,11 @@ export function tagsLabel(changes: readonly TagChange[]): string {
   return truncateUtf8(`tags ${words.join(", ")}`, CHECK_NAME_MAX_BYTES).text;
 }
 
+/** Whether the name of a check has the form of `tagsLabel`. */
+export function isTagsLabel(name: string): boolean {
+  return /^tags (-\S|[^\s=]+=)/.test(name);
+}
+
 /** The report on a change. It has the form of one check's, which every release can show. */
 export function tagsReport(changes: readonly TagChange[], outcome: Outcome): Report {
   return { type: "checks", results: [{ check: tagsLabel(changes), outcome, durationMs: 0 }] };

@@ -6,6 +6,13 @@ import type { Author } from "../model/sender.ts";
 import type { SenderRecord, Time } from "./json_types.ts";
 import { isoTime } from "./text/times.ts";
 
+/** By the first word of `silenceText`: what it means that such a silence is added, and removed. */
+const SILENCE_LABELS: Readonly<Record<string, readonly [string, string]>> = {
+  keeps: ["maintenance started", "maintenance ended"],
+  acknowledges: ["acknowledged", "acknowledgement ended"],
+  accepts: ["accepted", "acceptance withdrawn"],
+};
+
 /** A change of a schedule or a silence. Each node that accepts the change publishes this. */
 export interface Edited {
   readonly type: "edited";
@@ -42,6 +49,14 @@ export interface AuthorRecord extends SenderRecord {
 /** The record of an author. */
 export function authorRecord({ atMs, user, token, comment }: Author): AuthorRecord {
   return { user, token, at: isoTime(atMs), comment };
+}
+
+/** What a change of a schedule or a silence is called: `schedule paused`, `maintenance started`. */
+export function editLabel(subject: string, change: string, detail = ""): string {
+  const verb = detail.split(" ", 1)[0]!;
+  const isSpecial = subject === "silence" && Object.hasOwn(SILENCE_LABELS, verb);
+  if (isSpecial) return SILENCE_LABELS[verb]![change === "removed" ? 1 : 0];
+  return `${subject} ${change.replaceAll("_", " ")}`;
 }
 
 /** For example `alice with token ci, signed by ops`; empty if nothing is known. */

@@ -3,6 +3,7 @@
  * @module
  */
 import type { CheckResult } from "../model/check.ts";
+import { listAwaited } from "./awaited_runs.ts";
 import type {
   FleetStatus,
   History,
@@ -21,12 +22,12 @@ import {
 } from "./fleet_report.ts";
 import { outcomeRecord, reportRecord } from "./json_records.ts";
 import type { Integer, OutcomeRecord, Time } from "./json_types.ts";
-import type { ScheduleInfo } from "./schedule_model.ts";
+import { type ScheduleInfo, scheduleOn } from "./schedule_model.ts";
 import type { ReceiverState } from "./receiver_model.ts";
 import { type SilenceRecord, silenceRecord } from "./silence_model.ts";
 import { type ScheduleRecord, scheduleRecord } from "./schedule_records.ts";
 import { type AuthorRecord, authorRecord } from "./author.ts";
-import { batchSubject, editText } from "./timeline.ts";
+import { batchSubject, describeReach, editText } from "./timeline.ts";
 import { listedVerdict } from "./verdict.ts";
 import { isoTime } from "./text/times.ts";
 
@@ -69,6 +70,8 @@ export interface MemberStatusRecord {
   readonly reason?: string;
   /** Present if a roll-out has drained it: `changing` until it has passed, `failed` if it has not. */
   readonly drain?: "changing" | "failed";
+  /** Why it stays drained, with the id of the roll-out. */
+  readonly drain_reason?: string;
   /** True if its results are only its last known state. */
   readonly stale?: true;
   readonly member_state: string;
@@ -78,6 +81,10 @@ export interface MemberStatusRecord {
   readonly heard_at?: Time;
   /** The schedules that apply to it. */
   readonly schedules: readonly string[];
+  /** Those that it has not run in time; absent if there is none, or if it is `stale`. */
+  readonly overdue?: readonly string[];
+  /** Those without a current run that are not overdue; absent in the same way. */
+  readonly waiting?: readonly string[];
   readonly runs: readonly RunRecord[];
   readonly results: readonly CheckStateRecord[];
   /** The repairs that run now. */
@@ -115,7 +122,7 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly schedule?: string;
   /**
    * What happened to a `member`: `started`, `stopped`, `failed`, `left` or `returned`. For an `edit`,
-   * such as `added` or `removed`. For a `batch`, `roll-out` or `run`.
+   * such as `added` or `removed`. For a `batch`, `roll-out`, `run` or `tags`.
    */
   readonly change?: string;
   /** The members that recorded that change. */
@@ -127,6 +134,8 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly version?: Integer;
   /** The id of a `batch`. */
   readonly batch?: string;
+  /** The target of a `batch` in words, and how many members have run it if not all. */
+  readonly ran_on?: string;
   /** Who made an `edit` or sent a `batch`, through `node`. */
   readonly author?: AuthorRecord;
   readonly signer?: string;
@@ -189,18 +198,27 @@ export function memberStatusRecord(
   options: { passing?: boolean } = {},
 ): MemberStatusRecord {
   const member = withRepairs(status);
-  const { why, version, heardAtMs } = member;
+  const { why, version, heardAtMs, overdue } = member;
+  const due = schedules.filter(({ name }) =>
+    member.schedules.includes(name) && !overdue.includes(name)
+  )
+    .map((info) => scheduleOn(info, member.name));
+  const ifAny = (names: readonly string[]) =>
+    member.stale || names.length === 0 ? undefined : names;
   return {
     node: member.name,
     standing: member.standing,
     reason: why,
     drain: member.drain && (member.drain.isChanging ? "changing" : "failed"),
+    drain_reason: member.drain?.failure,
     stale: member.stale || undefined,
     member_state: member.state,
     tags: member.tags,
     version,
     heard_at: heardAtMs === undefined ? undefined : isoTime(heardAtMs),
     schedules: member.schedules,
+    overdue: ifAny(overdue),
+    waiting: ifAny(listAwaited(member, due)),
     runs: member.runs.map(runHead),
     results: resultsOf(member, schedules, options).map(checkRecord),
     repairing: member.repairing.map(repairRecord),
@@ -265,7 +283,8 @@ function eventRecord(event: TimelineEvent): HistoryEventRecord {
     const { batch, batch: { batchId, sender, signer }, atMs } = event;
     const author = sender && authorRecord({ ...sender, atMs });
     const status = listedVerdict(batch);
-    return { ...head, batch: batchId, ...batchSubject(batch), status, author, signer };
+    const subject = { batch: batchId, ...batchSubject(batch), ran_on: describeReach(batch) };
+    return { ...head, ...subject, status, author, signer };
   }
   return event.type === "member"
     ? { ...head, change: event.change, seen_by: event.seenBy }

@@ -29,6 +29,16 @@ import { EXIT_STATUS_OF } from "./verdict.ts";
 const MORE_LABEL = "(more)";
 const PASS = { status: "pass" } as const;
 
+/** How the notes of a report state Unix times. */
+export interface NoteTimes {
+  /** After `last known`. */
+  readonly past: (timeMs: number) => string;
+  /** After `from` and `until`. */
+  readonly future: (timeMs: number) => string;
+}
+
+const DATES: NoteTimes = { past: (timeMs) => `at ${timeText(timeMs)}`, future: timeText };
+
 /** One check of a member. */
 export interface StatusResult {
   readonly schedule: string;
@@ -41,9 +51,9 @@ export interface StatusResult {
 
 /**
  * The report on a status. Checks are named `SCHEDULE/CHECK`. A member whose results are missing or
- * old makes it incomplete, unless no schedule applies to it.
+ * old makes it incomplete, unless no schedule applies to it. `time` formats the times in its notes.
  */
-export function fleetReport(status: FleetStatus): BatchReport {
+export function fleetReport(status: FleetStatus, time: NoteTimes = DATES): BatchReport {
   const builder = new ReportBuilder();
   const watched = status.members.filter(isWatched).map(withRepairs);
   const since = new Map<CheckResult, number>();
@@ -67,7 +77,7 @@ export function fleetReport(status: FleetStatus): BatchReport {
   const problems = problemsOf(status);
   const report = builder.report();
   const verdict = gaps.size + problems.length > 0 ? "incomplete" : report.verdict;
-  const notes = [...notesOf(status), ...problems].map(printable);
+  const notes = [...notesOf(status, time), ...problems].map(printable);
   return {
     ...report,
     counts: { ...report.counts, ...outcomeCounts(watched), ...acceptedCount(status) },
@@ -236,7 +246,7 @@ function problemsOf({ members, schedules, unjoinedPeers }: FleetStatus): string[
 }
 
 /** The lines under the table. */
-function notesOf({ members, schedules, silences = [] }: FleetStatus): string[] {
+function notesOf({ members, schedules, silences = [] }: FleetStatus, time: NoteTimes): string[] {
   const lines = (head: (member: MemberStatus) => readonly string[]) => {
     const heads = members.flatMap((member) => head(member).map((text) => ({ text, member })));
     return Array.from(Map.groupBy(heads, ({ text }) => text), ([text, same]) => {
@@ -247,7 +257,7 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus): string[] {
   };
   const gaps = lines((member) =>
     member.why !== undefined && isWatched(member) ? [gapText(member)] : []
-  ).map(({ group, line }) => line + lastKnownText(group));
+  ).map(({ group, line }) => line + lastKnownText(group, time));
   const others = [
     lines(({ drain }) => drain?.isChanging ? ["drained for a roll-out"] : []),
     lines(({ repairing }) => repairing.map((r) => `repairing ${r.schedule}/${r.result.check}`)),
@@ -266,7 +276,7 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus): string[] {
   ].flat().map(({ line }) => line);
   // Accepted findings have their rows.
   const held = silences.filter(({ kind }) => kind !== "accept")
-    .map((silence) => `silence ${silence.id} ${silenceText(silence)}`);
+    .map((silence) => `silence ${silence.id} ${silenceText(silence, time.future)}`);
   return [
     ...gaps,
     ...others,
@@ -286,7 +296,7 @@ function gapText(member: MemberStatus): string {
 }
 
 /** The counts of the members' last runs, and the latest time at which one of them was heard. */
-function lastKnownText(group: readonly MemberStatus[]): string {
+function lastKnownText(group: readonly MemberStatus[], time: NoteTimes): string {
   const known = group.filter(({ stale, runs }) => stale && runs.length > 0);
   if (known.length === 0) return "";
   const runs = known.flatMap(({ runs }) => runs);
@@ -295,7 +305,7 @@ function lastKnownText(group: readonly MemberStatus[]): string {
     `${sum(runs, "pass") + sum(runs, "repaired")} passed`,
     ...countIfAny(sum(runs, "fail") + sum(runs, "warning") + sum(runs, "error"), "did not"),
   ];
-  return `; last known at ${timeText(heardAtMs)}: ${counts.join(", ")}`;
+  return `; last known ${time.past(heardAtMs)}: ${counts.join(", ")}`;
 }
 
 function scheduleNotes(schedule: ScheduleInfo): string[] {

@@ -86,11 +86,11 @@ function candidates(names: readonly string[]): readonly Candidate[] {
  */
 export function describeNames(
   names: readonly string[],
-  options: { readonly maxColumns?: number },
+  options: { readonly maxColumns?: number; readonly noun?: string },
 ): string {
-  const prefix = names.length > FOLD_MIN ? `${names.length} nodes: ` : "";
+  const { maxColumns = Infinity, noun = "nodes" } = options;
+  const prefix = names.length > FOLD_MIN ? `${names.length} ${noun}: ` : "";
   const text = prefix + foldNames(names).join(", ");
-  const { maxColumns = Infinity } = options;
   return cutText(text, maxColumns);
 }
 

@@ -2,8 +2,10 @@
  * The timeline: the history with the batches that may have changed hosts, and its pages.
  * @module
  */
+import { isTagsLabel } from "../model/tag_change.ts";
 import type { Edited } from "./author.ts";
 import type { History, TimelineEvent } from "./fleet_model.ts";
+import { foldNames } from "./name_list.ts";
 import type { BatchInfo } from "./read_model.ts";
 
 /**
@@ -33,7 +35,15 @@ export function batchSubject(
 ): { readonly change: string; readonly reason: string } {
   const { command, summary, rollout, held } = batch;
   const reason = command ?? (summary.type === "checks" ? summary.names.join(", ") : "");
-  return { change: rollout || held ? "roll-out" : "run", reason };
+  return { change: changesTags(batch) ? "tags" : rollout || held ? "roll-out" : "run", reason };
+}
+
+/** The members that a batch was for, and how many have run it if not all: `role=web (1 of 3)`. */
+export function describeReach({ target: { nodes, where }, counts }: BatchInfo): string {
+  const names = nodes?.includes("*") ? undefined : nodes && foldNames(nodes).join(", ");
+  const target = [names, where].filter(Boolean).join(" with ") || "all members";
+  const { answered = 0, targeted = 0 } = counts ?? {};
+  return answered < targeted ? `${target} (${answered} of ${targeted})` : target;
 }
 
 /** The details of a change in one line, such as `version 4: raise the timeout`. */
@@ -43,7 +53,12 @@ export function editText({ version, detail, author }: Omit<Edited, "origin">): s
   return [what, comment].filter(Boolean).join(": ");
 }
 
-function mayChangeHosts({ summary, command, rollout, held, counts }: BatchInfo): boolean {
+function changesTags({ summary, command }: BatchInfo): boolean {
+  return summary.type === "checks" && command === undefined && summary.names.some(isTagsLabel);
+}
+
+function mayChangeHosts(batch: BatchInfo): boolean {
+  const { summary, command, rollout, held, counts } = batch;
   return summary.type === "checks" && !summary.dryRun &&
-    Boolean(command || rollout || held || counts?.repaired);
+    Boolean(command || rollout || held || counts?.repaired || changesTags(batch));
 }

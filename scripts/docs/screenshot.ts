@@ -28,7 +28,7 @@ await withDemoCluster(
     });
     page.setDefaultTimeout(120_000);
     await page.goto(await loginLink(demo));
-    for (const text of ["1 member is absent", "Repaired", "20 findings", "replica is over"]) {
+    for (const text of [/ has (failed|left);/, "Repaired", "20 findings", "replica is over"]) {
       await page.getByText(text).waitFor();
     }
     // The page reads the availability only once a minute.

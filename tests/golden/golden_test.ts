@@ -1,5 +1,6 @@
 /**
  * What each output format makes of each case, compared with `tests/data/golden/CASE.STATUS.FORMAT`.
+ * The layouts of a terminal are in `CASE.COLUMNS.screen`.
  * `deno task golden` writes the files anew: read the difference.
  * @module
  */
@@ -7,6 +8,7 @@ import { assert, assertEquals } from "@std/assert";
 import type { TextOptions } from "../../lib/status/text/table.ts";
 import { REPORT_FORMATS } from "../../lib/status/formats/registry.ts";
 import { OUTPUT_CASES, type OutputCase } from "../support/samples/output_cases.ts";
+import { SCREEN_CASES } from "../support/samples/screen_cases.ts";
 
 const FOLDER = new URL("../data/golden/", import.meta.url);
 const UPDATE = Deno.args.includes("--update");
@@ -45,6 +47,11 @@ const EXPECTED = new Map(
   Object.entries(OUTPUT_CASES).flatMap(([name, one]) => [...outputs(name, one)])
     .filter(([file]) => isKept(file)),
 );
+for (const [name, show] of Object.entries(SCREEN_CASES)) {
+  for (const columns of [80, 140]) {
+    EXPECTED.set(`${name}.${columns}.screen`, show({ color: false, terminal: true, columns }));
+  }
+}
 
 Deno.test("every golden file belongs to a case and a format, and every format has one of each", () => {
   if (UPDATE) {
@@ -78,6 +85,15 @@ Deno.test("JSON parses, and lines are one object each", () => {
     }
     assert(text === "" || text.endsWith("\n"), file);
   }
+});
+
+Deno.test("a screen has no wider line than its terminal, and one outage beside an audit fits", () => {
+  for (const [file, text] of EXPECTED) {
+    const columns = Number(/\.(\d+)\.screen$/.exec(file)?.[1] ?? Infinity);
+    assertEquals(text.split("\n").filter(({ length }) => length > columns), [], file);
+  }
+  const lines = EXPECTED.get("status_burning.80.screen")!.split("\n");
+  assert(lines.length <= 24, `${lines.length} lines`);
 });
 
 Deno.test("5,000 nodes fit a screen or two", () => {

@@ -101,7 +101,7 @@ Deno.test({ name: "on call in Chromium", ignore: !hasChromium() }, async (t) => 
     await page.locator("pre").getByText("GET /cart\\x1b[31m").waitFor();
     await see(page, "\\u{202e}The shop");
     await page.getByRole("img", { name: /Availability in the last day: \d/ }).waitFor();
-    await titled(/^301 checks fail on 2 members · shop/);
+    await titled(/^301 checks fail on [^·]+ · shop/);
     assertStringIncludes((await icon())!, "data:image/svg");
     await audit(page);
   });

@@ -113,7 +113,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
   });
 
   await step("a silence is set and ended", async () => {
-    await open("", "1 check fails on 1 member");
+    await open("", "1 check fails on web-2");
     await page.getByRole("link", { name: "data", exact: true }).click();
     await press(page, "Silence");
     await page.locator("input[name=comment]:focus").waitFor();
@@ -217,7 +217,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await cell("data", ODD_NODE, "last known: passing").waitFor();
     for (
       const [route, text] of [
-        ["", "1 member is absent"],
+        ["", " has failed"],
         ["members", "1 absent"],
         ["schedules", "every 2s"],
         ["history", "member failed"],
@@ -226,7 +226,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
       await open(route, text);
       await audit(page);
     }
-    await open("", "1 member is absent");
+    await open("", " has failed");
     await page.locator(".columns .card").first().getByText("1 member: failed").waitFor();
     await open(`members/${encodeURIComponent(ODD_NODE)}`, "Facts");
     await press(page, "Acknowledge");
@@ -251,7 +251,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
 
   await step("the page says that its daemon hangs, and outlives its restart", async () => {
     const lost = page.getByRole("alert").getByText("The daemon on web-1 does not answer.");
-    await open("", "1 check fails on 1 member");
+    await open("", "1 check fails on web-2");
     cluster.origin.signal("SIGSTOP");
     await lost.waitFor();
     await see(page, "The present state is not known");
@@ -265,7 +265,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await audit(page);
     await cluster.restart(0);
     await page.locator(".stale").waitFor({ state: "detached" });
-    await see(page, "1 check fails on 1 member");
+    await see(page, "1 check fails on web-2");
   });
 
   await step("the theme is kept over a reload, and logging out ends the session", async () => {

@@ -105,6 +105,36 @@ Deno.test("availability counts failures, and no time without knowledge as good",
   assertEquals([alone, unanswered], [[15, 0, 0, 4], ["n1"]]);
 });
 
+Deno.test("availability keeps an outage through tags, a wrong clock and the check's removal", async () => {
+  using world = await DaemonWorld.of(1);
+  const [n0] = world.daemons;
+  const add = (checks: object) => n0.addSchedule("shop", "-every 10s -target role=web", checks);
+  const minutes = async () => {
+    await world.pass(60_000);
+    const [{ rows }] = await world.until(n0.ask({ type: "availability", period: "week" }), 10_000);
+    return [2, 3].map((at) =>
+      Math.round(rows[0].bar.reduce((all, step) => all + step[at], 0) / 60)
+    );
+  };
+  await n0.gcheck("tags set role=web");
+  n0.break("disk");
+  await add({ ...check("disk"), ...check("motd") });
+  await world.pass(180_000);
+  await n0.gcheck("tags set role=spare");
+  assertEquals(await minutes(), [3, 0]);
+  await n0.gcheck("tags set role=web");
+  await world.pass(60_000);
+  await add(check("motd"));
+  assertEquals(await minutes(), [4, 0]);
+  for (const offsetMs of [400 * 86_400_000, -400 * 86_400_000, 0]) {
+    n0.setClock(offsetMs);
+    await world.pass(20_000);
+  }
+  assertEquals((await minutes())[0], 4);
+  const { stdout } = await n0.gcheck("history");
+  assertMatch(stdout, /tags: pass +tags role=spare[^]*shop\/disk +skipped +the check was removed/);
+});
+
 Deno.test("one timeline has each change once, also if its origin is down", async () => {
   using world = await DaemonWorld.of(3);
   const [n0, n1, n2] = world.daemons;

@@ -55,8 +55,8 @@ Deno.test("maintenance drains and holds, is named by batches, and ends for each 
   assertStringIncludes(await world.after(MINUTE), "base/disk fails on 1 member: n1");
   assert(!n1.machine.broken.has("motd"));
   const { stdout: history } = await n2.gcheck("history");
-  assertMatch(history, /removed.*done/);
-  assertMatch(history, /added.*role=db.*deploy|added.*deploy.*role=db/);
+  assertMatch(history, /maintenance ended.*done/);
+  assertMatch(history, /maintenance started.*role=db.*deploy/);
   const edits = n2.audit.filter(({ event }) => event === "silence_changed");
   assertEquals(edits.map(({ change, author }) => [change, author.comment]).slice(0, 3), [
     ["added", undefined],

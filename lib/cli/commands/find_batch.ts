@@ -28,6 +28,15 @@ export async function batchIdOf(
   // Only a to z: the upper case of some other letters is a letter that ids contain (U+017F is S).
   const start = typed.replace(/[a-z]/g, (letter) => letter.toUpperCase());
   if (isBatchId(start)) return start;
+  const { command } = context.settings;
+  // Ids begin with a digit, and most names of schedules with a letter.
+  if ((command === "pause" || command === "resume") && /^[a-z][\w.-]*$/i.test(typed)) {
+    throw new UsageError(
+      `${
+        quoted(typed)
+      } is not a batch id: for a schedule, use "gcheck schedule ${command} ${typed}"`,
+    );
+  }
   if (!isStartOfId(start)) {
     throw new UsageError(
       `${quoted(typed)} is not a batch id or the start of one: expected at most ${ID_CHARACTERS} ` +

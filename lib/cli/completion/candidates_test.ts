@@ -28,7 +28,7 @@ Deno.test("completion offers what may follow the earlier words", async () => {
     "gcheck tags unset a ": ["tag keys"],
     "gcheck forget a ": ["absent members"],
     "gcheck token revoke ": ["tokens"],
-    "gcheck status ": ["schedules"],
+    "gcheck status ": ["schedules and checks"],
     "gcheck ls -n": ["-nodes"],
     "gcheck copy a ": [],
     "gcheck -cluster ": ["clusters"],

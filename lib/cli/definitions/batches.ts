@@ -69,7 +69,9 @@ export const BATCH_COMMANDS = {
       "checks passed on all members, 1 a check failed or could not be decided, or the batch was " +
       "stopped or cancelled before all had run it, 2 bad usage or file (nothing was sent), 3 a " +
       "member is failed or suspect or did not report, 4 no daemon.",
-    examples: ["check -file web.yaml", "check -file web.yaml -target role=web -batch-size 10%"],
+    examples: ["check web.yaml", "check -file web.yaml -target role=web -batch-size 10%"],
+    argument: "[FILE]",
+    completes: "files",
     flags: { ...READING, ...shared("strict"), ...SENDING },
     validate: requireChecks,
   }),

@@ -38,7 +38,9 @@ export const CHECK_FILE_COMMANDS = {
     brief: "find errors in a file",
     summary: "show every error in a check file, with its position",
     details: "Needs no daemon and sends nothing. Exit status: 0 the file is valid, 2 it is not.",
-    examples: ["validate -file web.yaml"],
+    examples: ["validate web.yaml"],
+    argument: "[FILE]",
+    completes: "files",
     flags: { ...READING, ...OUTPUT },
     validate: requireChecks,
   }),
@@ -47,7 +49,9 @@ export const CHECK_FILE_COMMANDS = {
     summary: "run checks on this host only, without actions or a daemon",
     details: "Shows the outcome of every check of the file. Exit status: 0 all checks passed, 1 " +
       "a check failed or could not be decided, 2 bad usage or file.",
-    examples: ["local-check -file web.yaml"],
+    examples: ["local-check web.yaml"],
+    argument: "[FILE]",
+    completes: "files",
     flags: {
       ...READING,
       "retry-timeout": {

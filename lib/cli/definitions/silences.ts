@@ -63,19 +63,23 @@ export const SILENCE_COMMANDS = {
   silence: defineCommand({
     brief: "hold alerts and repairs",
     summary: "hold alerts and repairs for a time, once or at the times of a cron expression",
-    details: "add needs -for, and at least one of -nodes, -target, -schedule and -check; it " +
+    details: "add needs -for, and at least one of NAME, -nodes, -target, -schedule and -check. " +
+      "NAME is a schedule, a check or SCHEDULE/CHECK. It " +
       "covers what matches all of them. The checks go on. With -cron it recurs until it is " +
       "removed. list shows all that have not ended, also those of maintenance, ack and accept; " +
       "remove ends one by its id, or the first characters of that. Exit status: as for schedule.",
     examples: [
       "silence add -nodes db-1 -for 2h -comment 'new disk'",
+      "silence add web/nginx -for 30m",
       "silence add -target role=db -cron '0 3 * * 0' -for 2h",
       "silence list",
       "silence remove 5f0c",
     ],
-    argument: "[ID]",
+    argument: "[NAME|ID]",
     steps: {
       add: {
+        mayHaveArgument: true,
+        completes: "schedules and checks",
         flags: {
           ...SILENCING,
           ...TIMING,
@@ -108,9 +112,15 @@ export const SILENCE_COMMANDS = {
       },
     },
     flags: { ...shared("v"), ...ASKING },
-    validate({ args: [step], given }) {
+    validate({ args: [step, name], given }) {
       if (step !== "add") return;
-      if (!(["nodes", "target", "schedule", "check"] as const).some((flag) => given.has(flag))) {
+      if (name && (given.has("schedule") || given.has("check"))) {
+        throw new UsageError("silence add takes a NAME, or -schedule and -check: leave one out");
+      }
+      if (
+        !name &&
+        !(["nodes", "target", "schedule", "check"] as const).some((flag) => given.has(flag))
+      ) {
         throw new UsageError(
           "silence add needs -nodes, -target, -schedule or -check: -nodes '*' silences all",
         );

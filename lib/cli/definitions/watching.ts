@@ -15,14 +15,16 @@ export const WATCH_COMMANDS = {
   status: defineCommand({
     brief: "show what fails now",
     summary: "show what the schedules find failing: where, since when and why",
-    details: "Any daemon answers for the whole cluster. With a SCHEDULE, only that one is shown " +
-      "and counts. A member that is failed, has left, is overdue or is too old for schedules is " +
+    details: "Any daemon answers for the whole cluster. With a SCHEDULE or " +
+      "SCHEDULE/CHECK, only that is shown and counts. A terminal gets a headline, ages, and " +
+      "one line for an audit that is not named. A member that is failed, has left, is overdue or " +
+      "is too old for schedules is " +
       "named, with its last known state. -v shows passing checks too. Exit status: 0 all checks " +
-      "pass on all members, 1 a check does not, 2 bad usage or no such SCHEDULE, 3 results of a " +
+      "pass on all members, 1 a check does not, 2 bad usage or no such name, 3 results of a " +
       "member are missing or old, one stays drained, or there is no schedule, 4 no daemon.",
-    examples: ["status", "status web -watch"],
-    argument: "[SCHEDULE]",
-    completes: "schedules",
+    examples: ["status", "status web/nginx", "status web -watch"],
+    argument: "[SCHEDULE[/CHECK]]",
+    completes: "schedules and checks",
     flags: {
       ...shared("target", "nodes"),
       watch: {

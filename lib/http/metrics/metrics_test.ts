@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { EventBus } from "../../base/event_bus.ts";
+import { CrashLoops } from "../../fleet/crash_loops.ts";
 import { Spans } from "../../fleet/own_availability.ts";
 import { OwnChecks } from "../../fleet/own_state.ts";
 import { memoryRecords } from "../../journal/records.ts";
@@ -21,7 +22,16 @@ function nodeWith(severities = { motd: "critical" }) {
   const overdueAfterMs = () => OVERDUE_MS;
   const records = memoryRecords()("runs");
   const spans = new Spans(memoryRecords()("spans"));
-  const own = new OwnChecks({ self: "a", records, spans, clock, overdueAfterMs, record() {} });
+  const crashes = new CrashLoops(memoryRecords()("crashes"), clock);
+  const own = new OwnChecks({
+    self: "a",
+    records,
+    spans,
+    crashes,
+    clock,
+    overdueAfterMs,
+    record() {},
+  });
   const node = { clock, own, infos: [], silences: [], stopping: false, commit: (_: Commit) => {} };
   const source = {
     peers: { self: { name: "a", state: "alive", runsGossipcheck: true }, peers: () => [] },
@@ -41,7 +51,7 @@ function nodeWith(severities = { motd: "critical" }) {
   const schedules = new OwnSchedules(source);
   const metrics = new Metrics(source, schedules);
   const setAll = (infos) => {
-    own.setSchedules(node.infos = infos);
+    own.setSchedules(node.infos = infos, new Set(infos.map(({ name }) => name)));
     events.publish({ type: "schedules_changed" });
   };
   const define = (severities, { counter = 1, paused = false } = {}) => {

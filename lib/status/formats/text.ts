@@ -6,11 +6,12 @@ import { printable } from "../../base/printable.ts";
 import type { BatchReport } from "../batch_report.ts";
 import type { ReportFormat, ReportOptions } from "../report_format.ts";
 import { actionOutputs, descriptions } from "../text/action_output.ts";
+import { isForScreen, labelledText, type ScreenOptions, wrappedText } from "../text/blocks.ts";
 import { commandOutputs } from "../text/command_output.ts";
-import { outcomeTable } from "../text/outcome_rows.ts";
-import { batchLine, noteLines, senderLine, summaryText } from "../text/summary.ts";
-import { paint, type Style, table } from "../text/table.ts";
-import type { Verdict } from "../verdict.ts";
+import { groupOutcomes, outcomeTable } from "../text/outcome_rows.ts";
+import { outcomesOnScreen } from "../text/screen_rows.ts";
+import { batchLine, noteLines, senderLine, summaryText, verdictCell } from "../text/summary.ts";
+import { paint, table } from "../text/table.ts";
 
 /** The format `text`: a table of results, and a summary line. */
 export const TEXT_FORMAT: ReportFormat = {
@@ -20,18 +21,12 @@ export const TEXT_FORMAT: ReportFormat = {
   write: reportText,
 };
 
-const VERDICT_STYLES: Readonly<Record<Verdict, Style>> = {
-  pass: "green",
-  warning: "yellow",
-  fail: "red",
-  incomplete: "yellow",
-};
-
 function reportText(report: BatchReport, options: ReportOptions): string {
-  const { nodes, verdict } = report;
-  const { showPassing = false, seeLater, color } = options;
+  if (isForScreen(options)) return reportOnScreen(report, options);
+  const { nodes } = report;
+  const { showPassing = false, color } = options;
   const { columns, rows } = outcomeTable(report, { ...options, showPassing });
-  const word = paint(verdict.toUpperCase(), { style: VERDICT_STYLES[verdict], color });
+  const { text, style } = verdictCell(report);
   return [
     options.batchShown ? "" : linesText(batchLine(report)),
     options.terminal || options.verbose ? linesText(senderLine(report)) : "",
@@ -39,9 +34,27 @@ function reportText(report: BatchReport, options: ReportOptions): string {
     commandOutputs(nodes, options),
     options.verbose === true ? descriptions(nodes) + actionOutputs(nodes) : "",
     linesText(noteLines(report, options)),
-    `${word}  ${summaryText(report)}\n`,
-    seeLater === undefined ? "" : `late results are shown by: ${printable(seeLater)}\n`,
+    `${paint(text, { style, color })}  ${summaryText(report)}\n`,
+    laterLine(options),
   ].join("");
+}
+
+function reportOnScreen(report: BatchReport, options: ReportOptions & ScreenOptions): string {
+  const { nodes, batchId } = report;
+  const checks = groupOutcomes(nodes, { showPassing: options.showPassing ?? false });
+  return [
+    options.batchShown ? "" : linesText(batchLine(report)),
+    linesText(senderLine(report)),
+    outcomesOnScreen(checks, { ...options, isLocal: batchId === undefined }),
+    commandOutputs(nodes, options),
+    ...noteLines(report, options).map((line) => wrappedText(line, options)),
+    labelledText(verdictCell(report), summaryText(report, "member"), options),
+    laterLine(options),
+  ].join("");
+}
+
+function laterLine({ seeLater }: ReportOptions): string {
+  return seeLater === undefined ? "" : `late results are shown by: ${printable(seeLater)}\n`;
 }
 
 function linesText(lines: readonly string[]): string {

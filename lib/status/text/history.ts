@@ -5,16 +5,18 @@
 import { type CheckResult, endText, isSuccess } from "../../model/check.ts";
 import { printable } from "../../base/printable.ts";
 import { reasonText } from "../findings.ts";
-import { authorText } from "../author.ts";
+import { authorText, editLabel } from "../author.ts";
 import { listedVerdict } from "../verdict.ts";
-import { batchSubject, editText } from "../timeline.ts";
+import { batchSubject, describeReach, editText } from "../timeline.ts";
 import type { TimelineEvent } from "../fleet_model.ts";
 import { describeNames, foldNames } from "../name_list.ts";
 import { blockOf, linesOf } from "./action_output.ts";
+import { type BlockRow, isForScreen, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
 import { lastLine, printableCell } from "./cell_text.ts";
 import type { Column } from "./columns.ts";
+import { explainResult, joinExplanation, membersOnScreen } from "./screen_rows.ts";
 import { type Cell, table, type TextOptions } from "./table.ts";
-import { timeText } from "./times.ts";
+import { ageText, timeText } from "./times.ts";
 
 const COLUMNS: readonly Column[] = [
   { head: "TIME", fixed: true },
@@ -25,6 +27,18 @@ const COLUMNS: readonly Column[] = [
   { head: "ACTION", weight: 1.5 },
 ];
 
+const SCREEN_HEADS = ["AGE", "MEMBER", "CHECK", "EVENT", "REASON", "ACTION"];
+/** More changes of a schedule in one run are one row on a terminal, as on the page. */
+const UNFOLDED_MAX = 8;
+
+/** Options of `historyText`. */
+export interface HistoryTextOptions extends TextOptions {
+  /** The present Unix time. */
+  readonly nowMs: number;
+  /** Whether the user has named a schedule or a check, so that all its events are listed. */
+  readonly isNamed?: boolean;
+}
+
 interface Row {
   readonly first: TimelineEvent;
   readonly nodes: string[];
@@ -32,18 +46,56 @@ interface Row {
 }
 
 /** A row for each event, the oldest first; with `verbose`, then the output of the repairs. */
-export function historyText(events: readonly TimelineEvent[], options: TextOptions): string {
+export function historyText(events: readonly TimelineEvent[], options: HistoryTextOptions): string {
   if (events.length === 0) return "no events\n";
-  const { verbose = false, terminal = false } = options;
+  if (isForScreen(options)) return historyOnScreen(events, options);
+  const { verbose = false } = options;
   const rows = rowsOf(events, verbose);
-  const width = terminal && !verbose ? { maxColumns: 60 } : {};
   const cells = rows.map(({ first, nodes, cells }) => [
     { text: timeText(first.atMs) },
-    { text: describeNames(nodes, width) },
+    { text: describeNames(nodes, {}) },
     ...cells,
   ]);
   return table(COLUMNS, { ...options, rows: cells }) +
     (verbose ? rows.map(outputBlock).join("") : "");
+}
+
+function historyOnScreen(
+  events: readonly TimelineEvent[],
+  options: HistoryTextOptions & ScreenOptions,
+): string {
+  const rows = rowsOf(events, true);
+  const keyOf = ({ first, nodes, cells }: Row) =>
+    "result" in first && first.type !== "repair" && !options.isNamed &&
+    JSON.stringify([timeText(first.atMs), nodes, first.schedule, cells[1]]);
+  const runs = Map.groupBy(rows, keyOf);
+  const blocks = rows.flatMap((row) => {
+    const key = keyOf(row);
+    const same = runs.get(key)!;
+    if (key === false || same.length <= UNFOLDED_MAX) return [blockRow(row, options.nowMs)];
+    return same[0] === row ? [blockRow(row, options.nowMs, same.length)] : [];
+  });
+  return tableOrBlocks(SCREEN_HEADS, blocks, options);
+}
+
+/** A row on a terminal. It may stand for the same event of a `count` of checks. */
+function blockRow({ first, nodes, cells }: Row, nowMs: number, count = 1): BlockRow {
+  const [age, members, event] = [ageText(nowMs - first.atMs), membersOnScreen(nodes), cells[1]!];
+  let [name = "", , cause = "", action = ""] = cells.map(({ text }) => text);
+  let about = "";
+  if ("result" in first && count > 1) {
+    name = `${count} checks of ${first.schedule}`;
+    [cause, action] = [`"gcheck history ${first.schedule}" lists them`, ""];
+  } else if ("result" in first) [cause, about] = explainResult(first.result);
+  const isEdit = first.type === "edited" || first.type === "edit_lost";
+  const place = first.type === "member" ? members : `${isEdit ? "through" : "on"} ${members}`;
+  return {
+    cells: [age, members, name, event, joinExplanation([cause, about]), action]
+      .map((cell) => typeof cell === "string" ? { text: cell } : cell),
+    label: { ...event, text: `${age} ago  ${event.text}` },
+    subject: `${name} ${place}`.trim(),
+    details: [cause, about, action && "result" in first ? `action: ${action}` : action],
+  };
 }
 
 /** An event joins an earlier row only if that shows its time, and keeps the events of its member in order. */
@@ -57,7 +109,9 @@ function rowsOf(events: readonly TimelineEvent[], verbose: boolean): Row[] {
     let index = latest.get(key) ?? -1;
     const isOpen = index > (lastOfNode.get(event.node) ?? -1);
     if (!isOpen) index = rows.push({ first: event, nodes: [], cells }) - 1;
-    rows[index]!.nodes.push(printable(event.node));
+    rows[index]!.nodes.push(
+      printable(event.type === "batch" ? describeReach(event.batch) : event.node),
+    );
     latest.set(key, index);
     lastOfNode.set(event.node, index);
   }
@@ -79,10 +133,10 @@ function cellsOf(event: TimelineEvent, whole: { readonly whole: boolean }): Cell
     return [{ text: event.schedule }, { text: "edit lost", style: "yellow" }, reason];
   }
   if (event.type === "edited") {
-    const { kind, name, change, schedule = "" } = event;
+    const { kind, name, change, detail, schedule = "" } = event;
     return [
       { text: printableCell(kind === "schedule" ? name : schedule, whole) },
-      { text: printable(`${kind} ${change.replace("_", " ")}`) },
+      { text: printable(editLabel(kind, change, detail)) },
       { text: printableCell(editText(event), whole) },
       { text: printableCell(byText(event), whole) },
     ];
@@ -91,11 +145,12 @@ function cellsOf(event: TimelineEvent, whole: { readonly whole: boolean }): Cell
     const { batch } = event;
     const verdict = listedVerdict(batch);
     const { change, reason } = batchSubject(batch);
+    const by = byText({ ...batch, author: { ...batch.sender, atMs: 0 } });
     return [
       { text: batch.batchId },
       { text: `${change}: ${verdict}`, style: verdict === "fail" ? "red" : "plain" },
       { text: printableCell(reason, whole) },
-      { text: printableCell(byText({ ...batch, author: { ...batch.sender, atMs: 0 } }), whole) },
+      { text: printableCell(`${by} through ${event.node}`.trim(), whole) },
     ];
   }
   const { type, schedule, result } = event;

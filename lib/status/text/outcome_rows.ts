@@ -23,7 +23,7 @@ import { timeText } from "./times.ts";
 /** Maximum number of rows per check; the last one counts the rest. */
 export const ROWS_PER_CHECK_MAX = 20;
 /** Maximum width of the node names of one row on a terminal, in columns. */
-const NAMES_MAX_COLUMNS = 60;
+export const NAMES_MAX_COLUMNS = 60;
 
 /** What the table shows. */
 export interface OutcomeRowsOptions {
@@ -38,10 +38,11 @@ export interface OutcomeRowsOptions {
 }
 
 /** Nodes with the same outcome of a check and the same action result. */
-interface Group {
+export interface OutcomeGroup {
   readonly result: CheckResult;
   readonly nodes: string[];
   readonly lastLines: Set<string>;
+  /** The earliest start of their results; `Infinity` if none is known. */
   sinceMs: number;
 }
 
@@ -81,17 +82,46 @@ export function outcomeRows(
   nodes: readonly NodeResults[],
   options: OutcomeRowsOptions,
 ): Cell[][] {
-  const byCheck = new Map<string, Map<string, Group>>();
+  return groupOutcomes(nodes, options).flatMap((groups) => rowsOf(groups, options));
+}
+
+/** The groups of each check that has some to show, in the order of the batch. */
+export function groupOutcomes(
+  nodes: readonly NodeResults[],
+  options: Pick<OutcomeRowsOptions, "showPassing" | "since">,
+): OutcomeGroup[][] {
+  const byCheck = new Map<string, Map<string, OutcomeGroup>>();
   for (const progress of nodes) {
     if (progress.state !== "done") continue;
     for (const result of progress.results) {
-      const groups = byCheck.get(result.check) ?? new Map<string, Group>();
+      const groups = byCheck.get(result.check) ?? new Map<string, OutcomeGroup>();
       byCheck.set(result.check, groups);
       if (isAsPlanned(result) && !options.showPassing) continue;
       addTo(groups, progress.node, result, options.since?.get(result));
     }
   }
-  return [...byCheck.values()].flatMap((groups) => rowsOf([...groups.values()], options));
+  return Array.from(byCheck.values(), (groups) => [...groups.values()])
+    .filter((groups) => groups.length > 0);
+}
+
+/** The groups of a check that get a row, the largest first, and those that are only counted. */
+export function splitGroups(
+  groups: readonly OutcomeGroup[],
+  max: number = ROWS_PER_CHECK_MAX,
+): Record<"shown" | "rest", OutcomeGroup[]> {
+  const sorted = groups.toSorted((a, b) => b.nodes.length - a.nodes.length);
+  const count = sorted.length > max ? max - 1 : sorted.length;
+  return { shown: sorted.slice(0, count), rest: sorted.slice(count) };
+}
+
+/** The outcome of a result in its colour. */
+export function outcomeCell({ outcome }: CheckResult): Cell {
+  return { text: isAccepted(outcome) ? "accepted" : outcome.status, style: STYLES[outcome.status] };
+}
+
+/** How the action of a group ended, with its last line; empty without an action. */
+export function describeAction({ result: { action }, lastLines }: OutcomeGroup): string {
+  return action === undefined ? "" : actionText(action.end, lastLines);
 }
 
 /**
@@ -103,7 +133,7 @@ function isAsPlanned({ outcome, action }: CheckResult): boolean {
 }
 
 function addTo(
-  groups: Map<string, Group>,
+  groups: Map<string, OutcomeGroup>,
   node: string,
   result: CheckResult,
   sinceMs = Infinity,
@@ -116,13 +146,9 @@ function addTo(
   groups.set(key, group);
 }
 
-function rowsOf(groups: readonly Group[], options: OutcomeRowsOptions): Cell[][] {
-  const sorted = groups.toSorted((a, b) => b.nodes.length - a.nodes.length);
-  const shown = sorted.length > ROWS_PER_CHECK_MAX && options.verbose !== true
-    ? sorted.slice(0, ROWS_PER_CHECK_MAX - 1)
-    : sorted;
+function rowsOf(groups: readonly OutcomeGroup[], options: OutcomeRowsOptions): Cell[][] {
+  const { shown, rest } = splitGroups(groups, options.verbose ? Infinity : ROWS_PER_CHECK_MAX);
   const rows = shown.map((group) => rowOf(group, options));
-  const rest = sorted.slice(shown.length);
   const [first] = rest;
   if (first !== undefined) {
     const nodes = new Set(rest.flatMap((group) => group.nodes));
@@ -139,10 +165,10 @@ function rowsOf(groups: readonly Group[], options: OutcomeRowsOptions): Cell[][]
 }
 
 function rowOf(
-  { result, nodes, lastLines, sinceMs }: Group,
+  group: OutcomeGroup,
   { terminal = false, verbose = false, since }: OutcomeRowsOptions,
 ): Cell[] {
-  const { check, outcome, action } = result;
+  const { result, nodes, sinceMs } = group;
   const names = nodes.map(printable);
   const whole = { whole: verbose };
   return [
@@ -151,10 +177,10 @@ function rowOf(
       // A cut list must not look like one node.
       ...(names.length > 1 && { ifCut: `${names.length} nodes: ${foldNames(names).join(", ")}` }),
     },
-    { text: printableCell(check, whole) },
-    { text: isAccepted(outcome) ? "accepted" : outcome.status, style: STYLES[outcome.status] },
+    { text: printableCell(result.check, whole) },
+    outcomeCell(result),
     { text: printableCell(reasonText(result), whole) },
-    { text: action === undefined ? "" : printableCell(actionText(action.end, lastLines), whole) },
+    { text: printableCell(describeAction(group), whole) },
     ...(since ? [{ text: sinceMs === Infinity ? "" : timeText(sinceMs) }] : []),
   ];
 }

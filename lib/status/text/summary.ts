@@ -5,7 +5,7 @@
 import { printable } from "../../base/printable.ts";
 import type { BatchReport } from "../batch_report.ts";
 import { foldNames } from "../name_list.ts";
-import { skippedCount } from "../verdict.ts";
+import { skippedCount, type Verdict } from "../verdict.ts";
 import {
   leftLines,
   missingLines,
@@ -17,6 +17,19 @@ import {
   standingLines,
 } from "./batch_status.ts";
 import { countIfAny, plural } from "./counts.ts";
+import type { Cell, Style } from "./table.ts";
+
+const VERDICT_STYLES: Readonly<Record<Verdict, Style>> = {
+  pass: "green",
+  warning: "yellow",
+  fail: "red",
+  incomplete: "yellow",
+};
+
+/** The verdict of a report in its colour: `PASS`. */
+export function verdictCell({ verdict }: BatchReport): Required<Pick<Cell, "text" | "style">> {
+  return { text: verdict.toUpperCase(), style: VERDICT_STYLES[verdict] };
+}
 
 /** The line that names the batch; none for a report without a batch. */
 export function batchLine({ batchId, state }: BatchReport): string[] {
@@ -63,12 +76,15 @@ function dryRunLine({ nodes }: BatchReport): string {
 }
 
 /** The counts of a report, such as `3 nodes answered: 5 passed, 1 failed in 0.04s`. */
-export function summaryText({ batchId, counts, elapsedMs, fleet }: BatchReport): string {
+export function summaryText(
+  { batchId, counts, elapsedMs, fleet }: BatchReport,
+  noun = "node",
+): string {
   const answered = counts.nodes === 0
-    ? "no node's outcomes are known here"
+    ? `no ${noun}'s outcomes are known here`
     : counts.answered === counts.nodes
-    ? `${plural(counts.nodes, "node")} answered`
-    : `${counts.answered} of ${plural(counts.nodes, "node")} answered`;
+    ? `${plural(counts.nodes, noun)} answered`
+    : `${counts.answered} of ${plural(counts.nodes, noun)} answered`;
   const nodes = [
     answered,
     ...countIfAny(counts.unreached, "unreached"),

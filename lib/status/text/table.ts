@@ -114,7 +114,8 @@ function lineText(line: readonly Cell[], widths: readonly number[], color: boole
   return cells.join(" ".repeat(COLUMN_GAP)) + "\n";
 }
 
-function cutHint(isCut: boolean, hidden: readonly string[]): string {
+/** The line that says what was cut, and which columns were left out; empty if nothing was. */
+export function cutHint(isCut: boolean, hidden: readonly string[]): string {
   const parts = [
     ...(isCut ? ["… marks text that was cut"] : []),
     ...(hidden.length === 0 ? [] : [`${hidden.filter(Boolean).join(", ")} left out`]),

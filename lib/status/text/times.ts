@@ -12,6 +12,20 @@ export function timeText(timeMs: number): string {
   return `${date.join("-")} ${clock.join(":")}`;
 }
 
+const AGE_UNITS = [["d", 86_400], ["h", 3_600], ["m", 60], ["s", 1]] as const;
+
+/** A length of time in its largest unit, and in the next one from an hour on: `40s`, `12m`, `2h5m`. */
+export function ageText(durationMs: number): string {
+  const seconds = Math.max(0, Math.floor(durationMs / 1_000));
+  const index = AGE_UNITS.findIndex(([, length]) => seconds >= length);
+  const [unit, length] = AGE_UNITS.at(index)!;
+  const whole = `${Math.floor(seconds / length)}${unit}`;
+  if (length < 3_600) return whole;
+  const [nextUnit, nextLength] = AGE_UNITS[index + 1]!;
+  const rest = Math.floor(seconds % length / nextLength);
+  return rest === 0 ? whole : `${whole}${rest}${nextUnit}`;
+}
+
 /** A Unix time in ISO 8601, UTC; in milliseconds if a daemon's clock is beyond the range of `Date`. */
 export function isoTime(timeMs: number): string {
   return Math.abs(timeMs) <= 8.64e15 ? new Date(timeMs).toISOString() : String(timeMs);

@@ -135,29 +135,32 @@ Deno.test("slips, and what happened", async (t) => {
     }
   });
 
-  await t.step("tables have one line a row at 80 columns, and say the cut once", async () => {
-    const long = cluster.writeChecks("long.json", {
-      ["日本語 ".repeat(9) + "."]: { type: "file_exists", path: `/${"long/".repeat(30)}x` },
-    });
-    const cases = [[["results"], 4], [["list-members"], 3], [
-      [`-file=${long}`, "check"],
-      1,
-    ]] as const;
-    for (const [args, rows] of cases) {
-      const lines = (await onTerminal(db, args)).screen.split("\n");
-      const head = lines.findIndex((line) => /^(BATCH|NAME|NODE) /.test(line));
-      const hints = lines.flatMap((line, index) => line.endsWith("-v shows all") ? [index] : []);
-      assertEquals(hints, [head + rows + 1], lines.join("\n"));
+  await t.step(
+    "at 80 columns, a list says once what it cuts, and a report cuts nothing",
+    async () => {
+      const long = cluster.writeChecks("long.json", {
+        ["日本語 ".repeat(9) + "."]: { type: "file_exists", path: `/${"long/".repeat(30)}x` },
+      });
       const isWide = (line: string) => line.replace(/[日本語]/g, "xx").length > 80;
-      assertEquals(lines.filter(isWide), []);
-    }
-    const { screen } = await onTerminal(db, ["results", "-nodes=web-1"]);
-    const [, start] = new RegExp(`^(\\w+) .* ${user} +1/1 +0 +1 +made$`, "m").exec(screen) ?? [];
-    assertStringIncludes(
-      (await onTerminal(db, ["results", start!])).screen,
-      `sent by ${user} through web-1`,
-    );
-  });
+      const cases = [[["results"], 4], [["list-members"], 3]] as const;
+      for (const [args, rows] of cases) {
+        const lines = (await onTerminal(db, args)).screen.split("\n");
+        const head = lines.findIndex((line) => /^(BATCH|NAME|NODE) /.test(line));
+        const hints = lines.flatMap((line, index) => line.endsWith("-v shows all") ? [index] : []);
+        assertEquals(hints, [head + rows + 1], lines.join("\n"));
+        assertEquals(lines.filter(isWide), []);
+      }
+      const report = (await onTerminal(db, ["check", long])).screen;
+      assertEquals(report.split("\n").filter(isWide), []);
+      assertStringIncludes(report.replaceAll("\n  ", ""), `/${"long/".repeat(30)}x`);
+      const { screen } = await onTerminal(db, ["results", "-nodes=web-1"]);
+      const [, start] = new RegExp(`^(\\w+) .* ${user} +1/1 +0 +1 +made$`, "m").exec(screen) ?? [];
+      assertStringIncludes(
+        (await onTerminal(db, ["results", start!])).screen,
+        `sent by ${user} through web-1`,
+      );
+    },
+  );
 
   await t.step("results ID gives the same through any member, also large ones", async () => {
     const command = "yes $GOSSIPCHECK_NODE$GOSSIPCHECK_CHECK | head -c 60000";

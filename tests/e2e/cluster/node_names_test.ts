@@ -137,7 +137,6 @@ Deno.test({
       return stdout;
     };
     const cut = await shown();
-    assertStringIncludes(cut, "…  x");
     assertStringIncludes(cut, "… marks text that was cut: -v shows all");
     assertEquals(cut.includes(names.at(-1) ?? ""), false);
     const whole = await shown("-v");

@@ -29,10 +29,11 @@ const DAY_MS = 86_400_000;
 
 /** Carries out the step of `silence` that the argument names. Returns the exit status. */
 export function silence(context: CommandContext): Promise<number> {
-  const { argument: step, secondArgument: id = "" } = context.settings;
+  const { argument: step, secondArgument: name = "" } = context.settings;
   const { silencedSchedule: schedule, silencedCheck: check } = context.settings;
+  if (step === "add" && name) return addNamed(context, "silence", name);
   if (step === "add") return add(context, { kind: "silence", schedule, check });
-  return step === "list" ? list(context) : remove(context, id);
+  return step === "list" ? list(context) : remove(context, name);
 }
 
 /** Starts or ends maintenance. Returns the exit status. */
@@ -52,9 +53,16 @@ export async function maintenance(context: CommandContext): Promise<number> {
 }
 
 /** Acknowledges or accepts what the argument names: `SCHEDULE/CHECK`, a schedule or a check. */
-export async function mark(context: CommandContext, kind: SilenceKind): Promise<number> {
-  const { argument: name } = context.settings;
-  const isSchedule = kind === "ack" && name !== undefined &&
+export function mark(context: CommandContext, kind: SilenceKind): Promise<number> {
+  return addNamed(context, kind, context.settings.argument);
+}
+
+async function addNamed(
+  context: CommandContext,
+  kind: SilenceKind,
+  name: string | undefined,
+): Promise<number> {
+  const isSchedule = kind !== "accept" && name !== undefined &&
     (await apiOf(context).schedules()).some((schedule) => schedule.name === name);
   return await add(context, { kind, [isSchedule ? "schedule" : "check"]: name });
 }

@@ -11,6 +11,9 @@ import { fleetReport } from "../../../status/fleet_report.ts";
 import { reportFormat } from "../../../status/formats/registry.ts";
 import { foldNames } from "../../../status/name_list.ts";
 import { timelineOf } from "../../../status/timeline.ts";
+import { isForScreen } from "../../../status/text/blocks.ts";
+import { statusOnScreen } from "../../../status/text/status_screen.ts";
+import type { TextOptions } from "../../../status/text/table.ts";
 import { historyText } from "../../../status/text/history.ts";
 import { timeText } from "../../../status/text/times.ts";
 import { pause } from "../../../runtime/on_abort.ts";
@@ -21,7 +24,7 @@ import { mistypedCondition, warn } from "../../slips.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { requireKnownNames } from "../list_members.ts";
-import { statusOfSchedule } from "../../../fleet/selection.ts";
+import { statusOfName } from "../../../fleet/selection.ts";
 
 /** The pause between two requests of `-watch`. */
 const WATCH_MS = 1_000;
@@ -66,7 +69,8 @@ export async function history(context: CommandContext): Promise<number> {
   if (isEmpty) await checkTarget(context);
   if (isEmpty && check) await warnOfUnknownName(context, check);
   const document = historyRecord(found);
-  const text = historyText.bind(undefined, events);
+  const text = (options: TextOptions) =>
+    historyText(events, { ...options, nowMs: context.clock.wallMs(), isNamed: Boolean(check) });
   printOutput(context, { text, document, lines: document.events });
   const older = document.next_until ? `-until ${document.next_until}, ` : "";
   if (more) {
@@ -93,15 +97,19 @@ async function warnOfUnknownName(context: CommandContext, name: string): Promise
 async function watch(context: CommandContext, first: Screen): Promise<never> {
   const { print, terminal, settings, clock } = context;
   const redraws = terminal && settings.output === "text";
-  let shown: string | undefined;
+  let shown: Screen | undefined;
+  let sinceMs = 0;
   for (let screen = first;;) {
-    if (screen.content !== shown) {
-      const head = `status since ${timeText(clock.wallMs())}; Control-C ends it\n`;
+    const isChanged = screen.content !== shown?.content;
+    if (isChanged) sinceMs = clock.wallMs();
+    // A terminal shows ages, which change by themselves.
+    if (isChanged || redraws && screen.text !== shown?.text) {
+      const head = `status since ${timeText(sinceMs)}; Control-C ends it\n`;
       const clear = redraws ? CLEAR_SCREEN + head : "";
       if (screen.exitStatus !== EXIT_STATUS.unreachable || redraws) print(clear + screen.text);
       else context.printError(screen.text);
     }
-    shown = screen.content;
+    shown = screen;
     await pause(WATCH_MS, context.timers, context.interrupted);
     screen = await fetchScreen(context).catch((error) => {
       if (!(error instanceof UnreachableError)) throw error;
@@ -115,12 +123,18 @@ async function fetchScreen(context: CommandContext): Promise<Screen> {
   const { settings: { argument: name, output, target, watch }, color, terminal, columns, verbose } =
     context;
   const whole = await withDetails(context, await apiOf(context).status(target));
-  const status = name === undefined ? whole : statusOfSchedule(whole, name);
+  const status = name === undefined ? whole : statusOfName(whole, name);
   const report = fleetReport(status);
   const format = reportFormat(output);
   const options = { color, terminal, columns, verbose, showPassing: verbose };
   const exitStatus = format.exitStatus?.(report) ?? report.exitStatus;
-  const content = watch ? reportFormat("text").write(report, options) : "";
+  const content = watch
+    ? reportFormat("text").write(report, { ...options, columns: undefined })
+    : "";
+  if (output === "text" && isForScreen(options)) {
+    const screen = { ...options, nowMs: context.clock.wallMs(), isNamed: name !== undefined };
+    return { text: statusOnScreen(status, screen), content, exitStatus };
+  }
   if (output !== "json" && output !== "jsonl") {
     return { text: format.write(report, options), content, exitStatus };
   }

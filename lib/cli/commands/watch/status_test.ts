@@ -40,6 +40,8 @@ Deno.test("status SCHEDULE judges by that schedule alone", async () => {
   assertEquals(await status([], "good"), 0);
   assertEquals(await status([], "base"), 1);
   assertEquals(await status([], "late"), 3);
+  assertEquals([await status([], "good/motd"), await status([], "base/motd")], [0, 1]);
+  await assertRejects(() => status([], "base/mtod"), UsageError, "the nearest known one is motd");
   await assertRejects(() => status([], "goood"), UsageError, "the nearest known one is good");
 });
 

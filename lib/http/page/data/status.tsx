@@ -3,6 +3,7 @@
  * @module
  */
 import type { StatusRecord } from "../../../status/fleet_records.ts";
+import { statusHeadline } from "../../../status/headline.ts";
 import {
   type ComponentChildren,
   createContext,
@@ -12,7 +13,6 @@ import {
   useMemo,
   type VNode,
 } from "../../../std/preact.ts";
-import { overviewHeadline } from "../model/problems.ts";
 import { type ApiResource, useResource } from "./resource.ts";
 import { type PageQuery, withQuery } from "./route.ts";
 import { useConnectionState, useShell } from "./shell.ts";
@@ -33,11 +33,11 @@ export function FleetStatus({ children }: { children?: ComponentChildren }): VNo
   const { data, error, stale } = useResource<StatusRecord>(PATH, TOPICS);
   useEffect(() => {
     if (isLost || error || stale && !document.hidden) showState(LOST);
-    else if (data && !stale) showState(overviewHeadline(data));
+    else if (data && !stale) showState(statusHeadline(data));
   }, [isLost, data, error, stale]);
   useEffect(() => {
     const poll = () =>
-      connection.request<StatusRecord>(PATH).then(overviewHeadline, () => LOST).then(showState);
+      connection.request<StatusRecord>(PATH).then(statusHeadline, () => LOST).then(showState);
     const timer = setInterval(() => document.hidden && poll(), HIDDEN_POLL_MS);
     return () => {
       clearInterval(timer);

@@ -2,8 +2,8 @@
  * The title and the icon of the browser's tab, which name the view and show the state of the fleet.
  * @module
  */
+import type { Headline } from "../../../status/headline.ts";
 import { useEffect } from "../../../std/preact.ts";
-import type { Headline } from "../model/problems.ts";
 import { shownText } from "../model/words.ts";
 
 /** The colour and the SVG path of each icon. */
@@ -27,14 +27,17 @@ export function useTitle(title: string): void {
 /** Shows a headline in the title and as the icon, unless all is well. */
 export function showState(headline: Headline | undefined): void {
   const state = TAB.state = headline?.tone === "pass" ? undefined : headline;
-  document.title = [state?.text, shownText(TAB.view), "gossipcheck"].filter(Boolean).join(" · ");
+  document.title = [state?.text, TAB.view, "gossipcheck"].flatMap((text) =>
+    text ? shownText(text) : []
+  ).join(" · ");
   const link = document.querySelector("link[rel=icon]")!;
   const url = state === undefined ? "assets/icon.svg" : iconUrl(state);
   if (link.getAttribute("href") !== url) link.setAttribute("href", url);
 }
 
 function iconUrl({ tone }: Headline): string {
-  const [colour, path] = ICONS[tone === "warning" || tone === "unknown" ? tone : "fail"];
+  const [colour, path] =
+    ICONS[tone === "warning" ? tone : tone === "unknown" || tone === "paused" ? "unknown" : "fail"];
   const svg = '<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32">' +
     `<rect width="32" height="32" rx="8" fill="${colour}"/>` +
     `<path d="${path}" fill="none" stroke="#fff" stroke-width="4" stroke-linecap="round"/></svg>`;

@@ -63,9 +63,13 @@ export function cellOf(member: MemberStatusRecord, column: GridColumn): GridCell
   if (result && isRepairing(member, result)) return { tone: "busy", label: TONES.busy, result };
   if (tone !== "pass") return { tone, label: TONES[tone], ...known };
   if (state === "paused") return { tone: "paused", label: `paused, ${lastKnown}`, ...known };
-  // One of its runs is old or missing, and only the text of the reason says which.
-  if (member.reason !== undefined) return { tone: "unknown", label: lastKnown, ...known };
+  if (lacksRun(member, name)) return { tone: "unknown", label: lastKnown, ...known };
   return { tone, label: TONES[tone], ...known };
+}
+
+/** Whether a member that reports has no current run of a schedule. */
+export function lacksRun({ overdue, waiting }: MemberStatusRecord, schedule: string): boolean {
+  return [overdue, waiting].some((names) => names?.includes(schedule));
 }
 
 /** The worst check of a schedule on a member; undefined if the schedule does not apply there. */

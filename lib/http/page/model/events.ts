@@ -2,6 +2,7 @@
  * The history as rows of a list, and as the periods of a timeline.
  * @module
  */
+import { editLabel } from "../../../status/author.ts";
 import type { HistoryEventRecord, MemberStatusRecord } from "../../../status/fleet_records.ts";
 import { outcomeTone, succeeded, type Tone, TONES } from "./tones.ts";
 
@@ -22,7 +23,9 @@ export function eventLabel(
     const isBack = change === "started" || change === "returned";
     return { tone: isBack ? "pass" : "down", label: `member ${change}` };
   }
-  if (event === "edit") return { tone: "edit", label: `${record.subject} ${change}` };
+  if (event === "edit") {
+    return { tone: "edit", label: editLabel(record.subject!, change!, record.reason) };
+  }
   if (event === "batch") {
     const hasFailed = record.status === "fail";
     return { tone: hasFailed ? "fail" : "edit", label: `${change}${hasFailed ? " failed" : ""}` };

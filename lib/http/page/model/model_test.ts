@@ -3,16 +3,17 @@ import { assertEquals } from "@std/assert";
 import { MEMBER_SAMPLE, RUN_SAMPLE } from "../../../../tests/support/samples/fleet_samples.ts";
 import type { MemberStatus } from "../../../status/fleet_model.ts";
 import { type HistoryEventRecord, statusRecord } from "../../../status/fleet_records.ts";
+import { statusHeadline } from "../../../status/headline.ts";
 import { ReportBuilder } from "../../../status/batch_report.ts";
 import { batchRecord, reportRecord } from "../../../status/json_records.ts";
-import type { ScheduleInfo } from "../../../status/schedule_model.ts";
+import { type ScheduleInfo, stagedVersion } from "../../../status/schedule_model.ts";
 import { skippedCount, verdictCounts } from "../../../status/verdict.ts";
 import { href, parseRoute } from "../data/route.ts";
 import { batchState, differences, reportState, resultGroups } from "./batches.ts";
 import { cellOf, columnsOf, scheduleTone } from "./cells.ts";
 import { eventRows, foldedRows, periodsOf } from "./events.ts";
 import { flappingTexts, sectionsOf } from "./overview.ts";
-import { failingChecks, overviewHeadline } from "./problems.ts";
+import { failingChecks } from "./problems.ts";
 import { filterQuery } from "./search.ts";
 import { memberTone } from "./tones.ts";
 import { percentText, shownText, spanText } from "./words.ts";
@@ -37,6 +38,11 @@ const PASSING_RUN = {
 };
 const HEALTHY: MemberStatus = { ...MEMBER_SAMPLE, standing: "ok", runs: [PASSING_RUN] };
 const FAILED = { state: "failed", standing: "failed", stale: true, why: "no answer" } as const;
+const LATE = { standing: "overdue", why: "late", overdue: ["base"] } as const;
+
+function waitingFor(name: string) {
+  return { standing: "unknown", why: "no run", schedules: ["base", name], waiting: [name] };
+}
 
 /** The status as the page reads it, without the checks that just pass. */
 function statusOf(members: MemberStatus[], schedules = [SCHEDULE]) {
@@ -63,15 +69,18 @@ Deno.test("a cell of the page passes only with a current result of the present v
   assertEquals(tonesOf(HEALTHY, { ...SCHEDULE, paused: true }), ["paused", "paused"]);
   const unknown = ["unknown", "unknown"];
   assertEquals(tonesOf({ ...HEALTHY, ...FAILED }), unknown);
-  assertEquals(tonesOf({ ...HEALTHY, standing: "overdue", why: "late" }), unknown);
-  assertEquals(tonesOf({ ...HEALTHY, standing: "unknown", why: "no recent run" }), unknown);
-  assertEquals(tonesOf({ ...MEMBER_SAMPLE, why: "no recent run" }), ["fail", "unknown"]);
+  assertEquals(tonesOf({ ...HEALTHY, ...LATE }), unknown);
+  assertEquals(tonesOf({ ...HEALTHY, ...waitingFor("base") }), unknown);
+  assertEquals(tonesOf({ ...MEMBER_SAMPLE, ...waitingFor("base") }), ["fail", "unknown"]);
+  assertEquals(tonesOf({ ...HEALTHY, ...waitingFor("audit") }), ["pass", "pass"]);
   assertEquals(tonesOf({ ...HEALTHY, runs: [] }), unknown);
   assertEquals(tonesOf(HEALTHY, { ...SCHEDULE, version: { counter: 2, hash: "cd" } }), unknown);
   const checks = [SCHEDULE.checks[0]!, { ...SCHEDULE.checks[0]!, name: "new" }];
-  const inStage = (node: string) =>
-    tonesOf(HEALTHY, { ...SCHEDULE, stage: { nodes: [node], checks } });
-  assertEquals(inStage("n0"), ["pass", undefined, "pass"]);
+  const inStage = (node: string, member = HEALTHY) =>
+    tonesOf(member, { ...SCHEDULE, stage: { nodes: [node], checks } });
+  const runs = [{ ...PASSING_RUN, version: stagedVersion(SCHEDULE.version) }];
+  assertEquals(inStage("n0", { ...HEALTHY, runs }), ["pass", undefined, "pass"]);
+  assertEquals(inStage("n0"), ["unknown", undefined, "unknown"]);
   assertEquals(inStage("n1"), ["pass", "pass", undefined]);
   const cut = { ...RUN_SAMPLE, checks: [], omitted: 1 };
   assertEquals(tonesOf({ ...MEMBER_SAMPLE, runs: [cut] }), unknown);
@@ -79,28 +88,46 @@ Deno.test("a cell of the page passes only with a current result of the present v
 
 Deno.test("the page's headline is good only if the exit status of the status is 0", () => {
   const unwatched = { ...HEALTHY, runs: [], schedules: [] };
+  const audit = { ...SCHEDULE, name: "audit" };
+  const result = { check: "disk", outcome: { status: "warning", reason: "full" }, durationMs: 1 };
+  const counts = { ...PASSING_RUN.counts, warning: 1_300 };
+  const checks = [{ ...RUN_SAMPLE.checks[0], result }];
+  const warned = { ...MEMBER_SAMPLE, runs: [{ ...RUN_SAMPLE, counts, checks }] };
   const cases: [ReturnType<typeof statusOf>, string, string][] = [
     [statusOf([HEALTHY, HEALTHY, unwatched]), "pass", "All checks pass on 2 members"],
-    [statusOf([HEALTHY, MEMBER_SAMPLE]), "fail", "1 check fails on 1 member"],
-    [statusOf([HEALTHY, { ...MEMBER_SAMPLE, ...FAILED }]), "down", "1 member is absent"],
+    [statusOf([HEALTHY, MEMBER_SAMPLE]), "fail", "1 check fails on n1"],
+    [statusOf(Array(4).fill(MEMBER_SAMPLE)), "fail", "1 check fails on 4 members"],
+    [statusOf([warned, MEMBER_SAMPLE]), "fail", "1 check fails on n1; 1,300 warnings"],
+    [statusOf([warned]), "warning", "1,300 warnings on n0"],
     [
-      statusOf([{ ...HEALTHY, standing: "overdue", why: "late" }]),
+      statusOf([{ ...HEALTHY, ...waitingFor("audit") }], [SCHEDULE, audit]),
       "unknown",
-      "1 member lacks current results",
+      "audit waits for its first run",
+    ],
+    [statusOf([{ ...HEALTHY, ...waitingFor("base") }]), "unknown", "base waits for its next run"],
+    [statusOf([HEALTHY, { ...MEMBER_SAMPLE, ...FAILED }]), "down", "n1 has failed"],
+    [
+      statusOf([{ ...HEALTHY, ...LATE }]),
+      "unknown",
+      "n0 lacks current results",
     ],
     [
       statusOf([{ ...HEALTHY, drain: { isChanging: false, failure: "it is down" } }]),
       "down",
-      "1 member stays drained",
+      "n0 stays drained",
     ],
     [statusOf([unwatched], []), "unknown", "Nothing is checked yet"],
     [statusOf([unwatched]), "unknown", "The status is incomplete"],
     [statusOf([]), "unknown", "No member is selected"],
   ];
   for (const [status, tone, text] of cases) {
-    assertEquals<object>(overviewHeadline(status), { tone, text });
+    assertEquals<object>(statusHeadline(status), { tone, text });
     assertEquals(status.exit_status === 0, tone === "pass", text);
   }
+  assertEquals(statusHeadline(statusOf([HEALTHY], [SCHEDULE, { ...audit, paused: true }])), {
+    tone: "paused",
+    text: "audit is paused; all other checks pass on 1 member",
+  });
   assertEquals(memberTone(statusOf([unwatched]).nodes[0]!), "skipped");
 });
 

@@ -28,6 +28,8 @@ export interface Section {
   readonly listed: readonly FailingCheck[];
   /** The number of checks that are accepted on some member. */
   readonly accepted: number;
+  /** The number of members whose next run is not due yet, and that have no current one. */
+  readonly waiting: number;
   /** The checks that are not in `failing`. */
   readonly others: readonly ScheduledCheckRecord[];
 }
@@ -55,6 +57,7 @@ export function sectionsOf(status: StatusRecord, nowMs: number, text?: string): 
       failing,
       listed: failing.length > LISTED_MAX ? newOnes(failing, nowMs) : failing,
       accepted: new Set(accepted.map(({ check }) => check)).size,
+      waiting: status.nodes.filter(({ waiting }) => waiting?.includes(name)).length,
       others: checksOf(schedule).filter(({ name: check, title }) =>
         !names.has(check) && finds(text, { schedule: name, check, title })
       ),

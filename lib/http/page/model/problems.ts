@@ -1,14 +1,10 @@
 /**
- * What is wrong in the fleet: failing checks by cause, members without current results, and the
- * headline over both.
+ * What is wrong in the fleet: failing checks by cause, and members without current results.
  * @module
  */
 import { isWatched } from "../../../status/fleet_model.ts";
-import type {
-  CheckStateRecord,
-  MemberStatusRecord,
-  StatusRecord,
-} from "../../../status/fleet_records.ts";
+import type { CheckStateRecord, MemberStatusRecord } from "../../../status/fleet_records.ts";
+import { onlyWaits } from "../../../status/headline.ts";
 import type { SilenceRecord } from "../../../status/silence_model.ts";
 import { silenceOf } from "./silences.ts";
 import {
@@ -19,7 +15,7 @@ import {
   succeeded,
   type Tone,
 } from "./tones.ts";
-import { counted, groupsOf } from "./words.ts";
+import { groupsOf } from "./words.ts";
 
 /** A check that does not succeed on one member. */
 export interface MemberFailure {
@@ -104,43 +100,9 @@ export function absences(
   members: readonly MemberStatusRecord[],
 ): [MemberStatusRecord, ...MemberStatusRecord[]][] {
   const absent = members.filter((member) =>
-    member.standing === "failed" || (member.reason !== undefined && isWatched(member))
+    member.standing === "failed" ||
+    (member.reason !== undefined && isWatched(member) && !onlyWaits(member))
   );
   return groupsOf(absent, ({ standing, reason }) => [standing, reason])
     .sort((a, b) => compareTones(memberTone(a[0]), memberTone(b[0])));
-}
-
-/** The answer to "is anything wrong?". */
-export interface Headline {
-  readonly tone: Tone;
-  readonly text: string;
-}
-
-/** The headline of a status. It is `pass` only if `gcheck status` would exit with 0. */
-export function overviewHeadline({ nodes, schedules, exit_status }: StatusRecord): Headline {
-  const checks = failingChecks(nodes);
-  const absent = absences(nodes).flat();
-  const down = absent.filter((member) => memberTone(member) === "down").length;
-  const failing = new Set(checks.flatMap(({ failures }) => failures.map(({ node }) => node))).size;
-  const names = new Set(checks.map(({ schedule, check }) => `${schedule}/${check}`)).size;
-  const drained = nodes.filter(({ drain }) => drain === "failed").length;
-  const parts = [
-    names > 0 && `${counted(names, "check fails", "checks fail")} on ${counted(failing, "member")}`,
-    down > 0 && `${counted(down, "member is", "members are")} absent`,
-    drained > 0 && `${counted(drained, "member stays", "members stay")} drained`,
-    absent.length > down &&
-    `${counted(absent.length - down, "member lacks", "members lack")} current results`,
-  ].filter((part) => part !== false);
-  if (parts.length > 0) {
-    const tones: Tone[] = [
-      ...checks.map(({ tone }) => tone),
-      down + drained > 0 ? "down" : "unknown",
-    ];
-    return { tone: tones.sort(compareTones)[0]!, text: parts.join(", ") };
-  }
-  if (nodes.length === 0) return { tone: "unknown", text: "No member is selected" };
-  if (schedules.length === 0) return { tone: "unknown", text: "Nothing is checked yet" };
-  if (exit_status !== 0) return { tone: "unknown", text: "The status is incomplete" };
-  const watched = nodes.filter(isWatched).length;
-  return { tone: "pass", text: `All checks pass on ${counted(watched, "member")}` };
 }

@@ -44,6 +44,8 @@ const RANGES = [
 ] as const;
 /** A history asks each selected member, so it is read at most this often. */
 const HISTORY_PAUSE_MS = 5_000;
+/** The link to what happened before a failure includes this time after its start. */
+const AFTER_MS = 60_000;
 /** The shortest time that a timeline shows. */
 const AXIS_MIN_MS = 60_000;
 
@@ -185,10 +187,16 @@ function Folded({ rows, ofOne }: { rows: readonly EventRow[]; ofOne?: boolean })
   );
 }
 
-/** Who made a change, and through which member. */
-function originText({ author, signer, node }: HistoryEventRecord): string {
+/** The link to the history of all members up to the start of a failure. */
+export function ChangesBefore({ since }: { since: string }): VNode {
+  const until = new Date(Date.parse(since) + AFTER_MS).toISOString();
+  return <a href={href({ view: "history", query: { until } })}>What changed before?</a>;
+}
+
+/** Where a batch ran, who made a change, and through which member. */
+function originText({ author, signer, node, ran_on }: HistoryEventRecord): string {
   const who = authorText({ author: author && { ...author, atMs: 0 }, signer });
-  return `${who && `by ${who} `}through ${node}`;
+  return `${ran_on ? `on ${ran_on}, ` : ""}${who && `by ${who} `}through ${node}`;
 }
 
 /** The timeline and the events of a schedule, or of one of its checks, across its members. */
@@ -212,9 +220,17 @@ export function CheckHistory(
           { label: node, href: href({ view: "members", name: node }), periods }
         )).sort((a, b) => compareNaturally(a.label, b.label));
         const only = new Set(members.map(({ node }) => node));
+        const [last] = periods.filter(({ fromMs }) => fromMs > -Infinity)
+          .sort((a, b) => b.fromMs - a.fromMs);
         return (
           <>
             <Gaps history={history} query={{ ...route.query, ...query }} only={only} />
+            {last && periods.every(({ toMs }) => toMs < Infinity) && (
+              <p class="padded muted">
+                The last problem began at <Clock at={last.fromMs} />.{" "}
+                <ChangesBefore since={new Date(last.fromMs).toISOString()} />
+              </p>
+            )}
             <Timeline route={route} lanes={lanes} />
             <Events events={events} first={10} />
           </>

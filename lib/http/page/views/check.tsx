@@ -14,7 +14,7 @@ import { silencesOf } from "../model/silences.ts";
 import { compareTones, type Tone } from "../model/tones.ts";
 import { counted, describeTarget, groupsOf, timingText } from "../model/words.ts";
 import { Bar, Legend, useAvailability } from "../parts/availability.tsx";
-import { CheckHistory, Range } from "../parts/history.tsx";
+import { ChangesBefore, CheckHistory, Range } from "../parts/history.tsx";
 import { Card, Empty, Fields, Heading, Loaded, Members, Output, Some } from "../parts/layout.tsx";
 import { Badge, Counts, Mark } from "../parts/marks.tsx";
 import { Remedies, Repairs, Values } from "../parts/results.tsx";
@@ -22,8 +22,6 @@ import { Acknowledge, NAMED_MAX, Silence, SilenceBadges, Silences } from "../par
 import { Since } from "../parts/time.tsx";
 import { Brake, RunNow } from "./schedules.tsx";
 
-/** The link to what happened before a failure includes this time after its start. */
-const AFTER_MS = 60_000;
 /** A longer value of a field gets lines of its own. */
 const INLINE_MAX = 24;
 /** The fields of a check that other parts of the view show. */
@@ -152,7 +150,6 @@ function Group(
   const names = new Set(places.map(({ member }) => member.node));
   const own = failures.filter(({ node }) => names.has(node));
   const since = own.flatMap(({ result }) => result.since ?? []).sort()[0];
-  const until = since && new Date(Date.parse(since) + AFTER_MS).toISOString();
   const reason = reasonOf(places[0]);
   const detailed = places.filter(({ result }) =>
     result?.output || result?.action?.output || result?.performance?.length
@@ -167,7 +164,7 @@ function Group(
           <span class="muted">
             {label} <Since at={since} />
           </span>
-          {until && <a href={href({ view: "history", query: { until } })}>What changed before?</a>}
+          {since && <ChangesBefore since={since} />}
         </div>
         <Remedies failures={own} />
         <Some of={detailed} first={own.length > 0 ? 3 : 1}>

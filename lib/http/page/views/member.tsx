@@ -16,9 +16,10 @@ import { describeError } from "../data/request.ts";
 import { useResource } from "../data/resource.ts";
 import { href, type Route } from "../data/route.ts";
 import { useStatus } from "../data/status.tsx";
+import { lacksRun } from "../model/cells.ts";
 import { periodsOf } from "../model/events.ts";
 import { failingChecks, openAbsences } from "../model/problems.ts";
-import { isInMaintenance } from "../model/silences.ts";
+import { isInMaintenance, silenceOf } from "../model/silences.ts";
 import {
   compareTones,
   isRepairing,
@@ -28,6 +29,7 @@ import {
   TONES,
 } from "../model/tones.ts";
 import { describeActionEnd } from "../model/words.ts";
+import { Action } from "../parts/actions.tsx";
 import { Events, Gaps, Range, Timeline, useHistory } from "../parts/history.tsx";
 import {
   Card,
@@ -55,6 +57,9 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
   const silences = useStatus({}).data?.silences?.filter((each) => coversMember(each, name)) ?? [];
   const current = resource.stale ? undefined : resource.data?.status;
   const inMaintenance = isInMaintenance(silences, name);
+  const isUnseen = current?.drain === "failed"
+    ? !silenceOf(silences, current)
+    : openAbsences(current ? [current] : [], silences).length > 0;
   const badge = current && (
     <>
       <Badge tone={memberTone(current)} label={memberLabel(current)} />
@@ -66,7 +71,8 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
       <Heading kind="Member" title={name} {...badge && { badge }}>
         {resource.data && (
           <>
-            {current && <AcknowledgeAbsence nodes={openAbsences([current], silences)} />}
+            {current && <AcknowledgeAbsence nodes={isUnseen ? [name] : []} />}
+            {current?.drain === "failed" && <EndDrain name={name} endsMore={inMaintenance} />}
             {!inMaintenance && <Silence kind="maintenance" scope={{ nodes: [name] }} />}
             <Silence scope={{ nodes: [name] }} />
           </>
@@ -76,6 +82,7 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
         {({ member, status }) => (
           <>
             {cautionsOf(member, status).map((line) => <Caution key={line}>{line}</Caution>)}
+            {status?.drain && <Drain member={status} />}
             <div class="columns">
               <div class="stack">
                 {status && <Runs member={status} silences={silences} />}
@@ -98,11 +105,36 @@ export function MemberView({ name, route }: { name: string; route: Route }): VNo
   );
 }
 
+/** Why a member is drained, with a link to the roll-out that has failed. */
+function Drain({ member: { drain_reason: reason } }: { member: MemberStatusRecord }): VNode {
+  const batch = /^roll-out (\w{26}) /.exec(reason ?? "")?.[1];
+  return (
+    <Caution>
+      It is drained: its health routes answer 503. {reason && describeError(reason)}{" "}
+      {batch && <a href={href({ view: "batches", name: batch })}>See the roll-out.</a>}
+    </Caution>
+  );
+}
+
+/** Ends the drain that a failure has left. The same request ends the member's maintenance. */
+function EndDrain({ name, endsMore }: { name: string; endsMore: boolean }): VNode {
+  return (
+    <Action
+      right="silence"
+      label="End drain"
+      path="maintenance/end"
+      body={{ nodes: [name] }}
+      question={`Load balancers use ${name} again if its checks pass.` +
+        (endsMore ? " Its maintenance ends too." : "")}
+      done="The drain has ended."
+    />
+  );
+}
+
 function cautionsOf(member: MemberRecord, status: MemberStatusRecord | undefined): string[] {
   return [
     status?.reason && `${status.stale ? "these are its last known results: " : ""}${status.reason}`,
     member.unsupported ?? (!member.gossipcheck && "it does not run gossipcheck"),
-    status?.drain && "a roll-out has drained it: its health routes answer 503",
     member.degraded && `only ${member.degraded.toUpperCase()} reaches it`,
     member.name_conflict && `the node at ${member.name_conflict} has the same name`,
     ...status?.receivers.flatMap(receiverProblems).map((text) => `its ${text}`) ?? [],
@@ -140,9 +172,12 @@ function Run(
   },
 ): VNode {
   const title = <a href={href({ view: "schedules", name: run.schedule })}>{run.schedule}</a>;
+  const isPaused = useStatus({}).data?.schedules
+    .some(({ name, state }) => name === run.schedule && state === "paused");
+  const isOutdated = isPaused || lacksRun(member, run.schedule);
   const ran = (
     <span class="muted">
-      Ran <Elapsed at={run.ran_at} /> ago
+      {isPaused && <Badge tone="paused" />} Ran <Elapsed at={run.ran_at} /> ago
     </span>
   );
   return (
@@ -152,7 +187,7 @@ function Run(
           {(result) => {
             const { check, title, reason, description, action, performance, since } = result;
             const tone = isRepairing(member, result) ? "busy" : outcomeTone(result);
-            const isOld = member.stale || (tone === "pass" && member.reason !== undefined);
+            const isOld = member.stale || (tone === "pass" && isOutdated);
             const label = `${isOld ? "last known: " : ""}${TONES[tone]}`;
             return (
               <div class="item" key={check}>

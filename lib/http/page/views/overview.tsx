@@ -4,6 +4,7 @@
  */
 import type { AvailabilityRecord } from "../../../status/availability.ts";
 import type { MemberStatusRecord, StatusRecord } from "../../../status/fleet_records.ts";
+import { statusHeadline } from "../../../status/headline.ts";
 import { receiverProblems } from "../../../status/receiver_model.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../std/preact.ts";
 import { describeError } from "../data/request.ts";
@@ -12,7 +13,7 @@ import { href, type Route } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import { useStatus } from "../data/status.tsx";
 import { flappingTexts, type Section, sectionsOf } from "../model/overview.ts";
-import { absences, type FailingCheck, openAbsences, overviewHeadline } from "../model/problems.ts";
+import { absences, type FailingCheck, openAbsences } from "../model/problems.ts";
 import { finds, foundMembers } from "../model/search.ts";
 import { memberLabel, memberTone, type Tone, TONES } from "../model/tones.ts";
 import { counted, groupsOf, numberText, timingText } from "../model/words.ts";
@@ -42,7 +43,7 @@ import {
 import { memberTile, type Tile, Tiles } from "../parts/tiles.tsx";
 import { Clock, Since } from "../parts/time.tsx";
 import { Rollouts } from "./batches.tsx";
-import { Brake, FirstSchedule } from "./schedules.tsx";
+import { Brake, FirstSchedule, RunNow } from "./schedules.tsx";
 
 type Past = ApiResource<AvailabilityRecord>;
 
@@ -89,12 +90,12 @@ export function Overview({ route }: { route: Route }): VNode {
 function Headline({ status, stale }: { status: StatusRecord; stale: boolean }): VNode {
   const { tone, text } = stale
     ? { tone: "unknown" as const, text: "The present state is not known" }
-    : overviewHeadline(status);
+    : statusHeadline(status);
   const tones = status.nodes.map(memberTone);
   return (
     <section class={`card headline ${tone}`}>
       <Mark tone={tone} />
-      <h2 aria-live="polite">{text.replaceAll(/(\d) /g, "$1\u00a0")}</h2>
+      <h2 aria-live="polite">{text.replaceAll(/(?<=^|\s)([\d,]+) /g, "$1\u00a0")}</h2>
       {tone !== "pass" && status.schedules.length > 0 && (
         <div class="lines">
           <Shares tones={tones} />
@@ -139,7 +140,7 @@ function Sections(
 function Schedule(
   { section, past, isFound }: { section: Section; past: Past; isFound: boolean },
 ): VNode {
-  const { schedule, tone, tones, failing, listed, accepted, others } = section;
+  const { schedule, tone, tones, failing, listed, accepted, others, waiting } = section;
   const { name, checks } = schedule;
   const [isOpen, setOpen] = useState(false);
   const isAudit = listed.length < failing.length;
@@ -174,6 +175,13 @@ function Schedule(
         <Bar of={past} schedule={name} />
       </div>
       <Brake schedule={schedule} />
+      {waiting > 0 && (
+        <div class="item brake">
+          <Mark tone="unknown" />
+          <p class="lines">It waits for a run on {counted(waiting, "member")}.</p>
+          <RunNow name={name} members={tones.length} />
+        </div>
+      )}
       {listed.map(row)}
       {isAudit && (
         <div class="inline audit">

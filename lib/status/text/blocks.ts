@@ -1,0 +1,92 @@
+/**
+ * The layout for a terminal that cuts nothing: a table if that fits, or else a block of wrapped lines
+ * for each row.
+ * @module
+ */
+import { COLUMN_GAP } from "./columns.ts";
+import { cutText, displayWidth } from "./display_width.ts";
+import { type Cell, cutHint, paint, table, type TextOptions, usedColumns } from "./table.ts";
+
+const INDENT = "  ";
+
+/** The options of a terminal whose width is known. */
+export interface ScreenOptions extends TextOptions {
+  readonly columns: number;
+}
+
+/** One row in both of its forms. */
+export interface BlockRow {
+  readonly cells: readonly Cell[];
+  /** The start of its block, such as the outcome. */
+  readonly label: Cell;
+  /** The rest of the first line. */
+  readonly subject: string;
+  /** The further lines; empty ones are left out. */
+  readonly details: readonly string[];
+}
+
+/** Whether text is laid out for a terminal. A pipe and `-v` get the plain tables. */
+export function isForScreen<T extends TextOptions>(options: T): options is T & ScreenOptions {
+  return options.columns !== undefined && options.verbose !== true;
+}
+
+/** The rows as a table if all of its cells fit whole, or else as blocks. Empty without rows. */
+export function tableOrBlocks(
+  heads: readonly string[],
+  blocks: readonly BlockRow[],
+  options: ScreenOptions,
+): string {
+  if (blocks.length === 0) return "";
+  const { columns, color } = options;
+  const rows = blocks.map(({ cells }) => cells);
+  const widthAt = (index: number) =>
+    rows.reduce(
+      (most, row) => Math.max(most, displayWidth(row[index]!.text)),
+      heads[index]!.length,
+    );
+  const width = usedColumns(rows).reduce((sum, at) => sum + widthAt(at) + COLUMN_GAP, -COLUMN_GAP);
+  if (width <= columns) return table(heads, { ...options, rows });
+  const isCut = rows.some((row) => row.some(({ text }) => text.endsWith("…")));
+  return blocks.map(({ label, subject, details }) =>
+    labelledText(label, subject, options) +
+    details.filter(Boolean).map((text, index) => {
+      const lines = wrapLines(text, columns - INDENT.length);
+      const style = index === 0 ? "plain" : "dim";
+      return lines.map((line) => `${INDENT}${paint(line, { style, color })}\n`).join("");
+    }).join("")
+  ).join("") + cutHint(isCut, []);
+}
+
+/** A painted label and a wrapped text after it: `FAIL  1 check fails on web-2`. */
+export function labelledText(label: Cell, text: string, options: ScreenOptions): string {
+  const painted = paint(label.text, { style: label.style ?? "plain", color: options.color });
+  return wrappedText(`${label.text}  ${text}`, options).replace(label.text, () => painted);
+}
+
+/** A text in lines that fit the terminal; those after the first are indented. */
+export function wrappedText(text: string, { columns }: ScreenOptions): string {
+  if (displayWidth(text) <= columns) return `${text}\n`;
+  return `${wrapLines(text, columns - 2 * INDENT.length).join(`\n${INDENT}${INDENT}`)}\n`;
+}
+
+/** Breaks a text at blanks, but not within a quoted command of `gcheck`. A longer word is split. */
+function wrapLines(text: string, width: number): string[] {
+  const lines = [""];
+  for (const [, gap = "", word = ""] of text.matchAll(/( *)("gcheck [^"]{1,50}"\S*|[^ ]+)/g)) {
+    const joined = lines.at(-1) + gap + word;
+    if (displayWidth(joined) <= width) lines[lines.length - 1] = joined;
+    else lines.push(...splitWord(word, width));
+  }
+  return lines.filter(Boolean);
+}
+
+function splitWord(word: string, width: number): string[] {
+  const parts: string[] = [];
+  let rest = word;
+  while (displayWidth(rest) > width) {
+    const start = cutText(rest, width).slice(0, -1) || String.fromCodePoint(rest.codePointAt(0)!);
+    parts.push(start);
+    rest = rest.slice(start.length);
+  }
+  return [...parts, rest];
+}

@@ -1,0 +1,83 @@
+/**
+ * The results of a report on a terminal: the cause first and whole, and times as ages.
+ * @module
+ */
+import { printable } from "../../base/printable.ts";
+import type { CheckResult } from "../../model/check.ts";
+import { splitReason } from "../cause.ts";
+import { describeNames } from "../name_list.ts";
+import { type BlockRow, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
+import { plural } from "./counts.ts";
+import {
+  describeAction,
+  NAMES_MAX_COLUMNS,
+  outcomeCell,
+  type OutcomeGroup,
+  splitGroups,
+} from "./outcome_rows.ts";
+import { ageText } from "./times.ts";
+
+const HEADS = ["MEMBER", "CHECK", "OUTCOME", "REASON", "ACTION", "FOR"];
+
+/** Options of `outcomesOnScreen`. */
+export interface OutcomesOptions extends ScreenOptions {
+  /** Whether the results are of this host alone, so that no member is named. */
+  readonly isLocal?: boolean;
+  /** The present Unix time, for the ages of groups that have a start. */
+  readonly nowMs?: number;
+}
+
+/** The groups of each check as a table or as blocks. */
+export function outcomesOnScreen(
+  checks: readonly (readonly OutcomeGroup[])[],
+  options: OutcomesOptions,
+): string {
+  const rows = checks.flatMap((groups) => {
+    const { shown, rest } = splitGroups(groups);
+    return [...shown.map((group) => rowOf(group, options)), ...rest.length ? [restRow(rest)] : []];
+  });
+  return tableOrBlocks(HEADS, rows, options);
+}
+
+/** The names of members for a terminal; a long list has its count first, and is cut. */
+export function membersOnScreen(names: readonly string[]): string {
+  return describeNames(names.map(printable), { maxColumns: NAMES_MAX_COLUMNS, noun: "members" });
+}
+
+/** The cause of a result, and then its title and source. Both are printable, and may be empty. */
+export function explainResult({ title, outcome }: CheckResult): [cause: string, about: string] {
+  const { cause, source } = splitReason(outcome.reason ?? "");
+  return [printable(cause), printable([title, source].filter(Boolean).join(": "))];
+}
+
+/** The parts of `explainResult` in one cell. */
+export function joinExplanation([cause, about]: readonly [string, string]): string {
+  return cause && about ? `${cause} (${about})` : cause + about;
+}
+
+function rowOf(group: OutcomeGroup, { isLocal, nowMs }: OutcomesOptions): BlockRow {
+  const { result, nodes, sinceMs } = group;
+  const [members, check] = [isLocal ? "" : membersOnScreen(nodes), printable(result.check)];
+  const [label, explanation] = [outcomeCell(result), explainResult(result)];
+  const action = printable(describeAction(group));
+  const age = nowMs === undefined || sinceMs === Infinity ? "" : ageText(nowMs - sinceMs);
+  return {
+    cells: [members, check, label, joinExplanation(explanation), action, age]
+      .map((cell) => typeof cell === "string" ? { text: cell } : cell),
+    label,
+    subject: check + (members && ` on ${members}`) + (age && `, for ${age}`),
+    details: [...explanation, action && `action: ${action}`],
+  };
+}
+
+function restRow(rest: readonly OutcomeGroup[]): BlockRow {
+  const members = plural(new Set(rest.flatMap(({ nodes }) => nodes)).size, "more member");
+  const check = printable(rest[0]!.result.check);
+  const reasons = `${rest.length} more reasons: -v shows all`;
+  return {
+    cells: [members, check, "more", reasons, "", ""].map((text) => ({ text })),
+    label: { text: "more" },
+    subject: `${check} on ${members}`,
+    details: [reasons],
+  };
+}

@@ -1,0 +1,166 @@
+/** What a terminal shows of a fleet that is healthy, and of one that burns. @module */
+import { ReportBuilder } from "../../../lib/status/batch_report.ts";
+import { TEXT_FORMAT } from "../../../lib/status/formats/text.ts";
+import { historyText } from "../../../lib/status/text/history.ts";
+import { statusOnScreen } from "../../../lib/status/text/status_screen.ts";
+import { MEMBER_SAMPLE, RUN_SAMPLE } from "./fleet_samples.ts";
+
+const NOW_MS = 1_800_000_000_000;
+const BATCH_ID = "01MA5ACRPNEKSAZ5FS44EFBPJ6";
+const ago = (seconds: number) => NOW_MS - 1_000 * seconds;
+const resultOf = (check: string, status: string, reason?: string, more = {}) => (
+  { check, outcome: { status, reason }, durationMs: 1, ...more }
+);
+
+const LAG = resultOf(
+  "replication",
+  "fail",
+  '"/usr/local/bin/check-lag --max 60": status is 1 (replica is 340 s behind), expected 0',
+  { title: "Replication lag" },
+);
+const NGINX = resultOf("nginx", "fail", "/srv/nginx.pid does not exist", {
+  action: {
+    end: { type: "exited", code: 1 },
+    output: "nginx: [emerg] bind() to 0.0.0.0:80 failed\n",
+    droppedBytes: 0,
+    durationMs: 1,
+  },
+});
+const RULES = Array.from(
+  { length: 300 },
+  (_, index) => resultOf(`rule_${index}`, "warning", `/etc/rule_${index} does not exist`),
+);
+const CHECKS = { audit: RULES, database: [LAG], shop: [NGINX], yearly: [NGINX] };
+
+function scheduleOf(name: string, more = {}) {
+  return {
+    name,
+    version: RUN_SAMPLE.version,
+    timing: { type: "every", everyMs: 60_000 },
+    target: {},
+    brakes: { maxRepairs: 3, repairWindowMs: 3_600_000, arbiters: [] },
+    alertAfter: 1,
+    paused: false,
+    checks: CHECKS[name].map(({ check }) => ({ name: check, type: "command" })),
+    ...more,
+  };
+}
+
+/** A member with a run of each schedule, which has failed for so many seconds, or passes with 0. */
+function memberOf(name: string, failingFor: Record<string, number>, more = {}) {
+  const runs = Object.entries(failingFor).map(([schedule, seconds]) => {
+    const results = CHECKS[schedule];
+    const status = seconds ? results[0].outcome.status : "pass";
+    const counts = { ...RUN_SAMPLE.counts, pass: 0, fail: 0, [status]: results.length };
+    const checks = results.map((result) => ({ result, sinceMs: ago(seconds), runs: 2 }));
+    return { ...RUN_SAMPLE, schedule, counts, checks: seconds ? checks : [] };
+  });
+  const standing = Object.values(failingFor).some(Boolean) ? "failing" : "ok";
+  const schedules = Object.keys(failingFor);
+  return { ...MEMBER_SAMPLE, name, standing, schedules, runs, repairs: [], ...more };
+}
+
+function status(schedules, members, silences = []) {
+  return (options) =>
+    statusOnScreen({ schedules, members, silences }, { ...options, nowMs: NOW_MS });
+}
+
+function history(events) {
+  return (options) => historyText(events, { ...options, nowMs: NOW_MS });
+}
+
+function report(resultsByNode) {
+  const builder = new ReportBuilder();
+  builder.batchId = BATCH_ID;
+  for (const [node, results] of Object.entries(resultsByNode)) {
+    builder.update({ node, state: "done", about: "checks", results });
+  }
+  return (options) => TEXT_FORMAT.write(builder.report({ elapsedMs: 410 }), options);
+}
+
+const change = (seconds: number, node: string, schedule: string, result) => (
+  { type: "change", atMs: ago(seconds), node, schedule, result }
+);
+const batch = (seconds: number, names: string[], more) => ({
+  type: "batch",
+  atMs: ago(seconds),
+  node: "web-1",
+  batch: {
+    batchId: BATCH_ID,
+    summary: { type: "checks", names },
+    sender: { user: "root" },
+    counts: {
+      targeted: 1,
+      answered: 1,
+      unreached: 0,
+      owed: 0,
+      skipped: 0,
+      refused: 0,
+      notPassing: 0,
+    },
+    ...more,
+  },
+});
+const edit = (seconds: number, more) => (
+  {
+    type: "edited",
+    atMs: ago(seconds),
+    node: "web-1",
+    change: "added",
+    author: { user: "root" },
+    ...more,
+  }
+);
+const ADDED = edit(90_000, { kind: "schedule", name: "shop", version: 1 });
+const FAILED = { state: "failed", standing: "failed", stale: true, why: "it does not answer" };
+const WAITING = {
+  standing: "unknown",
+  why: "it has no recent run of the present version of yearly",
+  schedules: ["database", "shop", "yearly"],
+  waiting: ["yearly"],
+};
+
+/** Each case takes the options of a terminal, and returns its text. */
+export const SCREEN_CASES = {
+  status_healthy: status(
+    [scheduleOf("shop")],
+    ["web-1", "web-2"].map((name) => memberOf(name, { shop: 0 })),
+  ),
+  status_burning: status(["audit", "database", "shop"].map((name) => scheduleOf(name)), [
+    memberOf("db-1", { database: 7_500 }),
+    memberOf("web-1", { audit: 200_000, shop: 0 }),
+    memberOf("web-2", { shop: 130 }),
+    memberOf("web-3", { shop: 0 }, { ...FAILED, heardAtMs: ago(300) }),
+  ], [{
+    id: "5f0c",
+    kind: "maintenance",
+    nodes: ["web-3"],
+    endsAtMs: ago(-3_000),
+    comment: "new disk",
+  }]),
+  status_one_failure: status([scheduleOf("database")], [memberOf("db-1", { database: 40 })]),
+  status_paused_and_waiting: status(
+    [scheduleOf("database"), scheduleOf("shop", { paused: true }), scheduleOf("yearly")],
+    [memberOf("db-1", { database: 0, shop: 0 }, WAITING)],
+  ),
+  history_healthy: history([ADDED]),
+  history_burning: history([
+    ...RULES.map((result) => change(200_000, "web-1", "audit", result)),
+    ADDED,
+    change(7_500, "db-1", "database", LAG),
+    batch(600, ["tags role=web"], { target: { nodes: ["web-2"] } }),
+    edit(400, {
+      kind: "silence",
+      name: "5f0c",
+      detail: "keeps web-3 in maintenance until 2027-01-15T08:50:00Z",
+    }),
+    { type: "member", atMs: ago(300), node: "web-3", change: "failed", seenBy: ["db-1"] },
+    batch(140, ["run"], { target: { where: "role=web" }, command: "systemctl restart nginx" }),
+    { ...change(130, "web-2", "shop", NGINX), type: "repair" },
+  ]),
+  report_healthy: report({
+    "web-1": [resultOf("nginx", "pass")],
+    "web-2": [resultOf("nginx", "pass")],
+  }),
+  report_burning: report({ "db-1": [LAG], "web-1": [NGINX], "web-2": [NGINX] }),
+};
