@@ -124,6 +124,7 @@ export class Fleet implements FleetView {
       crashes: new CrashLoops(records("fleet.crashes"), clock),
       clock,
       overdueAfterMs: (schedule) => schedules.overdueAfterMs(schedule),
+      hasMissedRun: (schedule, atMs) => schedules.hasMissedRun(schedule, atMs),
       record: (event) => this.#log.append(event),
     });
     this.#collector = new Collector(session, records("fleet.summaries"), clock);
@@ -203,7 +204,7 @@ export class Fleet implements FleetView {
     this.#publishChanges();
   }
 
-  /** See `FleetView`. */
+  /** This node, with all its checks. */
   own(): OwnState {
     const state = this.#own.state();
     const counting = dropWithdrawn(state.runs, [...this.#schedules.values()]);
@@ -220,7 +221,7 @@ export class Fleet implements FleetView {
     if (!this.#timers.closed) this.#publishChanges();
   }
 
-  /** See `FleetView`. */
+  /** The status of the members of a target. It asks the collectors only for what has changed. */
   async status(target: Target = {}): Promise<FleetStatus> {
     const { peers, calls } = this.#options;
     const reading = await this.#reader.read(
@@ -234,7 +235,7 @@ export class Fleet implements FleetView {
     return { members, schedules, collectors: reading.answered, ...unjoined };
   }
 
-  /** See `FleetView`. */
+  /** Asks a bounded number of members for the details that their summaries omit. */
   detailed(status: FleetStatus): Promise<FleetStatus> {
     return this.#details.addTo(status);
   }
@@ -249,18 +250,18 @@ export class Fleet implements FleetView {
     return this.#options.clock.nowMs() - (this.#down.get(name) ?? this.#startMs);
   }
 
-  /** See `FleetView`. */
+  /** Asks a member for all its checks; undefined if it does not answer. */
   async member(name: string): Promise<readonly RunState[] | undefined> {
     const { peers, calls } = this.#options;
     return isUp(peers.peer(name)) ? await fetchChecks(calls, name) : undefined;
   }
 
-  /** See `FleetView`. */
+  /** Asks the members for their events. */
   history(query: HistoryQuery, signal?: AbortSignal): Promise<History> {
     return gatherHistory(query, this.#options, signal);
   }
 
-  /** See `FleetView`. */
+  /** Asks the members for their availability. A large fleet keeps the answer for a while. */
   availability(query: AvailabilityQuery): Promise<Availability> {
     const { calls, clock, peers } = this.#options;
     const key = JSON.stringify([query.period, query.schedule, query.check]);

@@ -50,6 +50,8 @@ export interface OwnChecksOptions {
   readonly clock: Clock;
   /** The time without a run after which a schedule is overdue. */
   readonly overdueAfterMs: (schedule: string) => number;
+  /** Whether a further run of a schedule was due after one that began at a time. */
+  readonly hasMissedRun: (schedule: string, atMs: number) => boolean;
   /** Adds an event to this node's history. */
   readonly record: (event: HistoryEvent) => void;
 }
@@ -59,7 +61,10 @@ interface AppliedSchedule {
   readonly info: ScheduleInfo;
   /** Since when this node has had to run this version, by the monotonic clock. */
   readonly sinceMs: number;
-  /** A restored run that is not the last one that was due. It counts as no recent run. */
+  /**
+   * A restored run that is not the last one that was due: the disk was full, or the daemon was killed or
+   * down. It counts as no recent run.
+   */
   readonly outdated: RunState | undefined;
 }
 
@@ -93,14 +98,14 @@ export class OwnChecks {
    * `existing` keep their availability.
    */
   setSchedules(schedules: readonly ScheduleInfo[], existing: ReadonlySet<string>): void {
-    const { clock, crashes, spans } = this.#options;
+    const { clock, crashes, spans, hasMissedRun } = this.#options;
     const added = schedules.filter(({ name }) => !this.#applied.has(name));
     const nowMs = clock.nowMs();
     this.#applied = new Map(schedules.map((info) => {
       const before = this.#applied.get(info.name);
       if (before === undefined) {
         const run = this.#runs.get(info.name);
-        const outdated = run && hasMissedRun(info, run) ? run : undefined;
+        const outdated = run && hasMissedRun(info.name, run.atMs) ? run : undefined;
         return [info.name, { info, sinceMs: nowMs - crashes.begin(info.name), outdated }];
       }
       const isSame = before.info.version.hash === info.version.hash && !before.info.paused;
@@ -265,16 +270,6 @@ export class OwnChecks {
     this.#stored.set(run.schedule, run);
     void this.#options.records.put(run.schedule, encodeMessage(RUN_STATE, run), { lazy: true });
   }
-}
-
-/**
- * Whether a further run was due after a stored one: the disk was full, the daemon was killed before it
- * stored that run, or it was down. Runs are at least half an interval apart. A cron schedule needs no
- * such rule, since its last run is recent only until the next one is due.
- */
-function hasMissedRun({ timing, nextRunAtMs }: ScheduleInfo, { atMs }: RunState): boolean {
-  if (timing.type !== "every" || nextRunAtMs === undefined) return false;
-  return nextRunAtMs - timing.everyMs >= atMs + timing.everyMs / 2;
 }
 
 /** A check that was skipped for its dependency has neither succeeded nor failed. */

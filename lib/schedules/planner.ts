@@ -206,3 +206,13 @@ export class Planner {
     });
   }
 }
+
+/** Whether a member has a run of an `-every` schedule by `toMs`, if its last one began at `fromMs`. */
+export function isRunDueSince(
+  { name, timetable, definition: { timing } }: Schedule,
+  member: string,
+  { fromMs, toMs }: { readonly fromMs: number; readonly toMs: number },
+): boolean {
+  if (timing.type !== "every") return false;
+  return timetable.next(fromMs + timing.everyMs / 2, weightOf(name, member))! <= toMs;
+}

@@ -40,7 +40,7 @@ import { Seats } from "./seats.ts";
 import { type ArbiterMembers, Succession } from "./succession.ts";
 import { runMs } from "./timing.ts";
 import { definitionForMember, sharedDefinition } from "./versions.ts";
-import { Planner, type PlannerHost } from "./planner.ts";
+import { isRunDueSince, Planner, type PlannerHost } from "./planner.ts";
 import { within } from "../runtime/on_abort.ts";
 
 /** After its start, a node that hears from no peer holds the repairs of stored schedules this long. */
@@ -253,6 +253,14 @@ export class Schedules implements ScheduleView {
     if (schedule === undefined || schedule.control.paused) return Infinity;
     const { timetable, definition } = schedule;
     return timetable.overdueAfterMs(this.#options.clock.wallMs(), runMs(definition.checks));
+  }
+
+  /** Whether an `-every` schedule should have run here since a run that began at `atMs`. */
+  hasMissedRun(name: string, atMs: number): boolean {
+    const schedule = this.#catalog.get(name);
+    if (schedule === undefined || schedule.control.paused) return false;
+    const { clock, members } = this.#options;
+    return isRunDueSince(schedule, members.self, { fromMs: atMs, toMs: clock.wallMs() });
   }
 
   /** To be called when the tags, the facts or the trusted keys of this node have changed. */

@@ -251,4 +251,9 @@ export interface ScheduleView {
    * or unknown. For a cron schedule it changes with the time.
    */
   overdueAfterMs(name: string): number;
+  /**
+   * Whether an `-every` schedule should have run on this node since a run that began at `atMs`. The last
+   * run of a cron schedule needs no such test, since it is overdue as soon as the next one is missed.
+   */
+  hasMissedRun(name: string, atMs: number): boolean;
 }

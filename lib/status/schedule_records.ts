@@ -50,6 +50,10 @@ export interface ScheduleRecord {
   readonly alert_when?: string;
   /** True if the cluster has receivers, and the `match` of none selects this schedule. */
   readonly unmatched?: true;
+  /** The checks whose alerts no receiver gets, if it gets those of others. */
+  readonly unmatched_checks?: readonly string[];
+  /** The members of which no receiver gets the alerts of some further check. */
+  readonly unmatched_nodes?: readonly string[];
   /** The node through which this version was added. */
   readonly origin: string;
   /** The name of the trusted key that signed it. */
@@ -184,6 +188,8 @@ export function scheduleRecord(schedule: ScheduleInfo): ScheduleRecord {
     alert_after: schedule.alertAfter,
     alert_when: alertWhen && amountText(alertWhen),
     unmatched: schedule.unmatched || undefined,
+    unmatched_checks: schedule.unmatchedChecks,
+    unmatched_nodes: schedule.unmatchedNodes,
     origin: schedule.writer,
     signer: schedule.signer,
     author: schedule.author && authorRecord(schedule.author),

@@ -93,6 +93,10 @@ export function Brake({ schedule }: { schedule: ScheduleRecord }): VNode | null 
     brake,
     staged_nodes && `A new version is being rolled out: it runs only on ${listText(staged_nodes)}.`,
     unmatched && "No receiver matches this schedule, so its problems alert nobody.",
+    schedule.unmatched_checks &&
+    `No receiver matches these checks: ${listText(schedule.unmatched_checks)}.`,
+    schedule.unmatched_nodes &&
+    `No receiver matches all checks on these members: ${listText(schedule.unmatched_nodes)}.`,
   ].filter(Boolean).join(" ");
   if (text === "") return null;
   return (
