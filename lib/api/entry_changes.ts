@@ -7,7 +7,7 @@
  */
 import { encodeContent, type Entry, entryOf, nextContent } from "../cluster/replication/entry.ts";
 import type { Author } from "../model/sender.ts";
-import { collectionOf, encodeSilence, removalOf } from "../silences/entry.ts";
+import { chooseCollection, encodeRemoval, encodeSilence } from "../silences/entry.ts";
 import {
   CONTROLS,
   type ControlStep,
@@ -74,7 +74,7 @@ export class EntryWriter {
   /** Adds a silence under a new id. Raises `UsageError` if it is too large. */
   addSilence(silence: SilenceInfo): Promise<WrittenEntry> {
     return this.#update(
-      { collection: collectionOf(silence), key: silence.id },
+      { collection: chooseCollection(silence), key: silence.id },
       () => encodeSilence(silence),
     );
   }
@@ -82,8 +82,8 @@ export class EntryWriter {
   /** Ends a silence that `ApiClient.silences` has listed. */
   removeSilence(silence: SilenceInfo): Promise<WrittenEntry> {
     return this.#update(
-      { collection: collectionOf(silence), key: silence.id },
-      (entry) => removalOf(entry?.value ?? encodeSilence(silence)),
+      { collection: chooseCollection(silence), key: silence.id },
+      (entry) => encodeRemoval(entry?.value ?? encodeSilence(silence)),
     );
   }
 

@@ -9,7 +9,7 @@ import type { BatchId } from "../model/id.ts";
 import type { Dissemination } from "../batches/dissemination.ts";
 import type { GossipEvent } from "../batches/types.ts";
 import type { ReceiverTest } from "../notify/notifier.ts";
-import { collectionOf, SILENCES } from "../silences/entry.ts";
+import { chooseCollection, SILENCES } from "../silences/entry.ts";
 import type { Silences } from "../silences/silences.ts";
 import type { FleetView } from "../status/fleet_model.ts";
 import type { ScheduleInfo, ScheduleView, UnmatchedAlerts } from "../status/schedule_model.ts";
@@ -230,7 +230,7 @@ export class RequestHandler implements ClientService {
 
   #silences(allKinds = false): ReplyOf<"silence">[] {
     return this.#options.alerts.silences.list()
-      .filter((silence) => allKinds || collectionOf(silence) === SILENCES)
+      .filter((silence) => allKinds || chooseCollection(silence) === SILENCES)
       .map((silence) => ({ type: "silence", silence }));
   }
 

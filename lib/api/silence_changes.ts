@@ -6,7 +6,7 @@ import { UsageError } from "../base/errors.ts";
 import { firstReleaseWith, supports } from "../base/features.ts";
 import { ACCEPT_MAX_MS, SILENCE_MAX_MS } from "../base/limits.ts";
 import { isPattern } from "../model/node_patterns.ts";
-import { collectionOf, newSilenceId, periodAt, SILENCES } from "../silences/entry.ts";
+import { chooseCollection, newSilenceId, periodAt, SILENCES } from "../silences/entry.ts";
 import type { Clock, Random } from "../runtime/runtime.ts";
 import { isTargeted } from "../status/member_selection.ts";
 import type { MemberInfo } from "../status/read_model.ts";
@@ -21,7 +21,7 @@ import {
   withEffect,
 } from "../status/silence_model.ts";
 import { scopeOfAck } from "../silences/acks.ts";
-import { problemsIn, resolveScope, unmatchedOf } from "../silences/scope.ts";
+import { findUnmatchedScope, problemsIn, resolveScope } from "../silences/scope.ts";
 import { type From, fromTimeMs } from "../status/since.ts";
 import { describeSilencedMembers } from "../status/text/silences.ts";
 import { isoTime } from "../status/text/times.ts";
@@ -107,7 +107,7 @@ export class SilenceChanges {
     const named = kind === "maintenance" ? orSelf(order, members) : { nodes, target };
     let scope: ListedScope = { ...withMembers(named, members), schedule, check };
     // A script may silence a member or a schedule that it is about to add.
-    for (const problem of unmatchedOf(scope, members, schedules)) warn(problem);
+    for (const problem of findUnmatchedScope(scope, members, schedules)) warn(problem);
     if (kind === "ack") scope = await this.#withProblem(scope);
     const fields = { ...scope, ...times, kind: kind === "silence" ? undefined : kind, hold };
     return await this.#write({ ...fields, comment }, members);
@@ -117,7 +117,9 @@ export class SilenceChanges {
   async remove(silence: SilenceInfo): Promise<SilenceChange> {
     const { receipts } = await this.#options.writer.removeSilence(silence);
     // A member that lacks the map has never had the silence.
-    const old = collectionOf(silence) === SILENCES ? [] : oldOf(await this.#options.api.members());
+    const old = chooseCollection(silence) === SILENCES
+      ? []
+      : oldOf(await this.#options.api.members());
     const others = receipts.filter(({ node }) => !old.includes(node));
     return { silence, change: "removed", receipts: others };
   }
@@ -185,7 +187,7 @@ export class SilenceChanges {
   ): Promise<SilenceChange> {
     const { writer, random, author } = this.#options;
     const silence = { id: newSilenceId(random), ...fields, author };
-    const isPlain = collectionOf(silence) === SILENCES;
+    const isPlain = chooseCollection(silence) === SILENCES;
     const old = oldOf(members);
     const self = members.find(({ self }) => self)?.name ?? "";
     if (!isPlain && old.includes(self)) {

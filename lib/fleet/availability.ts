@@ -20,7 +20,14 @@ import { SCHEDULE_NAME } from "../status/schedule_codec.ts";
 import { BAR, TIME } from "./codec.ts";
 import { type EventLog, HISTORY_MAX_EVENTS } from "./event_log.ts";
 import { askEach } from "./history.ts";
-import { barOf, type Mark, marksOf, type Steps, timelines, UNKNOWN } from "./own_availability.ts";
+import {
+  computeBar,
+  listMarks,
+  type Mark,
+  type Steps,
+  timelines,
+  UNKNOWN,
+} from "./own_availability.ts";
 import type { OwnChecks } from "./own_state.ts";
 
 /** Asks for a bar for each schedule, and then for each of `checks` of the first schedule. */
@@ -70,7 +77,7 @@ export async function ownBars(
       const [ofSchedule, { check }] = [marks.get(event.schedule), event.result];
       if (ofSchedule === undefined) continue;
       if (!ofSchedule.has(check)) ofSchedule.set(check, []);
-      ofSchedule.get(check)!.push(...marksOf(event).reverse());
+      ofSchedule.get(check)!.push(...listMarks(event).reverse());
     }
     before = page.next;
     if (before !== undefined) await new Promise<void>((resolve) => timers.after(0, resolve));
@@ -87,7 +94,7 @@ export async function ownBars(
   const all = [...lines.map(({ whole }) => whole), ...request.checks.map((c) => lines[0]?.of(c))];
   const distinct = new Map<string, { readonly index: number; readonly bar: Bar }>();
   const rows = all.map((line = []) => {
-    const bar = barOf(line, request, nowMs);
+    const bar = computeBar(line, request, nowMs);
     const key = bar.join();
     if (!distinct.has(key)) distinct.set(key, { index: distinct.size, bar });
     return distinct.get(key)!.index;
@@ -118,13 +125,13 @@ export async function gatherAvailability(
   const rows = [
     ...schedules.map((schedule) => ({ schedule })),
     ...checks.map((check) => ({ schedule: schedule!, check })),
-  ].map((names) => ({ ...names, bar: barOf([], request, nowMs) as number[][] }));
+  ].map((names) => ({ ...names, bar: computeBar([], request, nowMs) as number[][] }));
   const unanswered: string[] = [];
   const members = status.members.filter(({ state }) => state !== "left" && schedules.length > 0);
   await askEach(members, async ({ name, state, schedules: applied }) => {
     const result = state === "failed" ? undefined : await calls.call(name, BARS, request);
     if (!result?.ok && applied.some((each) => schedules.includes(each))) unanswered.push(name);
-    const down = barOf(result ? [] : [[nowMs - downForMs(name), UNKNOWN]], request, nowMs);
+    const down = computeBar(result ? [] : [[nowMs - downForMs(name), UNKNOWN]], request, nowMs);
     rows.forEach(({ schedule, bar }, index) => {
       if (!result?.ok && !applied.includes(schedule)) return;
       const its = result?.ok ? result.response.bars[result.response.rows[index] ?? -1] : down;

@@ -142,7 +142,7 @@ export class Spans {
 }
 
 /** What an event says of its check. A failure that was repaired at once has lasted as long as its action. */
-export function marksOf(event: Extract<HistoryEvent, { readonly result: unknown }>): Mark[] {
+export function listMarks(event: Extract<HistoryEvent, { readonly result: unknown }>): Mark[] {
   const { type, atMs, result: { outcome, action } } = event;
   if (type === "flapping") return [[atMs, FAILING]];
   if (type !== "repair") return [[atMs, stateOf(outcome)]];
@@ -180,7 +180,7 @@ export function timelines(past: Past): { whole: Mark[]; of: (check: string) => M
 }
 
 /** The seconds of each state in each step, until `nowMs`. A failure takes at least one. */
-export function barOf(
+export function computeBar(
   marks: readonly Mark[],
   { fromMs, stepMs, steps }: Steps,
   nowMs: number,

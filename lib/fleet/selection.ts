@@ -4,7 +4,7 @@
  */
 import { UsageError } from "../base/errors.ts";
 import { nearWord } from "../base/near_word.ts";
-import { standingOf } from "./standing.ts";
+import { judgeStanding } from "./standing.ts";
 import { matchesPattern } from "../model/node_patterns.ts";
 import {
   type FleetStatus,
@@ -86,7 +86,7 @@ function narrowed(member: MemberStatus, info: ScheduleInfo): MemberStatus {
   };
   // A member without a current summary has that standing for every schedule.
   if (member.stale) return own;
-  const { standing, why } = standingOf(
+  const { standing, why } = judgeStanding(
     own,
     own.schedules.length > 0 ? [scheduleOn(info, member.name)] : [],
   );

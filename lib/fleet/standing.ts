@@ -65,7 +65,7 @@ export function memberStatus(evidence: Evidence): MemberStatus {
     ...(version !== undefined && { version }),
     ...summary,
     runs,
-    ...(staleness ? { ...staleness, repairing: [] } : standingOf(summary, ofMember)),
+    ...(staleness ? { ...staleness, repairing: [] } : judgeStanding(summary, ofMember)),
     stale: staleness !== undefined,
     ...(heard && { heardAtMs: heard.atMs, stamp: heard.stamp }),
     schedules,
@@ -103,7 +103,7 @@ function whyStale(evidence: Evidence): Judgement | undefined {
 }
 
 /** The standing of a member with a current summary, on the schedules that apply to it. */
-export function standingOf(summary: OwnState, schedules: readonly ScheduleInfo[]): Judgement {
+export function judgeStanding(summary: OwnState, schedules: readonly ScheduleInfo[]): Judgement {
   const { runs, overdue } = summary;
   if (overdue.length > 0) {
     return { standing: "overdue", why: `it has not run ${overdue.join(", ")} in time` };

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { unmatchedOf } from "../silences/scope.ts";
+import { findUnmatchedScope } from "../silences/scope.ts";
 import { matchesSchedule } from "./match.ts";
 
 const checks = (...names: string[]) => names.map((name) => ({ name }));
@@ -15,5 +15,5 @@ Deno.test("a match names a check alone or as SCHEDULE/CHECK", () => {
 Deno.test("a match and a silence find a check that only a stage has", () => {
   const info = { ...WEB, stage: { nodes: ["a"], checks: checks("new") } };
   assertEquals(matchesSchedule({ check: ["new"] }, info), true);
-  assertEquals(unmatchedOf({ schedule: "web", check: "new" }, [], [info]), []);
+  assertEquals(findUnmatchedScope({ schedule: "web", check: "new" }, [], [info]), []);
 });

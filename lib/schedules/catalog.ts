@@ -28,7 +28,7 @@ import {
   HALTS,
   SCHEDULES_MAX,
 } from "./definition.ts";
-import { type Timetable, timetableOf } from "./timing.ts";
+import { makeTimetable, type Timetable } from "./timing.ts";
 import {
   decodeVersions,
   definitionForMember,
@@ -191,7 +191,7 @@ export class Catalog {
       definition,
       isStaged,
       version,
-      timetable: timetableOf(definition.timing),
+      timetable: makeTimetable(definition.timing),
     };
   }
 }
@@ -200,7 +200,7 @@ export class Catalog {
 function readVersions(value: Uint8Array): DefinitionVersions {
   const versions = decodeVersions(value);
   for (const each of [versions.present, versions.stage?.definition]) {
-    if (each !== undefined) timetableOf(each.timing);
+    if (each !== undefined) makeTimetable(each.timing);
   }
   return versions;
 }

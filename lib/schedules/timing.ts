@@ -33,7 +33,7 @@ export interface Timetable {
  * Creates the timetable of a timing. Raises `UsageError` for an invalid cron expression or time
  * zone.
  */
-export function timetableOf(timing: Timing): Timetable {
+export function makeTimetable(timing: Timing): Timetable {
   if (timing.type === "cron") return cronTimetable(timing);
   const { everyMs } = timing;
   return {

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { checkNamed } from "../../tests/support/samples/batches.ts";
-import { defaultAlertAfter, repairMs, runMs, timetableOf } from "./timing.ts";
+import { defaultAlertAfter, makeTimetable, repairMs, runMs } from "./timing.ts";
 
 const every = (everyMs) => ({ type: "every", everyMs });
 const cron = (text) => ({ type: "cron", cron: text, zone: "UTC" });
@@ -17,12 +17,12 @@ Deno.test("the next run is strictly later, and shifted by the member's phase", (
       [cron("30 4 * * *"), "04:30:10", 0.5, "04:30:15"],
       [cron("*/10 * * * * *"), "04:30:01", 0.5, "04:30:10.500"],
     ]
-  ) assertEquals(timetableOf(timing).next(at(now), phase), at(next), `${now} at ${phase}`);
+  ) assertEquals(makeTimetable(timing).next(at(now), phase), at(next), `${now} at ${phase}`);
 });
 
 Deno.test("a run is overdue after two intervals, or after one missed time of cron", () => {
-  assertEquals(timetableOf(every(60_000)).overdueAfterMs(0, 5_000), 125_000);
-  const daily = timetableOf(cron("0 9 * * *"));
+  assertEquals(makeTimetable(every(60_000)).overdueAfterMs(0, 5_000), 125_000);
+  const daily = makeTimetable(cron("0 9 * * *"));
   const isOverdue = (now) =>
     24 * 3_600_000 + at(now) - at("09:00:00") >
       daily.overdueAfterMs(at(now), 120_000);

@@ -34,7 +34,7 @@ export function newSilenceId(random: Pick<Random, "bytes">): string {
 }
 
 /** The collection that a silence belongs in. */
-export function collectionOf(silence: Silence): string {
+export function chooseCollection(silence: Silence): string {
   const { target, startsAtMs, windows, createdAtMs, endsAtMs } = silence;
   const isPlain = (target ?? startsAtMs ?? windows) === undefined &&
     endsAtMs - createdAtMs <= SILENCE_MAX_MS &&
@@ -57,7 +57,7 @@ export function decodeSilence(value: Uint8Array): StoredSilence {
 }
 
 /** The value that removes the silence with this value. Raises `WireError`. */
-export function removalOf(value: Uint8Array): Uint8Array {
+export function encodeRemoval(value: Uint8Array): Uint8Array {
   return encodeMessage(STORED, { ...decodeSilence(value), removed: true });
 }
 
@@ -70,7 +70,7 @@ export function readSilenceEntry({ collection, key, value }: Entry): StoredSilen
     const { target: where, windows } = silence;
     mustCompile({ where });
     if (windows) cronTimes(windows.cron, windows.zone);
-    const expected = collectionOf(silence);
+    const expected = chooseCollection(silence);
     return collection === expected ? silence : `this silence belongs in the collection ${expected}`;
   } catch (error) {
     if (error instanceof WireError || error instanceof UsageError) return error.message;

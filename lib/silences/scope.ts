@@ -33,7 +33,7 @@ export function resolveScope(
 }
 
 /** What a scope names in vain, each as a sentence for the operator. */
-export function unmatchedOf(
+export function findUnmatchedScope(
   scope: SilenceScope,
   members: readonly MemberInfo[],
   schedules: readonly ScheduleInfo[],

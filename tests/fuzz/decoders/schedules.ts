@@ -28,7 +28,7 @@ import { AGES } from "../../../lib/silences/ages.ts";
 import { ACCEPT, COPY, INSPECT, SEAL } from "../../../lib/schedules/arbiter_calls.ts";
 import { END, HAS_LEASE, LEASE, RELEASE } from "../../../lib/schedules/lease_calls.ts";
 import { STORED_ROSTER } from "../../../lib/schedules/rosters.ts";
-import { timetableOf } from "../../../lib/schedules/timing.ts";
+import { makeTimetable } from "../../../lib/schedules/timing.ts";
 import { decodeVersions, encodeVersions } from "../../../lib/schedules/versions.ts";
 import {
   EVENT_SAMPLES,
@@ -153,7 +153,7 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
   ),
   values("definitions of schedules", DEFINITIONS, (bytes) => {
     const definition = decodeDefinition(bytes);
-    timetableOf(definition.timing).next(Date.UTC(2025, 0, 1), 0);
+    makeTimetable(definition.timing).next(Date.UTC(2025, 0, 1), 0);
     return definition;
   }, encodeDefinition),
   values(

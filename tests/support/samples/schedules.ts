@@ -4,7 +4,7 @@
  */
 import type { Schedule } from "../../../lib/schedules/catalog.ts";
 import type { Definition } from "../../../lib/schedules/definition.ts";
-import { timetableOf } from "../../../lib/schedules/timing.ts";
+import { makeTimetable } from "../../../lib/schedules/timing.ts";
 import { checkNamed } from "./batches.ts";
 
 /** A definition that repairs the check `motd` each minute, with these changes. */
@@ -22,6 +22,6 @@ export function definitionWith({ brakes = {}, ...changes } = {}): Definition {
 /** The schedule `base` as a catalog holds it; `changes` are those of its definition. */
 export function scheduleWith({ hash = "v1", epoch = "0.0", ...changes } = {}): Schedule {
   const definition = definitionWith(changes);
-  const timetable = timetableOf(definition.timing);
+  const timetable = makeTimetable(definition.timing);
   return { name: "base", entry: { hash, removals: 0, counter: 1 }, epoch, definition, timetable };
 }

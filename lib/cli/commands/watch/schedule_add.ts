@@ -9,7 +9,7 @@ import { UsageError } from "../../../base/errors.ts";
 import { inFlag } from "../../../base/flag_errors.ts";
 import { CRON_MAX_BYTES } from "../../../status/schedule_codec.ts";
 import { zoneOffsets } from "../../../schedules/cron.ts";
-import { defaultAlertAfter, timetableOf } from "../../../schedules/timing.ts";
+import { defaultAlertAfter, makeTimetable } from "../../../schedules/timing.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
 import type { ScheduleSettings, Timing } from "../../../status/schedule_model.ts";
 import { SCHEDULE_DEFAULTS } from "../../definitions/schedules.ts";
@@ -82,7 +82,7 @@ function requireRuns(timing: Timing & { type: "cron" }, wallMs: number): void {
   if (cron.length > CRON_MAX_BYTES) {
     throw new UsageError(`the expression is ${cron.length} bytes long; maximum ${CRON_MAX_BYTES}`);
   }
-  if (timetableOf(timing).next(wallMs, 0) !== undefined) return;
+  if (makeTimetable(timing).next(wallMs, 0) !== undefined) return;
   throw new UsageError(`${JSON.stringify(cron)} names no time in the future`);
 }
 
