@@ -238,3 +238,15 @@ Deno.test("a node without schedules sends nothing, and its status is incomplete"
   assert(stdout.startsWith("there is no schedule"));
   assertEquals(status, 3);
 });
+
+Deno.test("a wall clock that steps forward does not make its member overdue", async () => {
+  using world = await running(1, "-every 10s", check("motd"));
+  const [only] = world.daemons;
+  await world.pass(3 * MINUTE_MS);
+  await nextRun(world, only);
+  only.setClock(600 * MINUTE_MS);
+  await world.pass(2_000);
+  assertEquals(await standings(only), { n0: "unknown" });
+  await nextRun(world, only);
+  assertEquals(await standings(only), {});
+});

@@ -219,6 +219,12 @@ export class OwnChecks {
     };
     this.#options.crashes.retain((name) => name !== schedule);
     this.#options.spans.ran(run, this.#runs.get(schedule), this.#validMs(schedule));
+    // A wall clock that steps forward makes this run look old, which must not make the node overdue.
+    const applied = this.#applied.get(schedule);
+    if (applied?.info.version.hash === version.hash) {
+      const sinceMs = this.#options.clock.nowMs() - durationMs;
+      this.#applied.set(schedule, { ...applied, sinceMs });
+    }
     this.#runs.set(schedule, run);
     const storedAgeMs = Math.abs(atMs - (this.#stored.get(schedule)?.atMs ?? 0));
     if (isChanged || storedAgeMs >= STORE_EVERY_MS) this.#store(run);

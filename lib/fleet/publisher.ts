@@ -3,7 +3,8 @@
  * periodic refresh.
  *
  * A path may lose large packets and pass small ones. A collector would then keep the last small summary,
- * which is usually a good one. So a large summary that does not arrive is followed by smaller forms.
+ * which is usually a good one. So a large summary that does not arrive is followed by smaller forms,
+ * unless another collector has it: a reader would prefer the smaller form if that is the later one.
  * @module
  */
 import { backoffMs } from "../runtime/backoff.ts";
@@ -11,7 +12,7 @@ import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { Clock, Random, Timers } from "../runtime/runtime.ts";
 import type { SummaryStamp } from "../status/fleet_model.ts";
 import type { Detour } from "./detour.ts";
-import type { FleetPeer } from "./members.ts";
+import type { FleetPeer, FleetPeers } from "./members.ts";
 import { type Publication, PUBLISH } from "./methods.ts";
 
 /** The shortest time between two refreshes. */
@@ -27,7 +28,7 @@ const SPREAD_PER_MEMBER_MS = 1;
 const RETRY_MAX_MS = 10_000;
 
 /** A summary of up to this size fits a packet on any path, so a smaller form would not help. */
-const SMALL_BYTES = 900;
+const SMALL_BYTES = 400;
 
 /**
  * The forms of a summary, the largest first. `brief` has the outcomes without details. `empty` has
@@ -40,6 +41,7 @@ export type SummaryForm = typeof FORMS[number];
 
 /** Options of `Publisher`. */
 export interface PublisherOptions {
+  readonly peers: Pick<FleetPeers, "self">;
   readonly session: string;
   /** The encoded summary as it is now. */
   readonly summary: (form: SummaryForm) => Uint8Array;
@@ -59,6 +61,8 @@ interface Route {
   isSending: boolean;
   /** Whether the summary has changed during the call. */
   isBehind: boolean;
+  /** Whether the collector is another member, and has the present summary in full. */
+  isCurrent: boolean;
   failures: number;
   cancel: () => void;
 }
@@ -85,7 +89,8 @@ export class Publisher {
     const routes = collectors.map(({ name, session }) => {
       const known = this.#routes.find((route) => route.name === name && route.session === session);
       if (known !== undefined) return known;
-      const route = { name, session, isSending: false, isBehind: false, failures: 0, cancel() {} };
+      const state = { isSending: false, isBehind: false, isCurrent: false, failures: 0 };
+      const route = { name, session, ...state, cancel() {} };
       this.#plan(route, random.next() * size() * SPREAD_PER_MEMBER_MS);
       return route;
     });
@@ -97,6 +102,7 @@ export class Publisher {
   changed(): void {
     this.#nextEdition();
     for (const route of this.#routes) {
+      route.isCurrent = false;
       if (route.isSending) route.isBehind = true;
       else if (route.failures === 0) this.#plan(route, 0);
     }
@@ -108,7 +114,7 @@ export class Publisher {
   }
 
   async #send(route: Route): Promise<void> {
-    const { clock, random, size } = this.#options;
+    const { clock, peers, random, size } = this.#options;
     const refreshMs = Math.max(REFRESH_MIN_MS, size() * REFRESH_PER_MEMBER_MS);
     if (route.failures === 0 || clock.nowMs() - this.#edition.atMs >= refreshMs) {
       this.#nextEdition();
@@ -117,6 +123,7 @@ export class Publisher {
     route.isBehind = false;
     const ok = await this.#deliver(route, Math.ceil(refreshMs * VALID_REFRESHES)) === "full";
     route.isSending = false;
+    route.isCurrent = ok && !route.isBehind && route.name !== peers.self.name;
     if (!this.#routes.includes(route)) return;
     if (!ok) {
       const attempt = route.failures++;
@@ -141,6 +148,7 @@ export class Publisher {
       if (!this.#routes.includes(route)) break;
       if (await detour.send(route.name, publication)) return form;
       if (publication.summary.length <= SMALL_BYTES) break;
+      if (this.#routes.some((other) => other !== route && other.isCurrent)) break;
     }
     return undefined;
   }

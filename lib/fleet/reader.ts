@@ -3,11 +3,14 @@
  * only for what is new.
  * @module
  */
+import { encodeMessage } from "../base/msgpack_codec.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
+import { SUMMARY } from "./codec.ts";
 import { type Held, heldOf } from "./collector.ts";
 import type { FleetPeers } from "./members.ts";
 import { type Cursor, READ } from "./methods.ts";
+import { NO_SUMMARY } from "./standing.ts";
 
 /** After one collector has answered, the others have this long. */
 const GRACE_MS = 200;
@@ -84,7 +87,12 @@ export class Reader {
 
   #merge(held: Held): void {
     const before = this.#summaries.get(held.name);
-    if (before === undefined || this.#isNewer(held, before)) this.#summaries.set(held.name, held);
+    if (before === undefined) return void this.#summaries.set(held.name, held);
+    const [kept, other] = this.#isNewer(held, before) ? [held, before] : [before, held];
+    // A collector that has restarted holds its summaries as expired, which says nothing of the member.
+    const isValidLonger = kept.session === other.session && other.untilMs > kept.untilMs &&
+      !isEmpty(kept);
+    this.#summaries.set(held.name, isValidLonger ? { ...kept, untilMs: other.untilMs } : kept);
   }
 
   /** Of two sessions the present one wins, unless a later one has not reached the membership here. */
@@ -95,4 +103,9 @@ export class Reader {
     if (before.session === peer?.session && held.untilMs <= before.untilMs) return false;
     return held.heardAtMs > before.heardAtMs;
   }
+}
+
+/** Whether a summary only says that the one before it no longer holds. Any content makes it longer. */
+function isEmpty({ summary }: Held): boolean {
+  return summary.length <= encodeMessage(SUMMARY, NO_SUMMARY).length;
 }

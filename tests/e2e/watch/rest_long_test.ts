@@ -33,7 +33,9 @@ async function heartbeatsOf(size: number): Promise<number> {
   const timers = new Schedule();
   let sent = 0;
   const publisher = new Publisher({
+    peers: { self: { name: "member" } },
     session: "1",
+    clock: { nowMs: () => timers.nowMs },
     summary: () => new Uint8Array(),
     size: () => size,
     calls: { call: () => Promise.resolve({ ok: true, response: void sent++ }) },
