@@ -126,11 +126,15 @@ function findEnd(compared: ComparedAlert, { endId }: MessageContext): DueMessage
   const mayReturn = message!.state === "flapping" &&
     !incidents.every(({ record: { resolution } }) => resolution && isFinal(resolution));
   const lastEnd = message!.state === "resolved" ? message!.lastEnd : endId;
+  const resolutions = incidents.flatMap(({ record }) => record.resolution ?? []);
+  const resolution = resolutions.length === 0
+    ? message!.resolution
+    : resolutions.find((each) => END_TEXTS[each]);
   return {
     compared,
     state: "resolved",
     delayMs: mayReturn ? FLAP_WINDOW_MS : 0,
-    record: { ...message!, state: "resolved", lastEnd },
+    record: { ...message!, state: "resolved", lastEnd, resolution },
     reported: [],
   };
 }
@@ -155,7 +159,7 @@ export function describeMessage(due: DueMessage): AlertNews {
     some.reduce((sum, { record }) => sum + (record.count ?? 1), 0);
   if (state === "resolved") {
     const closed = incidents.filter((each) => each.state === "closed");
-    const ended = closed.map(({ record }) => END_TEXTS[record.resolution!]).find(Boolean);
+    const ended = record.resolution && END_TEXTS[record.resolution];
     const count = countMembers(closed) || message!.count;
     const why = ended && { ended };
     return { ...pickSubject(subject), state, ...why, severity, count, reasons: [], ...start };

@@ -161,3 +161,33 @@ Deno.test("whatever senders lose or miss of each other, the receiver ends up kno
     assertEquals(last.round(observe(truth)), [], `seed ${seed}`);
   }
 });
+
+Deno.test("an end that is sent again after a merge still says that it is no recovery", () => {
+  const [one, other] = [sender(1), sender(2)];
+  one.round(observe({ a: "fail" }));
+  other.log = one.log;
+  const removed = { ...observe({}), proofs: { resolve: () => "schedule_removed" } };
+  const [{ ended }] = one.round(removed);
+  other.round(observe({ a: "fail", b: "fail" }));
+  // Only the message of the other sender is concurrent with the end.
+  const incidents = new Map([["b", undefined]]);
+  const [{ subject }] = other.log.alerts.values();
+  one.log = mergeLogs(one.log, editLog(other.log, 2, [{ subject, incidents }]));
+  assert(ended);
+  assertEquals(one.round(removed).map((each) => [each.state, each.ended]), [["resolved", ended]]);
+});
+
+Deno.test("an isolated sender does not report members that are back by its next round", () => {
+  const isolated = observe({ a: "fail" });
+  const alerts = [{
+    kind: "member_failed",
+    severity: "critical",
+    incidents: isolated.alerts[0].incidents,
+  }];
+  const observation = { ...isolated, alerts, isIsolated: true };
+  const compared = compareAlerts(placeAlerts(alerts, new Map(), 0), new Map(), observation, AGES);
+  const changes = findIncidentChanges(compared, { observation, ages: AGES, isCurrent: true });
+  const one = sender();
+  one.log = editLog(EMPTY_LOG, 1, changes);
+  assertEquals([changes.length, one.round(observe({}))], [1, []]);
+});

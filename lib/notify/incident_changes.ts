@@ -90,7 +90,7 @@ interface Opening {
 function openIncidents(
   compared: ComparedAlert,
   { alert, free, isJoining }: Opening,
-  { proofs }: Observation,
+  { proofs, isIsolated }: Observation,
 ): RecordEdits {
   const { subject, message, incidents, unrecorded } = compared;
   const edits: RecordEdits = new Map();
@@ -106,6 +106,8 @@ function openIncidents(
     return isKnown ? before.delivery : "waiting";
   };
 
+  // The network may be back before the next round could mark them.
+  const doubt = isIsolated && isAboutAbsence(subject) && { isTentative: true };
   const most = alert.incidents.length > ALERT_RECORDS_MAX ? SAMPLE_RECORDS : ALERT_RECORDS_MAX;
   const taken = known.size - Number(known.has(OTHERS));
   let room = Math.min(most - taken, Math.max(free, GUARANTEED_RECORDS - taken));
@@ -119,13 +121,15 @@ function openIncidents(
       break;
     }
     const stamp = proofs.stamp(subject, incident.node);
-    edits.set(key, { ...makeRecord(alert, incident), delivery: deliveryAfter(before), stamp });
+    const delivery = deliveryAfter(before);
+    const record = { ...makeRecord(alert, incident), delivery, stamp };
+    edits.set(key, delivery === "accepted" ? record : { ...record, ...doubt });
   }
 
   const count = unrecorded.shown - edits.size;
   if (isCounted) return edits.size === 0 ? edits : edits.set(OTHERS, { ...others, count });
   if (example === undefined) return others ? edits.set(OTHERS, { ...others, count }) : edits;
-  const record = { ...makeRecord(alert, example), node: OTHERS, atMs: undefined, count };
+  const record = { ...makeRecord(alert, example), ...doubt, node: OTHERS, atMs: undefined, count };
   return edits.set(OTHERS, { ...record, delivery: isJoining ? "accepted" : afterGrowth(others) });
 }
 

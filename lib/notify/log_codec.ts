@@ -58,6 +58,7 @@ const MESSAGE = row<MessageRecord>({
   lastEnd: HASH,
   count: count(),
   startedAtMs: optional(TIME),
+  resolution: optional(oneOf(RESOLUTIONS)),
 });
 
 function versions<Value>(value: Codec<Value>): Codec<readonly RecordVersion<Value>[]> {

@@ -89,5 +89,6 @@ function combine(versions: AlertRecords["messages"]): MessageRecord | undefined 
   const agrees = ({ state, lastEnd }: MessageRecord) =>
     open === undefined || state !== "resolved" && lastEnd === open.lastEnd;
   const isAccepted = values.every((each) => each.isAccepted && agrees(each));
-  return { ...open ?? values[0]!, serial: values[0]!.serial, isAccepted };
+  const { resolution } = values.find(({ state }) => state === "resolved") ?? values[0]!;
+  return { ...open ?? values[0]!, serial: values[0]!.serial, isAccepted, resolution };
 }

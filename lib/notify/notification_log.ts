@@ -62,6 +62,8 @@ export interface MessageRecord {
   readonly count: number;
   /** When the alert began, in Unix milliseconds, for people. */
   readonly startedAtMs?: number | undefined;
+  /** Why its last end was no recovery. That end may be sent again when its incidents are deleted. */
+  readonly resolution?: Resolution | undefined;
 }
 
 /** One version of a record. */
