@@ -88,7 +88,7 @@ async function reboot({ lab, member }: Target): Promise<Lift> {
 /** The kills hit the daemon at work, and in its start. */
 async function crashLoop({ lab, member, random }: Target): Promise<Lift> {
   lab.note(`${member.name} is killed and started three times`);
-  const end = member.outage("disturbed");
+  const end = member.outage("restart");
   for (let count = 0; count < 3; count++) {
     if (count > 0) await sleep(random.below(2000));
     await member.stop("SIGKILL");
@@ -99,7 +99,7 @@ async function crashLoop({ lab, member, random }: Target): Promise<Lift> {
 
 function freeze({ lab, member }: Target): Lift {
   lab.note(`${member.name} gets SIGSTOP`);
-  const end = member.outage("disturbed");
+  const end = member.outage("cut");
   member.signal("SIGSTOP");
   return () => {
     lab.note(`${member.name} gets SIGCONT`);
@@ -121,12 +121,13 @@ async function separate(
   side: readonly Member[],
   { alsoReceivers }: { alsoReceivers: boolean },
 ): Promise<Lift> {
-  const names = side.map(({ name }) => name).join(", ");
+  const cut = { side: side.map(({ name }) => name), isIsolated: alsoReceivers };
+  const names = cut.side.join(", ");
   lab.note(`cut off from ${alsoReceivers ? "all" : "the other members"}: ${names}`);
   const hosts = side.map(({ host }) => host);
   const others = lab.network.hosts
     .filter((host) => !hosts.includes(host) && (alsoReceivers || host !== lab.outside));
-  const ends = side.map((member) => member.outage("disturbed"));
+  const ends = side.map((member) => member.outage("cut", cut));
   const mend = await lab.cut(hosts, others);
   return async () => {
     lab.note(`connected again: ${names}`);
@@ -137,7 +138,7 @@ async function separate(
 
 function fillDisk({ lab, member }: Target): Lift {
   lab.note(`the disk of ${member.name} is full`);
-  const end = member.outage("disturbed");
+  const end = member.outage("full");
   member.disk.fill();
   return () => {
     lab.note(`the disk of ${member.name} has room`);
@@ -148,31 +149,37 @@ function fillDisk({ lab, member }: Target): Lift {
 
 function refuseNotifications({ lab }: Target): Lift {
   lab.note("the receivers answer with errors");
+  const end = lab.refusal();
   const flag = lab.write(REFUSING, "");
   return () => {
     lab.note("the receivers accept again");
     Deno.removeSync(flag);
+    end();
   };
 }
 
 async function cutOffReceivers({ lab }: Target): Promise<Lift> {
   lab.note("the receivers do not answer");
+  const end = lab.refusal();
   const mend = await lab.cut([lab.outside], lab.network.hosts, { protocol: "tcp" });
-  return () => {
+  return async () => {
     lab.note("the receivers answer again");
-    return mend();
+    await mend();
+    end();
   };
 }
 
 /** It stays down until an attempt to send a mail has run into its timeout, if one begins in time. */
 function stopNameServer({ lab }: Target): Lift {
   lab.note("the name server does not answer");
+  const end = lab.refusal();
   const unanswered = lab.names.unanswered = new Map<string, number>();
   const lastMs = Date.now() + 45_000;
   return async () => {
     while (Date.now() < (unanswered.get("mail") ?? lastMs) + ATTEMPT_OVER_MS) await sleep(500);
     lab.note("the name server answers again");
     lab.names.unanswered = undefined;
+    end();
   };
 }
 
@@ -180,7 +187,7 @@ function stopNameServer({ lab }: Target): Lift {
 async function replace({ lab, member, random }: Target): Promise<Lift> {
   const signal = random.pick(SIGNALS);
   lab.note(`${member.name} is retired with ${signal}`);
-  member.outage("disturbed");
+  member.outage("restart");
   await member.stop(signal);
   return async () => {
     await lab.removeMember(member);

@@ -8,7 +8,7 @@ import { print } from "../../scripts/print.ts";
 import { type LossRule, type NetworkHost, TestNetwork } from "../support/hosts/namespaces.ts";
 import { eventually, mustRun } from "../support/process.ts";
 import { commandOf } from "../support/programs.ts";
-import { emptyEvidence, type Evidence } from "./judge/evidence.ts";
+import { emptyEvidence, type Evidence, type Span } from "./judge/evidence.ts";
 import { Member } from "./member.ts";
 import { NameServer } from "./name_server.ts";
 
@@ -126,6 +126,13 @@ export class Lab {
     this.members.splice(this.members.indexOf(member), 1);
     this.#freeHosts.push(member.host);
     await member.disk[Symbol.asyncDispose]();
+  }
+
+  /** Records that the receivers accept nothing from now until the returned function is called. */
+  refusal(): () => void {
+    const span: Span = { fromMs: Date.now() };
+    this.evidence.refusals.push(span);
+    return () => void (span.untilMs = Date.now());
   }
 
   /** Waits until each member sees all others. */

@@ -12,8 +12,7 @@ import { type Fault, FAULTS, type Lift } from "./faults.ts";
 import type { Feature } from "./feature.ts";
 import { FEATURES } from "./features/registry.ts";
 import { unsettled } from "./judge/calm.ts";
-import type { Violation } from "./judge/evidence.ts";
-import { judge } from "./judge/judge.ts";
+import { judge, type Verdict } from "./judge/judge.ts";
 import { Lab, MEMBERS } from "./lab.ts";
 
 const FAULTS_A_ROUND = 4;
@@ -21,10 +20,11 @@ const FAULTS_A_ROUND = 4;
 const HOLD_MS = 15_000;
 /** About the time of a round. A slow machine runs the same rounds, and takes longer. */
 const ROUND_MS = 40_000;
-/** A calm ends as soon as all is as expected, so this costs time only if the drill fails. */
-const PATIENCE_MS = 180_000;
-/** Alertmanager itself ends an alert that only a former sender knew, after 5 minutes. */
-const TIMEOUT_PATIENCE_MS = 360_000;
+/**
+ * Longer than Alertmanager's `resolve_timeout`. A calm ends as soon as all is as expected, so this
+ * costs time only if the drill fails.
+ */
+const PATIENCE_MS = 360_000;
 const SHOWN_OF_A_RULE = 6;
 
 const [seed, minutes, folder] = Deno.args as [string, string, string];
@@ -53,9 +53,7 @@ async function calm(lab: Lab, features: readonly Feature[]): Promise<string[]> {
   const startMs = Date.now();
   while (true) {
     const wrong = unsettled(lab.evidence, { atMs: Date.now(), views: [] });
-    const awaitsTimeout = wrong.length > 0 &&
-      wrong.every(({ text }) => text.startsWith("alertmanager was not told of the end"));
-    const isLate = Date.now() - startMs > (awaitsTimeout ? TIMEOUT_PATIENCE_MS : PATIENCE_MS);
+    const isLate = Date.now() - startMs > PATIENCE_MS;
     const lacking = async () =>
       (await Promise.all(features.map((each) => each.lacks?.() ?? []))).flat();
     // The status is costly to read, so it is asked last.
@@ -101,7 +99,7 @@ async function run(lab: Lab): Promise<string[]> {
   let lacks = await calm(lab, features);
   let lasting: Lift[] = [];
   const plan = rounds();
-  for (let round = 1; lacks.length + judge(lab.evidence).length === 0; round++) {
+  for (let round = 1; lacks.length + judge(lab.evidence).violations.length === 0; round++) {
     const isLast = round > Math.ceil(Number(minutes) * 60_000 / ROUND_MS);
     lab.note(isLast ? "last round: all is mended" : `round ${round}`);
     for (const [index, feature] of features.entries()) {
@@ -120,7 +118,7 @@ function seconds(ms: number): string {
   return `${Math.round(ms / 1000)} s`;
 }
 
-function report(lab: Lab, violations: readonly Violation[], lacks: readonly string[]): void {
+function report(lab: Lab, { violations, allowed }: Verdict, lacks: readonly string[]): void {
   const say = (text: string) => print(`seed ${seed}: ${text}`);
   for (const text of lacks) say(`VIOLATED: ${text}`);
   for (const [rule, all] of Map.groupBy(violations, ({ rule }) => rule)) {
@@ -131,6 +129,7 @@ function report(lab: Lab, violations: readonly Violation[], lacks: readonly stri
       say(`VIOLATED: ${rule}, ${all.length - SHOWN_OF_A_RULE} more`);
     }
   }
+  say(`allowed: ${Object.entries(allowed).map(([name, count]) => `${count} ${name}`).join(", ")}`);
   const { failures, sessions, notices, actions } = lab.evidence;
   say(
     `${lacks.length + violations.length === 0 ? "passed" : "FAILED"} after ` +
@@ -143,7 +142,7 @@ const lab = await Lab.create(folder);
 lab.note(`seed ${seed}, ${await lab.version()}`);
 const lacks = await Promise.race([run(lab), lab.crashed.then(() => [])])
   .catch((error) => [`the drill cannot go on: ${error instanceof Error ? error.stack : error}`]);
-const violations = judge(lab.evidence);
-report(lab, violations, lacks);
+const verdict = judge(lab.evidence);
+report(lab, verdict, lacks);
 Deno.writeTextFileSync(`${folder}/logs/evidence.json`, JSON.stringify(lab.evidence));
-Deno.exit(violations.length + lacks.length === 0 ? 0 : 1);
+Deno.exit(verdict.violations.length + lacks.length === 0 ? 0 : 1);

@@ -1,4 +1,4 @@
-/** Alerts under faults, with the assertions of the drill. */
+/** Alerts without faults, with the assertions of the drill. `crossed/` has the faults. */
 import { assertEquals } from "@std/assert";
 import { seeds } from "../support/seeds.ts";
 import { check } from "./simulator/daemons.ts";
@@ -6,15 +6,14 @@ import { Trial } from "./trial.ts";
 
 const CHECKS = ["c0", "c1", "c2"];
 
-/** Breaks and mends checks on one of five members at random, and calls `fault` in between. */
-async function churn(trial: Trial, fault: () => unknown): Promise<void> {
+/** Breaks and mends checks on one of five members at random. */
+async function churn(trial: Trial): Promise<void> {
   const { world } = trial;
   for (let count = 0; count < 5; count++) await trial.join();
   await world.pass(5_000);
   const [first] = world.daemons;
   await first.addSchedule("base", "-every 10s", Object.assign({}, ...CHECKS.map((n) => check(n))));
   for (let step = 0; step < 12; step++) {
-    await fault();
     for (const name of world.random.chance(0.4) ? CHECKS : []) {
       if (world.random.chance(0.5)) trial.break(first, `base/${name}`);
       else trial.mend(first, `base/${name}`);
@@ -23,36 +22,10 @@ async function churn(trial: Trial, fault: () => unknown): Promise<void> {
   }
 }
 
-Deno.test("no lasting failure goes untold, with loss, partitions, crashes and wrong clocks", async (t) => {
-  for (const seed of seeds(10)) {
-    await t.step(`seed ${seed}`, async () => {
-      using trial = new Trial(seed);
-      const { world } = trial;
-      const { random, web } = world;
-      await churn(trial, async () => {
-        const daemon = random.pick(world.daemons);
-        const draw = random.next();
-        if (draw < 0.4 && daemon.host.running) trial.end(daemon, "kill");
-        else if (draw < 0.4) {
-          daemon.setClock((random.next() - 0.5) * 1e10);
-          await trial.start(daemon);
-        } else if (draw < 0.55) trial.partition([daemon]);
-        else if (draw < 0.7) trial.heal();
-        else if (draw < 0.85) web.reachable = random.pick([() => true, () => false]);
-        else trial.lose(random.next() * 0.3);
-      });
-      // The other daemons that are down stay so.
-      if (!world.daemons[0].host.running) await trial.start(world.daemons[0]);
-      await trial.calm();
-      trial.judge();
-    });
-  }
-});
-
 Deno.test("without faults nothing is told twice", async () => {
   for (const seed of seeds(5)) {
     using trial = new Trial(seed);
-    await churn(trial, () => {});
+    await churn(trial);
     await trial.calm();
     trial.judge();
     const alerts = trial.world.web.notifications.flatMap(({ alerts }) => alerts);

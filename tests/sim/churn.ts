@@ -34,9 +34,10 @@ export async function churn(
 ): Promise<Record<string, number>> {
   using trial = new Trial(seed);
   const { world, steps } = trial;
+  let allowed;
   try {
     await new Churn(trial).run(SIZES[seed % SIZES.length]!);
-    trial.judge();
+    allowed = trial.judge();
   } finally {
     if (show) show(trial.story().join("\n"));
   }
@@ -49,6 +50,7 @@ export async function churn(
     restores: count("restore"),
     repairs: world.repairs.length,
     notifications: world.web.notifications.length,
+    ...allowed,
   };
 }
 
@@ -59,6 +61,7 @@ class Churn {
   readonly #removals: Removals;
   /** By member: puts back a state that has what was removed since. */
   readonly #backups = new Map<WorldDaemon, () => void>();
+  #endRefusal: (() => void) | undefined;
 
   constructor(trial: Trial) {
     this.#trial = trial;
@@ -130,12 +133,10 @@ class Churn {
   /** Waits until the cluster can do without the state of a member. */
   async #prepareLoss(daemon: WorldDaemon): Promise<void> {
     const world = this.#world;
-    world.web.reachable = (from) => from !== daemon.name;
+    this.#keepFromReceiver(daemon);
     await this.#awaitArbiters();
     const ledgers = () =>
-      world.running.map(({ daemon }) =>
-        daemon.replication.find("notify_logs")!.get("ops")?.hash
-      );
+      world.running.map(({ daemon }) => daemon.replication.find("notify_logs")!.get("ops")?.hash);
     // In this time a sender joins two ledgers, and an arbiter notices that it has lost its state.
     await world.passUntil(async () => {
       const before = ledgers();
@@ -143,6 +144,13 @@ class Churn {
       return new Set([...before, ...ledgers()]).size === 1;
     }, 3 * MINUTE_MS);
     await this.#awaitArbiters();
+  }
+
+  /** Lets all members but one reach the receiver. */
+  #keepFromReceiver(daemon: WorldDaemon | undefined): void {
+    this.#endRefusal?.();
+    this.#endRefusal = daemon && this.#trial.refusal();
+    this.#world.web.reachable = (from) => from !== daemon?.name;
   }
 
   /** Installs a member anew, or puts back its backup. */
@@ -159,7 +167,7 @@ class Churn {
       restore();
       await this.#world.pass(LEASE_MS);
     } else daemon.wipe();
-    this.#world.web.reachable = () => true;
+    this.#keepFromReceiver(undefined);
     this.#removals.doubt(daemon);
     await trial.start(daemon);
     await this.#removals.tryTokens(daemon);
@@ -170,7 +178,7 @@ class Churn {
   async #wake(sleepers: readonly WorldDaemon[]): Promise<void> {
     const [trial, random, removals] = [this.#trial, this.#random, this.#removals];
     await this.#awaitArbiters();
-    this.#world.web.reachable = () => true;
+    this.#keepFromReceiver(undefined);
     for (const daemon of sleepers) {
       removals.doubt(daemon);
       removals.tempt(daemon);
@@ -263,6 +271,7 @@ class Churn {
 
   async #calm(): Promise<void> {
     await this.#recover();
+    this.#keepFromReceiver(undefined);
     await this.#trial.calm(() => [...this.#wrongArbiters(), ...this.#removals.returned()]);
     const repairs = this.#removals.repairs();
     assert(repairs.length === 0, `a removed schedule has repaired ${repairs}`);

@@ -69,6 +69,7 @@ export class Removals {
     for (const { name } of this.#removed) {
       const episode = { node: daemon.name, fromMs: nowMs, untilMs: nowMs + 1 };
       evidence.failures.push({ ...episode, check: `${name}/${name}`, critical: true });
+      evidence.holds.push({ node: daemon.name, fromMs: nowMs, scope: name, effects: ["removes"] });
     }
   }
 

@@ -5,13 +5,17 @@
  */
 import { assert } from "@std/assert";
 import { formatDuration } from "../../lib/base/duration.ts";
-import { statusRecord } from "../../lib/status/fleet_records.ts";
+import { UnreachableError } from "../../lib/base/errors.ts";
+import type { DaemonOptions } from "../../lib/daemon/settings.ts";
+import { type StatusRecord, statusRecord } from "../../lib/status/fleet_records.ts";
+import type { Allowance } from "../drill/judge/allowances.ts";
 import { unsettled } from "../drill/judge/calm.ts";
 import {
   emptyEvidence,
   type Episode,
   type Evidence,
   type Outage,
+  type Span,
   type Violation,
 } from "../drill/judge/evidence.ts";
 import { judge } from "../drill/judge/judge.ts";
@@ -22,11 +26,12 @@ import { DaemonWorld, notifying, type WorldDaemon } from "./simulator/daemons.ts
 const LAG_MS = 180_000;
 /** How long the product has to catch up with the truth, and how often it is asked. */
 const PATIENCE_MS = 300_000;
-const POLL_MS = 10_000;
-/** The same while a check flaps on a member: its recovery waits until it is steady. */
-const FLAPPING_PATIENCE_MS = 4 * PATIENCE_MS;
+const POLL_MS = 5_000;
 
-/** Daemons that share the receiver `ops`. Checks are named `SCHEDULE/CHECK`, and all are critical. */
+/** What a calm demands beyond the judge, given the status of each daemon. Returns what is wrong. */
+export type Review = (statuses: readonly StatusRecord[]) => string[];
+
+/** Daemons that share their receivers, by default `ops`. Checks are named `SCHEDULE/CHECK`, and all are critical. */
 export class Trial implements Disposable {
   readonly world: DaemonWorld;
   readonly evidence: Evidence = emptyEvidence(LAG_MS);
@@ -34,16 +39,27 @@ export class Trial implements Disposable {
   readonly members = new Set<WorldDaemon>();
   /** What was done, for people. */
   readonly steps: { readonly atMs: number; readonly text: string }[] = [];
+  /** Is called whenever a check runs on a member. A check that it kills the daemon in has no result. */
+  onChecked: (daemon: WorldDaemon) => void = () => {};
+  /** By each schedule that may have `-alert-after 1`: its longest interval. */
+  readonly joinsWithinMs = new Map<string, number>();
   /** The outages that end with `heal`. */
-  readonly #disturbances: Outage[] = [];
-  /** By daemon: the outage that ends with its start. */
-  readonly #stops = new Map<WorldDaemon, Outage>();
+  readonly #disturbances: Span[] = [];
+  /** The outages that end with the start of their daemons. */
+  readonly #stops: Outage[] = [];
   readonly #quality: DaemonWorld["network"]["quality"];
 
-  constructor(seed: number) {
-    this.world = new DaemonWorld({ seed, settings: notifying() });
+  constructor(seed: number, settings: Partial<DaemonOptions> = {}) {
+    this.world = new DaemonWorld({ seed, settings: { ...notifying(), ...settings } });
     this.#quality = this.world.network.quality;
-    this.evidence.receivers.push({ name: "ops" });
+    for (const { name, repeatMs, perMember } of this.world.settings.receivers!) {
+      const reminds = repeatMs > 0 && repeatMs < LAG_MS;
+      this.evidence.receivers.push({
+        name,
+        perMember: perMember !== undefined,
+        ...(reminds && { repeatMs }),
+      });
+    }
   }
 
   /** Adds a line to `steps`. */
@@ -60,8 +76,8 @@ export class Trial implements Disposable {
         atMs: startMs,
         text: `  ${node} repairs ${check} for ${Math.round(endMs - startMs)} ms`,
       })),
-      ...web.notifications.flatMap(({ atMs, sender, text }) =>
-        text.split("\n").map((line) => ({ atMs, text: `  ${sender} sends ${line}` }))
+      ...web.notifications.flatMap(({ atMs, sender, receiver, text }) =>
+        text.split("\n").map((line) => ({ atMs, text: `  ${sender} to ${receiver}: ${line}` }))
       ),
     ].sort((a, b) => a.atMs - b.atMs).map(textOf);
   }
@@ -69,23 +85,48 @@ export class Trial implements Disposable {
   /** Starts a daemon on a new machine. */
   async join(): Promise<WorldDaemon> {
     const daemon = await this.world.add(undefined, this.#peers());
+    daemon.machine.onChecked = (check) => this.#checked(daemon, check);
     daemon.machine.onRepaired = (check) => this.#mended(daemon, check);
     this.#started(daemon);
     return daemon;
   }
 
-  /** Starts a daemon again. If it was forgotten, it is a member again, and none of its checks fails. */
+  /** Starts a daemon that does not run. If it was forgotten, it is a member again, and no check fails. */
   async start(daemon: WorldDaemon): Promise<void> {
-    await daemon.start(this.#peers(daemon));
-    this.#close([this.#stops.get(daemon)!]);
+    if (daemon.host.running) return;
+    this.#close(this.#stops.filter(({ node }) => node === daemon.name));
     this.#started(daemon);
+    await daemon.start(this.#peers(daemon));
   }
 
   /** Ends a daemon. Only `shutDown` lets time pass. */
   async end(daemon: WorldDaemon, how: "kill" | "cutPower" | "shutDown"): Promise<void> {
     this.note(`${how} ${daemon.name}`);
-    this.#stops.set(daemon, this.#outage(daemon, how === "shutDown" ? "disturbed" : "down"));
+    this.stopped(daemon, how === "shutDown" ? "restart" : "down");
     await daemon[how]();
+  }
+
+  /** Records that a daemon does not run from now until its start. */
+  stopped(daemon: WorldDaemon, kind: "down" | "restart"): void {
+    this.#stops.push(this.#outage(daemon, { kind }));
+  }
+
+  /** Whether a daemon was killed or has lost its power, and has not been started since. */
+  isDown({ name }: WorldDaemon): boolean {
+    return this.#stops.some((it) => it.node === name && it.kind === "down" && !("untilMs" in it));
+  }
+
+  /** Records an outage from now until the returned function is called. */
+  outage(daemon: WorldDaemon, how: Omit<Outage, keyof Episode>): () => void {
+    const outage = this.#outage(daemon, how);
+    return () => this.#close([outage]);
+  }
+
+  /** Records that the receivers accept nothing from now until the returned function is called. */
+  refusal(): () => void {
+    const span = { fromMs: this.world.nowMs };
+    this.evidence.refusals.push(span);
+    return () => this.#close([span]);
   }
 
   /** Runs `gcheck forget` at a daemon, and returns whether that has accepted it. */
@@ -98,6 +139,9 @@ export class Trial implements Disposable {
     this.members.delete(daemon);
     daemon.machine.broken.clear();
     const { members, failures, outages } = this.evidence;
+    for (const each of failures) {
+      if (each.node === daemon.name) each.passedMs = Math.min(each.passedMs ?? each.untilMs!, atMs);
+    }
     this.#close(
       [...members, ...failures, ...outages].filter(({ node }) => node === daemon.name),
       atMs,
@@ -110,7 +154,9 @@ export class Trial implements Disposable {
     if (daemon.machine.broken.has(nameOf(check))) return;
     this.note(`break ${check} on ${daemon.name}`);
     daemon.break(nameOf(check));
-    this.evidence.failures.push({ ...this.#episode(daemon), check, critical: true, repairable });
+    const joinsWithinMs = this.joinsWithinMs.get(check.split("/")[0]!);
+    const failure = { check, critical: true, repairable, joinsWithinMs, passedMs: Infinity };
+    this.evidence.failures.push({ ...this.#episode(daemon), ...failure });
   }
 
   /** Makes a check pass. */
@@ -130,14 +176,15 @@ export class Trial implements Disposable {
   partition(group: readonly WorldDaemon[]): void {
     this.note(`cut off ${group.map(({ name }) => name)}`);
     this.world.partition(group);
-    this.#disturb(group);
+    const side = group.map(({ name }) => name);
+    for (const each of group) this.#disturbances.push(this.#outage(each, { kind: "cut", side }));
   }
 
   /** Loses this share of all packets. */
   lose(loss: number): void {
     this.note(`lose ${Math.round(100 * loss)} % of the packets`);
     this.world.network.quality = { ...this.#quality, loss };
-    this.#disturb([...this.members]);
+    for (const each of this.members) this.#disturbances.push(this.#outage(each, { kind: "cut" }));
   }
 
   /** Ends partitions and loss. */
@@ -149,43 +196,66 @@ export class Trial implements Disposable {
   }
 
   /**
-   * Heals the network and the receiver, and waits until every daemon's status and the receiver agree
-   * with the truth, and `further` finds nothing wrong. Rejects if that takes too long.
+   * Heals the network, and waits until every daemon's status and the receivers agree with the truth,
+   * and `review` finds nothing wrong. Rejects if that takes too long.
    */
-  async calm(further: () => string[] = () => []): Promise<void> {
+  async calm(review: Review = () => [], patienceMs = PATIENCE_MS): Promise<void> {
     const { world, evidence } = this;
     this.heal();
-    world.web.reachable = () => true;
-    const startMs = world.nowMs;
-    for (let patienceMs = PATIENCE_MS;;) {
+    const endMs = world.nowMs + patienceMs;
+    // The status is costly to read, so it is not asked before the receivers are right.
+    for (let readsStatus = false;;) {
       await world.pass(POLL_MS);
-      const views = [];
-      for (const daemon of world.running) {
-        const status = await daemon.status();
-        views.push(viewOf(daemon.name, statusRecord(status)));
-        const checks = status.members.flatMap(({ runs }) => runs).flatMap(({ checks }) => checks);
-        if (checks.some(({ flapping }) => flapping)) patienceMs = FLAPPING_PATIENCE_MS;
-      }
       this.#collect();
+      readsStatus ||= world.nowMs >= endMs ||
+        unsettled(evidence, { atMs: world.nowMs, views: [] }).length === 0;
+      if (!readsStatus) continue;
+      const statuses = await this.#statuses();
+      const further = review([...statuses.values()]);
+      this.#collect();
+      const views = Array.from(statuses, ([viewer, status]) => viewOf(viewer, status));
       const calm = { atMs: world.nowMs, views };
-      const wrong = [...unsettled(evidence, calm).map(textOf), ...further()];
+      const wrong = [...unsettled(evidence, calm).map(textOf), ...further];
       if (wrong.length === 0) {
         this.note("calm");
-        return void evidence.calms.push(calm);
+        evidence.calms.push(calm);
+        // What the trial does next is after the calm.
+        return await world.pass(1);
       }
-      assert(world.nowMs - startMs < patienceMs, wrong.join("\n"));
+      if (world.nowMs < endMs) continue;
+      // What was said before is often the cause.
+      assert(false, [...judge(evidence).violations.map(textOf), ...wrong].join("\n"));
     }
   }
 
-  /** Raises an error with all assertions that do not hold. */
-  judge(): void {
+  /** Raises an error with all assertions that do not hold. Returns the uses of the allowances. */
+  judge(): Record<Allowance, number> {
     this.#collect();
-    const wrong = judge(this.evidence).map(textOf);
-    assert(wrong.length === 0, wrong.join("\n"));
+    const { violations, allowed } = judge(this.evidence);
+    assert(violations.length === 0, violations.map(textOf).join("\n"));
+    return allowed;
   }
 
   [Symbol.dispose](): void {
     this.world[Symbol.dispose]();
+  }
+
+  /** By daemon. Only one that dies or restarts meanwhile may fail to answer. */
+  async #statuses(): Promise<Map<string, StatusRecord>> {
+    const statuses = new Map<string, StatusRecord>();
+    for (const daemon of this.world.running) {
+      const { process } = daemon.host;
+      try {
+        statuses.set(daemon.name, statusRecord(await daemon.status()));
+      } catch (error) {
+        const isAway = this.evidence.outages.some((each) =>
+          each.node === daemon.name && each.kind !== "full" && each.untilMs === undefined
+        );
+        const hasEnded = daemon.host.process !== process;
+        if (!(error instanceof UnreachableError) || !isAway && !hasEnded) throw error;
+      }
+    }
+    return statuses;
   }
 
   /** As with a name in DNS, a daemon's peers are the present members. */
@@ -207,12 +277,17 @@ export class Trial implements Disposable {
     this.#close(failures.filter(({ node, check }) => node === name && nameOf(check) === mended));
   }
 
-  #disturb(daemons: readonly WorldDaemon[]): void {
-    this.#disturbances.push(...daemons.map((daemon) => this.#outage(daemon, "disturbed")));
+  #checked(daemon: WorldDaemon, name: string): void {
+    this.onChecked(daemon);
+    if (!daemon.host.running || daemon.machine.broken.has(name)) return;
+    for (const each of this.evidence.failures) {
+      if (each.passedMs !== Infinity || each.node !== daemon.name) continue;
+      if (nameOf(each.check) === name) each.passedMs = this.world.nowMs;
+    }
   }
 
-  #outage(daemon: WorldDaemon, kind: Outage["kind"]): Outage {
-    const outage = { ...this.#episode(daemon), kind };
+  #outage(daemon: WorldDaemon, how: Omit<Outage, keyof Episode>): Outage {
+    const outage = { ...this.#episode(daemon), ...how };
     this.evidence.outages.push(outage);
     return outage;
   }
@@ -221,21 +296,27 @@ export class Trial implements Disposable {
     return { node: name, fromMs: this.world.nowMs };
   }
 
-  #close(episodes: readonly Episode[], atMs = this.world.nowMs): void {
+  #close(episodes: readonly Span[], atMs = this.world.nowMs): void {
     for (const episode of episodes) episode.untilMs ??= atMs;
   }
 
-  /** Copies the notifications and the repairs into the evidence. */
+  /** Copies the notifications and the actions into the evidence. That of a batch is named `batchN`. */
   #collect(): void {
     const { world: { web, repairs }, evidence: { notices, actions, failures } } = this;
-    const told = web.notifications.flatMap((each) => noticesOf(each, each.atMs));
+    const told = web.notifications.filter(({ test }) => !test).flatMap((each) =>
+      noticesOf(each, each.atMs)
+    );
     notices.splice(0, Infinity, ...told);
     actions.splice(
       0,
       Infinity,
       ...repairs.map(({ check, ...times }) => {
         const name = failures.find((each) => nameOf(each.check) === check)?.check ?? check;
-        return { ...times, kind: "repair" as const, name };
+        return {
+          ...times,
+          kind: check.startsWith("batch") ? "batch" as const : "repair" as const,
+          name,
+        };
       }),
     );
   }

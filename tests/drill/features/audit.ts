@@ -20,7 +20,7 @@ export function audit(lab: Lab): Feature {
     prepare() {
       lab.provisions.push((member) => {
         for (const name of CONTROLS) {
-          member.fails({ check: `audit/${name}`, critical: false, joinsQuietly: true });
+          member.fails({ check: `audit/${name}`, critical: false, joinsWithinMs: 60_000 });
         }
       });
     },

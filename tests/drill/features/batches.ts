@@ -3,7 +3,7 @@
  * @module
  */
 import type { Feature } from "../feature.ts";
-import { holds } from "../judge/evidence.ts";
+import { overlaps } from "../judge/evidence.ts";
 import type { Lab } from "../lab.ts";
 import type { Member } from "../member.ts";
 import { loggedAction } from "./action_log.ts";
@@ -34,7 +34,9 @@ export function batches(lab: Lab): Feature {
   };
   const owing = ({ name, atMs, nodes, isRollOut }: Sent) => {
     const { actions, outages } = lab.evidence;
-    const excused = outages.filter((each) => holds(each, atMs, Infinity)).map(({ node }) => node);
+    const excused = outages.filter((each) => overlaps(each, atMs, Infinity)).map(({ node }) =>
+      node
+    );
     return nodes.filter((node) => isRollOut ? excused.length === 0 : !excused.includes(node))
       .filter((node) => !actions.some((each) => each.node === node && each.name === name));
   };

@@ -43,8 +43,8 @@ export function maintenance(lab: Lab): Feature {
     return response.status;
   };
   const present = () => {
-    const absent = new Truth(lab.evidence).absent(Date.now());
-    return lab.running.filter(({ name }) => !absent.includes(name));
+    const truth = new Truth(lab.evidence);
+    return lab.running.filter(({ name }) => truth.absence(name, Date.now()) === undefined);
   };
   const watch = async ({ member, name, failure, endMs }: Held) => {
     const file = statSync(member.file(name), { throwIfNoEntry: false });

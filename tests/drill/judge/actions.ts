@@ -2,18 +2,31 @@
  * Holds the log of actions against the bounds on repairs, and against what was asked for.
  * @module
  */
-import { type Action, type Evidence, holds, type RepairBound, type Violation } from "./evidence.ts";
+import {
+  type Action,
+  type Evidence,
+  overlaps,
+  type RepairBound,
+  type Violation,
+} from "./evidence.ts";
+import { Truth } from "./truth.ts";
 
-/** The actions that ran twice, without a failure, or beyond a bound. */
-export function wrongActions({ actions, bounds, failures }: Evidence): Violation[] {
+/** The actions that ran twice, without a failure, under a hold, or beyond a bound. */
+export function wrongActions(evidence: Evidence): Violation[] {
+  const { actions, bounds, failures } = evidence;
+  const truth = new Truth(evidence);
   const sorted = actions.toSorted((a, b) => a.startMs - b.startMs);
   const repairs = sorted.filter(({ kind }) => kind === "repair");
   const repeated = byMemberAndName(sorted.filter(({ kind }) => kind === "batch"))
     .flatMap((runs) => runs.slice(1));
   const needless = repairs.filter(({ node, name, startMs }) =>
     !failures.some((each) =>
-      each.node === node && each.check === name && holds(each, startMs - 1, startMs)
+      each.node === node && each.check === name && overlaps(each, startMs - 1, startMs)
     )
+  );
+  const held = repairs.filter(({ node, name, startMs }) =>
+    truth.holds({ kind: "repair", about: name, node }, "repairs")
+      .some(({ confirmed }) => confirmed && overlaps(confirmed, startMs))
   );
   const doubled = byMemberAndName(repairs).flatMap((runs) =>
     runs.filter((run, index) => index > 0 && runs[index - 1]!.endMs > run.startMs)
@@ -21,6 +34,7 @@ export function wrongActions({ actions, bounds, failures }: Evidence): Violation
   return [
     ...repeated.map((run) => violation("twice", run, "for the second time")),
     ...needless.map((run) => violation("twice", run, "although its check passed")),
+    ...held.map((run) => violation("held", run, "under a hold")),
     ...doubled.map((run) => violation("twice", run, "while it was running there")),
     ...bounds.flatMap((bound) =>
       beyond(bound, repairs.filter(({ name }) => name.startsWith(`${bound.schedule}/`)))

@@ -4,72 +4,55 @@
  */
 import type { Notice } from "./evidence.ts";
 
-/** An alert that begins for this time may be held as flapping. */
-const FLAP_STARTS = 3;
+/** What an alert is about. */
+export type Subject = Pick<Notice, "kind" | "about">;
 
-/** The subject of all alerts that say that a member has failed or was shut down. */
-export const MEMBER_DOWN = "member down";
+/** The kinds of alerts which say that a member has failed or was shut down. */
+export const DOWN_KINDS: readonly string[] = ["member_failed", "member_left"];
 
-/** What a notice is about: `check base/motd`, `brake base`, or `MEMBER_DOWN`. */
-export function subjectOf({ kind, about }: Pick<Notice, "kind" | "about">): string {
-  return isAboutDownMembers(kind) ? MEMBER_DOWN : `${kind} ${about}`;
+/** A subject for people: `check base/motd`, `member_failed`. */
+export function subjectText({ kind, about }: Subject): string {
+  return `${kind} ${about}`.trim();
 }
 
-function isAboutDownMembers(kind: string): boolean {
-  return kind.startsWith("member_") && kind !== "member_overdue";
+/** One alert. */
+export interface Belief extends Subject {
+  /** By each member that was named since its last recovery: the last notice that named it. */
+  readonly named: Map<string, Notice>;
+  /** When its last notice came. */
+  lastMs: number;
 }
 
-/** One alert: the members that were named since its last recovery. */
-interface Belief {
-  readonly nodes: Set<string>;
-  starts: number;
-  isFlapping: boolean;
-}
-
-/** The open alerts of one receiver. */
+/** The alerts of one receiver. */
 export class Beliefs {
-  /** By subject, and then by kind. */
-  readonly #alerts = new Map<string, Map<string, Belief>>();
+  readonly #alerts = new Map<string, Belief>();
 
   /** Reads the next notice. */
   add(notice: Notice): void {
-    const { kind, state, nodes } = notice;
-    const kinds = this.#alerts.get(subjectOf(notice)) ?? new Map<string, Belief>();
-    const belief = kinds.get(kind) ?? { nodes: new Set(), starts: 0, isFlapping: false };
-    this.#alerts.set(subjectOf(notice), kinds.set(kind, belief));
-    if (state === "resolved") {
-      for (const node of this.endedBy(notice)) belief.nodes.delete(node);
-      return;
-    }
-    if (belief.nodes.size === 0) belief.starts++;
-    belief.isFlapping ||= state === "flapping" || belief.starts >= FLAP_STARTS;
-    for (const node of nodes) belief.nodes.add(node);
+    const { kind, about, state, nodes, atMs } = notice;
+    const belief = this.get(notice) ?? { kind, about, named: new Map(), lastMs: atMs };
+    this.#alerts.set(subjectText(notice), belief);
+    belief.lastMs = atMs;
+    if (state !== "resolved") { for (const node of nodes) belief.named.set(node, notice); }
+    else for (const [node] of this.endedBy(notice)) belief.named.delete(node);
   }
 
-  /** The members whose alert a recovery would end. */
-  endedBy(recovery: Notice): string[] {
-    const named = this.#alerts.get(subjectOf(recovery))?.get(recovery.kind)?.nodes ?? [];
-    return [...named].filter((node) =>
+  /** The members whose alert a recovery would end, each with the last notice that named it. */
+  endedBy(recovery: Notice): [string, Notice][] {
+    return [...this.get(recovery)?.named ?? []].filter(([node]) =>
       recovery.nodes.length === 0 || recovery.nodes.includes(node)
     );
   }
 
-  /** The subjects of all alerts so far. */
-  get subjects(): string[] {
-    return [...this.#alerts.keys()];
+  /** The alert about a subject, open or not. */
+  get(subject: Subject): Belief | undefined {
+    return this.#alerts.get(subjectText(subject));
   }
 
-  /** The members that are believed to have a problem. */
-  nodes(subject: string): string[] {
-    return this.#of(subject).flatMap(({ nodes }) => [...nodes]);
-  }
-
-  /** Whether an alert has been flapping, so that its recovery may wait. */
-  hasFlapped(subject: string): boolean {
-    return this.#of(subject).some(({ isFlapping }) => isFlapping);
-  }
-
-  #of(subject: string): Belief[] {
-    return [...this.#alerts.get(subject)?.values() ?? []];
+  /** The alerts that name a member and have not ended. Repairs have no end. */
+  get open(): Belief[] {
+    return [...this.#alerts.values()].filter(({ kind, named }) =>
+      named.size > 0 && kind !== "repair"
+    );
   }
 }

@@ -1,68 +1,65 @@
 /**
- * What must hold once the product has caught up: the status and each receiver agree with the truth,
- * every daemon is up, and the needed repairs have run.
+ * What must hold once the product has caught up: the status and each receiver agree with the truth
+ * about each member, every daemon is up, and the needed repairs have run.
  * @module
  */
-import { Beliefs, MEMBER_DOWN, subjectOf } from "./beliefs.ts";
+import { type Belief, Beliefs, DOWN_KINDS, subjectText } from "./beliefs.ts";
 import {
   type Calm,
   type Evidence,
   type Failure,
-  holds,
+  overlaps,
   type ReceiverRule,
   type StatusView,
   type Violation,
 } from "./evidence.ts";
-import { checkSubject, isDecidable, type Problem, Truth } from "./truth.ts";
+import { type Case, FLAP_WINDOW_MS, Truth } from "./truth.ts";
 
-/** A flapping alert is resolved after 10 minutes without the problem. */
-const FLAP_WINDOW_MS = 10 * 60_000;
 /** From the effect of a repair to the release of its lease. */
 const RELEASE_MS = 10_000;
-/** From the arrival of a notification until its sender has recorded it. */
-const RECORD_MS = 200;
 
 /** The truth at a calm. */
-interface Moment {
+interface Moment extends Calm {
   readonly evidence: Evidence;
   readonly truth: Truth;
-  readonly atMs: number;
-  readonly problems: readonly Problem[];
-  readonly absent: readonly string[];
+  readonly members: readonly string[];
+  readonly failing: readonly (Failure & Case)[];
 }
 
 /** What does not hold at a calm. A test waits until this is empty, or its patience ends. */
-export function unsettled(evidence: Evidence, { atMs, views }: Calm): Violation[] {
+export function unsettled(evidence: Evidence, { atMs, views: all }: Calm): Violation[] {
   const truth = new Truth(evidence);
-  const [problems, absent] = [truth.problems(atMs), truth.absent(atMs)];
-  const moment = { evidence, truth, atMs, problems, absent };
+  const views = all.filter(({ viewer }) => truth.absence(viewer, atMs) === undefined);
+  const failing = evidence.failures.filter((each) => overlaps(each, atMs))
+    .map((each) => ({ ...each, kind: "check", about: each.check }));
+  const moment = { evidence, truth, atMs, views, members: truth.members(atMs), failing };
   const as = (rule: Violation["rule"], texts: string[]) =>
     texts.map((text) => ({ rule, atMs, text }));
   const beliefs = new Map(evidence.receivers.map(({ name }) => [name, new Beliefs()]));
   for (const notice of evidence.notices) {
     if (notice.atMs <= atMs) beliefs.get(notice.receiver)?.add(notice);
   }
-  // Alertmanager is not told that an alert is flapping.
-  const hasFlapped = (subject: string) => beliefs.values().some((each) => each.hasFlapped(subject));
   return [
     ...as("daemon", notUp(moment)),
     ...as("repair", unrepaired(moment)),
     ...as("status", views.flatMap((view) => wrongIn(view, moment))),
     ...evidence.receivers.flatMap((receiver) => {
       const told = beliefs.get(receiver.name)!;
+      const unended = told.open.flatMap((belief) => dueEnds(receiver, belief, moment));
       return as("untold", [
-        ...untoldProblems(receiver, told, moment),
-        ...untoldRecoveries(receiver, told, moment, hasFlapped),
+        ...listed(`${receiver.name} has no open alert of`, untold(receiver, told, moment)),
+        ...listed(`${receiver.name} was not reminded of`, unreminded(receiver, told, moment)),
+        ...listed(`${receiver.name} was not told of the end of`, unended),
       ]);
     }),
   ];
 }
 
-function notUp({ evidence, atMs, absent }: Moment): string[] {
+function notUp({ evidence, truth, atMs, members }: Moment): string[] {
   const started = evidence.sessions.filter(({ startMs }) => startMs <= atMs);
   return [...new Map(started.map((each) => [each.node, each])).values()]
-    .filter(({ node, upMs = Infinity }) => upMs > atMs && !absent.includes(node))
-    .filter(({ node }) => evidence.members.some((each) => each.node === node && holds(each, atMs)))
+    .filter(({ node, upMs = Infinity }) => upMs > atMs && !truth.absence(node, atMs))
+    .filter(({ node }) => members.includes(node))
     .map(({ node }) => `${node} was started and has not come up`);
 }
 
@@ -70,87 +67,159 @@ function notUp({ evidence, atMs, absent }: Moment): string[] {
  * A member that went down in or just after a repair keeps its lease while it is away, or another check
  * of that schedule fails on it. So the others may wait.
  */
-function unrepaired({ evidence: { failures, outages }, atMs, absent }: Moment): string[] {
+function unrepaired({ evidence: { failures, outages }, truth, atMs, failing }: Moment): string[] {
   const scheduleOf = ({ check }: Failure) => check.split("/")[0];
   const leased = outages.flatMap((outage) => {
     const own = failures.filter(({ node }) => node === outage.node);
-    const lasting = own.filter((each) => !each.repairable && holds(each, atMs)).map(scheduleOf);
+    const lasting = own.filter((each) => !each.repairable && overlaps(each, atMs)).map(scheduleOf);
     return own.filter((each) => each.repairable)
-      .filter((each) => holds(each, outage.fromMs - RELEASE_MS, outage.fromMs)).map(scheduleOf)
-      .filter((schedule) => holds(outage, atMs) || lasting.includes(schedule));
+      .filter((each) => overlaps(each, outage.fromMs - RELEASE_MS, outage.fromMs)).map(scheduleOf)
+      .filter((schedule) => overlaps(outage, atMs) || lasting.includes(schedule));
   });
-  return failures
-    .filter((each) => each.repairable && holds(each, atMs) && !absent.includes(each.node))
+  return failing
+    .filter((each) => each.repairable && !truth.mayBeHeld(each, "repairs", atMs))
+    .filter(({ node }) => !outages.some((each) => each.node === node && overlaps(each, atMs)))
     .filter((each) => !leased.includes(scheduleOf(each)))
     .map(({ check, node }) => `${check} is not repaired on ${node}`);
 }
 
-function wrongIn({ viewer, members }: StatusView, moment: Moment): string[] {
-  const { truth, atMs, problems, absent } = moment;
-  const names = truth.members(atMs);
-  const strangers = members.filter(({ node }) => !names.includes(node))
+/** A member that is away may be shown as down or unknown, but never with results that are untrue. */
+function wrongIn({ viewer, members: listing }: StatusView, moment: Moment): string[] {
+  const { truth, atMs, members, failing } = moment;
+  const strangers = listing.filter(({ node }) => !members.includes(node))
     .map(({ node }) => `lists ${node}, which is forgotten`);
-  const wrong = names.flatMap((node) => {
-    const shown = members.find((each) => each.node === node);
+  const wrong = members.flatMap((node) => {
+    const shown = listing.find((each) => each.node === node);
     if (shown === undefined) return [`lacks ${node}`];
-    const real = new Set(problems.filter((each) => each.node === node).map((each) => each.subject));
-    if (absent.includes(node) && !real.has(MEMBER_DOWN)) return [];
-    const state = real.has(MEMBER_DOWN) ? "down" : "current";
-    if (shown.state !== state) return [`shows ${node} as ${shown.state}, not as ${state}`];
-    if (state === "down") return [];
-    const named = new Set(shown.failing.map(checkSubject));
+    const absence = truth.absence(node, atMs);
+    const states = absence === undefined ? ["current"] : absence === "down" ? ["down"] : [
+      "down",
+      "unknown",
+      ...(absence === "loop" ? [] : ["current"]),
+    ];
+    if (!states.includes(shown.state)) {
+      return [`shows ${node} as ${shown.state}, not as ${states.join(" or ")}`];
+    }
+    if (shown.state !== "current") return [];
+    const runs = (about: string) =>
+      !truth.mayBeHeld({ kind: "check", about, node }, "results", atMs);
+    const real = new Set(failing.filter((each) => each.node === node).map(({ check }) => check));
+    const named = new Set(shown.failing);
     return [
-      ...listed(`does not name on ${node}`, [...real.difference(named)]),
-      ...listed(`names on ${node} what passes`, [...named.difference(real)]),
+      ...(shown.drain === "changing" && !absence ? [`shows a drain of ${node} without end`] : []),
+      ...listed(`does not name on ${node}`, [...real.difference(named)].filter(runs)),
+      ...listed(`names on ${node} what passes`, [...named.difference(real)].filter(runs)),
     ];
   });
   return [...strangers, ...wrong].map((text) => `the status on ${viewer} ${text}`);
 }
 
-function untoldProblems(receiver: ReceiverRule, told: Beliefs, { problems }: Moment): string[] {
-  const isTold = ({ subject, node, joinsQuietly }: Problem) =>
-    told.nodes(subject).some((each) => each === node || joinsQuietly && !receiver.perMember);
-  const untold = problems.filter((each) =>
-    (each.critical || !receiver.criticalOnly) && !isTold(each)
-  );
-  const texts = untold.toSorted((a, b) => Number(b.critical) - Number(a.critical))
-    .map(({ subject, node }) => `${subject} on ${node}`);
-  return listed(`${receiver.name} has no open alert of`, texts);
-}
-
-function untoldRecoveries(
-  receiver: ReceiverRule,
-  told: Beliefs,
-  { evidence, truth, atMs, absent }: Moment,
-  hasFlapped: (subject: string) => boolean,
-): string[] {
-  const texts = told.subjects.filter(isDecidable).flatMap((subject) => {
-    const sinceMs = hasFlapped(subject) ? atMs - FLAP_WINDOW_MS - evidence.lagMs : atMs;
-    // A member whose state is not known has not recovered.
-    const open = truth.possible(subject)
-      .filter((each) => holds(each, absent.includes(each.node) ? -Infinity : sinceMs, atMs));
-    if (open.length > 0 && (!receiver.perMember || hasFlapped(subject))) return [];
-    const over = told.nodes(subject).filter((node) =>
-      !open.some((each) => each.node === node) && !isUnrecorded(receiver, subject, node, evidence)
-    );
-    return over.map((node) => `${subject} on ${node}`);
+/** The problems that no open alert names, the critical ones first. */
+function untold(receiver: ReceiverRule, told: Beliefs, moment: Moment): string[] {
+  const { truth, atMs, members, failing, views } = moment;
+  const isNamed = (node: string, kinds: readonly string[]) =>
+    told.open.some(({ kind, named }) => kinds.includes(kind) && named.has(node));
+  const isUnheard = (node: string) => isNamed(node, [...DOWN_KINDS, "member_overdue"]);
+  const ofMembers = members.flatMap((node) => {
+    if (truth.mayBeHeld({ kind: "member", about: "", node }, "alerts", atMs)) return [];
+    const absence = truth.absence(node, atMs);
+    const isDrained = views.some((view) => shownIn(view, node)?.drain === "failed");
+    return [
+      absence === "down" && !isNamed(node, DOWN_KINDS) && "member down",
+      absence === "loop" && !isUnheard(node) && !isExcused(node, moment) && "member overdue",
+      isDrained && !isNamed(node, ["member_drained"]) && "member drained",
+    ].filter(Boolean).map((text) => `${text} on ${node}`);
   });
-  return listed(`${receiver.name} was not told of the end of`, texts);
+  const isTold = (failure: Failure & Case) => {
+    const { node } = failure;
+    const belief = told.get(failure);
+    const absence = truth.absence(node, atMs);
+    if (belief?.named.has(node) || absence !== undefined && absence !== "narrow") return true;
+    if (absence === "narrow" && (isUnheard(node) || isExcused(node, moment))) return true;
+    return belief !== undefined && !receiver.perMember && mayHaveJoined(failure, belief);
+  };
+  const ofChecks = failing.filter((each) => each.critical || !receiver.criticalOnly)
+    .filter((each) => !isTold(each) && !truth.mayBeHeld(each, "alerts", atMs))
+    .sort((a, b) => Number(b.critical) - Number(a.critical));
+  return [...ofMembers, ...ofChecks.map(caseText)];
 }
 
-/** Whether the sender of the last alert about a member died as it sent that, so that no node knows of it. */
-function isUnrecorded(
-  { name }: ReceiverRule,
-  subject: string,
-  node: string,
-  { notices, outages }: Evidence,
-): boolean {
-  const { atMs, sender } = notices.findLast((each) =>
-    each.receiver === name && subjectOf(each) === subject && each.nodes.includes(node)
-  )!;
-  return outages.some(({ node, kind, fromMs }) =>
-    node === sender && kind === "down" && atMs <= fromMs && fromMs < atMs + RECORD_MS
+/** Whether a failure began so soon after the last message that it joins an open alert unnamed. */
+function mayHaveJoined({ fromMs, joinsWithinMs }: Failure, { named, lastMs }: Belief): boolean {
+  return joinsWithinMs !== undefined && named.size > 0 && fromMs <= lastMs + joinsWithinMs;
+}
+
+/** Whether holds may cover all the schedules that a member is overdue with. */
+function isExcused(node: string, { truth, atMs, views }: Moment): boolean {
+  return views.some((view) =>
+    shownIn(view, node)?.schedules.every((about) =>
+      truth.mayBeHeld({ kind: "member_overdue", about, node }, "alerts", atMs)
+    )
   );
+}
+
+/** A trial polls until this is empty, so it waits for the next reminder. */
+function unreminded({ repeatMs }: ReceiverRule, told: Beliefs, moment: Moment): string[] {
+  const { truth, atMs, failing } = moment;
+  if (repeatMs === undefined) return [];
+  return failing.filter((each) => {
+    const belief = told.get(each);
+    return belief?.named.has(each.node) && belief.lastMs < atMs - 2 * repeatMs &&
+      !truth.absence(each.node, atMs) && !truth.mayBeHeld(each, "reminders", atMs);
+  }).map(caseText);
+}
+
+/**
+ * An alert must end when it is over on all members that it has named. A failure that it has not named,
+ * as one under a silence, does not keep it open.
+ */
+function dueEnds(receiver: ReceiverRule, belief: Belief, moment: Moment): string[] {
+  const { truth, members } = moment;
+  const hasFlapped = truth.hasFlapped(belief);
+  const named = Array.from(belief.named.keys(), (node) => ({ ...belief, node }));
+  const over = named.filter((each) => isOver(each, moment));
+  if (over.length === 0 || receiver.perMember && !hasFlapped) return over.map(caseText);
+  const unnamed = members.map((node) => ({ ...belief, node })).filter((each) =>
+    hasFlapped || truth.failures(each).some((failure) => mayHaveJoined(failure, belief))
+  );
+  return [...named, ...unnamed].every((each) => isOver(each, moment)) ? over.map(caseText) : [];
+}
+
+function isOver(item: Case, { evidence, truth, atMs, members, views }: Moment): boolean {
+  const { kind, about, node } = item;
+  const flapMs = truth.hasFlapped(item) ? FLAP_WINDOW_MS + evidence.lagMs : 0;
+  // A halt lasts until `schedule resume`, also if the member that has caused it is forgotten.
+  const isHalt = kind === "brake" && !about.includes("/");
+  if (!members.includes(node)) return flapMs === 0 && !isHalt;
+  if (views.length > 0 && views.every((view) => !applies(view, item))) return true;
+  if (kind === "member_drained") {
+    return views.length > 0 && views.every((view) => !shownIn(view, node)?.drain);
+  }
+  if (!about.includes("/")) {
+    // The member may have been reported for another one's outage, and only a run ends `member_overdue`.
+    const causes = [...truth.causes(item), ...truth.separations(node)];
+    return !truth.isUnknown(item, atMs) && !causes.some((it) => overlaps(it, atMs - flapMs, atMs));
+  }
+  if (!truth.isUnknown(item, atMs)) {
+    return !truth.failures(item).some((each) => overlaps(each, atMs - flapMs, atMs));
+  }
+  const sinceMs = truth.lastKnownMs(item, atMs) - flapMs;
+  return !truth.causes(item).some((each) => overlaps(each, sinceMs, atMs));
+}
+
+/** Whether the schedule and the check of a case exist, and apply to its member. */
+function applies(view: StatusView, { about, node }: Case): boolean {
+  const [schedule, check] = about.split("/");
+  return about === "" || (shownIn(view, node)?.schedules.includes(schedule!) ?? true) &&
+      (check === undefined || view.checks.has(about));
+}
+
+function shownIn({ members }: StatusView, node: string): StatusView["members"][number] | undefined {
+  return members.find((each) => each.node === node);
+}
+
+function caseText(item: Case): string {
+  return `${subjectText(item)} on ${item.node}`;
 }
 
 /** One line with the first few items; none if there are no items. */

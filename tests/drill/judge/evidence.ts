@@ -4,12 +4,16 @@
  * @module
  */
 
-/** A time in which something holds for a member. */
-export interface Episode {
-  readonly node: string;
+/** A period of time. */
+export interface Span {
   readonly fromMs: number;
-  /** Absent while it holds. */
+  /** Absent while it lasts. */
   untilMs?: number;
+}
+
+/** A time in which something holds for a member. */
+export interface Episode extends Span {
+  readonly node: string;
 }
 
 /** A check is broken on a host. It ends with the repair, or when the member is forgotten. */
@@ -17,19 +21,44 @@ export interface Failure extends Episode {
   /** `SCHEDULE/CHECK`. */
   readonly check: string;
   readonly critical: boolean;
+  /** When a run first found it over; `Infinity` while none has. Default: `untilMs`. */
+  passedMs?: number;
   /** Its repair helps and no brake holds it, so it must be over at the next calm. */
   readonly repairable?: boolean;
-  /** With `-alert-after 1`, a member may join an open alert without a notification that names it. */
-  readonly joinsQuietly?: boolean;
+  /** With `-alert-after 1`: a member that fails this soon after a message joins the alert unnamed. */
+  readonly joinsWithinMs?: number | undefined;
 }
 
 /** A fault of a daemon. It ends when the daemon is started or reached again, or is forgotten. */
 export interface Outage extends Episode {
   /**
-   * `down` must be told if it lasts until a calm. `disturbed` (stopped, cut off, shut down for less
-   * than `alert-left-after`, a full disk) may be told, and the member may tell that others failed.
+   * - `down`: the daemon does not run, and that must be told if it lasts until a calm.
+   * - `restart`: it does not run for a time that need not be told.
+   * - `loop`: it dies in every run and restarts, and must be told as down or overdue.
+   * - `cut`: it does not reach the others in time: a partition, loss, SIGSTOP, no processor time.
+   * - `narrow`: its large packets are lost. Its failures must be told, or that it is down or overdue.
+   * - `full`: its disk is full. That excuses only its repairs.
    */
-  readonly kind: "down" | "disturbed";
+  readonly kind: "down" | "restart" | "loop" | "cut" | "narrow" | "full";
+  /** Of `cut`: the members that it still reaches. */
+  readonly side?: readonly string[];
+  /** Of `cut`: it reaches no receiver either, so what it sends it sends after its return. */
+  readonly isIsolated?: boolean;
+}
+
+/**
+ * What a hold does. `results`: the check may not run. `removes`: its alert ends, since it no longer
+ * applies or is accepted. `drains`: the member is out of use.
+ */
+export type Effect = "alerts" | "reminders" | "repairs" | "results" | "removes" | "drains";
+
+/** The time in which a silence, a drain, a pause or a removal may be in force on some member. */
+export interface Hold extends Episode {
+  /** `SCHEDULE/CHECK`, `SCHEDULE`, or empty for the whole member. */
+  readonly scope: string;
+  readonly effects: readonly Effect[];
+  /** The part of that time in which it is in force on all members, by their receipts. */
+  confirmed?: Span;
 }
 
 /** One run of a daemon process. */
@@ -53,8 +82,11 @@ export interface Notice {
   readonly kind: string;
   /** `SCHEDULE/CHECK`, `SCHEDULE`, or empty. */
   readonly about: string;
-  /** An update and a reminder are `firing`. */
-  readonly state: "firing" | "flapping" | "resolved";
+  readonly state: "firing" | "update" | "reminder" | "flapping" | "resolved";
+  /** Of `resolved`: whether it says that it is no recovery. Absent if the receiver cannot know. */
+  readonly isEnded?: boolean;
+  /** Of `resolved`: set if the receiver has ended the alert by itself. */
+  readonly isExpired?: boolean;
   /** Single names. A recovery without any is that of all members. */
   readonly nodes: readonly string[];
 }
@@ -73,12 +105,17 @@ export interface Action {
 /** The status as one member shows it. */
 export interface StatusView {
   readonly viewer: string;
+  /** `SCHEDULE/CHECK` of all checks. */
+  readonly checks: ReadonlySet<string>;
   readonly members: readonly {
     readonly node: string;
     /** `current`: alive, with recent results of all its schedules. `down`: failed or left. */
     readonly state: "current" | "down" | "unknown";
     /** `SCHEDULE/CHECK` of each check that does not pass. */
     readonly failing: readonly string[];
+    /** The schedules that apply to it. */
+    readonly schedules: readonly string[];
+    readonly drain?: "changing" | "failed" | undefined;
   }[];
 }
 
@@ -94,6 +131,8 @@ export interface ReceiverRule {
   readonly criticalOnly?: boolean;
   /** It has one alert for each member, as Alertmanager does. */
   readonly perMember?: boolean;
+  /** The time between its reminders, if a trial is long enough for them. */
+  readonly repeatMs?: number;
 }
 
 /** The brakes of a schedule. */
@@ -117,6 +156,9 @@ export interface Evidence {
   readonly members: Episode[];
   readonly failures: Failure[];
   readonly outages: Outage[];
+  /** The times in which receivers refuse, or do not answer. None lasts until a calm. */
+  readonly refusals: Span[];
+  readonly holds: Hold[];
   readonly sessions: Session[];
   readonly notices: Notice[];
   readonly actions: Action[];
@@ -125,18 +167,18 @@ export interface Evidence {
 
 /** An assertion that does not hold. */
 export interface Violation {
-  readonly rule: "status" | "untold" | "untrue" | "daemon" | "repair" | "twice";
+  readonly rule: "status" | "untold" | "untrue" | "held" | "daemon" | "repair" | "twice";
   readonly atMs: number;
   readonly text: string;
 }
 
 /** Evidence in which nothing has happened yet. */
 export function emptyEvidence(lagMs: number): Evidence {
-  const truth = { members: [], failures: [], outages: [], calms: [] };
+  const truth = { members: [], failures: [], outages: [], refusals: [], holds: [], calms: [] };
   return { lagMs, receivers: [], bounds: [], ...truth, sessions: [], notices: [], actions: [] };
 }
 
-/** Whether an episode holds at any moment from `fromMs` to `untilMs`. */
-export function holds(episode: Episode, fromMs: number, untilMs: number = fromMs): boolean {
-  return episode.fromMs <= untilMs && (episode.untilMs ?? Infinity) > fromMs;
+/** Whether a span includes any moment from `fromMs` to `untilMs`. */
+export function overlaps(span: Span, fromMs: number, untilMs: number = fromMs): boolean {
+  return span.fromMs <= untilMs && (span.untilMs ?? Infinity) > fromMs;
 }

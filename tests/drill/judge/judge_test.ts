@@ -5,20 +5,35 @@ import { emptyEvidence } from "./evidence.ts";
 const FAILURE = { node: "a", check: "shop/up", critical: true, fromMs: 10 };
 const BOUND = { schedule: "shop", maxRepairs: 9, windowMs: 1000 };
 
-/** The violations among two members with one receiver. */
+/** The violations among three members with one receiver, and then the allowances that were used. */
 function verdict(parts) {
-  const members = ["a", "b"].map((node) => ({ node, fromMs: 0 }));
+  const members = ["a", "b", "c"].map((node) => ({ node, fromMs: 0 }));
   const evidence = { ...emptyEvidence(100), members, receivers: [{ name: "ops" }], ...parts };
-  return judge(evidence).map(({ rule, text }) => `${rule}: ${text}`);
+  const { violations, allowed } = judge(evidence);
+  return [
+    ...violations.map(({ rule, text }) => `${rule}: ${text}`),
+    ...Object.entries(allowed).filter(([, count]) => count > 0).map(([name, n]) => `${n} ${name}`),
+  ];
 }
 
 function notice(atMs, state, nodes = [], more = {}) {
   return { atMs, receiver: "ops", kind: "check", about: "shop/up", state, nodes, ...more };
 }
 
-function calm(atMs, a, b = {}) {
-  const member = (node, shown) => ({ node, state: "current", failing: [], ...shown });
-  return { atMs, views: a ? [{ viewer: "b", members: [member("a", a), member("b", b)] }] : [] };
+function calm(atMs, a, b = {}, checks = ["shop/up"]) {
+  const members = Object.entries({ a, b, c: {} })
+    .map(([node, shown]) => ({
+      node,
+      state: "current",
+      failing: [],
+      schedules: ["shop"],
+      ...shown,
+    }));
+  return { atMs, views: a ? [{ viewer: "b", checks: new Set(checks), members }] : [] };
+}
+
+function hold(node, effects, more = {}) {
+  return { node, scope: "shop", effects, fromMs: 5, ...more };
 }
 
 function repair(node, startMs, endMs) {
@@ -34,7 +49,7 @@ Deno.test("the judge accepts a failure and a recovery that are shown and told", 
 
 Deno.test("the judge finds a lasting failure that is not shown or not told", () => {
   assertEquals(verdict({ failures: [FAILURE], calms: [calm(50, {})] }), [
-    "status: the status on b does not name on a: check shop/up",
+    "status: the status on b does not name on a: shop/up",
     "untold: ops has no open alert of: check shop/up on a",
   ]);
   const failures = [{ ...FAILURE, critical: false }];
@@ -42,11 +57,12 @@ Deno.test("the judge finds a lasting failure that is not shown or not told", () 
   assertEquals(verdict({ failures, receivers, calms: [calm(50)] }), []);
 });
 
-Deno.test("the judge wants each member named, unless it may join an alert quietly", () => {
+Deno.test("the judge wants each member named, unless it fails just after a message", () => {
   const told = { notices: [notice(20, "firing", ["a"])], calms: [calm(50)] };
-  const second = { ...FAILURE, node: "b" };
-  assertEquals(verdict({ ...told, failures: [FAILURE, second] }).length, 1);
-  assertEquals(verdict({ ...told, failures: [FAILURE, { ...second, joinsQuietly: true }] }), []);
+  const second = (more) => ({ ...told, failures: [FAILURE, { ...FAILURE, node: "b", ...more }] });
+  assertEquals(verdict(second({})).length, 1);
+  assertEquals(verdict(second({ fromMs: 30, joinsWithinMs: 10 })), []);
+  assertEquals(verdict(second({ fromMs: 31, joinsWithinMs: 10 })).length, 1);
 });
 
 Deno.test("the judge wants a recovery, unless the member is down or the alert flaps", () => {
@@ -62,12 +78,96 @@ Deno.test("the judge wants a recovery, unless the member is down or the alert fl
   ]);
 });
 
-Deno.test("the judge wants no recovery of an alert whose sender died as it sent it", () => {
-  const told = { failures: [{ ...FAILURE, untilMs: 30 }], calms: [calm(900)] };
+Deno.test("the judge wants the recovery of an alert whose sender died as it sent it", () => {
+  const failures = [{ ...FAILURE, untilMs: 30 }];
   const notices = [notice(20, "firing", ["a"], { sender: "b" })];
-  const diedAt = (fromMs) => [{ node: "b", kind: "down", fromMs, untilMs: 800 }];
-  assertEquals(verdict({ ...told, notices, outages: diedAt(25) }), []);
-  assertEquals(verdict({ ...told, notices, outages: diedAt(700) }).length, 1);
+  const outages = [{ node: "b", kind: "down", fromMs: 20, untilMs: 800 }];
+  assertEquals(verdict({ failures, notices, outages, calms: [calm(900)] }), [
+    "untold: ops was not told of the end of: check shop/up on a",
+  ]);
+});
+
+Deno.test("the judge applies a hold to its member alone", () => {
+  const failures = [{ ...FAILURE, untilMs: 30 }, { ...FAILURE, node: "b" }];
+  const told = { failures, notices: [notice(20, "firing", ["a"])], calms: [calm(50)] };
+  assertEquals(verdict({ ...told, holds: [hold("b", ["alerts"])] }), [
+    "untold: ops was not told of the end of: check shop/up on a",
+  ]);
+  assertEquals(
+    verdict({ ...told, holds: [hold("b", ["alerts"], { untilMs: 40 })] })[0],
+    "untold: ops has no open alert of: check shop/up on b",
+  );
+});
+
+Deno.test("the judge finds alerts and repairs under a hold that all have confirmed", () => {
+  const holds = [hold("a", ["alerts", "repairs"], { confirmed: { fromMs: 6, untilMs: 40 } })];
+  const late = { holds, notices: [notice(45, "firing", ["a"])] };
+  assertEquals(verdict({ ...late, failures: [FAILURE] }), []);
+  assertEquals(
+    verdict({ ...late, failures: [{ ...FAILURE, untilMs: 30 }], actions: [repair("a", 20, 30)] }),
+    [
+      "held: a ran the repair shop/up under a hold",
+      "held: a member told ops that check shop/up is firing, although a has failed only under a hold",
+    ],
+  );
+});
+
+Deno.test("the judge takes only a run that passes as proof, and a full disk as no excuse", () => {
+  const notices = [notice(20, "firing", ["a"]), notice(50, "resolved", [], { isEnded: false })];
+  const outages = [{ node: "a", kind: "full", fromMs: 0 }];
+  const passedAt = (passedMs) => [{ ...FAILURE, untilMs: 30, passedMs }];
+  assertEquals(verdict({ notices, outages, failures: passedAt(40) }), []);
+  assertEquals(verdict({ notices, outages, failures: passedAt(60) }), [
+    "untrue: a member told ops that check shop/up is resolved, which is not so on a",
+  ]);
+  assertEquals(verdict({ outages, failures: [FAILURE], calms: [calm(50)] }).length, 1);
+});
+
+Deno.test("the judge wants a removal to end an alert, and to say so", () => {
+  const removed = { failures: [FAILURE], holds: [hold("a", ["alerts", "results", "removes"])] };
+  const told = (...ends) => [notice(20, "firing", ["a"]), ...ends];
+  const end = (isEnded) => notice(40, "resolved", [], { isEnded });
+  const calms = [calm(50, {}, {}, [])];
+  assertEquals(verdict({ ...removed, calms, notices: told(end(true)) }), []);
+  assertEquals(verdict({ ...removed, calms, notices: told() }).length, 1);
+  assertEquals(verdict({ ...removed, calms, notices: told(end(false)) }), [
+    "untrue: a member told ops that check shop/up is resolved, as if the check had passed",
+  ]);
+});
+
+Deno.test("the judge accepts no old green from a crash loop, or behind lost packets", () => {
+  for (const kind of ["loop", "narrow"]) {
+    const truth = { failures: [FAILURE], outages: [{ node: "a", kind, fromMs: 5 }] };
+    assertEquals(verdict({ ...truth, calms: [calm(50, {})] }).length, 2);
+    const notices = [notice(20, "firing", ["a"], { kind: "member_overdue", about: "shop" })];
+    assertEquals(verdict({ ...truth, notices, calms: [calm(50, { state: "unknown" })] }), []);
+  }
+});
+
+Deno.test("the judge allows a sender to report only the members that it cannot reach", () => {
+  const down = (
+    sender,
+    node,
+  ) => [notice(20, "firing", [node], { kind: "member_failed", about: "", sender })];
+  const cut = (more) => [{ node: "a", kind: "cut", fromMs: 5, ...more }];
+  assertEquals(verdict({ outages: cut(), notices: down("b", "a") }), []);
+  assertEquals(verdict({ outages: cut(), notices: down("a", "b") }), ["1 partition"]);
+  assertEquals(verdict({ outages: cut({ untilMs: 15 }), notices: down("c", "b") }), ["1 rumour"]);
+  for (const [more, sender] of [[{}, "c"], [{ side: ["b"] }, "a"], [{ isIsolated: true }, "a"]]) {
+    assertEquals(verdict({ outages: cut(more), notices: down(sender, "b") }), [
+      `untrue: ${sender} told ops that member_failed is firing, which is not so on b`,
+    ]);
+  }
+});
+
+Deno.test("the judge allows duplicates only amid faults, and counts them", () => {
+  const notices = [notice(5, "resolved"), notice(20, "firing", ["a"]), notice(30, "firing", ["a"])];
+  const told = { failures: [FAILURE], notices };
+  assertEquals(verdict({ ...told, refusals: [{ fromMs: 0 }] }), ["1 duplicate", "1 unmatched_end"]);
+  assertEquals(
+    verdict(told)[1],
+    "twice: a member told ops that check shop/up is firing, which it knew",
+  );
 });
 
 Deno.test("the judge wants the recovery of one member only where each has its own alert", () => {
@@ -86,7 +186,7 @@ Deno.test("the judge finds an alert without a cause, and a false recovery", () =
   assertEquals(verdict({ failures: [FAILURE], notices }), [
     "untrue: a member told ops that check shop/up is firing, which is not so on b",
     "untrue: a member told ops that check shop/up is resolved, which is not so on a",
-    "untrue: a member told ops that member down is firing, which is not so on b",
+    "untrue: a member told ops that member_failed is firing, which is not so on b",
   ]);
 });
 
@@ -102,7 +202,10 @@ Deno.test("the judge finds daemons that do not come up or end, and forgotten mem
     "daemon: b ended by itself: 1",
     "daemon: a was started and has not come up",
   ]);
-  const members = [{ node: "a", fromMs: 0, untilMs: 9 }, { node: "b", fromMs: 0 }];
+  const members = [
+    { node: "a", fromMs: 0, untilMs: 9 },
+    ...["b", "c"].map((node) => ({ node, fromMs: 0 })),
+  ];
   assertEquals(verdict({ members, calms: [calm(50, { state: "down" }, { state: "unknown" })] }), [
     "status: the status on b lists a, which is forgotten",
     "status: the status on b shows b as unknown, not as current",

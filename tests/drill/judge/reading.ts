@@ -9,21 +9,26 @@ import type { Notice, StatusView } from "./evidence.ts";
 
 /** The alerts of a notification that a webhook or a command has got. */
 export function noticesOf({ receiver, sender, alerts }: Notification, atMs: number): Notice[] {
-  return alerts.map(({ kind, schedule, check, state, reasons }) => ({
+  return alerts.map(({ kind, schedule, check, node, state, ended, reasons }) => ({
     atMs,
     receiver,
     sender,
     kind,
     about: [schedule, check].filter(Boolean).join("/"),
-    state: state === "resolved" || state === "flapping" ? state : "firing",
-    nodes: state === "resolved" ? [] : reasons.flatMap(({ nodes }) => nodes.flatMap(expandRanges)),
+    state,
+    isEnded: ended !== undefined,
+    nodes: state === "resolved"
+      ? node ? [node] : []
+      : reasons.flatMap(({ nodes }) => nodes.flatMap(expandRanges)),
   }));
 }
 
 /** What the document of `gcheck status` says. */
-export function viewOf(viewer: string, { nodes }: StatusRecord): StatusView {
-  const members = nodes.map(({ node, standing, stale, results }) => ({
+export function viewOf(viewer: string, { nodes, schedules }: StatusRecord): StatusView {
+  const members = nodes.map(({ node, standing, stale, results, schedules, drain }) => ({
     node,
+    schedules,
+    drain,
     state: standing === "failed" || standing === "left"
       ? "down" as const
       : !stale && (standing === "ok" || standing === "failing")
@@ -32,5 +37,8 @@ export function viewOf(viewer: string, { nodes }: StatusRecord): StatusView {
     failing: results.filter(({ status }) => status !== "pass" && status !== "repaired")
       .map(({ schedule, check }) => `${schedule}/${check}`),
   }));
-  return { viewer, members };
+  const checks = schedules.flatMap(({ name, checks, staged_checks: staged = [] }) =>
+    [...checks, ...staged].map((check) => `${name}/${check.name}`)
+  );
+  return { viewer, checks: new Set(checks), members };
 }

@@ -1,68 +1,146 @@
 /**
- * Looks up the truth by the subjects of alerts.
+ * Looks up what was true of one member.
  * @module
  */
-import { MEMBER_DOWN, subjectOf } from "./beliefs.ts";
-import { type Episode, type Evidence, type Failure, holds } from "./evidence.ts";
+import { DOWN_KINDS, type Subject, subjectText } from "./beliefs.ts";
+import {
+  type Effect,
+  type Evidence,
+  type Failure,
+  type Hold,
+  type Outage,
+  overlaps,
+  type Span,
+} from "./evidence.ts";
 
-/** A problem that must be told. */
-export interface Problem extends Pick<Failure, "node" | "critical" | "joinsQuietly"> {
-  readonly subject: string;
+/** A flapping alert is resolved after 10 minutes without the problem. */
+export const FLAP_WINDOW_MS = 10 * 60_000;
+
+/** A subject on one member. */
+export interface Case extends Subject {
+  readonly node: string;
 }
 
-/** An index of the failures and outages so far. */
+/** An index of the evidence so far. */
 export class Truth {
   readonly #evidence: Evidence;
+  /** By `NODE SCHEDULE/CHECK`. */
   readonly #failures: Map<string, Failure[]>;
+  /** The subjects that a receiver was told to be flapping. Alertmanager is not told. */
+  readonly #flapping: Set<string>;
 
   constructor(evidence: Evidence) {
     this.#evidence = evidence;
-    this.#failures = Map.groupBy(evidence.failures, ({ check }) => checkSubject(check));
+    this.#failures = Map.groupBy(evidence.failures, ({ node, check }) => `${node} ${check}`);
+    const flapping = evidence.notices.filter(({ state }) => state === "flapping");
+    this.#flapping = new Set(flapping.map(subjectText));
   }
 
   /** The members that are not forgotten. */
   members(atMs: number): string[] {
-    return nodesOf(this.#evidence.members.filter((each) => holds(each, atMs)));
+    return this.#evidence.members.filter((each) => overlaps(each, atMs)).map(({ node }) => node);
   }
 
-  /** The members with any outage, whose present results the others may lack. */
-  absent(atMs: number): string[] {
-    return nodesOf(this.#evidence.outages.filter((each) => holds(each, atMs)));
+  /** The outages that keep a member's results from the others. A full disk does not. */
+  absences(node?: string): Outage[] {
+    return this.#evidence.outages.filter((each) =>
+      each.kind !== "full" && (node === undefined || each.node === node)
+    );
   }
 
-  /** The episodes that make an alert true. */
-  possible(subject: string): readonly Episode[] {
-    return subject === MEMBER_DOWN ? this.#evidence.outages : this.certain(subject);
+  /** Why the others may lack the present results of a member; undefined if they have them. */
+  absence(node: string, atMs: number): Outage["kind"] | undefined {
+    const kinds = this.absences(node).filter((each) => overlaps(each, atMs)).map((it) => it.kind);
+    return kinds.includes("down") ? "down" : kinds[0];
   }
 
-  /** The episodes that require an alert if they last. */
-  certain(subject: string): readonly Episode[] {
-    if (subject !== MEMBER_DOWN) return this.#failures.get(subject) ?? [];
-    return this.#evidence.outages.filter(({ kind }) => kind === "down");
+  /** The outages in which one member may not reach another; by default, in which any may not. */
+  separations(node: string, other?: string): Outage[] {
+    return this.#evidence.outages.filter(({ node: own, kind, side = [] }) =>
+      (kind === "cut" || kind === "narrow") && node !== other &&
+      (own === node
+        ? other === undefined || !side.includes(other)
+        : (other === undefined || own === other) && !side.includes(node))
+    );
   }
 
-  /** The members that are down, and the failures of those without an outage. */
-  problems(atMs: number): Problem[] {
-    const absent = this.absent(atMs);
-    const down = this.certain(MEMBER_DOWN).filter((each) => holds(each, atMs));
-    return [
-      ...down.map(({ node }) => ({ subject: MEMBER_DOWN, node, critical: true })),
-      ...this.#evidence.failures.filter((each) => holds(each, atMs) && !absent.includes(each.node))
-        .map((each) => ({ ...each, subject: checkSubject(each.check) })),
-    ];
+  /** The holds with an effect on a case. */
+  holds({ node, about }: Case, effect: Effect): Hold[] {
+    return this.#evidence.holds.filter((hold) =>
+      hold.node === node && hold.effects.includes(effect) &&
+      (hold.scope === "" || `${about}/`.startsWith(`${hold.scope}/`))
+    );
   }
-}
 
-/** The subject of the alert of `SCHEDULE/CHECK`. */
-export function checkSubject(check: string): string {
-  return subjectOf({ kind: "check", about: check });
-}
+  /** Whether a hold may have an effect on a case at any moment from `fromMs` to `untilMs`. */
+  mayBeHeld(item: Case, effect: Effect, fromMs: number, untilMs: number = fromMs): boolean {
+    return this.holds(item, effect).some((hold) => overlaps(hold, fromMs, untilMs));
+  }
 
-/** Whether the truth says when an alert must begin and end. */
-export function isDecidable(subject: string): boolean {
-  return subject === MEMBER_DOWN || subject.startsWith(checkSubject(""));
-}
+  /** Whether the cluster may lack the present state of a case. */
+  isUnknown(item: Case, atMs: number): boolean {
+    return this.absence(item.node, atMs) !== undefined || this.mayBeHeld(item, "results", atMs);
+  }
 
-function nodesOf(episodes: readonly Episode[]): string[] {
-  return episodes.map(({ node }) => node);
+  /** The last calm up to a time at which the cluster knew the state of a case. */
+  lastKnownMs(item: Case, atMs: number): number {
+    const { calms } = this.#evidence;
+    return calms.findLast((calm) => calm.atMs <= atMs && !this.isUnknown(item, calm.atMs))?.atMs ??
+      -Infinity;
+  }
+
+  /** The earliest time of which a notice may speak. */
+  earliestMs(item: Case, atMs: number): number {
+    const lagMs = this.#evidence.lagMs + (this.hasFlapped(item) ? FLAP_WINDOW_MS : 0);
+    return Math.min(this.lastKnownMs(item, atMs), atMs - lagMs);
+  }
+
+  /** Whether an alert has been flapping, so that its recovery may wait. */
+  hasFlapped(subject: Subject): boolean {
+    return this.#flapping.has(subjectText(subject));
+  }
+
+  /** The failures of one check on one member. */
+  failures({ node, about }: Case): readonly Failure[] {
+    return this.#failures.get(`${node} ${about}`) ?? [];
+  }
+
+  /** The times in which an alert is true. That of a check lasts until a run has passed. */
+  causes(item: Case): readonly Span[] {
+    const { kind, about, node } = item;
+    const { actions, failures, outages } = this.#evidence;
+    const unproven = ({ fromMs, untilMs = Infinity, passedMs = untilMs }: Failure) => ({
+      fromMs,
+      untilMs: passedMs,
+    });
+    if (DOWN_KINDS.includes(kind) || kind === "member_overdue") return this.absences(node);
+    if (kind === "member_drained") return this.holds(item, "drains");
+    // An arbiter without room cannot vote.
+    if (kind === "no_majority") return outages.filter((each) => each.node === node);
+    if (kind === "repair") {
+      const ran = actions.filter((each) => each.node === node && each.name === about);
+      // A daemon that is killed between the record of an action and its start reports it too.
+      const interrupted = outages.filter((each) =>
+        each.node === node &&
+        this.failures(item).some((it) => overlaps(it, each.fromMs, each.untilMs ?? Infinity))
+      );
+      return [...ran.map(({ startMs }) => startMs), ...interrupted.map(({ fromMs }) => fromMs)]
+        .map((fromMs) => ({ fromMs }));
+    }
+    if (about.includes("/")) return this.failures(item).map(unproven);
+    // A halt lasts until `schedule resume`.
+    return failures.filter(({ check }) => check.startsWith(`${about}/`))
+      .map(({ fromMs }) => ({ fromMs }));
+  }
+
+  /** The times in which the recovery of an alert is untrue, unless it is that of an earlier one. */
+  certain(item: Case): readonly Span[] {
+    if (item.kind === "check") return this.causes(item);
+    const kinds = DOWN_KINDS.includes(item.kind)
+      ? ["down"]
+      : item.kind === "member_overdue"
+      ? ["loop"]
+      : [];
+    return this.absences(item.node).filter(({ kind }) => kinds.includes(kind));
+  }
 }

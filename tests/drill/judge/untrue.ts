@@ -1,84 +1,166 @@
 /**
- * Finds the notifications that say what was not so.
+ * Finds the notifications that say what was not so, what a hold was to keep back, or nothing new.
  * @module
  */
-import { Beliefs, MEMBER_DOWN, subjectOf } from "./beliefs.ts";
-import { type Episode, type Evidence, holds, type Notice, type Violation } from "./evidence.ts";
-import { isDecidable, Truth } from "./truth.ts";
+import type { Allowance } from "./allowances.ts";
+import { Beliefs, DOWN_KINDS, subjectText } from "./beliefs.ts";
+import { type Evidence, type Notice, overlaps, type Span, type Violation } from "./evidence.ts";
+import { type Case, Truth } from "./truth.ts";
 
-/** A notice, and the earliest time of which it may speak. */
+/** How long a sender may believe that a member has failed, after it can be reached again. */
+const RUMOUR_MS = 30_000;
+/** The kinds of alerts that rest on which members the sender reaches. */
+const MEMBERSHIP_KINDS = [...DOWN_KINDS, "member_overdue", "no_majority"];
+
+/** A violation, or the use of an allowance. */
+export interface Finding extends Violation {
+  readonly allowance: Allowance | undefined;
+}
+
+/** A notice, and what its receiver believed before. */
 interface Claim {
   readonly notice: Notice;
-  readonly sinceMs: number;
+  readonly told: Beliefs;
   readonly evidence: Evidence;
   readonly truth: Truth;
 }
 
-/** The alerts without a cause, and the recoveries of what still fails. */
-export function untrueNotices(evidence: Evidence): Violation[] {
+/** What is wrong with a notice, as the end of a sentence. */
+type Flaw = Pick<Finding, "rule" | "text"> & Partial<Pick<Finding, "allowance">>;
+
+/** All that is wrong with the notices. */
+export function wrongNotices(evidence: Evidence): Finding[] {
   const truth = new Truth(evidence);
   const beliefs = new Map<string, Beliefs>();
   return evidence.notices.flatMap((notice) => {
     const { atMs, receiver, sender = "a member", state } = notice;
     const told = beliefs.get(receiver) ?? new Beliefs();
-    const calmMs = evidence.calms.findLast((calm) => calm.atMs < atMs)?.atMs ?? -Infinity;
-    const claim = { notice, sinceMs: Math.min(calmMs, atMs - evidence.lagMs), evidence, truth };
-    const wrong = state === "resolved"
-      ? stillFailing(told.endedBy(notice), claim)
-      : notice.nodes.filter((node) => !hasCause(node, claim));
+    const claim = { notice, told, evidence, truth };
+    const flaws = state === "resolved" ? flawsOfEnd(claim) : flawsOfAlert(claim);
     told.add(notice);
     beliefs.set(receiver, told);
-    if (wrong.length === 0) return [];
-    const text = `${sender} told ${receiver} that ${subjectOf(notice)} is ${state}, ` +
-      `which is not so on ${wrong.join(", ")}`;
-    return [{ rule: "untrue" as const, atMs, text }];
+    const head = `${sender} told ${receiver} that ${subjectText(notice)} is ${state}`;
+    return flaws.map(({ rule, text, allowance }) => (
+      { rule, atMs, text: `${head}, ${text}`, allowance }
+    ));
   });
 }
 
-function hasCause(node: string, { notice, sinceMs, evidence, truth }: Claim): boolean {
-  const { atMs, kind, about } = notice;
-  const subject = subjectOf(notice);
-  const isRecent = (episode: Episode) => holds(episode, sinceMs, atMs);
-  const outages = evidence.outages.filter(isRecent);
-  if (subject === MEMBER_DOWN) {
-    // A sender that is cut off sees the others as failed, and may pass that on when it returns.
-    return outages.some((each) => each.node === node || each.kind === "disturbed");
+function flawsOfAlert(claim: Claim): Flaw[] {
+  const { notice, told, truth } = claim;
+  const { nodes, state, kind } = notice;
+  const isNew = (node: string) => !told.get(notice)?.named.has(node);
+  const flaws = nodes.flatMap((node): Flaw[] => {
+    const item = { ...notice, node };
+    const causes = recent(truth.causes(item), item, notice.atMs, truth);
+    if (causes.length === 0) {
+      const allowance = MEMBERSHIP_KINDS.includes(kind) ? whyUnreached(node, claim) : undefined;
+      return [{ rule: "untrue", text: `which is not so on ${node}`, allowance }];
+    }
+    if (!isNew(node) || kind !== "check" || !wasHeld(item, causes, claim)) return [];
+    const allowance = isApart(node, claim) ? "partition" : undefined;
+    return [{ rule: "held", text: `although ${node} has failed only under a hold`, allowance }];
+  });
+  if (state !== "firing" || kind === "repair" || nodes.length === 0 || nodes.some(isNew)) {
+    return flaws;
   }
-  if (kind === "repair") {
-    return evidence.actions.some((each) =>
-      each.node === node && each.name === about && each.startMs <= atMs
-    ) || wasInterrupted(node, notice, evidence);
-  }
-  if (kind === "check") {
-    // The last known results of a member stay while it is away.
-    const fromMs = Math.min(
-      sinceMs,
-      ...outages.filter((each) => each.node === node).map((each) => each.fromMs - evidence.lagMs),
+  return [...flaws, repeated("duplicate", claim)];
+}
+
+/** The spans of which a notice at this time may speak. */
+function recent(spans: readonly Span[], item: Case, atMs: number, truth: Truth): Span[] {
+  const sinceMs = truth.earliestMs(item, atMs);
+  return spans.filter((each) => overlaps(each, sinceMs, atMs));
+}
+
+/** Whether each failure that a notice may mean lay within a hold that all members had confirmed. */
+function wasHeld(item: Case, causes: readonly Span[], { notice, truth }: Claim): boolean {
+  const confirmed = truth.holds(item, "alerts").flatMap(({ confirmed }) => confirmed ?? []);
+  return truth.failures(item).filter(({ fromMs }) => causes.some((it) => it.fromMs === fromMs))
+    .every(({ fromMs, untilMs = Infinity }) =>
+      confirmed.some((hold) =>
+        hold.fromMs <= fromMs && Math.min(untilMs, notice.atMs) <= (hold.untilMs ?? Infinity)
+      )
     );
-    return truth.certain(subject).some((each) => each.node === node && holds(each, fromMs, atMs));
-  }
-  const isOfSchedule = ({ check }: { check: string }) => `${check}/`.startsWith(`${about}/`);
-  return outages.length > 0 ||
-    kind !== "member_overdue" && evidence.failures.some((it) => isOfSchedule(it) && isRecent(it));
 }
 
-/** A daemon that is killed between the record of an action and its start reports it all the same. */
-function wasInterrupted(node: string, { about, atMs }: Notice, evidence: Evidence): boolean {
-  const outages = evidence.outages.filter((each) => each.node === node && each.fromMs <= atMs);
-  return evidence.failures.some((failure) =>
-    failure.node === node && failure.check === about &&
-    outages.some(({ fromMs }) => holds(failure, fromMs))
+/** Why a sender may have taken a healthy member for failed. */
+function whyUnreached(node: string, claim: Claim): Allowance | undefined {
+  const { notice: { atMs, sender }, evidence, truth } = claim;
+  const sinceMs = truth.earliestMs({ ...claim.notice, node }, atMs);
+  // A member that has lost all others and the receivers must see who is alive before it sends.
+  const own = truth.separations(node, sender).filter((each) => overlaps(each, sinceMs, atMs));
+  if (own.some((each) => !each.isIsolated)) return "partition";
+  const isDelayed = evidence.refusals.some((each) => overlaps(each, sinceMs, atMs));
+  const hasHealed = ({ untilMs = Infinity }: Span) =>
+    untilMs <= atMs && untilMs >= (isDelayed ? sinceMs : atMs) - RUMOUR_MS;
+  // A member with lost packets reaches some members at times, and so spreads its verdict all the time.
+  const isRumour = truth.separations(node).some((each) =>
+    each.node !== sender &&
+    (hasHealed(each) || each.kind === "narrow" && overlaps(each, sinceMs, atMs))
   );
+  return isRumour ? "rumour" : undefined;
 }
 
-/** A late recovery is true of an earlier episode, if that ended while the members had no problem. */
-function stillFailing(nodes: readonly string[], { notice, sinceMs, truth }: Claim): string[] {
-  const subject = subjectOf(notice);
-  if (!isDecidable(subject)) return [];
-  const ends = truth.possible(subject).map(({ untilMs = Infinity }) => untilMs)
-    .filter((endMs) => endMs >= sinceMs && endMs <= notice.atMs);
-  return truth.certain(subject)
-    .filter((each) => nodes.includes(each.node) && holds(each, notice.atMs))
-    .filter(({ fromMs }) => !ends.some((endMs) => endMs <= fromMs))
-    .map(({ node }) => node);
+/** Whether the sender of a notice was lately cut off from a member. */
+function isApart(node: string, { notice, truth }: Claim): boolean {
+  const separations = truth.separations(node, notice.sender);
+  return recent(separations, { ...notice, node }, notice.atMs, truth).length > 0;
+}
+
+/** Without a fault or a new sender, nothing is told twice. */
+function repeated(allowance: Allowance, { notice: { atMs }, evidence }: Claim): Flaw {
+  const { outages, refusals, sessions, lagMs, calms } = evidence;
+  const calmMs = calms.findLast((calm) => calm.atMs < atMs)?.atMs ?? -Infinity;
+  const starts = sessions.map(({ startMs }) => ({ fromMs: startMs, untilMs: startMs }));
+  const isAmidFaults = [...outages, ...refusals, ...starts]
+    .some((each) => overlaps(each, Math.min(calmMs, atMs - lagMs), atMs));
+  return { rule: "twice", text: "which it knew", allowance: isAmidFaults ? allowance : undefined };
+}
+
+/** An alert ends on a member only if the problem that was told is over there, or was removed. */
+function flawsOfEnd(claim: Claim): Flaw[] {
+  const { notice, told, truth } = claim;
+  const ended = told.endedBy(notice).map(([node, alert]) => ({
+    node,
+    alert,
+    how: howEnded(node, alert, claim),
+  }));
+  if (ended.length === 0) {
+    return [repeated(told.get(notice) ? "duplicate" : "unmatched_end", claim)];
+  }
+  const flaws = ended.filter(({ how }) => how.length === 0).map(({ node, alert }): Flaw => {
+    // Only another sender's alert can be unknown to this one.
+    const isUnaware = alert.sender !== notice.sender && alert.sender !== undefined &&
+      truth.separations(alert.sender, notice.sender).some((each) =>
+        overlaps(
+          each,
+          Math.max(alert.atMs, truth.earliestMs({ ...notice, node }, notice.atMs)) - RUMOUR_MS,
+          notice.atMs,
+        )
+      );
+    const text = `which is not so on ${node}`;
+    return { rule: "untrue", text, allowance: isUnaware ? "partition" : undefined };
+  });
+  if (notice.isExpired && notice.kind !== "repair") {
+    return [...flaws, { ...repeated("expiry", claim), rule: "untold", text: "by no sender" }];
+  }
+  if (flaws.length > 0 || notice.kind !== "check" || notice.isEnded === undefined) return flaws;
+  const how = notice.isEnded ? "removed" : "passed";
+  if (ended.some((each) => each.how.includes(how))) return [];
+  return [{ rule: "untrue", text: `as if the check had ${notice.isEnded ? "been " : ""}${how}` }];
+}
+
+/** The ways in which the problem of an alert may have ended on a member by the time of a recovery. */
+function howEnded(node: string, alert: Notice, claim: Claim): ("passed" | "removed")[] {
+  const { notice, evidence, truth } = claim;
+  const item = { ...notice, node };
+  const [sinceMs, atMs] = [truth.earliestMs(item, alert.atMs), notice.atMs];
+  const hasEnded = ({ untilMs = Infinity }: Span) => untilMs >= sinceMs && untilMs <= atMs;
+  const mayHaveBegun = MEMBERSHIP_KINDS.includes(notice.kind) ? truth.separations(node) : [];
+  const hasPassed = !truth.certain(item).some((each) => overlaps(each, atMs)) ||
+    [...truth.causes(item), ...mayHaveBegun].some(hasEnded);
+  const isRemoved = truth.mayBeHeld(item, "removes", sinceMs, atMs) ||
+    evidence.members.some((each) => each.node === node && hasEnded(each));
+  return [...hasPassed ? ["passed" as const] : [], ...isRemoved ? ["removed" as const] : []];
 }

@@ -20,14 +20,15 @@ interface PostedAlert {
 /** As in Alertmanager, an alert is its set of labels, and ends if it is not posted again. */
 export function alertmanager(lab: Lab): Feature {
   const active = new Map<string, { alert: PostedAlert; notice: Notice; endMs: number }>();
-  const end = (key: string, sender: string) => {
+  const end = (key: string, sender?: string) => {
     const { notice } = active.get(key)!;
     active.delete(key);
     const isSame = ({ kind, about, nodes }: Notice) =>
       kind === notice.kind && about === notice.about && `${nodes}` === `${notice.nodes}`;
     if (active.values().some((other) => isSame(other.notice))) return;
     const nodes = notice.nodes.length === 1 ? notice.nodes : [];
-    record(lab, [{ ...notice, atMs: Date.now(), sender, state: "resolved", nodes }]);
+    const isExpired = sender === undefined;
+    record(lab, [{ ...notice, atMs: Date.now(), sender, state: "resolved", nodes, isExpired }]);
   };
   const post = (alert: PostedAlert, sender = "a member") => {
     const key = JSON.stringify(Object.entries(alert.labels).sort());
@@ -47,7 +48,7 @@ export function alertmanager(lab: Lab): Feature {
         return new Response();
       });
       setInterval(() => {
-        for (const [key, { endMs }] of active) if (endMs <= Date.now()) end(key, "the timeout");
+        for (const [key, { endMs }] of active) if (endMs <= Date.now()) end(key);
       }, 1000);
     },
   };

@@ -20,6 +20,9 @@ const KINDS = [
   [/alerts to list|unlisted/, "overflow"],
 ] as const;
 
+/** The states that a label names after the severity. */
+const STATES = ["update", "reminder", "flapping"] as const;
+
 /** The server speaks the least of SMTP. */
 export function mail(lab: Lab): Feature {
   return {
@@ -73,14 +76,17 @@ function bodyOf(lines: readonly string[]): string {
 }
 
 /** Reads a line such as `[CRITICAL, UPDATE] shop/up fails on 2 members: host-a, host-b: …`. */
-function noticesIn(line: string, sender = "a member"): Notice[] {
+function noticesIn(line: string, sender: string | undefined): Notice[] {
   const [, label, name, rest] = /^\[([A-Z, ]+)\] (the cluster|\S+) (.*)/.exec(line) ?? [];
   if (label === undefined || name === undefined || rest === undefined) return [];
   const summary = rest.split(":")[0]!;
   const about = name === "the cluster" ? "" : name;
   const kind = KINDS.find(([words]) => words.test(summary))?.[1] ?? "check";
   const isOver = label === "RESOLVED" || label === "ENDED";
-  const state = isOver ? "resolved" : /FLAPPING/.test(label) ? "flapping" : "firing";
+  const state = isOver
+    ? "resolved"
+    : STATES.find((each) => label.endsWith(each.toUpperCase())) ?? "firing";
   const nodes = isOver ? [] : namesIn(rest);
-  return [{ atMs: Date.now(), receiver: "mail", sender, kind, about, state, nodes }];
+  const isEnded = label === "ENDED";
+  return [{ atMs: Date.now(), receiver: "mail", sender, kind, about, state, isEnded, nodes }];
 }

@@ -48,6 +48,8 @@ const SPARE = new SpareDatabases();
 export class MemoryDisk implements Disposable {
   /** Why a write fails; `undefined` lets it through. Absent if the disk works. */
   failure: ((write: DiskWrite) => string | undefined) | undefined;
+  /** Whether only the reserve has room: for the writes of a start, and for essential ones. */
+  isFull = false;
   /** How long it takes until commits are durable. What is not durable is lost if the process ends. */
   commitMs = 0;
   #database: SqliteStore | undefined;
@@ -77,7 +79,8 @@ export class MemoryDisk implements Disposable {
       },
       query: (sql, ...parameters) => database.query(sql, ...parameters),
       transaction: (body) => database.transaction(body),
-      commit: (writes) => {
+      commit: (asked, { essential } = {}) => {
+        const writes = asked.map((each) => this.isFull && !essential?.has(each) ? noRoom : each);
         if (this.commitMs === 0 && !writing) return database.commit(writes);
         const { promise, resolve } = Promise.withResolvers<
           readonly (StoreError | undefined)[]
@@ -125,4 +128,8 @@ export class MemoryDisk implements Disposable {
     if (this.#database !== undefined) SPARE.give(this.#database, this.#schema);
     this.#database = undefined;
   }
+}
+
+function noRoom(): never {
+  throw new StoreError("database or disk is full");
 }

@@ -38,6 +38,8 @@ export class WebServer {
   respond: (request: WebRequest) => { status: number; headers?: string[]; body?: string } = () => ({
     status: 200,
   });
+  /** Is called with the sender of each notification that it accepts, before the response. */
+  onNotified: (sender: string) => void = () => {};
   readonly #time: Schedule;
 
   constructor(time: Schedule) {
@@ -82,6 +84,7 @@ export class WebServer {
       this.requests.push(request);
       if (WEBHOOK.endsWith(request.path)) {
         this.notifications.push({ ...JSON.parse(request.body), atMs: request.atMs });
+        this.onNotified(from);
       }
     }
     return [`HTTP/1.1 ${status} -`, "connection: close", ...headers, "", body].join("\r\n");
