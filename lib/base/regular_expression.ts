@@ -94,6 +94,14 @@ function mustBeSmall(pattern: string, steps: number): void {
 const TOKEN =
   /\\Q(?<literal>.*?)(?:\\E|$)|\\[pPx]\{\^?\w*\}|\\[pP].|\\x..|\\[0-7]+|\\.|\(\?(?:P?<\w+>|[\w-]*[:)])|\[\^?\]?(?:\\.|\[:\^?\w+:\]|[^\\\]])*(?:\]|$)|\{(?<least>\d+)(?:,(?<most>\d*))?\}|./gsu;
 
+/** The tokens of an expression; `literal` is the text between `\Q` and `\E`. */
+export function tokensOf(pattern: string): { token: string; literal: string | undefined }[] {
+  return Array.from(
+    pattern.matchAll(TOKEN),
+    ({ 0: token, groups }) => ({ token, literal: groups?.literal }),
+  );
+}
+
 /**
  * About how many steps an expression compiles to, without compiling it: nested repetitions such as
  * `(a{1000}){9}` take a second to compile, and a batch may hold thousands of them.

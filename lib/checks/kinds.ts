@@ -42,7 +42,8 @@ export type Syntax =
   | "line patterns"
   | "path"
   | "wildcards"
-  | "path in a file";
+  | "path in a file"
+  | "header";
 
 /** A kind of value. */
 export interface Kind<T> {

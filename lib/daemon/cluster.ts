@@ -75,7 +75,8 @@ export function chooseState(
     case "refuse":
       throw new UsageError(
         `cluster-id is ${clusterId}, but with this key and label the state of this node is of ` +
-          `cluster ${from}: set cluster-id to that, or move the state directory away to start without it`,
+          `cluster ${from}: if the new id is right, move the state directory away to start without it; ` +
+          "if it is mistyped, set cluster-id to that of the state",
       );
   }
 }

@@ -13,6 +13,12 @@ const NESTING_MAX = 2;
 const TOKEN = /(?:'[^']*'|"(?:[^"\\]|\\.)*"|\\.|\{\{[^{}]*\}\}|[^\s;&|'"\\])+|\\\n|[;&|\n]/g;
 const USER_FLAG = /^(?:-[uU]|--(?:[a-z]+-)?(?:user|username|login))/;
 const PASSWORD_FLAG = /^--(?:[a-z]+-)?(?:pass|pwd?)$/;
+/** Programs, and the flag by which each takes a password. */
+const OWN_FLAGS: readonly (readonly [RegExp, string])[] = [
+  [/(?:^|\/)(?:redis|valkey|keydb)-(?:cli|benchmark)$/, "-a"],
+  [/(?:^|\/)ldap(?:search|whoami|compare|add|modify|delete)$/, "-w"],
+  [/(?:^|\/)(?:ipmitool|sqlcmd|mosquitto_[ps]ub)$/, "-P"],
+];
 /** The flags that take `user:password`. */
 const CREDENTIALS_FLAG = /^(?:-[uUa]|--(?:[a-z]+-)?(?:user|auth|authorization|credentials))$/;
 const CREDENTIALS = /^(['"]?)([\w.@-]+):(.+)\1$/s;
@@ -65,12 +71,15 @@ function ofProgram(words: readonly string[], replace: Replace): string[] {
   const isOther = OTHER_MEANING.test(words[0]!);
   const takesPassword = /(?:^|\/)sshpass$/.test(words[0]!) ||
     (!isOther && words.some((word) => USER_FLAG.test(word)));
+  const ownFlag = OWN_FLAGS.find(([program]) => words.some((word) => program.test(word)))?.[1];
   const hidden = (text: string) => NO_PASSWORD.test(text) ? text : replace(text);
   return words.map((word, index) => {
     const [, own, ownValue] = /^(--[\w-]+)=(.+)$/s.exec(word) ?? [];
     const [flag, value] = own ? [own, ownValue!] : [words[index - 1] ?? "", word];
     const head = own ? `${own}=` : "";
-    if (PASSWORD_FLAG.test(flag) || (flag === "-p" && takesPassword)) return head + hidden(value);
+    const isPassword = PASSWORD_FLAG.test(flag) || flag === ownFlag ||
+      (flag === "-p" && takesPassword);
+    if (isPassword) return head + hidden(value);
     const [, before, password, after] = DATA_SOURCE.exec(value) ?? [];
     if (password !== undefined) return head + before + hidden(password) + after;
     const [, quote, user, second] = CREDENTIALS.exec(value) ?? [];

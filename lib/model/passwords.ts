@@ -23,6 +23,17 @@ type Replace = (text: string, isPassword: boolean) => string;
 const PASSWORD = "(?:pass(?:word|wd|phrase)|_pass|_pwd|secret|token|(?:api|access|secret)[_-]?key)";
 const PASSWORD_NAME = new RegExp(`(?:${PASSWORD}|[_-]key|auth|authorization|^cookie)$`, "i");
 const PASSWORD_FLAG = new RegExp(`^--?[\\w-]*${PASSWORD}$`, "i");
+/** The flags of curl, wget and `check_http` for a header. */
+const HEADER_FLAG = String.raw`(?:-[a-z]{0,9}H|-k|--(?:proxy-)?header)`;
+/** The start of a header with a password. Authorization has a form of its own, which keeps the scheme. */
+const HEADER = String.raw`(?:[\w-]{0,40}(?:${PASSWORD}|[_-]key|auth)|cookie): *`;
+/** Such a header in quotes: what comes before the value, the quote, and a value that is no expansion. */
+const QUOTED_HEADER = new RegExp(
+  String.raw`(\s${HEADER_FLAG}[ =]*(\\?['"])${HEADER})(?!\s|(?:[\w-]+[= ])?[$\x60])((?:(?!\2).)+)`,
+  "gi",
+);
+/** A flag, a blank or `=`, and such a header, where no shell reads them. */
+const HEADER_ARGUMENT = new RegExp(`^${HEADER_FLAG}[ =]?${HEADER}(\\S.*)$`, "i");
 /** A word of the shell that is no flag, path or expansion. */
 const WORD = String.raw`(?![-/(]|"?[$\x60])` +
   String.raw`((?:'[^']*'|\\')+|"(?:[^"\\]|\\.)*"|(?:\\.|[^\s;&|'"\\])+)`;
@@ -31,6 +42,8 @@ const IN_COMMAND = [
   String.raw`\bauthorization: *(?:[a-z]+ +|(?![a-z]+ ))|${PASSWORD}(?:=|" *: *)`,
   String.raw`--[\w-]{0,40}${PASSWORD} +`,
   String.raw`\bcurl [^\n;|]{0,200}?(?:-u|--user) *['"]?\w+:`,
+  String.raw`\bcurl [^\n;|]{0,200}?(?:-b|--cookie) +(?=['"]?[\w-]+=[^$\x60])`,
+  String.raw`\s${HEADER_FLAG}[ =]*${HEADER}|\bREDISCLI_AUTH=`,
 ].map((before) => new RegExp(`(${before})${WORD}`, "gi"))
   .concat(new RegExp(String.raw`(\b(?:mysql|mariadb)\w* (?:[^\n;|]{0,200}? )?-p)${WORD}`, "g"));
 const URL_PASSWORD = /(:\/\/[^\s/:@]{0,200}:)([^\s/]{1,2000})(?=@)/g;
@@ -43,6 +56,9 @@ const REFERENCE = /\{\{(?:secrets|env)\.[^\s}|]+(?: *\| *(?:json|url))?(?:\}\}|$
 const COMMANDS = ["command", "script", "action", "validate", "request_body"];
 /** The fields that `secret: true` hides. */
 const SECRET_FIELDS = ["command", "script", "stdout", "stderr", "content", "values"];
+
+const IN_NAME = "has a password in its name, which is never hidden: every role, notifications " +
+  "and metrics show it; rename the check, and with for name it by a part of the item, as in {{item.name}}";
 
 /** The check as it is shown to people. It cannot run. */
 export function hiddenCheck(check: Check): Check {
@@ -71,16 +87,28 @@ export function privateValues(check: Check): PrivateValue[] {
   return found;
 }
 
-/** A warning for each check with a password that would travel, with its first such field. */
+/** Warnings of a password that would travel: in the name of a check, and in its first such field. */
 export function passwordWarnings(
   checks: readonly Check[],
-): { check: string; field: string; message: string }[] {
+): { check: string; field?: string; message: string }[] {
   const message = "has a password, which every member would get and store; put it into a file " +
     "in the secrets-dir of the nodes, and write {{secrets.NAME}}";
   return checks.flatMap((check) => {
-    const field = privateValues(check).find(({ isPassword }) => isPassword)?.field;
-    return field === undefined ? [] : { check: check.name, field, message };
+    const passwords = privateValues(check).filter(({ isPassword }) => isPassword);
+    const name = hiddenName(check.name, passwords);
+    return [
+      ...name === check.name ? [] : [{ check: name, message: IN_NAME }],
+      ...passwords.slice(0, 1).map(({ field }) => ({ check: name, field, message })),
+    ];
   });
+}
+
+/** A name without the passwords of its URLs and of its check. A short one may equal a part by chance. */
+function hiddenName(name: string, passwords: readonly PrivateValue[]): string {
+  return passwords.filter(({ text }) => text.length >= 4).reduce(
+    (hidden, { text }) => hidden.replaceAll(text, HIDDEN),
+    inUrls(name, unlessReference((text, isPassword) => isPassword ? HIDDEN : text)),
+  );
 }
 
 /** A shell command without the passwords and queries that it can be seen to have. */
@@ -137,6 +165,12 @@ function mapField(field: string, value: FieldValue, replace: Replace, key = ""):
   if (isPassword && (field === "request_headers" || field === "command")) {
     return replace(value, true);
   }
+  if (field === "command" && key !== "") {
+    const password = (HEADER_ARGUMENT.exec(value) ?? HEADER_ARGUMENT.exec(`${key} ${value}`))?.[1];
+    if (password !== undefined && value.endsWith(password)) {
+      return value.slice(0, -password.length) + replace(password, true);
+    }
+  }
   if (field === "url" || field === "proxy") {
     // A whole field may have blanks and quotes.
     return value.replace(
@@ -150,7 +184,8 @@ function mapField(field: string, value: FieldValue, replace: Replace, key = ""):
 function inCommand(command: string, replace: Replace): string {
   const named = IN_COMMAND.reduce(
     (text, form) => text.replace(form, (_, before, word) => before + replace(word, true)),
-    inUrls(command, replace),
+    inUrls(command, replace)
+      .replace(QUOTED_HEADER, (_, before, _quote, value) => before + replace(value, true)),
   );
   return inShellArguments(named, (password) => replace(password, true));
 }

@@ -23,6 +23,11 @@ Deno.test("the passwords of commands are hidden", () => {
       "journalctl -u web -p err; sudo -u app mkdir -p data; systemctl --user show -p Id; chown a:b c",
       "docker run -u app:staff -p 127.0.0.1:80:80 web:1@sha256:ab; x -a host:80 mailto:a@b",
       'x -u me -p {{secrets.a}} -d \'{"token": "{{secrets.a | json}}"}\'',
+      "curl -H 'X-Api-Key: «pw»' -sH\"PRIVATE-TOKEN:«pw»\" --header='Cookie: «a=b; c=\"d\"»' -H X-Auth:«pw»",
+      'sh -c "curl -H \\"X-Vault-Token: «pw»\\""; curl http://h/ -b «a=pw» --cookie jar',
+      `curl -H "X-Api-Key: $K" -H "Cookie: s=$S" -H 'X-Token: {{secrets.a}}' -H 'X-Key: '"$K"`,
+      "curl -H 'Accept: text/plain'; grep 'token: none' f; ls -a dir",
+      "redis-cli -h db -a «pw» ping; REDISCLI_AUTH=«pw» redis-cli; ldapsearch -x -w «pw»",
       "grep PermitEmptyPasswords=no; mysql --port 1 -p",
     ]
   ) {
@@ -54,6 +59,9 @@ Deno.test("private fields are hidden, and only passwords are warned of", () => {
     [{ environment: { DB: "pg://a:b@h" } }, { environment: { DB: H } }, true],
     [{ command: ["x", "--password", "a"] }, { command: ["x", "--password", H] }, true],
     [{ command: ["x", "-u", "me", "-p", "a"] }, { command: ["x", "-u", "me", "-p", H] }, true],
+    [{ command: ["x", "-H", "Cookie: a; b"] }, { command: ["x", "-H", `Cookie: ${H}`] }, true],
+    [{ command: ["x", "--header=X-Key: a b"] }, { command: ["x", `--header=X-Key: ${H}`] }, true],
+    [{ command: ["redis-cli", "-a", "b"] }, { command: ["redis-cli", "-a", H] }, true],
     [{ command: ["x", "-u", "me", "-p", 80] }, { command: ["x", "-u", "me", "-p", 80] }, false],
     [{ command: "a", secret: true, stdin: "b" }, { command: H, secret: true, stdin: H }, false],
     [{ command: "a --token=b", secret: true }, { command: H, secret: true }, true],
@@ -62,4 +70,23 @@ Deno.test("private fields are hidden, and only passwords are warned of", () => {
     assertEquals(hiddenCheck(check(fields)).fields, hidden);
     assertEquals(passwordWarnings([check(fields)]).length > 0, isWarned, JSON.stringify(fields));
   }
+});
+
+Deno.test("a password in the name of a check has a warning of its own, which does not repeat it", () => {
+  const warned = (name: string, fields: Check["fields"]) =>
+    passwordWarnings([{ ...check(fields), name }])
+      .map(({ check, field, message }) => `${check}: ${field ?? message.split(",")[0]}`);
+  const url = "http://u:pw@h/";
+  assertEquals(warned(`login ${url}`, { url }), [
+    "login http://u:(hidden)@h/: has a password in its name",
+    "login http://u:(hidden)@h/: url",
+  ]);
+  assertEquals(warned("a http://h/?token=b", {}), [
+    "a http://h/?token=(hidden): has a password in its name",
+  ]);
+  assertEquals(warned("a hunter2", { password: "hunter2" }), [
+    "a (hidden): has a password in its name",
+    "a (hidden): password",
+  ]);
+  assertEquals(warned("a http://h/?page=2", { password: "a" }), ["a http://h/?page=2: password"]);
 });

@@ -1,7 +1,7 @@
 /**
  * Replaces known values in texts and streams by placeholders. It finds a value as it is, quoted for
- * the shell or for JSON, percent-encoded, escaped for HTML, in another case, in base64, line by line,
- * and cut off at its end. All texts in this file are bytes, as strings in Latin-1.
+ * the shell or for JSON, percent-encoded, escaped for HTML, in another case, in base64 on one line
+ * or several, line by line, and cut off at its end. All texts in this file are bytes, as strings in Latin-1.
  * @module
  */
 import { Buffer } from "node:buffer";
@@ -19,6 +19,10 @@ const ENTITIES: Readonly<Record<string, readonly string[]>> = {
   " ": ["+"],
   "\n": ["\r\n"],
 };
+/** What stands where base64 was wrapped: also in LDIF, in JSON, and after the shell joined the lines. */
+const WRAPS = ["\n", "\r\n", "\n ", "\\n", "\\r\\n", " "];
+/** The end of a line that is no wrapped base64. */
+const ORDINARY_LINE_END = /(?<![A-Za-z0-9+/]{16}\r?)\n$/;
 
 /** For each character of a text, all its spellings. */
 type Pattern = readonly (readonly string[])[];
@@ -30,30 +34,51 @@ interface Match {
   readonly placeholder: string;
 }
 
+/** What is known of a text to redact. */
+interface Circumstances {
+  /** Whether it may end in the middle of a value. */
+  readonly isCut?: boolean;
+  /** Gives what everybody may read, and the text may quote. */
+  readonly openText?: () => string;
+}
+
 /** A value to replace. */
 export class Redacted {
   readonly #placeholder: string;
   readonly #leastLength: number;
+  readonly #isUnrelated: boolean;
+  /** The patterns that are not base64. */
+  readonly #plain: readonly Pattern[];
   readonly #patterns: readonly Pattern[];
   /** Finds the first characters of the patterns: most texts need no more than this. */
   readonly #starts: RegExp;
 
-  /** A part of the value is replaced only if it has `leastLength` characters. */
-  constructor(value: string, placeholder: string, leastLength: number) {
+  /**
+   * A part of the value is replaced only if it has `leastLength` characters. The beginning of a value
+   * that `isUnrelated` to the text is not replaced if the open text has it too.
+   */
+  constructor(
+    value: string,
+    placeholder: string,
+    leastLength: number,
+    { isUnrelated = false } = {},
+  ) {
+    this.#isUnrelated = isUnrelated;
     this.#placeholder = bytesOf(placeholder);
     this.#leastLength = leastLength;
-    const parts = [...value.split("\n").map((line) => line.trim()), ...base64Forms(value)];
-    const texts = new Set([value, ...parts.filter(({ length }) => length >= leastLength)]);
+    const isLong = ({ length }: string) => length >= leastLength;
+    const texts = new Set([value, ...value.split("\n").map((line) => line.trim()).filter(isLong)]);
     texts.delete("");
-    this.#patterns = Array.from(texts, (text) => Array.from(text, spellingsOf));
+    this.#plain = Array.from(texts, (text) => Array.from(text, spellingsOf));
+    this.#patterns = [...this.#plain, ...base64Forms(value).filter(isLong).map(wrappedPattern)];
     const starts = this.#patterns.map((pattern) =>
       pattern.slice(0, leastLength).map((each) => `(?:${each.map(literal).join("|")})`).join("")
     );
     this.#starts = new RegExp(starts.join("|") || "(?!)", "g");
   }
 
-  /** Where the value stands. With `isCut`, the text may end in the middle of it. */
-  matches(text: string, isCut: boolean): Match[] {
+  /** Where the value stands. */
+  matches(text: string, { isCut = false, openText }: Circumstances = {}): Match[] {
     const matches: Match[] = [];
     this.#starts.lastIndex = 0;
     for (let found; (found = this.#starts.exec(text)) !== null;) {
@@ -61,7 +86,8 @@ export class Redacted {
       let end = start;
       for (const pattern of this.#patterns) {
         const { whole, cut, length } = walk(pattern, text, start);
-        const counts = length >= this.#leastLength && (isCut || cut < text.length);
+        const counts = length >= this.#leastLength && (isCut || cut < text.length) &&
+          !(openText && this.#isOpenText(text.slice(start, cut), openText));
         end = Math.max(end, whole, counts ? cut : 0);
       }
       if (end > start) matches.push({ start, end, placeholder: this.#placeholder });
@@ -71,10 +97,18 @@ export class Redacted {
     return matches;
   }
 
+  /** Whether a beginning of the value is also that of something else, in the open text. */
+  #isOpenText(beginning: string, openText: () => string): boolean {
+    if (!this.#isUnrelated) return false;
+    const open = bytesOf(openText());
+    return open.includes(beginning) && this.matches(open).length === 0;
+  }
+
   /** The first place from which the rest of the text may be the beginning of the value. */
-  openFrom(text: string): number {
+  openFrom(text: string, { mayBeBase64 }: { readonly mayBeBase64: boolean }): number {
+    const patterns = mayBeBase64 ? this.#patterns : this.#plain;
     const isOpen = (start: number) =>
-      this.#patterns.some((pattern) => walk(pattern, text, start).cut === text.length);
+      patterns.some((pattern) => walk(pattern, text, start).cut === text.length);
     const tail = Math.max(0, text.length - this.#leastLength * SPELLING_MAX_BYTES);
     this.#starts.lastIndex = 0;
     for (let found; (found = this.#starts.exec(text)) !== null && found.index < tail;) {
@@ -88,10 +122,14 @@ export class Redacted {
 }
 
 /** A text with placeholders for the values; of two at one place the first counts. */
-export function redact(text: string, values: readonly Redacted[], { isCut = false } = {}): string {
+export function redact(
+  text: string,
+  values: readonly Redacted[],
+  circumstances: Circumstances = {},
+): string {
   if (values.length === 0) return text;
   const bytes = bytesOf(text);
-  const matches = merged(matchesOf(bytes, values, isCut));
+  const matches = merged(matchesOf(bytes, values, circumstances));
   return matches.length === 0 ? text : Buffer.from(replaced(bytes, matches), "latin1").toString();
 }
 
@@ -100,6 +138,8 @@ export class RedactedStream {
   readonly #values: readonly Redacted[];
   readonly #write: (chunk: Uint8Array) => void;
   #held = "";
+  /** The last bytes that it took. */
+  #last = "";
   /** How much of it is part of a value whose placeholder was passed on. */
   #coveredBytes = 0;
 
@@ -111,8 +151,13 @@ export class RedactedStream {
   /** Takes the next bytes. */
   write(chunk: Uint8Array): void {
     if (this.#values.length === 0) return this.#write(chunk);
-    const text = this.#held + Buffer.from(chunk).toString("latin1");
-    this.#pass(text, Math.min(...this.#values.map((value) => value.openFrom(text))), false);
+    const taken = Buffer.from(chunk).toString("latin1");
+    const text = this.#held + taken;
+    this.#last = (this.#last + taken).slice(-32);
+    // Many lines end with the first letter of some base64, and whoever follows them should not wait.
+    const mayBeBase64 = !ORDINARY_LINE_END.test(this.#last);
+    const places = this.#values.map((value) => value.openFrom(text, { mayBeBase64 }));
+    this.#pass(text, Math.min(...places), false);
   }
 
   /** Passes on what it holds back. The writer may have been killed in the middle of a value. */
@@ -122,7 +167,7 @@ export class RedactedStream {
 
   #pass(text: string, upTo: number, isCut: boolean): void {
     const covered = { start: 0, end: this.#coveredBytes, placeholder: "" };
-    const found = matchesOf(text, this.#values, isCut).filter(({ start }) => start < upTo);
+    const found = matchesOf(text, this.#values, { isCut }).filter(({ start }) => start < upTo);
     const matches = merged([covered, ...found]);
     const passed = replaced(text.slice(0, upTo), matches);
     this.#held = text.slice(upTo);
@@ -132,8 +177,12 @@ export class RedactedStream {
 }
 
 /** The matches in their order; of two at one place the longer is first. */
-function matchesOf(text: string, values: readonly Redacted[], isCut: boolean): Match[] {
-  return values.flatMap((value) => value.matches(text, isCut))
+function matchesOf(
+  text: string,
+  values: readonly Redacted[],
+  circumstances: Circumstances,
+): Match[] {
+  return values.flatMap((value) => value.matches(text, circumstances))
     .sort((a, b) => a.start - b.start || b.end - a.end);
 }
 
@@ -206,6 +255,20 @@ function spellingsOf(character: string): readonly string[] {
   }
   SPELLINGS.set(character, [...new Set(spellings.map(bytesOf))]);
   return SPELLINGS.get(character)!;
+}
+
+const WRAPPED_SPELLINGS = new Map<string, readonly string[]>();
+
+/** The pattern of base64 that may be wrapped after any character. */
+function wrappedPattern(base64: string): Pattern {
+  return Array.from(base64, (character, index) => {
+    const own = spellingsOf(character);
+    if (index === 0) return own;
+    const spellings = WRAPPED_SPELLINGS.get(character) ??
+      ["", ...WRAPS].flatMap((wrap) => own.map((spelling) => wrap + spelling));
+    WRAPPED_SPELLINGS.set(character, spellings);
+    return spellings;
+  });
 }
 
 /** The characters of base64 that the value alone decides, at each offset in a longer text. */

@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { concat } from "@std/bytes";
 import { quote } from "../../base/quote.ts";
 import { quoteWord } from "../command_line.ts";
@@ -40,4 +40,34 @@ Deno.test("a stream that repeats a value without end is not held back", () => {
   const stream = new RedactedStream([new Redacted("aaaaaa", "[x]", 4)], write);
   for (let count = 0; count < 100; count++) stream.write(new TextEncoder().encode("aaa"));
   assertEquals(passed, "[x]");
+});
+
+/** What a stream of `value` has passed on after each chunk, joined by `|`. */
+function streamed(value: string, chunks: Iterable<string>): string {
+  let passed = "";
+  const write = (chunk: Uint8Array) => passed += new TextDecoder().decode(chunk);
+  const stream = new RedactedStream([new Redacted(value, "[x]", 8)], write);
+  for (const chunk of chunks) {
+    stream.write(new TextEncoder().encode(chunk));
+    passed += "|";
+  }
+  return passed;
+}
+
+Deno.test("a value is found in base64 wherever its lines are wrapped", () => {
+  for (const value of ["hunter2-x", "0123456789abcdef".repeat(4)]) {
+    for (const [width, end] of [[76, "\n"], [64, "\r\n"], [76, " "], [60, "\\n"]]) {
+      for (let before = 36; before < 57; before++) {
+        const text = btoa("\0".repeat(before) + value)
+          .replace(new RegExp(`.{${width}}`, "g"), `$&${end}`) + ".";
+        const redacted = redact(text, [new Redacted(value, "[x]", 8)]);
+        assertMatch(redacted.replaceAll(end, ""), /^A+.?\[x\].?=*\.$/);
+        if (before % 7 === 0) assertEquals(streamed(value, text).replaceAll("|", ""), redacted);
+      }
+    }
+  }
+});
+
+Deno.test("a stream does not hold back an ordinary line that ends as the base64 begins", () => {
+  assertEquals(streamed("hunter2-x", ["step a\n", "step b\n"]), "step a\n|step b\n|");
 });

@@ -10,14 +10,17 @@ import { truncateUtf8, utf8Length } from "../../base/utf8.ts";
 import {
   type ActionResult,
   type Check,
+  type FieldValue,
   isSuccess,
   namesOf,
   type Outcome,
   type Probed,
 } from "../../model/check.ts";
-import { HIDDEN, hiddenUrls, privateValues } from "../../model/passwords.ts";
+import { HIDDEN, hiddenUrls, privateValues, withheldCheck } from "../../model/passwords.ts";
 import type { ReadSecrets, SecretFiles } from "../../runtime/host.ts";
+import { expressionIn } from "../content/line_patterns.ts";
 import { fillChecks } from "../variables/node.ts";
+import { grouped } from "../variables/secret_text.ts";
 import { redact, Redacted, RedactedStream } from "./redactor.ts";
 
 /** A password, or a part of a secret that its check names, is redacted from this length. */
@@ -77,7 +80,9 @@ export class SecretValues {
     for (const [name, value] of files.files) {
       if (typeof value !== "string" || next.#redacted.get(name)?.value === value) continue;
       const searched = value.length < OTHER_LEAST_LENGTH ? "" : value;
-      const redacted = new Redacted(searched, placeholderOf(name), OTHER_LEAST_LENGTH);
+      const redacted = new Redacted(searched, placeholderOf(name), OTHER_LEAST_LENGTH, {
+        isUnrelated: true,
+      });
       next.#redacted.set(name, { value, redacted });
     }
     return next;
@@ -129,12 +134,19 @@ export class SecretValues {
       (_, index) => JSON.stringify(placeholderOf(names[index]!)).slice(1, -1),
     );
     const shown = { ...worded, ...JSON.parse(written) };
+    const hasGroups = written.includes(grouped("").slice(0, -1));
     const named = [...secrets].flatMap(([name, value]) =>
-      [value, ...urlForms(value)].map((text) =>
+      [value, ...urlForms(value), ...hasGroups ? [grouped(value)] : []].map((text) =>
         new Redacted(text, placeholderOf(name), NAMED_LEAST_LENGTH)
       )
     );
-    return new Revealed({ check: shown, real, redacted: [...named, ...redacted], note });
+    const patterns = rewrittenPatterns(probedValues(real), probedValues(shown));
+    return new Revealed({
+      check: shown,
+      real,
+      redacted: [...patterns, ...named, ...redacted],
+      note,
+    });
   }
 }
 
@@ -169,7 +181,10 @@ export class Revealed {
   reason(reason: string): string {
     const short = truncateUtf8(reason, REASON_MAX_BYTES).text;
     const isCut = utf8Length(short) > REASON_MAX_BYTES - 4;
-    return truncateUtf8(hiddenUrls(redact(short, this.#all(), { isCut })), REASON_MAX_BYTES).text;
+    let open: string | undefined;
+    const openText = () => open ??= JSON.stringify(probedValues(withheldCheck(this.check)));
+    const redacted = redact(short, this.#all(), { isCut, openText });
+    return truncateUtf8(hiddenUrls(redacted), REASON_MAX_BYTES).text;
   }
 
   /** An outcome with such a reason. */
@@ -222,6 +237,26 @@ function isPadded(value: string | HostError | undefined): boolean {
 
 function placeholderOf(name: string): string {
   return `{{secrets.${name}}}`;
+}
+
+/** The fields of a check and of its `only_if`. */
+function probedValues({ fields, onlyIf }: Check): FieldValue {
+  return [fields, onlyIf?.type === "check" ? onlyIf.check.fields : null];
+}
+
+/** The patterns that became expressions for the first character of a secret, which that would betray. */
+function rewrittenPatterns(real: FieldValue, shown: FieldValue | undefined): Redacted[] {
+  if (!real || !shown || typeof real !== "object" || typeof shown !== "object") return [];
+  const others = new Map<string, FieldValue>(Object.entries(shown));
+  return Object.entries(real).flatMap(([key, each]) => {
+    const other = others.get(key);
+    if (typeof each !== "string" || typeof other !== "string") {
+      return rewrittenPatterns(each, other);
+    }
+    const isRewritten = Array.isArray(real) && expressionIn(each) !== undefined &&
+      expressionIn(other) === undefined;
+    return isRewritten ? [new Redacted(each, other, NAMED_LEAST_LENGTH)] : [];
+  });
 }
 
 /** What a reason shows of a secret that is a URL. */

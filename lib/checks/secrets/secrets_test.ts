@@ -155,3 +155,82 @@ Deno.test("a check does not wait for a secret that only another check of its run
   void bench.run(filled, { onResult: decided.resolve });
   assertEquals((await decided.promise).check, "/");
 });
+
+Deno.test("a secret is one whole text at every place of an expression", async () => {
+  const cases = [
+    ["a.b-c!word", `\\Q${S}\\E`, "a.b-c!word", "axb-c!word"],
+    ["a\\E.c", `^\\Q.${S}.`, ".a\\E.c.", ".ax."],
+    ["abcd", `^${S}?$`, "abcd", "abc"],
+    ["abcd", `^\\Q${S}\\E{2}$`, "abcdabcd", "abcdd"],
+    ["2", `^a{${S}}$`, "a{2}", "aa"],
+    ["abcd", `^[[:alpha:]\\]]\\[${S}]\\\\${S}`, "x[abcd]\\abcd", "xa"],
+  ];
+  for (const [secret, regex, found, other] of cases) {
+    for (
+      const [type, fields] of [
+        ["file_contains", { regex }],
+        ["file_exists", { content: [`/${regex}/i`] }],
+        ["file_exists", { content: { "match-regexp": regex } }],
+      ]
+    ) {
+      const statusOf = async (text) => (await outcomeWith(secret, text, type, fields)).status;
+      assertEquals([await statusOf(found), await statusOf(other)], ["pass", "fail"], regex);
+    }
+  }
+  for (const regex of [`[${S}]`, `[^]a-${S}]+`, `\\${S}`, `\\p${S}`]) {
+    const { status, reason } = await outcomeWith("Ldwx", "d", "file_contains", { regex });
+    assertEquals(status, "error", regex);
+    assertStringIncludes(reason, `has ${S} in a class of characters or in an escape`);
+  }
+});
+
+Deno.test("a reason shows a pattern as it was written, whatever the secret begins with", async () => {
+  for (const secret of ["plain", "!bang.*[x", "/^abc.*$/", "\\word", `!${"long".repeat(30)}`]) {
+    for (const pattern of [S, `${S}.x`, `/${S}/`, `/^${S}?x/`]) {
+      const { reason } = await outcomeWith(secret, "other", "file_exists", { content: [pattern] });
+      const cut = secret.length > 80 ? reason.replaceAll(/[^}]*…/g, "") : undefined;
+      if (cut === undefined) assertStringIncludes(reason, `not as in "${pattern}"`);
+      else assertStringIncludes(cut, `not as in "${pattern.split(S)[0]}${S}`);
+    }
+  }
+});
+
+Deno.test("a cut text of the check is not taken for a secret that the check does not name", () => {
+  const secret = "http://127.0.0.1:8080/hook/abcdefgh";
+  const values = new SecretValues({ directories: [], files: new Map() })
+    .after({ directories: [], files: new Map([["s", secret]]) });
+  const reasonOf = (command: string, reason: string) =>
+    values.reveal({ name: "a", type: "command", fields: { command } }, { acts: false })
+      .reason(reason);
+  const own = "curl http://127.0.0.1:8099/";
+  assertEquals(reasonOf(own, '"curl http://127.0.0.1:80…"'), '"curl http://127.0.0.1:80…"');
+  assertEquals(reasonOf(own, "http://127.0.0.1:8080/hook/abc…"), `${S}…`);
+  assertEquals(reasonOf(`curl ${secret}`, "http://127.0.0.1:8080/hook/abc…"), `${S}…`);
+});
+
+Deno.test("a secret does not lead out of the directory before it", async () => {
+  for (const [secret, path] of [["..", S], ["a/../..", S], [".", `.${S}`], [".", S]]) {
+    const { status, reason } = await outcomeWith(secret, "x", "file_exists", {
+      path: `/d/${path}/f`,
+    });
+    assertEquals(status, "error", secret);
+    assertStringIncludes(reason, `has ${S}, whose value would change the path before it`);
+  }
+  for (const [secret, path] of [["a..b", `/d/${S}`], ["/d/a..b", S]]) {
+    assertEquals(await outcomeWith(secret, "a..b", "file_exists", { path }), { status: "pass" });
+  }
+});
+
+Deno.test("a request is not sent if its header would lose blanks of a secret", () => {
+  const filled = (secret: string, header: string) => {
+    const fields = { request_headers: { "X-Token": header } };
+    const check = { name: "a", type: "http", fields, templates: ["request_headers"] };
+    const values = new SecretValues({ directories: [], files: new Map([["s", secret]]) });
+    const { check: { problem }, real } = values.reveal(fillChecks([check], {})[0], { acts: false });
+    return problem ?? real.fields.request_headers["X-Token"];
+  };
+  for (const [secret, header] of [[" ab", S], ["ab\t", S], ["ab ", `Bearer ${S}`]]) {
+    assertStringIncludes(filled(secret, header), `has ${S}, whose blanks a header would lose`);
+  }
+  assertEquals([filled("a b", S), filled(" a ", `"${S}"`)], ["a b", '" a "']);
+});

@@ -160,10 +160,12 @@ class Filler {
     if (Array.isArray(value)) {
       return value.map((each: FieldValue) => this.#value(each, mode, { ...place, key: "" }));
     }
+    const syntaxOf = (key: string) =>
+      place.syntax === "header" ? "header" : MATCHER_SYNTAX.get(key);
     return Object.fromEntries(
       Object.entries(value).map((
         [key, each],
-      ) => [key, this.#value(each, mode, { key, syntax: MATCHER_SYNTAX.get(key) })]),
+      ) => [key, this.#value(each, mode, { key, syntax: syntaxOf(key) })]),
     );
   }
 

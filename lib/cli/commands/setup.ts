@@ -101,7 +101,7 @@ async function makeClusterId(context: CommandContext): Promise<string | undefine
     `${
       printable(stateDirectory)
     } holds earlier state, so no cluster-id is written: the node keeps ` +
-      "its schedules unless it has left their cluster, and logs its id as cluster_identified",
+      'its schedules unless it has left their cluster, and logs its id with "this node knows its cluster"',
   );
   return undefined;
 }

@@ -52,6 +52,7 @@ const HEADER_VALUE: Kind<string> = {
 /** Headers of a request, by name. */
 export const HEADERS: Kind<Readonly<Record<string, string>>> = {
   ...mapOf(HEADER_VALUE),
+  syntax: "header",
   read(value) {
     const headers = mapOf(HEADER_VALUE).read(value);
     const wrong = Object.keys(headers).find((name) => !/^[!#$%&'*+.^_`|~0-9a-z-]+$/i.test(name));
