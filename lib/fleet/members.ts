@@ -4,6 +4,7 @@
  */
 import type { Peer } from "../batches/types.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { supports } from "../base/features.ts";
 import { rendezvous } from "../base/rendezvous.ts";
 import { isUp } from "../status/read_model.ts";
 
@@ -33,9 +34,9 @@ export interface FleetPeers {
   peer(name: string): FleetPeer | undefined;
 }
 
-/** Whether a member is up and of release 0.2.0, which alerts only of the checks that a summary details. */
+/** Whether a member is up, and alerts only of the checks that a summary has in detail. */
 export function readsOnlyDetails(peer: FleetPeer): boolean {
-  return isUp(peer) && peer.version?.startsWith("0.2.") === true;
+  return isUp(peer) && !supports(peer, "summary_outcomes");
 }
 
 /** This node, and the members that run any release of gossipcheck, except ephemeral ones that have left. */

@@ -1,9 +1,9 @@
 /**
  * The alerts of one node in one Alertmanager. As with replicas of Prometheus, every sender posts all
- * that fires, again and again, and Alertmanager merges them: there are no turns and no log. A new
- * sender asks Alertmanager what fires, and so keeps or ends what others have posted. What no sender
- * knows of ends by Alertmanager's `resolve_timeout`. What Alertmanager has not accepted yet is stored,
- * and is posted even if it is over by then.
+ * that fires, again and again, and Alertmanager merges them: there are no turns and no log. A sender
+ * asks Alertmanager what fires when it is new, and when members come or go. So it keeps or ends what
+ * others have posted. What Alertmanager has not accepted yet is stored, and is posted even if it is
+ * over by then.
  * @module
  */
 import type { ReceiverState } from "../status/receiver_model.ts";
@@ -59,6 +59,8 @@ export class AlertPoster implements Channel {
   #repostAtMs = 0;
   /** When to ask what fires; undefined if this node knows it, or is no sender. */
   #askAtMs: number | undefined;
+  /** The number of members that were not alive in the last observation. */
+  #absent = 0;
   #isSender = false;
   /** Until when a former sender ends what it has posted. */
   #leaveAtMs = 0;
@@ -135,6 +137,10 @@ export class AlertPoster implements Channel {
     const inputs = [observed, id, name, this.#isSender];
     if (inputs.every((each, index) => each === this.#inputs[index])) return;
     this.#inputs = inputs;
+    // A node that was cut off, or has gone down, may have posted what no other sender knows of.
+    const absent = observed.status.members.filter(({ state }) => state !== "alive").length;
+    if (this.#isSender && absent !== this.#absent) this.#askAtMs = clock.nowMs();
+    this.#absent = absent;
     const { wanted, over } = diffLabelSets(observed, this.#firing, { id, name });
     const before = this.#changes;
     this.#changes = new Map();

@@ -112,6 +112,20 @@ Deno.test("after a partition, the former senders end what only they have posted"
   await world.passUntil(() => world.firing().length === 0, 120_000, 5_000);
 });
 
+Deno.test("an alert that only a member which has died had posted is ended by the others", async () => {
+  using world = await started(3, 2);
+  const labels = { alertname: "gossipcheck_check", severity: "critical", schedule: "base" };
+  await world.after(30_000);
+  const { id } = world.daemons[0].daemon.cluster;
+  const alert = {
+    labels: { ...labels, check: "a", node: "n0", cluster_id: id },
+    atMs: world.nowMs,
+  };
+  world.alerts.set(labelKey(alert), alert);
+  world.daemons[1].kill();
+  assert((await world.after(60_000)).includes("resolved: a n0"));
+});
+
 Deno.test("members beyond the limit share an alert, and leave room for another schedule", () => {
   const failure = (schedule, length) => ({
     kind: "check",

@@ -14,12 +14,13 @@ import { placeAlerts } from "./places.ts";
 
 const AGES = { ageMs: () => 3_600_000, isOwn: () => true, isInherited: () => true };
 
-/** `states` has `fail`, `held` or `unknown` for each member that does not pass. */
+/** `states` has `fail`, `warn`, `held` or `unknown` for each member that does not pass. */
 function observe(states, checks = ["disk"]) {
   const having = (state) =>
     Object.keys(states).filter((node) => states[node] === state)
       .map((node) => ({ node, reason: "it is full" }));
-  const [incidents, held] = [having("fail"), having("held")];
+  const warnings = having("warn").map((each) => ({ ...each, isWarning: true }));
+  const [incidents, held] = [[...having("fail"), ...warnings], having("held")];
   const alert = { kind: "check", schedule: "base", severity: "critical", incidents, held };
   return {
     alerts: incidents.length + held.length > 0 ? checks.map((check) => ({ ...alert, check })) : [],
@@ -83,6 +84,11 @@ const STORIES = {
     [{ a: "fail", b: "fail" }, "firing 2"],
     [{ a: "fail" }, ""],
     [{ a: "fail", b: "fail" }, "update 2"],
+  ],
+  "a member is news when its warning becomes critical": [
+    [{ a: "fail", b: "warn" }, "firing 2"],
+    [{ a: "fail", b: "fail" }, "update 2"],
+    [{ a: "fail", b: "warn" }, ""],
   ],
   "a failure that is over when the receiver is back is sent, and then its end": [
     [{ a: "fail" }, "", "lost"],

@@ -195,7 +195,7 @@ function shrinkOthers(
   return parts.length < record.parts.length ? { ...record, parts } : undefined;
 }
 
-/** Deletes the closed incidents that no message needs, and marks those of an isolated sender. */
+/** Deletes the closed incidents that no message needs, and updates the open ones. */
 function tidyIncidents(compared: ComparedAlert, { isIsolated }: Observation): RecordEdits {
   const { subject, alert, message, incidents } = compared;
   const isSteady = message?.state === "firing" && !alert?.flapping;
@@ -207,11 +207,17 @@ function tidyIncidents(compared: ComparedAlert, { isIsolated }: Observation): Re
       );
   const isDoubtful = isIsolated && isAboutAbsence(subject);
   const edits: RecordEdits = new Map();
-  for (const { key, record, state } of incidents) {
+  for (const { key, record, state, incident } of incidents) {
     const isSent = record.delivery === "accepted";
     if (state === "closed" && isSent && needsNoEnd) edits.set(key, undefined);
     if (state === "shown" && !isSent && isDoubtful && !record.isTentative) {
       edits.set(key, { ...record, isTentative: true });
+    }
+    // A member is news when its warning becomes critical, also in an alert that is critical already.
+    const isCritical = incident !== undefined && !incident.isWarning &&
+      alert!.severity === "critical";
+    if (isCritical && record.severity === "warning") {
+      edits.set(key, { ...record, severity: "critical", delivery: afterGrowth(record) });
     }
   }
   return edits;
