@@ -60,6 +60,24 @@ Deno.test("the line shows the stage and the skipped members if there are any", a
   );
 });
 
+Deno.test("the line of a roll-out says who does what, and for how long", async () => {
+  const time = new VirtualTime();
+  const { builder, written, line } = lineOn(time, true);
+  builder.state = { target: {}, cancelled: false, rollout: { stage: 1, stages: 2 } };
+  line.start();
+  for (const node of ["a", "b", "c"]) line.setPhase(node, "running");
+  await time.pass(2_000);
+  line.setPhase("a", "rebooting");
+  line.setPhase("b", "running");
+  line.setPhase("c", undefined);
+  await time.pass(3_000);
+  assertEquals(written.at(-1).split("; ").slice(1), ["a rebooting 3s", "b running 5s"]);
+  line.setPhase("long".repeat(14), "waiting");
+  await time.pass(100);
+  assertEquals(written.at(-1).length < "\r\x1b[K".length + 80, true);
+  line.stop();
+});
+
 Deno.test("without a terminal nothing is written", async () => {
   const time = new VirtualTime();
   const { written, line } = lineOn(time, false);

@@ -78,6 +78,8 @@ export interface AlertNews extends AlertSubject {
   readonly ended?: string;
   /** The number of members; for `resolved`, of those that had the problem last. */
   readonly count: number;
+  /** For `resolved`: those members, if they are at most three. */
+  readonly nodes?: readonly string[];
   /** The number of further members that had the problem, and whose state is not known now. */
   readonly unknown?: number;
   /** Set if it is `flapping` because the alert has begun again and again, on whichever members. */

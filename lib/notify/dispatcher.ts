@@ -10,6 +10,7 @@ import { type Alert, isAboutAbsence } from "./alert.ts";
 import type { Channel, ChannelHost, ChannelRound } from "./channel.ts";
 import { compareAlerts, type ComparedAlert, type ComparedIncident } from "./comparison.ts";
 import { recordAcceptance, recordAttempt } from "./delivery_edits.ts";
+import { withRecoveredMembers } from "./recovered_members.ts";
 import { describeMessage, type DueMessage, findDueMessages } from "./due_messages.ts";
 import { findIncidentChanges, type IncidentChange } from "./incident_changes.ts";
 import { lastSerial, type LoggedAlert, readLog } from "./logged_alerts.ts";
@@ -236,7 +237,7 @@ export class Dispatcher implements Channel {
     if (attempts.length > 0) await this.#log.exchange();
 
     const serial = Math.max(this.#serial, this.#ledger.serial) + 1;
-    const alerts = messages.map(describeMessage);
+    const alerts = messages.map((due) => withRecoveredMembers(describeMessage(due), due.compared));
     const envelope = { cluster, receiver: this.#receiver, sender, wallMs: clock.wallMs() };
     const notification = composeNotification(alerts, serial - 1, envelope);
     const result = await this.#transmitter.send(this.#receiver, notification);

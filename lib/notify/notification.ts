@@ -7,9 +7,17 @@ import { createHash } from "node:crypto";
 import { truncateUtf8, utf8Length } from "../base/utf8.ts";
 import type { AlertNews, Notification } from "./alert.ts";
 import { type Receiver, TEXT_MIN_BYTES } from "./receiver_settings.ts";
-import { describeMembers, listAdvice, makeHeadline } from "./wording.ts";
+import {
+  describeMembers,
+  describeReturn,
+  listAdvice,
+  makeHeadline,
+  nameMembers,
+} from "./wording.ts";
 
 const LINES_MAX = 30;
+/** More warnings of one schedule are an audit, as on the page. Critical alerts are listed if they can be. */
+const UNFOLDED_MAX = { warning: 8, critical: LINES_MAX };
 /** Slack recommends 4,000 characters at most, and Telegram refuses more than 4,096. */
 const CHAT_TEXT_BYTES = 4_000;
 /** Discord refuses more than 2,000 characters. */
@@ -42,14 +50,15 @@ export function composeNotification(
   const shared = alerts.map(({ started_at: _at, url: _url, description: _text, ...news }) => news);
   const identity = JSON.stringify([cluster.id, cluster.name, receiver.name, serial, shared]);
   const maxBytes = receiver.textBytes ?? (receiver.kind === "webhook" ? CHAT_TEXT_BYTES : Infinity);
+  const at = new Date(wallMs).toISOString();
   return {
     id: createHash("sha256").update(identity).digest("hex").slice(0, 24),
     cluster: cluster.name,
     cluster_id: cluster.id,
     receiver: receiver.name,
     sender,
-    at: new Date(wallMs).toISOString(),
-    text: renderText(alerts, cluster.name, maxBytes),
+    at,
+    text: renderText(alerts, { cluster: cluster.name, at }, maxBytes),
     alerts,
   };
 }
@@ -82,12 +91,11 @@ export function composeTest(envelope: NotificationHeader, url?: string): Notific
  * descriptions, in case it is their words that the receiver refuses.
  */
 export function listForms(full: Notification, textBytes = Infinity): Notification[] {
-  const { cluster } = full;
   const brief = full.alerts.map((news) => ({ ...news, reasons: news.reasons.slice(0, 1) }));
   const short = {
     ...full,
     alerts: brief,
-    text: renderText(brief, cluster, Math.min(textBytes, SHORT_TEXT_BYTES)),
+    text: renderText(brief, full, Math.min(textBytes, SHORT_TEXT_BYTES)),
   };
   const bare = brief.map(({ title: _title, description: _description, ...news }) => ({
     ...news,
@@ -97,7 +105,7 @@ export function listForms(full: Notification, textBytes = Infinity): Notificatio
   const shortest = {
     ...full,
     alerts: byUrgency(bare).slice(0, SHORTEST.alerts),
-    text: renderText(bare, cluster, SHORTEST.textBytes),
+    text: renderText(bare, full, SHORTEST.textBytes),
     ...(omitted > 0 && { omitted }),
   };
   const forms = new Map([full, short, shortest].map((form) => [JSON.stringify(form), form]));
@@ -106,12 +114,14 @@ export function listForms(full: Notification, textBytes = Infinity): Notificatio
 
 /** The subject of a mail. */
 export function makeSubjectLine(
-  { alerts, omitted = 0, cluster, text, test }: Notification,
+  { alerts, omitted = 0, cluster, at, text, test }: Notification,
 ): string {
   if (test) return text.split("\n")[0]!;
   const further = alerts.length + omitted - 1;
   const more = further > 0 ? `, and ${further} more` : "";
-  return makeHeadline(byUrgency(alerts)[0]!) + more + clusterNote(cluster);
+  const news = byUrgency(alerts)[0]!;
+  const headline = makeHeadline(news, nameMembers([news])) + describeReturn(news, Date.parse(at));
+  return headline + more + clusterNote(cluster);
 }
 
 /**
@@ -133,16 +143,26 @@ export function escapeForChat(text: string): string {
  * One line for each alert, within `maxBytes` also if it is escaped. Indented lines under it have its
  * advice; if they do not fit, only the most urgent alert keeps them.
  */
-function renderText(alerts: readonly AlertNews[], cluster: string, maxBytes: number): string {
-  const chosen = byUrgency(alerts).slice(0, LINES_MAX);
+function renderText(
+  alerts: readonly AlertNews[],
+  { cluster, at }: Pick<Notification, "cluster" | "at">,
+  maxBytes: number,
+): string {
+  const folded = foldAudits(alerts);
+  const chosen = byUrgency([...folded.keys()]).slice(0, LINES_MAX);
   const render = (count: number, detailBytes: number, advised: readonly AlertNews[]) => {
     const lines = chosen.slice(0, count)
       .sort((a, b) => rankUrgency(a) - rankUrgency(b) || alerts.indexOf(a) - alerts.indexOf(b))
       .flatMap((news) => [
-        [makeHeadline(news), cut(describeMembers(news), detailBytes)].filter(Boolean).join(": "),
+        [
+          makeHeadline(news) + describeReturn(news, Date.parse(at)),
+          cut(describeMembers(news), detailBytes),
+        ].filter(Boolean).join(": "),
         ...advised.includes(news) ? listAdvice(news, (text) => cut(text, detailBytes)) : [],
+        ...describeFolded(folded.get(news)!),
       ]);
-    const further = alerts.length - count;
+    const further = chosen.slice(0, count)
+      .reduce((rest, news) => rest - 1 - folded.get(news)!.length, alerts.length);
     if (further > 0) lines.push(`and ${further} more; "gcheck status" shows all`);
     return lines.with(0, lines[0] + clusterNote(cluster)).join("\n");
   };
@@ -157,6 +177,30 @@ function renderText(alerts: readonly AlertNews[], cluster: string, maxBytes: num
   }
   while (!fits(text)) text = cut(text, Math.floor(0.9 * utf8Length(text)));
   return text;
+}
+
+/** The alerts that get a line, each with the further ones of its audit that are only counted. */
+function foldAudits(alerts: readonly AlertNews[]): Map<AlertNews, readonly AlertNews[]> {
+  const keyOf = ({ kind, schedule, state, severity, ended, node }: AlertNews) =>
+    JSON.stringify([kind, schedule, state, severity, ended, node]);
+  const groups = Map.groupBy(alerts, keyOf);
+  return new Map(alerts.flatMap((news): [AlertNews, AlertNews[]][] => {
+    const same = groups.get(keyOf(news))!;
+    if (news.kind !== "check" || same.length <= UNFOLDED_MAX[news.severity]) return [[news, []]];
+    return same[0] === news ? [[news, same.slice(1)]] : [];
+  }));
+}
+
+/** The indented line for the further alerts of an audit; none without such alerts. */
+function describeFolded(alerts: readonly AlertNews[]): string[] {
+  if (alerts[0] === undefined) return [];
+  const { schedule, state } = alerts[0];
+  const command = `gcheck ${state === "resolved" ? "history" : "status"} ${schedule}`;
+  return [
+    `  and ${alerts.length} more checks of ${schedule} on ${
+      nameMembers(alerts)
+    }; "${command}" lists them`,
+  ];
 }
 
 /** The most urgent alerts first. Schedules take turns, so that none crowds out another. */

@@ -34,7 +34,9 @@ Deno.test("each form fits its limit, and an audit does not crowd out another sch
   const alerts = [
     failure("a", "gone", { state: "resolved", reasons: [] }),
     ...Array.from({ length: 400 }, (_, index) => failure("audit", `rule_${index}`, { reason })),
-    failure("web", "site"),
+    failure("web", "site", {
+      reasons: ["n1", "n2"].map((node) => ({ reason: node, count: 1, nodes: [node] })),
+    }),
   ];
   const forms = listForms(composeNotification(alerts, 1, ENVELOPE));
   assertEquals(forms.map(({ alerts, omitted, shortened }) => [alerts.length, omitted, shortened]), [
@@ -45,13 +47,48 @@ Deno.test("each form fits its limit, and an audit does not crowd out another sch
   for (const [index, { text }] of forms.entries()) {
     assert(utf8Length(escapeForChat(text)) <= [4_000, 2_000, 500][index]);
     assertMatch(text, /^\[CRITICAL] audit\/rule_0 fails on 1 member: n1: .* \(cluster prod\)\n/);
-    assertMatch(text, /\n\[CRITICAL] web\/site fails on 1 member: n1: .*\nand \d+ more; /);
+    assertMatch(
+      text,
+      /\n {2}and 399 more checks of audit on n1; "gcheck status audit" lists them\n/,
+    );
+    assertMatch(text, /\n\[CRITICAL] web\/site fails on 1 member: n1: .*\n\[RESOLVED] a\/gone .*$/);
   }
   assert(!JSON.stringify(forms[2]).includes("é"));
   assertEquals(
     makeSubjectLine(forms[2]),
-    "[CRITICAL] audit/rule_0 fails on 1 member, and 401 more (cluster prod)",
+    "[CRITICAL] audit/rule_0 fails on n1, and 401 more (cluster prod)",
   );
+});
+
+Deno.test("a subject names a few members, and a recovery says where and after how long", () => {
+  const started_at = new Date(0).toISOString();
+  const over = { state: "resolved", reasons: [], nodes: ["n1"], started_at };
+  const many = { count: 9, reasons: [{ reason: "no", count: 9, nodes: ["n[1-9]"] }] };
+  const cases = [
+    [many, "[CRITICAL] a/b fails on 9 members"],
+    [over, "[RESOLVED] a/b no longer fails on n1, 12m after it began"],
+    [
+      { ...over, nodes: undefined, count: 9 },
+      "[RESOLVED] a/b no longer fails on 9 members, 12m after it began",
+    ],
+    [
+      { ...over, kind: "member_failed", schedule: undefined, check: undefined },
+      "[RESOLVED] the cluster has no failed members: n1 is back, 12m after it began",
+    ],
+  ];
+  for (const [fields, subject] of cases) {
+    const sent = composeNotification([failure("a", "b", fields)], 1, {
+      ...ENVELOPE,
+      wallMs: 725_000,
+    });
+    assertEquals(makeSubjectLine(sent), `${subject} (cluster prod)`);
+    assert(sent.text.startsWith(subject), sent.text);
+  }
+});
+
+Deno.test("alerts beyond the lines of a text are counted", () => {
+  const alerts = Array.from({ length: 35 }, (_, index) => failure(`s${index}`, "up"));
+  assertMatch(composeNotification(alerts, 1, ENVELOPE).text, /\nand 5 more; /);
 });
 
 Deno.test("a single line that is too long is cut", () => {

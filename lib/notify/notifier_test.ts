@@ -4,7 +4,7 @@ import { check, DaemonWorld, notifying, repaired } from "../../tests/sim/simulat
 const MINUTE = 60_000;
 const MISSING = "/checks/c0 does not exist";
 const FIRING = `[CRITICAL] base/c0 fails on 1 member: n0: ${MISSING}`;
-const RESOLVED = "[RESOLVED] base/c0 no longer fails";
+const RESOLVED = "[RESOLVED] base/c0 no longer fails on n0";
 const CHECKS = { ...check("c0"), ...check("c1") };
 
 /** Daemons that share a receiver and run the schedule `base`. `after` gives the next messages. */
@@ -14,7 +14,9 @@ async function started({ size = 3, flags = "-every 10s", checks = CHECKS, receiv
   await world.pass(20_000);
   const after = async (ms: number) => {
     await world.pass(ms);
-    return world.web.take().map((text) => text.replace(/ \(cluster \S+\)/, ""));
+    return world.web.take().map((text) =>
+      text.replace(/(, \w+ after it began)? \(cluster \S+\)/, "")
+    );
   };
   return Object.assign(world, { after });
 }

@@ -2,9 +2,10 @@
  * Finds the incidents in the status of the fleet, and groups them into alerts. A pure function.
  * @module
  */
+import { findErrorLine } from "../base/error_line.ts";
 import { resolveAmount } from "../model/amount.ts";
 import { endText, isSuccess } from "../model/check.ts";
-import { withoutContent } from "../model/file_contents.ts";
+import { withoutContent, withoutDifference } from "../model/file_contents.ts";
 import { findHold } from "../silences/holds.ts";
 import type { FleetStatus, MemberStatus, Repair } from "../status/fleet_model.ts";
 import { type Finding, findingsOf } from "../status/outcomes.ts";
@@ -289,5 +290,8 @@ function findRepairAlerts(schedule: string, members: readonly MemberStatus[]): A
 
 function repairText({ result: { outcome, action } }: Repair): string {
   if (outcome.status === "repaired") return `repaired (${outcome.reason})`;
-  return `not repaired (${action ? endText(action.end) : outcome.status})`;
+  if (action === undefined) return `not repaired (${outcome.status})`;
+  const hasRun = action.end.type === "exited" && action.end.code === 0;
+  const line = hasRun ? "" : findErrorLine(withoutDifference(action.output));
+  return `not repaired (${endText(action.end)}${line && `: ${line}`})`;
 }

@@ -3,7 +3,9 @@
  * @module
  */
 import { printable } from "../base/printable.ts";
-import { foldNames } from "../status/name_list.ts";
+import { nameOrCount } from "../status/headline.ts";
+import { ageText } from "../status/text/times.ts";
+import { foldNames, sortNames } from "../status/name_list.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import type { Alert, AlertNews, Incident } from "./alert.ts";
 import type { Resolution } from "./proofs.ts";
@@ -125,14 +127,38 @@ export function describeMembers({ reasons, count }: AlertNews): string {
   return printable(parts.join("; "));
 }
 
-/** The summary after a label, such as `[CRITICAL]` or `[RESOLVED]`. */
-export function makeHeadline(news: AlertNews): string {
+/** Where an alert has recovered, and how long after its start: `on web-2, 12m after it began`. */
+export function describeReturn(news: AlertNews, nowMs: number): string {
+  const { kind, state, ended, node, nodes = [], count, started_at: at = "" } = news;
+  if (state !== "resolved" || ended !== undefined) return "";
+  const members = printable(nameOrCount(nodes, count));
+  const isOfMembers = ["member_failed", "member_left", "member_drained"].includes(kind);
+  const where = node !== undefined || count === 0 || kind === "no_majority"
+    ? ""
+    : isOfMembers
+    ? `: ${members} ${count === 1 ? "is" : "are"} back`
+    : ` on ${members}`;
+  const ageMs = nowMs - Date.parse(at);
+  return where + (ageMs >= 0 ? `, ${ageText(ageMs)} after it began` : "");
+}
+
+/** The members of some alerts by their names if they are few, or else by their number. */
+export function nameMembers(alerts: readonly AlertNews[]): string {
+  const names = new Set(
+    alerts.flatMap(({ nodes, reasons }) => nodes ?? reasons.flatMap(({ nodes }) => nodes)),
+  );
+  const most = alerts.reduce((most, { count }) => Math.max(most, count), 0);
+  return printable(nameOrCount(sortNames(names), Math.max(most, names.size)));
+}
+
+/** The summary after a label, such as `[CRITICAL]` or `[RESOLVED]`. `members` replaces their number. */
+export function makeHeadline(news: AlertNews, members?: string): string {
   const { kind, state, ended, severity } = news;
   const label = kind === "repair"
     ? "repair"
     : { firing: severity, resolved: ended ? "ended" : state }[state as string] ??
       `${severity}, ${state}`;
-  return `[${label.toUpperCase()}] ${summarizeAlert(news)}`;
+  return `[${label.toUpperCase()}] ${summarizeAlert(news, members)}`;
 }
 
 /**

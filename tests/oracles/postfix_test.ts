@@ -148,7 +148,7 @@ Deno.test(`mail reaches Postfix, or its refusal is told${because}`, { ignore }, 
     assertMatch(postfix.log(), /no such words/);
     assertMatch(
       postfix.log(),
-      /Subject: \[CRITICAL] base\/motd fails on 1 member \(cluster prod\)/,
+      /Subject: \[CRITICAL] base\/motd fails on \S+ \(cluster prod\)/,
     );
   });
 });

@@ -3,7 +3,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { check, DaemonWorld, notifying, repaired } from "./simulator/daemons.ts";
 
 const MINUTE = 60_000;
-const CLUSTER = / \(cluster \w+\)/g;
+const CLUSTER = /, \w+ after it began| \(cluster \w+\)/g;
 const FAILS = "[CRITICAL] base/disk fails on 1 member: n2: /checks/disk does not exist";
 
 async function watched(size, { flags = "", file = check("disk"), settings = {} } = {}) {
@@ -34,7 +34,9 @@ Deno.test("a member that is shut down alerts if it is not back in time", async (
   for (const sender of world.running) await sender.start();
   assertEquals(await world.after(3 * MINUTE), []);
   await n2.start();
-  assertEquals(await world.after(MINUTE), ["[RESOLVED] the cluster is no longer missing members"]);
+  assertEquals(await world.after(MINUTE), [
+    "[RESOLVED] the cluster is no longer missing members: n2 is back",
+  ]);
 });
 
 Deno.test("a member that is shut down does not alert with never, or without schedules", async () => {
@@ -54,7 +56,7 @@ Deno.test("a check that is skipped for its dependency neither alerts nor recover
   n2.break("disk");
   assertEquals(await world.after(MINUTE), [FAILS]);
   n2.mend("disk");
-  assertEquals(await world.after(MINUTE), ["[RESOLVED] base/disk no longer fails"]);
+  assertEquals(await world.after(MINUTE), ["[RESOLVED] base/disk no longer fails on n2"]);
 });
 
 Deno.test("a member that fails just after the senders have restarted is told of", async () => {
@@ -192,7 +194,7 @@ Deno.test("a short failure in an outage of the receiver outlives the first sende
   world.daemons.find(({ name }) => name === senders[0]).kill();
   world.web.respond = () => ({ status: 200 });
   const told = (await world.after(3 * MINUTE)).filter((line) => line.includes("base/disk"));
-  assertEquals(told, [FAILS, "[RESOLVED] base/disk no longer fails"]);
+  assertEquals(told, [FAILS, "[RESOLVED] base/disk no longer fails on n2"]);
 });
 
 Deno.test("a member that is shut down alerts before it is forgotten", async () => {

@@ -6,7 +6,8 @@ import { check, DaemonWorld, notifying } from "./simulator/daemons.ts";
 const MINUTE = 60_000;
 const FAILS = "[CRITICAL] base/disk fails on 1 member: n1: /checks/disk does not exist";
 const FULL = ({ sql }) => /INSERT/.test(sql) && /record/.test(sql) ? "disk is full" : undefined;
-const RESOLVED = "[RESOLVED] base/disk no longer fails";
+const NOTES = /, \w+ after it began| \(cluster \w+\)/g;
+const RESOLVED = "[RESOLVED] base/disk no longer fails on n1";
 
 async function watched(size, { flags = "-every 10s", settings = notifying() } = {}) {
   const world = await DaemonWorld.of(size, { settings });
@@ -14,7 +15,7 @@ async function watched(size, { flags = "-every 10s", settings = notifying() } = 
   await world.pass(20_000);
   const after = async (ms) => {
     await world.pass(ms);
-    return world.web.take().flatMap((text) => text.replace(/ \(cluster \w+\)/, "").split("\n"));
+    return world.web.take().flatMap((text) => text.replace(NOTES, "").split("\n"));
   };
   return Object.assign(world, { after });
 }
@@ -66,7 +67,7 @@ Deno.test("an alert that the other side of a long partition has resolved is sent
   for (const daemon of world.daemons) daemon.break("disk");
   await world.pass(2 * MINUTE);
   n0.mend("disk");
-  assertEquals(aboutDisk(await world.after(15 * MINUTE)).at(-1), RESOLVED);
+  assertEquals(aboutDisk(await world.after(15 * MINUTE)).at(-1), RESOLVED.replace("n1", "n0"));
   world.heal();
   assertEquals(aboutDisk(await world.after(2 * MINUTE)), [FAILS]);
   n1.mend("disk");
@@ -96,7 +97,9 @@ Deno.test("a host that was cut off does not report the others when it returns", 
   assertEquals(lost, ["[CRITICAL] the cluster lost contact with 1 member: n2: failed"]);
   world.heal();
   world.web.reachable = () => true;
-  assertEquals(await world.after(3 * MINUTE), ["[RESOLVED] the cluster has no failed members"]);
+  assertEquals(await world.after(3 * MINUTE), [
+    "[RESOLVED] the cluster has no failed members: n2 is back",
+  ]);
 });
 
 for (const hasDisk of [true, false]) {
@@ -116,7 +119,7 @@ for (const hasDisk of [true, false]) {
     );
     if (hasDisk) assertEquals((await world.daemons[0].status()).members[1].standing, "overdue");
     await n1.start({ receivers: [] });
-    assertEquals(await world.after(MINUTE), ["[RESOLVED] base is no longer overdue"]);
+    assertEquals(await world.after(MINUTE), ["[RESOLVED] base is no longer overdue on n1"]);
   });
 }
 

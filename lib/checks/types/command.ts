@@ -2,6 +2,7 @@
  * Check type `command`: runs a command, or a plugin of Nagios.
  * @module
  */
+import { findErrorLine } from "../../base/error_line.ts";
 import { quote } from "../../base/quote.ts";
 import { truncatePerformance } from "../../model/performance.ts";
 import { HostError } from "../../base/errors.ts";
@@ -159,10 +160,10 @@ function setupOf({ environment = {}, directory, user }: FieldValues): string | u
 
 const SUCCESS = MATCHER.read(0);
 
-/** With the first line that says why. */
+/** With the line that says why. */
 function statusText({ status, stdout, stderr }: CommandEnd): string {
-  const [line = ""] = (stderr.trim() || stdout.trim()).split("\n", 1);
-  return status === 0 || line === "" ? `${status}` : `${status} (${line})`;
+  const line = status === 0 ? "" : findErrorLine(stderr, stdout);
+  return line === "" ? `${status}` : `${status} (${line})`;
 }
 
 /** The statuses of plugins, by their exit status. */

@@ -116,6 +116,7 @@ async function streamResults(
     write: printError,
     counts: () => builder.counts(),
     rollout: () => builder.state?.rollout,
+    columns: context.columns,
   });
   try {
     await follow(context, request, (reply) => {
@@ -128,6 +129,7 @@ async function streamResults(
         line.above(() => context.print(`${batchLine(builder.report()).join("")}\n`));
       }
       if (reply.type === "progress" && !quiet && (sends || hasTimeout)) {
+        for (const each of reply.members) line.setPhase(each.node, findPhase(each, command));
         const text = newWaits(reply.members, waits);
         if (text !== "") line.above(() => printError(text));
       }
@@ -145,6 +147,13 @@ async function streamResults(
   } finally {
     line.stop();
   }
+}
+
+/** What a member does, as far as its progress says; undefined unless it runs the batch. */
+function findPhase(progress: NodeProgress, command: string): string | undefined {
+  if (progress.state !== "running") return undefined;
+  if (progress.waitsFor !== undefined) return "waiting";
+  return progress.awayMs && command === "reboot" ? "rebooting" : "running";
 }
 
 /** The lines about what members have begun to wait for. `shown` has the last wait of each. */
