@@ -12,7 +12,7 @@ Deno.test("the line that explains a failure is not the first harmless one", () =
     ],
     ["Traceback:\n  raise KeyError(name)\nKeyError: 'a'\n", "", "KeyError: 'a'"],
     ["+ test -e x\n", "0 errors in a\nb: permission denied\ndone", "b: permission denied"],
-    ["gone\n", "out\n", "gone"],
+    ["gone\nmore\n", "out\n", "gone"],
     ["warning: only this\n", "", "warning: only this"],
   ];
   for (const [stderr, stdout, line] of cases) assertEquals(findErrorLine(stderr, stdout), line);
