@@ -6,7 +6,7 @@
 import { HIDDEN } from "./passwords.ts";
 
 /** The text that `content` of `file_exists` has read, as JSON that may be cut off. */
-const QUOTED_CONTENT = /(?<=[:;] content is )"(?:[^"\\]|\\.)*?(?:"|\\?…(?=, expected)|\\?$)/gs;
+const QUOTED_CONTENT = /(?<=[:;] content is )"(?:[^"\\]|\\.)*?(?:"|\\?\u2026(?=, expected)|\\?$)/gs;
 /** What a matcher says of a content that it cannot read. */
 const MATCHER_ERROR = /(?<=: content cannot be compared: ).*/s;
 /** The digest of an input or of a managed file, against which a short content could be guessed. */

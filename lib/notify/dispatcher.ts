@@ -218,6 +218,8 @@ export class Dispatcher implements Channel {
         if (!health.isAskedToWait) await turns.leave(name);
       }
     }
+    // A record that only this node had would be sent a second time if the node died and came back.
+    if (!this.#log.isExchanged) await this.#log.exchange();
     await this.#publish(rank * TAKEOVER_MS);
     this.#isSending = false;
   }

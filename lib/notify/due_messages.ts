@@ -14,7 +14,7 @@ import {
 } from "./comparison.ts";
 import { isFiring, isQuiet } from "./logged_alerts.ts";
 import { type MessageRecord, OTHERS } from "./notification_log.ts";
-import { isFinal } from "./proofs.ts";
+import { isFinal, type Resolution } from "./proofs.ts";
 import { END_TEXTS, groupReasons, listOverflowIncidents, makeLink } from "./wording.ts";
 
 /** An alert that begins for this time, each within `FLAP_WINDOW_MS` of its end, is flapping. */
@@ -85,7 +85,7 @@ function findBeginning(
     const { state } = message;
     return { compared, state, delayMs: 0, record: { ...message, severity }, reported };
   }
-  const hasEndedLately = subject.kind !== "repair" &&
+  const hasEndedLately = subject.kind !== "repair" && !isDeliberate(message?.resolution) &&
     messageVersions.some((each) => !ages.isInherited(each) && ages.ageMs(each) < FLAP_WINDOW_MS);
   const starts = hasEndedLately ? message!.starts + 1 : 1;
   const flaps = alert?.flapping && alert.incidents.length > 0;
@@ -93,6 +93,11 @@ function findBeginning(
   const startedAtMs = findStartMs({ incidents: reported.map(({ record }) => record) });
   const record = { state, severity, starts, startedAtMs, lastEnd: message?.lastEnd ?? 0 } as const;
   return { compared, state, delayMs: 0, record, reported };
+}
+
+/** Whether an operator has ended an alert. If it begins again then, its check does not flap. */
+function isDeliberate(resolution: Resolution | undefined): boolean {
+  return resolution !== undefined && (isFinal(resolution) || resolution === "accepted");
 }
 
 /** For an alert that the receiver knows as firing. */

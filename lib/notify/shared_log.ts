@@ -1,7 +1,7 @@
 /**
  * One node's copy of each notification log, and the three ways by which a copy outlives the node's
- * process. The node stores it on its own disk. It exchanges it with the other senders before each
- * attempt, which needs no disk. And it publishes it in a replicated map, for nodes that become senders
+ * process. The node stores it on its own disk. It exchanges it with the other senders after each
+ * edit, which needs no disk. And it publishes it in a replicated map, for nodes that become senders
  * later. The map keeps only the last writer's copy, so a node whose records it lacks publishes again.
  * @module
  */
@@ -67,6 +67,7 @@ export class SharedLog implements VersionAges {
   /** The copy in the replicated map, and the hash of its entry. */
   #published: { readonly hash?: string; readonly log: NotificationLog } = { log: EMPTY_LOG };
   #isPublished = true;
+  #isExchanged = true;
   #storing: Promise<unknown> = Promise.resolve();
 
   /** Reads the stored copy. Raises `StoreError`. */
@@ -87,6 +88,11 @@ export class SharedLog implements VersionAges {
     return this.#isPublished;
   }
 
+  /** Whether the other senders were given this copy since the last edit here. */
+  get isExchanged(): boolean {
+    return this.#isExchanged;
+  }
+
   ageMs(version: RecordVersion<unknown>): number {
     const nowMs = this.#host.clock.nowMs();
     return nowMs - (this.#arrivals.get(versionId(version))?.atMs ?? nowMs);
@@ -105,6 +111,7 @@ export class SharedLog implements VersionAges {
     if (edits.length === 0) return;
     this.#writer ??= newWriter(this.#log, this.#host.random.next());
     this.#replace(editLog(this.#log, this.#writer, edits), false);
+    this.#isExchanged = false;
     this.#store();
   }
 
@@ -132,6 +139,7 @@ export class SharedLog implements VersionAges {
   async exchange(): Promise<void> {
     const { calls, otherSenders, timers } = this.#host;
     const request = { receiver: this.#receiver, log: this.#log };
+    this.#isExchanged = true;
     const exchanges = otherSenders(this.#receiver).map(async (sender) => {
       const asked = await calls.call(sender, EXCHANGE_LOG, request, RECORD_TIMEOUT_MS);
       if (asked.ok) this.merge(asked.response);

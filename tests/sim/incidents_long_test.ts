@@ -60,6 +60,34 @@ Deno.test("an alert whose sender loses its disk as it sends gets its end", async
   assertEquals(aboutDisk(await world.after(2 * MINUTE)).at(-1), RESOLVED);
 });
 
+Deno.test("a sender that returns does not repeat an incident that the others have finished", async () => {
+  for (const index of [0, 2]) {
+    using world = await watched(3, { flags: "-every 10s -nodes n1" });
+    const [n1, sender] = [world.daemons[1], world.daemons[index]];
+    await n1.gcheck(`silence add -for 1h -nodes ${sender.name}`);
+    // The others record the incident, and then wait for the first sender, which reaches no receiver.
+    world.web.reachable = () => false;
+    n1.break("disk");
+    await world.pass(35_000);
+    sender.kill();
+    world.web.reachable = () => true;
+    await world.pass(MINUTE);
+    n1.mend("disk");
+    assertEquals(await world.after(2 * MINUTE), [FAILS, RESOLVED]);
+    await sender.start();
+    assertEquals(await world.after(3 * MINUTE), []);
+  }
+});
+
+Deno.test("an alert that operators end again and again is not flapping", async () => {
+  using world = await watched(2);
+  world.daemons[1].break("disk");
+  for (let round = 0; round < 3; round++) {
+    assertEquals((await world.after(MINUTE)).at(-1), FAILS);
+    await world.daemons[0].gcheck("accept base/disk -for 30s -comment known");
+  }
+});
+
 Deno.test("an alert that the other side of a long partition has resolved is sent again", async () => {
   using world = await watched(2);
   const [n0, n1] = world.daemons;

@@ -87,7 +87,8 @@ export class ServiceCgroup implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const path of [this.#service, this.#scope]) {
       await killAll(path);
-      Deno.removeSync(path);
+      // The threads of a killed process may outlast its entry in the list.
+      await eventually(() => Deno.removeSync(path));
     }
     Deno.removeSync(this.#root);
   }
