@@ -19,22 +19,30 @@ export const COPY_SCRIPT: string = copyScript({ options: "", beforeRename: "" })
 export const NOT_VALID = "not written: validate exited with ";
 
 /**
- * `COPY_SCRIPT` with two more arguments: `-validate=COMMAND` must accept the new file, which has the
- * name of the destination, and `-secret` leaves out what that command says. It is a script of its own,
- * so that a policy that allows the other one stays valid.
+ * `COPY_SCRIPT` with two more arguments: `-validate=COMMAND` must accept the new file, and `-secret`
+ * leaves out what that command says. The command gets a hidden copy in the directory of the destination,
+ * where relative includes work. Without `-validate`, as when a write is undone, nothing is tested. It is
+ * a script of its own, so that a policy that allows the other one stays valid.
  */
 export const VALIDATING_COPY_SCRIPT: string = copyScript({
   options: `
     -validate=*) validate=\${1#*=} ;;
     -secret) secret=1 ;;`,
   beforeRename: `
-[ "\${to##*/}" = file ] || ln file "./\${to##*/}"
-words=$(cd / && GOSSIPCHECK_FILE="$work/\${to##*/}" /bin/sh -c "$validate" </dev/null 2>&1 6<&- 7<&- 8<&-) || {
-  status=$?
-  [ -z "\${secret-}" ] || words=
-  words=$(printf %s "$words" | tr -s '\\n\\t ' ' ' | head -c 1000)
-  fail "${NOT_VALID}$status\${words:+: $words}"
-}`,
+if [ "\${validate-}" ]; then
+  trial=$work-\${to##*/}
+  trap 'rm -rf "$work" "$trial"' EXIT
+  cp -p file trial
+  mv -fT trial "$trial"
+  words=$(cd / && GOSSIPCHECK_FILE=$trial /bin/sh -c "$validate" </dev/null 2>&1 6<&- 7<&- 8<&-) || {
+    status=$?
+    [ -z "\${secret-}" ] || words=
+    words=$(printf %s "$words" | tr -s '\\n\\t ' ' ' | head -c 1000)
+    fail "${NOT_VALID}$status\${words:+: $words}"
+  }
+  cmp -s file "$trial" || fail "${NOT_VALID}0, but it has changed the file, which it may only read"
+  rm -f "$trial"
+fi`,
 });
 
 function copyScript(

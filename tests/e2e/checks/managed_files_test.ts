@@ -71,7 +71,7 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
 
     await t.step("validate sees the new file first, and its refusal changes nothing", async () => {
       const validate =
-        'grep good "$GOSSIPCHECK_FILE" || { echo no; echo "in ${GOSSIPCHECK_FILE##*/}"; exit 3; }';
+        'grep good "$GOSSIPCHECK_FILE" || { echo no; echo "in ${GOSSIPCHECK_FILE##*-}"; exit 3; }';
       const kept = (name: string, content: string, more = {}) =>
         equals(name, {
           source: undefined,
@@ -99,6 +99,17 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
       assertEquals([copy.code, read("a b.conf"), left], [1, "old", []]);
       assertMatch((await send({ a: kept("a b.conf", "good") }))("a"), /^repaired/);
       assertEquals([read("a b.conf"), read("acted")], ["good", ""]);
+
+      const more = await send({
+        undone: kept("a b.conf", "also good", { action: "false" }),
+        includes: kept("includes", "x", { validate: 'cat "${GOSSIPCHECK_FILE%/*}/site.conf"' }),
+        edited: kept("edited", "x", { validate: 'echo y >> "$GOSSIPCHECK_FILE"' }),
+      });
+      assertMatch(more("undone"), /^fail: .*the write was undone/);
+      assertEquals(read("a b.conf"), "good");
+      assertMatch(more("includes"), /^repaired/);
+      assertMatch(more("edited"), /^fail: edited does not exist; not written: .*changed the file/);
+      assertEquals([...Deno.readDirSync(at(""))].filter(({ name }) => /^\.gcheck/.test(name)), []);
     });
 
     await t.step("a written file does not pass until its action has succeeded", async () => {
