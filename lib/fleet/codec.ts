@@ -84,6 +84,9 @@ export const REPAIR: Codec<Repair> = row<Repair>({
   result: CHECK_RESULT,
 });
 
+/** Several repairs. */
+export const REPAIRS: Codec<readonly Repair[]> = list(REPAIR);
+
 /** One receiver. */
 export const RECEIVER: Codec<ReceiverState> = record<ReceiverState>({
   name: line,

@@ -20,7 +20,7 @@ import type {
   ScheduleInfo,
   ScheduleRan,
 } from "../status/schedule_model.ts";
-import { cutResult, RUN_STATE } from "./codec.ts";
+import { cutResult, REPAIRS, RUN_STATE } from "./codec.ts";
 import type { CrashLoops } from "./crash_loops.ts";
 import type { Past, Spans } from "./own_availability.ts";
 import { isWithdrawn } from "./withdrawn.ts";
@@ -32,6 +32,8 @@ const FLAPPING_CHANGES = 6;
 const STEADY_CHANGES = 1;
 /** The repairs that a node lists as its latest. */
 const REPAIRS_KEPT = 10;
+/** After a schedule's name, the key of the ended repairs of its unfinished run. */
+const REPAIRS_SUFFIX = "/repairs";
 /** Bytes of an output in the state; the history keeps more. */
 const OUTPUT_MAX_BYTES = 512;
 /** Bytes of the output of a check's own command, which no summary carries. */
@@ -68,7 +70,7 @@ interface AppliedSchedule {
   readonly outdated: RunState | undefined;
 }
 
-/** The state of this node's checks. It survives restarts, except for the lists of repairs. */
+/** The state of this node's checks. It survives restarts, except for the repairs of finished runs. */
 export class OwnChecks {
   readonly #options: OwnChecksOptions;
   readonly #runs = new Map<string, RunState>();
@@ -80,11 +82,19 @@ export class OwnChecks {
   #repairs: readonly Repair[] = [];
   /** The repairs of each schedule that have ended since its last run ended. */
   readonly #uncounted = new Map<string, Repair[]>();
+  /** By schedule: the record under `REPAIRS_SUFFIX`. */
+  readonly #storedRepairs = new Map<string, readonly Repair[]>();
 
   /** Raises `StoreError`. */
   constructor(options: OwnChecksOptions) {
     this.#options = options;
     for (const [name, bytes] of options.records.list()) {
+      if (name.endsWith(REPAIRS_SUFFIX)) {
+        const repairs = tryDecode(REPAIRS, bytes) ?? [];
+        this.#storedRepairs.set(name.slice(0, -REPAIRS_SUFFIX.length), repairs);
+        this.#repairs = [...this.#repairs, ...repairs].slice(-REPAIRS_KEPT);
+        continue;
+      }
       const stored = tryDecode(RUN_STATE, bytes);
       if (stored === undefined) continue;
       const run = { ...stored, isRestored: true };
@@ -124,6 +134,7 @@ export class OwnChecks {
       for (const map of [this.#runs, this.#stored, this.#uncounted]) map.delete(name);
       void this.#options.records.put(name, undefined, { lazy: true });
     }
+    for (const name of this.#storedRepairs.keys()) if (!existing.has(name)) this.#dropRepairs(name);
     spans.retain(existing);
   }
 
@@ -162,6 +173,7 @@ export class OwnChecks {
     if (result.action?.end.type === "refused") return;
     this.#repairs = [...this.#repairs, repair].slice(-REPAIRS_KEPT);
     this.#uncounted.set(schedule, [...this.#uncounted.get(schedule) ?? [], repair]);
+    this.#storeRepair(repair);
     record({ type: "repair", atMs, node, schedule, result });
   }
 
@@ -226,6 +238,7 @@ export class OwnChecks {
       this.#applied.set(schedule, { ...applied, sinceMs });
     }
     this.#runs.set(schedule, run);
+    if (!pending?.size) this.#dropRepairs(schedule);
     const storedAgeMs = Math.abs(atMs - (this.#stored.get(schedule)?.atMs ?? 0));
     if (isChanged || storedAgeMs >= STORE_EVERY_MS) this.#store(run);
   }
@@ -269,6 +282,20 @@ export class OwnChecks {
   #validMs(schedule: string): number {
     const validMs = this.#options.overdueAfterMs(schedule);
     return validMs === Infinity ? 0 : validMs;
+  }
+
+  /** A further repair of a run may reboot the host before a sender has told of the earlier ones. */
+  #storeRepair(repair: Repair): void {
+    const { schedule } = repair;
+    const repairs = [...this.#storedRepairs.get(schedule) ?? [], repair].slice(-REPAIRS_KEPT);
+    this.#storedRepairs.set(schedule, repairs);
+    const bytes = encodeMessage(REPAIRS, repairs);
+    void this.#options.records.put(schedule + REPAIRS_SUFFIX, bytes, { lazy: true });
+  }
+
+  #dropRepairs(schedule: string): void {
+    if (!this.#storedRepairs.delete(schedule)) return;
+    void this.#options.records.put(schedule + REPAIRS_SUFFIX, undefined, { lazy: true });
   }
 
   #store(run: RunState): void {

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 // gcheck would load it while virtual time passes.
 import "../../lib/cli/commands/guard.ts";
-import { check, DaemonWorld, repaired } from "./simulator/daemons.ts";
+import { check, DaemonWorld, notifying, repaired } from "./simulator/daemons.ts";
 import { WorldPackages } from "./simulator/packages.ts";
 
 const MINUTE = 60_000;
@@ -11,8 +11,8 @@ const reboots = ({ detached }) =>
   [...detached.started].filter(([, { command }]) => command === "reboot").map(([id]) => id);
 
 /** Two daemons, of which the second has a new kernel to install. */
-async function patchedWorld() {
-  const world = await DaemonWorld.of(2);
+async function patchedWorld(options = {}) {
+  const world = await DaemonWorld.of(2, options);
   const [, packages] = world.daemons.map((each) => new WorldPackages(each, world.network.schedule));
   Object.assign(packages, { published: ["kernel"], upgradeMs: MINUTE });
   const [origin, member] = world.daemons;
@@ -87,6 +87,23 @@ Deno.test("a weekly schedule reboots after an upgrade that has restarted the dae
   await reboot();
   const { status, stdout } = await origin.gcheck("status");
   assertEquals(status, 0, stdout);
+});
+
+Deno.test("a repair before a reboot is told once, also if a drain has held its alert", async () => {
+  for (const flags of ["-max-repairing 1", "-drain 2s -healthy web"]) {
+    const { world, origin, reboot } = await patchedWorld({ settings: notifying() });
+    using _ = world;
+    await origin.addSchedule("web", "-every 1h", check("nginx"));
+    await origin.addSchedule("weekly", `-cron @weekly ${flags}`, {
+      updates: { type: "updates", pending: 0, repair: true },
+      kernel: { type: "reboot_required", action: "reboot", detach: true, depends_on: ["updates"] },
+    });
+    await origin.gcheck("schedule run weekly");
+    await reboot();
+    await world.pass(4 * MINUTE);
+    const told = world.web.take().join().match(/\w+(?= ran its repair)/g);
+    assertEquals(told?.sort(), ["kernel", "updates"], flags);
+  }
 });
 
 Deno.test("the status says what the reboot of a schedule waits for", async () => {
