@@ -6,6 +6,8 @@
  * @module
  */
 import { formatDuration } from "../base/duration.ts";
+import { NOT_VALID, VALIDATING_COPY_SCRIPT } from "../checks/copy_script.ts";
+import { writesFile } from "../checks/file_repair.ts";
 import { type Check, type CheckResult, isSuccess, type Outcome, resultOf } from "../model/check.ts";
 import type { Guard } from "../model/guard.ts";
 import type { BatchId } from "../model/id.ts";
@@ -192,11 +194,13 @@ export class GuardedRuns {
     const { drain } = service;
     if (drain === undefined || guard.drainMs === undefined) return drain && STAYS_DRAINED;
     const failed = results.find(({ outcome }) => !isPassing(outcome));
-    const isChanged = results.some(({ action, outcome }, index) =>
-      action
+    const isChanged = results.some((result, index) => {
+      const [{ action, outcome }, check] = [result, checks[index]];
+      if (check && isRefusedFile(check, result)) return false;
+      return action
         ? action.end.type !== "refused"
-        : checks[index] && isRunCommand(checks[index]) && outcome.status !== "skipped"
-    );
+        : check && isRunCommand(check) && outcome.status !== "skipped";
+    });
     // If nothing was changed, the node is as it was before: drained by an earlier failure, or not.
     const failure = failed &&
       (isChanged && drain.isChanging && !drain.isWaiting
@@ -222,6 +226,14 @@ function holderOf({ id }: GuardedRun): string {
 /** Whether a check changes the host without an action, as those of `gcheck run` and `copy` do. */
 function isRunCommand(check: Check): boolean {
   return check.action === undefined && mayChangeHost(check);
+}
+
+/** Whether `validate` has refused the file of a `copy` or a `file_equals`, so that nothing was written. */
+function isRefusedFile(check: Check, { outcome, action }: CheckResult): boolean {
+  if (isSuccess(outcome)) return false;
+  return check.fields.script === VALIDATING_COPY_SCRIPT
+    ? outcome.reason?.includes(NOT_VALID) === true
+    : writesFile(check) && action?.output.startsWith(NOT_VALID) === true;
 }
 
 function isPassing(outcome: Outcome): boolean {

@@ -112,6 +112,23 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
       assertEquals([...Deno.readDirSync(at(""))].filter(({ name }) => /^\.gcheck/.test(name)), []);
     });
 
+    await t.step("a member that refuses a file does not stay drained", async () => {
+      const web = cluster.writeChecks("web.json", { root: { type: "file_exists", path: "/" } });
+      await node.gcheck(["schedule", "add", "web", "-file", web, "-every", "1h"]);
+      const check = equals("refused", { validate: "false" });
+      const changes = [
+        ["copy", "-validate=false", at("site.conf"), at("refused")],
+        ["check", "-file", cluster.writeChecks("refused.json", { check })],
+      ];
+      for (const change of changes) {
+        const { code, stdout } = await node.gcheck(["-drain=0s", "-healthy=web", ...change]);
+        assertEquals(code, 1);
+        assertStringIncludes(stdout, "not written");
+        assertNotMatch(stdout, /stays drained/);
+      }
+      await node.gcheck(["schedule", "remove", "web"]);
+    });
+
     await t.step("a written file does not pass until its action has succeeded", async () => {
       const check = equals("owed.conf", { action: "sleep 60", action_timeout: "2s" });
       assertMatch((await send({ check }))("check"), /^fail: .*timed.out/);
