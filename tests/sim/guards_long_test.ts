@@ -97,6 +97,17 @@ Deno.test("a member that fails stops the roll-out, stays drained and alerts", as
   assertEquals([drained(world), n0.daemon.silences.list()], [[], []]);
 });
 
+Deno.test("resume names the failed member that it goes on without", async () => {
+  using world = await fleet(() => 600_000);
+  const [n0] = world.daemons;
+  const { stdout } = await n0.gcheck(`${GUARD} -file c.json check`, { file });
+  const { stderr } = await n0.gcheck(`-no-wait resume ${/^batch (\w+)/.exec(stdout)[1]}`);
+  assertStringIncludes(
+    stderr,
+    `has failed on ${world.repairs[0].node}, and goes on without asking`,
+  );
+});
+
 Deno.test("no stage takes down the last healthy member, whatever its last run said", async () => {
   using world = await fleet();
   const [n0, n1, n2] = world.daemons;

@@ -76,6 +76,18 @@ export async function failedTarget(
   return { exitStatus: late.length + skipped.length > 0 ? EXIT_STATUS.unanswered : EXIT_STATUS.ok };
 }
 
+/** The members that have failed in a batch, as a text; empty if this daemon knows of none. */
+export async function listFailed(context: CommandContext, batchId: BatchId): Promise<string> {
+  const { nodes } = (await resultsOf(context, batchId)).report();
+  const failed = nodes.filter((each) => FAILED.includes(stateOf(each)) && !hasOnlyWarnings(each));
+  return listed(failed.map(({ node }) => node));
+}
+
+function hasOnlyWarnings(progress: NodeResults): boolean {
+  return progress.state === "done" &&
+    allPassed(progress.results.filter(({ outcome }) => outcome.status !== "warning"));
+}
+
 function listed(names: readonly string[]): string {
   return foldNames(names.map(printable)).join(", ");
 }
@@ -105,12 +117,17 @@ async function nodesOf(
   context: CommandContext,
   batchId: BatchId,
 ): Promise<readonly NodeResults[]> {
+  const builder = await resultsOf(context, batchId);
+  if (builder.state?.partial) throw elsewhere(batchId, builder.state);
+  return builder.report().nodes;
+}
+
+async function resultsOf(context: CommandContext, batchId: BatchId): Promise<ReportBuilder> {
   const builder = new ReportBuilder();
   for (const reply of await repliesTo(context, { type: "results", batchId })) {
     addReply(builder, reply);
   }
-  if (builder.state?.partial) throw elsewhere(batchId, builder.state);
-  return builder.report().nodes;
+  return builder;
 }
 
 function elsewhere(batchId: BatchId, { origin, originUnreached }: BatchState): UsageError {

@@ -94,6 +94,11 @@ export function cancelCommand(context: CommandContext, batchId: string): string 
   return commandLine(context, ["cancel", printable(batchId)]);
 }
 
+/** The command line that pauses a roll-out, with the same `-server`. */
+export function pauseCommand(context: CommandContext, batchId: string): string {
+  return commandLine(context, ["pause", printable(batchId)]);
+}
+
 /** The command line that resumes a roll-out, with the same `-server`. */
 export function resumeCommand(context: CommandContext, batchId: string): string {
   return commandLine(context, ["resume", printable(batchId)]);

@@ -7,10 +7,12 @@ import { batchRecord } from "../../status/json_records.ts";
 import type { BatchInfo } from "../../status/read_model.ts";
 import { batchesText } from "../../status/text/batches.ts";
 import { type Output, printOutput } from "../output.ts";
+import { warn } from "../slips.ts";
 import { sinceTimeMs } from "../../status/since.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
-import { batchIdOf } from "./find_batch.ts";
+import { listFailed } from "./failed_of.ts";
+import { batchIdOf, pauseCommand } from "./find_batch.ts";
 import { requireKnownNames } from "./list_members.ts";
 import { showBatch, untilRolloutEnds } from "./show_batch.ts";
 import { printable } from "../../base/printable.ts";
@@ -52,7 +54,16 @@ export function batchesOutput(batches: readonly BatchInfo[], nowMs: number): Out
 /** Resumes the roll-out whose id begins with the argument, and shows it. Returns the exit status. */
 export async function resume(context: CommandContext): Promise<number> {
   const batchId = await batchIdOf(context, context.settings.argument ?? "");
+  const failed = await listFailed(context, batchId);
   await apiOf(context).ask({ type: "resume", batchId });
+  if (failed !== "") {
+    const pause = pauseCommand(context, batchId);
+    warn(
+      context,
+      `the roll-out has failed on ${failed}, and goes on without asking whether that is repaired; ` +
+        `"${pause}" starts no further stage`,
+    );
+  }
   if (context.settings.wait) {
     return await showBatch(untilRolloutEnds(context), { type: "results", batchId, wait: true });
   }
