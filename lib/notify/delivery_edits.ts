@@ -1,6 +1,6 @@
 /**
- * The two edits of a notification log that a message makes: one before it is sent, and one when the
- * receiver has accepted it. If the sender dies between them, any other one sends the message again.
+ * The edits of a notification log that a message makes: one before it is sent, and one when the receiver
+ * has accepted or refused it. If the sender dies between them, any other one sends the message again.
  * @module
  */
 import { hashPart } from "./comparison.ts";
@@ -23,6 +23,23 @@ export function recordAttempt({ compared, state, record, reported }: DueMessage)
   const { serial = 0, count = 0 } = message ?? {};
   const value = { ...record, serial, count, isAccepted: false };
   return [{ subject, incidents, message: { value, replaces } }];
+}
+
+/**
+ * Takes back the attempt of a message that the receiver has refused. An incident that it has never got
+ * must not delay the end of its alert, if a hold covers it later. `now` has the present records.
+ */
+export function recordRefusal(
+  { compared, reported }: DueMessage,
+  now: LoggedAlert | undefined,
+): LogEdit {
+  const incidents = new Map<string, IncidentRecord>();
+  for (const { key, record } of reported) {
+    const present = now?.incidents.get(key)?.value;
+    if (record.delivery !== "waiting" || present?.delivery !== "attempted") continue;
+    incidents.set(key, { ...present, delivery: "waiting" });
+  }
+  return { subject: compared.subject, incidents };
 }
 
 /** What is known of a message that the receiver has accepted. */

@@ -9,7 +9,7 @@ import type { ReceiverState } from "../status/receiver_model.ts";
 import { type Alert, isAboutAbsence } from "./alert.ts";
 import type { Channel, ChannelHost, ChannelRound } from "./channel.ts";
 import { compareAlerts, type ComparedAlert, type ComparedIncident } from "./comparison.ts";
-import { recordAcceptance, recordAttempt } from "./delivery_edits.ts";
+import { recordAcceptance, recordAttempt, recordRefusal } from "./delivery_edits.ts";
 import { withRecoveredMembers } from "./recovered_members.ts";
 import { describeMessage, type DueMessage, findDueMessages } from "./due_messages.ts";
 import { findIncidentChanges, type IncidentChange } from "./incident_changes.ts";
@@ -245,14 +245,15 @@ export class Dispatcher implements Channel {
     const result = await this.#transmitter.send(this.#receiver, notification);
     if (result === "outage") return false;
     const keys = messages.map(({ compared }) => compared.key);
+    const now = readLog(this.#log.log);
     if (result === "accepted") {
-      const now = readLog(this.#log.log);
       this.#log.edit(messages.map((due, index) => {
         const [key, { count }] = [keys[index]!, alerts[index]!];
         return recordAcceptance(due, { serial, count, before: before.get(key), now: now.get(key) });
       }));
       await this.#log.exchange();
     } else {
+      this.#log.edit(messages.map((due) => recordRefusal(due, now.get(due.compared.key))));
       const isRetry = keys.every((key) => this.#refusals.has(key));
       this.health.rejected(result.refusal, { id: notification.id }, { isRetry });
       this.#refusals.add(keys);
