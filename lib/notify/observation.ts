@@ -102,16 +102,26 @@ function holdsIn(members: readonly MemberStatus[], context: AlertContext): Apply
   return (alert) => {
     if (context.isReturning && isAboutAbsence(alert)) return holding(alert, () => true);
     const { schedule, check } = alert;
+    // No change explains that a member is up and stays unheard, so its drain does not hold that.
+    const late = new Set(alert.kind === "member_overdue" ? listLate(context, schedule!) : []);
     const [incidents, held] = [[] as Incident[], [...alert.held ?? []]];
     for (const incident of alert.incidents) {
       const { node, isWarning } = incident;
       const problem = { node, schedule, check, severity: isWarning ? "warning" : alert.severity };
-      const hold = findHold(context.silences, byName.get(node), problem);
+      const hold = findHold(
+        context.silences,
+        late.has(node) ? undefined : byName.get(node),
+        problem,
+      );
       if (hold === "alerts") held.push(incident);
       else incidents.push(hold === "reminders" ? { ...incident, isAcknowledged: true } : incident);
     }
     return { ...alert, incidents, held };
   };
+}
+
+function listLate({ late }: AlertContext, schedule: string): readonly string[] {
+  return Object.hasOwn(late, schedule) ? late[schedule]! : [];
 }
 
 /** The alert with some of its incidents held. */
@@ -130,7 +140,7 @@ function criticalAlert(subject: AlertSubject, incidents: readonly Incident[]): A
 function findScheduleAlerts(
   info: ScheduleInfo,
   all: readonly MemberStatus[],
-  { late, repairing }: AlertContext,
+  context: AlertContext,
   applyHolds: ApplyHolds,
 ): Alert[] {
   const { name: schedule } = info;
@@ -138,7 +148,7 @@ function findScheduleAlerts(
     state !== "left" && schedules.includes(schedule)
   );
   const byCheck = findFailures(info, members);
-  const isLate = new Set(Object.hasOwn(late, schedule) ? late[schedule] : []);
+  const isLate = new Set(listLate(context, schedule));
   const overdue = members
     .filter((each) =>
       each.state !== "failed" && (isOverdue(each, schedule) || isLate.has(each.name))
@@ -149,7 +159,7 @@ function findScheduleAlerts(
     reason: `its repair failed; all repairs are halted until "gcheck schedule resume ${schedule}"`,
   }));
   const isQueued = ({ reason }: Incident) =>
-    reason === BRAKES.no_lease && repairing.includes(schedule);
+    reason === BRAKES.no_lease && context.repairing.includes(schedule);
   const alerts = [
     ...allChecks(info).flatMap((check) => {
       const found = byCheck.get(check.name)!;
