@@ -6,7 +6,7 @@
 import { hashPart } from "./comparison.ts";
 import type { DueMessage } from "./due_messages.ts";
 import { PARTS_MAX } from "./log_codec.ts";
-import type { LoggedAlert } from "./logged_alerts.ts";
+import { isQuiet, type LoggedAlert } from "./logged_alerts.ts";
 import { type IncidentRecord, type LogEdit, OTHERS } from "./notification_log.ts";
 
 /** Records that a message may arrive. Returns no edit for a retry, or for a reminder. */
@@ -25,32 +25,37 @@ export function recordAttempt({ compared, state, record, reported }: DueMessage)
   return [{ subject, incidents, message: { value, replaces } }];
 }
 
+/** The records of the alert of a message, before and after its transmission. */
+export interface AlertVersions {
+  /** The records of its alert when it was sent. A message that another sender has recorded since stays. */
+  readonly before: LoggedAlert | undefined;
+  /** The records of its alert now. */
+  readonly now: LoggedAlert | undefined;
+}
+
 /**
- * Takes back the attempt of a message that the receiver has refused. An incident that it has never got
- * must not delay the end of its alert, if a hold covers it later. `now` has the present records.
+ * Takes back the attempt of a message that has certainly not arrived. An incident that was never sent
+ * must not delay the end of its alert, if a hold covers it later.
  */
-export function recordRefusal(
-  { compared, reported }: DueMessage,
-  now: LoggedAlert | undefined,
-): LogEdit {
+export function recordUnsent(due: DueMessage, { before, now }: AlertVersions): LogEdit[] {
+  const { compared: { subject, message }, record: { starts }, reported } = due;
   const incidents = new Map<string, IncidentRecord>();
   for (const { key, record } of reported) {
     const present = now?.incidents.get(key)?.value;
     if (record.delivery !== "waiting" || present?.delivery !== "attempted") continue;
     incidents.set(key, { ...present, delivery: "waiting" });
   }
-  return { subject: compared.subject, incidents };
+  if (!isQuiet(message)) return incidents.size > 0 ? [{ subject, incidents }] : [];
+  // The new version of the last end looks recent, so the next attempt counts one start more.
+  const value = message && { ...message, starts: starts - 1 };
+  return [{ subject, incidents, message: { value, replaces: before?.messageVersions ?? [] } }];
 }
 
 /** What is known of a message that the receiver has accepted. */
-export interface Acceptance {
+export interface Acceptance extends AlertVersions {
   readonly serial: number;
   /** The number of members that it named. */
   readonly count: number;
-  /** The records of its alert when it was sent. A message that another sender has recorded since stays. */
-  readonly before: LoggedAlert | undefined;
-  /** The records of its alert now. */
-  readonly now: LoggedAlert | undefined;
 }
 
 /** Records that the receiver has accepted a message. */

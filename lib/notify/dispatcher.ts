@@ -9,7 +9,7 @@ import type { ReceiverState } from "../status/receiver_model.ts";
 import { type Alert, isAboutAbsence } from "./alert.ts";
 import type { Channel, ChannelHost, ChannelRound } from "./channel.ts";
 import { compareAlerts, type ComparedAlert, type ComparedIncident } from "./comparison.ts";
-import { recordAcceptance, recordAttempt, recordRefusal } from "./delivery_edits.ts";
+import { recordAcceptance, recordAttempt, recordUnsent } from "./delivery_edits.ts";
 import { withRecoveredMembers } from "./recovered_members.ts";
 import { describeMessage, type DueMessage, findDueMessages } from "./due_messages.ts";
 import { findIncidentChanges, type IncidentChange } from "./incident_changes.ts";
@@ -32,6 +32,9 @@ import { Transmitter } from "./transmitter.ts";
 export const TAKEOVER_MS: number = 2 * SEND_TIMEOUT_MS;
 /** The least time between notifications about one alert, as a multiple of the wait. */
 const UPDATE_WAITS = 6;
+
+/** Each retry edits the log, so during an outage it goes to all nodes only this often. */
+const OUTAGE_PUBLISH_MS = 5 * 60_000;
 
 /** A round of a sender that has the status. */
 type SenderRound = ChannelRound & { readonly observation: Observation; readonly rank: number };
@@ -63,6 +66,7 @@ export class Dispatcher implements Channel {
   #isSending = false;
   /** When to publish the log; absent while the replicated map has its records. */
   #publishAtMs: number | undefined;
+  #publishRetryAtMs = 0;
 
   readonly health: ReceiverHealth;
   readonly needsStatus = false;
@@ -220,7 +224,7 @@ export class Dispatcher implements Channel {
     }
     // A record that only this node had would be sent a second time if the node died and came back.
     if (!this.#log.isExchanged) await this.#log.exchange();
-    await this.#publish(rank * TAKEOVER_MS);
+    await this.#publish(health.isRetrying ? OUTAGE_PUBLISH_MS : rank * TAKEOVER_MS);
     this.#isSending = false;
   }
 
@@ -242,20 +246,25 @@ export class Dispatcher implements Channel {
     const alerts = messages.map((due) => withRecoveredMembers(describeMessage(due), due.compared));
     const envelope = { cluster, receiver: this.#receiver, sender, wallMs: clock.wallMs() };
     const notification = composeNotification(alerts, serial - 1, envelope);
-    const result = await this.#transmitter.send(this.#receiver, notification);
-    if (result === "outage") return false;
+    const failed = await this.#transmitter.send(this.#receiver, notification);
     const keys = messages.map(({ compared }) => compared.key);
     const now = readLog(this.#log.log);
-    if (result === "accepted") {
-      this.#log.edit(messages.map((due, index) => {
-        const [key, { count }] = [keys[index]!, alerts[index]!];
-        return recordAcceptance(due, { serial, count, before: before.get(key), now: now.get(key) });
-      }));
+    const versions = keys.map((key) => ({ before: before.get(key), now: now.get(key) }));
+    if (failed === undefined) {
+      this.#log.edit(
+        messages.map((due, index) =>
+          recordAcceptance(due, { serial, count: alerts[index]!.count, ...versions[index]! })
+        ),
+      );
       await this.#log.exchange();
     } else {
-      this.#log.edit(messages.map((due) => recordRefusal(due, now.get(due.compared.key))));
+      const { failure, isRefused } = failed;
+      if (isRefused || failure.isUnsent) {
+        this.#log.edit(messages.flatMap((due, index) => recordUnsent(due, versions[index]!)));
+      }
+      if (!isRefused) return false;
       const isRetry = keys.every((key) => this.#refusals.has(key));
-      this.health.rejected(result.refusal, { id: notification.id }, { isRetry });
+      this.health.rejected(failure, { id: notification.id }, { isRetry });
       this.#refusals.add(keys);
     }
     this.#findDue();
@@ -276,7 +285,8 @@ export class Dispatcher implements Channel {
   async #publish(delayMs: number): Promise<void> {
     const { clock, log } = this.#host;
     if (this.#log.isPublished) return void (this.#publishAtMs = undefined);
-    if (clock.nowMs() < (this.#publishAtMs ??= clock.nowMs() + delayMs)) return;
+    this.#publishAtMs = Math.min(this.#publishAtMs ?? Infinity, clock.nowMs() + delayMs);
+    if (clock.nowMs() < Math.max(this.#publishAtMs, this.#publishRetryAtMs)) return;
     try {
       await this.#log.publish();
       await this.#ledger.write(this.#log.log);
@@ -285,7 +295,7 @@ export class Dispatcher implements Channel {
       log.write("error", "store_failed", (error as Error).message, {
         receiver: this.#receiver.name,
       });
-      this.#publishAtMs = clock.nowMs() + TAKEOVER_MS;
+      this.#publishRetryAtMs = clock.nowMs() + TAKEOVER_MS;
     }
   }
 }

@@ -52,23 +52,25 @@ Deno.test("of alerts that were refused together, those arrive that the receiver 
   assertMatch(world.web.take().join("|"), /^\[CRITICAL] base\/b fails on [^|]*$/);
 });
 
-Deno.test("a refused incident that is then silenced does not delay the recovery of another", async () => {
-  let status = 400;
-  using world = await started(2, () => ({ status }));
-  const [n0, n1] = world.daemons;
-  n0.break("a");
-  await world.pass(30_000);
-  await n1.gcheck("silence add -for 1h -nodes n0");
-  status = 200;
-  n1.break("a");
-  await world.pass(100_000);
-  n1.mend("a");
-  await world.pass(40_000);
-  assertEquals(world.web.notifications.map(({ alerts }) => alerts[0].state), [
-    "firing",
-    "resolved",
-  ]);
-});
+for (const answer of [400, 503]) {
+  Deno.test(`an incident that met ${answer} and is then silenced delays no recovery`, async () => {
+    let status = answer;
+    using world = await started(2, () => ({ status }));
+    const [n0, n1] = world.daemons;
+    n0.break("a");
+    await world.pass(30_000);
+    await n1.gcheck("silence add -for 1h -nodes n0");
+    status = 200;
+    n1.break("a");
+    await world.pass(100_000);
+    n1.mend("a");
+    await world.pass(40_000);
+    assertEquals(world.web.notifications.map(({ alerts }) => alerts[0].state), [
+      "firing",
+      "resolved",
+    ]);
+  });
+}
 
 Deno.test("a message whose reason is forbidden arrives without it", async () => {
   using world = await started(
@@ -139,7 +141,7 @@ Deno.test("a deferred recipient gets the mail later, also after a restart, and t
   host.stored = memoryRecords()("logs");
   let transmitter = new Transmitter("mail", host, health);
   const envelope = { cluster: { id: "1", name: "prod" }, receiver, sender: "n0", wallMs: 0 };
-  assertEquals(await transmitter.send(receiver, composeTest(envelope)), "accepted");
+  assertEquals(await transmitter.send(receiver, composeTest(envelope)), undefined);
   for (let round = 0; round < 10; round++) {
     await time.pass(30_000);
     // The daemon restarts.

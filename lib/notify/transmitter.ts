@@ -11,8 +11,11 @@ import type { Receiver } from "./receiver_settings.ts";
 import type { DeliveryFailure } from "./receivers/attempt.ts";
 import { RENEW_MS } from "./turns.ts";
 
-/** How a transmission has ended: the receiver has it, is down, or has refused all its forms. */
-export type Transmission = "accepted" | "outage" | { readonly refusal: DeliveryFailure };
+/** How a transmission has failed: the receiver is down, or has refused all forms of the message. */
+export interface FailedTransmission {
+  readonly failure: DeliveryFailure;
+  readonly isRefused: boolean;
+}
 
 /** Sends the notifications of one node to one receiver, one at a time. */
 export class Transmitter {
@@ -31,8 +34,11 @@ export class Transmitter {
     this.deferred = new DeferredMail(receiver, host, health);
   }
 
-  /** Makes one attempt for each form until one is accepted. Never rejects. */
-  async send(receiver: Receiver, notification: Notification): Promise<Transmission> {
+  /** Makes one attempt for each form until one is accepted, and then resolves with undefined. */
+  async send(
+    receiver: Receiver,
+    notification: Notification,
+  ): Promise<FailedTransmission | undefined> {
     const health = this.#health;
     const { id } = notification;
     const forms = listForms(notification, receiver.textBytes);
@@ -44,15 +50,15 @@ export class Transmitter {
         health.accepted({ id });
         if (failure) health.refused(failure.reason, { id });
         this.deferred.add(form, failure?.deferred ?? []);
-        return "accepted";
+        return undefined;
       }
       const isLast = index === forms.length - 1;
       if (failure.type === "outage" || failure.type === "forbidden" && isLast) {
         health.failed(failure, { id });
-        return "outage";
+        return { failure, isRefused: false };
       }
       if (failure.type === "refusal") this.#shortened = { id, form: isLast ? 0 : index + 1 };
-      if (isLast) return { refusal: failure };
+      if (isLast) return { failure, isRefused: true };
       if (!health.isRetrying || failure.type === "refusal") health.shortened(failure, { id });
     }
   }

@@ -28,6 +28,8 @@ export interface DeliveryFailure {
   readonly type: "outage" | "refusal" | "forbidden" | "partial";
   /** One printable line. */
   readonly reason: string;
+  /** Whether it is certain that an `outage` has kept the message from the receiver. */
+  readonly isUnsent?: boolean;
   /** How long the receiver asks to be left alone. */
   readonly retryAfterMs?: number;
   /** For `partial`: the recipients that may accept the mail later. */

@@ -16,6 +16,8 @@ import { type Attempt, DeliveryError, type DeliveryFailure } from "./attempt.ts"
 const OUTAGES = new Set([401, 404, 405, 407, 408, 410, 421, 423, 425, 429]);
 /** A wrong token gets it, and so does a text that a web application firewall dislikes. */
 const FORBIDDEN = 403;
+/** The statuses with which a server or its proxy may answer although the message was taken. */
+const MAY_HAVE_ARRIVED = new Set([500, 502, 504]);
 const RETRY_AFTER_MAX_MS = 3_600_000;
 /** A word of a header or a template that may be a key. */
 const LIKE_KEY = /[\w+/=-]{12,}/g;
@@ -102,7 +104,9 @@ export async function request(
     address: undefined,
     client: undefined,
   });
-  const stream = await sender.send(first);
+  const stream = await sender.send(first).catch((error) => {
+    throw new DeliveryError(errorText(error), { type: "outage", isUnsent: true });
+  });
   try {
     const reader = new AnswerReader(stream, first);
     const head = await reader.head();
@@ -122,6 +126,7 @@ export async function request(
       `${url.host}: it answered with status ${status}${said && `: ${said}`}`,
       {
         type: classifyStatus(status),
+        isUnsent: !MAY_HAVE_ARRIVED.has(status),
         retryAfterMs: retryAfterMs(head, dateMs ?? services.clock.wallMs()),
       },
     );

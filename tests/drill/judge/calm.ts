@@ -104,7 +104,12 @@ function wrongIn({ viewer, members: listing }: StatusView, moment: Moment): stri
     const runs = (about: string) =>
       !truth.mayBeHeld({ kind: "check", about, node }, "results", atMs);
     const real = new Set(failing.filter((each) => each.node === node).map(({ check }) => check));
-    const named = new Set(shown.failing);
+    // The row `(more)` stands for the failing checks of a version that the viewer does not have.
+    const named = new Set(shown.failing.flatMap((row) => {
+      const [schedule, check] = row.split("/");
+      const unnamed = [...real].filter((each) => each.startsWith(`${schedule}/`));
+      return check === "(more)" && unnamed.length > 0 ? unnamed : [row];
+    }));
     return [
       ...(shown.drain === "changing" && !absence ? [`shows a drain of ${node} without end`] : []),
       ...listed(`does not name on ${node}`, [...real.difference(named)].filter(runs)),
