@@ -134,8 +134,11 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   "forget": async (operator) => {
     const { fleet, random } = operator;
     const [member] = [...fleet.members].filter((each) => fleet.isDown(each));
+    // A network that loses packets counts as one outage of each member.
+    const ofAll = Number(fleet.world.network.quality.loss > 0);
     const isWell = ({ name }: WorldDaemon) =>
-      !fleet.evidence.outages.some((each) => each.node === name && each.untilMs === undefined);
+      fleet.evidence.outages.filter((each) => each.node === name && each.untilMs === undefined)
+        .length <= ofAll;
     const well = fleet.world.running.filter(isWell);
     if (member === undefined || well.length === 0) return;
     if (await fleet.forget(member, random.pick(well))) operator.onCommand(["forget"]);
