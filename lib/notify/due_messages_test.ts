@@ -8,7 +8,7 @@ import { recordAcceptance, recordAttempt } from "./delivery_edits.ts";
 import { describeMessage, findDueMessages } from "./due_messages.ts";
 import { findIncidentChanges } from "./incident_changes.ts";
 import { NOTIFICATION_LOG } from "./log_codec.ts";
-import { lastSerial, readLog, withoutLosers } from "./logged_alerts.ts";
+import { lastSerial, readLog } from "./logged_alerts.ts";
 import { editLog, EMPTY_LOG, mergeLogs } from "./notification_log.ts";
 import { placeAlerts } from "./places.ts";
 
@@ -148,7 +148,7 @@ Deno.test("whatever senders lose or miss of each other, the receiver ends up kno
     const random = new SeededRandom(seed);
     const pick = (items) => items[random.below(items.length)];
     const senders = [1, 2, 3].map((writer) => sender(writer));
-    const meet = (one, other) => one.log = withoutLosers(mergeLogs(one.log, other.log));
+    const meet = (one, other) => one.log = mergeLogs(one.log, other.log);
     const truth = {};
     let believed = "resolved";
     const hear = (alerts) => believed = alerts.at(-1)?.state ?? believed;

@@ -48,16 +48,6 @@ export function isQuiet(message: MessageRecord | undefined): boolean {
   return message === undefined || message.isAccepted && message.state === "resolved";
 }
 
-/** The log without the versions of incidents that `readLog` passes over. */
-export function withoutLosers(log: NotificationLog): NotificationLog {
-  const alerts = Array.from(log.alerts, ([key, records]) => {
-    const incidents = [...readAlert(records).incidents.values()];
-    const isSame = incidents.length === records.incidents.length;
-    return [key, isSame ? records : { ...records, incidents }] as const;
-  });
-  return { ...log, alerts: new Map(alerts) };
-}
-
 function readAlert(records: AlertRecords): LoggedAlert {
   const known = READ.get(records);
   if (known !== undefined) return known;

@@ -14,7 +14,6 @@ import { readRecord, type Records } from "../runtime/records.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { VersionAges } from "./comparison.ts";
 import { decodeLog, NOTIFICATION_LOG } from "./log_codec.ts";
-import { withoutLosers } from "./logged_alerts.ts";
 import {
   editLog,
   EMPTY_LOG,
@@ -117,7 +116,7 @@ export class SharedLog implements VersionAges {
 
   /** Merges another node's copy, and starts to store the result. */
   merge(other: NotificationLog): void {
-    const merged = withoutLosers(mergeLogs(this.#log, other));
+    const merged = mergeLogs(this.#log, other);
     const isSame = hasSameRecords(merged, this.#log);
     if (isSame && merged.seen.entries().every(([id, last]) => this.#log.seen.get(id) === last)) {
       return;
