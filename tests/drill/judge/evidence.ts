@@ -83,6 +83,8 @@ export interface Notice {
   /** `SCHEDULE/CHECK`, `SCHEDULE`, or empty. */
   readonly about: string;
   readonly state: "firing" | "update" | "reminder" | "flapping" | "resolved";
+  /** Whether it says that the check flaps on one of its members, whose incident then stays open. */
+  readonly namesFlapping?: boolean;
   /** Of `resolved`: whether it says that it is no recovery. Absent if the receiver cannot know. */
   readonly isEnded?: boolean;
   /** Of `resolved`: set if the receiver has ended the alert by itself. */

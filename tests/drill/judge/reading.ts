@@ -17,6 +17,7 @@ export function noticesOf({ receiver, sender, alerts }: Notification, atMs: numb
     about: [schedule, check].filter(Boolean).join("/"),
     state,
     isEnded: ended !== undefined,
+    namesFlapping: reasons.some(({ reason }) => reason === "it is flapping"),
     nodes: state === "resolved"
       ? node ? [node] : []
       : reasons.flatMap(({ nodes }) => nodes.flatMap(expandRanges)),

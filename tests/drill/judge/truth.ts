@@ -32,7 +32,9 @@ export class Truth {
   constructor(evidence: Evidence) {
     this.#evidence = evidence;
     this.#failures = Map.groupBy(evidence.failures, ({ node, check }) => `${node} ${check}`);
-    const flapping = evidence.notices.filter(({ state }) => state === "flapping");
+    const flapping = evidence.notices.filter((each) =>
+      each.state === "flapping" || each.namesFlapping
+    );
     this.#flapping = new Set(flapping.map(subjectText));
   }
 
