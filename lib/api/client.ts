@@ -1,89 +1,58 @@
 /**
- * The client's end of the client protocol: one connection for each request.
+ * The client's end of the client protocol. Requests share one connection; a daemon that does not
+ * multiplex gets a connection for each.
  * @module
  */
-import { type NamedToken, tokenProof, verifierOf } from "../access/named_token.ts";
-import { FIRST_RELEASE, firstReleaseWith, isOlder } from "../base/features.ts";
-import type { Address, ByteStream, Network, Random, Timers } from "../runtime/runtime.ts";
-import { formatAddress, type HostPort } from "../base/address.ts";
-import {
-  AddressError,
-  GossipcheckError,
-  UnreachableError,
-  UsageError,
-  WireError,
-} from "../base/errors.ts";
-import { CLIENT_FRAME_MAX_BYTES, CLIENT_HANDSHAKE_MAX_BYTES } from "../base/limits.ts";
-import { FrameChannel } from "./channel.ts";
-import { decodeHandshake, decodeReply, encodeHandshake, encodeRequest } from "./codec.ts";
+import { CLIENT_FRAME_TIMEOUT_MS } from "../base/limits.ts";
+import { onAbort } from "../runtime/on_abort.ts";
+import type { Clock } from "../runtime/runtime.ts";
+import { ClientConnection } from "./client_connection.ts";
 import { releaseNeededBy } from "./compatibility.ts";
-import { encodeFrame, readFrame } from "./frames.ts";
-import { isProof, proofOf, type SessionSecrets } from "./proof.ts";
-import {
-  CLIENT_PROTOCOL_NAME,
-  CLIENT_PROTOCOL_VERSION,
-  type Handshake,
-  type HandshakeRefusal,
-  NONCE_BYTES,
-  type Reply,
-  type Request,
-} from "./protocol.ts";
-import { REQUESTS } from "./requests.ts";
+import { type DaemonIdentity, Dialer, type DialerOptions } from "./dialer.ts";
+import type { Reply, Request } from "./protocol.ts";
+
+export type { DaemonIdentity } from "./dialer.ts";
+
+/**
+ * How long after its last request a connection is used again. The daemon closes an idle one after
+ * `CLIENT_FRAME_TIMEOUT_MS`, and a request that meets that would be lost.
+ */
+export const REUSE_MS = CLIENT_FRAME_TIMEOUT_MS / 2;
+
+/** Further connections to a daemon that does not multiplex, for requests that are made together. */
+const FURTHER_CONNECTIONS_MAX = 10;
 
 /** Options of `Client`. */
-export interface ClientOptions {
-  /** Where connections are made. */
-  readonly network: Pick<Network, "connect" | "resolve">;
-  /** For the deadline of connecting and handshake. */
-  readonly timers: Timers;
-  /** For the nonces. */
-  readonly random: Random;
-  /** The daemon's client address; a name is resolved, and all its addresses are tried. */
-  readonly server: Address | HostPort;
-  /** How long connecting and the handshake may take, in milliseconds. */
-  readonly timeoutMs: number;
-  /** The token that authenticates both ends; with it, a daemon without a token is refused. */
-  readonly token?: Uint8Array | NamedToken;
+export interface ClientOptions extends DialerOptions {
   /**
-   * Finds the token if `token` is absent and the daemon asks for one. `file` is the path that the
-   * daemon names, and is not trusted. Raises `UsageError` that says why there is no token.
+   * With a clock, the connection stays open between requests, until `close`. Without one, it is closed
+   * when no request is open.
    */
-  readonly findToken?: (file: string) => Uint8Array;
-  /** Finds the token of `-token-group`, if `findToken` has found none. */
-  readonly findGroupToken?: (file: string) => Uint8Array;
-}
-
-/** The daemon that `gcheck` is connected to. */
-export interface DaemonIdentity {
-  /** Its name in the cluster; proven if there is a token. */
-  readonly node: string;
-  /** Its release, such as `0.2.0`. */
-  readonly release: string;
-  /** Its name for the client's token; absent for its own token. */
-  readonly token?: string;
-  /** The paths to which the checks of that token are confined; absent if they are not. */
-  readonly confinedTo?: readonly string[];
+  readonly clock?: Pick<Clock, "wallMs">;
 }
 
 /** A request, or a function that makes one once the daemon is known. */
 export type RequestSource = Request | ((daemon: DaemonIdentity) => Request | Promise<Request>);
 
-/** Sends requests to one daemon. Keeps no connection between requests. */
+/** Sends requests to one daemon. Requests that are made together take one round trip together. */
 export class Client {
-  readonly #options: ClientOptions;
-  readonly #where: string;
-  readonly #named: NamedToken | undefined;
+  readonly #dialer: Dialer;
+  readonly #clock: ClientOptions["clock"];
+  #shared: ClientConnection | undefined;
+  /** By the wall clock, which also counts a suspend. */
+  #lastRequestMs = 0;
+  #further = 0;
+  readonly #waiting: (() => void)[] = [];
 
   constructor(options: ClientOptions) {
-    this.#options = options;
-    this.#where = formatAddress(options.server);
-    this.#named = options.token instanceof Uint8Array ? undefined : options.token;
+    this.#dialer = new Dialer(options);
+    this.#clock = options.clock;
   }
 
   /**
    * Sends one request and yields its replies as they come, up to the last one. Raises
-   * `UnreachableError` and, once `signal` aborts, its reason. Ending the iteration closes the
-   * connection.
+   * `UnreachableError` and, once `signal` aborts, its reason. Ending the iteration ends the request.
+   * No request is ever sent twice.
    */
   async *request(
     source: RequestSource,
@@ -91,288 +60,60 @@ export class Client {
   ): AsyncGenerator<Reply, void, undefined> {
     const { signal } = options;
     signal?.throwIfAborted();
-    const stream = await this.#connect(signal);
-    const close = () => stream.close();
-    signal?.addEventListener("abort", close);
+    let connection = this.#share().retain();
+    let hasSlot = false;
     try {
-      const { channel, daemon } = await this.#handshake(stream);
+      let daemon = await connection.claim(signal);
+      while (daemon === undefined) {
+        if (!hasSlot) await this.#takeSlot(signal);
+        hasSlot = true;
+        connection.release();
+        connection = new ClientConnection(this.#dialer, { staysOpen: false }).retain();
+        daemon = await connection.claim(signal);
+      }
       const request = typeof source === "function" ? await source(daemon) : source;
-      this.#requireRelease(daemon, releaseNeededBy(request));
-      await channel.send(encodeRequest(request));
-      for (;;) {
-        const payload = await channel.receive({ maxBytes: CLIENT_FRAME_MAX_BYTES });
-        if (payload === undefined) throw this.#lost();
-        const reply = decodeReply(payload);
-        yield reply;
-        if (isLast(request, reply)) return;
-      }
+      this.#dialer.requireRelease(daemon, releaseNeededBy(request));
+      yield* connection.exchange(request, signal);
     } catch (error) {
+      // After a timeout, the connection may be one that the network has dropped.
+      if (signal?.aborted) connection.retire();
       signal?.throwIfAborted();
-      throw this.#explain(error);
+      throw this.#dialer.explain(error);
     } finally {
-      signal?.removeEventListener("abort", close);
-      stream.close();
+      connection.release();
+      if (hasSlot) this.#freeSlot();
     }
   }
 
-  async #connect(signal: AbortSignal | undefined): Promise<ByteStream> {
-    const { network, server, timeoutMs } = this.#options;
-    let cause: unknown;
-    for (const address of await this.#resolve(signal)) {
-      try {
-        return await network.connect({ host: address, port: server.port }, { timeoutMs, signal });
-      } catch (error) {
-        signal?.throwIfAborted();
-        // An `UnreachableError` says why the TLS handshake has failed.
-        if (!(error instanceof GossipcheckError) || error instanceof UnreachableError) throw error;
-        cause ??= error;
-      }
+  /** Closes the connection as soon as no request is open. A further request opens another one. */
+  close(): void {
+    this.#shared?.retire();
+  }
+
+  /** Waits until a further connection may be opened. Rejects when `signal` aborts. */
+  async #takeSlot(signal: AbortSignal | undefined): Promise<void> {
+    while (this.#further >= FURTHER_CONNECTIONS_MAX) {
+      signal?.throwIfAborted();
+      const { promise, resolve } = Promise.withResolvers<void>();
+      this.#waiting.push(resolve);
+      const removeListener = signal && onAbort(signal, resolve);
+      await promise;
+      removeListener?.();
     }
-    const start = `start one with "gossipcheckd -cli-bind ${this.#where}"`;
-    throw new UnreachableError(
-      `no gossipcheckd answers at ${this.#where}: ${start}, or name another with -server`,
-      { reason: "no_daemon", cause },
-    );
+    this.#further++;
   }
 
-  /** Resolves the daemon's host name, with a timeout. */
-  async #resolve(signal: AbortSignal | undefined): Promise<readonly string[]> {
-    const { network, server, timers, timeoutMs } = this.#options;
-    // An empty host means all interfaces to a daemon; to a client it is this host.
-    const host = ("host" in server ? server.host : server.hostname) || "127.0.0.1";
-    const stop = Promise.withResolvers<never>();
-    const abort = () => stop.reject(signal?.reason);
-    signal?.addEventListener("abort", abort);
-    const cancel = timers.after(timeoutMs, () => {
-      const name = JSON.stringify(host);
-      stop.reject(
-        new AddressError(`cannot resolve the name ${name}: no answer within ${timeoutMs} ms`),
-      );
-    });
-    try {
-      return await Promise.race([network.resolve(host), stop.promise]);
-    } catch (cause) {
-      if (!(cause instanceof AddressError)) throw cause;
-      throw new UnreachableError(
-        `${cause.message}: give -server another name, or an address as in 127.0.0.1:${server.port}`,
-        { reason: "no_daemon", cause },
-      );
-    } finally {
-      cancel();
-      signal?.removeEventListener("abort", abort);
-    }
+  #freeSlot(): void {
+    this.#further--;
+    for (const wake of this.#waiting.splice(0)) wake();
   }
 
-  /** The handshake, with one deadline over all of it. */
-  async #handshake(stream: ByteStream): Promise<{ channel: FrameChannel; daemon: DaemonIdentity }> {
-    let timedOut = false;
-    const cancel = this.#options.timers.after(this.#options.timeoutMs, () => {
-      timedOut = true;
-      stream.close();
-    });
-    try {
-      const nonce = this.#options.random.bytes(NONCE_BYTES);
-      await send(stream, {
-        type: "hello",
-        protocol: CLIENT_PROTOCOL_NAME,
-        version: CLIENT_PROTOCOL_VERSION,
-        nonce,
-        token: this.#named?.name,
-      });
-      const hello = await this.#receive(stream);
-      const { answer, secrets, node } = this.#answerHello(hello, nonce);
-      await send(stream, answer);
-      const welcome = await this.#receive(stream);
-      if (welcome.type === "refused") throw this.#refused(welcome.code);
-      if (welcome.type !== "welcome") throw this.#notGossipcheckd();
-      const { token, confinedTo } = welcome;
-      const daemon = { node, release: this.#releaseOf(welcome, secrets), token, confinedTo };
-      return { channel: new FrameChannel(stream, { self: "gcheck", secrets }), daemon };
-    } catch (error) {
-      if (error instanceof UnreachableError) throw error;
-      if (timedOut) throw this.#silent(error);
-      throw error instanceof WireError ? this.#notGossipcheckd(error) : this.#lost(error);
-    } finally {
-      cancel();
-    }
+  #share(): ClientConnection {
+    const nowMs = this.#clock?.wallMs() ?? 0;
+    if (Math.abs(nowMs - this.#lastRequestMs) >= REUSE_MS) this.close();
+    this.#lastRequestMs = nowMs;
+    if (this.#shared?.takesRequests) return this.#shared;
+    const staysOpen = this.#clock !== undefined;
+    return this.#shared = new ClientConnection(this.#dialer, { staysOpen });
   }
-
-  async #receive(stream: ByteStream): Promise<Handshake> {
-    const payload = await readFrame(stream, { maxBytes: CLIENT_HANDSHAKE_MAX_BYTES });
-    if (payload === undefined) throw this.#lost();
-    return decodeHandshake(payload);
-  }
-
-  #answerHello(hello: Handshake, clientNonce: Uint8Array): Answer {
-    if (hello.type === "refused") throw this.#refused(hello.code);
-    if (
-      hello.type !== "hello" || hello.protocol !== CLIENT_PROTOCOL_NAME ||
-      hello.nonce.length !== NONCE_BYTES
-    ) throw this.#notGossipcheckd();
-    if (hello.version !== CLIENT_PROTOCOL_VERSION) throw this.#otherVersion(hello.version);
-    if (hello.node === undefined) throw this.#notGossipcheckd();
-    const { node } = hello;
-    const nonces = { clientNonce, daemonNonce: hello.nonce };
-    const named = this.#named;
-    if (named !== undefined && hello.token === undefined) {
-      this.#requireRelease({ node, release: FIRST_RELEASE }, firstReleaseWith("named_tokens"));
-    }
-    if (hello.proof === undefined) {
-      if (this.#options.token === undefined) return { answer: { type: "proof" }, node };
-      throw this.#unauthorised("it did not prove that it knows the token that gcheck has");
-    }
-    const { token, proof, about } = this.#offered(hello);
-    const secrets = { token, ...nonces };
-    if (!isProof(proof, { ...secrets, prover: "daemon", texts: [node, about] })) {
-      throw this.#refused("unauthorised");
-    }
-    const own = proofOf({ ...secrets, prover: "gcheck" });
-    return {
-      answer: { type: "proof", proof: named ? tokenProof(named, own) : own },
-      secrets,
-      node,
-    };
-  }
-
-  /** The release that the daemon names. A relay that removes it can only make requests fail. */
-  #releaseOf(
-    { release, proof }: Handshake & { type: "welcome" },
-    secrets?: SessionSecrets,
-  ): string {
-    if (release === undefined) return FIRST_RELEASE;
-    if (secrets && !isProof(proof, { ...secrets, prover: "daemon", texts: [release] })) {
-      throw this.#unauthorised("a message was changed on its way");
-    }
-    return release;
-  }
-
-  #requireRelease({ release }: DaemonIdentity, needed: string): void {
-    if (!isOlder(release, needed)) return;
-    throw new UnreachableError(
-      `the gossipcheckd at ${this.#where} is version ${release}, and this command needs ${needed} ` +
-        "or later: upgrade the daemon and restart it",
-      { reason: "version" },
-    );
-  }
-
-  /** The token that this client has, of those that the daemon offers. */
-  #offered({ proof, tokenFile: file, group }: Handshake & { type: "hello" }): Offered {
-    const { token, findToken, findGroupToken } = this.#options;
-    if (token instanceof Uint8Array) return { token, proof, about: file };
-    if (token) return { token: verifierOf(token).serverKey, proof, about: token.name };
-    if (file === undefined || findToken === undefined) {
-      throw this.#unauthorised("it asks for a token and gcheck was given none");
-    }
-    try {
-      return { token: this.#find(file, findToken), proof, about: file };
-    } catch (error) {
-      if (!(error instanceof UnreachableError) || !group || !findGroupToken) throw error;
-      return {
-        token: this.#find(group.file, findGroupToken),
-        proof: group.proof,
-        about: group.file,
-      };
-    }
-  }
-
-  #find(file: string, find: (file: string) => Uint8Array): Uint8Array {
-    try {
-      return find(file);
-    } catch (error) {
-      if (!(error instanceof UsageError)) throw error;
-      throw new UnreachableError(
-        `the gossipcheckd at ${this.#where} asks for the token in ${file}: ${error.message}`,
-        { reason: "unauthorised", cause: error },
-      );
-    }
-  }
-
-  #explain(error: unknown): unknown {
-    if (!(error instanceof GossipcheckError)) return error;
-    // A usage error comes from the function that makes the request: nothing was sent.
-    if (error instanceof UnreachableError || error instanceof UsageError) return error;
-    if (!(error instanceof WireError)) return this.#lost(error);
-    if (error.reason === "bad_checksum") return this.#unauthorised(error.message);
-    return new UnreachableError(
-      `the gossipcheckd at ${this.#where} sent what gcheck does not understand: ${error.message}`,
-      { reason: "version", cause: error },
-    );
-  }
-
-  #refused(code: HandshakeRefusal): UnreachableError {
-    if (code === "version") return this.#otherVersion(undefined);
-    if (this.#named === undefined) {
-      return this.#unauthorised("its token is not the one that gcheck has");
-    }
-    const why = code === "starting"
-      ? "yet: it has just started, and first asks another member for revocations; try again"
-      : "(expired, revoked, replaced or of another cluster): " +
-        '"gcheck token list" shows those that it accepts';
-    return new UnreachableError(
-      `the gossipcheckd at ${this.#where} does not accept the token "${this.#named.name}" ${why}`,
-      { reason: "unauthorised" },
-    );
-  }
-
-  #otherVersion(version: number | undefined): UnreachableError {
-    const daemon = version === undefined ? "another protocol" : `protocol ${version}`;
-    const client = `protocol ${CLIENT_PROTOCOL_VERSION}`;
-    return new UnreachableError(
-      `the gossipcheckd at ${this.#where} speaks ${daemon}, gcheck ${client}: use one release of both`,
-      { reason: "version" },
-    );
-  }
-
-  #unauthorised(why: string): UnreachableError {
-    return new UnreachableError(
-      `the gossipcheckd at ${this.#where} and gcheck do not trust each other: ${why}`,
-      { reason: "unauthorised" },
-    );
-  }
-
-  #notGossipcheckd(cause?: unknown): UnreachableError {
-    return new UnreachableError(
-      `what listens at ${this.#where} is not a gossipcheckd: expected the address of its -cli-bind, or tls:// before that of its -cli-tls-bind`,
-      { reason: "not_gossipcheck", cause },
-    );
-  }
-
-  #silent(cause: unknown): UnreachableError {
-    return new UnreachableError(
-      `what listens at ${this.#where} says nothing: expected a gossipcheckd that is not stopped`,
-      { reason: "not_gossipcheck", cause },
-    );
-  }
-
-  #lost(cause?: unknown): UnreachableError {
-    return new UnreachableError(
-      `the gossipcheckd at ${this.#where} closed the connection: it stopped or is full; try again`,
-      { reason: "lost", cause },
-    );
-  }
-}
-
-/** The key of a connection, the daemon's proof of it, and the name or path that the proof covers. */
-interface Offered {
-  readonly token: Uint8Array;
-  readonly proof: Uint8Array | undefined;
-  readonly about: string | undefined;
-}
-
-/** The answer to the daemon's hello. */
-interface Answer {
-  readonly answer: Handshake;
-  readonly secrets?: SessionSecrets;
-  readonly node: string;
-}
-
-async function send(stream: ByteStream, message: Handshake): Promise<void> {
-  await stream.write(encodeFrame(encodeHandshake(message)));
-}
-
-/** Whether this is the last reply to the request. */
-function isLast(request: Request, reply: Reply): boolean {
-  if (request.type === "check" && !request.wait) return true;
-  const early: readonly string[] = REQUESTS[request.type].replies ?? [];
-  return !early.includes(reply.type);
 }

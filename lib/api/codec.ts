@@ -36,6 +36,7 @@ const HANDSHAKE = tagged<Handshake, "type">("type", {
     proof: optional(bytes({ max: CLIENT_HANDSHAKE_MAX_BYTES })),
     tokenFile: optional(text({ min: 1, max: TOKEN_PATH_MAX_BYTES })),
     token: optional(NODE_NAME),
+    release: optional(text({ min: 1, max: CLIENT_HANDSHAKE_MAX_BYTES })),
     group: optional(record<GroupProof>({
       file: text({ min: 1, max: TOKEN_PATH_MAX_BYTES }),
       proof: bytes({ max: CLIENT_HANDSHAKE_MAX_BYTES }),

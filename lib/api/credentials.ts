@@ -7,7 +7,7 @@ import { type Caller, OWNER } from "../access/caller.ts";
 import { isTokenProof } from "../access/named_token.ts";
 import type { Tokens } from "../access/tokens.ts";
 import { utf8Length } from "../base/utf8.ts";
-import { isProof, proofOf, type SessionSecrets } from "./proof.ts";
+import { helloTexts, isProof, proofOf, type SessionSecrets } from "./proof.ts";
 import { type Handshake, type HandshakeRefusal, TOKEN_PATH_MAX_BYTES } from "./protocol.ts";
 
 /** The token of `-token-group`. */
@@ -49,26 +49,29 @@ export interface Greeting extends Omit<SessionSecrets, "token"> {
   readonly node: string;
   /** The name of the client's token, if it is a named one. */
   readonly name: string | undefined;
+  /** The release in the daemon's hello. */
+  readonly release?: string | undefined;
 }
 
 /** The offer to a client, or why it is refused at once. */
 export function offerTo(greeting: Greeting, credentials: Credentials): Offer | HandshakeRefusal {
-  const { node, name, ...nonces } = greeting;
+  const { node, name, release, ...nonces } = greeting;
   if (name === undefined) return ownOffer(greeting, credentials);
   const found = credentials.tokens?.find(name);
   if (found === undefined) return credentials.tokens?.isCatchingUp ? "starting" : "unauthorised";
   const { verifier, caller } = found;
   const secrets = { token: verifier.serverKey, ...nonces };
   const challenge = proofOf({ prover: "gcheck", ...secrets });
+  const texts = helloTexts(node, name, release);
   return {
-    fields: { token: name, proof: proofOf({ prover: "daemon", ...secrets, texts: [node, name] }) },
+    fields: { token: name, proof: proofOf({ prover: "daemon", ...secrets, texts }) },
     verify: (proof) => isTokenProof(proof, verifier, challenge) ? { caller, secrets } : undefined,
   };
 }
 
 /** Offers the daemon's own token, and beside it that of the group. */
 function ownOffer(
-  { node, clientNonce, daemonNonce }: Greeting,
+  { node, release, clientNonce, daemonNonce }: Greeting,
   { token, tokenFile: path, group }: Credentials,
 ): Offer {
   if (token === undefined) return { fields: {}, verify: () => ({ caller: OWNER }) };
@@ -79,7 +82,7 @@ function ownOffer(
   const own = session(OWNER, token);
   const tokenFile = utf8Length(path ?? "") <= TOKEN_PATH_MAX_BYTES ? path : undefined;
   const prove = ({ secrets }: Required<ClientSession>, file: string | undefined) =>
-    proofOf({ prover: "daemon", ...secrets, texts: [node, file] });
+    proofOf({ prover: "daemon", ...secrets, texts: helloTexts(node, file, release) });
   // Both paths share the bound, since a hello has one too.
   const fits = group && utf8Length((tokenFile ?? "") + group.file) <= TOKEN_PATH_MAX_BYTES;
   const ofGroup = fits ? session({ token: group.name, role: "admin" }, group.token) : undefined;

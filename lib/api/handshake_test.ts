@@ -285,7 +285,7 @@ Deno.test("a relay in the middle can carry a request, and change none of its wor
     ["the request", [good, evil], 0, /closed the connection/],
     ["the reply", ["full-house", "room-house"], 1, /changed on its way/],
     ["the node's name", ["desk", "evil"], 0, /its token is not the one/],
-    ["the release", [VERSION, "9".repeat(VERSION.length)], 0, /changed on its way/],
+    ["the release", [VERSION, "9".repeat(VERSION.length)], 0, /its token is not the one/],
     ["the token's file", ["/state/token", "/etc/passwds"], 0, /its token is not the one/],
   ];
   for (const [what, words, expected, message] of cases) {

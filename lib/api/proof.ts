@@ -28,6 +28,18 @@ export interface ProofInput extends SessionSecrets {
   readonly texts?: readonly (string | undefined)[];
 }
 
+/**
+ * The texts of a daemon's hello that its proof covers. `about` is the name of the token, or the path
+ * of its file; `release` is stated only to a client that multiplexes.
+ */
+export function helloTexts(
+  node: string,
+  about: string | undefined,
+  release: string | undefined,
+): (string | undefined)[] {
+  return release === undefined ? [node, about] : [node, about, release];
+}
+
 /** A proof, 32 bytes long. */
 export function proofOf(input: ProofInput): Uint8Array {
   return new Uint8Array(digest(input));

@@ -1,22 +1,23 @@
 /**
  * The client protocol between `gcheck` and its daemon: frames of a 4-byte big-endian length and that
- * many bytes of MessagePack. One connection carries one request and its replies:
+ * many bytes of MessagePack. A command uses one connection:
  *
  *     gcheck                                daemon
- *     hello (version, nonce)          ->
- *                                     <-    hello (version, nonce, node's name; if it has a
- *                                           token, a proof and the path of its file)
- *     proof (if there is a token)    ->
- *                                     <-    welcome (release), or refused
- *     request                         ->
- *                                     <-    reply, reply, …
+ *     hello (version, release, nonce) ->
+ *                                     <-    hello (version, release, nonce, node's name; if it
+ *                                           has a token, a proof and the path of its file)
+ *     proof (if there is a token),
+ *     request, request, …             ->
+ *                                     <-    welcome or refused, reply, reply, …
  *
- * `requests.ts` defines the requests and their replies.
+ * `requests.ts` defines the requests and their replies, and `multiplexing.ts` how they share the
+ * connection. Unless both hellos state a release, the client waits for `welcome`, and the connection
+ * carries one request.
  *
  * A proof is an HMAC of both nonces and of the hello, with the token as its key: the token never
- * crosses the socket, and both ends are authenticated. Every frame after `welcome` carries an HMAC
+ * crosses the socket, and both ends are authenticated. Every request and reply carries an HMAC
  * too (`channel.ts`), so a relay can only close the connection. If `gcheck` closes the connection,
- * the request ends. The body of a batch and its reports are passed on without being encoded again.
+ * its requests end. The body of a batch and its reports are passed on without being encoded again.
  *
  * A client with a named token names it in its hello. The key is then the token's server key, and the
  * client's proof is that of SCRAM (`lib/access/named_token.ts`).
@@ -66,6 +67,11 @@ export type Handshake =
     readonly tokenFile?: string;
     /** The name of the client's named token. A daemon repeats it, unless it is of 0.1.0. */
     readonly token?: string;
+    /**
+     * The sender's release, by which it offers to multiplex; absent before 0.4.0. A daemon states it
+     * only if the client has, and its proof then covers it.
+     */
+    readonly release?: string;
     /** Only from a daemon with `-token-group`: the file of the group's token, and its proof of that. */
     readonly group?: GroupProof;
   }
@@ -75,7 +81,7 @@ export type Handshake =
     /** Present if the daemon asked for one. */
     readonly proof?: Uint8Array;
   }
-  /** From the daemon: the handshake is complete, and `gcheck` may send its request. */
+  /** From the daemon: the handshake is complete. */
   | {
     readonly type: "welcome";
     /** The daemon's release, such as `0.2.0`; absent from 0.1.0. */

@@ -7,29 +7,20 @@ import { type Caller, confinementOf } from "../access/caller.ts";
 import type { ByteStream, Log, Random, StreamListener, Timers } from "../runtime/runtime.ts";
 import { formatAddress } from "../base/address.ts";
 import { ConnectionLimit, EvictionPause } from "../runtime/connection_limit.ts";
+import { type DropReason, errorText, StreamError, WireError } from "../base/errors.ts";
 import {
-  type DropReason,
-  errorText,
-  GossipcheckError,
-  StreamError,
-  UsageError,
-  WireError,
-} from "../base/errors.ts";
-import {
-  CLIENT_FRAME_MAX_BYTES,
-  CLIENT_FRAME_TIMEOUT_MS,
   CLIENT_HANDSHAKE_MAX_BYTES,
   CLIENT_HANDSHAKE_TIMEOUT_MS,
   CLIENT_PROMPT_MAX,
-  CLIENT_REQUEST_MAX_BYTES,
   CLIENT_WAITING_MAX,
 } from "../base/limits.ts";
 import { shareFiles } from "../runtime/file_shares.ts";
 import { VERSION } from "../base/version.ts";
 import { FrameChannel } from "./channel.ts";
-import { decodeHandshake, decodeRequest, encodeHandshake, encodeReply } from "./codec.ts";
+import { decodeHandshake, encodeHandshake } from "./codec.ts";
 import { type Credentials, offerTo } from "./credentials.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
+import { RequestFrames } from "./multiplexing.ts";
 import { proofOf } from "./proof.ts";
 import {
   CLIENT_PROTOCOL_NAME,
@@ -40,6 +31,7 @@ import {
   type Reply,
   type Request,
 } from "./protocol.ts";
+import { closeAfter, ServedConnection, type StreamDeadline } from "./served_connection.ts";
 
 /** Answers requests. */
 export interface ClientService {
@@ -48,7 +40,7 @@ export interface ClientService {
   /**
    * The replies to one request, in the order of its definition. They are pulled as fast as the
    * client reads them, so the service must bound or coalesce the replies that it queues. Must end soon
-   * after `signal` aborts (the client has disconnected). A `UsageError` reaches the client as
+   * after `signal` aborts (the client has cancelled it, or disconnected). A `UsageError` reaches the client as
    * `bad_request`, any other error as `internal`.
    */
   handle(request: Request, signal: AbortSignal, caller: Caller): AsyncIterable<Reply>;
@@ -78,6 +70,7 @@ export interface ClientServerOptions extends Credentials {
 export class ClientServer {
   readonly #options: ClientServerOptions;
   readonly #connections = new Map<ByteStream, Promise<void>>();
+  readonly #served = new Map<ByteStream, ServedConnection>();
   readonly #limit: ConnectionLimit;
   readonly #maxUnauthenticated: number;
   readonly #pause: EvictionPause;
@@ -121,6 +114,7 @@ export class ClientServer {
     this.#pause.close();
     this.#options.listener.close();
     for (const stream of this.#connections.keys()) stream.close();
+    for (const served of this.#served.values()) served.close();
   }
 
   /** Accepts a connection; if there are too many, the oldest one that is not authenticated is closed. */
@@ -154,12 +148,24 @@ export class ClientServer {
       if (client === undefined) return;
       // Without a token, a connection counts as authenticated only after a valid request.
       if (this.#options.token !== undefined) this.#limit.authenticate(stream);
-      await this.#answer(stream, client);
+      const { service, timers } = this.#options;
+      const served = new ServedConnection({
+        ...client,
+        stream,
+        timers,
+        handle: (request, signal) => service.handle(request, signal, client.caller),
+        admit: (request) => this.#admit(stream, request),
+        onIdle: () => this.#limit.release(stream),
+        report: (error) => this.#report(stream, error),
+      });
+      this.#served.set(stream, served);
+      await served.run();
     } catch (error) {
       this.#report(stream, error);
     } finally {
       stream.close();
       this.#connections.delete(stream);
+      this.#served.delete(stream);
       this.#limit.remove(stream);
       if (this.#limit.size < this.#maxUnauthenticated / 2) this.#limitLogged = false;
     }
@@ -179,8 +185,8 @@ export class ClientServer {
 
   /** The handshake; undefined if the client did not pass it. */
   async #handshake(stream: ByteStream): Promise<Authenticated | undefined> {
-    using deadline = this.#deadline(stream, CLIENT_HANDSHAKE_TIMEOUT_MS);
-    const { random, service: { node } } = this.#options;
+    using deadline = closeAfter(stream, CLIENT_HANDSHAKE_TIMEOUT_MS, this.#options.timers);
+    const { random, release = VERSION, service: { node } } = this.#options;
     const hello = await receive(stream, deadline);
     if (hello === undefined) return undefined;
     if (
@@ -190,14 +196,16 @@ export class ClientServer {
     this.#limit.markActive(stream);
     if (hello.version !== CLIENT_PROTOCOL_VERSION) this.#logVersion(stream, hello.version);
     const nonces = { clientNonce: hello.nonce, daemonNonce: random.bytes(NONCE_BYTES) };
-    const offer = offerTo({ node, name: hello.token, ...nonces }, this.#options);
+    const isMultiplexed = hello.release !== undefined;
+    const own = { node, release: isMultiplexed ? release : undefined };
+    const offer = offerTo({ ...own, name: hello.token, ...nonces }, this.#options);
     if (typeof offer === "string") return await this.#turnAway(stream, offer, hello.token);
     await send(stream, {
       type: "hello",
       protocol: CLIENT_PROTOCOL_NAME,
       version: CLIENT_PROTOCOL_VERSION,
       nonce: nonces.daemonNonce,
-      node,
+      ...own,
       ...offer.fields,
     });
     const answer = await receive(stream, deadline);
@@ -210,11 +218,11 @@ export class ClientServer {
     const session = offer.verify(answer.proof);
     if (session === undefined) return await this.#turnAway(stream, "unauthorised", hello.token);
     const { caller, secrets } = session;
-    const { release = VERSION } = this.#options;
     const proof = secrets && proofOf({ prover: "daemon", ...secrets, texts: [release] });
     const confinedTo = confinementOf(caller);
     await send(stream, { type: "welcome", release, token: caller.token, confinedTo, proof });
-    return { caller, channel: new FrameChannel(stream, { self: "daemon", secrets }) };
+    const channel = new FrameChannel(stream, { self: "daemon", secrets });
+    return { caller, frames: new RequestFrames(channel, { isMultiplexed }) };
   }
 
   /** Refuses a client for its token, whose name it may have stated. */
@@ -238,106 +246,14 @@ export class ClientServer {
     );
   }
 
-  async #answer(stream: ByteStream, { channel, caller }: Authenticated): Promise<void> {
-    const request = await this.#request(stream, channel);
-    if (request === undefined) return;
-    if (request instanceof WireError) {
-      await this.#write(stream, channel, badRequest(request));
-      throw request;
-    }
+  /** Counts a request; returns the refusal if the daemon has no room for it. */
+  #admit(stream: ByteStream, request: Request): Reply | Disposable {
     const waits = waitsForResults(request);
     if (!this.#limit.authenticate(stream) || (waits && this.#waiting >= CLIENT_WAITING_MAX)) {
-      return await this.#write(stream, channel, waits ? TOO_MANY_WAITING : BUSY);
+      return waits ? TOO_MANY_WAITING : BUSY;
     }
-    if (waits) this.#waiting++;
-    const disconnected = new AbortController();
-    const watching = this.#watch(stream, disconnected);
-    // An entry may be the revocation of the caller's own token.
-    const revoked = request.type === "put_entry" ? undefined : caller.revoked;
-    const revoke = () => disconnected.abort();
-    revoked?.addEventListener("abort", revoke);
-    try {
-      for await (
-        const reply of this.#options.service.handle(request, disconnected.signal, caller)
-      ) {
-        if (disconnected.signal.aborted) break;
-        await this.#write(stream, channel, reply);
-      }
-      if (revoked?.aborted) await this.#write(stream, channel, revokedReply(caller));
-    } catch (error) {
-      if (!disconnected.signal.aborted && !(error instanceof StreamError)) {
-        await this.#write(stream, channel, errorReply(error));
-      }
-      throw error;
-    } finally {
-      revoked?.removeEventListener("abort", revoke);
-      if (waits) this.#waiting--;
-      disconnected.abort();
-      stream.close();
-      await watching;
-    }
-  }
-
-  /** Reads the client's request; returns the error if it cannot be decoded. */
-  async #request(
-    stream: ByteStream,
-    channel: FrameChannel,
-  ): Promise<Request | WireError | undefined> {
-    using deadline = this.#deadline(stream, CLIENT_FRAME_TIMEOUT_MS);
-    const payload = await channel.receive({ maxBytes: CLIENT_REQUEST_MAX_BYTES });
-    deadline.check();
-    if (payload === undefined) return undefined;
-    try {
-      return decodeRequest(payload);
-    } catch (error) {
-      if (!(error instanceof WireError)) throw error;
-      return error;
-    }
-  }
-
-  /** Aborts the request when the client disconnects; a client sends nothing after its request. */
-  async #watch(stream: ByteStream, disconnected: AbortController): Promise<void> {
-    try {
-      await stream.read(new Uint8Array(1));
-    } catch (error) {
-      if (!(error instanceof StreamError)) throw error;
-    } finally {
-      disconnected.abort();
-      stream.close();
-    }
-  }
-
-  async #write(
-    stream: ByteStream,
-    channel: FrameChannel,
-    reply: Reply,
-  ): Promise<void> {
-    let payload = encodeReply(reply);
-    if (payload.length > CLIENT_FRAME_MAX_BYTES) {
-      payload = encodeReply({
-        type: "error",
-        code: "too_large",
-        message: `the reply is ${payload.length} bytes long; maximum ${CLIENT_FRAME_MAX_BYTES}`,
-      });
-    }
-    using deadline = this.#deadline(stream, CLIENT_FRAME_TIMEOUT_MS);
-    await channel.send(payload);
-    deadline.check();
-  }
-
-  /** Closes the stream after `delayMs` unless disposed before; `check` raises after that. */
-  #deadline(stream: ByteStream, delayMs: number): Deadline {
-    let passed = false;
-    const cancel = this.#options.timers.after(delayMs, () => {
-      passed = true;
-      stream.close();
-    });
-    return {
-      check() {
-        if (passed) throw new WireError("timed_out", `a client took more than ${delayMs} ms`);
-      },
-      [Symbol.dispose]: cancel,
-    };
+    this.#waiting += Number(waits);
+    return { [Symbol.dispose]: () => void (this.#waiting -= Number(waits)) };
   }
 }
 
@@ -363,19 +279,18 @@ function waitsForResults(request: Request): boolean {
 
 /** A client that has passed the handshake. */
 interface Authenticated {
-  readonly channel: FrameChannel;
+  readonly frames: RequestFrames;
   readonly caller: Caller;
-}
-
-interface Deadline extends Disposable {
-  check(): void;
 }
 
 async function send(stream: ByteStream, message: Handshake): Promise<void> {
   await stream.write(encodeFrame(encodeHandshake(message)));
 }
 
-async function receive(stream: ByteStream, deadline: Deadline): Promise<Handshake | undefined> {
+async function receive(
+  stream: ByteStream,
+  deadline: StreamDeadline,
+): Promise<Handshake | undefined> {
   const payload = await readFrame(stream, { maxBytes: CLIENT_HANDSHAKE_MAX_BYTES });
   deadline.check();
   return payload === undefined ? undefined : decodeHandshake(payload);
@@ -384,19 +299,4 @@ async function receive(stream: ByteStream, deadline: Deadline): Promise<Handshak
 async function refuse(stream: ByteStream, code: HandshakeRefusal): Promise<undefined> {
   await send(stream, { type: "refused", code });
   return undefined;
-}
-
-function badRequest({ reason, message }: WireError): Reply {
-  const hint = reason === "unknown_type" ? `; this gossipcheckd is version ${VERSION}` : "";
-  return { type: "error", code: "bad_request", message: message + hint };
-}
-
-function revokedReply({ token }: Caller): Reply {
-  const message = `token ${JSON.stringify(token)} was revoked, or has expired`;
-  return { type: "error", code: "forbidden", message };
-}
-
-function errorReply(error: unknown): Reply {
-  const message = error instanceof GossipcheckError ? error.message : "the daemon's log says more";
-  return { type: "error", code: error instanceof UsageError ? "bad_request" : "internal", message };
 }

@@ -63,7 +63,8 @@ export function batchRequest(
   const { order } = request;
   const held = request.limit !== undefined || request.rollout !== undefined;
   // The daemon cannot add the name of the token, or its confinement, to signed content.
-  return async ({ node, token, confinedTo }) => {
+  return async ({ node, grant }) => {
+    const { token, confinedTo } = await grant ?? {};
     const body = confinedTo && mayNeedConfinement(order.body)
       ? (await import("../access/confinement.ts")).confinedBody(order.body, confinedTo)
       : order.body;

@@ -110,6 +110,11 @@ export class ConnectionLimit {
     return true;
   }
 
+  /** Undoes `authenticate`: the connection is active, and may be evicted after all older ones. */
+  release(stream: ByteStream): void {
+    if (this.has(stream) && !this.#idle.has(stream)) this.#active.add(stream);
+  }
+
   /** Removes a connection that was closed. Does nothing if it is not open. */
   remove(stream: ByteStream): void {
     if (!this.#open.delete(stream)) return;

@@ -373,15 +373,16 @@ export class WorldDaemon {
       {},
   ): Promise<CommandResult> {
     const world = this.#world;
+    const client = this.#client(options.token, world.operator.host.clock);
     const { ended } = await startCommand(wordsOf(line), {
       file: options.file ?? {},
       input: options.input,
-      client: this.#client(options.token),
+      client,
       clock: options.clock ?? world.operator.host.clock,
       timers: world.operator,
       random: new SeededRandom(`gcheck ${this.name} ${++this.#commands} ${world.seed}`),
     });
-    return await world.until(ended, COMMAND_MAX_MS);
+    return await world.until(ended.finally(() => client.close()), COMMAND_MAX_MS);
   }
 
   /** Runs `gcheck schedule add`. Rejects if it is refused. */
@@ -430,7 +431,7 @@ export class WorldDaemon {
     };
   }
 
-  #client(token: Token = this.token): Client {
+  #client(token: Token = this.token, clock?: Clock): Client {
     const process = this.#world.operator;
     return new Client({
       network: process,
@@ -439,6 +440,7 @@ export class WorldDaemon {
       server: { host: this.host.address.host, port: CLIENT_PORT },
       timeoutMs: 5_000,
       token,
+      clock,
     });
   }
 

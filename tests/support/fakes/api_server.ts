@@ -2,8 +2,9 @@
  * The server of the client protocol in memory and in virtual time, and clients that speak to it.
  * @module
  */
-import { Client } from "../../../lib/api/client.ts";
+import { Client, type ClientOptions } from "../../../lib/api/client.ts";
 import { decodeHandshake, encodeHandshake, encodeRequest } from "../../../lib/api/codec.ts";
+import type { Credentials } from "../../../lib/api/credentials.ts";
 import { encodeFrame, readFrame } from "../../../lib/api/frames.ts";
 import {
   CLIENT_PROTOCOL_VERSION,
@@ -48,6 +49,7 @@ export class TestServer implements AsyncDisposable {
     tokenFile?: string;
     bufferBytes?: number;
     release?: string;
+    tokens?: Credentials["tokens"];
   } = {}) {
     const { bufferBytes, token, tokenFile, release } = options;
     this.network = new MemoryNetwork({
@@ -67,6 +69,7 @@ export class TestServer implements AsyncDisposable {
       drop: ({ reason }) => this.events.push(`dropped: ${reason}`),
       timers: this.time,
       random: new Counter(),
+      tokens: options.tokens,
       ...(token === undefined ? {} : { token: new TextEncoder().encode(token) }),
       ...(release === undefined ? {} : { release }),
       ...(tokenFile === undefined ? {} : { tokenFile }),
@@ -75,7 +78,8 @@ export class TestServer implements AsyncDisposable {
   }
 
   client(
-    options: { token?: string; hostname?: string; findToken?: (file: string) => Uint8Array } = {},
+    options: { token?: string; hostname?: string } & Pick<ClientOptions, "findToken" | "clock"> =
+      {},
   ): Client {
     const { token, hostname, ...rest } = options;
     return new Client({

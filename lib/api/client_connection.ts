@@ -1,0 +1,174 @@
+/**
+ * One connection of a client, and the requests that are open on it. Replies are read only while a
+ * request waits for one, and no other has many unread ones: a slow reader slows the daemon down.
+ * @module
+ */
+import { StreamError } from "../base/errors.ts";
+import { CLIENT_FRAME_MAX_BYTES } from "../base/limits.ts";
+import { onAbort } from "../runtime/on_abort.ts";
+import { decodeReply, encodeRequest } from "./codec.ts";
+import type { DaemonIdentity, DialedConnection, Dialer } from "./dialer.ts";
+import { CANCEL, isLastReply, RequestFrames } from "./multiplexing.ts";
+import type { Reply, Request } from "./protocol.ts";
+
+/** Unread replies of one request at which the connection waits for its reader. */
+const UNREAD_MAX = 64;
+
+/** A request whose last reply has not arrived. */
+interface OpenRequest {
+  readonly request: Request;
+  /** The replies that have arrived, and that its reader has not taken. */
+  readonly replies: Reply[];
+  /** Present while its reader waits. */
+  wake?: (() => void) | undefined;
+}
+
+/** A connection that begins to open when it is made. Each user calls `retain` and `release`. */
+export class ClientConnection {
+  readonly #dialer: Dialer;
+  readonly #staysOpen: boolean;
+  readonly #closing = new AbortController();
+  readonly #dialed: Promise<DialedConnection>;
+  readonly #open = new Map<number, OpenRequest>();
+  #frames: RequestFrames | undefined;
+  #users = 0;
+  #nextId = 0;
+  #isRetired = false;
+  /** Whether the one request of a connection that is not multiplexed is taken. */
+  #isClaimed = false;
+  #failure: { readonly error: unknown } | undefined;
+  #writing = Promise.resolve();
+  #resumeReading = () => {};
+
+  /** `staysOpen`: also while it has no user, until `retire`. */
+  constructor(dialer: Dialer, options: { readonly staysOpen: boolean }) {
+    this.#dialer = dialer;
+    this.#staysOpen = options.staysOpen;
+    this.#dialed = dialer.dial(this.#closing.signal);
+    this.#dialed.then((dialed) => this.#read(dialed)).catch((error) => this.#fail(error));
+  }
+
+  /** Whether further requests may use it. */
+  get takesRequests(): boolean {
+    return !this.#isRetired;
+  }
+
+  /** Counts a user. */
+  retain(): this {
+    this.#users++;
+    return this;
+  }
+
+  /** Counts a user less. */
+  release(): void {
+    if (--this.#users === 0 && (this.#isRetired || !this.#staysOpen)) this.#close();
+  }
+
+  /** Takes no further requests, and closes when it has no user. */
+  retire(): void {
+    this.#isRetired = true;
+    if (this.#users === 0) this.#close();
+  }
+
+  /**
+   * Waits until a request may be sent. Returns undefined if the connection carries only one request,
+   * and another user has claimed that. Rejects as `Dialer.dial` does, and when `signal` aborts.
+   */
+  async claim(signal: AbortSignal | undefined): Promise<DaemonIdentity | undefined> {
+    signal?.throwIfAborted();
+    const aborted = Promise.withResolvers<never>();
+    const removeListener = signal && onAbort(signal, () => aborted.reject(signal.reason));
+    try {
+      const { daemon, isMultiplexed } = await Promise.race([this.#dialed, aborted.promise]);
+      if (isMultiplexed) return daemon;
+      if (this.#isClaimed) return undefined;
+      this.#isClaimed = this.#isRetired = true;
+      return daemon;
+    } finally {
+      removeListener?.();
+    }
+  }
+
+  /** Sends a request after `claim`, and yields its replies. Ending the iteration cancels the request. */
+  async *exchange(
+    request: Request,
+    signal: AbortSignal | undefined,
+  ): AsyncGenerator<Reply, void, undefined> {
+    signal?.throwIfAborted();
+    const payload = encodeRequest(request);
+    const id = this.#nextId++;
+    const open: OpenRequest = { request, replies: [] };
+    this.#open.set(id, open);
+    this.#send(id, payload, signal);
+    const removeListener = signal && onAbort(signal, () => wake(open));
+    try {
+      while (open.replies.length > 0 || this.#open.has(id)) {
+        signal?.throwIfAborted();
+        const reply = open.replies.shift();
+        if (reply !== undefined) yield reply;
+        else if (this.#failure) throw this.#failure.error;
+        else await this.#untilWoken(open);
+      }
+    } finally {
+      removeListener?.();
+      if (this.#open.delete(id) && !this.#isClaimed) this.#send(id, CANCEL);
+      this.#resumeReading();
+    }
+  }
+
+  #untilWoken(open: OpenRequest): Promise<void> {
+    return new Promise((resolve) => {
+      open.wake = resolve;
+      this.#resumeReading();
+    });
+  }
+
+  /** Sends a frame after those before it, unless `signal` has aborted by then. */
+  #send(id: number, payload: Uint8Array, signal?: AbortSignal): void {
+    this.#writing = this.#writing
+      .then(() => signal?.aborted ? undefined : this.#frames!.send({ id, payload }))
+      .catch((error) => {
+        // The reader notices a broken connection too, and first reads why the daemon has closed it.
+        if (!(error instanceof StreamError)) this.#fail(error);
+      });
+  }
+
+  /** Passes each reply to its request, until the connection ends. */
+  async #read({ channel, daemon, isMultiplexed }: DialedConnection): Promise<void> {
+    const frames = this.#frames = new RequestFrames(channel, { isMultiplexed });
+    await daemon.grant;
+    for (;;) {
+      while (!this.#mayRead()) await new Promise<void>((resolve) => this.#resumeReading = resolve);
+      const frame = await frames.receive({ maxBytes: CLIENT_FRAME_MAX_BYTES });
+      if (frame === undefined) throw this.#dialer.lost();
+      const open = this.#open.get(frame.id);
+      if (open === undefined) continue;
+      const reply = decodeReply(frame.payload);
+      open.replies.push(reply);
+      if (isLastReply(open.request, reply)) this.#open.delete(frame.id);
+      wake(open);
+    }
+  }
+
+  /** An idle connection is read too, so that its end is noticed before the next request. */
+  #mayRead(): boolean {
+    if (this.#open.values().some(({ replies }) => replies.length >= UNREAD_MAX)) return false;
+    return this.#open.size === 0 || this.#open.values().some((open) => open.wake !== undefined);
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= { error };
+    this.#close();
+    this.#open.forEach(wake);
+  }
+
+  #close(): void {
+    this.#isRetired = true;
+    this.#closing.abort();
+  }
+}
+
+function wake(open: OpenRequest): void {
+  open.wake?.();
+  open.wake = undefined;
+}
