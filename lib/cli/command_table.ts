@@ -58,11 +58,17 @@ export async function dispatchCommand(context: CommandContext): Promise<number> 
   const { command, target } = context.settings;
   inFlag("-target", () => mustCompile(target));
   try {
+    if (context.clusters) {
+      const { runOnClusters } = await import("./clusters/commands.ts");
+      return await runOnClusters(context, dispatchCommand);
+    }
     return await CODE[command]!(context);
   } catch (error) {
     const isUnsigned = error instanceof Error && error.message.includes("it is not signed by ");
-    if (isUnsigned && takesFlag(command, "sign")) error.message += ": give -sign KEYFILE";
-    if (!(error instanceof Interrupted)) throw error;
+    if (isUnsigned && takesFlag(command, "sign") && !context.clusters) {
+      error.message += ": give -sign KEYFILE";
+    }
+    if (!(error instanceof Interrupted) || context.collector) throw error;
     if (error.message !== "") context.printError(`gcheck: ${error.message}\n`);
     return EXIT_STATUS.interrupted;
   }

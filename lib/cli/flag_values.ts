@@ -14,6 +14,7 @@ import {
 import type { ValueKind } from "../config/flag_table.ts";
 import { integerBetween, REMOTE_ADDRESS } from "../config/value_kinds.ts";
 import { type Amount, parseAmount } from "../model/amount.ts";
+import { parseNodePatterns } from "../model/node_patterns.ts";
 import type { RolloutOptions } from "../model/progress.ts";
 import { STAGE_SIZES_MAX } from "../model/stage_sizes.ts";
 import { parseSince, type Since } from "../status/since.ts";
@@ -76,13 +77,16 @@ export const SERVER_ADDRESS: ValueKind<ServerAddress> = {
   },
 };
 
-/** The name of a cluster, which is that of its file. */
+/** The names of clusters, which are those of their files, or patterns of them as in `-nodes`. */
 export const CLUSTER_NAME: ValueKind<string> = {
-  placeholder: "NAME",
+  placeholder: "NAME,…",
   parse: (text) => {
-    if (/^\w[\w.-]{0,63}$/.test(text)) return text;
+    const isList = /^[\w.*?[\]-]+(, ?[\w.*?[\]-]+)*$/.test(text);
+    const isName = (name: string) => /^[\w*?][\w.*?-]{0,63}$/.test(name);
+    if (isList && parseNodePatterns(text).every(isName)) return text;
     throw new UsageError(
-      "bad name: expected up to 64 letters, digits, dots, hyphens and underscores",
+      "bad name: expected up to 64 letters, digits, dots, hyphens and underscores, or several " +
+        "names or patterns between commas",
     );
   },
 };

@@ -33,11 +33,13 @@ export function formatOutput(format: string, output: Output, options: TextOption
 
 /** Prints an output to stdout. */
 export function printOutput(context: CommandContext, output: Output): void {
+  if (context.collector) return context.collector.output(output);
   context.print(formatOutput(context.settings.output, output, context));
 }
 
 /** Prints results that have just arrived, if the format is a streaming one. */
 export function printResults(context: CommandContext, arrived: readonly ArrivedResults[]): void {
+  if (context.collector) return context.collector.results(arrived);
   // With `-quiet`, only the verdict decides whether anything is printed.
   if (context.settings.quiet) return;
   const format = reportFormat(context.settings.output);
@@ -47,10 +49,12 @@ export function printResults(context: CommandContext, arrived: readonly ArrivedR
 
 /** Prints a report whose results have been passed to `printResults`. Returns the exit status. */
 export function printReport(
-  { settings, print, color, terminal, columns, verbose }: CommandContext,
+  { settings, print, color, terminal, columns, verbose, collector }: CommandContext,
   report: BatchReport,
   shown: Omit<ReportOptions, keyof TextOptions>,
 ): number {
+  collector?.report(report);
+  if (collector) return report.exitStatus;
   const format = reportFormat(settings.output);
   const options = { color, terminal, columns, verbose, ...shown };
   if (!settings.quiet) print(format.write(report, options));

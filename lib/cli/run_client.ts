@@ -5,11 +5,11 @@
  */
 import type { LoadOptions } from "../checks/files/load.ts";
 import { Client, type ClientOptions } from "../api/client.ts";
-import type { CommandContext, LocalRunner } from "./commands/context.ts";
+import type { ClusterAccess, CommandContext, LocalRunner } from "./commands/context.ts";
 import { COMMANDS, takesFlag } from "./definitions/groups.ts";
 import { dispatchCommand } from "./command_table.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
-import { withCluster } from "./access/clusters.ts";
+import { selectClusters, withCluster } from "./access/clusters.ts";
 import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./find_token.ts";
 import { warn } from "./slips.ts";
 import type { GossFiles } from "./goss_files.ts";
@@ -80,10 +80,14 @@ function localRunner(
   };
 }
 
-/** Reads a key, which needs a process to inspect its mount. Then keeps only the permissions of `needs`. */
+/**
+ * Reads a key, which needs a process to inspect its mount. Once no other key is `unread`, it keeps only
+ * the permissions of `needs`.
+ */
 async function readSecret(
   path: string,
   needs: { readonly processes: boolean; readonly files: boolean },
+  unread: Set<string | undefined>,
 ): Promise<string> {
   try {
     if (path === "-") return decodeText(await readCheckFile(path)).text;
@@ -93,7 +97,8 @@ async function readSecret(
       return text;
     });
   } finally {
-    revokePermissions(needs);
+    unread.delete(path);
+    if (unread.size === 0) revokePermissions(needs);
   }
 }
 
@@ -112,22 +117,52 @@ async function networkOf({ server, caFile }: ClientSettings): Promise<ClientOpti
   return tlsNetwork(network, { serverName: server.hostname, trusted });
 }
 
-/** The real dependencies of a command. Gives up the permissions that it does not need. */
-export async function contextOf(typed: ClientSettings): Promise<CommandContext> {
+/** Completes the settings from their cluster, and makes its client. Raises `UsageError`. */
+async function openAccess(
+  typed: ClientSettings,
+  { environment, timers, random }: Pick<CommandContext, "timers" | "random"> & {
+    readonly environment: Readonly<Record<string, string>>;
+  },
+): Promise<ClusterAccess> {
   const settings = await withCluster(
     typed,
     CONFIG_MACHINE,
     (message) => warn({ printError: printMessage }, message),
   );
+  const { command, server, tokenFile } = settings;
+  const paths = { flag: tokenFile, variable: environment[TOKEN_VARIABLE] };
+  const client = new Client({
+    timers,
+    random,
+    server,
+    timeoutMs: Math.min(settings.timeoutMs, CLIENT_HANDSHAKE_TIMEOUT_MS),
+    token: takesFlag(command, "server") ? configuredToken(paths, readTokenFile) : undefined,
+    network: takesFlag(command, "ca-file") ? await networkOf(settings) : new DenoNetwork(),
+    findToken: (file) => tokenNamedByDaemon(file, readTokenFile),
+    findGroupToken: (file) => tokenNamedByDaemon(file, readGroupTokenFile),
+  });
+  const agent = settings.signKeyFile
+    ? await (await import("../deno/net/agent_socket.ts")).connectToAgent(environment.SSH_AUTH_SOCK)
+    : undefined;
+  return { settings, client, agent };
+}
+
+/** The real dependencies of a command. Gives up the permissions that it does not need. */
+export async function contextOf(typed: ClientSettings): Promise<CommandContext> {
   const clock = new DenoClock();
   const timers = new DenoTimers();
   const environment = readEnvironment();
   const terminal = describeTerminal();
-  const timeoutMs = Math.min(settings.timeoutMs, CLIENT_HANDSHAKE_TIMEOUT_MS);
-  const { command, server, tokenFile } = settings;
   const random = new DenoRandom();
-  const paths = { flag: tokenFile, variable: environment[TOKEN_VARIABLE] };
-  const token = takesFlag(command, "server") ? configuredToken(paths, readTokenFile) : undefined;
+  const access = (settings: ClientSettings) =>
+    openAccess(settings, { environment, timers, random });
+  const names = selectClusters(typed, CONFIG_MACHINE);
+  const accesses: ClusterAccess[] = names === undefined ? [await access(typed)] : [];
+  for (const cluster of names ?? []) {
+    accesses.push(await withSource(`cluster ${cluster}`, () => access({ ...typed, cluster })));
+  }
+  const { settings, client, agent } = accesses[0]!;
+  const { command } = settings;
   let goss: GossFiles | undefined;
   const withGoss = async (options: LoadOptions) => {
     goss ??= new (await import("./goss_files.ts")).GossFiles(settings, environment);
@@ -136,15 +171,13 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
   let interrupted: AbortSignal | undefined;
   const { processes = false, files = false } = COMMANDS[command]!.permissions ?? {};
   const needs = { processes, files: files || settings.outFile !== undefined };
-  const readsKey = [settings.signKeyFile, settings.keyFile].some((path) =>
-    path && !path.endsWith(".pub")
+  const keys = new Set(
+    accesses.flatMap(({ settings }) => [settings.signKeyFile, settings.keyFile])
+      .filter((path) => path && !path.endsWith(".pub")),
   );
-  const agent = settings.signKeyFile
-    ? await (await import("../deno/net/agent_socket.ts")).connectToAgent(environment.SSH_AUTH_SOCK)
-    : undefined;
   const isTyped = terminal.interactive &&
     (await import("../deno/host/foreground.ts")).leadsForeground();
-  revokePermissions({ ...needs, processes: processes || readsKey });
+  revokePermissions({ ...needs, processes: processes || keys.size > 0 });
   return {
     settings,
     print: printOut,
@@ -163,16 +196,8 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
     get interrupted() {
       return interrupted ??= interruptSignal();
     },
-    client: new Client({
-      timers,
-      random,
-      server,
-      timeoutMs,
-      network: takesFlag(command, "ca-file") ? await networkOf(settings) : new DenoNetwork(),
-      token,
-      findToken: (file) => tokenNamedByDaemon(file, readTokenFile),
-      findGroupToken: (file) => tokenNamedByDaemon(file, readGroupTokenFile),
-    }),
+    client,
+    ...(names && { clusters: accesses }),
     // Goss passes its whole environment to commands, and its files rely on that.
     runner: localRunner(
       clock,
@@ -195,7 +220,7 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
     },
     readInput,
     stdinIsFile,
-    readSecret: (path) => readSecret(path, needs),
+    readSecret: (path) => readSecret(path, needs, keys),
     agent,
     createSecret: createSecretFile,
     createFolder,

@@ -1,6 +1,7 @@
 /**
  * Completes the settings of `gcheck` from `GOSSIPCHECK_SERVER`, or from a named cluster: a file
- * `~/.config/gossipcheck/clusters/NAME.yaml` whose keys are the names of flags.
+ * `~/.config/gossipcheck/clusters/NAME.yaml` whose keys are the names of flags. A list, a
+ * pattern or `all` selects several of these files.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
@@ -9,12 +10,25 @@ import type { ConfigMachine } from "../../config/configuration.ts";
 import { resolveSettings, type SettingsOf } from "../../config/flag_table.ts";
 import type { WarnOfSetting } from "../../config/sources.ts";
 import { FILE } from "../../config/value_kinds.ts";
+import { isPattern, matchesPattern, parseNodePatterns } from "../../model/node_patterns.ts";
+import { sortNames } from "../../status/name_list.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "../client_flags.ts";
 import { takesFlag } from "../definitions/groups.ts";
 import { CLUSTER_NAME, SERVER_ADDRESS } from "../flag_values.ts";
 
 const SERVER_VARIABLE = "GOSSIPCHECK_SERVER";
 const CLUSTER_VARIABLE = "GOSSIPCHECK_CLUSTER";
+
+/** The commands that work on several clusters. */
+export const CLUSTERS_COMMANDS = [
+  "status",
+  "history",
+  "list-members",
+  "run",
+  "check",
+  "patch",
+  "apply",
+] as const;
 
 /** The keys of a cluster's file. */
 const KEYS = {
@@ -47,6 +61,50 @@ export async function withCluster(
     ...settings,
     server: namesServer ? server : cluster.server,
   };
+}
+
+/**
+ * The clusters that a list, a pattern or `all` selects, in the order given; undefined for one name or
+ * none. The form decides and not the number, so that a script gets the same output from one match as
+ * from many. Raises `UsageError`.
+ */
+export function selectClusters(
+  settings: ClientSettings,
+  files: ClusterFiles,
+): string[] | undefined {
+  const { command, namesServer } = settings;
+  if (!takesFlag(command, "cluster")) return undefined;
+  const { cluster } = settings.cluster === undefined && !namesServer
+    ? fromVariables(files)
+    : settings;
+  if (cluster === undefined || !/[,*?[]|^all$/.test(cluster)) return undefined;
+  const known = sortNames(clusterNames(files));
+  if (cluster === "all" && known.includes("all")) return undefined;
+  const source = settings.cluster === undefined ? `${CLUSTER_VARIABLE}=` : "-cluster ";
+  if (!CLUSTERS_COMMANDS.some((each) => each === command)) {
+    throw new UsageError(
+      `${command} works on one cluster, and ${source}${cluster} selects several: name one; only ` +
+        `${CLUSTERS_COMMANDS.join(", ")} take several`,
+    );
+  }
+  if (namesServer) {
+    throw new UsageError(
+      `flag -server names one daemon, and ${source}${cluster} several clusters: leave one out`,
+    );
+  }
+  const names = parseNodePatterns(cluster).flatMap((name) => {
+    const pattern = name === "all" && !known.includes("all") ? "*" : name;
+    if (!isPattern(pattern)) return name;
+    const found = known.filter((each) => matchesPattern(pattern, each));
+    if (found.length > 0) return found;
+    const others = known.length === 0 ? "" : `, or name some of ${known.join(", ")}`;
+    throw new UsageError(
+      `there is no such cluster as ${JSON.stringify(name)}: create ${
+        clustersFolder(files)
+      }/NAME.yaml${others}`,
+    );
+  });
+  return [...new Set(names)];
 }
 
 function fromVariables(files: ClusterFiles): Partial<Pick<ClientSettings, "server" | "cluster">> {

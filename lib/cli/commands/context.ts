@@ -9,8 +9,11 @@ import type { RequestSource } from "../../api/client.ts";
 import type { Reply } from "../../api/protocol.ts";
 import type { UsageError } from "../../base/errors.ts";
 import type { Clock, Random, Timers } from "../../runtime/runtime.ts";
+import type { BatchReport } from "../../status/batch_report.ts";
+import type { ArrivedResults } from "../../status/report_format.ts";
 import type { AgentConnection } from "../../trust/ssh_agent.ts";
 import type { ClientSettings } from "../client_flags.ts";
+import type { Output } from "../output.ts";
 
 /** Sends requests to a daemon; `Client` of `lib/api` implements it. */
 export interface Requester {
@@ -39,6 +42,16 @@ export interface LocalRunner {
   }): Promise<readonly CheckResult[]>;
   /** Makes a check of a thing as it is now, with `presentCheck` of `lib/checks`. */
   describe(thing: NamedThing): Promise<PresentCheck>;
+}
+
+/** What each of several clusters has of its own. `settings.cluster` is its name. */
+export type ClusterAccess = Pick<CommandContext, "settings" | "client" | "agent">;
+
+/** Takes the output of a command on one of several clusters, to be joined with that of the others. */
+export interface ClusterCollector {
+  results(arrived: readonly ArrivedResults[]): void;
+  report(report: BatchReport): void;
+  output(output: Output): void;
 }
 
 /** The settings and dependencies of a command. */
@@ -72,6 +85,10 @@ export interface CommandContext {
    */
   readonly interrupted: AbortSignal;
   readonly client: Requester;
+  /** Present if `-cluster` selects several; `client` is then not to be used. */
+  readonly clusters?: readonly ClusterAccess[];
+  /** Present while the command runs on one of several clusters. */
+  readonly collector?: ClusterCollector;
   readonly runner: LocalRunner;
   /**
    * Loads check files. Rejects with `CheckFileError` with every problem, and with `UsageError` if one

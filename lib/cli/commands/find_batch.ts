@@ -105,11 +105,16 @@ export function resumeCommand(context: CommandContext, batchId: string): string 
 }
 
 function commandLine(
-  { settings }: CommandContext,
+  { settings, collector }: CommandContext,
   words: readonly (string | undefined)[],
 ): string {
   const server = formatAddress(settings.server);
   const isDefault = server === CLIENT_FLAGS.server.default;
-  return ["gcheck", ...(isDefault ? [] : [`-server=${server}`]), ...words]
+  const flags = collector
+    ? [`-cluster=${settings.cluster}`]
+    : isDefault
+    ? []
+    : [`-server=${server}`];
+  return ["gcheck", ...flags, ...words]
     .filter((word) => word !== undefined).join(" ");
 }

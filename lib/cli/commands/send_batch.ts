@@ -42,7 +42,8 @@ export async function sendChecks(
 ): Promise<number> {
   const { settings } = context;
   const { failedOf, target: { where } } = settings;
-  if (where !== undefined) {
+  // A target for several clusters is compared with the members of all of them.
+  if (where !== undefined && context.collector === undefined) {
     const members = await apiOf(context).members();
     const mistyped = mistypedCondition(where, members);
     if (mistyped !== undefined) refuseOrWarn(context, mistyped);

@@ -192,7 +192,8 @@ export async function planWanted(
   });
 }
 
-async function readSource({ checkFile }: CommandContext, path: string): Promise<SourceText> {
+/** Reads the text of a fleet file. Raises `UsageError`. */
+export async function readSource({ checkFile }: CommandContext, path: string): Promise<SourceText> {
   const content = await checkFile.read(path);
   if (content === undefined) {
     throw new UsageError(`cannot read ${JSON.stringify(path)}: no such file`);

@@ -5,7 +5,12 @@
 import { EXIT_STATUS, UnreachableError, UsageError } from "../../../base/errors.ts";
 import { CHECK_FILTER_MAX_BYTES } from "../../../fleet/codec.ts";
 import { printable } from "../../../base/printable.ts";
-import type { FleetStatus, MemberStatus } from "../../../status/fleet_model.ts";
+import type {
+  FleetStatus,
+  History,
+  MemberStatus,
+  TimelineEvent,
+} from "../../../status/fleet_model.ts";
 import { historyRecord, statusLines, statusRecord } from "../../../status/fleet_records.ts";
 import { fleetReport } from "../../../status/fleet_report.ts";
 import { reportFormat } from "../../../status/formats/registry.ts";
@@ -34,7 +39,7 @@ const DETAILS_MAX_MEMBERS = 10;
 const CLEAR_SCREEN = "\x1b[H\x1b[2J";
 
 /** A status as it is printed. */
-interface Screen {
+export interface StatusScreen {
   readonly text: string;
   /** Differs if the status has changed in more than its times. */
   readonly content: string;
@@ -44,25 +49,24 @@ interface Screen {
 /** Shows the status, once or until Control-C. Returns the exit status. */
 export async function status(context: CommandContext): Promise<number> {
   await checkTarget(context);
-  const screen = await fetchScreen(context);
-  if (context.settings.watch) return await watch(context, screen);
+  return await showStatus(context, () => fetchScreen(context));
+}
+
+/** Prints the status that `fetch` gives, as `-watch` and `-quiet` say. Returns the exit status. */
+export async function showStatus(
+  context: CommandContext,
+  fetch: () => Promise<StatusScreen>,
+): Promise<number> {
+  const screen = await fetch();
+  if (context.settings.watch) return await watch(context, screen, fetch);
   if (!context.settings.quiet || screen.exitStatus !== EXIT_STATUS.ok) context.print(screen.text);
   return screen.exitStatus;
 }
 
 /** Shows the events. Returns the exit status: 3 if those of a member are missing. */
 export async function history(context: CommandContext): Promise<number> {
-  const { argument: check, since, until, target: { nodes } } = context.settings;
-  if (utf8Length(check ?? "") > CHECK_FILTER_MAX_BYTES) {
-    const length = utf8Length(check!);
-    throw new UsageError(`the name is ${length} bytes long; maximum ${CHECK_FILTER_MAX_BYTES}`);
-  }
-  const period = periodOf(context.clock.wallMs(), since, until);
-  // Scripts from before `-timeline` expect only events of checks and members.
-  const timeline = context.settings.timeline || context.settings.output === "text";
-  const query = { ...period, edits: timeline, timeline, nodes, ...(check && { check }) };
-  const api = apiOf(context);
-  const found = timelineOf(await api.history(query), await api.batchesSince(query), query);
+  const { argument: check } = context.settings;
+  const found = await readTimeline(context);
   const { events, unanswered, more } = found;
   // A member that is no longer known may have events. Edits are listed for any name.
   const isEmpty = events.every(({ type }) => type === "edited");
@@ -82,8 +86,23 @@ export async function history(context: CommandContext): Promise<number> {
   return EXIT_STATUS.unanswered;
 }
 
+/** Reads the events that the flags select. Raises `UsageError`. */
+export async function readTimeline(context: CommandContext): Promise<History<TimelineEvent>> {
+  const { argument: check, since, until, target: { nodes } } = context.settings;
+  if (utf8Length(check ?? "") > CHECK_FILTER_MAX_BYTES) {
+    const length = utf8Length(check!);
+    throw new UsageError(`the name is ${length} bytes long; maximum ${CHECK_FILTER_MAX_BYTES}`);
+  }
+  const period = periodOf(context.clock.wallMs(), since, until);
+  // Scripts from before `-timeline` expect only events of checks and members.
+  const timeline = context.settings.timeline || context.settings.output === "text";
+  const query = { ...period, edits: timeline, timeline, nodes, ...(check && { check }) };
+  const api = apiOf(context);
+  return timelineOf(await api.history(query), await api.batchesSince(query), query);
+}
+
 /** A mistyped name must not look like a quiet night. */
-async function warnOfUnknownName(context: CommandContext, name: string): Promise<void> {
+export async function warnOfUnknownName(context: CommandContext, name: string): Promise<void> {
   const schedules = await apiOf(context).schedules();
   const names = schedules.flatMap(({ name: schedule, checks }) => [
     schedule,
@@ -94,10 +113,14 @@ async function warnOfUnknownName(context: CommandContext, name: string): Promise
 }
 
 /** Prints the status again when it changes. While the daemon does not answer, it says so. */
-async function watch(context: CommandContext, first: Screen): Promise<never> {
+async function watch(
+  context: CommandContext,
+  first: StatusScreen,
+  fetch: () => Promise<StatusScreen>,
+): Promise<never> {
   const { print, terminal, settings, clock } = context;
   const redraws = terminal && settings.output === "text";
-  let shown: Screen | undefined;
+  let shown: StatusScreen | undefined;
   let sinceMs = 0;
   for (let screen = first;;) {
     const isChanged = screen.content !== shown?.content;
@@ -111,7 +134,7 @@ async function watch(context: CommandContext, first: Screen): Promise<never> {
     }
     shown = screen;
     await pause(WATCH_MS, context.timers, context.interrupted);
-    screen = await fetchScreen(context).catch((error) => {
+    screen = await fetch().catch((error) => {
       if (!(error instanceof UnreachableError)) throw error;
       const text = `gcheck: ${printable(error.message)}\n`;
       return { text, content: text, exitStatus: EXIT_STATUS.unreachable };
@@ -119,7 +142,7 @@ async function watch(context: CommandContext, first: Screen): Promise<never> {
   }
 }
 
-async function fetchScreen(context: CommandContext): Promise<Screen> {
+async function fetchScreen(context: CommandContext): Promise<StatusScreen> {
   const { settings: { argument: name, output, target, watch }, color, terminal, columns, verbose } =
     context;
   const whole = await withDetails(context, await apiOf(context).status(target));
@@ -144,7 +167,10 @@ async function fetchScreen(context: CommandContext): Promise<Screen> {
 }
 
 /** Adds the values of passing checks, and what a summary omits, for a few members of `-nodes`. */
-async function withDetails(context: CommandContext, status: FleetStatus): Promise<FleetStatus> {
+export async function withDetails(
+  context: CommandContext,
+  status: FleetStatus,
+): Promise<FleetStatus> {
   const { target: { nodes }, verbose, output } = context.settings;
   if (nodes === undefined || status.members.length > DETAILS_MAX_MEMBERS) return status;
   const members = status.members.map(async (member): Promise<MemberStatus> => {
