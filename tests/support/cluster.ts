@@ -29,8 +29,11 @@ export class TestCluster implements AsyncDisposable {
   readonly #flags: readonly string[];
   /** The daemons, sorted by name. */
   readonly nodes: GossipcheckNode[] = [];
-  /** A folder for state and files; removed with the cluster. */
-  readonly directory: string = Deno.makeTempDirSync({ prefix: "gossipcheck-cluster-" });
+  /**
+   * A folder for state and files; removed with the cluster. Its name is short, because a daemon whose
+   * state has too long a path for the socket of `-http` takes a temporary folder, which a kill leaves.
+   */
+  readonly directory: string = Deno.makeTempDirSync();
 
   /** Makes a cluster without daemons. */
   constructor(options: { flags?: readonly string[] } = {}) {
