@@ -20,11 +20,8 @@ const FAULTS_A_ROUND = 4;
 const HOLD_MS = 15_000;
 /** About the time of a round. A slow machine runs the same rounds, and takes longer. */
 const ROUND_MS = 40_000;
-/**
- * Longer than Alertmanager's `resolve_timeout`. A calm ends as soon as all is as expected, so this
- * costs time only if the drill fails.
- */
-const PATIENCE_MS = 360_000;
+/** A calm ends as soon as all is as expected, so this costs time only if the drill fails. */
+const PATIENCE_MS = 180_000;
 const SHOWN_OF_A_RULE = 6;
 
 const [seed, minutes, folder] = Deno.args as [string, string, string];

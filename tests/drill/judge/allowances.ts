@@ -9,7 +9,6 @@ export const ALLOWANCES = {
   unmatched_end: "amid faults, an attempt that may have arrived gets its end, also if it has not",
   partition: "a sender tells what its side of a partition sees",
   rumour: "when a partition heals, one side's verdict on a member spreads until it is refuted",
-  expiry: "Alertmanager ends an alert by its timeout if the only sender that knew it has stopped",
 } as const;
 
 /** The name of an allowance. */

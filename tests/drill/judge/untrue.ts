@@ -143,7 +143,7 @@ function flawsOfEnd(claim: Claim): Flaw[] {
     return { rule: "untrue", text, allowance: isUnaware ? "partition" : undefined };
   });
   if (notice.isExpired && notice.kind !== "repair") {
-    return [...flaws, { ...repeated("expiry", claim), rule: "untold", text: "by no sender" }];
+    return [...flaws, { rule: "untold", text: "by no sender" }];
   }
   if (flaws.length > 0 || notice.kind !== "check" || notice.isEnded === undefined) return flaws;
   const how = notice.isEnded ? "removed" : "passed";
