@@ -57,11 +57,11 @@ export interface DaemonIdentity {
   /** Its release, such as `0.2.0`. */
   readonly release: string;
   /** What it says about the client's token. To wait for that may take a round trip. */
-  readonly grant?: Promise<TokenGrant>;
+  readonly grant?: Promise<WelcomedToken>;
 }
 
 /** What a daemon says about the client's token. */
-export interface TokenGrant {
+export interface WelcomedToken {
   /** Its name for the token; absent for its own token. */
   readonly token?: string;
   /** The paths to which the checks of that token are confined; absent if they are not. */
@@ -184,7 +184,7 @@ export class Dialer {
   async #welcome(
     stream: ByteStream,
     secrets: SessionSecrets | undefined,
-  ): Promise<TokenGrant & { readonly release: string }> {
+  ): Promise<WelcomedToken & { readonly release: string }> {
     const welcome = await this.#receive(stream);
     if (welcome.type === "refused") throw this.#refused(welcome.code);
     if (welcome.type !== "welcome") throw this.#notGossipcheckd();
