@@ -4,7 +4,7 @@
  * @module
  */
 import { CLIENT_FRAME_TIMEOUT_MS } from "../base/limits.ts";
-import { onAbort } from "../runtime/on_abort.ts";
+import { Slots } from "../checks/slots.ts";
 import type { Clock } from "../runtime/runtime.ts";
 import { ClientConnection } from "./client_connection.ts";
 import { releaseNeededBy } from "./compatibility.ts";
@@ -41,8 +41,7 @@ export class Client {
   #shared: ClientConnection | undefined;
   /** By the wall clock, which also counts a suspend. */
   #lastRequestMs = 0;
-  #further = 0;
-  readonly #waiting: (() => void)[] = [];
+  readonly #further = new Slots({ count: FURTHER_CONNECTIONS_MAX });
 
   constructor(options: ClientOptions) {
     this.#dialer = new Dialer(options);
@@ -58,15 +57,15 @@ export class Client {
     source: RequestSource,
     options: { signal?: AbortSignal } = {},
   ): AsyncGenerator<Reply, void, undefined> {
-    const { signal } = options;
-    signal?.throwIfAborted();
+    const { signal = new AbortController().signal } = options;
+    signal.throwIfAborted();
     let connection = this.#share().retain();
-    let hasSlot = false;
+    using slot = this.#further.slot();
     try {
       let daemon = await connection.claim(signal);
       while (daemon === undefined) {
-        if (!hasSlot) await this.#takeSlot(signal);
-        hasSlot = true;
+        await slot.take(signal);
+        signal.throwIfAborted();
         connection.release();
         connection = new ClientConnection(this.#dialer, { staysOpen: false }).retain();
         daemon = await connection.claim(signal);
@@ -76,36 +75,17 @@ export class Client {
       yield* connection.exchange(request, signal);
     } catch (error) {
       // After a timeout, the connection may be one that the network has dropped.
-      if (signal?.aborted) connection.retire();
-      signal?.throwIfAborted();
+      if (signal.aborted) connection.retire();
+      signal.throwIfAborted();
       throw this.#dialer.explain(error);
     } finally {
       connection.release();
-      if (hasSlot) this.#freeSlot();
     }
   }
 
   /** Closes the connection as soon as no request is open. A further request opens another one. */
   close(): void {
     this.#shared?.retire();
-  }
-
-  /** Waits until a further connection may be opened. Rejects when `signal` aborts. */
-  async #takeSlot(signal: AbortSignal | undefined): Promise<void> {
-    while (this.#further >= FURTHER_CONNECTIONS_MAX) {
-      signal?.throwIfAborted();
-      const { promise, resolve } = Promise.withResolvers<void>();
-      this.#waiting.push(resolve);
-      const removeListener = signal && onAbort(signal, resolve);
-      await promise;
-      removeListener?.();
-    }
-    this.#further++;
-  }
-
-  #freeSlot(): void {
-    this.#further--;
-    for (const wake of this.#waiting.splice(0)) wake();
   }
 
   #share(): ClientConnection {

@@ -74,10 +74,10 @@ export class ClientConnection {
    * Waits until a request may be sent. Returns undefined if the connection carries only one request,
    * and another user has claimed that. Rejects as `Dialer.dial` does, and when `signal` aborts.
    */
-  async claim(signal: AbortSignal | undefined): Promise<DaemonIdentity | undefined> {
-    signal?.throwIfAborted();
+  async claim(signal: AbortSignal): Promise<DaemonIdentity | undefined> {
+    signal.throwIfAborted();
     const aborted = Promise.withResolvers<never>();
-    const removeListener = signal && onAbort(signal, () => aborted.reject(signal.reason));
+    const removeListener = onAbort(signal, () => aborted.reject(signal.reason));
     try {
       const { daemon, isMultiplexed } = await Promise.race([this.#dialed, aborted.promise]);
       if (isMultiplexed) return daemon;
@@ -85,32 +85,32 @@ export class ClientConnection {
       this.#isClaimed = this.#isRetired = true;
       return daemon;
     } finally {
-      removeListener?.();
+      removeListener();
     }
   }
 
   /** Sends a request after `claim`, and yields its replies. Ending the iteration cancels the request. */
   async *exchange(
     request: Request,
-    signal: AbortSignal | undefined,
+    signal: AbortSignal,
   ): AsyncGenerator<Reply, void, undefined> {
-    signal?.throwIfAborted();
+    signal.throwIfAborted();
     const payload = encodeRequest(request);
     const id = this.#nextId++;
     const open: OpenRequest = { request, replies: [] };
     this.#open.set(id, open);
     this.#send(id, payload, signal);
-    const removeListener = signal && onAbort(signal, () => wake(open));
+    const removeListener = onAbort(signal, () => wake(open));
     try {
       while (open.replies.length > 0 || this.#open.has(id)) {
-        signal?.throwIfAborted();
+        signal.throwIfAborted();
         const reply = open.replies.shift();
         if (reply !== undefined) yield reply;
         else if (this.#failure) throw this.#failure.error;
         else await this.#untilWoken(open);
       }
     } finally {
-      removeListener?.();
+      removeListener();
       if (this.#open.delete(id) && !this.#isClaimed) this.#send(id, CANCEL);
       this.#resumeReading();
     }

@@ -120,7 +120,7 @@ async function networkOf({ server, caFile }: ClientSettings): Promise<ClientOpti
 /** Completes the settings from their cluster, and makes its client. Raises `UsageError`. */
 async function openAccess(
   typed: ClientSettings,
-  { environment, timers, random }: Pick<CommandContext, "timers" | "random"> & {
+  { environment, clock, timers, random }: Pick<CommandContext, "clock" | "timers" | "random"> & {
     readonly environment: Readonly<Record<string, string>>;
   },
 ): Promise<ClusterAccess> {
@@ -132,6 +132,7 @@ async function openAccess(
   const { command, server, tokenFile } = settings;
   const paths = { flag: tokenFile, variable: environment[TOKEN_VARIABLE] };
   const client = new Client({
+    clock,
     timers,
     random,
     server,
@@ -155,7 +156,7 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
   const terminal = describeTerminal();
   const random = new DenoRandom();
   const access = (settings: ClientSettings) =>
-    openAccess(settings, { environment, timers, random });
+    openAccess(settings, { environment, clock, timers, random });
   const names = selectClusters(typed, CONFIG_MACHINE);
   const accesses: ClusterAccess[] = names === undefined ? [await access(typed)] : [];
   for (const cluster of names ?? []) {

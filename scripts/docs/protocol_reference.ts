@@ -194,6 +194,7 @@ const DECODERS = [
   "lib/api/message_parts.ts",
   "lib/api/requests.ts",
   "lib/api/server.ts",
+  "lib/api/served_connection.ts",
   "lib/runtime/connection_limit.ts",
   "lib/base/msgpack_scanner.ts",
 ];
