@@ -18,6 +18,7 @@ import type { BatchStore } from "../journal/batch_store.ts";
 import type { Members, MembershipPeers } from "../node/membership_peers.ts";
 import { BatchCatalog, type BatchLookup } from "./batch_catalog.ts";
 import type { Followers } from "./followed_lines.ts";
+import { MemberPhases, type MemberPhasesOptions } from "./member_phases.ts";
 import {
   type CollectedResults,
   type OriginFailure,
@@ -38,8 +39,10 @@ export interface BatchResultsOptions {
   readonly store: Pick<BatchStore, "report" | "origin" | "collection" | "description">;
   /** A report of this node that could not be stored yet. */
   readonly unstored: (batchId: BatchId) => DoneProgress | undefined;
-  /** For the results of other origins. */
-  readonly remote: Pick<OriginResultsOptions, "calls" | "timers">;
+  /** For the results of other origins, and the phases of members. */
+  readonly remote:
+    & Pick<OriginResultsOptions, "calls" | "timers">
+    & Pick<MemberPhasesOptions, "clock">;
   /** Name of the trusted key that signed a batch. */
   readonly signerOf: (batch: Pick<Batch, "signature">) => string | undefined;
   /** The peers of a cluster that this node has not joined. */
@@ -52,6 +55,7 @@ export class BatchResults {
   readonly catalog: BatchCatalog;
   readonly #options: BatchResultsOptions;
   readonly #origins: OriginResults;
+  readonly #phases: MemberPhases;
   readonly #feeds = new Map<BatchId, Set<ProgressFeed>>();
 
   constructor(options: BatchResultsOptions) {
@@ -62,6 +66,11 @@ export class BatchResults {
       store: options.store,
       peers: options.peers,
       signerOf: options.signerOf,
+    });
+    this.#phases = new MemberPhases({
+      ...options.remote,
+      batches: options.batches,
+      onChange: (batchId, node) => this.changed(batchId, node),
     });
     this.#origins = new OriginResults({
       ...options.remote,
@@ -244,7 +253,9 @@ export class BatchResults {
     const { batches, peers } = this.#options;
     for (const node of nodes) {
       const progress = batches.progress(batchId)?.get(node);
-      if (progress !== undefined) yield { node, ...shownProgress(progress, peers.peer(node)) };
+      if (progress === undefined) continue;
+      const shown = shownProgress(progress, peers.peer(node));
+      yield { node, ...this.#phases.withPhase(batchId, node, shown) };
     }
   }
 

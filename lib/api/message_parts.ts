@@ -119,6 +119,8 @@ export const PROGRESS = tagged<NodeProgress, "state">("state", {
     node: NODE_NAME,
     awayMs: optional(count(AWAY_MAX_MS)),
     waitsFor: optional(text({ max: WAIT_REASON_MAX_BYTES })),
+    phase: optional(text({ max: WAIT_REASON_MAX_BYTES })),
+    phaseMs: optional(count()),
   },
   done: {
     node: NODE_NAME,

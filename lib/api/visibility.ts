@@ -84,7 +84,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   Rollout: { open: "stage stages failures maxFailures stopped paused objection" },
   Conflict: { open: "name", parts: { member: "Address", other: "Address" } },
   Progress: {
-    open: "state node awayMs waitsFor passed provisional memberState",
+    open: "state node awayMs waitsFor phase phaseMs passed provisional memberState",
     admin: { report: "report", reason: "content" },
   },
 

@@ -1,17 +1,18 @@
 /**
- * The progress line of a batch on stderr, redrawn in place.
+ * The progress line of a batch on stderr, redrawn in place. A roll-out has a further line for each phase.
  * @module
  */
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import type { RolloutStanding } from "../model/progress.ts";
-import { printable } from "../base/printable.ts";
-import { nameOrCount } from "../status/headline.ts";
 import { cutText } from "../status/text/display_width.ts";
-import { ageText } from "../status/text/times.ts";
+import { phaseLines } from "../status/text/phases.ts";
 import { type BatchCounts, skippedCount } from "../status/verdict.ts";
 
 /** Moves to the start of the line and erases it: ECMA-48, sections 8.3.15 (CR) and 8.3.41 (EL). */
 const ERASE_LINE = "\r\x1b[K";
+/** Moves up by one line and erases it: section 8.3.22 (CUU). */
+const ERASE_ABOVE = "\x1b[A\x1b[K";
+const INDENT = "  ";
 /** Time between two redraws. */
 const REDRAW_MS = 100;
 const DEFAULT_COLUMNS = 80;
@@ -41,6 +42,8 @@ export class ProgressLine {
   /** What each member of a roll-out does now, and since when. */
   readonly #phases = new Map<string, { readonly phase: string; readonly sinceMs: number }>();
   #cancel: (() => void) | undefined;
+  /** The lines on the screen above that of the cursor. */
+  #linesAbove = 0;
 
   /** Draws nothing yet; the elapsed time counts from here. */
   constructor(options: ProgressLineOptions) {
@@ -48,24 +51,26 @@ export class ProgressLine {
     this.#startMs = options.clock.nowMs();
   }
 
-  /** Notes what a member does, such as `rebooting`; `undefined` if it does nothing. */
-  setPhase(node: string, phase: string | undefined): void {
+  /** Notes what a member has done for `ageMs`, such as `rebooting`; no phase if it does nothing. */
+  setPhase(node: string, phase?: string, ageMs = 0): void {
     if (phase === undefined) this.#phases.delete(node);
     else if (phase !== this.#phases.get(node)?.phase) {
-      this.#phases.set(node, { phase, sinceMs: this.#options.clock.nowMs() });
+      this.#phases.set(node, { phase, sinceMs: this.#options.clock.nowMs() - ageMs });
     }
   }
 
   /** Draws the line now and every 100 ms. */
   start(): void {
     if (!this.#options.live) return;
-    this.#options.write(ERASE_LINE + this.#text());
+    const lines = this.lines();
+    this.#options.write(this.#erase() + lines.join("\n"));
+    this.#linesAbove = lines.length - 1;
     this.#cancel = this.#options.timers.after(REDRAW_MS, () => this.start());
   }
 
   /** Erases the line for what `print` writes; the next redraw puts it below that. */
   above(print: () => void): void {
-    if (this.#cancel !== undefined) this.#options.write(ERASE_LINE);
+    if (this.#cancel !== undefined) this.#options.write(this.#erase());
     print();
   }
 
@@ -74,10 +79,11 @@ export class ProgressLine {
     if (this.#cancel === undefined) return;
     this.#cancel();
     this.#cancel = undefined;
-    this.#options.write(ERASE_LINE);
+    this.#options.write(this.#erase());
   }
 
-  #text(): string {
+  /** What is drawn now. */
+  lines(): string[] {
     const { counts, rollout, clock, columns = DEFAULT_COLUMNS } = this.#options;
     const now = counts();
     const staged = rollout();
@@ -92,16 +98,18 @@ export class ProgressLine {
       ...(staged === undefined ? [] : [`stage ${staged.stage}/${staged.stages}`]),
       `${((clock.nowMs() - this.#startMs) / 1_000).toFixed(1)}s`,
     ].join(", ");
-    return cutText([text, ...staged ? this.#phaseTexts() : []].join("; "), columns - 1);
+    const members = Array.from(
+      staged ? this.#phases : [],
+      ([node, { phase, sinceMs }]) => ({ node, phase, ageMs: clock.nowMs() - sinceMs }),
+    );
+    const phases = phaseLines(members, columns - 1 - INDENT.length).map((line) => INDENT + line);
+    return [text, ...phases].map((line) => cutText(line, columns - 1));
   }
 
-  /** For each phase, its members and the longest of their times: `web-1 rebooting 40s`. */
-  #phaseTexts(): string[] {
-    const nowMs = this.#options.clock.nowMs();
-    return Array.from(Map.groupBy(this.#phases, ([, { phase }]) => phase), ([phase, same]) => {
-      const sinceMs = same.reduce((first, [, { sinceMs }]) => Math.min(first, sinceMs), nowMs);
-      const members = printable(nameOrCount(same.map(([node]) => node)));
-      return `${members} ${phase} ${ageText(nowMs - sinceMs)}`;
-    });
+  /** The codes that erase all that is drawn. */
+  #erase(): string {
+    const codes = ERASE_LINE + ERASE_ABOVE.repeat(this.#linesAbove);
+    this.#linesAbove = 0;
+    return codes;
   }
 }

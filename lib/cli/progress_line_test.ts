@@ -69,13 +69,15 @@ Deno.test("the line of a roll-out says who does what, and for how long", async (
   await time.pass(2_000);
   line.setPhase("a", "rebooting");
   line.setPhase("b", "running");
-  line.setPhase("c", undefined);
+  line.setPhase("c");
   await time.pass(3_000);
-  assertEquals(written.at(-1).split("; ").slice(1), ["a rebooting 3s", "b running 5s"]);
-  line.setPhase("long".repeat(14), "waiting");
+  assertEquals(written.at(-1).split("\n").slice(1), ["  a: rebooting, 3s", "  b: running, 5s"]);
+  line.setPhase("long".repeat(14), "waiting for health", 60_000);
   await time.pass(100);
-  assertEquals(written.at(-1).length < "\r\x1b[K".length + 80, true);
+  assertEquals(written.at(-1).split("\n").at(-1), "  1 member: waiting for health, 1m0s");
+  line.above(() => written.push("text\n"));
   line.stop();
+  assertEquals(written.slice(-3), [`\r\x1b[K${"\x1b[A\x1b[K".repeat(3)}`, "text\n", "\r\x1b[K"]);
 });
 
 Deno.test("without a terminal nothing is written", async () => {

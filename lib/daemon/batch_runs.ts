@@ -8,7 +8,7 @@ import { type Check, type CheckResult, type Outcome, resultOf } from "../model/c
 import type { BatchId } from "../model/id.ts";
 import type { KeyOperation } from "../model/key_operation.ts";
 import { changesHost, compareRanks } from "../model/precedence.ts";
-import type { DoneProgress } from "../model/progress.ts";
+import type { DoneProgress, Phase } from "../model/progress.ts";
 import { encodeReport, type Report, reportPassed } from "../model/report.ts";
 import { type TagChange, tagsReport } from "../model/tag_change.ts";
 import type { OriginView } from "../checks/check_type.ts";
@@ -21,6 +21,7 @@ import type { ResumableRun } from "../journal/interrupted.ts";
 import { ANNOUNCE_TIMEOUT_MS, STATE_GRACE_MS } from "../base/limits.ts";
 import type { BatchQueue } from "../run/batch_queue.ts";
 import { detachedId } from "../run/detached.ts";
+import { REBOOT_TYPE } from "../run/reboots.ts";
 import type { Runner } from "../run/runner.ts";
 import type { Run, RunContext } from "../run/types.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
@@ -30,7 +31,7 @@ import type { DaemonEvents } from "./events.ts";
 import type { EarlierBatches } from "./earlier_batches.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
 import { withSilenceNotes } from "../silences/report_notes.ts";
-import type { GuardedRuns } from "./guarded_runs.ts";
+import type { GuardedRun, GuardedRuns } from "./guarded_runs.ts";
 import type { OrphanedRollouts } from "./orphaned_rollouts.ts";
 import { UnstoredReports } from "./unstored_reports.ts";
 import { within } from "../runtime/on_abort.ts";
@@ -68,6 +69,8 @@ export interface BatchRunsOptions {
   readonly store: Pick<BatchStore, "keep">;
   /** Passes a report of this node to dissemination. */
   readonly report: (batchId: BatchId, report: LocalReport) => void;
+  /** Tells the origin of a roll-out what this node does now. Default: nothing is told. */
+  readonly enterPhase?: (batch: Batch, phase: Phase) => void;
   readonly clock: Clock;
   readonly timers: Timers;
 }
@@ -327,7 +330,7 @@ export class BatchRuns {
         };
         const guard = guardOf(body);
         if (guard === undefined) return await work();
-        const guarded = { ...run, id: batch.id, target: batch.target, guard, signal };
+        const guarded = { ...run, ...this.#guardedPart(batch), guard, signal };
         return await this.#options.guarded.run(guarded, (hold) => work({ hold }));
       }
       default:
@@ -340,8 +343,13 @@ export class BatchRuns {
     const work = () => this.#resumeChecks(run, signal);
     if (body.type !== "checks" || body.guard === undefined) return await work();
     const { checks, guard } = body;
-    const { id, target } = run.batch;
-    return await this.#options.guarded.resume({ id, target, checks, guard, signal }, work);
+    const guarded = { ...this.#guardedPart(run.batch), checks, guard, signal };
+    return await this.#options.guarded.resume(guarded, work);
+  }
+
+  #guardedPart(batch: Batch): Pick<GuardedRun, "id" | "target" | "enter"> {
+    const { id, target } = batch;
+    return { id, target, enter: (phase) => this.#options.enterPhase?.(batch, phase) };
   }
 
   async #resumeChecks(run: ResumableRun, signal: AbortSignal): Promise<Report | undefined> {
@@ -371,8 +379,9 @@ export class BatchRuns {
   }
 
   #contextOf(batch: Batch, signal: AbortSignal): RunContext {
-    const { isOwn, origins, store, trust } = this.#options;
+    const { enterPhase, isOwn, origins, store, trust } = this.#options;
     const actionStarting = async (check: Check, found: CheckResult) => {
+      if (batch.held) enterPhase?.(batch, check.type === REBOOT_TYPE ? "rebooting" : "changing");
       if (check.detach) await this.#announceAbsence(batch.id, [check]);
       const detached = (check.detach || !!check.recheckMs) && { detached: found };
       const why = await this.#record({

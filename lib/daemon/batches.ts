@@ -3,6 +3,7 @@
  * @module
  */
 import { LineSender } from "../api/followed_lines.ts";
+import { makePhaseSender } from "../api/member_phases.ts";
 import { StoredInputs } from "../api/stored_inputs.ts";
 import { GossipcheckError, UsageError } from "../base/errors.ts";
 import type { Batch } from "../model/batch.ts";
@@ -87,6 +88,7 @@ export class Batches {
       trust,
       isOwn: (id) => dissemination.progress(id) !== undefined,
       store: state.batches,
+      enterPhase: makePhaseSender(calls),
       report: (id, report) => dissemination.report(id, report),
       clock,
       timers,

@@ -12,6 +12,7 @@ import { type Check, type CheckResult, isSuccess, type Outcome, resultOf } from 
 import type { Guard } from "../model/guard.ts";
 import type { BatchId } from "../model/id.ts";
 import { mayChangeHost } from "../model/precedence.ts";
+import type { Phase } from "../model/progress.ts";
 import { type Report, reportPassed } from "../model/report.ts";
 import type { Target } from "../model/target.ts";
 import type { Drains } from "../silences/drains.ts";
@@ -50,6 +51,8 @@ export interface GuardedRun extends Pick<Run, "checks" | "refusal"> {
   readonly target: Target;
   readonly guard: Guard;
   readonly signal: AbortSignal;
+  /** Tells the origin what this member does now. */
+  readonly enter: (phase: Phase) => void;
 }
 
 /** `undefined` if the report is left to the next session of the daemon. */
@@ -76,11 +79,16 @@ export class GuardedRuns {
     const objection = schedules.whyNotRun(run.guard.schedule);
     if (objection !== undefined) return notChanged(run.checks, objection);
     using stopping = new LinkedAbort([this.#closing.signal, run.signal]);
+    if (service.holder !== undefined) run.enter("waiting");
     if (!await service.waitForLock(holderOf(run), stopping.signal)) {
       return notChanged(run.checks, `${service.holder} is changing this member`);
     }
     let drained: Promise<string | undefined> | undefined;
-    const hold = () => drained ??= this.#takeOut(run, stopping.signal);
+    const hold = () =>
+      drained ??= this.#takeOut(run, stopping.signal).then((failure) => {
+        if (failure === undefined && !stopping.signal.aborted) run.enter("changing");
+        return failure;
+      });
     return await this.#finish(run, async () => {
       const commands = run.refusal === undefined ? run.checks.filter(isRunCommand) : [];
       const allowed = await Promise.all(commands.map((check) => runner.allows(check)));
@@ -133,6 +141,7 @@ export class GuardedRuns {
     using stopping = new LinkedAbort([closing, run.signal]);
     const { drainMs } = run.guard;
     if (drainMs && wasOut && service.drain === undefined && !stopping.signal.aborted) {
+      run.enter("returning");
       await pause(drainMs, timers, stopping.signal);
     }
     service.unlock(holderOf(run));
@@ -142,9 +151,10 @@ export class GuardedRuns {
 
   /** Takes this node out of service. Resolves with why the change must not start, if it must not. */
   async #takeOut(run: GuardedRun, stopping: AbortSignal): Promise<string | undefined> {
-    const { id, target, guard, checks, signal } = run;
+    const { id, target, guard, checks, signal, enter } = run;
     const { log, schedules, service, timers } = this.#options;
     if (signal.aborted) return undefined;
+    enter("waiting");
     const objection = await service.waitToTakeOut(
       target,
       schedules.health(guard.schedule),
@@ -159,17 +169,19 @@ export class GuardedRuns {
     const failure = await record(true);
     if (failure !== undefined) return failure;
     log.write("info", "drain_started", "drained this node for a roll-out", { batch: id });
+    enter("draining");
     if (!stopping.aborted) await pause(guard.drainMs, timers, stopping);
     if (this.#closing.signal.aborted) return STOPPED_IN_DRAIN;
     return signal.aborted ? undefined : await record(false);
   }
 
   /** Runs the schedule until it passes. Resolves with a result that says why it has not. */
-  async #untilHealthy({ guard, signal }: GuardedRun): Promise<CheckResult | undefined> {
+  async #untilHealthy({ guard, signal, enter }: GuardedRun): Promise<CheckResult | undefined> {
     const { clock, schedules } = this.#options;
     const { schedule, timeoutMs } = guard;
     const startMs = clock.nowMs();
     using stopping = new LinkedAbort([this.#closing.signal, signal]);
+    enter("verifying");
     const { check } = schedules.health(schedule);
     const problem = await untilHealthy(
       check,

@@ -74,7 +74,7 @@ export class Serving {
       inputs,
       links: (caller) => http?.link(caller),
       unstored: (id) => runs.unstored(id),
-      remote: { calls, timers },
+      remote: { calls, timers, clock },
       keys: node.keys,
       signerOf: (batch) => trust.signerOf(batch),
       unjoinedPeers: () => node.unjoinedPeers(),

@@ -28,6 +28,23 @@ export const SKIP_REASONS = [
 export type SkipReason = typeof SKIP_REASONS[number];
 
 /**
+ * What a member of a roll-out does, in the order of time. `waiting`: for the end of another change, or
+ * for another member that serves. `verifying`: it runs the schedule of `-healthy` until that passes.
+ * `returning`: it serves again, and waits until the load balancer has noticed.
+ */
+export const PHASES = [
+  "waiting",
+  "draining",
+  "changing",
+  "rebooting",
+  "verifying",
+  "returning",
+] as const;
+
+/** One of `PHASES`. */
+export type Phase = typeof PHASES[number];
+
+/**
  * The origin's view of one member's part of a batch. `pending`: nothing came from it yet. `running`:
  * it has said that it runs the batch; with `awayMs`, that it runs a detached action and may be away
  * for so long; with `waitsFor`, what keeps its change from starting. `done`: its report is in. `unreached`: SWIM holds it failed, or it left, before it
@@ -37,7 +54,15 @@ export type SkipReason = typeof SKIP_REASONS[number];
  */
 export type MemberProgress =
   | { readonly state: "pending" }
-  | { readonly state: "running"; readonly awayMs?: number; readonly waitsFor?: string }
+  | {
+    readonly state: "running";
+    readonly awayMs?: number;
+    readonly waitsFor?: string;
+    /** For clients only: a `Phase`, or one of a later release. */
+    readonly phase?: string;
+    /** For how long it has been in that phase. */
+    readonly phaseMs?: number;
+  }
   | DoneProgress
   | { readonly state: "unreached"; readonly memberState: MemberState }
   | { readonly state: "skipped"; readonly reason: SkipReason }

@@ -351,6 +351,7 @@ function partRecord(progress: NodeResults): NodeRecord {
         detached: !!progress.awayMs || undefined,
         running: true,
         waits_for: progress.waitsFor,
+        phase: progress.phase,
       };
     case "unreached":
       return { node, state: "unreached", member_state: memberStateName(progress.memberState) };

@@ -124,6 +124,8 @@ export interface NodeRecord {
   readonly running?: true;
   /** What keeps the change of an unanswered node from starting, such as another change. */
   readonly waits_for?: string;
+  /** What an unanswered node of a roll-out does: `waiting`, `draining`, `changing`, `rebooting`, `verifying` or `returning`. */
+  readonly phase?: string;
   /** `done`, `unreached`, `unanswered`, `skipped` or `refused`. */
   readonly state: string;
   /** The member state of an `unreached` node. */

@@ -12,6 +12,7 @@ import { printable } from "../../base/printable.ts";
 import { type BatchReport, mayChange, ReportBuilder } from "../../status/batch_report.ts";
 import { foldNames } from "../../status/name_list.ts";
 import type { NodeProgress } from "../../status/read_model.ts";
+import { describePhase } from "../../status/text/phases.ts";
 import { batchLine } from "../../status/text/summary.ts";
 import { runLimitMs } from "../patience.ts";
 import { printReport, printResults } from "../output.ts";
@@ -120,7 +121,9 @@ async function streamResults(
   });
   try {
     await follow(context, request, (reply) => {
-      printResults(context, addReply(builder, nodes ? replyAbout(nodes, reply) : reply));
+      const arrived = addReply(builder, nodes ? replyAbout(nodes, reply) : reply);
+      if (isText || arrived.length === 0) printResults(context, arrived);
+      else line.above(() => printResults(context, arrived));
       if (reply.type === "accepted") reply.warnings?.forEach((each) => warn(context, each));
       if (reply.type === "accepted" && (sends || hasTimeout)) line.start();
       // The first state follows `accepted` at once, and names the signer.
@@ -129,7 +132,7 @@ async function streamResults(
         line.above(() => context.print(`${batchLine(builder.report()).join("")}\n`));
       }
       if (reply.type === "progress" && !quiet && (sends || hasTimeout)) {
-        for (const each of reply.members) line.setPhase(each.node, findPhase(each, command));
+        for (const each of reply.members) line.setPhase(each.node, ...findPhase(each, command));
         const text = newWaits(reply.members, waits);
         if (text !== "") line.above(() => printError(text));
       }
@@ -149,11 +152,13 @@ async function streamResults(
   }
 }
 
-/** What a member does, as far as its progress says; undefined unless it runs the batch. */
-function findPhase(progress: NodeProgress, command: string): string | undefined {
-  if (progress.state !== "running") return undefined;
-  if (progress.waitsFor !== undefined) return "waiting";
-  return progress.awayMs && command === "reboot" ? "rebooting" : "running";
+/** What a member that runs the batch does, and for how long if its origin knows that. */
+function findPhase(progress: NodeProgress, command: string): [phase?: string, ageMs?: number] {
+  if (progress.state !== "running") return [];
+  if (progress.waitsFor !== undefined) return ["waiting"];
+  const told = describePhase(progress);
+  if (told !== undefined) return [told, progress.phaseMs];
+  return [progress.awayMs && command === "reboot" ? "rebooting" : "running"];
 }
 
 /** The lines about what members have begun to wait for. `shown` has the last wait of each. */

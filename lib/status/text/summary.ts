@@ -17,6 +17,7 @@ import {
   standingLines,
 } from "./batch_status.ts";
 import { countIfAny, plural } from "./counts.ts";
+import { describePhase, phaseLines } from "./phases.ts";
 import type { Cell, Style } from "./table.ts";
 
 const VERDICT_STYLES: Readonly<Record<Verdict, Style>> = {
@@ -51,12 +52,19 @@ export function senderLine({ state, elapsedMs }: BatchReport): string[] {
 /** The lines about members without results, and about the batch as a whole. */
 export function noteLines(
   report: BatchReport,
-  options: { readonly verbose?: boolean },
+  options: { readonly verbose?: boolean; readonly columns?: number },
 ): string[] {
   if (report.fleet !== undefined) return [...report.fleet.notes];
   const { nodes, state, counts, batchId = "" } = report;
+  const phased = options.columns === undefined ? [] : nodes.flatMap((each) => {
+    if (each.state !== "running" || each.waitsFor !== undefined) return [];
+    const phase = describePhase(each);
+    return phase === undefined ? [] : { node: each.node, phase, ageMs: each.phaseMs ?? 0 };
+  });
+  const hasPhase = new Set(phased.map(({ node }) => node));
   return [
-    ...missingLines(nodes),
+    ...phaseLines(phased),
+    ...missingLines(nodes.filter(({ node }) => !hasPhase.has(node))),
     ...leftLines(state),
     ...provisionalLines(nodes),
     ...orderLines(nodes),

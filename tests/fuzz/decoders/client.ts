@@ -8,6 +8,7 @@ import {
   encodeRequest,
 } from "../../../lib/api/codec.ts";
 import { SEND_LINES } from "../../../lib/api/followed_lines.ts";
+import { ENTER_PHASE } from "../../../lib/api/member_phases.ts";
 import { encodeFrame, readFrame } from "../../../lib/api/frames.ts";
 import { STEER } from "../../../lib/api/steering.ts";
 import { RESULTS_COUNTS, RESULTS_PAGE } from "../../../lib/api/origin_results.ts";
@@ -98,6 +99,7 @@ export const CLIENT_DECODERS: readonly Subject[] = [
     complete: true,
   }),
   callPart("answers to followed lines", SEND_LINES.response, "busy"),
+  callPart("phases of a roll-out", ENTER_PHASE.request, { batchId, phase: "draining" }),
   callPart("requests for input", FETCH_INPUT.request, { sha256: "a".repeat(64), index: 1 }),
   callPart("parts of input", FETCH_INPUT.response, Uint8Array.of(1, 2, 3)),
   callPart("requests to steer", STEER.request, { batchId, step: "pause", nonce: 7 }),

@@ -1,7 +1,9 @@
 /** What a terminal shows of a fleet that is healthy, and of one that burns. @module */
+import { ProgressLine } from "../../../lib/cli/progress_line.ts";
 import { ReportBuilder } from "../../../lib/status/batch_report.ts";
 import { TEXT_FORMAT } from "../../../lib/status/formats/text.ts";
 import { historyText } from "../../../lib/status/text/history.ts";
+import { describePhase } from "../../../lib/status/text/phases.ts";
 import { statusOnScreen } from "../../../lib/status/text/status_screen.ts";
 import { MEMBER_SAMPLE, RUN_SAMPLE } from "./fleet_samples.ts";
 
@@ -77,6 +79,46 @@ function report(resultsByNode) {
   }
   return (options) => TEXT_FORMAT.write(builder.report({ elapsedMs: 410 }), options);
 }
+
+/** A roll-out in its second stage, which has members in these phases for so many seconds. */
+function rollout(first, phases: Record<string, [string, number]>) {
+  const builder = new ReportBuilder();
+  builder.batchId = BATCH_ID;
+  const stages = { stage: 2, stages: 3, failures: 0, maxFailures: 1, stopped: false };
+  builder.state = { target: {}, cancelled: false, held: true, rollout: stages };
+  builder.update({ node: "web-1", state: "done", about: "checks", results: [first] });
+  for (const [node, [phase, seconds]] of Object.entries(phases)) {
+    builder.update({ node, state: "running", phase, phaseMs: 1_000 * seconds });
+  }
+  builder.expect(["web-9"]);
+  return builder;
+}
+
+function progress(builder: ReportBuilder) {
+  return ({ columns }) => {
+    let nowMs = 0;
+    const line = new ProgressLine({
+      clock: { nowMs: () => nowMs },
+      counts: () => builder.counts(),
+      rollout: () => builder.state.rollout,
+      columns,
+    });
+    nowMs = 190_000;
+    for (const each of builder.report().nodes.filter(({ state }) => state === "running")) {
+      line.setPhase(each.node, describePhase(each), each.phaseMs);
+    }
+    return `${line.lines().join("\n")}\n`;
+  };
+}
+
+const SLOW_ROLLOUT = rollout(NGINX, {
+  "web-2": ["waiting", 20],
+  "web-3": ["changing", 4],
+  "web-4": ["rebooting", 95],
+  "web-5": ["verifying", 48],
+  "web-6": ["verifying", 12],
+  "web-7": ["returning", 3],
+});
 
 const change = (seconds: number, node: string, schedule: string, result) => (
   { type: "change", atMs: ago(seconds), node, schedule, result }
@@ -158,6 +200,11 @@ export const SCREEN_CASES = {
     batch(140, ["run"], { target: { where: "role=web" }, command: "systemctl restart nginx" }),
     { ...change(130, "web-2", "shop", NGINX), type: "repair" },
   ]),
+  rollout_healthy: progress(
+    rollout(resultOf("nginx", "pass"), { "web-2": ["draining", 7], "web-3": ["draining", 7] }),
+  ),
+  rollout_burning: progress(SLOW_ROLLOUT),
+  rollout_results: (options) => TEXT_FORMAT.write(SLOW_ROLLOUT.report(), options),
   report_healthy: report({
     "web-1": [resultOf("nginx", "pass")],
     "web-2": [resultOf("nginx", "pass")],
