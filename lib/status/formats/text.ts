@@ -6,6 +6,7 @@ import { printable } from "../../base/printable.ts";
 import type { BatchReport } from "../batch_report.ts";
 import type { ReportFormat, ReportOptions } from "../report_format.ts";
 import { actionOutputs, descriptions } from "../text/action_output.ts";
+import { countFindings, findFoldedWarnings } from "../text/audits.ts";
 import { isForScreen, labelledText, type ScreenOptions, wrappedText } from "../text/blocks.ts";
 import { commandOutputs } from "../text/command_output.ts";
 import { groupOutcomes, outcomeTable } from "../text/outcome_rows.ts";
@@ -41,11 +42,16 @@ function reportText(report: BatchReport, options: ReportOptions): string {
 
 function reportOnScreen(report: BatchReport, options: ReportOptions & ScreenOptions): string {
   const { nodes, batchId } = report;
-  const checks = groupOutcomes(nodes, { showPassing: options.showPassing ?? false });
+  const { showPassing = false, seeLater = `gcheck results ${batchId}` } = options;
+  const isLocal = batchId === undefined;
+  const checks = groupOutcomes(nodes, { showPassing });
+  const folded = new Set(showPassing ? [] : findFoldedWarnings(checks));
+  const audit = `${countFindings([...folded])}; "${seeLater} -v" lists them`;
   return [
     options.batchShown ? "" : linesText(batchLine(report)),
     linesText(senderLine(report)),
-    outcomesOnScreen(checks, { ...options, isLocal: batchId === undefined }),
+    outcomesOnScreen(checks.filter((check) => !folded.has(check)), { ...options, isLocal }),
+    folded.size === 0 ? "" : wrappedText(printable(audit), options),
     commandOutputs(nodes, options),
     ...noteLines(report, options).map((line) => wrappedText(line, options)),
     labelledText(verdictCell(report), summaryText(report, "member"), options),

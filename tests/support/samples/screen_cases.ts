@@ -209,5 +209,9 @@ export const SCREEN_CASES = {
     "web-1": [resultOf("nginx", "pass")],
     "web-2": [resultOf("nginx", "pass")],
   }),
+  report_audit: report({
+    "web-1": [...RULES, NGINX],
+    "web-2": [...RULES, resultOf("nginx", "pass")],
+  }),
   report_burning: report({ "db-1": [LAG], "web-1": [NGINX], "web-2": [NGINX] }),
 };
