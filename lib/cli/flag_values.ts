@@ -139,7 +139,7 @@ export function rolloutOptions(
 export function failureCount(limit: FailureLimit): number {
   if (typeof limit === "number") return limit;
   throw new UsageError(
-    `flag -max-failures is ${limit.percent}%; a schedule needs a number of nodes`,
+    `flag -max-failures is ${limit.percent}%; a schedule needs a number of members`,
   );
 }
 

@@ -171,7 +171,9 @@ export function changeText(change: ScheduleChange, options: TextOptions): string
     ({ check, reason }) => check === undefined ? reason : `check ${check}: ${reason}`,
   );
   const lines = Array.from(failures, ([text, all]) => {
-    const line = `failed on ${describeNames(all.map(({ node }) => node), {})}: ${text}`;
+    const line = `failed on ${
+      describeNames(all.map(({ node }) => node), { terminal: options.terminal })
+    }: ${text}`;
     return `${paint(printable(line), { style: "red", color: options.color })}\n`;
   });
   return shownDifference(change, options.color) + lines.join("") + summaryText(change, options);
@@ -235,7 +237,7 @@ function summaryText(
 export function receiptsText(
   change: string,
   receipts: readonly MemberReceipt[],
-  { columns, verbose }: TextOptions,
+  { columns, terminal, verbose }: TextOptions,
 ): string {
   const lacking = Map.groupBy(
     receipts.filter(({ state }) => state !== "held"),
@@ -246,7 +248,9 @@ export function receiptsText(
     },
   );
   const holders = receipts.filter(({ state }) => state === "held").length;
-  const width = verbose || columns === undefined ? {} : { maxColumns: columns / 2 };
+  const width = verbose || columns === undefined
+    ? { terminal }
+    : { terminal, maxColumns: columns / 2 };
   const lines = [
     `${change}: on ${holders} of ${plural(receipts.length, "member")}`,
     ...Array.from(

@@ -9,6 +9,7 @@ import { isoTime } from "./text/times.ts";
 /** By the first word of `silenceText`: what it means that such a silence is added, and removed. */
 const SILENCE_LABELS: Readonly<Record<string, readonly [string, string]>> = {
   keeps: ["maintenance started", "maintenance ended"],
+  holds: ["silence started", "silence ended"],
   acknowledges: ["acknowledged", "acknowledgement ended"],
   accepts: ["accepted", "acceptance withdrawn"],
 };
@@ -51,10 +52,19 @@ export function authorRecord({ atMs, user, token, comment }: Author): AuthorReco
   return { user, token, at: isoTime(atMs), comment };
 }
 
-/** What a change of a schedule or a silence is called: `schedule paused`, `maintenance started`. */
-export function editLabel(subject: string, change: string, detail = ""): string {
+/**
+ * What a change of a schedule or a silence is called: `schedule paused`, `maintenance started`. In the
+ * table that scripts read, a plain silence is `silence added`.
+ */
+export function editLabel(
+  subject: string,
+  change: string,
+  detail = "",
+  { isPiped = false } = {},
+): string {
   const verb = detail.split(" ", 1)[0]!;
-  const isSpecial = subject === "silence" && Object.hasOwn(SILENCE_LABELS, verb);
+  const isSpecial = subject === "silence" && Object.hasOwn(SILENCE_LABELS, verb) &&
+    !(isPiped && verb === "holds");
   if (isSpecial) return SILENCE_LABELS[verb]![change === "removed" ? 1 : 0];
   return `${subject} ${change.replaceAll("_", " ")}`;
 }

@@ -2,6 +2,7 @@
  * Formats lists of names: sorted in natural order, and long lists folded into ranges.
  * @module
  */
+import { memberNoun } from "./text/counts.ts";
 import { cutText } from "./text/display_width.ts";
 
 /** Up to this many names are listed without folding. */
@@ -86,10 +87,10 @@ function candidates(names: readonly string[]): readonly Candidate[] {
  */
 export function describeNames(
   names: readonly string[],
-  options: { readonly maxColumns?: number; readonly noun?: string },
+  options: { readonly maxColumns?: number; readonly terminal?: boolean | undefined },
 ): string {
-  const { maxColumns = Infinity, noun = "nodes" } = options;
-  const prefix = names.length > FOLD_MIN ? `${names.length} ${noun}: ` : "";
+  const { maxColumns = Infinity } = options;
+  const prefix = names.length > FOLD_MIN ? `${names.length} ${memberNoun(options)}s: ` : "";
   const text = prefix + foldNames(names).join(", ");
   return cutText(text, maxColumns);
 }

@@ -218,7 +218,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     for (
       const [route, text] of [
         ["", " has failed"],
-        ["members", "1 absent"],
+        ["members", "1 failed or left"],
         ["schedules", "every 2s"],
         ["history", "member failed"],
       ] as const

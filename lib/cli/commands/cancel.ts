@@ -7,6 +7,7 @@ import { printable } from "../../base/printable.ts";
 import { cancelRecord } from "../../status/json_records.ts";
 import type { BatchEnd } from "../../status/read_model.ts";
 import { type Output, printOutput } from "../output.ts";
+import { memberNoun } from "../../status/text/counts.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { batchIdOf, seeLater } from "./find_batch.ts";
@@ -32,10 +33,13 @@ export async function cancel(context: CommandContext): Promise<number> {
 
 /** The output of `cancel`. */
 export function cancelOutput(cancellation: Cancellation): Output {
-  return { text: () => cancelText(cancellation), document: cancelRecord(cancellation) };
+  return {
+    text: (options) => cancelText(cancellation, memberNoun(options)),
+    document: cancelRecord(cancellation),
+  };
 }
 
-function cancelText({ batchId, ended, origin, seeLater }: Cancellation): string {
+function cancelText({ batchId, ended, origin, seeLater }: Cancellation, noun: string): string {
   const batch = `batch ${printable(batchId)}`;
   if (origin !== undefined) {
     const see = `run "gcheck results ${printable(batchId)}" there`;
@@ -44,6 +48,6 @@ function cancelText({ batchId, ended, origin, seeLater }: Cancellation): string 
   const see = `see it with "${printable(seeLater)}"`;
   if (ended === undefined) return `${batch} is cancelled: ${see}\n`;
   if (ended.reason === "expired") return `${batch} had ended: it had expired: ${see}\n`;
-  const nodes = ended.reported === 1 ? "the only node" : `all ${ended.reported} nodes`;
+  const nodes = ended.reported === 1 ? `the only ${noun}` : `all ${ended.reported} ${noun}s`;
   return `${batch} had ended: ${nodes} had reported; members that join later do not start it: ${see}\n`;
 }

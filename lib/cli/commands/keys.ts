@@ -110,7 +110,7 @@ async function shutDownMembers(context: CommandContext, { state }: BatchReport):
 }
 
 function refuseForAbsent(context: CommandContext, names: readonly string[]): number {
-  const shown = printable(describeNames(names, { maxColumns: 60 }));
+  const shown = printable(describeNames(names, { maxColumns: 60, terminal: context.terminal }));
   context.printError(
     `gcheck: nothing was changed: this step may lock out members that are shut down (${shown}); ` +
       'start them, or run "gcheck forget" if they are retired; -alive-only leaves them out\n',

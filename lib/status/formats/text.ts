@@ -9,6 +9,7 @@ import { actionOutputs, descriptions } from "../text/action_output.ts";
 import { countFindings, findFoldedWarnings } from "../text/audits.ts";
 import { isForScreen, labelledText, type ScreenOptions, wrappedText } from "../text/blocks.ts";
 import { commandOutputs } from "../text/command_output.ts";
+import { memberNoun } from "../text/counts.ts";
 import { groupOutcomes, outcomeTable } from "../text/outcome_rows.ts";
 import { outcomesOnScreen } from "../text/screen_rows.ts";
 import { batchLine, noteLines, senderLine, summaryText, verdictCell } from "../text/summary.ts";
@@ -35,7 +36,7 @@ function reportText(report: BatchReport, options: ReportOptions): string {
     commandOutputs(nodes, options),
     options.verbose === true ? descriptions(nodes) + actionOutputs(nodes) : "",
     linesText(noteLines(report, options)),
-    `${paint(text, { style, color })}  ${summaryText(report)}\n`,
+    `${paint(text, { style, color })}  ${summaryText(report, memberNoun(options))}\n`,
     laterLine(options),
   ].join("");
 }

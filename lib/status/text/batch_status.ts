@@ -15,6 +15,7 @@ import type { NodeResults } from "../node_results.ts";
 import type { RolloutStanding, SkipReason } from "../../model/progress.ts";
 import type { Target } from "../../model/target.ts";
 import { foldNames, sortNames } from "../name_list.ts";
+import { plural } from "./counts.ts";
 import { isoSeconds } from "./times.ts";
 
 /** Maximum number of lines with reasons for refusals; one more line counts the rest. */
@@ -105,12 +106,12 @@ export function refusalLines(
 }
 
 /** The line that names the members whose results may still change; none if there are none. */
-export function provisionalLines(nodes: readonly NodeResults[]): string[] {
+export function provisionalLines(nodes: readonly NodeResults[], noun = "node"): string[] {
   const names = nodes.filter((progress) => progress.state === "done" && progress.provisional)
     .map(({ node }) => printable(node));
   if (names.length === 0) return [];
   const listed = foldNames(names).join(", ");
-  return [`provisional, the node could not store its results (${names.length}): ${listed}`];
+  return [`provisional, the ${noun} could not store its results (${names.length}): ${listed}`];
 }
 
 /** The names of the members that ran the batch out of order or under a silence, a line for each note. */
@@ -157,17 +158,18 @@ export function owedLines(owed: ReadonlySet<string>, state: BatchState | undefin
 export function partialLines(
   { origin, partial, originUnreached }: BatchState,
   batchId: string,
+  noun = "node",
 ): string[] {
   if (partial !== true) return [];
   if (origin === undefined) {
-    return ["a part only: the results of other nodes are not known here any more"];
+    return [`a part only: the results of other ${noun}s are not known here any more`];
   }
   const name = printable(origin);
   if (originUnreached) {
-    return [`a part only: ${name} has the results of all nodes, and does not answer`];
+    return [`a part only: ${name} has the results of all ${noun}s, and does not answer`];
   }
   const command = `gcheck results ${printable(batchId)}`;
-  return [`a part only: only ${name} has the results of all nodes: run "${command}" there`];
+  return [`a part only: only ${name} has the results of all ${noun}s: run "${command}" there`];
 }
 
 /**
@@ -207,6 +209,7 @@ export function isOpen({ counts }: BatchInfo): boolean {
 export function standingLines(
   { cancelled, rollout, conflicts = [], unjoinedPeers }: BatchState,
   hasUnanswered: boolean,
+  noun = "node",
 ): string[] {
   const lines = [
     ...unjoinedLines(unjoinedPeers),
@@ -224,8 +227,8 @@ export function standingLines(
   if (rollout.paused) {
     return [...lines, `roll-out paused at stage ${rollout.stage} of ${rollout.stages}`];
   }
-  if (rollout.stopped) return [...lines, `roll-out stopped at ${stageText(rollout)}`];
-  return hasUnanswered ? [...lines, `roll-out at ${stageText(rollout)}`] : lines;
+  if (rollout.stopped) return [...lines, `roll-out stopped at ${stageText(rollout, noun)}`];
+  return hasUnanswered ? [...lines, `roll-out at ${stageText(rollout, noun)}`] : lines;
 }
 
 /** Formats an age in the largest unit of which it has at least one: `3d`, `50m`, `4s`. */
@@ -252,7 +255,10 @@ export function conflictText({ name, member, other }: NameConflict): string {
     `named ${JSON.stringify(name)}, and only one of them has a part in this batch`;
 }
 
-function stageText({ stage, stages, failures, maxFailures }: RolloutStanding): string {
-  const nodes = failures === 1 ? "1 node" : `${failures} nodes`;
+function stageText(
+  { stage, stages, failures, maxFailures }: RolloutStanding,
+  noun: string,
+): string {
+  const nodes = plural(failures, noun);
   return `stage ${stage} of ${stages}: ${nodes} failed or unreached, -max-failures allows ${maxFailures}`;
 }

@@ -60,7 +60,10 @@ export function tableOrBlocks(
 /** A painted label and a wrapped text after it: `FAIL  1 check fails on web-2`. */
 export function labelledText(label: Cell, text: string, options: ScreenOptions): string {
   const painted = paint(label.text, { style: label.style ?? "plain", color: options.color });
-  return wrappedText(`${label.text}  ${text}`, options).replace(label.text, () => painted);
+  return wrappedText(`${label.text}  ${text}`.trimEnd(), options).replace(
+    label.text,
+    () => painted,
+  );
 }
 
 /** A text in lines that fit the terminal; those after the first are indented. */

@@ -12,3 +12,8 @@ export function plural(count: number, noun: string): string {
 export function countIfAny(count: number, what: string): string[] {
   return count === 0 ? [] : [`${count} ${what}`];
 }
+
+/** The word for a member. Text in a pipe says `node`, because scripts read it. */
+export function memberNoun({ terminal }: { readonly terminal?: boolean | undefined }): string {
+  return terminal ? "member" : "node";
+}

@@ -30,7 +30,7 @@ export function factsText(members: readonly MemberInfo[], options: TextOptions):
       { text: having.length === members.length ? "" : nodesText(having, options) },
     ]);
   });
-  return table(["FACT", "VALUE", "NODES"], { rows, ...options }) + aboutText(members);
+  return table(["FACT", "VALUE", "NODES"], { rows, ...options }) + aboutText(members, options);
 }
 
 function nodesText(
@@ -39,17 +39,20 @@ function nodesText(
 ): string {
   const names = members.map(({ name }) => name);
   const isCut = terminal === true && verbose !== true;
-  return printableCell(describeNames(names, isCut ? { maxColumns: NAMES_MAX_COLUMNS } : {}), {
-    whole: true,
-  });
+  return printableCell(
+    describeNames(names, { terminal, ...isCut && { maxColumns: NAMES_MAX_COLUMNS } }),
+    {
+      whole: true,
+    },
+  );
 }
 
 /** Counts the members, and names those that are not alive, whose facts may be out of date. */
-function aboutText(members: readonly MemberInfo[]): string {
+function aboutText(members: readonly MemberInfo[], { terminal }: TextOptions): string {
   const notAlive = members.filter(({ state }) => state !== "alive").map(({ name }) => name);
   const count = plural(members.length, "member");
   if (notAlive.length === 0) return `${count}\n`;
   return `${count}; not alive, as last known: ${
-    printableCell(describeNames(notAlive, {}), { whole: true })
+    printableCell(describeNames(notAlive, { terminal }), { whole: true })
   }\n`;
 }

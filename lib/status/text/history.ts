@@ -53,7 +53,7 @@ export function historyText(events: readonly TimelineEvent[], options: HistoryTe
   const rows = rowsOf(events, verbose);
   const cells = rows.map(({ first, nodes, cells }) => [
     { text: timeText(first.atMs) },
-    { text: describeNames(nodes, {}) },
+    { text: describeNames(nodes, { terminal: options.terminal }) },
     ...cells,
   ]);
   return table(COLUMNS, { ...options, rows: cells }) +
@@ -80,15 +80,23 @@ function historyOnScreen(
 
 /** A row on a terminal. It may stand for the same event of a `count` of checks. */
 function blockRow({ first, nodes, cells }: Row, nowMs: number, count = 1): BlockRow {
-  const [age, members, event] = [ageText(nowMs - first.atMs), membersOnScreen(nodes), cells[1]!];
+  const age = ageText(nowMs - first.atMs);
+  let [members, event] = [membersOnScreen(nodes), cells[1]!];
   let [name = "", , cause = "", action = ""] = cells.map(({ text }) => text);
   let about = "";
   if ("result" in first && count > 1) {
     name = `${count} checks of ${first.schedule}`;
     [cause, action] = [`"gcheck history ${first.schedule}" lists them`, ""];
   } else if ("result" in first) [cause, about] = explainResult(first.result);
-  const isEdit = first.type === "edited" || first.type === "edit_lost";
-  const place = first.type === "member" ? members : `${isEdit ? "through" : "on"} ${members}`;
+  // An edit concerns the members that its text names, not the one that has accepted it.
+  if (first.type === "edited" || first.type === "edit_lost") {
+    [action, members] = [`${action} through ${members}`.trim(), ""];
+  }
+  if (first.type === "edited" && first.kind === "silence") {
+    event = { text: editLabel(first.kind, first.change, first.detail) };
+    cause = withAges(cause, nowMs);
+  }
+  const place = first.type === "member" ? members : members && `on ${members}`;
   return {
     cells: [age, members, name, event, joinExplanation([cause, about]), action]
       .map((cell) => typeof cell === "string" ? { text: cell } : cell),
@@ -96,6 +104,18 @@ function blockRow({ first, nodes, cells }: Row, nowMs: number, count = 1): Block
     subject: `${name} ${place}`.trim(),
     details: [cause, about, action && "result" in first ? `action: ${action}` : action],
   };
+}
+
+/** The text of a silence with its period as ages. Its comment follows the period. */
+function withAges(text: string, nowMs: number): string {
+  return text.replace(
+    / (?:from \S+Z )?until \d\S+Z/,
+    (period) =>
+      period.replaceAll(/\d\S+Z/g, (time) => {
+        const leftMs = Date.parse(time) - nowMs;
+        return leftMs < 0 ? `${ageText(-leftMs)} ago` : `${ageText(leftMs)} from now`;
+      }),
+  );
 }
 
 /** An event joins an earlier row only if that shows its time, and keeps the events of its member in order. */
@@ -136,7 +156,7 @@ function cellsOf(event: TimelineEvent, whole: { readonly whole: boolean }): Cell
     const { kind, name, change, detail, schedule = "" } = event;
     return [
       { text: printableCell(kind === "schedule" ? name : schedule, whole) },
-      { text: printable(editLabel(kind, change, detail)) },
+      { text: printable(editLabel(kind, change, detail, { isPiped: true })) },
       { text: printableCell(editText(event), whole) },
       { text: printableCell(byText(event), whole) },
     ];

@@ -17,6 +17,7 @@ import type { NodeResults } from "../node_results.ts";
 import type { BatchReport } from "../batch_report.ts";
 import { reasonText } from "../findings.ts";
 import type { Column } from "./columns.ts";
+import { memberNoun } from "./counts.ts";
 import type { Cell, Style } from "./table.ts";
 import { timeText } from "./times.ts";
 
@@ -153,7 +154,7 @@ function rowsOf(groups: readonly OutcomeGroup[], options: OutcomeRowsOptions): C
   if (first !== undefined) {
     const nodes = new Set(rest.flatMap((group) => group.nodes));
     rows.push([
-      { text: `${nodes.size} more nodes` },
+      { text: `${nodes.size} more ${memberNoun(options)}s` },
       { text: printableCell(first.result.check) },
       { text: "…" },
       { text: `${rest.length} more reasons: -v shows all` },
@@ -173,9 +174,12 @@ function rowOf(
   const whole = { whole: verbose };
   return [
     {
-      text: describeNames(names, terminal && !verbose ? { maxColumns: NAMES_MAX_COLUMNS } : {}),
+      text: describeNames(names, {
+        terminal,
+        ...terminal && !verbose && { maxColumns: NAMES_MAX_COLUMNS },
+      }),
       // A cut list must not look like one node.
-      ...(names.length > 1 && { ifCut: `${names.length} nodes: ${foldNames(names).join(", ")}` }),
+      ...(names.length > 1 && { ifCut: `${names.length} members: ${foldNames(names).join(", ")}` }),
     },
     { text: printableCell(result.check, whole) },
     outcomeCell(result),

@@ -41,7 +41,7 @@ export function outcomesOnScreen(
 
 /** The names of members for a terminal; a long list has its count first, and is cut. */
 export function membersOnScreen(names: readonly string[]): string {
-  return describeNames(names.map(printable), { maxColumns: NAMES_MAX_COLUMNS, noun: "members" });
+  return describeNames(names.map(printable), { maxColumns: NAMES_MAX_COLUMNS, terminal: true });
 }
 
 /** The cause of a result, and then its title and source. Both are printable, and may be empty. */

@@ -16,9 +16,9 @@ import {
   refusalLines,
   standingLines,
 } from "./batch_status.ts";
-import { countIfAny, plural } from "./counts.ts";
+import { countIfAny, memberNoun, plural } from "./counts.ts";
 import { describePhase, phaseLines } from "./phases.ts";
-import type { Cell, Style } from "./table.ts";
+import type { Cell, Style, TextOptions } from "./table.ts";
 
 const VERDICT_STYLES: Readonly<Record<Verdict, Style>> = {
   pass: "green",
@@ -52,7 +52,7 @@ export function senderLine({ state, elapsedMs }: BatchReport): string[] {
 /** The lines about members without results, and about the batch as a whole. */
 export function noteLines(
   report: BatchReport,
-  options: { readonly verbose?: boolean; readonly columns?: number },
+  options: Omit<TextOptions, "color">,
 ): string[] {
   if (report.fleet !== undefined) return [...report.fleet.notes];
   const { nodes, state, counts, batchId = "" } = report;
@@ -61,17 +61,18 @@ export function noteLines(
     const phase = describePhase(each);
     return phase === undefined ? [] : { node: each.node, phase, ageMs: each.phaseMs ?? 0 };
   });
+  const noun = memberNoun(options);
   const hasPhase = new Set(phased.map(({ node }) => node));
   return [
     ...phaseLines(phased),
     ...missingLines(nodes.filter(({ node }) => !hasPhase.has(node))),
     ...leftLines(state),
-    ...provisionalLines(nodes),
+    ...provisionalLines(nodes, noun),
     ...orderLines(nodes),
     ...refusalLines(nodes, options),
     ...owedLines(report.owed, state),
-    ...(state === undefined ? [] : standingLines(state, counts.unanswered > 0)),
-    ...(state === undefined ? [] : partialLines(state, batchId)),
+    ...(state === undefined ? [] : standingLines(state, counts.unanswered > 0, noun)),
+    ...(state === undefined ? [] : partialLines(state, batchId, noun)),
     ...(report.dryRun ? [dryRunLine(report)] : []),
   ];
 }
@@ -95,7 +96,8 @@ export function summaryText(
     : `${counts.answered} of ${plural(counts.nodes, noun)} answered`;
   const nodes = [
     answered,
-    ...countIfAny(counts.unreached, "unreached"),
+    // The notes of a status say of each such member whether it has failed, has left or is overdue.
+    ...fleet && noun === "member" ? [] : countIfAny(counts.unreached, "unreached"),
     ...countIfAny(counts.refused, "refused"),
     ...countIfAny(counts.unanswered, "not answered"),
     ...countIfAny(skippedCount(counts), "skipped"),

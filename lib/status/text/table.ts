@@ -3,6 +3,7 @@
  * @module
  */
 import { type Column, COLUMN_GAP, fitColumns } from "./columns.ts";
+import { memberNoun } from "./counts.ts";
 import { cutNames, cutText, displayWidth } from "./display_width.ts";
 
 /** How text for people is laid out. */
@@ -52,7 +53,7 @@ export function paint(text: string, options: { style: Style; color: boolean }): 
 /**
  * Renders rows under their heads, one line each, and leaves out columns that are empty in every row.
  * With `columns` and without `verbose`, no line is wider than that. A last line says if something
- * was cut or left out.
+ * was cut or left out. On a terminal, the head `NODE` is `MEMBER`.
  */
 export function table(
   heads: readonly (string | Column)[],
@@ -62,7 +63,11 @@ export function table(
   const maxWidth = verbose ? undefined : options.columns;
   const used = usedColumns(rows).map((index) => {
     const head = heads[index] ?? "";
-    const column = typeof head === "string" ? { head } : head;
+    const plain = typeof head === "string" ? { head } : head;
+    const column = {
+      ...plain,
+      head: plain.head.replace(/^NODE/, memberNoun(options).toUpperCase()),
+    };
     const width = rows.reduce(
       (most, row) => Math.max(most, displayWidth(row[index]?.text ?? "")),
       displayWidth(column.head),

@@ -67,7 +67,9 @@ export function stagedMembers(plan: Plan, { members, schedules }: ClusterFacts):
     warn(
       context,
       `members that are not alive or older than ${needed} are in no stage, and get the new ` +
-        `version of ${name} only when all others have passed: ${describeNames(others, NAMES)}`,
+        `version of ${name} only when all others have passed: ${
+          describeNames(others, { ...NAMES, terminal: context.terminal })
+        }`,
     );
   }
   return nodes;
@@ -116,7 +118,12 @@ async function rollOut(
     const value = encodeVersions({ present, previous, stage: { definition, nodes } });
     const { entry, receipts } = await writerOf(context, signer)
       .write(stored.current, { collection: DEFINITIONS, key: name, value });
-    printLine(context, `stage ${number} of ${name}: ${describeNames(added, NAMES)}`);
+    printLine(
+      context,
+      `stage ${number} of ${name}: ${
+        describeNames(added, { ...NAMES, terminal: context.terminal })
+      }`,
+    );
     const judge = () =>
       judgeStage(context, { name, definition, version: entry, nodes, isKnownFailure });
     failures = receipts.filter(({ state }) => state === "refused")

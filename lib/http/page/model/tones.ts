@@ -10,7 +10,7 @@ import type { OutcomeRecord } from "../../../status/json_types.ts";
 export const TONES = {
   fail: "failing",
   error: "error",
-  down: "absent",
+  down: "failed or left",
   warning: "warning",
   unknown: "unknown",
   busy: "repairing",
