@@ -4,6 +4,7 @@
  */
 import { allPassed, type CheckResult, isSuccess } from "../model/check.ts";
 import { owedMembers } from "../model/progress.ts";
+import type { ClusterPart } from "./clusters/cluster_part.ts";
 import type { BatchState } from "./read_model.ts";
 import { compareNames } from "./name_list.ts";
 import type { AnsweredNode, NodeResults } from "./node_results.ts";
@@ -31,6 +32,11 @@ export interface BatchReport {
   readonly dryRun?: boolean;
   /** Present if it is the report of `gcheck status`, which has no batch. */
   readonly fleet?: FleetDetails;
+  /** Present if it is the report on several clusters: theirs, and the lines under the table. */
+  readonly clusters?: {
+    readonly parts: readonly ClusterPart<BatchReport>[];
+    readonly notes: readonly string[];
+  };
 }
 
 /** What the report on the fleet has beyond that on a batch. */

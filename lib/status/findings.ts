@@ -6,6 +6,7 @@
 import { type CheckResult, endText, isAccepted } from "../model/check.ts";
 import { keptText } from "./text/command_output.ts";
 import type { BatchReport } from "./batch_report.ts";
+import { type ClusterPart, describeGap, qualifyName } from "./clusters/cluster_part.ts";
 import { BATCH_LABEL, type NodeResults } from "./node_results.ts";
 import {
   conflictText,
@@ -39,6 +40,7 @@ export interface ReportCase {
 
 /** The findings of a report, by node. At least one is a problem unless the verdict is `pass`. */
 export function listReportCases(report: BatchReport): ReportCase[] {
+  if (report.clusters) return listClustersCases(report.clusters.parts);
   const { nodes, state, verdict, batchId = "", strict = false } = report;
   const findings = [
     ...nodes.flatMap((node) => {
@@ -61,6 +63,18 @@ export function listReportCases(report: BatchReport): ReportCase[] {
   if (verdict === "pass" || findings.some(isProblem)) return findings;
   const message = report.counts.answered === 0 ? "no member ran the checks" : "checks did not run";
   return [...findings, wholeNode(CLUSTER_LABEL, "unknown", "incomplete", message)];
+}
+
+/** The findings of each cluster, and one for its gap. If no cluster counts, their gaps are problems. */
+function listClustersCases(parts: readonly ClusterPart<BatchReport>[]): ReportCase[] {
+  const isEmpty = parts.every(({ gap }) => gap?.state === "not_selected");
+  return parts.flatMap(({ cluster, report, gap }) => {
+    const grade = gap?.state === "not_selected" && !isEmpty ? "skipped" : "unknown";
+    return [
+      ...report ? listReportCases(report) : [],
+      ...gap ? [wholeNode(CLUSTER_LABEL, grade, gap.state, describeGap(gap))] : [],
+    ].map((finding) => ({ ...finding, node: qualifyName(cluster, finding.node) }));
+  });
 }
 
 /** Whether a finding makes the verdict other than `pass`. */

@@ -141,8 +141,18 @@ export function isWatched(member: Record<"schedules" | "runs", readonly unknown[
   return member.schedules.length + member.runs.length > 0;
 }
 
+/** The members that a brief status leaves out, and the outcomes of their checks. */
+export interface PassingMembers {
+  readonly members: number;
+  readonly passed: number;
+  /** As their check files say, so these are successes. */
+  readonly skipped: number;
+}
+
 /** The fleet as one node sees it. */
 export interface FleetStatus {
+  /** Present in a brief status; see `lib/fleet/brief_status.ts`. */
+  readonly passing?: PassingMembers | undefined;
   /** The members that run gossipcheck, in the order of their names. */
   readonly members: readonly MemberStatus[];
   readonly schedules: readonly ScheduleInfo[];

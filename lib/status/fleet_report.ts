@@ -10,6 +10,7 @@ import {
   type FleetStatus,
   isWatched,
   type MemberStatus,
+  type PassingMembers,
   type Repair,
   type RunState,
 } from "./fleet_model.ts";
@@ -23,7 +24,7 @@ import { unjoinedLines } from "./text/batch_status.ts";
 import { countIfAny } from "./text/counts.ts";
 import { silenceText } from "./text/silences.ts";
 import { timeText } from "./text/times.ts";
-import { EXIT_STATUS_OF } from "./verdict.ts";
+import { type BatchCounts, EXIT_STATUS_OF } from "./verdict.ts";
 
 /** Shown in place of a check's name for the checks that a summary had no room for. */
 const MORE_LABEL = "(more)";
@@ -80,7 +81,10 @@ export function fleetReport(status: FleetStatus, time: NoteTimes = DATES): Batch
   const notes = [...notesOf(status, time), ...problems].map(printable);
   return {
     ...report,
-    counts: { ...report.counts, ...outcomeCounts(watched), ...acceptedCount(status) },
+    counts: withPassing(
+      { ...report.counts, ...outcomeCounts(watched), ...acceptedCount(status) },
+      status.passing,
+    ),
     verdict,
     exitStatus: EXIT_STATUS_OF[verdict],
     fleet: { shown, since, gaps, problems, notes },
@@ -199,6 +203,18 @@ function shownResult(
     ...result,
     check: `${schedule}/${result.check}`,
     ...(marks.length > 0 && { outcome: { ...outcome, reason } }),
+  };
+}
+
+/** The counts with the members that a brief status has left out. */
+function withPassing(counts: BatchCounts, passing: PassingMembers | undefined): BatchCounts {
+  if (passing === undefined) return counts;
+  return {
+    ...counts,
+    nodes: counts.nodes + passing.members,
+    answered: counts.answered + passing.members,
+    passed: counts.passed + passing.passed,
+    skipped: counts.skipped + passing.skipped,
   };
 }
 

@@ -1,8 +1,8 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { UsageError } from "../../base/errors.ts";
 import type { ClientSettings } from "../client_flags.ts";
 import { parseClientArguments } from "../client_settings.ts";
-import { withCluster } from "./clusters.ts";
+import { selectClusters, withCluster } from "./clusters.ts";
 
 const FOLDER = "/home/ops/.config/gossipcheck/clusters";
 const FILES: Record<string, string> = {
@@ -50,4 +50,35 @@ Deno.test("a cluster that is unknown, bad or ambiguous is an error, never the lo
   for (const [line, variables, message] of cases) {
     await assertRejects(() => resolve(line, variables), UsageError, message);
   }
+});
+
+function select(line: string, names: string[], variables: Record<string, string> = {}) {
+  return selectClusters(parseClientArguments(line.split(" ")) as ClientSettings, {
+    variable: (name) => ({ HOME: "/home/ops", ...variables })[name],
+    kindOf: () => "folder",
+    list: () => names.map((name) => `${name}.yaml`),
+    read: () => "",
+  });
+}
+
+Deno.test("a list, a pattern or all selects several clusters, for the commands that take them", () => {
+  const names = ["eu-10", "eu-2", "us"];
+  assertEquals(select("status -cluster=us", names), undefined);
+  assertEquals(select("status -cluster=us,eu-*,us", names), ["us", "eu-2", "eu-10"]);
+  assertEquals(select("status -cluster=u?", names), ["us"]);
+  assertEquals(select("status -cluster=eu-[2,10]", names), ["eu-2", "eu-10"]);
+  assertEquals(select("status", names, { GOSSIPCHECK_CLUSTER: "all" }), ["eu-2", "eu-10", "us"]);
+  assertEquals(select("facts -cluster=all", [...names, "all"]), undefined);
+  assertEquals(select("keygen -cluster=all", names), undefined);
+  const refusals = {
+    "reboot -cluster=all": "reboot works on one cluster, and -cluster all selects several",
+    "status -cluster=us,asia-*": 'there is no such cluster as "asia-*"',
+    "status -cluster=all -server=a": "flag -server names one daemon",
+    "status -cluster=us,": "bad name",
+    "status -cluster=us,../a": "bad name",
+  };
+  for (const [line, message] of Object.entries(refusals)) {
+    assertThrows(() => select(line, names), UsageError, message);
+  }
+  assertThrows(() => select("status -cluster=all", []), UsageError, "there is no such cluster");
 });

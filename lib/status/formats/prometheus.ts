@@ -7,33 +7,59 @@
 import { isAccepted, isSuccess } from "../../model/check.ts";
 import { measurementsOf } from "../../model/performance.ts";
 import { printable } from "../../base/printable.ts";
+import { clusterVerdict } from "../clusters/cluster_part.ts";
 import { listReportCases } from "../findings.ts";
 import type { ReportFormat } from "../report_format.ts";
 
 type Labels = Readonly<Record<string, string>>;
 type Sample = readonly [labels: Labels, value: number];
 
-/** The format `prometheus`: gauges for the verdict, each node and each check. */
+/** The format `prometheus`: gauges for the verdict, each cluster, each node and each check. */
 export const PROMETHEUS_FORMAT: ReportFormat = {
   name: "prometheus",
   summary: "for the textfile collector",
   write(report) {
-    const results = listReportCases(report).flatMap(({ node, check, result }) =>
-      result === undefined ? [] : [{ labels: { node, check }, ...result, result }]
+    const parts = report.clusters?.parts ?? [];
+    const reports = report.clusters
+      ? parts.flatMap(({ cluster, report }) => report ? [{ of: { cluster }, report }] : [])
+      : [{ of: {}, report }];
+    const results = reports.flatMap(({ of, report }) =>
+      listReportCases(report).flatMap(({ node, check, result }) =>
+        result === undefined ? [] : [{ labels: { ...of, node, check }, ...result, result }]
+      )
     );
     return [
       gauge("success", "Whether every member answered and all checks succeeded.", [
         [{}, Number(report.verdict === "pass")],
       ]),
       gauge(
+        "cluster_success",
+        "The same for one of several clusters.",
+        parts.map(({ cluster, report, gap }) => [
+          { cluster },
+          Number((clusterVerdict(gap, report?.verdict) ?? "pass") === "pass"),
+        ]),
+      ),
+      gauge(
+        "cluster_answered",
+        "Whether the daemon of one of several clusters has answered.",
+        parts.map((
+          { cluster, gap },
+        ) => [{ cluster }, Number(!gap || gap.state === "not_selected")]),
+      ),
+      gauge(
         "node_answered",
         "Whether a targeted member reported its results.",
-        report.nodes.map(({ node, state }) => [{ node }, Number(state === "done")]),
+        reports.flatMap(({ of, report }) =>
+          report.nodes.map(({ node, state }): Sample => [{ ...of, node }, Number(state === "done")])
+        ),
       ),
       gauge(
         "node_left",
         "1 for a member that the target selects and that left the cluster.",
-        (report.state?.left ?? []).map((node) => [{ node }, 1]),
+        reports.flatMap(({ of, report }) =>
+          (report.state?.left ?? []).map((node): Sample => [{ ...of, node }, 1])
+        ),
       ),
       gauge(
         "check_success",

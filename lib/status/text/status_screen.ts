@@ -4,11 +4,12 @@
  */
 import { printable } from "../../base/printable.ts";
 import { isAccepted, isSuccess } from "../../model/check.ts";
+import type { BatchReport } from "../batch_report.ts";
 import type { FleetStatus } from "../fleet_model.ts";
-import { memberStatusRecord } from "../fleet_records.ts";
+import { type MemberStatusRecord, memberStatusRecord } from "../fleet_records.ts";
 import { fleetReport } from "../fleet_report.ts";
 import { nameOrCount, onlyWaits, statusHeadline } from "../headline.ts";
-import { scheduleRecord } from "../schedule_records.ts";
+import { type ScheduleRecord, scheduleRecord } from "../schedule_records.ts";
 import { labelledText, type ScreenOptions, wrappedText } from "./blocks.ts";
 import { countIfAny } from "./counts.ts";
 import { groupOutcomes, type OutcomeGroup } from "./outcome_rows.ts";
@@ -33,18 +34,39 @@ export interface StatusScreenOptions extends ScreenOptions {
 /** The groups of one check. */
 type Check = readonly OutcomeGroup[];
 
+/** What the text of a status is made from. */
+export interface ScreenContent {
+  readonly report: BatchReport;
+  readonly nodes: readonly MemberStatusRecord[];
+  readonly schedules: readonly ScheduleRecord[];
+}
+
 /** The text of a status. */
 export function statusOnScreen(status: FleetStatus, options: StatusScreenOptions): string {
+  const content = screenContent(status, options.nowMs);
+  const summary = { ...content, exit_status: content.report.exitStatus };
+  return screenText(content, statusHeadline(summary, status.passing?.members).text, options);
+}
+
+/** The content of a status at a Unix time. */
+export function screenContent(status: FleetStatus, nowMs: number): ScreenContent {
   const report = fleetReport(status, {
-    past: (timeMs) => `${ageText(options.nowMs - timeMs)} ago`,
-    future: (timeMs) => `${ageText(timeMs - options.nowMs)} from now`,
+    past: (timeMs) => `${ageText(nowMs - timeMs)} ago`,
+    future: (timeMs) => `${ageText(timeMs - nowMs)} from now`,
   });
-  const { shown, since, notes } = report.fleet!;
   const nodes = status.members.map((each) =>
     memberStatusRecord(each, status.schedules, { passing: false })
   );
-  const schedules = status.schedules.map(scheduleRecord);
-  const headline = statusHeadline({ nodes, schedules, exit_status: report.exitStatus });
+  return { report, nodes, schedules: status.schedules.map(scheduleRecord) };
+}
+
+/** The text of some content under a headline. */
+export function screenText(
+  { report, nodes }: Omit<ScreenContent, "schedules">,
+  headline: string,
+  options: StatusScreenOptions,
+): string {
+  const { shown, since, notes } = report.fleet!;
   const checks = groupOutcomes(shown, { showPassing: false, since }).sort(compareUrgency);
   const audits = options.isNamed ? [] : findAudits(checks);
   const folded = new Set(audits.flatMap(({ folded }) => folded));
@@ -55,7 +77,7 @@ export function statusOnScreen(status: FleetStatus, options: StatusScreenOptions
     ...Array.from(awaited, (name) => `"gcheck schedule run ${name}" runs ${name} now`),
     summaryText(report, "member"),
   ];
-  return labelledText(verdictCell(report), printable(headline.text), options) +
+  return labelledText(verdictCell(report), printable(headline), options) +
     outcomesOnScreen(checks.filter((check) => !folded.has(check)), options) +
     lines.map((line) => wrappedText(line, options)).join("");
 }

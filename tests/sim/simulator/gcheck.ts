@@ -5,7 +5,7 @@
 import { GossipcheckError } from "../../../lib/base/errors.ts";
 import { loadChecks } from "../../../lib/checks/files/load.ts";
 import { parseClientArguments } from "../../../lib/cli/client_settings.ts";
-import type { CommandContext } from "../../../lib/cli/commands/context.ts";
+import type { CommandContext, Requester } from "../../../lib/cli/commands/context.ts";
 import { dispatchCommand } from "../../../lib/cli/command_table.ts";
 
 /** What a command has printed, and its exit status. */
@@ -17,7 +17,11 @@ export interface CommandResult {
 
 /** What a command needs of a world. */
 export interface CommandParts
-  extends Pick<CommandContext, "client" | "clock" | "timers" | "random"> {
+  extends
+    Pick<CommandContext, "client" | "clock" | "timers" | "random">,
+    Partial<Pick<CommandContext, "columns" | "isTyped">> {
+  /** The clients of several clusters, by their names. */
+  readonly clusters?: ReadonlyMap<string, Requester>;
   /** The content of every check file, before it is written as JSON. */
   readonly file: object;
   /** The same for a fleet file, and for the source of `copy`. */
@@ -30,13 +34,19 @@ export interface CommandParts
  */
 export async function startCommand(
   args: readonly string[],
-  { file, input = {}, client, ...parts }: CommandParts,
+  { file, input = {}, client, clusters, ...parts }: CommandParts,
 ): Promise<{ readonly ended: Promise<CommandResult> }> {
   const asks = Promise.withResolvers<void>();
   const printed = { stdout: "", stderr: "" };
   const read = (content: object) =>
     Promise.resolve(new TextEncoder().encode(JSON.stringify(content)));
   const access = { read: () => read(file), list: () => Promise.resolve(undefined) };
+  const noticed = (client: Requester): Requester => ({
+    request: (request, options) => {
+      asks.resolve();
+      return client.request(request, options);
+    },
+  });
   const run = async () => {
     const settings = parseClientArguments(args);
     if ("help" in settings) throw new TypeError("the command line asks for help");
@@ -47,12 +57,10 @@ export async function startCommand(
       print: (text) => void (printed.stdout += text),
       printError: (text) => void (printed.stderr += text),
       interrupted: new AbortController().signal,
-      client: {
-        request: (request, options) => {
-          asks.resolve();
-          return client.request(request, options);
-        },
-      },
+      client: noticed(client),
+      clusters: clusters && Array.from(clusters, ([cluster, client]) => (
+        { settings: { ...settings, cluster }, client: noticed(client) }
+      )),
       loadChecks: (options) => loadChecks(options, access),
       checkFile: { read: () => read(input), extend() {} },
       readInput: async () => ({ bytes: await read(input) }),
