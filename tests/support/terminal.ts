@@ -58,7 +58,12 @@ export class TerminalSession implements AsyncDisposable {
   get screen(): string {
     // deno-lint-ignore no-control-regex -- escape sequences are what it removes
     const plain = this.raw.replaceAll("\r\n", "\n").replace(/\x1b\[[\d;]*m/g, "");
-    return plain.split("\n").map((line) => line.split("\r\x1b[K").at(-1)).join("\n");
+    const lines: string[] = [];
+    for (const line of plain.split("\n")) {
+      const erasedAbove = line.split("\x1b[A").length - 1;
+      lines.splice(lines.length - erasedAbove, erasedAbove, line.split("\x1b[K").at(-1)!);
+    }
+    return lines.join("\n");
   }
 
   /** Waits until the terminal shows a text. */
