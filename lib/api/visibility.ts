@@ -148,6 +148,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
       target: "Target",
       brakes: "Brakes",
       alertWhen: "Amount",
+      failWhen: "Amount",
       version: "Version",
       author: "Author",
       controlAuthor: "Author",

@@ -54,6 +54,8 @@ const FEATURES = {
   shared_guard: { since: "0.4.0" },
   /** Accepts a schedule with `-drain`. */
   drained_repairs: { since: "0.4.0" },
+  /** Accepts a schedule with `-fail-when`. */
+  fail_when: { since: "0.4.0" },
   /** Gives up its seats as an arbiter when it has asked to be forgotten, before it stops. */
   seat_handover: { since: "0.4.0" },
   /** Keeps the severities of acknowledged problems, and narrows acknowledgements without being asked. */

@@ -7,6 +7,7 @@ import { resolveAmount } from "../model/amount.ts";
 import { endText, isSuccess } from "../model/check.ts";
 import { withoutContent, withoutDifference } from "../model/file_contents.ts";
 import { findHold } from "../silences/holds.ts";
+import { failuresNeeded, type FailureTally, tallyFailures } from "../status/fail_when.ts";
 import type { FleetStatus, MemberStatus, Repair } from "../status/fleet_model.ts";
 import { type Finding, findingsOf } from "../status/outcomes.ts";
 import {
@@ -148,6 +149,7 @@ function findScheduleAlerts(
     state !== "left" && schedules.includes(schedule)
   );
   const byCheck = findFailures(info, members);
+  const tallies = info.failWhen && tallyFailures(info, members);
   const isLate = new Set(listLate(context, schedule));
   const overdue = members
     .filter((each) =>
@@ -163,9 +165,10 @@ function findScheduleAlerts(
   const alerts = [
     ...allChecks(info).flatMap((check) => {
       const found = byCheck.get(check.name)!;
+      const tally = tallies?.get(check.name);
       return found.length === 0 ? [] : [
         ...findBrakeAlert(info, check, found).map((alert) => applyHolds(holding(alert, isQueued))),
-        ...findCheckAlert({ info, check, found, targeted: members.length }, applyHolds),
+        ...findCheckAlert({ info, check, found, targeted: members.length, tally }, applyHolds),
       ];
     }),
     ...criticalAlert({ kind: "member_overdue", schedule }, overdue).map(applyHolds),
@@ -236,6 +239,8 @@ interface CheckFailures {
   readonly found: readonly Found[];
   /** The number of members that run its schedule. */
   readonly targeted: number;
+  /** Present if its schedule has `-fail-when`. */
+  readonly tally: FailureTally | undefined;
 }
 
 /**
@@ -244,12 +249,14 @@ interface CheckFailures {
  * skipped for its dependency neither alerts nor has recovered.
  */
 function findCheckAlert(
-  { info, check: { name: check, title, severity }, found, targeted }: CheckFailures,
+  { info, check: { name: check, title, severity }, found, targeted, tally }: CheckFailures,
   applyHolds: ApplyHolds,
 ): Alert[] {
   const { name: schedule, timing, alertAfter, alertWhen } = info;
   const needed = alertWhen === undefined ? 1 : resolveAmount(alertWhen, targeted);
-  if (found.length < needed) return [];
+  const reaches = (count: "failing" | "lasting") =>
+    tally === undefined || tally[count] >= failuresNeeded(info, tally);
+  if (found.length < needed || !reaches("failing")) return [];
   const { failing = [], skipped = [] } = Object.groupBy(
     found,
     ({ finding: { outcome } }) =>
@@ -268,7 +275,8 @@ function findCheckAlert(
   });
   const held = new Set(alert.held);
   const sent = failing.filter(({ incident }) => !held.has(incident));
-  const isDue = sent.filter(({ finding }) => finding.isLasting).length >= needed;
+  const isDue = reaches("lasting") &&
+    sent.filter(({ finding }) => finding.isLasting).length >= needed;
   const isMinor = (isDue ? sent : failing).every(({ incident }) => incident.isWarning);
   return [{
     ...isDue ? alert : holding(alert, () => true),

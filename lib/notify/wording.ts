@@ -49,7 +49,7 @@ export const END_TEXTS: Readonly<Record<Resolution, string | undefined>> = {
   accepted: "the finding is accepted",
   skipped: "the check is skipped",
   still_warning: "it is still a warning",
-  below_threshold: "it still fails, but below -alert-when or the receiver's severity",
+  below_threshold: "it still fails, but below -alert-when, -fail-when or the receiver's severity",
   shut_down: "a member is shut down",
 };
 

@@ -75,9 +75,9 @@ export interface Halt {
   readonly members: readonly string[];
 }
 
-const { guard: GUARD_FIELD, ...FIRST_FIELDS } = SETTINGS_FIELDS;
+const { guard: GUARD_FIELD, failWhen: FAIL_WHEN_FIELD, ...FIRST_FIELDS } = SETTINGS_FIELDS;
 
-/** The guard is last, so that a node without `drained_repairs` refuses a schedule that has one. */
+/** A node without `drained_repairs` or `fail_when` refuses a schedule with items after its checks. */
 const SETTINGS_AND_CHECKS = exactRow<Omit<Definition, "choice">>({
   ...FIRST_FIELDS,
   checks: mapped<readonly Check[], Uint8Array>(bytes({ max: SCHEDULE_MAX_BYTES }), {
@@ -89,6 +89,7 @@ const SETTINGS_AND_CHECKS = exactRow<Omit<Definition, "choice">>({
     },
   }),
   guard: GUARD_FIELD,
+  failWhen: FAIL_WHEN_FIELD,
 });
 
 const CHOICE = optional(row<ArbiterChoice>({ named: boolean, since: count() }));
@@ -98,9 +99,9 @@ const CHOICE_AT = 3;
 /** Release 0.2.0 refuses further items of a definition, and ignores those of its timing. */
 export const DEFINITION: Codec<Definition> = {
   encode: (definition) => {
-    const { choice, guard } = definition;
+    const { choice } = definition;
     const items = SETTINGS_AND_CHECKS.encode(definition) as ValueType[];
-    const encoded = guard ? items : items.slice(0, -1);
+    const encoded = items.slice(0, items.findLastIndex((item) => item !== null) + 1);
     return choice ? withTimingItem(encoded, CHOICE_AT, CHOICE.encode(choice)) : encoded;
   },
   decode: (value, at) => {

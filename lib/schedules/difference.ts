@@ -25,7 +25,7 @@ export type NamedValues = ReadonlyMap<string, string>;
 
 /** The settings that are set, by the names of their flags. */
 export function settingValues(settings: ScheduleSettings): NamedValues {
-  const { timing, target, brakes, guard, alertAfter, alertWhen } = settings;
+  const { timing, target, brakes, guard, alertAfter, alertWhen, failWhen } = settings;
   return formatValues({
     ...(timing.type === "every"
       ? { every: formatDuration(timing.everyMs) }
@@ -42,6 +42,7 @@ export function settingValues(settings: ScheduleSettings): NamedValues {
     "healthy-timeout": guard && formatDuration(guard.timeoutMs),
     "alert-after": alertAfter,
     "alert-when": amountValue(alertWhen),
+    "fail-when": amountValue(failWhen),
   });
 }
 

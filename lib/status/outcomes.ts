@@ -6,7 +6,9 @@
  * for its brake. A byte of 127 + n repeats the check before it n times.
  * @module
  */
-import { isAccepted, type Outcome } from "../model/check.ts";
+import { REASON_MAX_BYTES } from "../base/limits.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
+import { type CheckResult, isAccepted, isSuccess, type Outcome } from "../model/check.ts";
 import type { CheckState, RunState } from "./fleet_model.ts";
 import { type HoldReason, type ScheduleInfo, scheduleOfVersion } from "./schedule_model.ts";
 
@@ -55,7 +57,12 @@ export function isFinding({ result, flapping }: CheckState): boolean {
 
 /** Encodes the outcomes of all checks of a run. */
 export function encodeOutcomes(checks: readonly CheckState[], alertAfter: number): Uint8Array {
-  const codes = checks.map((state) => isFinding(state) ? codeOf(findingOf(state, alertAfter)) : 0);
+  return encodeCodes(
+    checks.map((state) => isFinding(state) ? codeOf(findingOf(state, alertAfter)) : 0),
+  );
+}
+
+function encodeCodes(codes: readonly number[]): Uint8Array {
   const bytes: number[] = [];
   for (let index = 0; index < codes.length;) {
     const code = codes[index++]!;
@@ -108,6 +115,44 @@ export function runOfCheck(run: RunState, info: ScheduleInfo, check: string): Ru
     counts.pass++;
   }
   return { ...head, counts, checks };
+}
+
+/**
+ * A run in which some failures are accepted findings. `whyAccepted` gives the reason for a check, or
+ * undefined if its failure stands. `info` is needed only for a run that omits details.
+ */
+export function acceptFailures(
+  run: RunState,
+  info: ScheduleInfo | undefined,
+  whyAccepted: (check: string) => string | undefined,
+): RunState {
+  const counts = { ...run.counts };
+  const reasons = new Map<string, string>();
+  for (const { check, outcome } of findingsOf(run, info).findings) {
+    const why = isSuccess(outcome) ? undefined : whyAccepted(check);
+    if (why === undefined) continue;
+    reasons.set(check, why);
+    counts[outcome.status]--;
+    counts.skipped++;
+  }
+  const checks = run.checks.map((state) => {
+    const why = reasons.get(state.result.check);
+    if (why === undefined) return state;
+    const { held: _held, result, ...rest } = state;
+    return { ...rest, flapping: false, result: acceptResult(result, why) };
+  });
+  const all = scheduleOfVersion(info, run.version)?.checks;
+  const outcomes = all && run.outcomes && encodeCodes(
+    decodeOutcomes(run.outcomes, all.length)
+      .map((code, index) => reasons.has(all[index]?.name ?? "") ? ACCEPTED : code),
+  );
+  return { ...run, counts, checks, ...(outcomes && { outcomes }) };
+}
+
+/** A failure as an accepted finding: a planned skip, which readers of all releases count as a success. */
+export function acceptResult({ action: _, ...result }: CheckResult, why: string): CheckResult {
+  const { text: reason } = truncateUtf8(`${why} (${result.outcome.reason})`, REASON_MAX_BYTES);
+  return { ...result, outcome: { status: "skipped", reason, planned: true, accepted: true } };
 }
 
 function findingOf(state: CheckState, alertAfter: number): Finding {

@@ -91,6 +91,7 @@ export const SETTINGS_FIELDS: Fields<ScheduleSettings> = {
   alertAfter: between(1, SCHEDULE_COUNT_MAX),
   alertWhen: optional(AMOUNT),
   guard: optional(GUARD),
+  failWhen: optional(AMOUNT),
 };
 
 /** Whether members must ask arbiters before they repair. */

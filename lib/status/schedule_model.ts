@@ -37,6 +37,8 @@ export interface ScheduleSettings {
   readonly alertWhen?: Amount;
   /** Present if a member drains itself for its repairs. */
   readonly guard?: Guard;
+  /** Members on which a check must fail before it fails in the status, or alerts. Default: one. */
+  readonly failWhen?: Amount;
 }
 
 /** One check of a schedule, in short. */

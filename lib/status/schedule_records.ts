@@ -48,6 +48,8 @@ export interface ScheduleRecord {
   readonly alert_after: Integer;
   /** The members on which a check must fail before it alerts: `2` or `10%`. */
   readonly alert_when?: string;
+  /** The members on which a check must fail before it fails in the status: `2` or `100%`. */
+  readonly fail_when?: string;
   /** True if the cluster has receivers, and the `match` of none selects this schedule. */
   readonly unmatched?: true;
   /** The checks whose alerts no receiver gets, if it gets those of others. */
@@ -164,7 +166,7 @@ export function amountText(amount: Amount): string {
 
 /** The record of a schedule. */
 export function scheduleRecord(schedule: ScheduleInfo): ScheduleRecord {
-  const { timing, brakes, guard, alertWhen, nextRunAtMs } = schedule;
+  const { timing, brakes, guard, alertWhen, failWhen, nextRunAtMs } = schedule;
   return withOldNames<ScheduleRecord>("Schedule", {
     name: schedule.name,
     version: schedule.version.counter,
@@ -187,6 +189,7 @@ export function scheduleRecord(schedule: ScheduleInfo): ScheduleRecord {
     healthy_timeout_ms: guard?.timeoutMs,
     alert_after: schedule.alertAfter,
     alert_when: alertWhen && amountText(alertWhen),
+    fail_when: failWhen && amountText(failWhen),
     unmatched: schedule.unmatched || undefined,
     unmatched_checks: schedule.unmatchedChecks,
     unmatched_nodes: schedule.unmatchedNodes,

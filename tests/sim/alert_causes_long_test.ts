@@ -76,7 +76,7 @@ const ENDS = {
     n0.addSchedule("base", "-every 10s", check("disk", { skip: true })),
   "the schedule no longer applies to a member that had it": ([n0]) =>
     n0.addSchedule("base", "-every 10s -nodes n0", check("disk")),
-  "it still fails, but below -alert-when or the receiver's severity": ([n0]) =>
+  "it still fails, but below -alert-when, -fail-when or the receiver's severity": ([n0]) =>
     n0.addSchedule("base", "-every 10s -alert-when 2", check("disk")),
   "a member that had it was forgotten": async ([n0, , n2]) => {
     await n2.shutDown();

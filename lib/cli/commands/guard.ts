@@ -3,7 +3,7 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
-import { firstReleaseWith, supports } from "../../base/features.ts";
+import { type Feature, firstReleaseWith, supports } from "../../base/features.ts";
 import { CHECKS_MAX } from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
 import type { Check } from "../../model/check.ts";
@@ -38,24 +38,29 @@ export async function guardFor(
   return { schedule, timeoutMs, ...(drainMs !== undefined && { drainMs }) };
 }
 
-/** Raises `UsageError` if a member could never drain for the repairs of a schedule. */
+/** Raises `UsageError` if a member could never drain for a schedule, or is too old for its flags. */
 export function checkScheduleGuard(
-  { name, target, guard }: ScheduleSettings & Pick<ScheduleInfo, "name">,
+  { name, target, guard, failWhen }: ScheduleSettings & Pick<ScheduleInfo, "name">,
   schedules: readonly HealthSchedule[],
   members: readonly MemberInfo[],
 ): void {
+  if (failWhen !== undefined) requireOfAll(members, "fail_when", "-fail-when");
   if (guard === undefined) return;
   if (guard.schedule !== name) requireWatched(guard.schedule, target, schedules, members);
-  // Any member may become an arbiter, and a member that refuses a version goes on with the one before.
+  requireOfAll(members, "drained_repairs", "-drain");
+}
+
+/** Any member may become an arbiter or a sender, and one that refuses a version keeps the one before. */
+function requireOfAll(members: readonly MemberInfo[], feature: Feature, flag: string): void {
   const tooOld = members.filter((member) =>
     member.runsGossipcheck && member.state !== "left" && supports(member, "calls") &&
-    !supports(member, "drained_repairs")
+    !supports(member, feature)
   );
   if (tooOld.length === 0) return;
   const names = printable(foldNames(tooOld.map(({ name }) => name)).join(", "));
-  const needed = firstReleaseWith("drained_repairs");
+  const needed = firstReleaseWith(feature);
   throw new UsageError(
-    `flag -drain: a schedule needs gossipcheckd ${needed} or later for it: upgrade ${names}`,
+    `flag ${flag}: a schedule needs gossipcheckd ${needed} or later for it: upgrade ${names}`,
   );
 }
 

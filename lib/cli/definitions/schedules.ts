@@ -104,6 +104,13 @@ export const SCHEDULE_FLAGS = {
     unset: "1",
     meaning: "A check alerts only if it fails on N members, or N percent of the targeted ones.",
   },
+  "fail-when": {
+    field: "failWhen",
+    value: AMOUNT_FLAG,
+    unset: "1",
+    meaning: "The same for the status and the page too. With 100%, a check passes while it " +
+      "passes on one member; its other failures are listed as accepted.",
+  },
   ...STAGES,
 } as const;
 

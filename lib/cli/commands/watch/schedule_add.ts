@@ -48,7 +48,7 @@ export async function draftOf(context: CommandContext, name: string): Promise<Dr
 /** The settings of the flags, without arbiters. Raises `UsageError`. */
 function settingsOf(context: CommandContext, name: string): ScheduleSettings {
   const given = { ...SCHEDULE_DEFAULTS, ...context.settings };
-  const { target, maxRepairing, maxRepairs, repairWindowMs, alertWhen } = given;
+  const { target, maxRepairing, maxRepairs, repairWindowMs, alertWhen, failWhen } = given;
   const { haltAfter: maxFailures, everyMs, cron = "", timeZone: zone } = given;
   if (maxFailures !== undefined && (maxFailures < 1 || maxFailures > SCHEDULE_COUNT_MAX)) {
     throw new UsageError(
@@ -74,7 +74,15 @@ function settingsOf(context: CommandContext, name: string): ScheduleSettings {
     arbiters: [],
   };
   const alertAfter = given.alertAfter ?? defaultAlertAfter(timing);
-  return { timing, target, brakes, alertAfter, alertWhen, ...(guard && { guard }) };
+  return {
+    timing,
+    target,
+    brakes,
+    alertAfter,
+    alertWhen,
+    ...(guard && { guard }),
+    ...(failWhen && { failWhen }),
+  };
 }
 
 function requireRuns(timing: Timing & { type: "cron" }, wallMs: number): void {

@@ -129,7 +129,7 @@ function Checks({ schedule, members, route }: Props): VNode {
 
 function Settings({ schedule }: { schedule: ScheduleRecord }): VNode {
   const { next_run_at, max_repairs, max_repairing, max_failures, arbiters, alert_when } = schedule;
-  const { drain_ms, healthy } = schedule;
+  const { drain_ms, healthy, fail_when } = schedule;
   const { node } = useShell().session;
   const window = formatDuration(schedule.repair_window_ms);
   const next = next_run_at === undefined
@@ -153,6 +153,7 @@ function Settings({ schedule }: { schedule: ScheduleRecord }): VNode {
             : `${formatDuration(drain_ms)} before a repair, until ${healthy} passes`,
           Halts: max_failures && `after failed repairs on ${counted(max_failures, "member")}`,
           Arbiters: arbiters.join(", "),
+          "A check fails": fail_when && `if it fails on ${fail_when} of the members`,
           Alerts: `after ${counted(schedule.alert_after, "failing run")}` +
             (alert_when ? `, on ${alert_when} of the members` : ""),
           Version: `${schedule.version}, added through ${schedule.origin}`,

@@ -1,0 +1,87 @@
+/** `-fail-when`: a check fails, in the status and for alerts, only if it fails on enough members. */
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { check, DaemonWorld, notifying } from "./simulator/daemons.ts";
+
+const MINUTE = 60_000;
+
+/** Three members, of which only n2 passes. */
+async function backups(failWhen, checks = check("backup")) {
+  const world = await DaemonWorld.of(3, { settings: notifying() });
+  const [n0, n1] = world.daemons;
+  for (const daemon of [n0, n1]) daemon.break(...Object.keys(checks));
+  await n0.addSchedule("base", `-every 10s -fail-when ${failWhen}`, checks);
+  const told = async () => {
+    await world.pass(MINUTE);
+    return world.web.notifications.splice(0).flatMap(({ alerts }) => alerts)
+      .filter(({ kind }) => kind === "check").map(({ state }) => state);
+  };
+  const status = async (flags = "") => {
+    const { stdout } = await n0.gcheck(`status -output json ${flags}`.trim());
+    return JSON.parse(stdout);
+  };
+  return Object.assign(world, { told, status });
+}
+
+Deno.test("with 100%, a check passes while one member passes, and the others are listed", async () => {
+  using world = await backups("100%");
+  const [n0, , n2] = world.daemons;
+  assertEquals(await world.told(), []);
+  const { exit_status, summary, nodes, schedules } = await world.status();
+  assertEquals([exit_status, summary.accepted, schedules[0].fail_when], [0, 2, "100%"]);
+  assertEquals(nodes.map(({ standing }) => standing), ["ok", "ok", "ok"]);
+  const reason = "fails on 2 of 3, below -fail-when 100% (/checks/backup does not exist)";
+  assertStringIncludes((await n0.gcheck("status")).stdout, reason);
+  const alone = await world.status("-nodes n1");
+  assertEquals([alone.exit_status, alone.nodes[0].results[0].reason], [0, reason]);
+  assertMatch((await n0.gcheck("schedule show base")).stdout, /fail-when:? +100%/);
+
+  n2.break("backup");
+  assertEquals(await world.told(), ["firing"]);
+  assertEquals((await world.status()).summary.failed, 3);
+  assertEquals((await world.status("-nodes n1")).exit_status, 1);
+  n0.mend("backup");
+  await world.pass(3 * MINUTE);
+  assertEquals((await world.told()).at(-1), "resolved");
+  assertEquals((await world.status()).exit_status, 0);
+});
+
+const NO_LONGER_PASSES = {
+  "is killed": ([, , n2]) => n2.kill(),
+  "is shut down": ([, , n2]) => n2.shutDown(),
+  "fails while another one is silenced": async ([n0, , n2]) => {
+    await n0.gcheck("silence add -for 1h -nodes n1 -comment noisy");
+    n2.break("backup");
+  },
+  "has its failure accepted": async ([n0, , n2]) => {
+    await n0.gcheck("accept base/backup -for 1h -nodes n2 -comment moved");
+    n2.break("backup");
+  },
+};
+
+for (const [what, happen] of Object.entries(NO_LONGER_PASSES)) {
+  Deno.test(`a check fails if the only member that passes it ${what}`, async () => {
+    using world = await backups("100%");
+    assertEquals(await world.told(), []);
+    await happen(world.daemons);
+    assertEquals(await world.told(), ["firing"]);
+    assertEquals((await world.status()).nodes[0].results[0].status, "fail");
+  });
+}
+
+Deno.test("a member that goes down with a failure still counts towards -fail-when", async () => {
+  using world = await backups("2");
+  assertEquals(await world.told(), ["firing"]);
+  world.daemons[1].kill();
+  assertEquals((await world.told()).filter((state) => state === "resolved"), []);
+  assertEquals((await world.status()).nodes[0].results[0].status, "fail");
+});
+
+Deno.test("failures beyond the details of a summary are accepted too", async () => {
+  const title = "Ensure that this control of the hardening guide is configured";
+  const rules = Array.from({ length: 200 }, (_, index) => check(`rule_${index}`, { title }));
+  using world = await backups("3", Object.assign({}, ...rules));
+  world.daemons[2].break("rule_199");
+  await world.pass(25_000);
+  const { summary } = await world.status();
+  assertEquals([summary.accepted, summary.failed, summary.passed], [398, 3, 199]);
+});
