@@ -7,8 +7,11 @@
 
 /** Metadata of a node: `MetaMaxSize` in memberlist's `delegate.go`. */
 export const META_MAX_BYTES = 512;
-/** UDP payload of one packet: `UDPBufferSize` of memberlist's LAN configuration. */
-export const PACKET_MAX_BYTES = 1400;
+/**
+ * UDP payload of a packet that is sent: IPv6's minimum MTU of 1,280 (RFC 8200) less the headers of
+ * IPv6 and UDP. Larger ones are received: memberlist sends 1,400 bytes.
+ */
+export const PACKET_MAX_BYTES = 1232;
 /** Receive buffer for one datagram: `udpPacketBufSize` in memberlist's `net_transport.go`. */
 export const DATAGRAM_MAX_BYTES = 65_536;
 /**

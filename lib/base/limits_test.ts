@@ -6,7 +6,7 @@ const [KiB, MiB] = [1024, 1024 ** 2];
 Deno.test("the limits that memberlist and other releases rely on stay as they are", () => {
   const onTheWire = {
     META_MAX_BYTES: 512,
-    PACKET_MAX_BYTES: 1400,
+    PACKET_MAX_BYTES: 1232,
     DATAGRAM_MAX_BYTES: 64 * KiB,
     PUSH_PULL_MAX_BYTES: 20 * MiB,
     DECOMPRESSED_MAX_BYTES: 40 * MiB,

@@ -170,9 +170,16 @@ export class LocalNode {
     return { id: ++this.#exchanges, purpose, to };
   }
 
-  /** Sends one packet with the given messages and, with `piggyback`, what fits beside them. */
+  /**
+   * Sends one packet with the given messages and, with `piggyback`, what fits beside them. Messages
+   * that do not fit together, because names and label are long, get a packet each.
+   */
   send(to: Address, { messages, peer, piggyback }: Outgoing): void {
     const parts: Uint8Array[] = messages.map((message) => encodeMessage(message));
+    if (parts.length > 1 && this.#bytesOf(parts) > this.options.envelope.packetRoomBytes()) {
+      for (const part of parts) this.sendParts(to, { parts: [part], peer });
+      return;
+    }
     if (piggyback) {
       if (!this.broadcasts.idle) {
         const bytes = this.#roomFor(to, parts);
@@ -214,11 +221,15 @@ export class LocalNode {
 
   /** Bytes that a packet has for further parts. */
   #roomFor(to: Address, parts: readonly Uint8Array[]): number {
-    const { envelope } = this.options;
-    const room = envelope.packetRoomBytes();
+    const room = this.options.envelope.packetRoomBytes();
     const layers = PACKET_MAX_BYTES - room;
-    let bytes = Math.min(room, this.answerLimit.leftBytes(to) - layers);
-    for (const part of parts) bytes -= part.length + envelope.partOverheadBytes;
+    return Math.min(room, this.answerLimit.leftBytes(to) - layers) - this.#bytesOf(parts);
+  }
+
+  /** Bytes that these parts take of a packet's room. */
+  #bytesOf(parts: readonly Uint8Array[]): number {
+    let bytes = 0;
+    for (const part of parts) bytes += part.length + this.options.envelope.partOverheadBytes;
     return bytes;
   }
 

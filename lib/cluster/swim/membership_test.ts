@@ -234,7 +234,7 @@ Deno.test("an invalid packet is dropped", () => {
   assertEquals(me.expectEvent("dropped").reason, "unknown_type");
 });
 
-Deno.test("packets with piggybacked broadcasts are at most 1,400 bytes long, and a ping comes first", () => {
+Deno.test("packets with piggybacked broadcasts are at most 1,232 bytes long, and a ping comes first", () => {
   const me = Recorder.among(200);
   for (let number = 1; number <= 200; number++) {
     me.hear(1, aliveOf(number, { incarnation: 2, meta: new Uint8Array(number) }));

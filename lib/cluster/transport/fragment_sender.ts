@@ -169,6 +169,15 @@ export class FragmentSender {
     if (ack.complete) this.#effects.done(transfer.request.id, true);
   }
 
+  /** Ends a message that has arrived in another way. `done` is not called for it. */
+  cancel(to: string, header: LinkHeader): void {
+    const receiver = this.#receivers.get(to);
+    const transfer = receiver?.transfers.get(header.sequence);
+    if (receiver === undefined || transfer?.request.header.toSession !== header.toSession) return;
+    this.#end(receiver, transfer);
+    this.#sendMore(receiver);
+  }
+
   /** Handles a timer: marks lost fragments, and fails messages that time out. */
   fire(timer: RetransmitTimer): void {
     const receiver = this.#receivers.get(timer.to);

@@ -1,6 +1,6 @@
 /**
- * The link machine: sends messages to other nodes over a stream each, or as fragments in packets if
- * no stream opens, and delivers each received message at most once.
+ * The link machine: sends a message to another node as fragments in packets or over a stream, and the
+ * other way if the first fails or is slow. It delivers each received message at most once.
  *
  * `sessions.ts` decides whether to accept a message, `fragment_sender.ts` and `reassembly.ts` carry
  * it in packets. Input are the methods of `Link`; everything that it causes leaves through
@@ -9,6 +9,7 @@
  */
 import { formatAddress } from "../../base/address.ts";
 import { WireError } from "../../base/errors.ts";
+import { FRAGMENT_MIN_BYTES } from "../../base/limits.ts";
 import type { Address, Clock, Random } from "../../runtime/runtime.ts";
 import { FragmentSender } from "./fragment_sender.ts";
 import { decodeFragment, decodeFragmentAck, encodeFragmentAck } from "./fragments.ts";
@@ -33,6 +34,11 @@ const CONNECT_TIMEOUT_MS = 3_500;
 export const PACKETS_FIRST_MAX_BYTES = 8_192;
 /** A small message of which nothing is acknowledged in this time is sent on a stream. */
 const PACKETS_FIRST_TIMEOUT_MS = 1_000;
+/**
+ * A small message of more than `FRAGMENT_MIN_BYTES` that is incomplete after this time is sent on a
+ * stream too: a path may lose large packets and pass the short last fragment.
+ */
+const INCOMPLETE_TIMEOUT_MS = 800;
 /** A message that can only be sent in packets fails if nothing of it is acknowledged in this time. */
 const PACKETS_ONLY_TIMEOUT_MS = 5_000;
 
@@ -60,6 +66,17 @@ interface Outgoing {
   readonly header: LinkHeader;
   /** Whether the other transport was tried before. */
   readonly isSecondTry: boolean;
+  /** Whether its packets were acknowledged while its stream was open. */
+  readonly isAcknowledged?: boolean;
+}
+
+/** A message that is in packets as its first try. */
+interface PacketsFirst {
+  readonly outgoing: Outgoing;
+  /** Cancels its `incomplete` timer. */
+  readonly cancelTimer: (() => void) | undefined;
+  /** Whether a stream was opened for it meanwhile. */
+  hasTriedStream: boolean;
 }
 
 /** One node's end of the links to all other nodes. */
@@ -72,7 +89,7 @@ export class Link {
   /** Messages whose stream has not ended, by id. */
   readonly #streams = new Map<number, Outgoing>();
   /** Messages in packets that are sent on a stream if that fails, by id. */
-  readonly #packetsFirst = new Map<number, Outgoing>();
+  readonly #packetsFirst = new Map<number, PacketsFirst>();
 
   constructor(options: LinkOptions) {
     const { effects, clock } = options;
@@ -132,7 +149,10 @@ export class Link {
     const isReachable = peer?.state === "alive" && peer.degraded === undefined &&
       !request.streamFirst;
     if (!isReachable || message.length > PACKETS_FIRST_MAX_BYTES) return this.#openStream(outgoing);
-    this.#packetsFirst.set(id, outgoing);
+    const cancelTimer = message.length > FRAGMENT_MIN_BYTES
+      ? this.#effects.setTimer(INCOMPLETE_TIMEOUT_MS, { type: "incomplete", id })
+      : undefined;
+    this.#packetsFirst.set(id, { outgoing, cancelTimer, hasTriedStream: false });
     this.#sendFragments(outgoing, PACKETS_FIRST_TIMEOUT_MS);
   }
 
@@ -175,14 +195,18 @@ export class Link {
     this.#streams.delete(id);
     const { request, header, isSecondTry } = stream;
     const { name } = request.to;
-    if (end.type === "closed") {
-      const acknowledged = this.#isMessageAck(end.answer, { header, by: name });
-      if (acknowledged) this.#effects.reachable(name, true);
-      // Without an ack the message was refused, usually since one end has just restarted and the
-      // other does not know its session yet. That says nothing about streams.
-      return this.#effects.sent(id, acknowledged);
+    const acknowledged = end.type === "closed" &&
+      this.#isMessageAck(end.answer, { header, by: name });
+    // A stream that is closed without an ack says nothing about streams: the message was refused,
+    // usually since one end has just restarted and the other does not know its session yet.
+    if (acknowledged || end.type === "failed") this.#effects.reachable(name, acknowledged);
+    if (stream.isAcknowledged) return;
+    if (this.#packetsFirst.has(id)) {
+      if (!acknowledged) return;
+      this.#packetsFirst.delete(id);
+      this.#fragmentSender.cancel(name, header);
     }
-    this.#effects.reachable(name, false);
+    if (end.type === "closed") return this.#effects.sent(id, acknowledged);
     const peer = this.#options.peers.peer(name);
     const mayReceivePackets = (peer?.state === "alive" || peer?.state === "suspect") &&
       peer.degraded !== "tcp" && !peer.unverified && this.#sessions.isCurrent(name, header);
@@ -204,6 +228,7 @@ export class Link {
     if (rejection?.duplicate && body.length <= PACKETS_FIRST_MAX_BYTES) return ack;
     if (rejection !== undefined) return this.#drop(header, rejection);
     this.#sessions.accept(header);
+    this.#reassembly.discard(header);
     this.#effects.deliver(body, header);
     return ack;
   }
@@ -238,6 +263,8 @@ export class Link {
     switch (timer.type) {
       case "send_failed":
         return this.#effects.sent(timer.id, false);
+      case "incomplete":
+        return this.#tryStream(this.#packetsFirst.get(timer.id));
       case "retransmit":
         return this.#fragmentSender.fire(timer);
       case "ack":
@@ -279,12 +306,21 @@ export class Link {
   #packetsEnded(id: number, ok: boolean): void {
     const first = this.#packetsFirst.get(id);
     this.#packetsFirst.delete(id);
-    if (
-      ok || first === undefined || !this.#sessions.isCurrent(first.request.to.name, first.header)
-    ) {
-      return this.#effects.sent(id, ok);
-    }
-    this.#openStream({ ...first, isSecondTry: true });
+    first?.cancelTimer?.();
+    if (!ok) this.#tryStream(first);
+    const stream = this.#streams.get(id);
+    if (stream !== undefined && !ok) return;
+    if (stream !== undefined) this.#streams.set(id, { ...stream, isAcknowledged: true });
+    this.#effects.sent(id, ok);
+  }
+
+  /** Opens the stream of a message that was sent in packets first, unless it has had one. */
+  #tryStream(first: PacketsFirst | undefined): void {
+    if (first === undefined || first.hasTriedStream) return;
+    const { request, header } = first.outgoing;
+    if (!this.#sessions.isCurrent(request.to.name, header)) return;
+    first.hasTriedStream = true;
+    this.#openStream({ ...first.outgoing, isSecondTry: true });
   }
 
   #receiveFragment(header: LinkHeader, body: Uint8Array): void {

@@ -251,3 +251,46 @@ Deno.test("a message that renews its receiver's session is acknowledged in the o
     assertEquals([pair.a.results, pair.b.delivered.length], [[[1, true], [2, true]], 2]);
   }
 });
+
+Deno.test("a message whose large fragments are lost arrives on a stream within a second", () => {
+  for (const bytes of [1_000, 3_000, 8_192]) {
+    const pair = new LinkPair({ seed: 1 });
+    pair.network.limitDatagrams(900);
+    pair.a.send("b", messageOf(bytes));
+    pair.pass(1_000);
+    assertEquals(pair.b.delivered, [{ from: "a", message: messageOf(bytes) }]);
+    assertEquals(pair.b.link.held, { messages: 0, bytes: 0 });
+    const { packets } = pair.network.traffic;
+    pair.pass(60_000);
+    assertEquals(pair.network.traffic.packets, packets, "no fragment is sent any more");
+    assertEquals([pair.a.results, pair.b.drops], [[[1, true]], []]);
+  }
+});
+
+Deno.test("the packets of an incomplete message go on while its stream hangs or after it has failed", () => {
+  for (const isRefused of [false, true]) {
+    const pair = new LinkPair({ seed: 1 });
+    pair.network.limitDatagrams(900);
+    if (isRefused) pair.a.endStreams(() => ({ type: "failed" }));
+    else pair.network.cutStreams(pair.b.host.address);
+    pair.a.send("b", messageOf(3_000));
+    pair.pass(2_000);
+    pair.network.limitDatagrams(Infinity);
+    pair.pass(1_000);
+    assertEquals(pair.a.results, [[1, true]]);
+    pair.pass(60_000);
+    assertEquals([pair.a.results, pair.b.delivered.length], [[[1, true]], 1]);
+    assertEquals(pair.a.reachable, [["b", false]]);
+  }
+});
+
+Deno.test("an incomplete message fails once, when both its stream and its packets have failed", () => {
+  const pair = new LinkPair({ seed: 1 });
+  pair.network.limitDatagrams(900);
+  pair.network.cutStreams(pair.b.host.address);
+  pair.a.send("b", messageOf(3_000));
+  pair.pass(14_000);
+  assertEquals(pair.a.results, []);
+  pair.pass(60_000);
+  assertEquals([pair.a.results, pair.network.traffic.streams], [[[1, false]], 1]);
+});

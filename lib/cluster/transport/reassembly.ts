@@ -116,6 +116,12 @@ export class Reassembly {
     }
   }
 
+  /** Frees the fragments of a message that has arrived in another way. */
+  discard(header: LinkHeader): void {
+    const assembly = this.#assemblies.get(keyOf(header));
+    if (assembly !== undefined) this.#end(assembly);
+  }
+
   /** Handles a timer. */
   fire(timer: ReassemblyTimer): void {
     if (timer.type === "sweep") return this.#sweep();

@@ -78,7 +78,7 @@ export type StreamEnd =
 export type LinkTimer =
   | RetransmitTimer
   | ReassemblyTimer
-  | { readonly type: "send_failed"; readonly id: number };
+  | { readonly type: "send_failed" | "incomplete"; readonly id: number };
 
 /** What the link machine causes. The host implements it. */
 export interface LinkEffects {

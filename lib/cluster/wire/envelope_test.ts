@@ -73,7 +73,7 @@ Deno.test("sealed packets open again, with one message or several, with and with
   }
 });
 
-Deno.test("parts that fill packetRoomBytes make a packet of at most 1400 bytes, and hardly less", () => {
+Deno.test("parts that fill packetRoomBytes make a packet of at most 1,232 bytes, and hardly less", () => {
   for (const options of KINDS) {
     const sealer = envelope(options);
     const room = sealer.packetRoomBytes();
@@ -87,14 +87,14 @@ Deno.test("parts that fill packetRoomBytes make a packet of at most 1400 bytes, 
   }
 });
 
-Deno.test("without encryption that packet has 1,400 bytes, however many parts there are", () => {
+Deno.test("without encryption that packet has 1,232 bytes, however many parts there are", () => {
   for (const label of ["", "cluster"]) {
     const sealer = envelope({ label });
     const lengths = [50, 60, 70, 80];
     const rest = lengths.reduce((sum, length) => sum + length + sealer.partOverheadBytes, 0);
     const last = sealer.packetRoomBytes() - rest - sealer.partOverheadBytes;
     const parts = [...lengths, last].map((length) => new Uint8Array(length));
-    assertEquals(sealer.sealPacket(parts, { crc: true }).length, 1_400);
+    assertEquals(sealer.sealPacket(parts, { crc: true }).length, 1_232);
   }
 });
 

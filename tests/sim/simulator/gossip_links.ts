@@ -12,7 +12,7 @@ import type { VirtualHost, VirtualProcess } from "./host.ts";
 import type { VirtualStream } from "./streams.ts";
 
 /** Bytes that a packet has for one message if there is a key and no label. */
-const PACKET_ROOM_BYTES = 1_350;
+const PACKET_ROOM_BYTES = 1_182;
 
 /** The membership, with the address of each member. */
 export interface AddressedPeers extends LinkPeers {

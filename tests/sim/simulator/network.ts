@@ -68,6 +68,7 @@ export class VirtualNetwork {
   readonly #cutStreams = new Set<string>();
   /** By link: the size of the largest packet that it carries. */
   readonly #maxBytes = new Map<string, number>();
+  #maxDatagramBytes = Infinity;
 
   /** Has no hosts yet. */
   constructor(options: { readonly seed: number }) {
@@ -127,6 +128,11 @@ export class VirtualNetwork {
     }
   }
 
+  /** Loses all UDP packets with a larger payload, as a tunnel does that clamps only TCP's segments. */
+  limitDatagrams(maxBytes: number): void {
+    this.#maxDatagramBytes = maxBytes;
+  }
+
   /** Whether a link carries a packet of this size. */
   fits(from: Address, to: Address, bytes: number): boolean {
     return this.#maxBytes.size === 0 || bytes <= (this.#maxBytes.get(link(from, to)) ?? Infinity);
@@ -148,6 +154,7 @@ export class VirtualNetwork {
     traffic.largestPacketBytes = Math.max(traffic.largestPacketBytes, bytes.length);
     const copies = random.chance(quality.duplicate) ? 2 : 1;
     if (!this.#packetsPass(from, to) || !this.fits(from, to, bytes.length)) return;
+    if (bytes.length > this.#maxDatagramBytes) return;
     for (let copy = 0; copy < copies; copy++) {
       if (random.chance(quality.loss)) continue;
       // The receiver may keep or change the bytes.
