@@ -167,15 +167,19 @@ export class Proofs {
     return isInOtherStage ? "check_removed" : undefined;
   }
 
-  /** Whether the member's summary was made after the one that showed the incident. */
+  /**
+   * Whether the member's summary was made after the one that showed the incident. The last summary of a
+   * member that has gone silent may be of any age, so only its stamp can say that.
+   */
   #isLater(subject: AlertSubject, { node, stamp, isSettled }: OpenIncident): boolean {
     const present = this.stamp(subject, node);
-    if (present === undefined || stamp === undefined) return isSettled;
+    const { runs, stale } = this.#status.members[this.#indexOf(node)]!;
+    const isCurrent = isSettled && !stale;
+    if (present === undefined || stamp === undefined) return isCurrent;
     if (present.session === stamp.session) return present.sequence > stamp.sequence;
     // Sessions have no order, and the clock may have been set back between them.
-    const { runs } = this.#status.members[this.#indexOf(node)]!;
     return present.runAtMs > stamp.runAtMs ||
-      isSettled &&
+      isCurrent &&
         runs.some((run) => run.schedule === subject.schedule && run.isRestored === false);
   }
 
@@ -186,10 +190,11 @@ export class Proofs {
   ): Resolution | undefined {
     const info = scheduleOn(this.#schedules.get(schedule!)!, member.name);
     const run = member.runs.find((each) => each.schedule === schedule);
-    if (member.stale || run === undefined || run.isRestored) return undefined;
+    if (run === undefined || run.isRestored) return undefined;
     if (run.version.hash !== info.version.hash) return undefined;
     if (kind === "member_overdue") {
-      return info.paused || member.waiting.includes(info.name) ? undefined : "passed";
+      const isBack = !member.stale && !info.paused && !member.waiting.includes(info.name);
+      return isBack ? "passed" : undefined;
     }
     const findings = this.#findingsByCheck(run);
     if (findings === undefined) return undefined;
@@ -198,6 +203,8 @@ export class Proofs {
       return outcome.accepted ? "accepted" : outcome.planned ? "skipped" : undefined;
     }
     if (kind !== "check" || outcome === undefined || isSuccess(outcome)) return "passed";
+    if (member.stale) return undefined;
+    if (member.stale) return undefined;
     return outcome.status === "warning" ? "still_warning" : "below_threshold";
   }
 

@@ -35,7 +35,23 @@ const skipped = (fields) => ({ outcome: { status: "skipped", ...fields } });
 const TABLE = {
   "a later run passes": [{}, {}, "passed"],
   "an earlier summary passes": [{ stamp: { session: "s1", sequence: 9 } }, {}, undefined],
-  "the last known state passes": [{ stale: true }, {}, undefined],
+  "a later run passes before the member goes silent": [{ stale: true }, {}, "passed"],
+  "the last known state is earlier": [
+    { stale: true, stamp: { session: "s1", sequence: 9 } },
+    {},
+    undefined,
+  ],
+  "the last known state is of an earlier session": [
+    { stale: true, ...RESTARTED, run: { atMs: 500 } },
+    {},
+    undefined,
+  ],
+  "the last known state is a warning": [
+    { stale: true, outcome: { status: "warning" } },
+    {},
+    undefined,
+  ],
+  "an overdue member goes silent": [{ stale: true }, { kind: "member_overdue" }, undefined],
   "a restored run passes": [{ ...RESTARTED, run: { isRestored: true } }, {}, undefined],
   "a run after a restart passes": [RESTARTED, { isSettled: false }, "passed"],
   "an older member shows an earlier run": [
