@@ -19,7 +19,12 @@ const PROGRESS = /^(?:check|connect|load|runn|start|test|wait)ing\b|\.\.\.$/i;
 export function findErrorLine(...outputs: readonly string[]): string {
   const all = outputs.flatMap((text) => text.trim().split(/[\r\n]+/)).filter(Boolean);
   const telling = all.filter((line) => !HARMLESS.test(line));
-  const line = telling.find((line) => ERROR_WORDS.test(line)) ??
+  const line = all.find(namesError) ??
     telling.find((line) => !PROGRESS.test(line)) ?? telling.at(-1) ?? all[0];
   return line?.trim() ?? "";
+}
+
+/** Whether a line names an error, and is no warning, trace or indented line. */
+export function namesError(line: string): boolean {
+  return ERROR_WORDS.test(line) && !HARMLESS.test(line);
 }

@@ -16,3 +16,9 @@ export function splitReason(reason: string): { readonly cause: string; readonly 
   if (line === undefined) return { cause: reason };
   return { cause: marks + line, source: `exit ${status} of ${command}` };
 }
+
+/** A reason with its cause first: `340 s behind (exit 1 of "lag.sh")`. */
+export function withCauseFirst(reason: string): string {
+  const { cause, source } = splitReason(reason);
+  return source === undefined ? cause : `${cause} (${source})`;
+}

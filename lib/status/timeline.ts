@@ -53,6 +53,14 @@ export function editText({ version, detail, author }: Omit<Edited, "origin">): s
   return [what, comment].filter(Boolean).join(": ");
 }
 
+/** The text of a silence's edit with the times of its period in another form. Its comment stays as it is. */
+export function withPeriodTimes(text: string, format: (timeMs: number) => string): string {
+  return text.replace(
+    / (?:from \d\S+Z )?until \d\S+Z/,
+    (period) => period.replaceAll(/\d\S+Z/g, (time) => format(Date.parse(time))),
+  );
+}
+
 function changesTags({ summary, command }: BatchInfo): boolean {
   return summary.type === "checks" && command === undefined && summary.names.some(isTagsLabel);
 }

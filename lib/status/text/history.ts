@@ -7,14 +7,14 @@ import { printable } from "../../base/printable.ts";
 import { reasonText } from "../findings.ts";
 import { authorText, editLabel } from "../author.ts";
 import { listedVerdict } from "../verdict.ts";
-import { batchSubject, describeReach, editText } from "../timeline.ts";
+import { batchSubject, describeReach, editText, withPeriodTimes } from "../timeline.ts";
 import type { TimelineEvent } from "../fleet_model.ts";
 import { describeNames, foldNames } from "../name_list.ts";
 import { blockOf, linesOf } from "./action_output.ts";
 import { type BlockRow, isForScreen, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
 import { lastLine, printableCell } from "./cell_text.ts";
 import type { Column } from "./columns.ts";
-import { explainResult, joinExplanation, membersOnScreen } from "./screen_rows.ts";
+import { explainAction, explainResult, joinExplanation, membersOnScreen } from "./screen_rows.ts";
 import { type Cell, table, type TextOptions } from "./table.ts";
 import { ageText, timeText } from "./times.ts";
 
@@ -87,14 +87,20 @@ function blockRow({ first, nodes, cells }: Row, nowMs: number, count = 1): Block
   if ("result" in first && count > 1) {
     name = `${count} checks of ${first.schedule}`;
     [cause, action] = [`"gcheck history ${first.schedule}" lists them`, ""];
-  } else if ("result" in first) [cause, about] = explainResult(first.result);
+  } else if ("result" in first) {
+    [cause, about] = explainResult(first.result);
+    action = explainAction(first.result);
+  }
   // An edit concerns the members that its text names, not the one that has accepted it.
   if (first.type === "edited" || first.type === "edit_lost") {
     [action, members] = [`${action} through ${members}`.trim(), ""];
   }
   if (first.type === "edited" && first.kind === "silence") {
     event = { text: editLabel(first.kind, first.change, first.detail) };
-    cause = withAges(cause, nowMs);
+    cause = withPeriodTimes(
+      cause,
+      (atMs) => atMs < nowMs ? `${ageText(nowMs - atMs)} ago` : `${ageText(atMs - nowMs)} from now`,
+    );
   }
   const place = first.type === "member" ? members : members && `on ${members}`;
   return {
@@ -104,18 +110,6 @@ function blockRow({ first, nodes, cells }: Row, nowMs: number, count = 1): Block
     subject: `${name} ${place}`.trim(),
     details: [cause, about, action && "result" in first ? `action: ${action}` : action],
   };
-}
-
-/** The text of a silence with its period as ages. Its comment follows the period. */
-function withAges(text: string, nowMs: number): string {
-  return text.replace(
-    / (?:from \S+Z )?until \d\S+Z/,
-    (period) =>
-      period.replaceAll(/\d\S+Z/g, (time) => {
-        const leftMs = Date.parse(time) - nowMs;
-        return leftMs < 0 ? `${ageText(-leftMs)} ago` : `${ageText(leftMs)} from now`;
-      }),
-  );
 }
 
 /** An event joins an earlier row only if that shows its time, and keeps the events of its member in order. */

@@ -2,11 +2,14 @@
  * The results of a report on a terminal: the cause first and whole, and times as ages.
  * @module
  */
+import { findErrorLine, namesError } from "../../base/error_line.ts";
 import { printable } from "../../base/printable.ts";
-import type { CheckResult } from "../../model/check.ts";
+import { type CheckResult, endText } from "../../model/check.ts";
+import { withoutDifference } from "../../model/file_contents.ts";
 import { splitReason } from "../cause.ts";
 import { describeNames } from "../name_list.ts";
 import { type BlockRow, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
+import { lastLine } from "./cell_text.ts";
 import { plural } from "./counts.ts";
 import {
   describeAction,
@@ -50,6 +53,17 @@ export function explainResult({ title, outcome }: CheckResult): [cause: string, 
   return [printable(cause), printable([title, source].filter(Boolean).join(": "))];
 }
 
+/** How the action of a result ended, with the line that names its error or else its last one. Printable. */
+export function explainAction({ action }: CheckResult): string {
+  if (action === undefined) return "";
+  const { end, output } = action;
+  if (end.type === "refused" && end.reason.startsWith("held: ")) return printable(end.reason);
+  const hasRun = end.type === "exited" && end.code === 0;
+  const error = hasRun ? "" : findErrorLine(withoutDifference(output));
+  const line = namesError(error) ? error : lastLine(output);
+  return printable([endText(end), line].filter(Boolean).join(": "));
+}
+
 /** The parts of `explainResult` in one cell. */
 export function joinExplanation([cause, about]: readonly [string, string]): string {
   return cause && about ? `${cause} (${about})` : cause + about;
@@ -59,7 +73,9 @@ function rowOf(group: OutcomeGroup, { isLocal, nowMs }: OutcomesOptions): BlockR
   const { result, nodes, sinceMs } = group;
   const [members, check] = [isLocal ? "" : membersOnScreen(nodes), printable(result.check)];
   const [label, explanation] = [outcomeCell(result), explainResult(result)];
-  const action = printable(describeAction(group));
+  const action = group.lastLines.size > 1
+    ? printable(describeAction(group))
+    : explainAction(result);
   const age = nowMs === undefined || sinceMs === Infinity ? "" : ageText(nowMs - sinceMs);
   return {
     cells: [members, check, label, joinExplanation(explanation), action, age]

@@ -23,7 +23,7 @@ const LAG = resultOf(
 const NGINX = resultOf("nginx", "fail", "/srv/nginx.pid does not exist", {
   action: {
     end: { type: "exited", code: 1 },
-    output: "nginx: [emerg] bind() to 0.0.0.0:80 failed\n",
+    output: "nginx: [emerg] bind() to 0.0.0.0:80 failed\nSee the journal for details.\n",
     droppedBytes: 0,
     durationMs: 1,
   },

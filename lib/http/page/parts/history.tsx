@@ -2,12 +2,14 @@
  * The history as a list of events and as a timeline.
  * @module
  */
+import { withCauseFirst } from "../../../status/cause.ts";
 import { authorText } from "../../../status/author.ts";
 import type {
   HistoryEventRecord,
   HistoryRecord,
   MemberStatusRecord,
 } from "../../../status/fleet_records.ts";
+import { withPeriodTimes } from "../../../status/timeline.ts";
 import { Fragment, h, useState, type VNode } from "../../../std/preact.ts";
 import { type ApiResource, useResource } from "../data/resource.ts";
 import { href, type PageQuery, type Route, withQuery } from "../data/route.ts";
@@ -130,6 +132,7 @@ function keyOf({ first: { at, node, event, schedule, check, name, batch } }: Eve
 }
 
 function Event({ row: { first: event, nodes }, ofOne }: { row: EventRow; ofOne?: boolean }): VNode {
+  const nowMs = useShell().connection.now();
   return (
     <div class="event">
       <Clock at={event.at} />
@@ -146,7 +149,7 @@ function Event({ row: { first: event, nodes }, ofOne }: { row: EventRow; ofOne?:
             ? <span class="muted">{originText(event)}</span>
             : !ofOne && <Members names={nodes} />}
         </div>
-        {event.reason && !event.batch && <p class="muted">{event.reason}</p>}
+        {event.reason && !event.batch && <p class="muted">{describeEvent(event, nowMs)}</p>}
         {event.seen_by?.includes(event.node) === false && (
           <p class="muted">seen by {listText(event.seen_by)}</p>
         )}
@@ -191,6 +194,12 @@ function Folded({ rows, ofOne }: { rows: readonly EventRow[]; ofOne?: boolean })
 export function ChangesBefore({ since }: { since: string }): VNode {
   const until = new Date(Date.parse(since) + AFTER_MS).toISOString();
   return <a href={href({ view: "history", query: { until } })}>What changed before?</a>;
+}
+
+/** The reason of an event: its cause first, and the period of a silence in local times. */
+function describeEvent({ subject, reason = "" }: HistoryEventRecord, nowMs: number): string {
+  if (subject !== "silence") return withCauseFirst(reason);
+  return withPeriodTimes(reason, (timeMs) => clockText(timeMs, nowMs));
 }
 
 /** Where a batch ran, who made a change, and through which member. */

@@ -2,6 +2,7 @@
  * One batch: its stages and progress, and its results and outputs grouped with their differences.
  * @module
  */
+import { withCauseFirst } from "../../../status/cause.ts";
 import type { ReportRecord, RolloutRecord } from "../../../status/json_types.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../std/preact.ts";
 import { useResource } from "../data/resource.ts";
@@ -218,7 +219,7 @@ function Results({ title, groups }: { title: string; groups: readonly ResultGrou
                     <h3>{counted(nodes.length, "member")}</h3>
                     <Members names={nodes} />
                   </div>
-                  {reason && <p>{reason}</p>}
+                  {reason && <p>{withCauseFirst(reason)}</p>}
                   {action && <p class="muted">Action: {describeActionEnd(action)}</p>}
                   {outputOf(group) && <Compared group={group} usual={usual} />}
                   {output !== undefined && action?.output && <Output text={action.output} />}

@@ -2,6 +2,7 @@
  * One check: what to do about it, where it fails and why, its output, its definition and its past.
  * @module
  */
+import { withCauseFirst } from "../../../status/cause.ts";
 import type { MemberStatusRecord, StatusRecord } from "../../../status/fleet_records.ts";
 import type { ScheduleRecord } from "../../../status/schedule_records.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
@@ -158,7 +159,7 @@ function Group(
     <div class="item">
       <Mark tone={tone} />
       <div class="lines">
-        {reason && <p class={own.length > 0 ? "reason" : undefined}>{reason}</p>}
+        {reason && <p class={own.length > 0 ? "reason" : undefined}>{withCauseFirst(reason)}</p>}
         <div class="inline">
           <Members names={[...names]} />
           <span class="muted">

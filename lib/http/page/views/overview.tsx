@@ -2,6 +2,7 @@
  * The overview: is anything wrong; what, where and since when; what was done about it.
  * @module
  */
+import { withCauseFirst } from "../../../status/cause.ts";
 import type { AvailabilityRecord } from "../../../status/availability.ts";
 import type { MemberStatusRecord, StatusRecord } from "../../../status/fleet_records.ts";
 import { statusHeadline } from "../../../status/headline.ts";
@@ -231,7 +232,7 @@ function Check({ failing }: { failing: FailingCheck }): VNode {
           {(cause) => (
             <div class={`cause ${tone}`} key={cause[0]!.result.reason}>
               <div class="inline">
-                <p>{cause[0]!.result.reason}</p>
+                <p>{withCauseFirst(cause[0]!.result.reason ?? "")}</p>
                 <Members names={cause.map(({ node }) => node)} />
               </div>
               <Remedies failures={cause} />
