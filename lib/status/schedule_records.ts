@@ -213,12 +213,16 @@ function stateOf(schedule: ScheduleInfo): ScheduleRecord["state"] {
   return schedule.haltedBy ? "halted" : lacksMajority(schedule) ? "blocked" : "active";
 }
 
-/** Says that a schedule lacks a majority of its arbiters, and what to do. */
+/**
+ * Says that a schedule lacks a majority of its arbiters, and what to do. The condition comes before the
+ * command, so that no shortened text has the command alone: new arbiters on one side of a partition
+ * would grant leases beside the old ones.
+ */
 export function blockedText({ name, brakes, missingArbiters = [] }: ScheduleInfo): string {
   return `repairs of ${name} are blocked: no majority of the arbiters, since ` +
     `${missingArbiters.length} of ${brakes.arbiters.length} are down or have lost their state ` +
-    `(${missingArbiters.join(", ")}); start them, or repeat "gcheck schedule add ${name}" with ` +
-    "-arbiters auto";
+    `(${missingArbiters.join(", ")}); start them or mend the network; only if they are lost for ` +
+    `good, and never during a partition, repeat "gcheck schedule add ${name}" with -arbiters auto`;
 }
 
 /** Says that a roll-out of a schedule has not ended, and what to do. */

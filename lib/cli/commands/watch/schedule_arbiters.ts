@@ -64,7 +64,9 @@ export function arbitersOf(context: CommandContext, facts: ArbiterFacts): FirstA
   const down = next.filter((arbiter) => !isAlive(arbiter));
   const isLost = next.length - down.length < quorumSize(next);
   if (down.length > 0) {
-    const remedy = isLost || isNamed ? "-arbiters names others" : "they are replaced in time";
+    const remedy = isLost || isNamed
+      ? "only if they are lost for good, and never during a partition, name others with -arbiters"
+      : "they are replaced in time";
     const effect = isLost ? ", so no member repairs" : "";
     warn(context, `arbiters that are not alive: ${down.join(", ")}${effect}; ${remedy}`);
   } else if (isNamed && next.length < 3 && alive.length >= 3) {
