@@ -65,7 +65,7 @@ function listMembers(members: Members, peers: MembershipPeers): MemberInfo[] {
       ephemeral: ephemeral || undefined,
       unsupported,
       self: member.name === self,
-      degraded: member.degraded,
+      degraded: member.degraded === "indirect" ? undefined : member.degraded,
       conflict: members.conflict?.(member.name),
     };
   });

@@ -3,6 +3,7 @@
  * @module
  */
 import { formatAddress } from "../base/address.ts";
+import { unreachableText } from "../model/unreachable.ts";
 import type { Log } from "../runtime/runtime.ts";
 import type { Member, SwimEvent } from "../cluster/swim/types.ts";
 
@@ -34,7 +35,11 @@ export function logMemberEvent(
     case "member_forgotten":
       return log.write("info", event.type, "member forgotten", { member: event.name });
     case "member_degraded":
-      return log.write("warn", event.type, degraded(event.member), fieldsOf(event.member));
+      return log.write("warn", event.type, degraded(event), fieldsOf(event.member));
+    case "own_reachability":
+      return event.isUnreachable
+        ? log.write("error", "unreachable", unreachableText("this node", event.address))
+        : log.write("info", "reachable", "this node no longer counts as unreachable");
     case "join_succeeded":
       return log.write("info", event.type, "joined the cluster", {
         through: formatAddress(event.address),
@@ -69,7 +74,11 @@ function fieldsOf(member: Member): { member: string; address: string } {
   return { member: member.name, address: formatAddress(member.address) };
 }
 
-function degraded({ degraded }: Member): string {
+function degraded({ member: { degraded }, was }: SwimEvent & { type: "member_degraded" }): string {
+  if (degraded === "indirect") {
+    return "member is reachable only through other members: open its port between the two hosts";
+  }
+  if (degraded === undefined && was === "indirect") return "member is reachable directly again";
   if (degraded === undefined) return "member is reachable by UDP and TCP again";
   const [works, fails] = degraded === "udp" ? ["UDP", "TCP"] : ["TCP", "UDP"];
   return `member is reachable by ${works} only: find what blocks ${fails}`;

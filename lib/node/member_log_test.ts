@@ -37,6 +37,14 @@ const LINES: readonly [SwimEvent, string | undefined][] = [
     { type: "member_degraded", member: member("b") },
     "warn member is reachable by UDP and TCP again",
   ],
+  [
+    { type: "member_degraded", member: member("b", { degraded: "indirect" }) },
+    "warn member is reachable only through other members: open its port between the two hosts",
+  ],
+  [
+    { type: "member_degraded", member: member("b"), was: "indirect" },
+    "warn member is reachable directly again",
+  ],
   [{ type: "join_succeeded", address: ADDRESS, members: 3 }, "info joined the cluster"],
   [
     { type: "join_failed", address: ADDRESS, reason: "refused" },

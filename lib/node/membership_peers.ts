@@ -4,7 +4,7 @@
  */
 import type { Peer, PeerView } from "../batches/types.ts";
 import type { Address } from "../runtime/runtime.ts";
-import { decodeMeta } from "../cluster/swim/meta.ts";
+import { decodeMeta, type Presence } from "../cluster/swim/meta.ts";
 import type { Member } from "../cluster/swim/types.ts";
 import { NODE_PROTOCOL, type ProtocolVersions } from "../base/version.ts";
 
@@ -20,22 +20,26 @@ export interface Members {
   conflict?(name: string): Address | undefined;
   /** Whether nothing proves yet that a member is at its address. Default: false. */
   isUnverified?(name: string): boolean;
+  /** Whether members reach this node. Default: they do. */
+  readonly ownReachability?: "reachable" | "unreachable" | "unknown";
 }
 
 /** What a member publishes. */
-export type MemberMeta = Pick<
-  Peer,
-  | "runsGossipcheck"
-  | "tags"
-  | "facts"
-  | "version"
-  | "protocol"
-  | "session"
-  | "unsupported"
-  | "http"
-  | "ephemeral"
-  | "cluster"
->;
+export type MemberMeta =
+  & Pick<
+    Peer,
+    | "runsGossipcheck"
+    | "tags"
+    | "facts"
+    | "version"
+    | "protocol"
+    | "session"
+    | "unsupported"
+    | "http"
+    | "ephemeral"
+    | "cluster"
+  >
+  & Pick<Presence, "unreachable">;
 
 /** Reads the membership on demand; each member's metadata is decoded once. */
 export class MembershipPeers implements PeerView {
@@ -92,7 +96,8 @@ export class MembershipPeers implements PeerView {
       address,
       state,
       ...this.meta(member),
-      ...(degraded === undefined ? {} : { degraded }),
+      // No message gets to a member that is `indirect`, and one in packets fails soonest.
+      ...(degraded && { degraded: degraded === "indirect" ? "udp" as const : degraded }),
       ...(incarnation === 0 ? { unheard: true as const } : {}),
     });
     this.#peers.set(member, peer);
@@ -124,7 +129,7 @@ function memberMeta(bytes: Uint8Array): MemberMeta {
   const published = { ...(version !== undefined && { version }), ...(http && { http }) };
   if (unsupported !== undefined) return { runsGossipcheck: false, tags, unsupported, ...published };
   if (presence === undefined) return { runsGossipcheck, tags };
-  const { session, facts, cluster, ephemeral } = presence;
+  const { session, facts, cluster, ephemeral, unreachable } = presence;
   return {
     runsGossipcheck,
     tags,
@@ -133,6 +138,7 @@ function memberMeta(bytes: Uint8Array): MemberMeta {
     ...published,
     ...(facts && { facts }),
     ...(ephemeral && { ephemeral }),
+    ...(unreachable && { unreachable }),
     ...(cluster && { cluster }),
   };
 }

@@ -428,6 +428,8 @@ export class Node {
         return this.#left.resolve();
       case "name_taken":
         return this.#failed.reject(nameTaken(event));
+      case "own_reachability":
+        return this.#publish({ unreachable: event.isUnreachable });
       case "refuted":
         return void (this.#hasRefuted = true);
       case "join_succeeded":

@@ -81,6 +81,8 @@ export class LocalNode {
   readonly answerLimit: AnswerLimit;
   /** Lets the node gossip again, which it does not while there is nothing to send, or nobody to send it to. */
   readonly gossipSoon: () => void;
+  /** Sees each event before the application does. */
+  readonly observe?: ((event: SwimEvent) => void) | undefined;
   /** Whether this node has announced that it leaves. */
   leaving = false;
   readonly #runsGossipcheck = new WeakMap<Uint8Array, boolean>();
@@ -89,10 +91,14 @@ export class LocalNode {
   #pings = 0;
   #exchanges = 0;
 
-  constructor(options: MembershipOptions, { gossipSoon }: Pick<LocalNode, "gossipSoon">) {
+  constructor(
+    options: MembershipOptions,
+    { gossipSoon, observe }: Pick<LocalNode, "gossipSoon" | "observe">,
+  ) {
     const { settings, envelope } = options;
     this.options = options;
     this.gossipSoon = gossipSoon;
+    this.observe = observe;
     this.table = new MembershipTable(options);
     this.answerLimit = new AnswerLimit({
       verified: (address) => this.table.at(address)?.verified ?? false,
@@ -139,6 +145,7 @@ export class LocalNode {
 
   /** Hands an event to the application. */
   emit(event: SwimEvent): void {
+    this.observe?.(event);
     this.options.effects.emit(event);
   }
 

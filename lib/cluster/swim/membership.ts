@@ -21,6 +21,7 @@ import { Packets } from "./packets.ts";
 import { FailureDetector } from "./detection/probe.ts";
 import { StateExchange } from "./push_pull.ts";
 import { Reachability } from "./detection/reachability.ts";
+import { OwnReachability } from "./detection/own_reachability.ts";
 import { IndirectPings } from "./detection/indirect_pings.ts";
 import { StateMessages } from "./state_messages.ts";
 import { Streams } from "./streams.ts";
@@ -39,6 +40,7 @@ export class Membership {
   readonly #suspicions: SuspicionTimers;
   readonly #stateMessages: StateMessages;
   readonly #reachability: Reachability;
+  readonly #own: OwnReachability;
   readonly #detector: FailureDetector;
   readonly #indirectPings: IndirectPings;
   readonly #state: StateExchange;
@@ -56,8 +58,14 @@ export class Membership {
   /** Raises `UsageError` if a setting is out of range. */
   constructor(options: MembershipOptions) {
     validateSettings(options.settings);
-    const node = new LocalNode(options, { gossipSoon: () => this.#gossip.wake() });
+    const node = new LocalNode(options, {
+      gossipSoon: () => this.#gossip.wake(),
+      observe: (event) => {
+        if (event.type === "refuted" && event.accusedAs !== "alive") this.#own.suspected();
+      },
+    });
     this.#node = node;
+    this.#own = new OwnReachability({ node, pushPull: () => this.#pushPull() });
     this.#suspicions = new SuspicionTimers({
       node,
       expired: (record) => this.#stateMessages.expire(record),
@@ -80,6 +88,7 @@ export class Membership {
     this.#detector = new FailureDetector({
       node,
       reachability: this.#reachability,
+      own: this.#own,
       failed: (record) => this.#suspect(record),
       pingStream: (record, ping) => this.#streams.ping({ record, ...ping }),
     });
@@ -97,6 +106,7 @@ export class Membership {
       node,
       state: this.#state,
       reachability: this.#reachability,
+      own: this.#own,
       detector: this.#detector,
       joiner: this.#joiner,
       names: this.#names,
@@ -108,6 +118,7 @@ export class Membership {
       suspicions: this.#suspicions,
       detector: this.#detector,
       indirectPings: this.#indirectPings,
+      own: this.#own,
       names: this.#names,
     });
     this.#reaper = new Reaper({
@@ -344,6 +355,11 @@ export class Membership {
     return this.#node.clusterSize;
   }
 
+  /** Whether members reach this node at its address (`own_reachability.ts`). */
+  get ownReachability(): OwnReachability["state"] {
+    return this.#own.state;
+  }
+
   /** Local health score: 0 is healthy (Lifeguard's local health multiplier minus one). */
   get healthScore(): number {
     return this.#node.awareness.score;
@@ -395,6 +411,7 @@ export class Membership {
     if (this.#node.leaving) return;
     switch (task) {
       case "probe":
+        this.#own.tick();
         return this.#detector.tick();
       case "push_pull":
         return this.#pushPull();
@@ -427,7 +444,7 @@ export class Membership {
   #pushPull(): void {
     const [record] = this.#node.table.selectActive({
       count: 1,
-      accept: ({ member }) => member.state === "alive" && member.degraded !== "udp",
+      accept: ({ member }) => member.state === "alive" && (member.degraded ?? "tcp") === "tcp",
     });
     if (record !== undefined) this.#streams.pushPull("push_pull", record.member.address);
   }

@@ -20,10 +20,11 @@ const MARK = "1";
 /**
  * Its value, in words: the mark, the session, three protocol versions, the values of the facts in the
  * order of `FACT_NAMES` with commas in between (an empty word without facts), the release, the
- * HTTP endpoint, the cluster, and `e` if the node is ephemeral. Further words, and further facts, are left to later releases.
+ * HTTP endpoint, the cluster, `e` if the node is ephemeral, and `u` if it is unreachable. Further
+ * words, and further facts, are left to later releases.
  */
 const VALUE =
-  /^1 ([0-9a-f]{16}) (\d{1,6}) (\d{1,6}) (\d{1,6})(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: |$)/;
+  /^1 ([0-9a-f]{16}) (\d{1,6}) (\d{1,6}) (\d{1,6})(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: (\S*))?(?: |$)/;
 /** A release in the syntax of semantic versioning; another word in its place is ignored. */
 const RELEASE = /^\d+\.\d+\.\d+[\w.+-]*$/;
 /** The claim to a cluster begins with its id; another word in its place is ignored. */
@@ -45,6 +46,8 @@ export interface Presence {
   readonly cluster?: string;
   /** Whether it is forgotten soon after it has gone. */
   readonly ephemeral?: true;
+  /** Whether it has found that no member reaches it. Absent if the tags leave no room for that. */
+  readonly unreachable?: boolean;
 }
 
 /** Decoded metadata of a member. */
@@ -112,8 +115,11 @@ function valuesOf(presence: Presence): string[] {
   return [values, ""].flatMap((facts) =>
     [http ? formatEndpoint(http) : "", ""].flatMap((endpoint) =>
       [cluster, ""].flatMap((claim) =>
-        [version, ""].map((release) =>
-          [required, facts, release, endpoint, claim, ephemeral ? "e" : ""].join(" ").trimEnd()
+        [version, ""].flatMap((release) =>
+          (presence.unreachable ? ["u", ""] : [""]).map((reach) =>
+            [required, facts, release, endpoint, claim, ephemeral ? "e" : "", reach].join(" ")
+              .trimEnd()
+          )
         )
       )
     )
@@ -123,7 +129,7 @@ function valuesOf(presence: Presence): string[] {
 function presenceOf(value: string): Presence | undefined {
   const [, session, min, max, current, ...words] = VALUE.exec(value) ?? [];
   if (session === undefined) return undefined;
-  const [facts = "", version = "", endpoint = "", cluster = "", mark = ""] = words;
+  const [facts = "", version = "", endpoint = "", cluster = "", mark = "", reach = ""] = words;
   const http = parseEndpoint(endpoint);
   return {
     session,
@@ -133,6 +139,7 @@ function presenceOf(value: string): Presence | undefined {
     ...(http && { http }),
     ...(CLUSTER.test(cluster) && { cluster }),
     ...(mark === "e" && { ephemeral: true }),
+    ...(reach === "u" && { unreachable: true }),
   };
 }
 

@@ -151,3 +151,13 @@ Deno.test("reserved tags and tags that are too long raise UsageError", () => {
   assertEquals(decodeMeta(longest).runsGossipcheck, true);
   assertThrows(() => encodeMeta(new Map([["a", "x".repeat(room - 1)]])), UsageError, "513 bytes");
 });
+
+Deno.test("the mark of an unreachable node is the first to go if the tags leave no room", () => {
+  const protocol = { min: 3, max: 4, current: 3 };
+  const plain = { session: "0123456789abcdef", protocol, version: "0.4.0" };
+  const marked = { ...plain, unreachable: true };
+  assertEquals(decodeMeta(encodeMeta(new Map(), marked)).presence, marked);
+  const tagsOf = (bytes: number) => new Map([["pad", "x".repeat(bytes)]]);
+  const full = tagsOf(300 + 512 - encodeMeta(tagsOf(300), plain).length);
+  assertEquals(decodeMeta(encodeMeta(full, marked)).presence, plain);
+});

@@ -7,6 +7,7 @@ import type { PacketMessage, Ping } from "../wire/messages.ts";
 import type { IndirectPings } from "./detection/indirect_pings.ts";
 import type { LocalNode } from "./local_node.ts";
 import type { NameCheck } from "./name_check.ts";
+import type { OwnReachability } from "./detection/own_reachability.ts";
 import type { FailureDetector } from "./detection/probe.ts";
 import type { StateMessages } from "./state_messages.ts";
 import { isForThisNode } from "./streams.ts";
@@ -19,6 +20,7 @@ export interface PacketsOptions {
   readonly detector: FailureDetector;
   readonly suspicions: SuspicionTimers;
   readonly indirectPings: IndirectPings;
+  readonly own: OwnReachability;
   readonly names: NameCheck;
 }
 
@@ -73,6 +75,7 @@ export class Packets {
   #answerPing(ping: Ping, from: Address): void {
     if (!isForThisNode(ping, { node: this.#node, from })) return;
     if (this.#options.names.isOwn(ping)) return;
+    this.#options.own.pinged();
     const ack: PacketMessage = {
       type: "ack",
       sequence: ping.sequence,
@@ -88,9 +91,9 @@ export class Packets {
   }
 
   #receiveAck(sequence: number, from: Address): void {
-    const { detector, suspicions, indirectPings, names } = this.#options;
+    const { detector, suspicions, indirectPings, names, own } = this.#options;
     if (detector.ack(sequence, from) || suspicions.ack(sequence, from)) return;
-    if (indirectPings.ack(sequence) || names.ack(sequence)) return;
+    if (indirectPings.ack(sequence) || names.ack(sequence) || own.isOwnAck(sequence)) return;
     if (this.#node.introductions.ack(sequence, from)) return;
     this.#node.drop("unexpected", { from, detail: "ack without a ping" });
   }

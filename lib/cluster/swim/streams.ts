@@ -10,6 +10,7 @@ import type { LocalNode } from "./local_node.ts";
 import type { Joiner } from "./joiner.ts";
 import type { TrackedMember } from "./members.ts";
 import type { NameCheck } from "./name_check.ts";
+import type { OwnReachability } from "./detection/own_reachability.ts";
 import type { FailureDetector } from "./detection/probe.ts";
 import type { StateExchange } from "./push_pull.ts";
 import type { Reachability } from "./detection/reachability.ts";
@@ -33,6 +34,8 @@ export interface StreamsOptions {
   readonly state: StateExchange;
   /** Learns which members answer over TCP. */
   readonly reachability: Reachability;
+  /** Learns that this node was pinged. */
+  readonly own: OwnReachability;
   /** Gets the acks to pings that belong to a probe. */
   readonly detector: FailureDetector;
   /** Learns which addresses were reached. */
@@ -101,6 +104,7 @@ export class Streams {
       }
       case "ping":
         if (!isForThisNode(message, { node: this.#node, from })) return undefined;
+        this.#options.own.pinged();
         return envelope.sealStream(
           { type: "ack", sequence: message.sequence, payload: new Uint8Array() },
           { reply: true, compress: false },

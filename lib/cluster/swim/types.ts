@@ -23,8 +23,11 @@ export interface Member {
   readonly versions: Versions;
   /** Time of the last change of `state`, on the machine's clock. */
   readonly stateSinceMs: number;
-  /** The only transport that reaches the member; absent if both do. */
-  readonly degraded?: "udp" | "tcp";
+  /**
+   * The only transport that reaches the member; absent if both do. `indirect` if neither does, and it
+   * answers the indirect pings through other members.
+   */
+  readonly degraded?: "udp" | "tcp" | "indirect";
 }
 
 /** A member that this node knew before it restarted. */
@@ -104,7 +107,13 @@ export type SwimEvent =
   | { readonly type: "member_failed"; readonly member: Member; readonly by: string }
   | { readonly type: "member_left"; readonly member: Member }
   | { readonly type: "member_forgotten"; readonly name: string }
-  | { readonly type: "member_degraded"; readonly member: Member }
+  | { readonly type: "member_degraded"; readonly member: Member; readonly was?: Member["degraded"] }
+  /** No member reaches this node at its address although it reaches them, or one does again. */
+  | {
+    readonly type: "own_reachability";
+    readonly address: Address;
+    readonly isUnreachable: boolean;
+  }
   | { readonly type: "join_succeeded"; readonly address: Address; readonly members: number }
   | { readonly type: "join_failed"; readonly address: Address; readonly reason: string }
   | {

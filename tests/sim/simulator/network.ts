@@ -107,6 +107,11 @@ export class VirtualNetwork {
     }
   }
 
+  /** Lets a host receive what is sent to another address too, as NAT with a forwarded port does. */
+  forward(from: Address, to: VirtualHost): void {
+    this.#hosts.set(from.host, to);
+  }
+
   /** Loses all packets from and to a host; TCP works. */
   cutPackets(host: Address): void {
     this.#cutPackets.add(host.host);

@@ -9,6 +9,7 @@ import { sameAddress } from "../../../base/address.ts";
 import type { IndirectPing } from "../../wire/messages.ts";
 import type { LocalNode } from "../local_node.ts";
 import { isActive, type TrackedMember } from "../members.ts";
+import type { OwnReachability } from "./own_reachability.ts";
 import type { Reachability } from "./reachability.ts";
 import type { SwimTimer } from "../types.ts";
 
@@ -16,6 +17,7 @@ import type { SwimTimer } from "../types.ts";
 export interface FailureDetectorOptions {
   readonly node: LocalNode;
   readonly reachability: Reachability;
+  readonly own: OwnReachability;
   /** Called if a probe failed: the member answered neither directly nor indirectly nor over TCP. */
   readonly failed: (record: TrackedMember) => void;
   /** Pings a member over TCP; an ack comes back through `streamAck` with the same `sequence`. */
@@ -147,12 +149,14 @@ export class FailureDetector {
     if (recent === undefined) return false;
     const { record, direct } = recent;
     record.ackedMs = this.#node.nowMs();
+    this.#options.own.answered("udp");
     if (direct && sameAddress(from, record.member.address)) {
       record.verified = true;
       this.#options.reachability.packetWorked(record);
     }
     const probe = this.#probe;
     if (probe?.sequence !== sequence && probe?.indirectSequence !== sequence) return true;
+    if (!direct) this.#options.reachability.onlyIndirectWorked(record);
     this.#node.awareness.apply(-1);
     this.#end(probe);
     return true;
@@ -170,7 +174,9 @@ export class FailureDetector {
   /** Handles an ack to a ping over TCP. */
   streamAck(sequence: number): void {
     const record = this.#recent.get(sequence)?.record;
-    if (record !== undefined) record.ackedMs = this.#node.nowMs();
+    if (record === undefined) return;
+    record.ackedMs = this.#node.nowMs();
+    this.#options.own.answered("tcp");
     if (this.#probe?.sequence === sequence) this.#probe.streamAcked = true;
   }
 
@@ -224,7 +230,7 @@ export class FailureDetector {
       count: settings.indirectChecks,
       accept: (record) =>
         record !== probe.record && record.member.state === "alive" &&
-        record.member.degraded !== "tcp",
+        (record.member.degraded ?? "udp") === "udp",
     });
     for (const helper of helpers) {
       const wantsNack = helper.member.versions[1] >= 4;

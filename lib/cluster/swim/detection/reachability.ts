@@ -1,6 +1,7 @@
 /**
- * Reachability by transport: detects members that only one of UDP and TCP reaches, marks them as
- * degraded, and removes the mark when both work again (hashicorp/memberlist issue 264).
+ * Reachability by transport: detects members that only one of UDP and TCP reaches, or only indirect
+ * pings, marks them as degraded, and removes the mark when both work again (hashicorp/memberlist issue
+ * 264).
  * @module
  */
 import type { LocalNode } from "../local_node.ts";
@@ -23,6 +24,10 @@ const FAILURES_TO_DEGRADE = 3;
 interface Failures {
   packetFailures: number;
   streamFailures: number;
+  /** Consecutive probes that only an indirect ping has passed. */
+  indirectAcks: number;
+  /** Whether a direct ack has come over UDP since TCP began to fail. */
+  hasDirectAck: boolean;
 }
 
 /** Counts failures by transport for the members that have any. */
@@ -41,23 +46,39 @@ export class Reachability {
   /**
    * Pings a member that is being probed over TCP as well: in every `tcpCheckEvery`th probe of it,
    * counted from a random one so that the checks of all members spread, and always if TCP failed the
-   * last time.
+   * last time or the member answers only indirectly.
    */
   probed(record: TrackedMember): void {
     const { tcpCheckEvery, tcpPings } = this.#node.settings;
     if (!tcpPings || tcpCheckEvery === 0) return;
     const left = this.#untilCheck.get(record) ?? below(this.#node.options.random, tcpCheckEvery);
     this.#untilCheck.set(record, left === 0 ? tcpCheckEvery - 1 : left - 1);
-    const failed = (this.#failures.get(record)?.streamFailures ?? 0) > 0;
-    if (failed || left === 0) this.#options.checkStream(record);
+    const { streamFailures = 0, indirectAcks = 0 } = this.#failures.get(record) ?? {};
+    const isDoubtful = streamFailures > 0 || indirectAcks >= FAILURES_TO_DEGRADE;
+    if (isDoubtful || left === 0) this.#options.checkStream(record);
   }
 
   /** Notes that a member answered over UDP, directly. */
   packetWorked(record: TrackedMember): void {
     const failures = this.#failures.get(record);
     if (failures === undefined) return;
+    // The link is back: the failures of TCP were those of its cut.
+    if (failures.indirectAcks >= FAILURES_TO_DEGRADE) failures.streamFailures = 0;
     failures.packetFailures = 0;
+    failures.indirectAcks = 0;
+    failures.hasDirectAck = failures.streamFailures > 0;
     this.#update(record, failures);
+  }
+
+  /** Notes that a member answered a probe through another member, and not directly. */
+  onlyIndirectWorked(record: TrackedMember): void {
+    if (record.index < 0) return;
+    const failures = this.#failuresOf(record);
+    failures.indirectAcks++;
+    failures.hasDirectAck = false;
+    this.#update(record, failures);
+    if (failures.streamFailures === 0 || record.member.degraded === "indirect") return;
+    this.#options.probeSoon(record);
   }
 
   /** Notes that a member answered a probe over TCP and not over UDP. */
@@ -80,7 +101,7 @@ export class Reachability {
   /** Notes that TCP to a member failed. */
   streamFailed(record: TrackedMember): void {
     const failures = this.#failuresOf(record);
-    failures.streamFailures++;
+    if (failures.streamFailures++ === 0) failures.hasDirectAck = false;
     this.#update(record, failures);
     if (failures.streamFailures < FAILURES_TO_DEGRADE) this.#options.probeSoon(record);
   }
@@ -94,29 +115,31 @@ export class Reachability {
   #failuresOf(record: TrackedMember): Failures {
     let failures = this.#failures.get(record);
     if (failures === undefined) {
-      failures = { packetFailures: 0, streamFailures: 0 };
+      failures = { packetFailures: 0, streamFailures: 0, indirectAcks: 0, hasDirectAck: false };
       this.#failures.set(record, failures);
     }
     return failures;
   }
 
   #update(record: TrackedMember, failures: Failures): void {
-    const { packetFailures, streamFailures } = failures;
-    if (packetFailures === 0 && streamFailures === 0) this.#failures.delete(record);
+    const { packetFailures, streamFailures, indirectAcks } = failures;
+    if (packetFailures + streamFailures + indirectAcks === 0) this.#failures.delete(record);
     const degraded = this.#onlyTransport(record, failures);
     if (degraded === record.member.degraded) return;
-    const { degraded: _, ...member } = record.member;
+    const { degraded: was, ...member } = record.member;
     const after: Member = degraded === undefined ? member : { ...member, degraded };
     this.#node.table.update(record, after);
-    this.#node.emit({ type: "member_degraded", member: after });
+    this.#node.emit({ type: "member_degraded", member: after, was });
   }
 
   #onlyTransport(
     record: TrackedMember,
-    { packetFailures, streamFailures }: Failures,
+    { packetFailures, streamFailures, indirectAcks, hasDirectAck }: Failures,
   ): Member["degraded"] {
-    // If both transports fail, the member is not degraded: a probe will suspect it.
-    const heard = this.#node.nowMs() - record.ackedMs < this.#node.settings.streamTimeoutMs;
+    if (Math.min(streamFailures, indirectAcks) >= FAILURES_TO_DEGRADE) return "indirect";
+    // If both transports fail and no indirect ping passes, a probe will suspect the member.
+    const heard = hasDirectAck &&
+      this.#node.nowMs() - record.ackedMs < this.#node.settings.streamTimeoutMs;
     if (streamFailures >= FAILURES_TO_DEGRADE && packetFailures === 0 && heard) return "udp";
     if (packetFailures >= FAILURES_TO_DEGRADE && streamFailures === 0) return "tcp";
     // A degraded member stays degraded until the failed transport works.

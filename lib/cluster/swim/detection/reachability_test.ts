@@ -148,13 +148,21 @@ Deno.test("no push/pull goes to members without TCP", () => {
 
 Deno.test("the third failure in a row makes a member degraded", () => {
   const me = Recorder.among(1);
-  const { sequence } = me.nextPing();
-  me.hear(1, { type: "ack", sequence, payload: new Uint8Array() });
   const states = Array.from({ length: 3 }, () => {
+    const { sequence } = me.nextPing();
+    me.hear(1, { type: "ack", sequence, payload: new Uint8Array() });
     me.machine.streamFailed("peer-1");
     return degraded(me);
   });
   assertEquals(states, [undefined, undefined, "udp"]);
+});
+
+Deno.test("an ack from before the failures of TCP does not show that UDP still works", () => {
+  const me = Recorder.among(1);
+  const { sequence } = me.nextPing();
+  me.hear(1, { type: "ack", sequence, payload: new Uint8Array() });
+  for (let count = 0; count < 3; count++) me.machine.streamFailed("peer-1");
+  assertEquals(degraded(me), undefined);
 });
 
 Deno.test("the third probe in a row that only TCP answers makes a member degraded", () => {
