@@ -8,6 +8,7 @@ import { REASON_MAX_BYTES } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import type { Dissemination } from "../batches/dissemination.ts";
 import type { Peer, PeerView, StageDue, StageVerdict } from "../batches/types.ts";
+import { askEach } from "../cluster/transport/ask_each.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { guardOf, readBody } from "../model/body.ts";
 import { matchesTarget } from "../model/target.ts";
@@ -21,8 +22,6 @@ import { healthProblem } from "../status/schedule_model.ts";
 import type { DaemonEvents } from "./events.ts";
 import { askHealth, CHANGE_WAIT_MS, type HealthAnswer, isServing } from "./member_health.ts";
 
-/** Members that are asked at once. */
-const PARALLEL = 32;
 /** For this long after its start, an origin waits for the members that it has not heard of. */
 const REJOIN_MS = 60_000;
 const RETRY_MS = 2_000;
@@ -135,14 +134,11 @@ async function askAll(
   options: StageGuardOptions,
 ): Promise<Map<string, HealthAnswer>> {
   const answers = new Map<string, HealthAnswer>();
-  const queue = members.values();
-  await Promise.all(Array.from({ length: PARALLEL }, async () => {
-    for (const member of queue) {
-      const answer = await askHealth(member, schedule, options);
-      const isOld = answer.failure === "unsupported";
-      answers.set(member.name, isOld ? await lastRun(member.name, schedule, options) : answer);
-    }
-  }));
+  await askEach(members, async (member) => {
+    const answer = await askHealth(member, schedule, options);
+    const isOld = answer.failure === "unsupported";
+    answers.set(member.name, isOld ? await lastRun(member.name, schedule, options) : answer);
+  });
   return answers;
 }
 

@@ -5,6 +5,7 @@
  */
 import { CHECK_NAME_MAX_BYTES } from "../base/limits.ts";
 import { count, list, row, text } from "../base/msgpack_codec.ts";
+import { askEach } from "../cluster/transport/ask_each.ts";
 import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { Timers } from "../runtime/runtime.ts";
 import {
@@ -19,7 +20,6 @@ import { sortNames } from "../status/name_list.ts";
 import { SCHEDULE_NAME } from "../status/schedule_codec.ts";
 import { BAR, TIME } from "./codec.ts";
 import { type EventLog, HISTORY_MAX_EVENTS } from "./event_log.ts";
-import { askEach } from "./history.ts";
 import {
   computeBar,
   listMarks,

@@ -6,7 +6,6 @@
 import { encodeMessage, tryDecode } from "../base/msgpack_codec.ts";
 import type { Records } from "../runtime/records.ts";
 import type { Clock } from "../runtime/runtime.ts";
-import { fitting } from "./codec.ts";
 import {
   COLLECTED,
   type Collected,
@@ -61,13 +60,17 @@ export class Collector {
     const after = session === this.#session ? revision : 0;
     const nowMs = this.#clock.nowMs();
     const unread = this.#held.values().filter((held) => held.revision > after)
-      .map((held) => ({ ...held, validMs: Math.max(0, Math.floor(held.untilMs - nowMs)) }))
-      .toArray();
-    const fit = fitting<Collected>(unread, COLLECTED, PAGE_MAX_BYTES);
-    const collected = fit.length > 0 ? fit : unread.slice(0, 1);
-    const last = unread[collected.length - 1]?.revision ?? after;
-    const cursor = { session: this.#session, revision: last };
-    return { collected, cursor, more: collected.length < unread.length };
+      .map((held) => ({ ...held, validMs: Math.max(0, Math.floor(held.untilMs - nowMs)) }));
+    const collected: Collected[] = [];
+    const cursor = { session: this.#session, revision: after };
+    let bytes = 0;
+    for (const each of unread) {
+      bytes += encodeMessage(COLLECTED, each).length;
+      if (bytes > PAGE_MAX_BYTES && collected.length > 0) return { collected, cursor, more: true };
+      collected.push(each);
+      cursor.revision = each.revision;
+    }
+    return { collected, cursor, more: false };
   }
 
   /** Evicts the summaries for which `isNeeded` is false. */

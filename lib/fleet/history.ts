@@ -3,6 +3,7 @@
  * @module
  */
 import { matchesNames } from "../model/node_patterns.ts";
+import { askEach } from "../cluster/transport/ask_each.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { History, HistoryEvent, HistoryQuery } from "../status/fleet_model.ts";
 import { sortNames } from "../status/name_list.ts";
@@ -11,8 +12,6 @@ import { fleetMembers, type FleetPeers, rankCollectors } from "./members.ts";
 import { EVENTS, type EventsRequest } from "./methods.ts";
 import { isUp } from "../status/read_model.ts";
 
-/** Members that are asked at once. */
-const PARALLEL_CALLS = 32;
 /** The members that may have been collectors, and so know when others failed. */
 const WITNESSES = 16;
 /** Two members that record the same change of a third within this time have seen one event. */
@@ -40,13 +39,16 @@ export async function gatherHistory(
   let { sinceMs } = query;
   let more = false;
   const keepNewest = () => {
-    events.sort((a, b) => a.atMs - b.atMs);
+    // Each collector records the failure of a member: only one event of it may count.
+    events = mergeWitnesses(events.sort((a, b) => a.atMs - b.atMs));
     if (events.length <= HISTORY_MAX_EVENTS) return;
     events = events.slice(-HISTORY_MAX_EVENTS);
     sinceMs = events[0]!.atMs;
     more = true;
   };
   const ask = async (name: string) => {
+    // A member may fail while others are asked, and would then hold up the rest.
+    if (!isUp(peers.peer(name))) return;
     const all = name === peers.self.name || witnesses.includes(name);
     let position: Pick<EventsRequest, "before"> = {};
     for (let page = 0; page < PAGES_MAX && !signal?.aborted; page++) {
@@ -66,15 +68,7 @@ export async function gatherHistory(
   // Pages come newest first, and the sort keeps the order of events with the same time.
   events.reverse();
   keepNewest();
-  return { events: mergeWitnesses(events), unanswered: sortNames(unanswered), more };
-}
-
-/** Asks members, `PARALLEL_CALLS` at once. */
-export async function askEach<T>(all: readonly T[], ask: (one: T) => Promise<void>): Promise<void> {
-  const queue = all.values();
-  await Promise.all(Array.from({ length: PARALLEL_CALLS }, async () => {
-    for (const one of queue) await ask(one);
-  }));
+  return { events, unanswered: sortNames(unanswered), more };
 }
 
 /** Makes one event of a member's change that several collectors have recorded. */

@@ -51,6 +51,8 @@ export class KnownMembers {
   readonly #options: KnownMembersOptions;
   readonly #timers: TimerSet;
   readonly #known = new Map<string, Known>();
+  /** The names of the removed members, which are evicted for new ones. */
+  readonly #removed = new Set<string>();
   readonly #changed = new Set<string>();
   #waiting = false;
 
@@ -71,6 +73,7 @@ export class KnownMembers {
         left,
         removedMs: wasMember ? nowMs : numberOf(row.removed_ms),
       });
+      this.#removed.add(name);
       if (wasMember) this.#changed.add(name);
     }
     this.#deleteOld();
@@ -170,12 +173,9 @@ export class KnownMembers {
   /** Evicts a removed member if the maximum is reached. Returns false if all are members. */
   #makeRoom(): boolean {
     if (this.#known.size < KNOWN_MEMBERS_MAX) return true;
-    for (const [name, { removedMs }] of this.#known) {
-      if (removedMs === undefined) continue;
-      this.#delete(name);
-      return true;
-    }
-    return false;
+    const [name] = this.#removed;
+    if (name !== undefined) this.#delete(name);
+    return name !== undefined;
   }
 
   #deleteOld(): void {
@@ -190,11 +190,14 @@ export class KnownMembers {
 
   #delete(name: string): void {
     this.#known.delete(name);
+    this.#removed.delete(name);
     this.#changed.add(name);
   }
 
   #change(name: string, known: Known): void {
     this.#known.set(name, known);
+    if (known.removedMs === undefined) this.#removed.delete(name);
+    else this.#removed.add(name);
     this.#changed.add(name);
     if (this.#waiting) return;
     this.#waiting = true;

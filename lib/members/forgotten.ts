@@ -6,6 +6,7 @@
  * @module
  */
 import { BoundedMap } from "../base/bounded_map.ts";
+import { MEMBER_RECORDS_MAX } from "../base/cluster_size.ts";
 import { NAME_MAX_BYTES } from "../base/limits.ts";
 import {
   boolean,
@@ -18,7 +19,7 @@ import {
   tryDecode,
 } from "../base/msgpack_codec.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
-import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
+import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
 import { isActive } from "../cluster/swim/members.ts";
 import type { Membership } from "../cluster/swim/membership.ts";
@@ -29,7 +30,7 @@ import { TimerSet } from "../runtime/timer_set.ts";
 /** The collection that operators write. */
 export const FORGOTTEN = "forgotten";
 /** The newest entries that are kept, for nodes that are down: by age, a wrong clock could end them all. */
-const FORGOTTEN_KEPT = KEYS_MAX - 500;
+const FORGOTTEN_KEPT = MEMBER_RECORDS_MAX - 500;
 /** A member that asks to be forgotten has this long to stop: until then its acks are no return. */
 const LEAVING_MS = 60_000;
 const SWEEP_MS = 1_000;
@@ -82,7 +83,9 @@ export class ForgottenMembers {
   /** The forgotten members that are listed as alive or suspect, and since when this node knows both. */
   readonly #upSinceMs = new Map<string, number>();
   /** Removed members that this node knew only as failed: it may have missed their return. */
-  readonly #neverSeenAlive = new BoundedMap<string, Member>({ max: KEYS_MAX });
+  readonly #neverSeenAlive = new BoundedMap<string, Member>({ max: MEMBER_RECORDS_MAX });
+  /** The last result of `names`, and the digests of the maps that it was made of. */
+  #names: { readonly digests?: string; readonly names: readonly string[] } = { names: [] };
   #sweepsLeft = 0;
   /** Whether this node has asked to be forgotten since its start. */
   #isLeaving = false;
@@ -96,7 +99,7 @@ export class ForgottenMembers {
     this.#timers = new TimerSet(options.timers);
     const rules = <T extends { readonly atMs: number }>(name: string, codec: Codec<T>) => ({
       name,
-      maxKeys: KEYS_MAX,
+      maxKeys: MEMBER_RECORDS_MAX,
       refusal: (entry: Entry) => decodeValue(entry, codec) ? undefined : "its value is malformed",
       isObsolete: (entry: Entry) =>
         (decodeValue(entry, codec)?.atMs ?? Infinity) < this.#oldestKeptMs(),
@@ -133,8 +136,13 @@ export class ForgottenMembers {
   }
 
   /** The members that operators have forgotten, and that have not returned. */
-  get names(): string[] {
-    return this.#forgotten.entries().map(({ key }) => key).filter((key) => this.#isForgotten(key));
+  get names(): readonly string[] {
+    const digests = `${this.#forgotten.digest} ${this.#returned.digest}`;
+    if (digests !== this.#names.digests) {
+      const keys = this.#forgotten.entries().map(({ key }) => key);
+      this.#names = { digests, names: keys.filter((key) => this.#isForgotten(key)) };
+    }
+    return this.#names.names;
   }
 
   /** To be called when a member has changed in any way. */
@@ -156,9 +164,8 @@ export class ForgottenMembers {
   }
 
   #oldestKeptMs(): number {
-    const entries = this.#forgotten.entries();
-    if (entries.length < FORGOTTEN_KEPT) return 0;
-    return this.#oldestKeptCacheMs ??= entries
+    if (this.#forgotten.size < FORGOTTEN_KEPT) return 0;
+    return this.#oldestKeptCacheMs ??= this.#forgotten.entries()
       .map((entry) => decodeValue(entry, FORGET_RECORD)?.atMs ?? 0)
       .sort((a, b) => b - a)[FORGOTTEN_KEPT - 1]!;
   }
@@ -204,7 +211,7 @@ export class ForgottenMembers {
   }
 
   #keepSweeping(): void {
-    if (this.#forgotten.digest === "") return;
+    if (this.#forgotten.size === 0) return;
     if (this.#sweepsLeft === 0) this.#timers.after(SWEEP_MS, () => this.#sweep());
     this.#sweepsLeft = SWEEPS_AFTER_CHANGE;
   }

@@ -75,8 +75,21 @@ export class MissedForgetting {
   async start(): Promise<void> {
     const { membership, keptMs } = this.#options;
     const names = membership.members().filter(({ incarnation }) => incarnation === 0)
-      .map(({ name }) => name).slice(0, NAMES_MAX);
-    if (names.length === 0 || keptMs === Infinity || this.#timers.closed) return;
+      .map(({ name }) => name);
+    if (names.length === 0 || keptMs === Infinity) return;
+    for (let start = 0; start < names.length && !this.#timers.closed; start += NAMES_MAX) {
+      await this.#forgetUnlisted(names.slice(start, start + NAMES_MAX));
+    }
+    this.#timers.after(INTERVAL_MS, () => void this.start());
+  }
+
+  /** Asks no more. */
+  close(): void {
+    this.#timers.close();
+  }
+
+  async #forgetUnlisted(names: readonly string[]): Promise<void> {
+    const { membership } = this.#options;
     const answers = await Promise.all(this.#choosePeers().map((peer) => this.#ask(peer, names)));
     if (this.#timers.closed) return;
     const seenAlive = new Set(answers.flatMap((answer) => answer?.seenAlive ?? []));
@@ -85,12 +98,6 @@ export class MissedForgetting {
         membership.forget(name);
       }
     }
-    this.#timers.after(INTERVAL_MS, () => void this.start());
-  }
-
-  /** Asks no more. */
-  close(): void {
-    this.#timers.close();
   }
 
   #choosePeers(): string[] {

@@ -6,6 +6,7 @@
  * counts that time itself, so a member that hangs or dies in its change cannot mute itself.
  * @module
  */
+import { MEMBER_RECORDS_MAX } from "../base/cluster_size.ts";
 import { formatDuration } from "../base/duration.ts";
 import { REASON_MAX_BYTES } from "../base/limits.ts";
 import {
@@ -67,7 +68,10 @@ export class Drains {
 
   /** Opens the map. Raises `StoreError` and `WireError`. */
   constructor({ replication, records, clock, isMember }: DrainsOptions) {
-    this.#map = openMap(replication, "drains", decodeDrain, { needs: isMember });
+    this.#map = openMap(replication, "drains", decodeDrain, {
+      needs: isMember,
+      maxKeys: MEMBER_RECORDS_MAX,
+    });
     this.#records = records("drains.received");
     this.#clock = clock;
     // A restart of this node does not start the time anew.

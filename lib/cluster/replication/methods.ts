@@ -5,8 +5,14 @@
 import { REASON_MAX_BYTES } from "../../base/limits.ts";
 import type { Method } from "../transport/peer_calls.ts";
 import { boolean, count, list, oneOf, optional, row, text } from "../../base/msgpack_codec.ts";
+import {
+  BUCKETS_MAX,
+  type DifferencesPage,
+  type DifferencesRequest,
+  LISTED_VERSIONS_MAX,
+} from "./differences.ts";
 import { ENTRY, type Entry, ENTRY_NAME, HASH_BYTES, type Version } from "./entry.ts";
-import { KEYS_MAX, type Receipt } from "./replicated_map.ts";
+import type { Receipt } from "./replicated_map.ts";
 
 const MAPS_MAX = 64;
 
@@ -30,6 +36,10 @@ export interface KeyOfMap {
 }
 
 const HASH = text({ max: 2 * HASH_BYTES });
+const VERSION_LIST = list(
+  row<Version>({ key: ENTRY_NAME, removals: count(), counter: count(), hash: HASH }),
+  LISTED_VERSIONS_MAX,
+);
 
 /**
  * `current`: the node has caught up since its start. `ready`: it has not, but all members that were up
@@ -51,14 +61,26 @@ export const COMPARE: Method<readonly MapDigest[], readonly string[]> = {
   response: list(ENTRY_NAME, MAPS_MAX),
 };
 
-/** Lists the versions that the receiver holds of a map. */
+/** Lists the versions that the receiver holds of a map, as many as fit in one response. */
 export const VERSIONS: Method<string, readonly Version[]> = {
   name: "replica.versions",
   request: ENTRY_NAME,
-  response: list(
-    row<Version>({ key: ENTRY_NAME, removals: count(), counter: count(), hash: HASH }),
-    KEYS_MAX,
-  ),
+  response: VERSION_LIST,
+};
+
+/** Lists the versions of a large map that may differ from those of the caller. Since 0.4.0. */
+export const DIFFERENCES: Method<DifferencesRequest, DifferencesPage> = {
+  name: "replica.differences",
+  request: row<DifferencesRequest>({
+    name: ENTRY_NAME,
+    sums: list(count(), BUCKETS_MAX),
+    after: optional(ENTRY_NAME),
+  }),
+  response: row<DifferencesPage>({
+    buckets: list(count(BUCKETS_MAX), BUCKETS_MAX),
+    versions: VERSION_LIST,
+    more: boolean,
+  }),
 };
 
 /** Fetches the newest version of a key. */

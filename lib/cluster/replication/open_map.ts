@@ -11,12 +11,12 @@ export function openMap(
   replication: Pick<Replication, "map">,
   name: string,
   decode: (value: Uint8Array) => unknown,
-  rules?: Pick<MapRules, "needs">,
+  rules?: Partial<Pick<MapRules, "needs" | "maxKeys">>,
 ): ReplicatedMap {
   return replication.map({
+    maxKeys: KEYS_MAX,
     ...rules,
     name,
-    maxKeys: KEYS_MAX,
     refusal: ({ value }) => {
       try {
         if (value !== undefined) decode(value);

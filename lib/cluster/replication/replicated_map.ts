@@ -23,7 +23,7 @@ import {
   type Version,
 } from "./entry.ts";
 
-/** Maximum keys of a map: the versions of all fit in one response. */
+/** Maximum keys of a map, unless it has one for each member. */
 export const KEYS_MAX = 3_000;
 /** Maximum size of all entries of a map. */
 const MAP_MAX_BYTES = 32 * 1024 * 1024;
@@ -32,7 +32,7 @@ const MAP_MAX_BYTES = 32 * 1024 * 1024;
 export interface MapRules {
   /** The name of the collection; part of the protocol between nodes, and of the state. */
   readonly name: string;
-  /** Maximum keys, removed ones included; at most `KEYS_MAX`. */
+  /** Maximum keys, removed ones included: `KEYS_MAX` at most, or `MEMBER_RECORDS_MAX` for names of members. */
   readonly maxKeys: number;
   /**
    * Whether operators write the entries: clients may read and write them, and a node with trusted
@@ -86,7 +86,7 @@ export class ReplicatedMap {
   readonly #host: MapHost;
   readonly #entries = new Map<string, Entry>();
   /** Why entries were refused, by hash, so that they are not fetched in every round. */
-  #refused = new BoundedMap<string, string>({ max: KEYS_MAX });
+  readonly #refused: BoundedMap<string, string>;
   /** The keys whose present versions the disk has refused. */
   readonly #unstored = new Set<string>();
   #trusted = new WeakMap<Entry, boolean>();
@@ -94,14 +94,22 @@ export class ReplicatedMap {
   /** Changes wait for each other, so that the disk gets the versions of a key in their order. */
   #lastChange: Promise<unknown> = Promise.resolve();
   #digest: string | undefined;
+  /** The size of the contents of all entries. */
+  #bytes = 0;
 
   /** Reads the stored entries. Raises `StoreError` and `WireError`. */
   constructor(rules: MapRules, host: MapHost) {
     this.#rules = rules;
     this.#host = host;
+    this.#refused = new BoundedMap({ max: Math.max(KEYS_MAX, rules.maxKeys) });
     for (const [key, bytes] of host.records.list()) {
-      this.#entries.set(key, decodeMessage(bytes, { codec: ENTRY, what: "a stored entry" }));
+      this.#set(key, decodeMessage(bytes, { codec: ENTRY, what: "a stored entry" }));
     }
+  }
+
+  /** The number of keys, removed ones included. */
+  get size(): number {
+    return this.#entries.size;
   }
 
   /** The newest version of a key, which may be a removal. */
@@ -216,7 +224,7 @@ export class ReplicatedMap {
   /** Judges refused entries again when peers offer them: call it after the rules have changed. */
   reconsider(): void {
     this.#trusted = new WeakMap();
-    this.#refused = new BoundedMap({ max: KEYS_MAX });
+    this.#refused.clear();
   }
 
   /** Equal on two nodes if they hold the same versions; empty if there are no entries. */
@@ -232,8 +240,7 @@ export class ReplicatedMap {
     this.#storeAgain();
     for (const entry of this.#entries.values()) {
       if (!this.#rules.isObsolete?.(entry) && this.#rules.needs?.(entry.key) !== false) continue;
-      this.#entries.delete(entry.key);
-      this.#digest = undefined;
+      this.#set(entry.key, undefined);
       void this.#host.records.put(entry.key, undefined, { lazy: true });
     }
   }
@@ -288,8 +295,7 @@ export class ReplicatedMap {
     if (!this.#entries.has(entry.key) && this.#entries.size >= maxKeys) {
       return `there are ${maxKeys} ${name} already, removed ones included; reuse a name`;
     }
-    const bytes = this.entries().filter(({ key }) => key !== entry.key)
-      .reduce((sum, { content }) => sum + content.length, entry.content.length);
+    const bytes = this.#bytesWith(entry.key, entry);
     if (entry.value !== undefined && bytes > MAP_MAX_BYTES) {
       return `all ${name} would be ${bytes} bytes long; maximum ${MAP_MAX_BYTES}`;
     }
@@ -320,9 +326,19 @@ export class ReplicatedMap {
     return this.#host.records.put(entry.key, encodeMessage(ENTRY, entry));
   }
 
-  #apply(entry: Entry, isLocal: boolean, lost?: Entry): void {
-    this.#entries.set(entry.key, entry);
+  #bytesWith(key: string, entry: Entry | undefined): number {
+    return this.#bytes - (this.get(key)?.content.length ?? 0) + (entry?.content.length ?? 0);
+  }
+
+  #set(key: string, entry: Entry | undefined): void {
+    this.#bytes = this.#bytesWith(key, entry);
+    if (entry === undefined) this.#entries.delete(key);
+    else this.#entries.set(key, entry);
     this.#digest = undefined;
+  }
+
+  #apply(entry: Entry, isLocal: boolean, lost?: Entry): void {
+    this.#set(entry.key, entry);
     // An entry that was refused for a limit may fit after a removal.
     if (entry.value === undefined) this.reconsider();
     for (const listener of this.#listeners) listener(entry, isLocal, lost);

@@ -6,15 +6,17 @@
  * each round if it holds any entry. A cluster without entries sends nothing after its start.
  * @module
  */
+import { MEMBER_RECORDS_MAX } from "../../base/cluster_size.ts";
 import { withJitter } from "../../runtime/backoff.ts";
 import type { PeerCalls } from "../transport/peer_calls.ts";
 import type { OpenRecords } from "../../runtime/records.ts";
 import type { Log, Random, Timers } from "../../runtime/runtime.ts";
 import { TimerSet } from "../../runtime/timer_set.ts";
 import { type Absence, CatchUp } from "./catch_up.ts";
-import { type Entry, isNewer } from "./entry.ts";
-import { COMPARE, FETCH, PUSH, PUSH_RECEIPT, VERSIONS } from "./methods.ts";
-import { type MapRules, type Receipt, ReplicatedMap } from "./replicated_map.ts";
+import { findBucket, listDifferences, LISTED_VERSIONS_MAX, sumBuckets } from "./differences.ts";
+import { type Entry, isNewer, type Version } from "./entry.ts";
+import { COMPARE, DIFFERENCES, FETCH, PUSH, PUSH_RECEIPT, VERSIONS } from "./methods.ts";
+import { KEYS_MAX, type MapRules, type Receipt, ReplicatedMap } from "./replicated_map.ts";
 
 /** Time between two rounds of anti-entropy. Lower repairs sooner, and costs two packets a round. */
 export const SYNC_ROUND_MS = 10_000;
@@ -26,6 +28,18 @@ const CATCH_UP_ROUND_MS = 2_000;
 const FAN_OUT = 4;
 /** Members of one subtree that are tried as its root, and peers that `sync` tries. */
 const ATTEMPTS = 3;
+/** From this many keys on, two nodes compare sums and do not list all versions. */
+const LARGE_MAP_KEYS = 256;
+
+/** How the copy of a peer compares with that of this node. */
+interface Comparison {
+  /** The peer's versions that may differ. */
+  readonly theirs: readonly Version[];
+  /** Whether `theirs` has the peer's version of a key, if the peer holds one. */
+  readonly covers: (key: string) => boolean;
+  /** The number of further keys that the peer accepts. */
+  readonly room: number;
+}
 
 /** Options of `Replication`. */
 export interface ReplicationOptions {
@@ -72,11 +86,13 @@ export class Replication {
         digests.filter(({ name, digest }) => (this.#maps.get(name)?.digest ?? digest) !== digest)
           .map(({ name }) => name),
     );
-    calls.serve(VERSIONS, (name) => this.#maps.get(name)?.entries() ?? []);
+    const entries = (name: string) => this.#maps.get(name)?.entries() ?? [];
+    calls.serve(VERSIONS, (name) => firstListed(entries(name)));
+    calls.serve(DIFFERENCES, (request) => listDifferences(entries(request.name), request));
     calls.serve(FETCH, ({ name, key }) => this.#maps.get(name)?.get(key));
     calls.serve(PUSH, async ({ entry, last }) => {
       const holds = await this.#maps.get(entry.collection)?.merge(entry) ?? false;
-      if (holds && last !== undefined) {
+      if (holds && last !== undefined && last > self) {
         this.#push(entry, this.#peers().filter((name) => name > self && name <= last));
       }
       return holds;
@@ -94,7 +110,7 @@ export class Replication {
 
   /** Whether this node holds any entry of an operator, which may be a removal. */
   get hasOperatorEntries(): boolean {
-    return this.#maps.values().some((map) => map.byOperators && map.digest !== "");
+    return this.#maps.values().some((map) => map.byOperators && map.size > 0);
   }
 
   /** Opens a map with its stored entries. Raises `StoreError` and `WireError`. */
@@ -156,7 +172,7 @@ export class Replication {
       const maps = [...this.#maps.values()];
       for (const map of maps) map.prune();
       const wanted = this.synced && this.#hasFetched
-        ? maps.some(({ digest }) => digest !== "")
+        ? maps.some(({ size }) => size > 0)
         : maps.length > 0;
       if (wanted) await this.sync(1);
       this.#scheduleRound(this.synced ? SYNC_ROUND_MS : Math.min(2 * delayMs, CATCH_UP_ROUND_MS));
@@ -178,21 +194,54 @@ export class Replication {
   /** Fetches the newer entries of a peer, then sends it those that it lacks. */
   async #syncMap(peer: string, name: string, map: ReplicatedMap): Promise<boolean> {
     const { calls } = this.#options;
-    const listed = await calls.call(peer, VERSIONS, name);
-    if (!listed.ok) return false;
-    for (const version of listed.response) {
+    const comparison = await this.#compare(peer, name, map);
+    if (comparison === undefined) return false;
+    for (const version of comparison.theirs) {
       if (!map.lacks(version)) continue;
       const fetched = await calls.call(peer, FETCH, { name, key: version.key });
       if (!fetched.ok) return false;
       if (fetched.response !== undefined) await map.merge(fetched.response);
     }
-    const theirs = new Map(listed.response.map((version) => [version.key, version]));
+    const theirs = new Map(comparison.theirs.map((version) => [version.key, version]));
+    let { room } = comparison;
     for (const entry of map.entries()) {
-      if (!isNewer(entry, theirs.get(entry.key))) continue;
+      if (!comparison.covers(entry.key) || !isNewer(entry, theirs.get(entry.key))) continue;
+      if (!theirs.has(entry.key) && room-- <= 0) continue;
       const pushed = await calls.call(peer, PUSH, { entry });
       if (!pushed.ok) break;
     }
     return true;
+  }
+
+  /** Resolves with `undefined` if the peer does not answer. */
+  async #compare(peer: string, name: string, map: ReplicatedMap): Promise<Comparison | undefined> {
+    const isLarge = map.size >= LARGE_MAP_KEYS;
+    const listed = isLarge ? undefined : await this.#listAll(peer, name);
+    if (!isLarge && listed?.theirs.length !== LISTED_VERSIONS_MAX) return listed;
+    const sums = sumBuckets(map.entries());
+    const theirs: Version[] = [];
+    const differing = new Set<number>();
+    while (theirs.length <= MEMBER_RECORDS_MAX) {
+      const request = { name, sums, after: theirs.at(-1)?.key };
+      const page = await this.#options.calls.call(peer, DIFFERENCES, request);
+      if (!page.ok && page.failure === "unanswered") break;
+      if (!page.ok) return listed ?? await this.#listAll(peer, name);
+      const { versions, buckets, more } = page.response;
+      theirs.push(...versions);
+      for (const bucket of buckets) differing.add(bucket);
+      if (more && versions.length > 0) continue;
+      const covers = (key: string) => differing.has(findBucket(key, sums.length));
+      return { theirs, covers, room: Infinity };
+    }
+    return undefined;
+  }
+
+  /** For small maps, and for a peer without `replica.differences`, whose maps end at `KEYS_MAX`. */
+  async #listAll(peer: string, name: string): Promise<Comparison | undefined> {
+    const listed = await this.#options.calls.call(peer, VERSIONS, name);
+    if (!listed.ok) return undefined;
+    const theirs = listed.response;
+    return { theirs, covers: () => true, room: KEYS_MAX - theirs.length };
   }
 
   /** Divides members into subtrees, and sends an entry to the first member of each. */
@@ -212,4 +261,10 @@ export class Replication {
       if (pushed.ok && pushed.response) return;
     }
   }
+}
+
+/** The versions that fit in one response; values matter more than removals. */
+function firstListed(entries: Entry[]): Entry[] {
+  if (entries.length <= LISTED_VERSIONS_MAX) return entries;
+  return entries.sort((a, b) => Number(!a.value) - Number(!b.value)).slice(0, LISTED_VERSIONS_MAX);
 }

@@ -4,6 +4,7 @@
  * unless a comment says otherwise.
  * @module
  */
+import { MEMBER_RECORDS_MAX } from "../../base/cluster_size.ts";
 import { UsageError } from "../../base/errors.ts";
 
 /** Settings of one membership machine. All times are in milliseconds. */
@@ -81,7 +82,7 @@ export const LAN_SETTINGS: SwimSettings = {
   reconnectIntervalMs: 15_000,
   failedKeptMs: 24 * 3_600_000,
   leftKeptMs: 24 * 3_600_000,
-  deadOrLeftMax: 4_096,
+  deadOrLeftMax: MEMBER_RECORDS_MAX,
   membersMax: 100_000,
   joinRetryMaxMs: 30_000,
   applicationShare: 0.25,

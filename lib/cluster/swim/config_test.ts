@@ -81,7 +81,7 @@ const OWN_SETTINGS = {
   reconnectIntervalMs: "15s",
   failedKeptMs: "24h",
   leftKeptMs: "24h",
-  deadOrLeftMax: 4_096,
+  deadOrLeftMax: 20_000,
   membersMax: 100_000,
   joinRetryMaxMs: "30s",
   applicationShare: 0.25,

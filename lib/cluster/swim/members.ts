@@ -237,9 +237,9 @@ export class MembershipTable {
     return undefined;
   }
 
-  /** The last members that failed and the last that left, at most `count` of each. */
-  lastInactive(count: number): readonly TrackedMember[] {
-    return [this.#failed, this.#left].flatMap((records) => [...records.values()].slice(-count));
+  /** The failed members and then those that left; of each kind the last ones first. */
+  inactive(): readonly TrackedMember[] {
+    return [this.#failed, this.#left].flatMap((records) => [...records.values()].reverse());
   }
 
   /** The failed members that this node has never known alive. */

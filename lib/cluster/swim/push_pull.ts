@@ -3,6 +3,7 @@
  * `sendLocalState`, `mergeRemoteState`, `mergeState`).
  * @module
  */
+import { PUSH_PULL_MAX_BYTES } from "../../base/limits.ts";
 import type { PushPull, PushPullNode } from "../wire/messages.ts";
 import { addFormerMembers } from "./failed_members.ts";
 import type { LocalNode } from "./local_node.ts";
@@ -27,8 +28,8 @@ export type StateSource = Pick<MessageSource, "from" | "answerTo">;
 /** Maximum number of suspect and dead messages that one merge rebroadcasts. */
 const REBROADCASTS_MAX = 32;
 
-/** Maximum number of failed members in the reply to a join, and of those that left. */
-const JOIN_INACTIVE_MAX = 256;
+/** Upper bound on the bytes of a member in a push/pull, beside its name and its metadata. */
+const NODE_OVERHEAD_BYTES = 100;
 /** A node is new for this many probe intervals after it has joined. */
 const NEW_NODE_INTERVALS = 5;
 /** Growth of the cluster by broadcasts that requires another push/pull. */
@@ -74,9 +75,7 @@ export class StateExchange {
     }
     for (const record of table.unheard()) inactive.add(record);
     const isReplyToJoin = join && received.length > 0;
-    if (isReplyToJoin) {
-      for (const record of table.lastInactive(JOIN_INACTIVE_MAX)) inactive.add(record);
-    }
+    if (isReplyToJoin) { for (const record of table.inactive()) inactive.add(record); }
     // Only a reply teaches them. The other node knows those that it has listed itself.
     if (withheld === "inactive" && received.length > 0) {
       const listed = new Set(received.map(({ name }) => name));
@@ -84,11 +83,14 @@ export class StateExchange {
     }
     const nodes = [stateOf(self)];
     for (const record of table.active()) nodes.push(this.#presented(record));
+    // Only with the longest names and tags do 20,000 members exceed what the other node reads.
+    let roomBytes = nodes.reduce((left, each) => left - estimateBytes(each), PUSH_PULL_MAX_BYTES);
     for (const record of inactive) {
       const { name, state, incarnation } = record.member;
       // A member that left before this node's restart may have returned and failed since.
       if (state === "left" && incarnation === 0 && !isReplyToJoin) continue;
       if (!isActive(state) && table.get(name) === record && record !== self) {
+        if ((roomBytes -= estimateBytes(record.member)) < 0) break;
         nodes.push(this.#presented(record));
       }
     }
@@ -214,6 +216,11 @@ export class StateExchange {
     const member = { name, address, meta: meta.slice(), goneMs: 0 };
     addFormerMembers(this.#node, [{ ...member, ...(state === "left" && { left: true }) }]);
   }
+}
+
+function estimateBytes({ name, meta }: Pick<PushPullNode, "name" | "meta">): number {
+  // A UTF-16 unit takes up to three bytes in UTF-8.
+  return 3 * name.length + meta.length + NODE_OVERHEAD_BYTES;
 }
 
 function stateOf({ member }: TrackedMember): PushPullNode {

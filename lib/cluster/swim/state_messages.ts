@@ -7,6 +7,7 @@
 import type { Address } from "../../runtime/runtime.ts";
 import { sameAddress } from "../../base/address.ts";
 import { BoundedMap } from "../../base/bounded_map.ts";
+import { MEMBER_RECORDS_MAX } from "../../base/cluster_size.ts";
 import { encodeMessage } from "../wire/codec.ts";
 import type { Alive, Dead, NodeState, PacketMessage, Suspect } from "../wire/messages.ts";
 import type { Answers } from "./gossip_rounds.ts";
@@ -34,7 +35,6 @@ export interface StateMessagesOptions {
 const CONFLICT_INTERVAL_MS = 60_000;
 /** How long old alive messages about a forgotten member are expected: several push/pull intervals. */
 const FORGOTTEN_MS = 120_000;
-const FORGOTTEN_MAX = 4_096;
 /** The highest incarnation that can still be refuted. */
 const INCARNATION_MAX = 0xffff_fffe;
 
@@ -46,7 +46,7 @@ export class StateMessages {
   readonly #failedOrLeft: (record: TrackedMember) => void;
   readonly #answers: Answers;
   readonly #forgotten = new BoundedMap<string, { record: TrackedMember; untilMs: number }>({
-    max: FORGOTTEN_MAX,
+    max: MEMBER_RECORDS_MAX,
   });
 
   constructor(options: StateMessagesOptions) {

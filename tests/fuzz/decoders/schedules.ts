@@ -3,6 +3,7 @@ import { encodeContent, entryOf } from "../../../lib/cluster/replication/entry.t
 import {
   COMPARE,
   CURRENCY,
+  DIFFERENCES,
   FETCH,
   PUSH,
   PUSH_RECEIPT,
@@ -112,6 +113,11 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
   call(VERSIONS, key.name, [entry]),
   call(FETCH, key, entry),
   call(PUSH, { entry: { ...entry, ancestors: [entry.hash] }, last: "z" }, true),
+  call(DIFFERENCES, { name: "drains", sums: [0, 7], after: "a" }, {
+    buckets: [1],
+    versions: [entry],
+    more: true,
+  }),
   call(PUSH_RECEIPT, { ...entry, ...key }, { state: "refused", reason: "it is not signed" }),
   call(LEASE, { ...lease, version: entry.hash, slot: 1, durationMs: 9 }, {
     granted: true,
