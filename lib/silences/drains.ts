@@ -44,6 +44,12 @@ const DRAIN = row<StoredDrain>({
 /** When this node got the version of a drain that has this hash, by its own wall clock. */
 const RECEIVED = row({ hash: text({ max: 64 }), atMs: count() });
 
+/** Encodes the value of an entry. */
+export function encodeDrain(drain: StoredDrain): Uint8Array {
+  const failure = drain.failure && truncateUtf8(drain.failure, REASON_MAX_BYTES).text;
+  return encodeMessage(DRAIN, { ...drain, ...(failure && { failure }) });
+}
+
 /** Decodes the value of an entry. Raises `WireError`. */
 export function decodeDrain(value: Uint8Array): StoredDrain {
   return decodeMessage(value, { codec: DRAIN, what: "a drain" });
@@ -115,8 +121,7 @@ export class Drains {
    * change takes effect on all nodes even if it then rejects with `StoreError`.
    */
   async set(name: string, drain: StoredDrain | undefined): Promise<void> {
-    const failure = drain?.failure && truncateUtf8(drain.failure, REASON_MAX_BYTES).text;
-    const value = drain && encodeMessage(DRAIN, { ...drain, ...(failure && { failure }) });
+    const value = drain && encodeDrain(drain);
     await (drain?.isChanging ? this.#map.write(name, value) : this.#map.announce(name, value));
   }
 

@@ -12,6 +12,8 @@ export interface Figure {
   readonly unit: "%" | "B" | "MB" | "ms" | "/s" | "×";
   /** What the same takes without gossipcheck, in the same unit: the value is a multiple of it. */
   readonly floor?: { readonly what: string; readonly value: number };
+  /** Stands in place of a floor. */
+  readonly note?: string;
 }
 
 /** A part of the table. */
@@ -25,10 +27,10 @@ export interface Section {
 }
 
 /** The line of a figure in the table. */
-export function lineOf({ what, value, unit, floor }: Figure): string {
+export function lineOf({ what, value, unit, floor, note = "" }: Figure): string {
   const amount = `${rounded(value)} ${unit}`.padStart(10);
   const over = floor === undefined
-    ? ""
+    ? note
     : `${rounded(value / floor.value)} × ${rounded(floor.value)} ${unit} (${floor.what})`;
   return `  ${what.padEnd(78)}${amount}   ${over}`.trimEnd();
 }

@@ -2,13 +2,13 @@
  * `deno task bench`: what gossipcheck takes on this machine, beside the least that it can be there.
  * Nothing else should run meanwhile.
  *
- *     deno task bench [--release=FOLDER] [--nodes=N] [--hosts=N] [SECTION…]
+ *     deno task bench [--release=FOLDER] [--nodes=N] [--hosts=N] [--members=N] [SECTION…]
  *
  * With executables in `GOSSIPCHECKD` and `GCHECK` it measures those, otherwise the bundles.
  * `DENO_COMPILE` names the Deno that made the executables, if it is not the one that runs this.
  * With `--release`, the sections `release` and `bursts` compare the executables with those in that
  * folder. `--nodes` limits `bursts` to the clusters of that size. `--hosts` is the size of the section
- * `peers`; default 20.
+ * `peers`; default 20. `--members` is the size of the section `scale`; default 10,000.
  * @module
  */
 import { parseArgs } from "@std/cli/parse-args";
@@ -26,14 +26,19 @@ import { peers } from "./peers.ts";
 import { PROGRAMS } from "./programs.ts";
 import { burstsBeside, programsBeside } from "./release.ts";
 import { REPAIR } from "./repair.ts";
+import { scale } from "./scale.ts";
 import { SCHEDULES } from "./schedules.ts";
 import { STATUS } from "./status.ts";
 
-const { release, nodes, hosts = "20", _: names } = parseArgs(Deno.args, {
-  string: ["release", "nodes", "hosts"],
+const { release, nodes, hosts = "20", members = "10000", _: names } = parseArgs(Deno.args, {
+  string: ["release", "nodes", "hosts", "members"],
 });
 if (!(Number.isInteger(Number(hosts)) && Number(hosts) >= 1 && Number(hosts) <= 250)) {
   printError(`bench: --hosts is ${hosts}; expected a number from 1 to 250`);
+  Deno.exit(2);
+}
+if (!(Number(members) % 2 === 0 && Number(members) >= 10 && Number(members) <= 20_000)) {
+  printError(`bench: --members is ${members}; expected an even number from 10 to 20000`);
   Deno.exit(2);
 }
 const clusters = CLUSTERS.filter(({ size }) => nodes === undefined || `${size}` === nodes);
@@ -56,6 +61,7 @@ const SECTIONS = [
   SCHEDULES,
   STATUS,
   LARGE_FAILURE,
+  scale(Number(members)),
   HTTP,
   PAGE,
 ];

@@ -8,6 +8,8 @@ import { encodeBody } from "../../../lib/model/body.ts";
 import type { Check } from "../../../lib/model/check.ts";
 import type { Target } from "../../../lib/model/target.ts";
 import { tokenNamedByDaemon } from "../../../lib/cli/find_token.ts";
+import { ApiClient } from "../../../lib/api/api_client.ts";
+import type { ScheduleInfo } from "../../../lib/status/schedule_model.ts";
 import { Client } from "../../../lib/api/client.ts";
 import type { Reply, ReplyErrorCode } from "../../../lib/api/protocol.ts";
 import type { MemberInfo, NodeProgress } from "../../../lib/status/read_model.ts";
@@ -95,5 +97,10 @@ export class FaultClient {
       if (reply.type === "members") members.push(...reply.members);
     }
     return members;
+  }
+
+  /** The daemon's schedules. */
+  schedules(): Promise<ScheduleInfo[]> {
+    return new ApiClient((request) => Array.fromAsync(this.#client.request(request))).schedules();
   }
 }
