@@ -6,6 +6,7 @@
 import { CHECK_NAME_MAX_BYTES } from "../base/limits.ts";
 import { count, list, row, text } from "../base/msgpack_codec.ts";
 import { askEach } from "../cluster/transport/ask_each.ts";
+import { askThroughDelegates } from "../cluster/transport/delegated_calls.ts";
 import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { Timers } from "../runtime/runtime.ts";
 import {
@@ -128,15 +129,25 @@ export async function gatherAvailability(
   ].map((names) => ({ ...names, bar: computeBar([], request, nowMs) as number[][] }));
   const unanswered: string[] = [];
   const members = status.members.filter(({ state }) => state !== "left" && schedules.length > 0);
-  await askEach(members, async ({ name, state, schedules: applied }) => {
-    const result = state === "failed" ? undefined : await calls.call(name, BARS, request);
-    if (!result?.ok && applied.some((each) => schedules.includes(each))) unanswered.push(name);
-    const down = computeBar(result ? [] : [[nowMs - downForMs(name), UNKNOWN]], request, nowMs);
-    rows.forEach(({ schedule, bar }, index) => {
-      if (!result?.ok && !applied.includes(schedule)) return;
-      const its = result?.ok ? result.response.bars[result.response.rows[index] ?? -1] : down;
-      bar.forEach((sums, step) => sums.forEach((_, at) => sums[at]! += its?.[step]?.[at] ?? 0));
-    });
+  const add = (bar: number[][], its: Bar | undefined) =>
+    bar.forEach((sums, step) => sums.forEach((_, at) => sums[at]! += its?.[step]?.[at] ?? 0));
+  const answered = new Set<string>();
+  const onResponse = (name: string, { bars, rows: numbers }: Bars) => {
+    answered.add(name);
+    rows.forEach(({ bar }, index) => add(bar, bars[numbers[index] ?? -1]));
+  };
+  const up = members.filter(({ state }) => state !== "failed").map(({ name }) => name);
+  const delegation = { calls, method: BARS, request: () => request, onResponse };
+  await askEach(await askThroughDelegates(up, delegation), async (name) => {
+    const result = await calls.call(name, BARS, request);
+    if (result.ok) onResponse(name, result.response);
   });
+  for (const { name, state, schedules: applied } of members) {
+    if (answered.has(name) || !applied.some((each) => schedules.includes(each))) continue;
+    unanswered.push(name);
+    if (state !== "failed") continue;
+    const down = computeBar([[nowMs - downForMs(name), UNKNOWN]], request, nowMs);
+    for (const { schedule, bar } of rows) if (applied.includes(schedule)) add(bar, down);
+  }
   return { fromMs, rows, unanswered: sortNames(unanswered) };
 }

@@ -5,6 +5,7 @@
  */
 import type { Target, TargetedMember } from "../model/target.ts";
 import { StoreError } from "../base/errors.ts";
+import { serveAsDelegate } from "../cluster/transport/delegated_calls.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { encodeMessage } from "../base/msgpack_codec.ts";
 import type { OpenRecords } from "../runtime/records.ts";
@@ -39,7 +40,7 @@ import { CrashLoops } from "./crash_loops.ts";
 import { checksPage, Details, fetchChecks } from "./details.ts";
 import { Detour } from "./detour.ts";
 import { EventLog } from "./event_log.ts";
-import { gatherHistory } from "./history.ts";
+import { gatherHistory, serveHistoryAsDelegate } from "./history.ts";
 import { MemberTable } from "./member_table.ts";
 import { COLLECTORS, type FleetPeers, rankCollectors, readsOnlyDetails } from "./members.ts";
 import { CHECKS, EVENTS, PUBLISH, READ } from "./methods.ts";
@@ -155,6 +156,8 @@ export class Fleet implements FleetView {
       (request) =>
         ownBars(request, { log: this.#log, own: this.#own, timers, nowMs: clock.wallMs() }),
     );
+    serveAsDelegate(calls, BARS);
+    serveHistoryAsDelegate(calls);
     this.notice({ type: "schedules_changed" });
     if (this.#isActive) this.#log.append(this.#memberEvent(name, "started"));
     this.#pruneLater();

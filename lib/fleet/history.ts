@@ -4,12 +4,13 @@
  */
 import { matchesNames } from "../model/node_patterns.ts";
 import { askEach } from "../cluster/transport/ask_each.ts";
+import { askThroughDelegates, serveAsDelegate } from "../cluster/transport/delegated_calls.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { History, HistoryEvent, HistoryQuery } from "../status/fleet_model.ts";
 import { sortNames } from "../status/name_list.ts";
 import { HISTORY_MAX_EVENTS } from "./event_log.ts";
 import { fleetMembers, type FleetPeers, rankCollectors } from "./members.ts";
-import { EVENTS, type EventsRequest } from "./methods.ts";
+import { EVENTS, type EventsPage, type EventsRequest } from "./methods.ts";
 import { isUp } from "../status/read_model.ts";
 
 /** The members that may have been collectors, and so know when others failed. */
@@ -18,6 +19,8 @@ const WITNESSES = 16;
 const SAME_EVENT_MS = 120_000;
 /** A member that has still more pages counts as not answering. */
 const PAGES_MAX = 1_000;
+/** A delegate leaves a member with more events to the caller. */
+const DELEGATED_EVENTS_MAX = 500;
 
 /** The newest `HISTORY_MAX_EVENTS` events that a query selects. */
 export async function gatherHistory(
@@ -46,10 +49,16 @@ export async function gatherHistory(
     sinceMs = events[0]!.atMs;
     more = true;
   };
+  const take = (name: string, page: EventsPage) => {
+    for (const event of page.events) if (isNew(event)) events.push(event);
+    if (events.length > 2 * HISTORY_MAX_EVENTS) keepNewest();
+    if (page.next === undefined) unanswered.delete(name);
+  };
+  const listsAll = (name: string) => name === peers.self.name || witnesses.includes(name);
   const ask = async (name: string) => {
     // A member may fail while others are asked, and would then hold up the rest.
     if (!isUp(peers.peer(name))) return;
-    const all = name === peers.self.name || witnesses.includes(name);
+    const all = listsAll(name);
     let position: Pick<EventsRequest, "before"> = {};
     for (let page = 0; page < PAGES_MAX && !signal?.aborted; page++) {
       const result = await calls.call(name, EVENTS, {
@@ -58,17 +67,39 @@ export async function gatherHistory(
         ...position,
       });
       if (!result.ok) return;
-      for (const event of result.response.events) if (isNew(event)) events.push(event);
-      if (events.length > 2 * HISTORY_MAX_EVENTS) keepNewest();
-      if (result.response.next === undefined) return void unanswered.delete(name);
+      take(name, result.response);
+      if (result.response.next === undefined) return;
       position = { before: result.response.next };
     }
   };
-  await askEach([...asked], ask);
+  const left = await askThroughDelegates([...asked].filter((name) => !listsAll(name)), {
+    calls,
+    method: EVENTS,
+    request: () => ({ query: { ...query, sinceMs } }),
+    onResponse: take,
+    signal,
+  });
+  const direct = new Set(left);
+  await askEach([...asked].filter((name) => direct.has(name) || listsAll(name)), ask);
   // Pages come newest first, and the sort keeps the order of events with the same time.
   events.reverse();
   keepNewest();
   return { events, unanswered: sortNames(unanswered), more };
+}
+
+/** Makes this node a delegate that reads all pages of a member: a long log has many without an event. */
+export function serveHistoryAsDelegate(calls: PeerCalls): void {
+  serveAsDelegate(calls, EVENTS, async (member, request) => {
+    const events: HistoryEvent[] = [];
+    for (let page = 0; page < PAGES_MAX && events.length <= DELEGATED_EVENTS_MAX; page++) {
+      const result = await calls.call(member, EVENTS, request);
+      if (!result.ok) break;
+      events.push(...result.response.events);
+      if (result.response.next === undefined) return { events };
+      request = { ...request, before: result.response.next };
+    }
+    return undefined;
+  });
 }
 
 /** Makes one event of a member's change that several collectors have recorded. */

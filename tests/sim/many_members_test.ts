@@ -6,6 +6,7 @@ import { Replication } from "../../lib/cluster/replication/replication.ts";
 import type { PeerCalls } from "../../lib/cluster/transport/peer_calls.ts";
 import { Envelope } from "../../lib/cluster/wire/envelope.ts";
 import { gatherHistory } from "../../lib/fleet/history.ts";
+import { EVENTS } from "../../lib/fleet/methods.ts";
 import { memoryRecords } from "../../lib/journal/records.ts";
 import { FORGET_RECORD, FORGOTTEN, ForgottenMembers } from "../../lib/members/forgotten.ts";
 import { MissedForgetting } from "../../lib/members/missed_forgetting.ts";
@@ -208,7 +209,7 @@ Deno.test("a node that was down asks about all members that it has not seen sinc
   assertEquals(members.size, SIZE / 2);
 });
 
-Deno.test("the history of 10,000 members takes few round trips, and has each failure", async () => {
+Deno.test("the history of 10,000 members takes few calls, and has each failure", async () => {
   const all = numbered(SIZE, (index) => ({
     ...member(index, index < 6_000 ? "alive" : "dead"),
     runsGossipcheck: true,
@@ -218,8 +219,12 @@ Deno.test("the history of 10,000 members takes few round trips, and has each fai
   const failed = all.filter(({ state }) => state === "dead");
   const waiting: (() => void)[] = [];
   let collectors = 0;
-  const call = async (to: string, _: unknown, { all: isWitness }: { all: boolean }) => {
+  let calls = 0;
+  const call = async (to: string, _: unknown, { all: isWitness, members }) => {
+    calls++;
     await new Promise<void>((resolve) => waiting.push(resolve));
+    const responses = [encodeMessage(EVENTS.response, { events: [] })];
+    if (members) return { ok: true, response: { responses, numbers: members.map(() => 1) } };
     const events = (isWitness && collectors++ < 3 ? failed : []).map(({ name: node }) => (
       { type: "member", atMs: 1_000 + collectors, node, change: "failed", seenBy: [to] }
     ));
@@ -233,5 +238,6 @@ Deno.test("the history of 10,000 members takes few round trips, and has each fai
   }
   const { events, more, unanswered } = await history;
   assertEquals([events.length, more, unanswered.length], [4_000, false, 4_000]);
-  assertLess(roundTrips, 25);
+  assertLess(roundTrips, 6);
+  assertLess(calls, 120);
 });

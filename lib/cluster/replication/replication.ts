@@ -8,6 +8,7 @@
  */
 import { MEMBER_RECORDS_MAX } from "../../base/cluster_size.ts";
 import { withJitter } from "../../runtime/backoff.ts";
+import { askThroughDelegates, serveAsDelegate } from "../transport/delegated_calls.ts";
 import type { PeerCalls } from "../transport/peer_calls.ts";
 import type { OpenRecords } from "../../runtime/records.ts";
 import type { Log, Random, Timers } from "../../runtime/runtime.ts";
@@ -28,6 +29,8 @@ const CATCH_UP_ROUND_MS = 2_000;
 const FAN_OUT = 4;
 /** Members of one subtree that are tried as its root, and peers that `sync` tries. */
 const ATTEMPTS = 3;
+/** A delegate asks a member that lacks an entry again after this: the push may be under way. */
+const PUSH_MS = 500;
 /** From this many keys on, two nodes compare sums and do not list all versions. */
 const LARGE_MAP_KEYS = 256;
 
@@ -100,6 +103,14 @@ export class Replication {
     calls.serve(PUSH_RECEIPT, (version) =>
       this.#maps.get(version.name)?.receipt(version) ??
         { state: "refused", reason: `its version has no ${version.name}` } as const);
+    serveAsDelegate(calls, PUSH_RECEIPT, async (member, version) => {
+      let asked = await calls.call(member, PUSH_RECEIPT, version);
+      if (asked.ok && asked.response.state === "missing") {
+        await new Promise<void>((resolve) => this.#timers.after(PUSH_MS, resolve));
+        asked = await calls.call(member, PUSH_RECEIPT, version);
+      }
+      return asked.ok && asked.response.state !== "missing" ? asked.response : undefined;
+    });
     this.#scheduleRound(FIRST_ROUND_MS);
   }
 
@@ -145,6 +156,23 @@ export class Replication {
     if (receipt?.state !== "missing") return receipt;
     await calls.call(member, PUSH, { entry });
     return await ask();
+  }
+
+  /** The receipts that delegates get of many members. Call `confirm` for the others. */
+  async receipts(
+    members: readonly string[],
+    entry: Entry,
+    signal: AbortSignal,
+  ): Promise<Map<string, Receipt>> {
+    const receipts = new Map<string, Receipt>();
+    await askThroughDelegates(members, {
+      calls: this.#options.calls,
+      method: PUSH_RECEIPT,
+      request: () => ({ ...entry, name: entry.collection }),
+      onResponse: (member, receipt) => receipts.set(member, receipt),
+      signal,
+    });
+    return receipts;
   }
 
   /** Exchanges entries with a random peer now. Resolves with false if there is none that answers. */

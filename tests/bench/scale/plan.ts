@@ -4,6 +4,7 @@
  * @module
  */
 import { NODE_PROTOCOL, VERSION } from "../../../lib/base/version.ts";
+import type { Peer } from "../../../lib/batches/types.ts";
 import { encodeMeta } from "../../../lib/cluster/swim/meta.ts";
 import type { PushPullNode } from "../../../lib/cluster/wire/messages.ts";
 import { fixedClaim, formatClaim } from "../../../lib/members/cluster_claim.ts";
@@ -56,9 +57,21 @@ export function standInAddress(index: number, port: number): Address {
   return { host: `127.77.${Math.floor(index / 250)}.${index % 250 + 1}`, port };
 }
 
-/** The session of a stand-in. */
-export function standInSession(index: number): string {
+function standInSession(index: number): string {
   return (index + 1).toString(16).padStart(16, "0");
+}
+
+/** A stand-in as the link sees it. */
+export function standInPeer(index: number, port: number): Peer {
+  return {
+    name: standInName(index),
+    address: standInAddress(index, port),
+    session: standInSession(index),
+    protocol: NODE_PROTOCOL.max,
+    state: "alive",
+    runsGossipcheck: true,
+    tags: new Map(),
+  };
 }
 
 /** A stand-in as a push/pull lists it, with two tags and the facts of a usual host. */

@@ -1,15 +1,15 @@
 /**
  * One stand-in member. It has its own UDP and TCP sockets, and runs the shipped encryption, link, calls,
- * dissemination and publisher. It knows only the daemon, probes nobody, runs no check and stores nothing.
+ * dissemination and publisher. It probes nobody, forwards no batch, runs no check and stores nothing.
  * @module
  */
 import { encodeMessage as encodeValue } from "../../../lib/base/msgpack_codec.ts";
-import { NODE_PROTOCOL } from "../../../lib/base/version.ts";
 import { decodeGossip } from "../../../lib/batches/codec.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "../../../lib/batches/settings.ts";
 import type { GossipEvent, Peer } from "../../../lib/batches/types.ts";
 import { encodeContent, entryOf } from "../../../lib/cluster/replication/entry.ts";
 import { COMPARE, CURRENCY, PUSH, PUSH_RECEIPT } from "../../../lib/cluster/replication/methods.ts";
+import { serveAsDelegate } from "../../../lib/cluster/transport/delegated_calls.ts";
 import { encodeMessage } from "../../../lib/cluster/wire/codec.ts";
 import type { Envelope } from "../../../lib/cluster/wire/envelope.ts";
 import type { PacketMessage, PushPull, StreamMessage } from "../../../lib/cluster/wire/messages.ts";
@@ -18,6 +18,7 @@ import { DenoClock, DenoRandom, DenoTimers } from "../../../lib/deno/runtime.ts"
 import { BARS } from "../../../lib/fleet/availability.ts";
 import { SUMMARY } from "../../../lib/fleet/codec.ts";
 import { checksPage } from "../../../lib/fleet/details.ts";
+import { serveHistoryAsDelegate } from "../../../lib/fleet/history.ts";
 import { CHECKS, EVENTS, PUBLISH, READ } from "../../../lib/fleet/methods.ts";
 import { Publisher } from "../../../lib/fleet/publisher.ts";
 import { NO_SUMMARY } from "../../../lib/fleet/standing.ts";
@@ -29,7 +30,7 @@ import type { Address, DatagramSocket } from "../../../lib/runtime/runtime.ts";
 import { encodeDrain } from "../../../lib/silences/drains.ts";
 import type { HistoryEvent, RunState } from "../../../lib/status/fleet_model.ts";
 import type { ScheduleInfo } from "../../../lib/status/schedule_model.ts";
-import { standInAddress, standInName, type StandInPlan, standInSession } from "./plan.ts";
+import { standInName, type StandInPlan } from "./plan.ts";
 
 const RUNTIME = {
   network: new DenoNetwork(),
@@ -45,6 +46,8 @@ export interface StandInHost {
   readonly envelope: Envelope;
   /** Absent until the daemon has joined. */
   daemon?: Peer;
+  /** A stand-in of any process, or the daemon. */
+  peer(name: string): Peer | undefined;
   /** The sealed reply to a push/pull. */
   exchange(request: PushPull): Uint8Array;
   /** Called with a batch that the daemon has pushed. */
@@ -63,26 +66,18 @@ export class StandIn {
   #summary: Uint8Array = new Uint8Array();
   #onPublished = () => {};
 
-  /** Handles a batch as if the push had brought it. */
-  readonly receiveBatch: (message: Uint8Array) => void;
+  /** Handles a batch as if the push had brought it. Resolves once its report is confirmed. */
+  readonly receiveBatch: (message: Uint8Array) => Promise<void>;
 
   constructor(index: number, host: StandInHost) {
     const { envelope, plan } = host;
-    const [address, session] = [standInAddress(index, plan.port), standInSession(index)];
     this.#host = host;
-    const self = this.#self = {
-      name: standInName(index),
-      address,
-      session,
-      state: "alive",
-      runsGossipcheck: true,
-      protocol: NODE_PROTOCOL.max,
-      tags: new Map(),
-    };
+    const self = this.#self = host.peer(standInName(index))!;
+    const { address, session = "" } = self;
     const peers = {
       self,
       peers: () => host.daemon ? [host.daemon] : [],
-      peer: (name: string) => [self, host.daemon].find((peer) => peer?.name === name),
+      peer: host.peer,
     };
     this.#socket = RUNTIME.network.listenDatagrams(address);
     const { calls, dissemination } = this.#gossip = new DisseminationHost({
@@ -92,7 +87,7 @@ export class StandIn {
       peers,
       store: { keep: (_, done) => void (done && queueMicrotask(() => done(undefined))) },
       members: {
-        sendUserPacket: (_, payload) => this.send([{ type: "user", payload }]),
+        sendUserPacket: (name, payload) => this.send([{ type: "user", payload }], host.peer(name)),
         verify() {},
         streamWorked() {},
         streamFailed() {},
@@ -103,11 +98,17 @@ export class StandIn {
       onSession() {},
     });
     const receive = dissemination.receive.bind(dissemination);
-    this.receiveBatch = (message) => receive(message, host.daemon!.name);
+    const confirmed = Promise.withResolvers<void>();
+    this.receiveBatch = (message) => {
+      receive(message, host.daemon!.name);
+      return confirmed.promise;
+    };
     dissemination.receive = (message, from) => {
-      const decoded = decodeGossip(message);
-      if (decoded.type === "batch" && !decoded.asked) host.pushed(message);
+      const { type } = decodeGossip(message);
+      if (type === "batch") host.pushed(message);
+      if (type !== "confirm") return;
       receive(message, from);
+      confirmed.resolve();
     };
     this.#publisher = new Publisher({
       ...RUNTIME,
@@ -132,11 +133,11 @@ export class StandIn {
     void this.#receivePackets();
   }
 
-  /** Sends a packet to the daemon. */
-  send(messages: readonly PacketMessage[]): void {
-    const { daemon, envelope } = this.#host;
+  /** Sends a packet; by default, to the daemon. */
+  send(messages: readonly PacketMessage[], to: Peer | undefined = this.#host.daemon): void {
+    const { envelope } = this.#host;
     const packet = envelope.sealPacket(messages.map((each) => encodeMessage(each)), { crc: true });
-    if (daemon !== undefined) this.#socket.send(daemon.address, packet);
+    if (to !== undefined) this.#socket.send(to.address, packet);
   }
 
   /** Publishes a run of a schedule, in which its first check may fail. Resolves once that has arrived. */
@@ -160,15 +161,14 @@ export class StandIn {
       error: 0,
       skipped: 0,
     };
-    const isFirst = this.#runs.length === 0;
+    this.#publisher.setCollectors([daemon!]);
     this.#runs = [{ schedule: name, version, atMs, durationMs: 20, counts, checks }];
     const event = { atMs, node: this.#self.name, schedule: name, result: checks[0]!.result };
     if (fails) this.#events.push({ type: "change", ...event });
     const state = { ...NO_SUMMARY, runs: this.#runs };
     const summary = summaryOf(state, new Map([[name, schedule]]), detailsBytes(plan.size));
     this.#summary = encodeValue(SUMMARY, summary);
-    if (isFirst) this.#publisher.setCollectors([daemon!]);
-    else this.#publisher.changed();
+    this.#publisher.changed();
     return new Promise((resolve) => this.#onPublished = resolve);
   }
 
@@ -191,6 +191,9 @@ export class StandIn {
     // As a collector it holds nothing, so the status proves what the daemon has collected.
     calls.serve(PUBLISH, () => true);
     calls.serve(READ, (cursor) => ({ collected: [], cursor, more: false }));
+    serveAsDelegate(calls, PUSH_RECEIPT);
+    serveAsDelegate(calls, BARS);
+    serveHistoryAsDelegate(calls);
     calls.serve(CHECKS, (request) => checksPage(this.#runs, request));
     calls.serve(EVENTS, ({ query: { sinceMs } }) => ({
       events: this.#events.filter(({ atMs }) => atMs >= sinceMs),

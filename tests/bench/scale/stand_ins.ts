@@ -3,6 +3,7 @@
  * of its input, prints `done` and the type when it has carried that out, and ends with its input.
  * @module
  */
+import { assert } from "@std/assert";
 import { TextLineStream } from "@std/streams/text-line-stream";
 import { decodeMeta } from "../../../lib/cluster/swim/meta.ts";
 import { Envelope } from "../../../lib/cluster/wire/envelope.ts";
@@ -12,29 +13,43 @@ import { DenoRandom } from "../../../lib/deno/runtime.ts";
 import { parseKey } from "../../../lib/model/encryption_key.ts";
 import { print } from "../../../scripts/print.ts";
 import { pause } from "../../support/faults/soak_batches.ts";
-import { standInName, standInNode, type StandInOrder, type StandInPlan } from "./plan.ts";
+import {
+  standInName,
+  standInNode,
+  type StandInOrder,
+  standInPeer,
+  type StandInPlan,
+} from "./plan.ts";
 import { StandIn, type StandInHost } from "./stand_in.ts";
 
-/** Members spread their reports over this time for each of them, as `report_spread.ts` does. */
-const SPREAD_MS = 0.25;
+/**
+ * Stand-ins of a process that act at once. They share a processor, so with more of them they would
+ * answer late, and the daemon's work would be mostly retransmissions.
+ */
+const AT_ONCE = 16;
 /** Dead messages in one packet, and the pause between two packets of a process. */
 const GOSSIP = { messages: 25, pauseMs: 100 };
-/** Stand-ins of a process that drain themselves at once. */
-const DRAINS_AT_ONCE = 25;
 
 const plan: StandInPlan = JSON.parse(Deno.args[0]!);
 const keyring = new Keyring({ keys: [parseKey(plan.key)] });
 const envelope = new Envelope({ label: "", keyring, random: new DenoRandom(), compress: false });
-let failedFrom = plan.size;
-let state: Uint8Array | undefined;
+const peers = new Map(
+  Array.from(
+    { length: plan.size },
+    (_, index) => [standInName(index), standInPeer(index, plan.port)],
+  ),
+);
+/** The first of the failed stand-ins, and the reply to a push/pull once it was needed. */
+const known: { failedFrom: number; reply?: Uint8Array | undefined } = { failedFrom: plan.size };
 
 const host: StandInHost = {
   plan,
   envelope,
+  peer: (name) => name === host.daemon?.name ? host.daemon : peers.get(name),
   exchange({ nodes: [sender] }: PushPull) {
     const { name, address, meta } = sender!;
     if (host.daemon === undefined) tell({ type: "daemon", name, address, meta: meta.toHex() });
-    return state ??= sealState();
+    return known.reply ??= sealState();
   },
   pushed: (message) => tell({ type: "batch", message: message.toHex() }),
 };
@@ -50,22 +65,22 @@ function tell(order: StandInOrder): void {
 function sealState(): Uint8Array {
   const nodes = Array.from({ length: plan.size }, (_, index) => ({
     ...standInNode(index, plan.port),
-    ...(index >= failedFrom && { state: "dead" as const }),
+    ...(index >= known.failedFrom && { state: "dead" as const }),
   }));
   const message = { type: "pushPull", join: false, nodes, userState: new Uint8Array() } as const;
   return envelope.sealStream(message, { reply: true });
 }
 
-async function spread(some: readonly StandIn[], act: (member: StandIn) => unknown): Promise<void> {
-  await Promise.all(some.map(async (member) => {
-    await pause(Math.random() * plan.size * SPREAD_MS);
-    await act(member);
+async function inTurn(some: readonly StandIn[], act: (member: StandIn) => unknown): Promise<void> {
+  const queue = some.values();
+  await Promise.all(Array.from({ length: AT_ONCE }, async () => {
+    for (const member of queue) await act(member);
   }));
 }
 
 /** Each process spreads all failures, so the daemon hears each more than once, as in a real cluster. */
 async function gossipFailures(): Promise<void> {
-  for (let first = failedFrom; first < plan.size; first += GOSSIP.messages) {
+  for (let first = known.failedFrom; first < plan.size; first += GOSSIP.messages) {
     const offset = first % members.length;
     const from = standInName(plan.from + offset);
     const length = Math.min(GOSSIP.messages, plan.size - first);
@@ -95,25 +110,18 @@ async function carryOut(order: StandInOrder): Promise<void> {
     }
     case "batch": {
       const message = Uint8Array.fromHex(order.message);
-      return await spread(members, (member) => member.receiveBatch(message));
+      return await inTurn(members, (member) => member.receiveBatch(message));
     }
     case "run": {
       const fails = order.failing > 0;
       const some = fails ? members.slice(0, Math.max(0, order.failing - plan.from)) : members;
-      return await spread(some, (member) => member.run(order.schedule, { fails }));
+      return await inTurn(some, (member) => member.run(order.schedule, { fails }));
     }
-    case "drain": {
-      const queue = members.values();
-      await Promise.all(Array.from({ length: DRAINS_AT_ONCE }, async () => {
-        for (const member of queue) {
-          if (!await member.drain()) throw new Error("a drain is refused");
-        }
-      }));
-      return;
-    }
+    case "drain":
+      return await inTurn(members, async (member) => assert(await member.drain(), "refused"));
     case "failed":
-      failedFrom = order.from;
-      state = undefined;
+      known.failedFrom = order.from;
+      known.reply = undefined;
       return await gossipFailures();
   }
 }

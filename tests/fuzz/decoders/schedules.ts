@@ -10,6 +10,7 @@ import {
   VERSIONS,
 } from "../../../lib/cluster/replication/methods.ts";
 import { CONNECT_BACK } from "../../../lib/members/connect_back.ts";
+import { groupMethod } from "../../../lib/cluster/transport/delegated_calls.ts";
 import { LOOK_UP_MEMBERS } from "../../../lib/members/missed_forgetting.ts";
 import { UsageError, WireError } from "../../../lib/base/errors.ts";
 import { BARS } from "../../../lib/fleet/availability.ts";
@@ -117,6 +118,10 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     buckets: [1],
     versions: [entry],
     more: true,
+  }),
+  call(groupMethod(PUSH_RECEIPT), { members: ["a", "b"], request: { ...entry, ...key } }, {
+    responses: [Uint8Array.of(1)],
+    numbers: [1, 0],
   }),
   call(PUSH_RECEIPT, { ...entry, ...key }, { state: "refused", reason: "it is not signed" }),
   call(LEASE, { ...lease, version: entry.hash, slot: 1, durationMs: 9 }, {
