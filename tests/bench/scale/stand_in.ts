@@ -1,6 +1,6 @@
 /**
  * One stand-in member. It has its own UDP and TCP sockets, and runs the shipped encryption, link, calls,
- * dissemination and publisher. It probes nobody, forwards no batch, runs no check and stores nothing.
+ * dissemination and publisher. It talks only to the daemon, probes nobody, runs no check and stores nothing.
  * @module
  */
 import { encodeMessage as encodeValue } from "../../../lib/base/msgpack_codec.ts";
@@ -10,6 +10,7 @@ import type { GossipEvent, Peer } from "../../../lib/batches/types.ts";
 import { encodeContent, entryOf } from "../../../lib/cluster/replication/entry.ts";
 import { COMPARE, CURRENCY, PUSH, PUSH_RECEIPT } from "../../../lib/cluster/replication/methods.ts";
 import { serveAsDelegate } from "../../../lib/cluster/transport/delegated_calls.ts";
+import type { Method } from "../../../lib/cluster/transport/peer_calls.ts";
 import { encodeMessage } from "../../../lib/cluster/wire/codec.ts";
 import type { Envelope } from "../../../lib/cluster/wire/envelope.ts";
 import type { PacketMessage, PushPull, StreamMessage } from "../../../lib/cluster/wire/messages.ts";
@@ -18,7 +19,6 @@ import { DenoClock, DenoRandom, DenoTimers } from "../../../lib/deno/runtime.ts"
 import { BARS } from "../../../lib/fleet/availability.ts";
 import { SUMMARY } from "../../../lib/fleet/codec.ts";
 import { checksPage } from "../../../lib/fleet/details.ts";
-import { serveHistoryAsDelegate } from "../../../lib/fleet/history.ts";
 import { CHECKS, EVENTS, PUBLISH, READ } from "../../../lib/fleet/methods.ts";
 import { Publisher } from "../../../lib/fleet/publisher.ts";
 import { NO_SUMMARY } from "../../../lib/fleet/standing.ts";
@@ -30,7 +30,7 @@ import type { Address, DatagramSocket } from "../../../lib/runtime/runtime.ts";
 import { encodeDrain } from "../../../lib/silences/drains.ts";
 import type { HistoryEvent, RunState } from "../../../lib/status/fleet_model.ts";
 import type { ScheduleInfo } from "../../../lib/status/schedule_model.ts";
-import { standInName, type StandInPlan } from "./plan.ts";
+import { standInPeer, type StandInPlan } from "./plan.ts";
 
 const RUNTIME = {
   network: new DenoNetwork(),
@@ -46,8 +46,8 @@ export interface StandInHost {
   readonly envelope: Envelope;
   /** Absent until the daemon has joined. */
   daemon?: Peer;
-  /** A stand-in of any process, or the daemon. */
-  peer(name: string): Peer | undefined;
+  /** The stand-ins of this process. */
+  readonly byName: Map<string, StandIn>;
   /** The sealed reply to a push/pull. */
   exchange(request: PushPull): Uint8Array;
   /** Called with a batch that the daemon has pushed. */
@@ -72,12 +72,13 @@ export class StandIn {
   constructor(index: number, host: StandInHost) {
     const { envelope, plan } = host;
     this.#host = host;
-    const self = this.#self = host.peer(standInName(index))!;
+    const self = this.#self = standInPeer(index, plan.port);
+    host.byName.set(self.name, this);
     const { address, session = "" } = self;
     const peers = {
       self,
       peers: () => host.daemon ? [host.daemon] : [],
-      peer: host.peer,
+      peer: (name: string) => [self, host.daemon].find((peer) => peer?.name === name),
     };
     this.#socket = RUNTIME.network.listenDatagrams(address);
     const { calls, dissemination } = this.#gossip = new DisseminationHost({
@@ -87,7 +88,7 @@ export class StandIn {
       peers,
       store: { keep: (_, done) => void (done && queueMicrotask(() => done(undefined))) },
       members: {
-        sendUserPacket: (name, payload) => this.send([{ type: "user", payload }], host.peer(name)),
+        sendUserPacket: (_, payload) => this.send([{ type: "user", payload }]),
         verify() {},
         streamWorked() {},
         streamFailed() {},
@@ -133,11 +134,11 @@ export class StandIn {
     void this.#receivePackets();
   }
 
-  /** Sends a packet; by default, to the daemon. */
-  send(messages: readonly PacketMessage[], to: Peer | undefined = this.#host.daemon): void {
-    const { envelope } = this.#host;
+  /** Sends a packet to the daemon. */
+  send(messages: readonly PacketMessage[]): void {
+    const { daemon, envelope } = this.#host;
     const packet = envelope.sealPacket(messages.map((each) => encodeMessage(each)), { crc: true });
-    if (to !== undefined) this.#socket.send(to.address, packet);
+    if (daemon !== undefined) this.#socket.send(daemon.address, packet);
   }
 
   /** Publishes a run of a schedule, in which its first check may fail. Resolves once that has arrived. */
@@ -187,21 +188,31 @@ export class StandIn {
     calls.serve(CURRENCY, () => "current" as const);
     calls.serve(COMPARE, () => []);
     calls.serve(PUSH, () => true);
-    calls.serve(PUSH_RECEIPT, () => ({ state: "held" as const }));
     // As a collector it holds nothing, so the status proves what the daemon has collected.
     calls.serve(PUBLISH, () => true);
     calls.serve(READ, (cursor) => ({ collected: [], cursor, more: false }));
-    serveAsDelegate(calls, PUSH_RECEIPT);
-    serveAsDelegate(calls, BARS);
-    serveHistoryAsDelegate(calls);
     calls.serve(CHECKS, (request) => checksPage(this.#runs, request));
-    calls.serve(EVENTS, ({ query: { sinceMs } }) => ({
-      events: this.#events.filter(({ atMs }) => atMs >= sinceMs),
+    this.#serveForAll(PUSH_RECEIPT, () => ({ state: "held" as const }));
+    this.#serveForAll(EVENTS, (member, { query: { sinceMs } }) => ({
+      events: member.#events.filter(({ atMs }) => atMs >= sinceMs),
     }));
-    calls.serve(BARS, ({ steps, stepMs, schedules, checks }) => ({
+    this.#serveForAll(BARS, (_, { steps, stepMs, schedules, checks }) => ({
       bars: [Array.from({ length: steps }, () => [stepMs / 1_000, 0, 0, 0])],
       rows: [...schedules, ...checks].map(() => 0),
     }));
+  }
+
+  /** Serves a method, also as a delegate: without packets, and only for the members of this process. */
+  #serveForAll<Request, Response>(
+    method: Method<Request, Response>,
+    answer: (member: StandIn, request: Request) => Response,
+  ): void {
+    const { calls } = this.#gossip;
+    calls.serve(method, (request) => answer(this, request));
+    serveAsDelegate(calls, method, (name, request) => {
+      const member = this.#host.byName.get(name);
+      return Promise.resolve(member && answer(member, request));
+    });
   }
 
   #onEvent(event: GossipEvent): void {

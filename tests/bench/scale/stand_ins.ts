@@ -17,7 +17,6 @@ import {
   standInName,
   standInNode,
   type StandInOrder,
-  standInPeer,
   type StandInPlan,
 } from "./plan.ts";
 import { StandIn, type StandInHost } from "./stand_in.ts";
@@ -33,19 +32,13 @@ const GOSSIP = { messages: 25, pauseMs: 100 };
 const plan: StandInPlan = JSON.parse(Deno.args[0]!);
 const keyring = new Keyring({ keys: [parseKey(plan.key)] });
 const envelope = new Envelope({ label: "", keyring, random: new DenoRandom(), compress: false });
-const peers = new Map(
-  Array.from(
-    { length: plan.size },
-    (_, index) => [standInName(index), standInPeer(index, plan.port)],
-  ),
-);
 /** The first of the failed stand-ins, and the reply to a push/pull once it was needed. */
 const known: { failedFrom: number; reply?: Uint8Array | undefined } = { failedFrom: plan.size };
 
 const host: StandInHost = {
   plan,
   envelope,
-  peer: (name) => name === host.daemon?.name ? host.daemon : peers.get(name),
+  byName: new Map(),
   exchange({ nodes: [sender] }: PushPull) {
     const { name, address, meta } = sender!;
     if (host.daemon === undefined) tell({ type: "daemon", name, address, meta: meta.toHex() });
