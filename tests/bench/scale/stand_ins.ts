@@ -13,12 +13,7 @@ import { DenoRandom } from "../../../lib/deno/runtime.ts";
 import { parseKey } from "../../../lib/model/encryption_key.ts";
 import { print } from "../../../scripts/print.ts";
 import { pause } from "../../support/faults/soak_batches.ts";
-import {
-  standInName,
-  standInNode,
-  type StandInOrder,
-  type StandInPlan,
-} from "./plan.ts";
+import { standInName, standInNode, type StandInOrder, type StandInPlan } from "./plan.ts";
 import { StandIn, type StandInHost } from "./stand_in.ts";
 
 /**
