@@ -6,7 +6,13 @@ import { UsageError } from "../base/errors.ts";
 import { firstReleaseWith, supports } from "../base/features.ts";
 import { ACCEPT_MAX_MS, SILENCE_MAX_MS } from "../base/limits.ts";
 import { isPattern } from "../model/node_patterns.ts";
-import { chooseCollection, newSilenceId, periodAt, SILENCES } from "../silences/entry.ts";
+import {
+  chooseCollection,
+  divideNames,
+  newSilenceId,
+  periodAt,
+  SILENCES,
+} from "../silences/entry.ts";
 import type { Clock, Random } from "../runtime/runtime.ts";
 import { isTargeted } from "../status/member_selection.ts";
 import type { MemberInfo } from "../status/read_model.ts";
@@ -126,7 +132,7 @@ export class SilenceChanges {
 
   /**
    * Ends the maintenance of some members; by default, of the daemon's. Other members of the same
-   * silence get a new one first.
+   * silence get a new one first, or several if they are many.
    */
   async endMaintenance(given: Pick<SilenceScope, "nodes" | "target">): Promise<SilenceChange[]> {
     const { api, clock, warn } = this.#options;
@@ -136,14 +142,12 @@ export class SilenceChanges {
     // A member ends the drain of a failed roll-out when a maintenance that names it is removed.
     const drained = (await api.status()).members
       .filter(({ name, drain }) => drain?.isChanging === false && coversMember(scope, name));
-    let ofDrain: SilenceInfo | undefined;
-    if (drained.length > 0) {
-      const nodes = drained.map(({ name }) => name);
+    const ofDrains: SilenceInfo[] = [];
+    for (const nodes of divideNames(drained.map(({ name }) => name))) {
       const order = { kind: "maintenance", nodes, for: 60_000, comment: "ends a drain" } as const;
-      ofDrain = (await this.add(order)).silence;
-      silences.push(ofDrain);
+      ofDrains.push((await this.add(order)).silence);
     }
-    const ending = silences.flatMap((silence) => {
+    const ending = [...silences, ...ofDrains].flatMap((silence) => {
       const exact = silence.target ? [] : silence.nodes?.filter((name) => !isPattern(name)) ?? [];
       const names = [...new Set([...exact, ...members.map(({ name }) => name)])]
         .filter((name) => coversMember(silence, name));
@@ -156,12 +160,13 @@ export class SilenceChanges {
     if (id) throw new UsageError(`this maintenance recurs: "gcheck silence remove ${id}" ends it`);
     if (ending.length === 0) warn(`there is no maintenance of ${describeSilencedMembers(scope)}`);
     const changes = [];
-    for (const { silence, staying: nodes } of ending) {
+    for (const { silence, staying } of ending) {
       const { kind, comment, endsAtMs } = silence;
       const times = { createdAtMs: Math.floor(clock.wallMs()), endsAtMs };
-      const rest = { kind, nodes, comment, ...times };
-      if (nodes.length > 0) changes.push(await this.#write(rest, members));
-      changes.push({ ...await this.remove(silence), endsDrain: silence === ofDrain });
+      for (const nodes of divideNames(staying)) {
+        changes.push(await this.#write({ kind, nodes, comment, ...times }, members));
+      }
+      changes.push({ ...await this.remove(silence), endsDrain: ofDrains.includes(silence) });
     }
     return changes;
   }

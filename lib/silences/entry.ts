@@ -7,6 +7,7 @@
 import { UsageError, WireError } from "../base/errors.ts";
 import { SILENCE_MAX_MS } from "../base/limits.ts";
 import { boolean, decodeMessage, encodeMessage, row } from "../base/msgpack_codec.ts";
+import { utf8Length } from "../base/utf8.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
 import { mustCompile } from "../model/target.ts";
 import type { Random } from "../runtime/runtime.ts";
@@ -20,6 +21,8 @@ export const SILENCES = "silences";
 export const SILENCE_COLLECTIONS = [SILENCES, "silences2"] as const;
 /** Maximum size of an encoded silence. */
 const SILENCE_MAX_BYTES = 16 * 1024;
+/** So many bytes of names fit in a silence beside its other fields. */
+const NAMES_MAX_BYTES = 14 * 1024;
 
 /** The value of an entry. */
 export interface StoredSilence extends Silence {
@@ -40,6 +43,23 @@ export function chooseCollection(silence: Silence): string {
     endsAtMs - createdAtMs <= SILENCE_MAX_MS &&
     HOLDS.every((hold) => effectsOf(silence).includes(hold));
   return SILENCE_COLLECTIONS[isPlain ? 0 : 1];
+}
+
+/** Divides names into lists of which each fits in a silence. */
+export function divideNames(names: readonly string[]): string[][] {
+  const lists: string[][] = [];
+  let roomBytes = 0;
+  for (const name of names) {
+    // The length of a name takes up to two bytes.
+    const bytes = utf8Length(name) + 2;
+    if (bytes > roomBytes) {
+      lists.push([]);
+      roomBytes = NAMES_MAX_BYTES;
+    }
+    lists.at(-1)!.push(name);
+    roomBytes -= bytes;
+  }
+  return lists;
 }
 
 /** Encodes a new silence. Raises `UsageError` if it is too large. */

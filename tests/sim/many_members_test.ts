@@ -1,5 +1,6 @@
 /** No bound refuses or undercounts 10,000 members, and the work grows with their number only. */
 import { assert, assertEquals, assertLess } from "@std/assert";
+import { SilenceChanges } from "../../lib/api/silence_changes.ts";
 import { encodeMessage } from "../../lib/base/msgpack_codec.ts";
 import { encodeContent, entryOf } from "../../lib/cluster/replication/entry.ts";
 import { Replication } from "../../lib/cluster/replication/replication.ts";
@@ -12,6 +13,8 @@ import { FORGET_RECORD, FORGOTTEN, ForgottenMembers } from "../../lib/members/fo
 import { MissedForgetting } from "../../lib/members/missed_forgetting.ts";
 import { StreamServer } from "../../lib/node/stream_server.ts";
 import { Drains } from "../../lib/silences/drains.ts";
+import { decodeSilence, encodeSilence } from "../../lib/silences/entry.ts";
+import type { SilenceInfo } from "../../lib/status/silence_model.ts";
 import { MemoryCalls } from "../support/fakes/memory_calls.ts";
 import { VirtualTime } from "../support/fakes/virtual_time.ts";
 import { DaemonWorld } from "./simulator/daemons.ts";
@@ -240,4 +243,24 @@ Deno.test("the history of 10,000 members takes few calls, and has each failure",
   assertEquals([events.length, more, unanswered.length], [4_000, false, 4_000]);
   assertLess(roundTrips, 6);
   assertLess(calls, 120);
+});
+
+Deno.test("the maintenance of one of 10,000 members ends, and that of all others stays", async () => {
+  const time = new VirtualTime();
+  const members = numbered(SIZE, (index) => ({ name: `web-${index}.example.org`, tags: {} }));
+  const times = { createdAtMs: 0, endsAtMs: time.wallMs() + 60_000 };
+  const all = { id: "00000000", kind: "maintenance", nodes: ["web-*"], comment: "", ...times };
+  const api = { members: () => members, silences: () => [all], status: () => ({ members: [] }) };
+  const staying: string[] = [];
+  const writer = {
+    addSilence(silence: SilenceInfo) {
+      staying.push(...decodeSilence(encodeSilence(silence)).nodes!);
+      return { receipts: [] };
+    },
+    removeSilence: () => ({ receipts: [] }),
+  };
+  const options = { author: "ann", clock: time, random: new SeededRandom(1), warn() {} };
+  const changes = new SilenceChanges({ ...options, api, writer });
+  await changes.endMaintenance({ nodes: [members[0]!.name] });
+  assertEquals(staying, members.slice(1).map(({ name }) => name));
 });
