@@ -56,6 +56,8 @@ import { dropWithdrawn } from "./withdrawn.ts";
 
 /** Changes of the membership are gathered for this long before the collectors are chosen again. */
 const REGROUP_MS = 100;
+/** That choice reads all members, so a large cluster waits this long for each of them. */
+const REGROUP_MS_PER_MEMBER = 0.1;
 /** How often a node tests whether it is overdue. */
 const TICK_MS = 15_000;
 /** How often old events and summaries are evicted. */
@@ -103,6 +105,7 @@ export class Fleet implements FleetView {
   #receivers: readonly ReceiverState[] = [];
   #schedules = new Map<string, ScheduleInfo>();
   #detailsBytes = DETAILS_MAX_BYTES;
+  #regroupMs = REGROUP_MS;
   #fingerprint = "";
   #isActive = false;
   #collectors: readonly string[] = [];
@@ -190,7 +193,7 @@ export class Fleet implements FleetView {
   /** To be called when a member has changed in any way. */
   memberChanged(name: string): void {
     if (this.#isActive && this.#unseen === undefined) {
-      this.#timers.after(REGROUP_MS, () => this.#regroup());
+      this.#timers.after(this.#regroupMs, () => this.#regroup());
       this.#unseen = [];
     }
     const peer = this.#options.peers.peer(name);
@@ -311,6 +314,7 @@ export class Fleet implements FleetView {
     const { peers, calls } = this.#options;
     const before = this.#collectors;
     const others = peers.peers();
+    this.#regroupMs = Math.max(REGROUP_MS, others.length * REGROUP_MS_PER_MEMBER);
     this.#detailsBytes = others.some(readsOnlyDetails)
       ? DETAILS_MAX_BYTES
       : detailsBytes(others.length + 1);
