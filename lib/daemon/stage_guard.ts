@@ -8,7 +8,7 @@ import { REASON_MAX_BYTES } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import type { Dissemination } from "../batches/dissemination.ts";
 import type { Peer, PeerView, StageDue, StageVerdict } from "../batches/types.ts";
-import { askEach } from "../cluster/transport/ask_each.ts";
+import { askEach } from "../cluster/transport/parallel_calls.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { guardOf, readBody } from "../model/body.ts";
 import { matchesTarget } from "../model/target.ts";

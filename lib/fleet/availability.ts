@@ -5,7 +5,7 @@
  */
 import { CHECK_NAME_MAX_BYTES } from "../base/limits.ts";
 import { count, list, row, text } from "../base/msgpack_codec.ts";
-import { askEach } from "../cluster/transport/ask_each.ts";
+import { askEach } from "../cluster/transport/parallel_calls.ts";
 import { askThroughDelegates } from "../cluster/transport/delegated_calls.ts";
 import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { Timers } from "../runtime/runtime.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import { matchesNames } from "../model/node_patterns.ts";
-import { askEach } from "../cluster/transport/ask_each.ts";
+import { askEach } from "../cluster/transport/parallel_calls.ts";
 import { askThroughDelegates, serveAsDelegate } from "../cluster/transport/delegated_calls.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { History, HistoryEvent, HistoryQuery } from "../status/fleet_model.ts";

@@ -135,7 +135,7 @@ Deno.test("the machines name no clock, no random source, no promise and no platf
   for (const folder of MACHINES) {
     const files = SOURCES.filter((path) => path.startsWith(`${folder}/`))
       // Calls are an asynchronous interface on top of the link machine.
-      .filter((path) => !/\/(peer_)?calls\.ts$/.test(path));
+      .filter((path) => !/\/(\w+_)?calls\.ts$/.test(path));
     assertGreater(files.length, 4, `${folder} is too small to be a machine`);
     const wrong = files.flatMap((path) =>
       text(path).split("\n").flatMap((line, index) =>

@@ -15,7 +15,7 @@ import {
   text,
   tryDecode,
 } from "../../base/msgpack_codec.ts";
-import { askEach } from "./ask_each.ts";
+import { askEach } from "./parallel_calls.ts";
 import type { Method, PeerCalls } from "./peer_calls.ts";
 
 /** Members that one delegate asks. */
