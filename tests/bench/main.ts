@@ -2,13 +2,14 @@
  * `deno task bench`: what gossipcheck takes on this machine, beside the least that it can be there.
  * Nothing else should run meanwhile.
  *
- *     deno task bench [--release=FOLDER] [--nodes=N] [--hosts=N] [--members=N] [SECTION…]
+ *     deno task bench [--release=FOLDER] [--nodes=N] [--hosts=N] [--tools=A,B] [--rounds=N] [--members=N] [SECTION…]
  *
  * With executables in `GOSSIPCHECKD` and `GCHECK` it measures those, otherwise the bundles.
  * `DENO_COMPILE` names the Deno that made the executables, if it is not the one that runs this.
  * With `--release`, the sections `release` and `bursts` compare the executables with those in that
  * folder. `--nodes` limits `bursts` to the clusters of that size. `--hosts` is the size of the section
- * `peers`; default 20. `--members` is the size of the section `scale`; default 10,000.
+ * `peers`, by default 20; `--tools` limits it to some of `pdsh`, `ansible` and `salt`, and `--rounds`
+ * replaces its 9 rounds. `--members` is the size of the section `scale`; default 10,000.
  * @module
  */
 import { parseArgs } from "@std/cli/parse-args";
@@ -22,7 +23,7 @@ import { HTTP } from "./http.ts";
 import { LARGE_FAILURE } from "./large_failure.ts";
 import { NETWORKS } from "./networks.ts";
 import { PAGE } from "./page.ts";
-import { peers } from "./peers.ts";
+import { PEER_TOOLS, peers } from "./peers.ts";
 import { PROGRAMS } from "./programs.ts";
 import { burstsBeside, programsBeside } from "./release.ts";
 import { REPAIR } from "./repair.ts";
@@ -30,8 +31,16 @@ import { scale } from "./scale.ts";
 import { SCHEDULES } from "./schedules.ts";
 import { STATUS } from "./status.ts";
 
-const { release, nodes, hosts = "20", members = "10000", _: names } = parseArgs(Deno.args, {
-  string: ["release", "nodes", "hosts", "members"],
+const {
+  release,
+  nodes,
+  hosts = "20",
+  tools = PEER_TOOLS.join(),
+  rounds = "9",
+  members = "10000",
+  _: names,
+} = parseArgs(Deno.args, {
+  string: ["release", "nodes", "hosts", "tools", "rounds", "members"],
 });
 if (!(Number.isInteger(Number(hosts)) && Number(hosts) >= 1 && Number(hosts) <= 250)) {
   printError(`bench: --hosts is ${hosts}; expected a number from 1 to 250`);
@@ -39,6 +48,14 @@ if (!(Number.isInteger(Number(hosts)) && Number(hosts) >= 1 && Number(hosts) <= 
 }
 if (!(Number(members) % 2 === 0 && Number(members) >= 10 && Number(members) <= 20_000)) {
   printError(`bench: --members is ${members}; expected an even number from 10 to 20000`);
+  Deno.exit(2);
+}
+if (!String(tools).split(",").every((tool) => PEER_TOOLS.includes(tool))) {
+  printError(`bench: --tools is ${tools}; expected some of ${PEER_TOOLS.join()}`);
+  Deno.exit(2);
+}
+if (!(Number.isInteger(Number(rounds)) && Number(rounds) >= 1)) {
+  printError(`bench: --rounds is ${rounds}; expected a number from 1`);
   Deno.exit(2);
 }
 const clusters = CLUSTERS.filter(({ size }) => nodes === undefined || `${size}` === nodes);
@@ -52,7 +69,7 @@ const SECTIONS = [
   PROGRAMS,
   programsBeside(release),
   BURSTS,
-  peers(Number(hosts)),
+  peers({ size: Number(hosts), tools: String(tools).split(","), rounds: Number(rounds) }),
   NETWORKS,
   REPAIR,
   FILES,

@@ -5,17 +5,22 @@
 import { join } from "@std/path";
 import { type CommandLine, mustRun, TestProcess } from "../support/process.ts";
 
-/** Hosts that are loopback addresses of one network namespace. */
+/** The issuing host, and the others, which share one network namespace. */
 export interface Site {
+  /** Their names, that of the issuing host first. */
   readonly hosts: readonly string[];
   /** For keys, settings and state; also the home of the clients and of SSH sessions. */
   readonly folder: string;
-  /** Returns the command line that runs `line` in the namespace. */
+  /** Returns the command line that runs `line` on the issuing host. */
   readonly inside: (line: CommandLine) => CommandLine;
+  /** The other hosts: their address, and how to run a command there. */
+  readonly far: Pick<Site, "inside"> & { readonly address: string };
 }
 
-/** Starts an sshd that serves all hosts. Its sessions end with the namespace. */
-export async function startSshd({ folder, inside }: Site): Promise<TestProcess> {
+/** Starts an sshd on the issuing host, and one for all others. They end with the namespaces. */
+export async function startSshd({ hosts, folder, inside, far }: Site): Promise<TestProcess[]> {
+  const names = `Host ${hosts[0]}\nHostName 127.0.0.1\nHost *\nHostName ${far.address}\n`;
+  Deno.writeTextFileSync(join(folder, "ssh_config"), names);
   for (const key of ["host_key", "user_key"]) {
     const args = ["-q", "-t", "ed25519", "-N", "", "-f", join(folder, key)];
     await mustRun({ program: "ssh-keygen", args });
@@ -32,7 +37,7 @@ export async function startSshd({ folder, inside }: Site): Promise<TestProcess> 
   // sshd needs /run/sshd. The mount is private to the command.
   const script = 'mount -t tmpfs none /run && mkdir /run/sshd && exec "$(command -v sshd)" "$@"';
   const args = ["-c", script, "sh", "-D", "-e", "-f", "/dev/null", ...settings];
-  return new TestProcess(inside({ program: "sh", args }));
+  return [inside, far.inside].map((on) => new TestProcess(on({ program: "sh", args })));
 }
 
 function sshFlags({ folder }: Site, { keepsOpen }: { keepsOpen: boolean }): string {
@@ -41,9 +46,11 @@ function sshFlags({ folder }: Site, { keepsOpen }: { keepsOpen: boolean }): stri
     `UserKnownHostsFile=${join(folder, "known_hosts")}`,
     "StrictHostKeyChecking=accept-new",
     "LogLevel=error",
-    ...(keepsOpen ? ["ControlMaster=auto", "ControlPersist=600", `ControlPath=${folder}/%h`] : []),
+    ...(keepsOpen ? ["ControlMaster=auto", "ControlPersist=600", `ControlPath=${folder}/%n`] : []),
   ];
-  return ["-F /dev/null", ...settings.map((setting) => `-o ${setting}`)].join(" ");
+  return [`-F ${join(folder, "ssh_config")}`, ...settings.map((setting) => `-o ${setting}`)].join(
+    " ",
+  );
 }
 
 /** Runs `command` on all hosts at once with pdsh; `keepsOpen`: over connections that stay open. */
@@ -74,7 +81,7 @@ export function ansible(site: Site, command: string): CommandLine {
   };
 }
 
-/** Starts a Salt master, and a minion for each host. Their children end with the namespace. */
+/** Starts a Salt master, and a minion for each host, all in the namespace of the issuing host. Their children end with it. */
 export function startSalt({ hosts, folder, inside }: Site): { minionPids: readonly number[] } {
   const start = (kind: string, name: string, settings: object) => {
     const root = join(folder, name);

@@ -1,11 +1,13 @@
 /**
  * One command on many hosts, beside pdsh, Ansible and Salt if they are on the PATH: the time until
  * the client has all answers. `gcheck` and the other tool take turns, so that a change in the speed
- * of the machine affects both alike.
+ * of the machine affects both alike. pdsh with open connections is also compared over slow links.
  * @module
  */
 import { join } from "@std/path";
-import { startCluster } from "../support/cluster.ts";
+import { print } from "../../scripts/print.ts";
+import { nodeName, startAll, TestCluster } from "../support/cluster.ts";
+import { missingForGo } from "../support/go_tools.ts";
 import { missingForNetwork, TestNetwork } from "../support/hosts/namespaces.ts";
 import { hasPrograms } from "../support/hosts/service_servers.ts";
 import { type CommandLine, eventually, mustRun } from "../support/process.ts";
@@ -16,57 +18,78 @@ import { type Figure, median, type Section } from "./figure.ts";
 import { ansible, pdsh, salt, type Site, startSalt, startSshd } from "./peer_tools.ts";
 import { memoryMb } from "./programs.ts";
 
-const ROUNDS = 9;
 /** The quotes keep a tool that repeats the command from printing an answer. */
 const COMMAND = 'echo host-ans""wer';
 const ANSWER = "host-answer";
 /** Minions need minutes to start on a small machine. */
 const READY_MS = 300_000;
 
-/** The section `peers`, on `size` hosts. */
-export function peers(size: number): Section {
-  return { name: "peers", missing: missingForNetwork, measure: (tell) => measure(size, tell) };
+/** Round-trip times between the issuing host and the others. */
+const LATENCIES_MS = [50, 150];
+
+/** The tools that `--tools` can select. */
+export const PEER_TOOLS = ["pdsh", "ansible", "salt"];
+
+/** Options of the section `peers`. */
+export interface PeersOptions {
+  /** The number of hosts, the issuing one included. */
+  readonly size: number;
+  /** Some of `PEER_TOOLS`. */
+  readonly tools: readonly string[];
+  readonly rounds: number;
 }
 
-async function measure(size: number, tell: (figure: Figure) => void): Promise<void> {
+/** The section `peers`. */
+export function peers(options: PeersOptions): Section {
+  return { name: "peers", missing: missingForNetwork, measure: (tell) => measure(options, tell) };
+}
+
+async function measure(
+  { size, tools, rounds }: PeersOptions,
+  tell: (figure: Figure) => void,
+): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const folder = Deno.makeTempDirSync({ prefix: "gossipcheck-peers-" });
   stack.defer(() => Deno.remove(folder, { recursive: true }));
-  const network = stack.use(await TestNetwork.create(1));
-  const inside = (line: CommandLine) => network.on(network.host(0), line);
-  // Without a route, name lookups fail at once; Salt would wait 10 s for each.
-  await mustRun(inside({ program: "ip", args: ["route", "delete", "default"] }));
-  const hosts = Array.from({ length: size }, (_, index) => `127.0.1.${index + 1}`);
-  const site: Site = { hosts, folder, inside };
+  const network = stack.use(await TestNetwork.create(2));
+  const [near, far] = [await placeOn(network, 0), await placeOn(network, 1)];
+  const hosts = Array.from({ length: size }, (_, index) => nodeName(index));
+  const site: Site = { hosts, folder, inside: near.inside, far };
 
   const key = join(folder, "cluster_key");
   await mustRun(commandOf("gcheck", ["keygen", `-out=${key}`]));
-  const flags = [`-keyring-file=${key}`];
-  const cluster = stack.use(await startCluster({ size, flags, wrap: () => inside }));
+  const cluster = stack.use(new TestCluster({ flags: [`-keyring-file=${key}`] }));
+  await startAll(hosts, (name) => {
+    const { address, inside } = name === hosts[0] ? near : far;
+    return cluster.add(name, { bind: `${address}:${7946 + hosts.indexOf(name)}`, wrap: inside });
+  });
+  await cluster.together();
   await pause(SETTLE_MS);
   const server = `-server=${cluster.origin.clientAddress}`;
   const gcheck = commandOf("gcheck", [server, "-output=jsonl", "run", COMMAND]);
 
-  const compare = async (what: string, line: CommandLine) => {
+  const compare = async (what: string, line: CommandLine, apart = "") => {
     await eventually(() => timeOfAnswers(site, line), { timeoutMs: READY_MS, intervalMs: 1_000 });
     const [ours, theirs]: [number[], number[]] = [[], []];
-    for (let round = 0; round < ROUNDS; round++) {
+    for (let round = 0; round < rounds; round++) {
       ours.push(await timeOfAnswers(site, gcheck));
       theirs.push(await timeOfAnswers(site, line));
     }
     const floor = { what, value: median(theirs) };
-    tell({ what: `all answers of ${size} hosts`, value: median(ours), unit: "ms", floor });
+    tell({ what: `all answers of ${size} hosts${apart}`, value: median(ours), unit: "ms", floor });
   };
-  if (hasPrograms("sshd", "ssh")) {
-    await startSshd(site);
-    if (hasPrograms("pdsh")) {
-      await compare("pdsh", pdsh(site, COMMAND, { keepsOpen: false }));
-      await compare("pdsh with open connections", pdsh(site, COMMAND, { keepsOpen: true }));
-    }
-    if (hasPrograms("ansible")) await compare("Ansible", ansible(site, COMMAND));
+  const has = (tool: string, ...others: string[]) =>
+    tools.includes(tool) && hasPrograms(tool, ...others);
+  const [hasPdsh, hasAnsible] = ["pdsh", "ansible"].map((tool) => has(tool, "sshd", "ssh"));
+  const overOpen = pdsh(site, COMMAND, { keepsOpen: true });
+  if (hasPdsh || hasAnsible) await startSshd(site);
+  if (hasPdsh) {
+    await compare("pdsh", pdsh(site, COMMAND, { keepsOpen: false }));
+    await compare("pdsh with open connections", overOpen);
   }
+  if (hasAnsible) await compare("Ansible", ansible(site, COMMAND));
   let [minionRss, minionOwn]: Figure["floor"][] = [];
-  if (hasPrograms("salt", "salt-master", "salt-minion")) {
+  if (has("salt", "salt-master", "salt-minion")) {
     const minions = startSalt(site).minionPids;
     await compare("Salt", salt(site, COMMAND));
     minionRss = { what: "a Salt minion", value: familyMemoryMb(minions, "Rss") };
@@ -75,6 +98,25 @@ async function measure(size: number, tell: (figure: Figure) => void): Promise<vo
   const [rss, own] = [memoryMb(cluster, "Rss"), memoryMb(cluster, "Pss_Anon")];
   tell({ what: "resident memory of a daemon", value: rss, unit: "MB", floor: minionRss });
   tell({ what: "own memory of a daemon", value: own, unit: "MB", floor: minionOwn });
+  if (!hasPdsh) return;
+  const lack = await missingForGo();
+  if (lack !== undefined) return print(`  slow links: left out, this machine lacks ${lack}`);
+  for (const latencyMs of LATENCIES_MS) {
+    await network.setDelay({ delayMs: latencyMs / 2 });
+    await compare("pdsh with open connections", overOpen, `, ${latencyMs} ms away`);
+  }
+}
+
+/** A host of the network that has a route only to the other one. */
+async function placeOn(network: TestNetwork, index: number): Promise<Site["far"]> {
+  const host = network.host(index);
+  const inside = (line: CommandLine) => network.on(host, line);
+  // Without a default route, name lookups fail at once; Salt would wait 10 s for each.
+  const script =
+    'ip route add "$1" $(ip route show default | cut -d " " -f 2-3) && ip route del default';
+  const other = network.host(1 - index).address;
+  await mustRun(inside({ program: "sh", args: ["-c", script, "sh", other] }));
+  return { address: host.address, inside };
 }
 
 /** Runs a client after a rest, and returns its time. Rejects unless it prints each host's answer. */
