@@ -3,6 +3,7 @@
  * about each member, every daemon is up, and the needed repairs have run.
  * @module
  */
+import { CATCH_UP_MAX_MS } from "../../../lib/cluster/replication/catch_up.ts";
 import { type Belief, Beliefs, DOWN_KINDS, subjectText } from "./beliefs.ts";
 import {
   type Calm,
@@ -180,6 +181,7 @@ function unreminded({ repeatMs }: ReceiverRule, told: Beliefs, moment: Moment): 
  */
 function dueEnds(receiver: ReceiverRule, belief: Belief, moment: Moment): string[] {
   const { truth, members } = moment;
+  if (belief.named.values().some(({ sender }) => isCatchingUp(sender, moment))) return [];
   const hasFlapped = truth.hasFlapped(belief);
   const named = Array.from(belief.named.keys(), (node) => ({ ...belief, node }));
   const over = named.filter((each) => isOver(each, moment));
@@ -188,6 +190,17 @@ function dueEnds(receiver: ReceiverRule, belief: Belief, moment: Moment): string
     hasFlapped || truth.failures(each).some((failure) => mayHaveJoined(failure, belief))
   );
   return [...named, ...unnamed].every((each) => isOver(each, moment)) ? over.map(caseText) : [];
+}
+
+/** Whether a sender has been separated from the others since its recent start: it may end nothing yet. */
+function isCatchingUp(sender: string | undefined, { evidence, truth, atMs }: Moment): boolean {
+  const session = evidence.sessions.findLast((it) => it.node === sender && it.startMs <= atMs);
+  if (session === undefined || atMs - session.startMs > CATCH_UP_MAX_MS + evidence.lagMs) {
+    return false;
+  }
+  return truth.separations(session.node).some((each) =>
+    each.node === sender && overlaps(each, session.startMs) && overlaps(each, atMs)
+  );
 }
 
 function isOver(item: Case, { evidence, truth, atMs, members, views }: Moment): boolean {

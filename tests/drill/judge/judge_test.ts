@@ -87,6 +87,18 @@ Deno.test("the judge wants the recovery of an alert whose sender died as it sent
   ]);
 });
 
+Deno.test("the judge wants no end from a sender that has been cut off since its recent start", () => {
+  const ends = (startMs, atMs) =>
+    verdict({
+      failures: [{ ...FAILURE, untilMs: 30 }],
+      notices: [notice(20, "firing", ["a"], { sender: "b" })],
+      outages: [{ node: "b", kind: "narrow", fromMs: 12 }],
+      sessions: [{ node: "b", startMs, upMs: startMs }],
+      calms: [calm(atMs)],
+    }).filter((text) => text.includes("the end of")).length;
+  assertEquals([ends(15, 900), ends(5, 900), ends(15, 700_000)], [0, 1, 1]);
+});
+
 Deno.test("the judge applies a hold to its member alone", () => {
   const failures = [{ ...FAILURE, untilMs: 30 }, { ...FAILURE, node: "b" }];
   const told = { failures, notices: [notice(20, "firing", ["a"])], calms: [calm(50)] };
