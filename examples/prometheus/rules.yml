@@ -36,7 +36,7 @@ groups:
           description: "`gcheck history -nodes {{ $labels.node }}` shows how it ended."
 
       - alert: GossipcheckRepairsHalted
-        expr: max by (job, schedule) (gcheck_schedule_repairs_halted) == 1
+        expr: max by (job, cluster, schedule) (gcheck_schedule_repairs_halted) == 1
         labels:
           severity: critical
         annotations:
@@ -44,7 +44,7 @@ groups:
           description: "`gcheck schedule resume {{ $labels.schedule }}` starts them again."
 
       - alert: GossipcheckRepairsBlocked
-        expr: min by (job, schedule) (gcheck_schedule_repairs_blocked) == 1
+        expr: min by (job, cluster, schedule) (gcheck_schedule_repairs_blocked) == 1
         for: 5m
         labels:
           severity: critical
@@ -56,12 +56,12 @@ groups:
         # Other nodes export its silence. If none of them is scraped, its own last value counts.
         expr: |
           up{job="gossipcheck"} == 0
-            unless on (job, node) label_replace(
-              max by (job, member) (gcheck_member_silenced) == 1, "node", "$1", "member", "(.+)"
+            unless on (job, cluster, node) label_replace(
+              max by (job, cluster, member) (gcheck_member_silenced) == 1, "node", "$1", "member", "(.+)"
             )
             unless (
               last_over_time(gcheck_node_silenced_until_timestamp_seconds[1d]) > time()
-                unless on (job) gcheck_member_silenced
+                unless on (job, cluster) gcheck_member_silenced
             )
         for: 1m
         labels:
@@ -79,7 +79,8 @@ groups:
 
       - alert: GossipcheckMembersDisagree
         expr: |
-          max by (job) (gcheck_members{state="alive"}) != min by (job) (gcheck_members{state="alive"})
+          max by (job, cluster) (gcheck_members{state="alive"})
+            != min by (job, cluster) (gcheck_members{state="alive"})
         for: 5m
         labels:
           severity: warning

@@ -12,17 +12,9 @@ import {
   type ReportOptions,
 } from "../status/report_format.ts";
 import type { TextOptions } from "../status/text/table.ts";
-import type { CommandContext } from "./commands/context.ts";
+import type { CommandContext, Output } from "./commands/context.ts";
 
-/** The output of a command that has no report on a batch, such as a list of members. */
-export interface Output {
-  /** For people; ends in a newline. */
-  text(options: TextOptions): string;
-  /** For `-output json`. */
-  readonly document: unknown;
-  /** For `-output jsonl`. Default: the document on one line. */
-  readonly lines?: readonly unknown[];
-}
+export type { Output };
 
 /** Formats an output; as text for a format that exists only for reports. */
 export function formatOutput(format: string, output: Output, options: TextOptions): string {

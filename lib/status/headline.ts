@@ -29,9 +29,13 @@ export function onlyWaits({ stale, overdue, waiting }: MemberStatusRecord): bool
   return !stale && overdue === undefined && waiting !== undefined;
 }
 
-/** The headline of a status, the worst first: `1 check fails on web-2; 300 warnings; shop is paused`. */
+/**
+ * The headline of a status, the worst first: `1 check fails on web-2; 300 warnings; shop is paused`.
+ * `passing` is the number of members that a brief status leaves out.
+ */
 export function statusHeadline(
   status: Pick<StatusRecord, "nodes" | "schedules" | "exit_status">,
+  passing = 0,
 ): Headline {
   const { nodes, schedules, exit_status } = status;
   const paused = schedules.filter(({ state }) => state === "paused").map(({ name }) => name);
@@ -43,7 +47,7 @@ export function statusHeadline(
     ...describeGaps(nodes, paused),
     ...sayOfSchedules("paused", paused, ["is paused", "are paused"]),
   ];
-  const watched = counted(nodes.filter(isWatched).length, "member");
+  const watched = counted(nodes.filter(isWatched).length + passing, "member");
   if (parts.length > 0) {
     const rest = exit_status === 0 ? [`all other checks pass on ${watched}`] : [];
     return { tone: parts[0]!.tone, text: [...parts.map(({ text }) => text), ...rest].join("; ") };

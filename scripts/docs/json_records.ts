@@ -24,6 +24,7 @@ const SOURCES = [
   "lib/status/schedule_records.ts",
   "lib/status/silence_model.ts",
   "lib/status/receiver_model.ts",
+  "lib/status/clusters/cluster_records.ts",
   "lib/http/api/types.ts",
   "lib/http/errors.ts",
 ];

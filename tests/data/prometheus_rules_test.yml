@@ -86,3 +86,17 @@ tests:
           - { labels: '{alertname="GossipcheckCheckFlapping", node="b"}', value: 1 }
           - { labels: '{alertname="GossipcheckScheduleOverdue", node="b"}', value: 1 }
           - { labels: '{alertname="GossipcheckWrongKey", node="a"}', value: 1 }
+
+  # Two clusters of different sizes have a node a each, and only that of eu is silenced.
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="gossipcheck", cluster="eu", node="a"}', values: 1 0x20 }
+      - { series: 'up{job="gossipcheck", cluster="us", node="a"}', values: 1 0x20 }
+      - { series: 'gcheck_member_silenced{job="gossipcheck", cluster="eu", node="b", member="a"}', values: 1x21 }
+      - { series: 'gcheck_members{job="gossipcheck", cluster="eu", node="b", state="alive"}', values: 2x21 }
+      - { series: 'gcheck_members{job="gossipcheck", cluster="us", node="b", state="alive"}', values: 5x21 }
+    promql_expr_test:
+      - expr: count by (alertname, cluster) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="GossipcheckNodeDown", cluster="us"}', value: 1 }

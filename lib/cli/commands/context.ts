@@ -11,9 +11,9 @@ import type { UsageError } from "../../base/errors.ts";
 import type { Clock, Random, Timers } from "../../runtime/runtime.ts";
 import type { BatchReport } from "../../status/batch_report.ts";
 import type { ArrivedResults } from "../../status/report_format.ts";
+import type { TextOptions } from "../../status/text/table.ts";
 import type { AgentConnection } from "../../trust/ssh_agent.ts";
 import type { ClientSettings } from "../client_flags.ts";
-import type { Output } from "../output.ts";
 
 /** Sends requests to a daemon; `Client` of `lib/api` implements it. */
 export interface Requester {
@@ -42,6 +42,16 @@ export interface LocalRunner {
   }): Promise<readonly CheckResult[]>;
   /** Makes a check of a thing as it is now, with `presentCheck` of `lib/checks`. */
   describe(thing: NamedThing): Promise<PresentCheck>;
+}
+
+/** The output of a command that has no report on a batch, such as a list of members. */
+export interface Output {
+  /** For people; ends in a newline. */
+  text(options: TextOptions): string;
+  /** For `-output json`. */
+  readonly document: unknown;
+  /** For `-output jsonl`. Default: the document on one line. */
+  readonly lines?: readonly unknown[];
 }
 
 /** What each of several clusters has of its own. `settings.cluster` is its name. */

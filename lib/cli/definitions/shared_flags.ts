@@ -138,7 +138,9 @@ export const SHARED_FLAGS = {
     value: CLUSTER_NAME,
     unset: "the one in the variable GOSSIPCHECK_CLUSTER, unless -server is given",
     meaning: "Take -server, -ca-file, -token-file and -sign from the file " +
-      "~/.config/gossipcheck/clusters/NAME.yaml. A flag wins over the file.",
+      "~/.config/gossipcheck/clusters/NAME.yaml. A flag wins over the file. status, history, " +
+      "list-members, run, check, patch and apply also take several clusters: a list, a pattern " +
+      "such as 'eu-*', or all.",
     ignoredElsewhere: true,
   },
   "ca-file": {

@@ -43,7 +43,8 @@ function reportText(report: BatchReport, options: ReportOptions): string {
 
 function reportOnScreen(report: BatchReport, options: ReportOptions & ScreenOptions): string {
   const { nodes, batchId } = report;
-  const { showPassing = false, seeLater = `gcheck results ${batchId}` } = options;
+  const results = report.clusters ? "gcheck -cluster NAME results ID" : `gcheck results ${batchId}`;
+  const { showPassing = false, seeLater = results } = options;
   const isLocal = batchId === undefined;
   const checks = groupOutcomes(nodes, { showPassing });
   const folded = new Set(showPassing ? [] : findFoldedWarnings(checks));

@@ -4,6 +4,7 @@
  */
 import { printable } from "../../base/printable.ts";
 import type { BatchReport } from "../batch_report.ts";
+import { countClusters } from "../clusters/cluster_part.ts";
 import { foldNames } from "../name_list.ts";
 import { skippedCount, type Verdict } from "../verdict.ts";
 import {
@@ -28,7 +29,9 @@ const VERDICT_STYLES: Readonly<Record<Verdict, Style>> = {
 };
 
 /** The verdict of a report in its colour: `PASS`. */
-export function verdictCell({ verdict }: BatchReport): Required<Pick<Cell, "text" | "style">> {
+export function verdictCell(
+  { verdict }: Pick<BatchReport, "verdict">,
+): Required<Pick<Cell, "text" | "style">> {
   return { text: verdict.toUpperCase(), style: VERDICT_STYLES[verdict] };
 }
 
@@ -54,6 +57,7 @@ export function noteLines(
   report: BatchReport,
   options: Omit<TextOptions, "color">,
 ): string[] {
+  if (report.clusters !== undefined) return [...report.clusters.notes];
   if (report.fleet !== undefined) return [...report.fleet.notes];
   const { nodes, state, counts, batchId = "" } = report;
   const phased = options.columns === undefined ? [] : nodes.flatMap((each) => {
@@ -86,7 +90,7 @@ function dryRunLine({ nodes }: BatchReport): string {
 
 /** The counts of a report, such as `3 nodes answered: 5 passed, 1 failed in 0.04s`. */
 export function summaryText(
-  { batchId, counts, elapsedMs, fleet }: BatchReport,
+  { batchId, counts, elapsedMs, fleet, clusters }: BatchReport,
   noun = "node",
 ): string {
   const answered = counts.nodes === 0
@@ -95,6 +99,7 @@ export function summaryText(
     ? `${plural(counts.nodes, noun)} answered`
     : `${counts.answered} of ${plural(counts.nodes, noun)} answered`;
   const nodes = [
+    ...clusters ? [countClusters(clusters.parts)] : [],
     answered,
     // The notes of a status say of each such member whether it has failed, has left or is overdue.
     ...fleet && noun === "member" ? [] : countIfAny(counts.unreached, "unreached"),

@@ -150,7 +150,12 @@ export class DocumentHosts implements AsyncDisposable {
         ...["-t", String(host.process.pid), "--mount", "--uts", "--net"],
         ...["sh", "-c", `cd ${HOME}\n${command}`],
       ],
-      environment: { PATH: `${this.#tools}:${Deno.env.get("PATH")}`, NO_COLOR: "1", SUDO_USER: "" },
+      environment: {
+        PATH: `${this.#tools}:${Deno.env.get("PATH")}`,
+        NO_COLOR: "1",
+        SUDO_USER: "",
+        XDG_CONFIG_HOME: `${HOME}/.config`,
+      },
     };
   }
 }

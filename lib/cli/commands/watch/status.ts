@@ -5,12 +5,7 @@
 import { EXIT_STATUS, UnreachableError, UsageError } from "../../../base/errors.ts";
 import { CHECK_FILTER_MAX_BYTES } from "../../../fleet/codec.ts";
 import { printable } from "../../../base/printable.ts";
-import type {
-  FleetStatus,
-  History,
-  MemberStatus,
-  TimelineEvent,
-} from "../../../status/fleet_model.ts";
+import type { History, TimelineEvent } from "../../../status/fleet_model.ts";
 import { historyRecord, statusLines, statusRecord } from "../../../status/fleet_records.ts";
 import { fleetReport } from "../../../status/fleet_report.ts";
 import { reportFormat } from "../../../status/formats/registry.ts";
@@ -29,12 +24,10 @@ import { mistypedCondition, warn } from "../../slips.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { requireKnownNames } from "../list_members.ts";
-import { statusOfName } from "../../../fleet/selection.ts";
+import { readStatus } from "./read_status.ts";
 
 /** The pause between two requests of `-watch`. */
 const WATCH_MS = 1_000;
-/** If `-nodes` selects at most this many members, they are asked for all their checks. */
-const DETAILS_MAX_MEMBERS = 10;
 /** Moves the cursor home, and erases the screen. */
 const CLEAR_SCREEN = "\x1b[H\x1b[2J";
 
@@ -143,10 +136,9 @@ async function watch(
 }
 
 async function fetchScreen(context: CommandContext): Promise<StatusScreen> {
-  const { settings: { argument: name, output, target, watch }, color, terminal, columns, verbose } =
+  const { settings: { argument: name, output, watch }, color, terminal, columns, verbose } =
     context;
-  const whole = await withDetails(context, await apiOf(context).status(target));
-  const status = name === undefined ? whole : statusOfName(whole, name);
+  const status = await readStatus(context);
   const report = fleetReport(status);
   const format = reportFormat(output);
   const options = { color, terminal, columns, verbose, showPassing: verbose };
@@ -164,21 +156,6 @@ async function fetchScreen(context: CommandContext): Promise<StatusScreen> {
   const document = statusRecord(status);
   const records = { text: () => "", document, lines: statusLines(document) };
   return { text: formatOutput(output, records, options), content, exitStatus };
-}
-
-/** Adds the values of passing checks, and what a summary omits, for a few members of `-nodes`. */
-export async function withDetails(
-  context: CommandContext,
-  status: FleetStatus,
-): Promise<FleetStatus> {
-  const { target: { nodes }, verbose, output } = context.settings;
-  if (nodes === undefined || status.members.length > DETAILS_MAX_MEMBERS) return status;
-  const members = status.members.map(async (member): Promise<MemberStatus> => {
-    const isWanted = verbose || output !== "text" || member.runs.some(({ omitted }) => omitted);
-    if (!isWanted) return member;
-    return await apiOf(context).withDetails(member, (error) => error instanceof UnreachableError);
-  });
-  return { ...status, members: await Promise.all(members) };
 }
 
 /** Raises `UsageError` for a name of `-nodes` that no member has. */

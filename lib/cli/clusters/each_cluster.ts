@@ -1,0 +1,189 @@
+/**
+ * Runs a command on each of several clusters. Each gets a context of its own, in which the command
+ * works as it does on one cluster: with that cluster's client, and its name before each message.
+ * @module
+ */
+import { UnreachableError, UsageError } from "../../base/errors.ts";
+import { printable } from "../../base/printable.ts";
+import { withoutTokens } from "../../base/secret_paths.ts";
+import { isPattern } from "../../model/node_patterns.ts";
+import {
+  type ClusterPart,
+  listClusters,
+  qualifyName,
+  sharedLines,
+} from "../../status/clusters/cluster_part.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
+import type { CommandContext } from "../commands/context.ts";
+import { apiOf } from "../commands/daemon_replies.ts";
+import { Interrupted } from "../commands/interrupted.ts";
+import { requireKnownNames } from "../commands/list_members.ts";
+import { mistypedCondition } from "../slips.ts";
+
+/** One of several clusters. */
+export interface Site {
+  readonly cluster: string;
+  /** Absent if the target selects none of its members. */
+  readonly context?: CommandContext;
+}
+
+/** Runs the command of a context on its one cluster. Returns the exit status. */
+export type Dispatch = (context: CommandContext) => Promise<number>;
+
+/** A context with some parts replaced. Unlike a spread, it does not read `interrupted`. */
+export function deriveContext(
+  context: CommandContext,
+  parts: Partial<CommandContext>,
+): CommandContext {
+  return Object.defineProperties({} as CommandContext, {
+    ...Object.getOwnPropertyDescriptors(context),
+    ...Object.getOwnPropertyDescriptors(parts),
+  });
+}
+
+/** A context that reads each input once, since stdin or a FIFO cannot be read for each cluster. */
+export function readingOnce(context: CommandContext): CommandContext {
+  const once = <A extends unknown[], R>(read: (...args: A) => R) => {
+    const results = new Map<string, R>();
+    return (...args: A): R => {
+      const key = JSON.stringify(args, (_, value) => value instanceof Map ? [...value] : value);
+      if (!results.has(key)) results.set(key, read(...args));
+      return results.get(key)!;
+    };
+  };
+  return deriveContext(context, {
+    loadChecks: once(context.loadChecks),
+    readInput: once(context.readInput),
+    readSecret: once(context.readSecret),
+    checkFile: { ...context.checkFile, read: once((path) => context.checkFile.read(path)) },
+  });
+}
+
+/** The clusters of a context. In `-nodes`, `eu/web-1` is a member of the cluster `eu` alone. */
+export function listSites(context: CommandContext): Site[] {
+  const { clusters = [], print, printError } = context;
+  const names = clusters.map(({ settings }) => settings.cluster!);
+  return clusters.map(({ settings, client, agent }) => {
+    const cluster = settings.cluster!;
+    const nodes = settings.target.nodes?.flatMap((name) => {
+      const owner = names.find((each) => name.startsWith(qualifyName(each, "")));
+      return owner === undefined ? name : owner === cluster ? name.slice(owner.length + 1) : [];
+    });
+    if (nodes?.length === 0) return { cluster };
+    const own = deriveContext(context, {
+      settings: { ...settings, target: { ...settings.target, ...nodes && { nodes } } },
+      client,
+      agent,
+      clusters: undefined,
+      collector: { results() {}, report() {}, output() {} },
+      print: (text) => print(text.replace(/^(?=.)/gm, `${cluster}: `)),
+      printError: (text) => printError(withCluster(cluster, text)),
+    });
+    return { cluster, context: own };
+  });
+}
+
+/** A message to stderr with the name of its cluster. A progress line stays as it is. */
+export function withCluster(cluster: string, text: string): string {
+  return text.startsWith("\r") ? text : text.replace(/^(gcheck: )?(?=.)/gm, `$1${cluster}: `);
+}
+
+/**
+ * Does some work on one cluster. An error of the cluster or of the command line becomes its gap.
+ * Raises `Interrupted`, with the name of the cluster in its message.
+ */
+export async function attempt<T>(
+  { cluster, context }: Site,
+  work: (context: CommandContext) => Promise<T>,
+): Promise<ClusterPart<T>> {
+  if (context === undefined) return { cluster, gap: { state: "not_selected" } };
+  try {
+    return { cluster, report: await work(context) };
+  } catch (error) {
+    if (error instanceof Interrupted && error.message !== "") {
+      throw new Interrupted(`${cluster}: ${error.message}`);
+    }
+    if (!(error instanceof UnreachableError || error instanceof UsageError)) throw error;
+    const state = error instanceof UsageError ? "refused" : "unreached";
+    // The advice to start a daemon or to give -server does not fit a cluster's file.
+    const reason = withoutTokens(error.message).replace(/: (start one with|give -server) .*$/, "");
+    return { cluster, gap: { state, reason } };
+  }
+}
+
+/** Waits for all, so that after Control-C each cluster says what it leaves running. */
+export async function allClusters<T>(work: readonly Promise<T>[]): Promise<T[]> {
+  const ends = await Promise.allSettled(work);
+  const errors = ends.flatMap((end) => end.status === "rejected" ? [end.reason] : []);
+  if (errors.length === 0) return await Promise.all(work);
+  throw errors.find((error) => !(error instanceof Interrupted)) ??
+    new Interrupted(errors.map(({ message }) => message).filter(Boolean).join("\ngcheck: "));
+}
+
+/** Asks all clusters at once. Raises `UsageError` if each that was asked has refused. */
+export async function askAll<T>(
+  sites: readonly Site[],
+  work: (context: CommandContext) => Promise<T>,
+): Promise<ClusterPart<T>[]> {
+  const parts = await allClusters(sites.map((site) => attempt(site, work)));
+  if (parts.every(({ gap }) => gap?.state === "refused" || gap?.state === "not_selected")) {
+    requireNoRefusal(parts);
+  }
+  return parts;
+}
+
+/** Raises `UsageError` if a cluster has refused the command line. It names them unless all did. */
+export function requireNoRefusal(parts: readonly ClusterPart<unknown>[]): void {
+  const refused = parts.filter(({ gap }) => gap?.state === "refused");
+  if (refused.length === 0) return;
+  const reason = refused[0]!.gap!.reason!;
+  const same = refused.filter(({ gap }) => gap!.reason === reason);
+  throw new UsageError(same.length === parts.length ? reason : `${listClusters(same)}: ${reason}`);
+}
+
+/** Prints the messages of clusters to stderr, each once; without their names if all have it. */
+export function printShared(
+  { printError }: CommandContext,
+  all: readonly { readonly cluster: string; readonly lines: readonly string[] }[],
+): void {
+  const common = new Set(
+    all[0]?.lines.filter((line) => all.every(({ lines }) => lines.includes(line))),
+  );
+  const own = all.map(({ cluster, lines }) => ({
+    cluster,
+    lines: lines.filter((line) => !common.has(line)).map((line) => line.replace(/^gcheck: /, "")),
+  }));
+  for (const line of [...common, ...sharedLines(own).map((line) => `gcheck: ${line}`)]) {
+    printError(`${printable(line)}\n`);
+  }
+}
+
+/** The members of all clusters. */
+export function askMembers(sites: readonly Site[]): Promise<ClusterPart<MemberInfo[]>[]> {
+  return askAll(sites, (context) => apiOf(context).members());
+}
+
+/**
+ * What is probably mistyped in the conditions of a target, judged by the members of all clusters that
+ * have answered; undefined if nothing is.
+ */
+export function findMistyped(
+  { settings: { target: { where } } }: CommandContext,
+  parts: readonly ClusterPart<MemberInfo[]>[],
+): string | undefined {
+  const members = parts.flatMap(({ report }) => report ?? []);
+  return where && members.length > 0 ? mistypedCondition(where, members) : undefined;
+}
+
+/** Raises `UsageError` for a name of `-nodes` that no cluster has, if all have answered. */
+export function requireKnownMembers(
+  { settings: { target } }: CommandContext,
+  parts: readonly ClusterPart<readonly MemberInfo[]>[],
+): void {
+  if (!target.nodes?.some((name) => !isPattern(name))) return;
+  if (parts.some(({ gap }) => gap?.state === "unreached")) return;
+  const members = parts.flatMap(({ cluster, report = [] }) =>
+    report.flatMap((each) => [each, { ...each, name: qualifyName(cluster, each.name) }])
+  );
+  requireKnownNames(target, members);
+}

@@ -1,0 +1,105 @@
+/**
+ * `status` on several clusters.
+ * @module
+ */
+import { isPattern } from "../../model/node_patterns.ts";
+import type { BatchReport } from "../../status/batch_report.ts";
+import type { ClusterPart } from "../../status/clusters/cluster_part.ts";
+import { clustersLines, clustersRecord } from "../../status/clusters/cluster_records.ts";
+import { clustersOnScreen } from "../../status/clusters/clusters_screen.ts";
+import { joinReports } from "../../status/clusters/joined_report.ts";
+import type { FleetStatus } from "../../status/fleet_model.ts";
+import { statusLines, statusRecord } from "../../status/fleet_records.ts";
+import { fleetReport } from "../../status/fleet_report.ts";
+import { reportFormat } from "../../status/formats/registry.ts";
+import { isForScreen } from "../../status/text/blocks.ts";
+import type { CommandContext } from "../commands/context.ts";
+import { readStatus } from "../commands/watch/read_status.ts";
+import { showStatus, type StatusScreen } from "../commands/watch/status.ts";
+import { formatOutput } from "../output.ts";
+import { warn } from "../slips.ts";
+import {
+  askAll,
+  askMembers,
+  findMistyped,
+  listSites,
+  requireKnownMembers,
+  type Site,
+} from "./each_cluster.ts";
+
+/** Shows the status of all clusters, once or until Control-C. Returns the exit status. */
+export function showClustersStatus(context: CommandContext): Promise<number> {
+  const sites = listSites(context);
+  let isChecked = false;
+  return showStatus(context, async () => {
+    const parts = (await askAll(sites, readStatus)).map((part) => withSelection(context, part));
+    if (!isChecked) await checkTarget(context, sites, parts);
+    isChecked = true;
+    return screenOf(context, parts);
+  });
+}
+
+/** A cluster does not count if it has joined, and the target selects none of its members. */
+function withSelection(
+  { settings: { target } }: CommandContext,
+  part: ClusterPart<FleetStatus>,
+): ClusterPart<FleetStatus> {
+  const { cluster, report } = part;
+  const isEmpty = report?.members.length === 0 && report.unjoinedPeers === undefined;
+  const hasTarget = (target.where ?? target.nodes) !== undefined;
+  return isEmpty && hasTarget ? { cluster, gap: { state: "not_selected" } } : part;
+}
+
+/** Asks for the members only if the target may be mistyped: their lists are long. */
+async function checkTarget(
+  context: CommandContext,
+  sites: readonly Site[],
+  parts: readonly ClusterPart<FleetStatus>[],
+): Promise<void> {
+  const { where, nodes = [] } = context.settings.target;
+  if (parts.some(({ gap }) => gap?.state === "unreached")) return;
+  const hasNames = nodes.some((name) => !isPattern(name));
+  if (!hasNames && (where === undefined || parts.some(({ report }) => report))) return;
+  const members = await askMembers(sites);
+  requireKnownMembers(context, members);
+  const mistyped = findMistyped(context, members);
+  if (mistyped) warn(context, mistyped);
+}
+
+function screenOf(
+  context: CommandContext,
+  parts: readonly ClusterPart<FleetStatus>[],
+): StatusScreen {
+  const { settings: { argument: name, output, watch }, color, terminal, columns, verbose } =
+    context;
+  const options = { color, terminal, columns, verbose, showPassing: verbose };
+  const join = () =>
+    joinReports(
+      parts.map(({ report, ...part }): ClusterPart<BatchReport> => (
+        { ...part, report: report && fleetReport(report) }
+      )),
+      { isStatus: true, verbose },
+    );
+  const content = watch
+    ? reportFormat("text").write(join(), { ...options, columns: undefined })
+    : "";
+  if (output === "text" && isForScreen(options)) {
+    const screen = { ...options, nowMs: context.clock.wallMs(), isNamed: name !== undefined };
+    return { ...clustersOnScreen(parts, screen), content };
+  }
+  if (output !== "json" && output !== "jsonl") {
+    const [format, report] = [reportFormat(output), join()];
+    const exitStatus = format.exitStatus?.(report) ?? report.exitStatus;
+    return { text: format.write(report, options), content, exitStatus };
+  }
+  const records = parts.map(({ report, ...part }) => {
+    if (report === undefined) return part;
+    const document = statusRecord(report);
+    const { verdict } = fleetReport(report);
+    return { ...part, report: { verdict, document, lines: statusLines(document) } };
+  });
+  const document = clustersRecord(records);
+  const lines = output === "jsonl" ? clustersLines(records) : [];
+  const text = formatOutput(output, { text: () => "", document, lines }, options);
+  return { text, content, exitStatus: document.exit_status };
+}

@@ -1,0 +1,228 @@
+/** `-cluster` with several clusters: `eu` and `us` have two members each, with the same names. */
+import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { Client } from "../../lib/api/client.ts";
+// gcheck would load them while virtual time passes.
+import "../../lib/cli/commands/check_file.ts";
+import "../../lib/cli/commands/guard.ts";
+import "../../lib/cli/commands/patch.ts";
+import "../../lib/cli/commands/run.ts";
+import { check, DaemonWorld, repaired } from "./simulator/daemons.ts";
+import { startCommand } from "./simulator/gcheck.ts";
+import { WorldPackages } from "./simulator/packages.ts";
+import { SeededRandom } from "./simulator/time.ts";
+
+async function twoClusters() {
+  const world = new DaemonWorld();
+  const clusters = { eu: [], us: [] };
+  for (const [cluster, daemons] of Object.entries(clusters)) {
+    for (const name of ["a", "b"]) {
+      const tags = new Map(cluster === "eu" && name === "b" ? [["role", "db"]] : []);
+      const peers = daemons.map(({ peer }) => peer);
+      daemons.push(await world.add(`${cluster}-${name}`, { name, peers, tags }));
+    }
+  }
+  await world.pass(5_000);
+  let commands = 0;
+  /** Runs a line on the clusters that its `-cluster` lists, or else on both. */
+  async function gcheck(line, options = {}) {
+    const { operator } = world;
+    const random = new SeededRandom(`gcheck ${++commands}`);
+    const names = /-cluster=(\S+)/.exec(line)?.[1].split(",") ?? ["eu", "us"];
+    const clients = new Map(names.map((name) => {
+      const [{ host, token }] = clusters[name];
+      const server = { host: host.address.host, port: 5924 };
+      const parts = { network: operator, timers: operator, random, timeoutMs: 5_000 };
+      return [name, new Client({ ...parts, server, token })];
+    }));
+    const { ended } = await startCommand(line.split(" "), {
+      file: {},
+      client: clients.get(names[0]),
+      clusters: clients,
+      clock: operator.host.clock,
+      timers: operator,
+      random,
+      ...options,
+    });
+    return await world.until(ended, 600_000);
+  }
+  return { ...clusters, world, gcheck, [Symbol.dispose]: () => world[Symbol.dispose]() };
+}
+
+const fleet = (checks) => ({
+  file: checks,
+  input: { schedules: { base: { file: "checks.json", every: "10s" } } },
+});
+
+Deno.test("a batch has one verdict, shows equal results once, and each format names the cluster", async () => {
+  using sites = await twoClusters();
+  const { eu, us, gcheck } = sites;
+  const file = check("disk");
+  const passed = await gcheck("check c.json", { file });
+  assertEquals(passed.status, 0, passed.stdout + passed.stderr);
+  assertMatch(passed.stdout, /^PASS {2}2 clusters, 4 nodes answered: 4 passed/m);
+  assertEquals((await gcheck("check c.json -quiet", { file })).stdout, "");
+  eu[1].break("disk");
+  us[0].break("disk");
+  const expected = {
+    text: /^eu\/b, us\/a +disk +fail/m,
+    markdown: /\| eu\/b, us\/a \| disk \| fail/,
+    tap: /^not ok 3 - us\/a: disk/m,
+    junit: /<testsuite name="us\/a" tests="1" failures="1"/,
+    nagios: /^GOSSIPCHECK CRITICAL - 2 clusters, .*; eu\/b, us\/a: disk: fail/,
+    prometheus: /^gcheck_check_success\{cluster="us",node="a",check="disk"\} 0$/m,
+    jsonl: /^\{"cluster":"us","batch":"\w+","node":"a","check":"disk","status":"fail"/m,
+    json: /^\{\n {2}"verdict": "fail",\n {2}"exit_status": 1,[^]*"failed": 2,[^]*"cluster": "us"/,
+  };
+  for (const [format, pattern] of Object.entries(expected)) {
+    const { status, stdout } = await gcheck(`check c.json -output=${format}`, { file });
+    assertMatch(stdout, pattern);
+    assertEquals(status, format === "nagios" ? 2 : 1, format);
+  }
+});
+
+Deno.test("a cluster that is not reached is named by each command in each format", async () => {
+  using sites = await twoClusters();
+  const { us, world, gcheck } = sites;
+  const options = fleet(check("disk"));
+  await gcheck("apply fleet.json", options);
+  await world.pass(30_000);
+  assertEquals((await gcheck("status")).status, 0);
+  us[0].kill();
+  const general = ["text", "json", "jsonl"];
+  const all = [...general, "markdown", "tap", "junit", "nagios", "prometheus"];
+  const lines = {
+    status: all,
+    "status -quiet": all,
+    "check c.json": all,
+    "check c.json -target role=db": general,
+    "check c.json -no-wait": general,
+    history: general,
+    "list-members": general,
+    "apply fleet.json": general,
+    "apply fleet.json -dry-run": general,
+  };
+  const named = {
+    json: /"cluster": "us",\s+"state": "unreached",\s+"reason": "no gossipcheckd answers/,
+    jsonl: /^\{"cluster":"us","status":"unreached","reason":"no gossipcheckd answers/m,
+    prometheus: /^gcheck_success 0\n[^]*^gcheck_cluster_answered\{cluster="us"\} 0$/m,
+  };
+  for (const [line, formats] of Object.entries(lines)) {
+    for (const format of formats) {
+      const { status, stdout, stderr } = await gcheck(`${line} -output=${format}`, options);
+      assertEquals(status, 3, `${line} ${format}: ${stdout}${stderr}`);
+      assertMatch(stdout, named[format] ?? /\bus\b[^]*not reached: no gossipcheckd answers/);
+    }
+  }
+  assertMatch(
+    (await gcheck("status", { columns: 100 })).stdout,
+    /^INCOMPLETE +cluster us is not reached; elsewhere, all checks pass on 2 members\n/,
+  );
+});
+
+Deno.test("a target need not select a member in each cluster, but must in one", async () => {
+  using sites = await twoClusters();
+  const { us, world, gcheck } = sites;
+  const options = fleet(check("disk"));
+  await gcheck("apply fleet.json", options);
+  await world.pass(30_000);
+  for (const command of ["check c.json", "check c.json -batch-size 1", "status"]) {
+    for (const target of ["-target role=db", "-nodes eu/b"]) {
+      const { status, stdout, stderr } = await gcheck(`${command} ${target}`, options);
+      assertEquals([status, stderr], [0, ""], stdout);
+      assertMatch(stdout, /^us: no member is selected\nPASS {2}2 clusters, 1 node answered/m);
+    }
+    const { status } = await gcheck(`${command} -target role=web`, options);
+    assertEquals(status, command === "status" ? 3 : 2);
+  }
+  assertEquals((await gcheck("status -target role=web -o nagios")).status, 3);
+  const typed = await gcheck("check c.json -target rol!=db", { ...options, isTyped: true });
+  assertMatch(typed.stderr, /no member has a tag or fact "rol".*nothing was sent/);
+  for (const command of ["status", "list-members", "history -since 1s"]) {
+    assertMatch((await gcheck(`${command} -nodes eu/c`)).stderr, /no member is named "eu\/c"/);
+  }
+  for (const each of us) each.wipe();
+  await us[0].start({ peers: [us[1].peer] });
+  for (const command of ["check c.json", "status"]) {
+    const { status, stdout } = await gcheck(`${command} -target role=db`, options);
+    assertMatch(stdout, /^us: .*has not joined its cluster/m);
+    assertEquals(status, 3);
+  }
+});
+
+Deno.test("a roll-out goes cluster by cluster, and stops at the first that fails", async () => {
+  using sites = await twoClusters();
+  const { eu, us, world, gcheck } = sites;
+  const packages = world.daemons.map((each) => new WorldPackages(each, world.network.schedule));
+  for (const each of packages) each.published = ["libc"];
+  const order = [];
+  const note = () => {
+    const now = packages.flatMap(({ isUpgrading }, index) => isUpgrading ? index >> 1 : []);
+    assert(now.length <= 1);
+    if (now.length > 0 && order.at(-1) !== now[0]) order.push(now[0]);
+    world.network.schedule.after(500, note);
+  };
+  note();
+  const patched = await gcheck("-cluster=us,eu patch");
+  assertEquals([patched.status, order], [0, [1, 0]], patched.stdout + patched.stderr);
+  assertMatch(patched.stdout, /^eu\/a, eu\/b, us\/a, us\/b:\n {2}\| libc 1 -> 2$/m);
+
+  const file = { ...check("disk"), ...repaired("motd") };
+  eu[0].break("disk");
+  us[0].break("motd");
+  const stopped = await gcheck("check c.json -batch-size 2", { file });
+  assertMatch(stopped.stdout, /^us: not started: the roll-out stopped at eu\nFAIL {2}1 of 2 cl/m);
+  assertEquals([stopped.status, us[0].machine.repairs.length], [1, 0]);
+  const allowed = await gcheck("check c.json -batch-size 2 -max-failures 1", { file });
+  assertEquals([allowed.status, us[0].machine.repairs.length], [1, 1], allowed.stdout);
+
+  us[0].break("motd");
+  eu[0].kill();
+  const unreached = await gcheck("check c.json -batch-size 2", { file });
+  assertMatch(unreached.stdout, /^eu: not reached: .*\nus: not started/m);
+  assertEquals([unreached.status, us[0].machine.repairs.length], [3, 1]);
+});
+
+Deno.test("a usage error on one cluster sends nothing to any", async () => {
+  using sites = await twoClusters();
+  const { eu, world, gcheck } = sites;
+  await eu[0].addSchedule("web", "-every 10s", check("nginx"));
+  eu[0].break("motd");
+  const refusals = {
+    "-healthy web": /^gcheck: us: flag -healthy: there is no schedule "web"/,
+    "-batch-size 1 -no-wait": /leave out -no-wait/,
+    "-failed-of 01": /-failed-of names a batch of one cluster/,
+  };
+  for (const [flags, pattern] of Object.entries(refusals)) {
+    const { status, stderr } = await gcheck(`check c.json ${flags}`, { file: repaired("motd") });
+    assertMatch(stderr, pattern);
+    assertEquals(status, 2);
+  }
+  await world.pass(20_000);
+  assertEquals(world.repairs, []);
+  const partial = await gcheck("status web");
+  assertMatch(partial.stdout, /^us: refused: there is no schedule "web"/m);
+  assertEquals([partial.status, (await gcheck("status wbe")).status], [3, 2]);
+});
+
+Deno.test("apply shows an equal change once, and tries it on one cluster after the other", async () => {
+  using sites = await twoClusters();
+  const { eu, us, world, gcheck } = sites;
+  const first = await gcheck("apply fleet.json", fleet(check("disk")));
+  assertEquals(
+    [first.status, first.stdout],
+    [0, "eu, us:\n  schedule base added, version 1: on 2 of 2 members\nPASS  2 clusters\n"],
+  );
+  await world.pass(30_000);
+  for (const each of eu) each.break("load");
+  const more = fleet({ ...check("disk"), ...check("load") });
+  const tried = await gcheck("apply fleet.json -batch-size 1", more);
+  assertMatch(tried.stdout, /^eu: failed on [^]*^us: not started: [^]*^FAIL {2}1 of 2 clusters/m);
+  assertEquals([tried.status, (await us[0].status()).schedules[0].version.counter], [1, 1]);
+  us[1].break("disk");
+  await world.pass(30_000);
+  const { stdout } = await gcheck("history");
+  assertMatch(stdout, /eu\/a, us\/a +base +schedule added[^]*us\/b +base\/disk +fail/);
+  assertNotMatch(stdout, /:\d\d +[ab] /);
+  const members = (await gcheck("list-members")).stdout;
+  assertMatch(members, /^eu\/a .*\neu\/b .*\nus\/a .*\nus\/b .*\n4 members: 4 alive\n$/m);
+});
