@@ -146,6 +146,6 @@ Deno.test("members beyond the limit share an alert, and leave room for another s
   const sets = [...wanted.values()];
   assert(sets.some(({ labels }) => labels.schedule === "web" && labels.node === "n0"));
   assertEquals(sets.filter(({ labels }) => !labels.node).map(({ annotations }) => annotations), [
-    { summary: "audit/a fails on 2 members", description: "n5000, n5001: no" },
+    { summary: "audit/a fails on n5000, n5001", description: "n5000, n5001: no" },
   ]);
 });

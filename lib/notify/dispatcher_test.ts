@@ -38,7 +38,7 @@ Deno.test("a refused alert is reported, holds up no other, and is sent when it i
   for (const daemon of world.daemons) await daemon.gcheck("notify test ops");
   await world.pass(10_000);
   assertEquals(world.web.take().filter((text) => !text.startsWith("[TEST]")), [
-    "[CRITICAL] base/a fails on 1 member: n1: /checks/a does not exist (cluster prod)",
+    "[CRITICAL] base/a fails on n1: /checks/a does not exist (cluster prod)",
   ]);
   assert(!(await world.statusText()).includes("refused"));
 });
@@ -79,7 +79,7 @@ Deno.test("a message whose reason is forbidden arrives without it", async () => 
   );
   world.daemons[0].break("a");
   await world.pass(40_000);
-  assertEquals(world.web.take(), ["[CRITICAL] base/a fails on 1 member: n0: … (cluster prod)"]);
+  assertEquals(world.web.take(), ["[CRITICAL] base/a fails on n0: … (cluster prod)"]);
 });
 
 Deno.test("a wrong token or address is an outage, after which the whole message arrives", async () => {

@@ -8,10 +8,13 @@ import { truncateUtf8, utf8Length } from "../base/utf8.ts";
 import type { AlertNews, Notification } from "./alert.ts";
 import { type Receiver, TEXT_MIN_BYTES } from "./receiver_settings.ts";
 import {
+  describeAlerts,
   describeMembers,
   describeReturn,
+  isInHeadline,
   listAdvice,
   makeHeadline,
+  makeLabel,
   nameMembers,
 } from "./wording.ts";
 
@@ -112,16 +115,20 @@ export function listForms(full: Notification, textBytes = Infinity): Notificatio
   return Array.from(forms.values(), (form, index) => index ? { ...form, shortened: true } : full);
 }
 
-/** The subject of a mail. */
+/** The subject of a mail: the headline of its alerts, or else its most urgent alert. */
 export function makeSubjectLine(
   { alerts, omitted = 0, cluster, at, text, test }: Notification,
 ): string {
   if (test) return text.split("\n")[0]!;
-  const further = alerts.length + omitted - 1;
-  const more = further > 0 ? `, and ${further} more` : "";
-  const news = byUrgency(alerts)[0]!;
-  const headline = makeHeadline(news, nameMembers([news])) + describeReturn(news, Date.parse(at));
-  return headline + more + clusterNote(cluster);
+  const first = byUrgency(alerts)[0]!;
+  const isNews = ({ state }: AlertNews) => state !== "reminder";
+  const alike = alerts.filter((news) => isInHeadline(news) && isNews(news) === isNews(first));
+  const isSummed = alike.length > 1 && alike.includes(first);
+  const headline = isSummed
+    ? `${makeLabel(first)} ${describeAlerts(alike)}`
+    : makeHeadline(first) + describeReturn(first, Date.parse(at));
+  const further = alerts.length + omitted - (isSummed ? alike.length : 1);
+  return headline + (further > 0 ? `, and ${further} more` : "") + clusterNote(cluster);
 }
 
 /**
@@ -156,7 +163,7 @@ function renderText(
       .flatMap((news) => [
         [
           makeHeadline(news) + describeReturn(news, Date.parse(at)),
-          cut(describeMembers(news), detailBytes),
+          cut(describeMembers(news, { afterHeadline: true }), detailBytes),
         ].filter(Boolean).join(": "),
         ...advised.includes(news) ? listAdvice(news, (text) => cut(text, detailBytes)) : [],
         ...describeFolded(folded.get(news)!),
@@ -198,7 +205,7 @@ function describeFolded(alerts: readonly AlertNews[]): string[] {
   const command = `gcheck ${state === "resolved" ? "history" : "status"} ${schedule}`;
   return [
     `  and ${alerts.length} more checks of ${schedule} on ${
-      nameMembers(alerts)
+      nameMembers(alerts).text
     }; "${command}" lists them`,
   ];
 }

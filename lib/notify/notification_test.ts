@@ -35,6 +35,7 @@ Deno.test("each form fits its limit, and an audit does not crowd out another sch
     failure("a", "gone", { state: "resolved", reasons: [] }),
     ...Array.from({ length: 400 }, (_, index) => failure("audit", `rule_${index}`, { reason })),
     failure("web", "site", {
+      count: 2,
       reasons: ["n1", "n2"].map((node) => ({ reason: node, count: 1, nodes: [node] })),
     }),
   ];
@@ -46,17 +47,20 @@ Deno.test("each form fits its limit, and an audit does not crowd out another sch
   ]);
   for (const [index, { text }] of forms.entries()) {
     assert(utf8Length(escapeForChat(text)) <= [4_000, 2_000, 500][index]);
-    assertMatch(text, /^\[CRITICAL] audit\/rule_0 fails on 1 member: n1: .* \(cluster prod\)\n/);
+    assertMatch(text, /^\[CRITICAL] audit\/rule_0 fails on n1: .* \(cluster prod\)\n/);
     assertMatch(
       text,
       /\n {2}and 399 more checks of audit on n1; "gcheck status audit" lists them\n/,
     );
-    assertMatch(text, /\n\[CRITICAL] web\/site fails on 1 member: n1: .*\n\[RESOLVED] a\/gone .*$/);
+    assertMatch(
+      text,
+      /\n\[CRITICAL] web\/site fails on (n1, n2|2 members): .*\n\[RESOLVED] a\/gone .*$/,
+    );
   }
   assert(!JSON.stringify(forms[2]).includes("é"));
   assertEquals(
     makeSubjectLine(forms[2]),
-    "[CRITICAL] audit/rule_0 fails on n1, and 401 more (cluster prod)",
+    "[CRITICAL] 10 checks fail on at least 2 members, and 392 more (cluster prod)",
   );
 });
 
@@ -84,6 +88,34 @@ Deno.test("a subject names a few members, and a recovery says where and after ho
     assertEquals(makeSubjectLine(sent), `${subject} (cluster prod)`);
     assert(sent.text.startsWith(subject), sent.text);
   }
+});
+
+Deno.test("a subject sums up as the status does, and a line has its members and its cause first", () => {
+  const absent = (kind, node, reason) => failure(undefined, undefined, { kind, node, reason });
+  const audit = Array.from(
+    { length: 300 },
+    (_, index) => failure("audit", `rule_${index}`, { severity: "warning" }),
+  );
+  const lag = failure("db", "lag", { reason: '"lag.sh": status is 1 (340 s behind), expected 0' });
+  const on = (check, nodes, count) =>
+    failure("db", check, { count, reasons: [{ reason: "no", count, nodes: [nodes] }] });
+  const down = absent("member_failed", "n2", "failed");
+  const cases = [
+    [[lag], "db/lag fails on n1", 'db/lag fails on n1: 340 s behind (exit 1 of "lag.sh")'],
+    [[down], "n2 has failed", "n2 has failed"],
+    [[absent("member_drained", "n3", "why")], "n3 stays drained", "n3 stays drained: why"],
+    [[...audit, lag, down], "db/lag fails on n1; n2 has failed; 300 warnings"],
+    [[on("a", "n[1-9]", 9), on("b", "n[1-9]", 9)], "2 checks fail on 9 members"],
+    [[on("a", "n[1-9]", 9), on("b", "m[1-9]", 9)], "2 checks fail on at least 9 members"],
+    [[lag, down, { ...lag, kind: "repair" }], "db/lag fails on n1; n2 has failed, and 1 more"],
+  ];
+  for (const [alerts, subject, line] of cases) {
+    const sent = composeNotification(alerts, 1, ENVELOPE);
+    assertEquals(makeSubjectLine(sent), `[CRITICAL] ${subject} (cluster prod)`);
+    if (line) assertEquals(sent.text, `[CRITICAL] ${line} (cluster prod)`);
+  }
+  const subject = makeSubjectLine(composeNotification(audit, 1, ENVELOPE));
+  assertEquals(subject, "[WARNING] 300 warnings on n1 (cluster prod)");
 });
 
 Deno.test("alerts beyond the lines of a text are counted", () => {

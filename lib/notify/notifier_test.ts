@@ -3,7 +3,7 @@ import { check, DaemonWorld, notifying, repaired } from "../../tests/sim/simulat
 
 const MINUTE = 60_000;
 const MISSING = "/checks/c0 does not exist";
-const FIRING = `[CRITICAL] base/c0 fails on 1 member: n0: ${MISSING}`;
+const FIRING = `[CRITICAL] base/c0 fails on n0: ${MISSING}`;
 const RESOLVED = "[RESOLVED] base/c0 no longer fails on n0";
 const CHECKS = { ...check("c0"), ...check("c1") };
 
@@ -69,7 +69,7 @@ Deno.test("a further member is told of, also one that had recovered", async () =
   for (let round = 0; round < 2; round++) {
     n1.break("c0");
     assertEquals(await world.after(2 * MINUTE), [
-      `[CRITICAL, UPDATE] base/c0 fails on 2 members: n0, n1: ${MISSING}`,
+      `[CRITICAL, UPDATE] base/c0 fails on n0, n1: ${MISSING}`,
     ]);
     n1.mend("c0");
     assertEquals(await world.after(2 * MINUTE), []);
@@ -111,7 +111,7 @@ Deno.test("-alert-when waits for so many members", async () => {
   for (const daemon of world.daemons.slice(0, 2)) daemon.break("c0");
   assertEquals(await world.after(MINUTE), []);
   world.daemons[2].break("c0");
-  assertMatch((await world.after(MINUTE)).join(), /^\[CRITICAL] base\/c0 fails on 3 members/);
+  assertMatch((await world.after(MINUTE)).join(), /^\[CRITICAL] base\/c0 fails on n\d, n\d, n\d: /);
 });
 
 Deno.test("repairs, brakes, and failed and overdue members share one message", async () => {
@@ -132,21 +132,21 @@ Deno.test("repairs, brakes, and failed and overdue members share one message", a
   const lines = () =>
     world.web.take().map((text) => text.replace(/ \(cluster \S+\)/, "").split("\n"));
   assertEquals(lines(), [[
-    "[CRITICAL] base/c0 has stopped repairs on 1 member: n0: has reached -max-repairs",
-    "[CRITICAL] more has stopped repairs on 1 member: n4: its repair failed; all repairs are " +
+    "[CRITICAL] base/c0 has stopped repairs on n0: has reached -max-repairs",
+    "[CRITICAL] more has stopped repairs on n4: its repair failed; all repairs are " +
     'halted until "gcheck schedule resume more"',
     FIRING,
-    "[CRITICAL] more/c2 fails on 1 member: n4: /checks/c2 does not exist",
-    "[CRITICAL] the cluster lost contact with 1 member: n2: failed",
-    "[CRITICAL] base is overdue on 1 member: n3: it has not run base in time",
-    "[REPAIR] base/c0 ran its repair on 1 member: n0: not repaired (exit 0)",
-    "[REPAIR] base/c1 ran its repair on 1 member: n1: repaired (/checks/c1 does not exist)",
-    "[REPAIR] more/c2 ran its repair on 1 member: n4: not repaired (exit 0)",
+    "[CRITICAL] more/c2 fails on n4: /checks/c2 does not exist",
+    "[CRITICAL] n2 has failed",
+    "[CRITICAL] base is overdue on n3: it has not run base in time",
+    "[REPAIR] base/c0 ran its repair on n0: not repaired (exit 0)",
+    "[REPAIR] base/c1 ran its repair on n1: repaired (/checks/c1 does not exist)",
+    "[REPAIR] more/c2 ran its repair on n4: not repaired (exit 0)",
   ]]);
   sender.break("c1");
   await world.pass(MINUTE);
   assertEquals(lines(), [[
-    "[REPAIR] base/c1 ran its repair on 1 member: sender: repaired (/checks/c1 does not exist)",
+    "[REPAIR] base/c1 ran its repair on sender: repaired (/checks/c1 does not exist)",
   ]]);
 });
 

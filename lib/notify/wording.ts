@@ -3,7 +3,14 @@
  * @module
  */
 import { printable } from "../base/printable.ts";
-import { nameOrCount } from "../status/headline.ts";
+import { withCauseFirst } from "../status/cause.ts";
+import {
+  counted,
+  describeProblems,
+  type HeadlineSubject,
+  nameOrCount,
+  type Problems,
+} from "../status/headline.ts";
 import { ageText } from "../status/text/times.ts";
 import { foldNames, sortNames } from "../status/name_list.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
@@ -14,16 +21,16 @@ const REASONS_MAX = 5;
 const REASON_BYTES = 300;
 const NAMES_MAX = 20;
 
-const PROBLEMS: Readonly<Record<AlertNews["kind"], string>> = {
-  check: "fails on",
+/** The kinds of alerts that the headline of the status has words for. */
+const HEADLINE_KINDS = ["check", "member_failed", "member_left", "member_drained"] as const;
+type HeadlineKind = typeof HEADLINE_KINDS[number];
+
+const PROBLEMS: Readonly<Record<Exclude<AlertNews["kind"], HeadlineKind>, string>> = {
   repair: "ran its repair on",
   brake: "has stopped repairs on",
-  member_failed: "lost contact with",
   member_overdue: "is overdue on",
   overflow: "has too many alerts to list, on",
-  member_left: "is missing",
   no_majority: "cannot repair without",
-  member_drained: "still drains",
 };
 
 const RECOVERIES: Readonly<Record<AlertNews["kind"], string>> = {
@@ -89,24 +96,68 @@ export function groupReasons(incidents: readonly Incident[]): AlertNews["reasons
     });
 }
 
-/** What has happened, to a number of members or to a `member`: `base/motd fails on 2 members`. */
-export function summarizeAlert(news: AlertNews, member = news.node): string {
-  const { kind, schedule, check, title, state, ended, count, unknown, recurring } = news;
-  const isDrain = kind === "member_drained" && state !== "resolved";
-  const name = [schedule ?? (isDrain ? "a failed roll-out" : "the cluster"), check].filter(Boolean)
-    .join("/");
-  const flaps = kind === "check" && state === "flapping" && !recurring;
-  const verb = flaps ? "is flapping on" : PROBLEMS[kind];
-  const what = state === "resolved"
-    ? ended === undefined
-      ? describeRecovery(kind, news.node)
-      : `no longer alerts${TOPICS[kind]}${news.node ? ` for ${news.node}` : ""}: ${ended}`
-    : `${verb} ${member ?? `${count} member${count === 1 ? "" : "s"}`}`;
+/** What has happened, and where: `base/motd fails on web-1, web-2`. */
+export function summarizeAlert(news: AlertNews): string {
+  const { unknown, recurring } = news;
   const note = recurring ? " (this alert keeps returning)" : "";
   const further = unknown
     ? ` (${unknown} more had this problem and ${unknown === 1 ? "is" : "are"} not known now)`
     : "";
-  return printable(`${name}${title ? ` (${title})` : ""} ${what}${note}${further}`);
+  return printable(describeEvent(news) + note + further);
+}
+
+function describeEvent(news: AlertNews): string {
+  const { kind, state, ended, node } = news;
+  const name = nameAlert(news);
+  if (state === "resolved") {
+    return ended === undefined
+      ? `${name} ${describeRecovery(kind, node)}`
+      : `${name} no longer alerts${TOPICS[kind]}${node ? ` for ${node}` : ""}: ${ended}`;
+  }
+  const { text: members } = nameMembers([news]);
+  if (isFlapping(news)) return `${name} is flapping on ${members}`;
+  if (!isHeadlineKind(kind)) return `${name} ${PROBLEMS[kind]} ${members}`;
+  return describeAlerts([{ ...news, severity: "critical" }]);
+}
+
+function nameAlert({ schedule = "the cluster", check, title }: AlertNews): string {
+  return [schedule, check].filter(Boolean).join("/") + (title ? ` (${title})` : "");
+}
+
+function isFlapping({ kind, state, recurring }: AlertNews): boolean {
+  return kind === "check" && state === "flapping" && !recurring;
+}
+
+function isHeadlineKind(kind: AlertNews["kind"]): kind is HeadlineKind {
+  return (HEADLINE_KINDS as readonly string[]).includes(kind);
+}
+
+/** Whether `describeAlerts` can say an alert. */
+export function isInHeadline(news: AlertNews): boolean {
+  return news.state !== "resolved" && isHeadlineKind(news.kind) && !isFlapping(news);
+}
+
+/**
+ * The headline of some alerts in the words of the status, but with the name of a single failing check:
+ * `shop/nginx fails on web-2; db-1 has failed; 300 warnings`.
+ */
+export function describeAlerts(alerts: readonly AlertNews[]): string {
+  const { critical, warning, member_failed, member_left, member_drained } = Object.groupBy(
+    alerts,
+    ({ kind, severity }) => kind === "check" ? severity : kind,
+  );
+  const names = [...new Set(critical?.map(nameAlert))];
+  const text = names.length === 1 ? names[0]! : counted(names.length, "check");
+  const problems: Problems = {
+    failures: critical &&
+      { tone: "fail", checks: { text, count: names.length }, on: nameMembers(critical) },
+    failed: member_failed && nameMembers(member_failed),
+    left: member_left && nameMembers(member_left),
+    drained: member_drained && nameMembers(member_drained),
+    warnings: warning &&
+      { count: warning.reduce((sum, { count }) => sum + count, 0), on: nameMembers(warning) },
+  };
+  return printable(describeProblems(problems).map(({ text }) => text).join("; "));
 }
 
 function describeRecovery(kind: AlertNews["kind"], node: string | undefined): string {
@@ -115,13 +166,19 @@ function describeRecovery(kind: AlertNews["kind"], node: string | undefined): st
   return kind === "member_drained" ? `no longer drains ${node}` : `${RECOVERIES[kind]} on ${node}`;
 }
 
-/** Which members have the problem, and why: `web-[1-9]: it does not exist`. */
-export function describeMembers({ reasons, count }: AlertNews): string {
-  const parts = reasons.map(({ nodes, reason }) =>
-    [nodes.join(", ") + (nodes.length === NAMES_MAX ? ", …" : ""), reason].filter(Boolean).join(
-      ": ",
-    )
-  );
+/**
+ * Which members have the problem, and why: `web-[1-9]: it does not exist`. After a headline, it does
+ * not repeat the names and the state that the headline has.
+ */
+export function describeMembers(news: AlertNews, { afterHeadline = false } = {}): string {
+  const { kind, reasons, count } = news;
+  const named = afterHeadline && nameMembers([news]).text;
+  const parts = reasons.map(({ nodes, reason }) => {
+    const names = nodes.join(", ") + (nodes.length === NAMES_MAX ? ", …" : "");
+    const why = withCauseFirst(reason);
+    return [names !== named && names, !(afterHeadline && kind === "member_failed") && why]
+      .filter(Boolean).join(": ");
+  });
   const further = count - reasons.reduce((sum, each) => sum + each.count, 0);
   if (parts.length > 0 && further > 0) parts.push(`${further} with other reasons`);
   return printable(parts.join("; "));
@@ -142,23 +199,36 @@ export function describeReturn(news: AlertNews, nowMs: number): string {
   return where + (ageMs >= 0 ? `, ${ageText(ageMs)} after it began` : "");
 }
 
-/** The members of some alerts by their names if they are few, or else by their number. */
-export function nameMembers(alerts: readonly AlertNews[]): string {
-  const names = new Set(
-    alerts.flatMap(({ nodes, reasons }) => nodes ?? reasons.flatMap(({ nodes }) => nodes)),
-  );
-  const most = alerts.reduce((most, { count }) => Math.max(most, count), 0);
-  return printable(nameOrCount(sortNames(names), Math.max(most, names.size)));
+/**
+ * The members of some alerts by their names if they are few, or else by their number. That is a lower
+ * bound if alerts have different lists that are folded or cut.
+ */
+export function nameMembers(alerts: readonly AlertNews[]): HeadlineSubject {
+  const lists = alerts.map(({ node, nodes, reasons, count }) => {
+    const listed = node ? [node] : nodes ?? reasons.flatMap(({ nodes }) => nodes);
+    return { listed: [...new Set(listed)], count };
+  });
+  const names = sortNames(new Set(lists.flatMap(({ listed }) => listed)))
+    .filter((name) => !/\[[\d,-]+]/.test(name));
+  const count = lists.reduce((most, { count }) => Math.max(most, count), Math.max(1, names.length));
+  const isExact = lists.every(({ listed, count }) => listed.length === count) ||
+    new Set(lists.map(({ listed, count }) => JSON.stringify([listed, count]))).size === 1;
+  const text = isExact ? nameOrCount(names, count) : `at least ${nameOrCount([], count)}`;
+  return { text: printable(text), count };
 }
 
-/** The summary after a label, such as `[CRITICAL]` or `[RESOLVED]`. `members` replaces their number. */
-export function makeHeadline(news: AlertNews, members?: string): string {
-  const { kind, state, ended, severity } = news;
+/** The label of an alert, such as `[CRITICAL]` or `[RESOLVED]`. */
+export function makeLabel({ kind, state, ended, severity }: AlertNews): string {
   const label = kind === "repair"
     ? "repair"
     : { firing: severity, resolved: ended ? "ended" : state }[state as string] ??
       `${severity}, ${state}`;
-  return `[${label.toUpperCase()}] ${summarizeAlert(news, members)}`;
+  return `[${label.toUpperCase()}]`;
+}
+
+/** The label and the summary of an alert. */
+export function makeHeadline(news: AlertNews): string {
+  return `${makeLabel(news)} ${summarizeAlert(news)}`;
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * The headline of the fleet, which the page and the terminal show, and the words for "where", which
- * notifications share with it.
+ * The headline of the fleet, which the page and the terminal show. Notifications take the headline of
+ * their alerts from the same function.
  * @module
  */
 import { isWatched } from "./fleet_model.ts";
@@ -15,6 +15,25 @@ export interface Headline {
   /** The worst state that the text names. It is `pass` only if `gcheck status` exits with 0. */
   readonly tone: "fail" | "error" | "down" | "warning" | "unknown" | "paused" | "pass";
   readonly text: string;
+}
+
+/** Some members or checks, by their names or by their number. */
+export interface HeadlineSubject {
+  readonly text: string;
+  readonly count: number;
+}
+
+/** What is wrong, in a status or in the alerts of a notification. */
+export interface Problems {
+  readonly failures?: {
+    readonly tone: "fail" | "error";
+    readonly checks: HeadlineSubject;
+    readonly on: HeadlineSubject;
+  };
+  readonly failed?: HeadlineSubject;
+  readonly left?: HeadlineSubject;
+  readonly drained?: HeadlineSubject;
+  readonly warnings?: { readonly count: number; readonly on: HeadlineSubject };
 }
 
 /** A few members by their names, `web-1, web-2`; more by their number, `12 members`. */
@@ -39,11 +58,8 @@ export function statusHeadline(
 ): Headline {
   const { nodes, schedules, exit_status } = status;
   const paused = schedules.filter(({ state }) => state === "paused").map(({ name }) => name);
-  const [failures, absences] = [describeFailures(nodes), describeAbsences(nodes)];
   const parts = [
-    ...failures,
-    ...absences,
-    ...describeWarnings(nodes, failures.length + absences.length > 0),
+    ...describeProblems(findProblems(nodes)),
     ...describeGaps(nodes, paused),
     ...sayOfSchedules("paused", paused, ["is paused", "are paused"]),
   ];
@@ -58,41 +74,47 @@ export function statusHeadline(
   return { tone: "pass", text: `All checks pass on ${watched}` };
 }
 
+/**
+ * The headline of some problems in its parts, the worst first. Beside worse problems, warnings are
+ * only counted.
+ */
+export function describeProblems({ failures, warnings, ...down }: Problems): Headline[] {
+  const worse = [
+    ...failures ? sayOf(failures.tone, failures.checks, failOn(failures.on)) : [],
+    ...sayOf("down", down.failed, ["has failed", "have failed"]),
+    ...sayOf("down", down.left, ["has left", "have left"]),
+    ...sayOf("down", down.drained, ["stays drained", "stay drained"]),
+  ];
+  if (warnings === undefined) return worse;
+  const where = worse.length > 0 ? "" : ` on ${warnings.on.text}`;
+  return [...worse, { tone: "warning", text: counted(warnings.count, "warning") + where }];
+}
+
+function failOn({ text }: HeadlineSubject): Predicate {
+  return [`fails on ${text}`, `fail on ${text}`];
+}
+
 /** A check that is skipped for its dependency does not count: its cause is another failure. */
-function describeFailures(members: readonly MemberStatusRecord[]): Headline[] {
+function findProblems(members: readonly MemberStatusRecord[]): Problems {
   const found = members.flatMap(({ node, stale, results }) =>
     stale ? [] : results.filter(({ status }) => status === "fail" || status === "error")
       .map(({ schedule, check, status }) => ({ node, status, name: `${schedule}/${check}` }))
   );
-  if (found.length === 0) return [];
   const { size } = new Set(found.map(({ name }) => name));
-  const where = nameOrCount([...new Set(found.map(({ node }) => node))]);
-  return [{
-    tone: found.some(({ status }) => status === "fail") ? "fail" : "error",
-    text: `${counted(size, "check")} ${size === 1 ? "fails" : "fail"} on ${where}`,
-  }];
-}
-
-function describeAbsences(members: readonly MemberStatusRecord[]): Headline[] {
-  const failed = members.filter(({ standing }) => standing === "failed");
-  const left = members.filter((each) => each.standing === "left" && isWatched(each));
-  const drained = members.filter(({ drain }) => drain === "failed");
-  return [
-    ...sayOfMembers("down", failed, ["has failed", "have failed"]),
-    ...sayOfMembers("down", left, ["has left", "have left"]),
-    ...sayOfMembers("down", drained, ["stays drained", "stay drained"]),
-  ];
-}
-
-/** Beside worse problems, warnings are only counted. */
-function describeWarnings(members: readonly MemberStatusRecord[], isBrief: boolean): Headline[] {
   const countOn = ({ runs, stale }: MemberStatusRecord) =>
     stale ? 0 : runs.reduce((sum, { counts }) => sum + (counts.warning ?? 0), 0);
-  const warned = members.filter((each) => countOn(each) > 0);
-  if (warned.length === 0) return [];
-  const text = counted(warned.reduce((sum, each) => sum + countOn(each), 0), "warning");
-  const where = isBrief ? "" : ` on ${nameOrCount(warned.map(({ node }) => node))}`;
-  return [{ tone: "warning", text: text + where }];
+  const count = members.reduce((sum, each) => sum + countOn(each), 0);
+  return {
+    failures: size === 0 ? undefined : {
+      tone: found.some(({ status }) => status === "fail") ? "fail" : "error",
+      checks: { text: counted(size, "check"), count: size },
+      on: nameMembers(found),
+    },
+    failed: nameMembers(members.filter(({ standing }) => standing === "failed")),
+    left: nameMembers(members.filter((each) => each.standing === "left" && isWatched(each))),
+    drained: nameMembers(members.filter(({ drain }) => drain === "failed")),
+    warnings: count === 0 ? undefined : { count, on: nameMembers(members.filter(countOn)) },
+  };
 }
 
 /** The members that are up and lack results, and the schedules whose runs are not due yet. */
@@ -110,7 +132,7 @@ function describeGaps(
   const [again, first] = [awaited.filter(hasRun), awaited.filter((name) => !hasRun(name))];
   const lacking = gaps.filter((each) => !onlyWaits(each));
   return [
-    ...sayOfMembers("unknown", lacking, ["lacks current results", "lack current results"]),
+    ...sayOf("unknown", nameMembers(lacking), ["lacks current results", "lack current results"]),
     ...sayOfSchedules("unknown", first, ["waits for its first run", "wait for their first run"]),
     ...sayOfSchedules("unknown", again, ["waits for its next run", "wait for their next run"]),
   ];
@@ -119,28 +141,31 @@ function describeGaps(
 /** What is said of one subject, and of several. */
 type Predicate = readonly [one: string, many: string];
 
-function sayOfMembers(
+function nameMembers(members: readonly { readonly node: string }[]): HeadlineSubject {
+  const names = [...new Set(members.map(({ node }) => node))];
+  return { text: nameOrCount(names), count: names.length };
+}
+
+function sayOf(
   tone: Headline["tone"],
-  members: readonly MemberStatusRecord[],
+  subject: HeadlineSubject | undefined,
   [one, many]: Predicate,
 ): Headline[] {
-  if (members.length === 0) return [];
-  const subject = nameOrCount(members.map(({ node }) => node));
-  return [{ tone, text: `${subject} ${members.length === 1 ? one : many}` }];
+  if (!subject?.count) return [];
+  return [{ tone, text: `${subject.text} ${subject.count === 1 ? one : many}` }];
 }
 
 function sayOfSchedules(
   tone: Headline["tone"],
   names: readonly string[],
-  [one, many]: Predicate,
+  predicate: Predicate,
 ): Headline[] {
-  if (names.length === 0) return [];
-  const isNamed = names.length <= NAMED_MEMBERS_MAX;
-  const subject = isNamed ? names.join(", ") : counted(names.length, "schedule");
-  return [{ tone, text: `${subject} ${names.length === 1 ? one : many}` }];
+  const { length: count } = names;
+  const text = count <= NAMED_MEMBERS_MAX ? names.join(", ") : counted(count, "schedule");
+  return sayOf(tone, { text, count }, predicate);
 }
 
 /** `1 member`, `5,000 members`. `Intl.NumberFormat` takes longer to create than most commands take. */
-function counted(count: number, noun: string): string {
+export function counted(count: number, noun: string): string {
   return `${String(count).replace(/\B(?=(\d{3})+$)/g, ",")} ${noun}${count === 1 ? "" : "s"}`;
 }

@@ -147,8 +147,9 @@ testRelease("hosts behind HAProxy are patched and rebooted without an outage", a
       const sent = await Promise.all(
         hosts.all.map(({ pid }) => Deno.readTextFile(`/proc/${pid}/root/alerts`)),
       );
-      const from = text.includes("missing") ? sent.toSpliced(hosts.all.indexOf(about), 1) : sent;
-      assertMatch(from.join(), new RegExp(`${text}[^"]*${nameOf(about)}`));
+      const name = nameOf(about);
+      const from = text === "has left" ? sent.toSpliced(hosts.all.indexOf(about), 1) : sent;
+      assertMatch(from.join(), new RegExp(`${text}[^"]*${name}|${name}[^"]* ${text}`));
     }, WAIT);
 
   const assertPatched = async (version: number) => {
@@ -199,7 +200,7 @@ testRelease("hosts behind HAProxy are patched and rebooted without an outage", a
     assertStringIncludes(stdout, "schedule web did not pass within 2s: nginx: ");
     assertStringIncludes(stdout, "roll-out stopped at stage 1 of 3");
     const broken = await nextRebooted();
-    await alerted(broken, "a failed roll-out still drains");
+    await alerted(broken, "stays drained");
     await serving(...allBut(broken));
     assertEquals([code, rebooted.length], [1, 1]);
     await onAll("rm /broken");
@@ -212,7 +213,7 @@ testRelease("hosts behind HAProxy are patched and rebooted without an outage", a
     const { stdout } = await gcheck(origin, `${GUARD} reboot -boot-timeout 10s`);
     assertStringIncludes(stdout, "roll-out stopped at stage 1 of 3");
     const missing = await nextRebooted();
-    await alerted(missing, "is missing");
+    await alerted(missing, "has left");
     await serving(...allBut(missing));
     cable.resolve();
     await serving(...hosts.all);
@@ -254,7 +255,7 @@ testRelease("hosts behind HAProxy are patched and rebooted without an outage", a
     await broken.sh("rm /broken; systemctl start nginx; gcheck schedule run web");
     await eventually(() => assertEquals(rebooted.length, 2), WAIT);
     await origin.sh("touch /run/reboot-required");
-    await alerted(rebooted[1], "is missing");
+    await alerted(rebooted[1], "has left");
     await serving(...allBut(rebooted[1]));
     assertEquals(rebooted.length, 2);
   });

@@ -4,7 +4,7 @@ import { check, DaemonWorld, notifying, repaired } from "./simulator/daemons.ts"
 
 const MINUTE = 60_000;
 const CLUSTER = /, \w+ after it began| \(cluster \w+\)/g;
-const FAILS = "[CRITICAL] base/disk fails on 1 member: n2: /checks/disk does not exist";
+const FAILS = "[CRITICAL] base/disk fails on n2: /checks/disk does not exist";
 
 async function watched(size, { flags = "", file = check("disk"), settings = {} } = {}) {
   const world = await DaemonWorld.of(size, { settings: { ...notifying(), ...settings } });
@@ -28,7 +28,7 @@ Deno.test("a member that is shut down alerts if it is not back in time", async (
   await n2.shutDown();
   assertEquals(await world.after(1.5 * MINUTE), []);
   assertEquals(await world.after(MINUTE), [
-    "[CRITICAL] the cluster is missing 1 member: n2: it was shut down, and its checks do not run",
+    "[CRITICAL] n2 has left: it was shut down, and its checks do not run",
   ]);
   // Senders that restart count the time anew.
   for (const sender of world.running) await sender.start();
@@ -66,7 +66,7 @@ Deno.test("a member that fails just after the senders have restarted is told of"
   assertEquals(await world.after(MINUTE), [FAILS]);
   n1.break("disk");
   for (const sender of world.running) await sender.start();
-  assertMatch((await world.after(2 * MINUTE)).join(), /UPDATE] base\/disk fails on 2 members/);
+  assertMatch((await world.after(2 * MINUTE)).join(), /UPDATE] base\/disk fails on n\d, n\d/);
 });
 
 const ENDS = {
@@ -173,7 +173,7 @@ Deno.test("a schedule without a majority of its arbiters alerts before a repair"
   using world = await watched(3, { flags, file: repaired("disk") });
   const n2 = world.daemons[2];
   n2.kill();
-  assertMatch((await world.after(MINUTE)).join(), /base cannot repair without 1 member: n2: /);
+  assertMatch((await world.after(MINUTE)).join(), /base cannot repair without n2: /);
   await n2.start();
   assertMatch((await world.after(MINUTE)).join(), /base has a majority of its arbiters again/);
 });
@@ -200,7 +200,7 @@ Deno.test("a short failure in an outage of the receiver outlives the first sende
 Deno.test("a member that is shut down alerts before it is forgotten", async () => {
   using world = await watched(2, { settings: { forgetAfterMs: 2 * MINUTE } });
   await world.daemons[1].shutDown();
-  assertMatch((await world.after(1.5 * MINUTE)).join(), /the cluster is missing 1 member: n1/);
+  assertMatch((await world.after(1.5 * MINUTE)).join(), /n1 has left/);
 });
 
 Deno.test("a member that waits for its turn to repair is no brake", async () => {
@@ -229,7 +229,7 @@ for (const why of ["the check was removed", "a member that had it was forgotten"
     }
     world.daemons[2].break("disk");
     assertEquals(await world.after(40_000), [
-      FAILS.replace("]", ", FLAPPING]").replace("member", "member (this alert keeps returning)"),
+      FAILS.replace("]", ", FLAPPING]").replace("n2", "n2 (this alert keeps returning)"),
     ]);
     await ENDS[why](world.daemons);
     assertEquals(await world.after(MINUTE), [`[ENDED] base/disk no longer alerts: ${why}`]);
@@ -246,7 +246,7 @@ Deno.test("an update counts the members that had the problem and are not known",
   await world.pass(2 * MINUTE);
   const [{ text, alerts: [{ count, unknown }] }] = world.web.notifications;
   assertEquals([count, unknown], [1, 1]);
-  assertMatch(text, /fails on 1 member \(1 more had this problem and is not known now\): n2/);
+  assertMatch(text, /fails on n2 \(1 more had this problem and is not known now\): /);
 });
 
 Deno.test("an unknown time zone is the fault of its own flag", async () => {

@@ -32,8 +32,8 @@ Deno.test("an audit crowds out neither another schedule nor its own last check",
   n1.break("front", "rule_599");
   await world.pass(2.5 * MINUTE);
   const told = world.web.notifications.map(({ text }) => text).join("\n");
-  assertStringIncludes(told, "[CRITICAL] shop/front fails on 1 member: n1: /checks/front does not");
-  assertMatch(told, /audit has too many alerts to list, on 1 member: n1: 1 further .*: rule_599/);
+  assertStringIncludes(told, "[CRITICAL] shop/front fails on n1: /checks/front does not");
+  assertMatch(told, /audit has too many alerts to list, on n1: 1 further .*: rule_599/);
 
   const { results } = JSON.parse((await n0.gcheck("status -output json")).stdout).nodes[1];
   assertEquals(results.filter(({ reason }) => reason.includes("does not exist")).length, 601);

@@ -75,7 +75,7 @@ Deno.test("a member that fails stops the roll-out, stays drained and alerts", as
   await world.pass(60_000);
   assertEquals(drained(world), [node]);
   assertStringIncludes(told(world), "member_drained");
-  assertStringIncludes(told(world), "a failed roll-out still drains 1 member");
+  assertStringIncludes(told(world), " stays drained");
   const shown = await n0.gcheck("status");
   assertMatch(shown.stdout, new RegExp(`${node} stays drained: roll-out \\w+ failed`));
   assertEquals(shown.status, 3);

@@ -81,7 +81,7 @@ Deno.test("a change that fills the disk and fails ends the hold of its drain", a
   const line = "-nodes n1 -drain 0s -healthy web -healthy-timeout 5s -no-wait -file c.json check";
   await n0.gcheck(line, { file: repaired("patch") });
   const sent = await world.after(30_000);
-  assertStringIncludes(sent, "a failed roll-out still drains 1 member");
+  assertStringIncludes(sent, " stays drained");
   assertStringIncludes(sent, "web/app");
 });
 
@@ -91,7 +91,7 @@ Deno.test("the others end the hold of a drain whose member does not, at its dead
   await n0.gcheck("-nodes n1 -drain 0s -healthy web -no-wait run repair patch");
   await world.passUntil(() => n0.daemon.drains.of("n1")?.isWaiting === false, 5_000, 10);
   n1.kill();
-  assertEquals((await world.after(14 * MINUTE)).includes("drains"), false);
+  assertEquals((await world.after(14 * MINUTE)).includes("drained"), false);
   assertStringIncludes(await world.after(2 * MINUTE), "its change has not ended within 15m");
 });
 

@@ -4,7 +4,7 @@ import { parseReceivers } from "../../lib/notify/receiver_settings.ts";
 import { check, DaemonWorld, notifying } from "./simulator/daemons.ts";
 
 const MINUTE = 60_000;
-const FAILS = "[CRITICAL] base/disk fails on 1 member: n1: /checks/disk does not exist";
+const FAILS = "[CRITICAL] base/disk fails on n1: /checks/disk does not exist";
 const FULL = ({ sql }) => /INSERT/.test(sql) && /record/.test(sql) ? "disk is full" : undefined;
 const NOTES = /, \w+ after it began| \(cluster \w+\)/g;
 const RESOLVED = "[RESOLVED] base/disk no longer fails on n1";
@@ -122,7 +122,7 @@ Deno.test("a host that was cut off does not report the others when it returns", 
   world.partition([n2]);
   world.web.reachable = (from) => from !== "n2";
   const lost = await world.after(3 * MINUTE);
-  assertEquals(lost, ["[CRITICAL] the cluster lost contact with 1 member: n2: failed"]);
+  assertEquals(lost, ["[CRITICAL] n2 has failed"]);
   world.heal();
   world.web.reachable = () => true;
   assertEquals(await world.after(3 * MINUTE), [
@@ -143,7 +143,7 @@ for (const hasDisk of [true, false]) {
     }
     assertMatch(
       (await world.after(0)).join("|"),
-      /^\[CRITICAL] base is overdue on 1 member: n1[^|]*$/,
+      /^\[CRITICAL] base is overdue on n1[^|]*$/,
     );
     if (hasDisk) assertEquals((await world.daemons[0].status()).members[1].standing, "overdue");
     await n1.start({ receivers: [] });

@@ -90,8 +90,8 @@ Deno.test("an ephemeral node that stops is forgotten without an alert; one that 
 
   b.kill();
   await world.pass(11 * MINUTE);
-  assertEquals(world.web.take().map((text) => text.split(":")[0]), [
-    "[CRITICAL] the cluster lost contact with 1 member",
+  assertEquals(world.web.take().map((text) => text.split(/:| \(/)[0]), [
+    "[CRITICAL] b has failed",
     "[ENDED] the cluster no longer alerts about failed members",
   ]);
   assertEquals(await listed(n0), []);

@@ -52,7 +52,7 @@ Deno.test("maintenance drains and holds, is named by batches, and ends for each 
 
   await n1.gcheck("maintenance end");
   assertEquals(world.having("drain"), ["n2"]);
-  assertStringIncludes(await world.after(MINUTE), "base/disk fails on 1 member: n1");
+  assertStringIncludes(await world.after(MINUTE), "base/disk fails on n1");
   assert(!n1.machine.broken.has("motd"));
   const { stdout: history } = await n2.gcheck("history");
   assertMatch(history, /maintenance ended.*done/);
@@ -78,7 +78,7 @@ Deno.test("an acknowledgement stops reminders for its members until they recover
   assertEquals(await world.after(3 * MINUTE), "");
   assertEquals(world.having("repairs"), []);
   n2.break("disk");
-  assertStringIncludes(await world.after(90_000), "2 members");
+  assertStringIncludes(await world.after(90_000), "fails on n1, n2");
   n1.mend("disk");
   n2.mend("disk");
   assertStringIncludes(await world.after(MINUTE), "[RESOLVED]");
@@ -178,7 +178,7 @@ Deno.test("a silence holds one effect, starts later, recurs, and follows its tar
   await n0.gcheck("silence add -nodes n1 -hold alerts -for 2m");
   n0.break("motd");
   n1.break("motd");
-  assertMatch(await world.after(MINUTE), /^\[CRITICAL\] base\/motd fails on 1 member: n0[^\n]*$/);
+  assertMatch(await world.after(MINUTE), /^\[CRITICAL\] base\/motd fails on n0[^\n]*$/);
   assertEquals(world.repairs.map(({ node }) => node), ["n1"]);
   await world.pass(MINUTE);
 

@@ -150,7 +150,7 @@ function makeLabels(
 /** Alertmanager passes them on to chat services as they are. */
 function makeAnnotations(news: AlertNews, node?: string): Labels {
   return {
-    summary: withoutMentions(summarizeAlert(news, node)),
+    summary: withoutMentions(summarizeAlert({ ...news, node })),
     description: withoutMentions(describeMembers(news)),
     ...(news.description && { check_description: withoutMentions(news.description) }),
     // A `startsAt` in the past would end Alertmanager's `group_wait` at the first member.

@@ -11,8 +11,8 @@ import { addReceiver, isRefusing, namesIn, record, senderAt } from "./receiver.t
 
 /** The words by which a line names its kind of alert. */
 const KINDS = [
-  [/lost contact|failed members/, "member_failed"],
-  [/is missing|missing members|shut down/, "member_left"],
+  [/ha(s|ve) failed|lost contact|failed members/, "member_failed"],
+  [/ha(s|ve) left|is missing|missing members|shut down/, "member_left"],
   [/drained/, "member_drained"],
   [/overdue/, "member_overdue"],
   [/repair without|arbiters/, "no_majority"],
@@ -75,18 +75,19 @@ function bodyOf(lines: readonly string[]): string {
   return `${Buffer.from(bytes, "latin1")}`;
 }
 
-/** Reads a line such as `[CRITICAL, UPDATE] shop/up fails on 2 members: host-a, host-b: …`. */
+/** Reads a line such as `[CRITICAL, UPDATE] shop/up fails on host-a, host-b: …` or `[CRITICAL] host-a has left`. */
 function noticesIn(line: string, sender: string | undefined): Notice[] {
   const [, label, name, rest] = /^\[([A-Z, ]+)\] (the cluster|\S+) (.*)/.exec(line) ?? [];
   if (label === undefined || name === undefined || rest === undefined) return [];
   const summary = rest.split(":")[0]!;
-  const about = name === "the cluster" ? "" : name;
   const kind = KINDS.find(([words]) => words.test(summary))?.[1] ?? "check";
+  const isOfMembers = ["member_failed", "member_left", "member_drained"].includes(kind);
+  const about = isOfMembers || name === "the cluster" ? "" : name;
   const isOver = label === "RESOLVED" || label === "ENDED";
   const state = isOver
     ? "resolved"
     : STATES.find((each) => label.endsWith(each.toUpperCase())) ?? "firing";
-  const nodes = isOver ? [] : namesIn(rest);
+  const nodes = isOver ? [] : namesIn(line);
   const isEnded = label === "ENDED";
   return [{ atMs: Date.now(), receiver: "mail", sender, kind, about, state, isEnded, nodes }];
 }

@@ -72,7 +72,7 @@ notify:
       await addSchedule(check);
       Deno.removeSync(motd("n03"));
       await expect("check", ["firing"]);
-      assertMatch(notifications[0]!.text, /^\[CRITICAL] base\/motd fails on 1 member: n03: /);
+      assertMatch(notifications[0]!.text, /^\[CRITICAL] base\/motd fails on n03: /);
       await eventually(async () =>
         assertMatch((await cluster.origin.gcheck(["status"])).stdout, /receiver broken is down: /)
       );
@@ -99,7 +99,7 @@ notify:
       const index = cluster.names.indexOf(sender);
       await cluster.node(index).kill();
       await expect("member_failed", ["firing"]);
-      assert(notifications.at(-1)!.text.includes(`${sender}: failed`));
+      assert(notifications.at(-1)!.text.includes(`${sender} has failed`));
       await cluster.restart(index);
       await expect("member_failed", ["firing", "resolved"]);
       assertEquals([told("check"), told("repair")], [["firing", "resolved"], ["firing"]]);

@@ -54,7 +54,7 @@ Deno.test("a schedule repairs, alerts and shows its state to those who may see i
 
   await t.step("alerts: what fails on one member reaches the receiver of the other", async () => {
     await eventually(() => assertEquals(alerts(), ["firing"]));
-    assertStringIncludes(JSON.stringify(notifications), "base/disk fails on 1 member: b");
+    assertStringIncludes(JSON.stringify(notifications), "base/disk fails on b");
     assertStringIncludes(await gcheck(b, "status", 1), "disk");
   });
 

@@ -7,7 +7,7 @@
  *     await n0.addSchedule("base", "-every 10s", { ...check("disk"), ...repaired("motd") });
  *     n1.break("disk");
  *     await world.pass(60_000);
- *     world.web.take(); // ["[CRITICAL] base/disk fails on 1 member: …"]
+ *     world.web.take(); // ["[CRITICAL] base/disk fails on …"]
  * @module
  */
 import { Client, type ClientOptions, type RequestSource } from "../../../lib/api/client.ts";
