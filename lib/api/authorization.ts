@@ -41,7 +41,7 @@ export function denial(
   const has = `${token} has the role ${caller.role}`;
   const needed = neededRole(request);
   const refusal = roleRefusal(caller, needed);
-  const content = request.type === "check" ? signedContent(request.order) : undefined;
+  const content = "order" in request ? signedContent(request.order) : undefined;
   if (refusal !== undefined) {
     const needsAdmin = request.type === "check" && excessOfOrder(content ?? request.order);
     return needsAdmin ? roleRefusal(caller, "admin") : refusal;

@@ -18,6 +18,7 @@ import type { BatchLookup } from "./batch_catalog.ts";
 import { BatchIssuer, type BatchIssuerOptions } from "./batch_issuer.ts";
 import { BatchResults, type BatchResultsOptions, unknownBatch } from "./batch_results.ts";
 import { type EntryService, putEntry, readEntry } from "./entry_requests.ts";
+import { fetchFiles, type FetchService } from "./fetch_requests.ts";
 import { HiddenComparisons } from "./hidden_comparisons.ts";
 import { ReplyFilter } from "./hidden_replies.ts";
 import { historyPages, memberPages, statusPages } from "./paged_replies.ts";
@@ -60,6 +61,7 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   /** Records that a token other than the daemon's own asks for a change that is no batch. */
   readonly audit: (change: { token: string; request: string; subject: string }) => void;
   readonly inputs: Pick<StoredInputs, "put">;
+  readonly files: FetchService;
 }
 
 /** Answers one type of request: with its only reply or a list of all, or reply by reply. */
@@ -93,6 +95,10 @@ export class RequestHandler implements ClientService {
     put_input: (request) => {
       this.#options.inputs.put(request, request.part);
       return { type: "done" };
+    },
+    fetch: (request, signal, caller) => {
+      const order = withSender(request.order, caller);
+      return fetchFiles({ ...request, order }, this.#options.files, signal);
     },
     precedence: () => ({ type: "precedence", precedence: this.#options.precedence() }),
     pause: (request) => this.#steer(request),

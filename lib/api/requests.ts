@@ -20,6 +20,7 @@ import { ENTRY, ENTRY_NAME } from "../cluster/replication/entry.ts";
 import { AVAILABILITY_ROW, EVENT, PERIOD, QUERY, RUN_STATE, TIME } from "../fleet/codec.ts";
 import { AMOUNT } from "../model/amount.ts";
 import { CHECK, FIELD_NAME } from "../model/check.ts";
+import { FETCH_END, FETCH_PART_BYTES } from "../model/fetch.ts";
 import { BATCH_ID_TEXT } from "../model/id.ts";
 import { ORDER } from "../model/order.ts";
 import { PRECEDENCE } from "../model/precedence.ts";
@@ -139,6 +140,22 @@ export const REQUESTS = {
       },
     },
     last: "done",
+  }),
+  /** Brings one file of each targeted member. The daemon reads only as fast as the client does. */
+  fetch: request({
+    role: "admin",
+    fields: {
+      "0.4.0": {
+        /** Its body is an array of `fetch`, the path, and the maximum size. */
+        order: ORDER,
+        /** Whether to leave out members that are failed or suspect. Default false. */
+        aliveOnly: optional(boolean),
+        /** A member that does not answer for this many milliseconds is unreached. */
+        patienceMs: count(),
+      },
+    },
+    replies: ["accepted", "file_part", "file_end"],
+    last: "settled",
   }),
   /** Asks for the precedence of a batch that the client is about to sign. */
   precedence: request({ role: "admin", fields: { "0.2.0": {} }, last: "precedence" }),
@@ -305,6 +322,20 @@ export const REPLIES = {
     lines: LINES,
     /** True if the command has ended, and none of its lines was left out. */
     complete: boolean,
+  },
+  /** The next bytes of a member's file. */
+  file_part: {
+    node: NODE_NAME,
+    /** Of the whole file; 0 if that is not known yet. */
+    sizeBytes: count(),
+    /** Empty if the member is still reading. */
+    data: bytes({ max: FETCH_PART_BYTES }),
+  },
+  /** The last reply about a member of a `fetch`. */
+  file_end: {
+    node: NODE_NAME,
+    /** A map of `status`, `reason`, and for a whole file `sha256` and `modifiedMs`. */
+    end: FETCH_END,
   },
   /** All members have reported or are unreached, or the daemon has sent all that it has. */
   settled: {},

@@ -274,6 +274,7 @@ const TOO_MANY_WAITING: Reply = {
 
 /** Whether a request may take as long as the actions of a batch. */
 function waitsForResults(request: Request): boolean {
+  if (request.type === "fetch") return true;
   return (request.type === "check" || request.type === "results") && request.wait === true;
 }
 

@@ -49,6 +49,8 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "progress reply": { parts: { members: "Progress" } },
   "state reply": { parts: { state: "BatchState" } },
   "lines reply": { open: "node skipped complete", admin: { lines: "all" } },
+  "file_part reply": { admin: { node: "all", sizeBytes: "all", data: "all" } },
+  "file_end reply": { admin: { node: "all", end: "all" } },
   "settled reply": {},
   "precedence reply": { admin: { precedence: "all" } },
   "batches reply": { open: "more", parts: { batches: "BatchInfo" } },

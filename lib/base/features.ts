@@ -48,6 +48,8 @@ const FEATURES = {
   summary_outcomes: { since: "0.3.0", isAssumed: true },
   /** Runs `gcheck patch`, and makes a reboot wait for other changes. */
   patching: { since: "0.4.0" },
+  /** Gives its files to `gcheck fetch`. An older member answers the call as `unsupported`. */
+  file_fetch: { since: "0.4.0" },
   /** Compares the values of a schedule that it hides from a token. */
   hidden_comparisons: { since: "0.4.0" },
   /** Asks the others before a guarded change, and reports only when it is back for the time of `-drain`. */

@@ -27,6 +27,9 @@ export interface IssuedBatch {
   readonly collection: Collection;
 }
 
+/** What it takes to make a batch of an order. */
+export type IssueContext = Pick<GossipContext, "peers" | "clock" | "random">;
+
 /** Issues a batch with this node as origin. Raises `UsageError`. */
 export function issueBatch(context: GossipContext, submission: Submission): IssuedBatch {
   const { order, limit, rollout } = submission;
@@ -34,8 +37,6 @@ export function issueBatch(context: GossipContext, submission: Submission): Issu
   const batch = order.type === "signed"
     ? signedBatch(context, { order, held })
     : newBatch(context, { ...submission, order, held });
-  mustCompile(batch.target);
-  mustNameMembers(context, batch.target);
   const { members, leftOut } = chooseMembers(context, { target: batch.target, submission });
   if (rollout === undefined) return { batch, collection: { members, leftOut } };
   const stages = resolveRollout(rollout, members.length);
@@ -82,7 +83,7 @@ function chooseMembers(
   { target, submission }: { target: Target; submission: Submission },
 ): Required<Pick<Collection, "members" | "leftOut">> {
   const { limit, rollout, aliveOnly = false } = submission;
-  const targeted = targetedPeers(peers, target)
+  const targeted = listTargeted(peers, target)
     .filter(({ state }) => limit === undefined || state !== "left");
   const inState = (accept: (state: NodeState) => boolean) =>
     targeted.filter(({ state }) => accept(state)).map(({ name }) => name);
@@ -104,8 +105,8 @@ function chooseMembers(
 }
 
 /** A batch that this node issues for an operator who did not sign it. */
-function newBatch(
-  { peers, clock, random }: GossipContext,
+export function newBatch(
+  { peers, clock, random }: IssueContext,
   { order, held, after, precedence }: Submission & {
     order: Order & { type: "unsigned" };
     held: boolean;
@@ -137,8 +138,8 @@ function newBatch(
 }
 
 /** The batch that an operator issued and signed. */
-function signedBatch(
-  { peers }: GossipContext,
+export function signedBatch(
+  { peers }: IssueContext,
   { order, held }: { order: Order & { type: "signed" }; held: boolean },
 ): Batch {
   const { name, address } = peers.self;
@@ -185,7 +186,7 @@ export function openCollection(
 }
 
 /** A name without wildcards must name a member: a mistyped one must not look like success. */
-function mustNameMembers({ peers }: GossipContext, target: Target): void {
+function mustNameMembers(peers: PeerView, target: Target): void {
   for (const name of exactNames(target)) {
     const peer = peers.peer(name);
     const shown = JSON.stringify(name);
@@ -200,9 +201,12 @@ function mustNameMembers({ peers }: GossipContext, target: Target): void {
 
 /**
  * The members that the batch is for, this node included: alive, suspect and failed ones by their
- * last known tags, and those that left only if they are named without wildcards.
+ * last known tags, and those that left only if they are named without wildcards. Raises `UsageError`
+ * for a bad target.
  */
-function targetedPeers(peers: PeerView, target: Target): Peer[] {
+export function listTargeted(peers: PeerView, target: Target): Peer[] {
+  mustCompile(target);
+  mustNameMembers(peers, target);
   const exact = new Set(exactNames(target));
   const fits = (peer: Peer): boolean =>
     takesBatches(peer) && matchesTarget(target, peer) &&

@@ -30,6 +30,9 @@ interface OwnFiles {
   readonly identities: ReadonlySet<string | undefined>;
 }
 
+/** A path leads to a file of the daemon, or of a process. */
+export class OwnFileError extends HostError {}
+
 /** Makes the confined views of one host. */
 export class Confinement {
   readonly #host: Host;
@@ -103,7 +106,7 @@ export class Confinement {
     { own, call, follow }: { own: OwnFiles; call: HostCall; follow: boolean },
   ): Promise<string> {
     const refused = () =>
-      new HostError(
+      new OwnFileError(
         `${path} is among the daemon's own files, or is that of a process: a check of it needs ` +
           "the role admin",
       );

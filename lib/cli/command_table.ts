@@ -18,6 +18,7 @@ const CODE: Readonly<Record<string, Run>> = {
   check: async (context) => (await import("./commands/check_file.ts")).check(context),
   run: async (context) => (await import("./commands/run.ts")).run(context),
   copy: async (context) => (await import("./commands/copy.ts")).copy(context),
+  fetch: async (context) => (await import("./commands/fetch.ts")).fetch(context),
   reboot: async (context) => (await import("./commands/reboot.ts")).reboot(context),
   patch: async (context) => (await import("./commands/patch.ts")).patch(context),
   results: async (context) => (await import("./commands/results.ts")).results(context),

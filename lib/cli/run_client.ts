@@ -225,6 +225,8 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
     agent,
     createSecret: createSecretFile,
     createFolder,
+    openDownloadFolder: async (path) =>
+      (await import("../deno/storage/downloads.ts")).openDownloadFolder(path),
     user: () => localUser(environment),
     random,
   };

@@ -218,7 +218,7 @@ export class Daemon {
    */
   async stop({ graceMs }: { graceMs: number }): Promise<void> {
     const { node, resources: { runtime: { log }, trust, facts, http } } = this.#core;
-    const { requests, clients } = this.#serving;
+    const { requests, clients, files } = this.#serving;
     const { runs } = this.#batches;
     facts.close();
     this.notifier.close();
@@ -237,6 +237,7 @@ export class Daemon {
     this.fleet.close();
     await runs.reportsSettled(REPORT_GRACE_MS);
     requests.close();
+    files.close();
     await node.leave(LEAVE_TIMEOUT_MS);
     clients?.close();
     node.close();

@@ -15,6 +15,7 @@ import type { Silences } from "../silences/silences.ts";
 import type { Schedules } from "../schedules/schedules.ts";
 import type { Batches } from "./batches.ts";
 import type { Core } from "./core.ts";
+import { startFetching } from "./fetching.ts";
 
 /** The events that open requests wait for. */
 const REQUEST_EVENTS = ["batch_accepted", "batch_not_stored", "progress", "batch_settled"] as const;
@@ -35,6 +36,8 @@ export class Serving {
   readonly #served: Served;
 
   readonly requests: RequestHandler;
+  /** Both ends of `gcheck fetch`. */
+  readonly files: ReturnType<typeof startFetching>;
   /** Undefined if the daemon has no port for `gcheck`. */
   readonly clients: ClientServer | undefined;
 
@@ -46,7 +49,9 @@ export class Serving {
     const { peers, dissemination } = node;
     this.#core = core;
     this.#served = served;
+    this.files = startFetching(core);
     this.requests = new RequestHandler({
+      files: this.files,
       alerts: {
         silences,
         test: (name) => served.notifier.test(name),

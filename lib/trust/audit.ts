@@ -65,6 +65,35 @@ export interface AuditedRequest {
   readonly subject: string;
 }
 
+/** A `gcheck fetch`; `batch` is its id. */
+export interface AuditedFetch extends AuditedBatch {
+  /** The file, on the members. */
+  readonly path: string;
+  /** The local user, as `gcheck` states it. */
+  readonly user?: string;
+}
+
+/** How the reading of a file for `gcheck fetch` has ended. */
+export interface AuditedFetchEnd {
+  /** `fetched`, `missing`, `refused` or `error`. */
+  readonly outcome: string;
+  readonly reason?: string;
+  /** How many bytes were read. */
+  readonly bytes: number;
+  /** Of a file that was read whole. */
+  readonly sha256?: string;
+}
+
+/** Records the steps of one fetch. Only `starting` raises if it cannot: `HostError`. */
+export interface FetchAudit {
+  /** On the origin. */
+  requested(): void;
+  refused(reason: string): void;
+  /** Before the file is opened. */
+  starting(): void;
+  ended(end: AuditedFetchEnd): void;
+}
+
 /** One record; `when`, the time in ISO 8601 UTC, is put before it. */
 export type AuditRecord =
   | AuditedBatch & {
@@ -103,6 +132,9 @@ export type AuditRecord =
     /** All its tags afterwards. */
     readonly tags: Readonly<Record<string, string>>;
   }
+  | AuditedFetch & { readonly event: "fetch_requested" | "fetch_started" }
+  | AuditedFetch & { readonly event: "fetch_refused"; readonly reason: string }
+  | AuditedFetch & AuditedFetchEnd & { readonly event: "fetch_ended" }
   | AuditedRequest & { readonly event: "change_requested" }
   | AuditedBatch & RunAuditEntry;
 

@@ -20,6 +20,7 @@ import type {
   AuditedToken,
   AuditLog,
   AuditRecord,
+  FetchAudit,
 } from "./audit.ts";
 
 /** Window over which refusals are counted. */
@@ -85,6 +86,23 @@ export class AuditTrail {
 
   /** Records that a batch was refused. Past a number in one minute refusals are only counted. */
   refused({ batchId, origin, reason }: BatchRefused): void {
+    this.#refused({ event: "batch_refused", batch: batchId, origin, reason });
+  }
+
+  /** The audit log of a fetch. Its refusals are counted with those of batches. */
+  ofFetch(order: Batch, path: string): FetchAudit {
+    const fetch = { ...this.#of(order), user: order.sender?.user, path };
+    // The signature of a refused order may be false.
+    const { signer: _, ...unverified } = fetch;
+    return {
+      requested: () => this.#try({ event: "fetch_requested", ...fetch }),
+      refused: (reason) => this.#refused({ event: "fetch_refused", ...unverified, reason }),
+      starting: () => this.#options.file?.record({ event: "fetch_started", ...fetch }),
+      ended: (end) => this.#try({ event: "fetch_ended", ...fetch, ...end }),
+    };
+  }
+
+  #refused(record: AuditRecord & { readonly reason: string }): void {
     const { clock, timers } = this.#options;
     if (clock.nowMs() >= this.#windowEndMs) {
       this.#closeWindow();
@@ -92,12 +110,12 @@ export class AuditTrail {
     }
     if (this.#refusals < AUDIT_REFUSALS_PER_MINUTE) {
       this.#refusals++;
-      return this.#try({ event: "batch_refused", batch: batchId, origin, reason });
+      return this.#try(record);
     }
     if (this.#leftOut === undefined) {
       this.#disarm = timers.after(WINDOW_MS, () => this.#closeWindow());
     }
-    this.#leftOut = { count: (this.#leftOut?.count ?? 0) + 1, reason };
+    this.#leftOut = { count: (this.#leftOut?.count ?? 0) + 1, reason: record.reason };
   }
 
   /** The audit log of a batch's run: each record names the batch, its origin and its signer. */

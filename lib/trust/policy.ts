@@ -57,6 +57,17 @@ export class Policy {
     return this.#unlisted({ lines, missing }, command, setup);
   }
 
+  /** Why a file may not be fetched; `undefined` if it may. A fetch counts as the command `line`. */
+  fetchRefusal(line: string): string | undefined {
+    if (!this.checkTypeAllowed("command")) {
+      return "the policy of this node does not allow checks of type command, and so no fetch";
+    }
+    const refusal = this.commandRefusal(line);
+    return refusal === undefined || refusal === this.#options.noActionsBecause
+      ? refusal
+      : `${refusal}; the line that allows it: ${line}`;
+  }
+
   /** Why the tags may not be changed, which decide what runs here; `undefined` if they may. */
   tagsRefusal(): string | undefined {
     const { noActionsBecause, allowedActions } = this.#options;

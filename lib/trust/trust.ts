@@ -17,6 +17,7 @@ import {
   type AuditedSilence,
   type AuditedToken,
   AuditLog,
+  type FetchAudit,
 } from "./audit.ts";
 import type { Policy } from "./policy.ts";
 import { type AcceptedBatch, AuditTrail } from "./audit_trail.ts";
@@ -228,6 +229,16 @@ export class Trust {
     return this.policy.tagsRefusal() ?? (isOwn ? undefined : this.#networkActionsRefusal);
   }
 
+  /** Why a file may not be fetched, if `line` names that as a command; `isOwn` as for `contextOf`. */
+  fetchRefusal(line: string, isOwn: boolean): string | undefined {
+    return this.policy.fetchRefusal(line) ?? (isOwn ? undefined : this.#networkActionsRefusal);
+  }
+
+  /** The audit log of a fetch. */
+  auditOfFetch(order: Batch, path: string): FetchAudit {
+    return this.#trail.ofFetch(order, path);
+  }
+
   /** Records the tags that a batch is about to give this node. Raises `HostError`. */
   tagsChanging(batch: Batch, tags: Readonly<Record<string, string>>): void {
     this.#trail.tagsChanging(batch, tags);
@@ -310,7 +321,7 @@ export class Trust {
       const text = `batches run only if one of these keys signed them: ${settings.trustedKeysFile}`;
       log.write("info", "trusted_keys", text, { keys: this.#gate.size });
     }
-    if (this.#auditPath() === undefined) {
+    if (this.auditPath === undefined) {
       const text = "no audit log is kept of what runs here (-state-dir none)";
       log.write("warn", "audit_not_kept", text);
     }
@@ -332,14 +343,15 @@ export class Trust {
     );
   }
 
-  #auditPath(): string | undefined {
+  /** The path of the audit log; undefined if none is kept. */
+  get auditPath(): string | undefined {
     const { name, runtime } = this.#options;
     return runtime.stateFile({ name, file: "audit.log" });
   }
 
   #openAudit(): AuditLog | undefined {
     const { runtime } = this.#options;
-    const path = this.#auditPath();
+    const path = this.auditPath;
     return path === undefined ? undefined : new AuditLog({
       file: runtime.openAppendFile(path),
       clock: runtime.clock,

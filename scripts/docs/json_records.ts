@@ -6,6 +6,7 @@ import { ROLES } from "../../lib/access/caller.ts";
 import { ROUTES } from "../../lib/http/api/routes.ts";
 import { ROLE_OF } from "../../lib/http/api/writes.ts";
 import { ERROR_STATUS } from "../../lib/http/errors.ts";
+import { FETCH_STATUSES } from "../../lib/model/fetch.ts";
 import { STANDINGS } from "../../lib/status/fleet_model.ts";
 import { newNameOf, OLD_NAMES } from "../../lib/status/old_names.ts";
 import { RECEIVER_KINDS } from "../../lib/status/receiver_model.ts";
@@ -19,6 +20,7 @@ const SOURCES = [
   "lib/status/json_types.ts",
   "lib/base/errors.ts",
   "lib/status/fleet_records.ts",
+  "lib/status/fetch_records.ts",
   "lib/status/availability.ts",
   "lib/status/author.ts",
   "lib/status/schedule_records.ts",
@@ -61,6 +63,7 @@ const SIMPLE_TYPES: Readonly<Record<string, Schema>> = {
 /** The values of the named unions. */
 const CHOICES: Readonly<Record<string, readonly string[]>> = {
   Ability: Object.keys(ROLE_OF),
+  FetchStatus: FETCH_STATUSES,
   Hold: HOLDS,
   HttpErrorCode: Object.keys(ERROR_STATUS),
   ReceiverKind: RECEIVER_KINDS,

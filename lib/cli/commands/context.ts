@@ -8,6 +8,7 @@ import type { NamedThing, PresentCheck } from "../../checks/present_state.ts";
 import type { RequestSource } from "../../api/client.ts";
 import type { Reply } from "../../api/protocol.ts";
 import type { UsageError } from "../../base/errors.ts";
+import type { DownloadFolder } from "../../runtime/downloads.ts";
 import type { Clock, Random, Timers } from "../../runtime/runtime.ts";
 import type { BatchReport } from "../../status/batch_report.ts";
 import type { ArrivedResults } from "../../status/report_format.ts";
@@ -129,6 +130,8 @@ export interface CommandContext {
   readonly createSecret: (path: string, text: string) => void;
   /** Creates a directory and its parents, unless they exist. Raises `UsageError`. */
   readonly createFolder: (path: string) => void;
+  /** Opens the folder of `fetch`, and creates it if need be. Rejects with `UsageError`. */
+  readonly openDownloadFolder: (path: string) => Promise<DownloadFolder>;
   /** The name of the local user, for the sender of a batch. */
   readonly user: () => string;
   /** For keys and batch ids. */

@@ -6,7 +6,7 @@ import { UsageError } from "../../base/errors.ts";
 import { ACTION_TIMEOUT_MAX_MS } from "../../base/limits.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { durationBetween, INPUT_FILE } from "../../config/value_kinds.ts";
-import { AMOUNT_FLAG, anyText, matching } from "../flag_values.ts";
+import { AMOUNT_FLAG, anyText, matching, SIZE } from "../flag_values.ts";
 import { defineCommand, refuseReportFlags, requireChecks } from "./command.ts";
 import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
@@ -161,6 +161,49 @@ export const BATCH_COMMANDS = {
       if (args[0] === "-" && settings.signKeyFile === "-") {
         throw new UsageError("the source and -sign both read stdin: give one of them a file");
       }
+    },
+  }),
+  fetch: defineCommand({
+    brief: "fetch a file from them",
+    summary: "bring one file of each member to FOLDER/NODE/NAME",
+    details: "PATH is the absolute path of a regular file on the members. A copy gets its name " +
+      "when it is whole and its checksum is right; only you can read it. Of a file that grows, " +
+      "it has the bytes that were there at the start. Nodes that restrict commands (-no-actions) " +
+      "refuse it, and no node gives out its daemon's keys, secrets or configuration. Exit " +
+      "status: 0 all files have come, 1 a member lacks the file, refuses it or cannot read it, " +
+      "2 bad usage, 3 a member was not reached, 4 no daemon.",
+    examples: ["fetch /var/log/syslog logs", "fetch -nodes db-1 -max-size 8G /srv/db.dump ."],
+    argument: "PATH FOLDER",
+    maxArguments: 2,
+    completes: "files",
+    permissions: { files: true },
+    flags: {
+      ...shared("target", "nodes"),
+      "alive-only": {
+        ...SHARED_FLAGS["alive-only"],
+        meaning: "Leave out the members that are failed or suspect now: they are listed, and do " +
+          "not count as unreached.",
+      },
+      "max-size": {
+        field: "maxFileBytes",
+        value: SIZE,
+        default: "1G",
+        meaning:
+          "Largest file to take from each member. A larger one is not sent, and is an error.",
+      },
+      ...shared("sign"),
+      expires: {
+        ...SHARED_FLAGS.expires,
+        unset: "1h",
+        meaning: "With -sign: how long after it was signed a member may still begin to send.",
+      },
+      ...shared("v"),
+      ...ASKING,
+      timeout: {
+        ...SHARED_FLAGS.timeout,
+        meaning: "How long to wait for a member that does not answer. A transfer may take any " +
+          "time while it makes progress.",
+      },
     },
   }),
   reboot: defineCommand({

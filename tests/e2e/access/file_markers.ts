@@ -27,6 +27,7 @@ const ARGUMENTS = {
   "check": "-file=@/files.json -dry-run",
   "run": "true",
   "copy": "-dry-run @/copied @/replaced",
+  "fetch": "@/copied @/fetched-ROLE",
   "reboot": "-dry-run -nodes=nobody",
   "patch": "-dry-run -nodes=nobody",
   "results": ["", "ID"],

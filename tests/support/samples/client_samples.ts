@@ -93,6 +93,7 @@ export const REQUESTS: {
 } = {
   status: [{ type: "status" }, { type: "status", target: { where: "role=web" } }],
   member_status: [{ type: "member_status", node: "a" }],
+  fetch: ORDERS.signed.map((order) => ({ type: "fetch", order, aliveOnly: true, patienceMs: 9 })),
   connect_back: [{ type: "connect_back", node: "a" }],
   history: [{ type: "history", query: QUERY_SAMPLE }],
   availability: [
@@ -190,6 +191,15 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
     unanswered: ["b"],
   }],
   entry: [{ type: "entry", node: "a" }, { type: "entry", node: "a", entry: ENTRY }],
+  file_part: [{ type: "file_part", node: "a", sizeBytes: 9, data: Uint8Array.of(0, 255) }],
+  file_end: [
+    { type: "file_end", node: "a", end: { status: "missing", reason: "/a does not exist" } },
+    {
+      type: "file_end",
+      node: "a",
+      end: { status: "fetched", sha256: "a".repeat(64), modifiedMs: 1 },
+    },
+  ],
   lines: [{ type: "lines", node: "a", skipped: 3, lines: ["", "größe"], complete: false }],
   schedule: [{
     type: "schedule",

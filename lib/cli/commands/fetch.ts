@@ -1,0 +1,146 @@
+/**
+ * The command `fetch`: brings one file of each member to a local folder.
+ * @module
+ */
+import type { RequestSource } from "../../api/client.ts";
+import type { ReplyOf } from "../../api/protocol.ts";
+import { bytesText } from "../../base/byte_size.ts";
+import { UnreachableError, UsageError } from "../../base/errors.ts";
+import { BATCH_EXPIRES_DEFAULT_MS, PATH_MAX_BYTES } from "../../base/limits.ts";
+import { literalPath, unexpandedPart } from "../../base/paths.ts";
+import { utf8Length } from "../../base/utf8.ts";
+import { encodeWantedFile } from "../../model/fetch.ts";
+import { fetchRecord, fetchText } from "../../status/fetch_records.ts";
+import { countIfAny } from "../../status/text/counts.ts";
+import { FetchedFiles } from "../fetched_files.ts";
+import { printOutput } from "../output.ts";
+import { RedrawnLine } from "../redrawn_line.ts";
+import { signerOf, signOrder } from "../signed_submission.ts";
+import { mistypedCondition, refuseOrWarn } from "../slips.ts";
+import type { CommandContext } from "./context.ts";
+import { apiOf, follow, silent } from "./daemon_replies.ts";
+import { Interrupted } from "./interrupted.ts";
+
+/** The daemon gives up a member after `-timeout`; `gcheck` waits this much longer for the daemon. */
+const DAEMON_GRACE_MS = 5_000;
+
+/** Fetches the file, and shows what has come. Returns the exit status. */
+export async function fetch(context: CommandContext): Promise<number> {
+  const { settings, clock } = context;
+  const { argument = "", secondArgument: folderPath = "", maxFileBytes: maxBytes } = settings;
+  if (folderPath === "") throw new UsageError("command fetch needs PATH FOLDER");
+  const path = readPath(argument);
+  const request = await fetchRequest(context, path);
+  const name = path.slice(path.lastIndexOf("/") + 1);
+  const folder = await context.openDownloadFolder(folderPath);
+  const files = new FetchedFiles({ folder, folderPath, name, maxBytes });
+  const startMs = clock.nowMs();
+  const { batchId: id, state } = await receive(context, request, files);
+  const nodes = [...files.ended.values()];
+  const record = fetchRecord({ id, path, nodes, state, elapsedMs: clock.nowMs() - startMs });
+  const { left, name_conflicts, unjoined_peers } = record;
+  const gaps = left ?? name_conflicts ?? unjoined_peers;
+  printOutput(context, {
+    text: (options) => fetchText(record, state, options),
+    document: record,
+    lines: [...record.nodes, ...(gaps ? [{ left, name_conflicts, unjoined_peers }] : [])],
+  });
+  return record.exit_status;
+}
+
+/** The path on the members. Raises `UsageError`. */
+function readPath(typed: string): string {
+  const what = `the path ${JSON.stringify(typed)}`;
+  if (!typed.startsWith("/")) {
+    throw new UsageError(
+      `${what} is not absolute: expected a path on the members that begins with /`,
+    );
+  }
+  if (/\/\.{0,2}$/.test(typed)) {
+    throw new UsageError(`${what} is a directory; expected a file: pack it with gcheck run tar`);
+  }
+  const unexpanded = unexpandedPart(typed);
+  if (unexpanded !== undefined) {
+    throw new UsageError(
+      `${what} has ${unexpanded}, which fetch does not expand: name one file, or put a backslash ` +
+        "before the character",
+    );
+  }
+  const bytes = utf8Length(typed);
+  if (bytes <= PATH_MAX_BYTES) return literalPath(typed);
+  throw new UsageError(`the path is ${bytes} bytes long; maximum ${PATH_MAX_BYTES}`);
+}
+
+async function fetchRequest(context: CommandContext, path: string): Promise<RequestSource> {
+  const { target, aliveOnly, timeoutMs, maxFileBytes: maxBytes } = context.settings;
+  const { expiresInMs = BATCH_EXPIRES_DEFAULT_MS } = context.settings;
+  const signer = await signerOf(context);
+  if (target.where !== undefined) {
+    const mistyped = mistypedCondition(target.where, await apiOf(context).members());
+    if (mistyped !== undefined) refuseOrWarn(context, mistyped);
+  }
+  const body = encodeWantedFile({ path, maxBytes });
+  const sender = { user: context.user() };
+  const order = { type: "unsigned", body, target, expiresInMs, sender } as const;
+  const request = { type: "fetch", order, aliveOnly, patienceMs: timeoutMs } as const;
+  if (signer === undefined) return request;
+  return async ({ node, grant }) => {
+    const named = { ...order, sender: { ...sender, token: (await grant)?.token } };
+    return { ...request, order: await signOrder(named, { ...signer, node, held: false }) };
+  };
+}
+
+/** Passes the replies to `files`, until each member has ended there. Leaves no partial file. */
+async function receive(
+  context: CommandContext,
+  request: RequestSource,
+  files: FetchedFiles,
+): Promise<Required<Pick<ReplyOf<"accepted">, "batchId" | "state">>> {
+  const { settings: { timeoutMs, target }, clock } = context;
+  const startMs = clock.nowMs();
+  let accepted: ReplyOf<"accepted"> | undefined;
+  const line = new RedrawnLine({
+    ...context,
+    write: context.printError,
+    text: () => progressText(files, accepted?.nodes.length ?? 0, clock.nowMs() - startMs),
+  });
+  let reason = "the daemon has sent nothing of it";
+  try {
+    const isSettled = await follow(context, request, (reply) => {
+      if (reply.type === "file_part") files.add(reply.node, reply.data, reply.sizeBytes);
+      if (reply.type === "file_end") files.end(reply.node, reply.end);
+      if (reply.type !== "accepted") return;
+      accepted = reply;
+      line.start();
+    }, () => timeoutMs + DAEMON_GRACE_MS);
+    if (!isSettled) throw silent(context);
+  } catch (error) {
+    if (error instanceof Interrupted) {
+      const whole = files.ended.values().filter(({ file }) => file !== undefined).toArray().length;
+      throw new Interrupted(`interrupted; whole files stay (${whole}), partial ones are removed`);
+    }
+    // The report says which files have come before the daemon was lost.
+    if (accepted === undefined || !(error instanceof UnreachableError)) throw error;
+    reason = error.message;
+  } finally {
+    line.stop();
+    for (const node of accepted?.nodes ?? []) files.end(node, { status: "unreached", reason });
+    files.close();
+  }
+  if (accepted === undefined) throw silent(context);
+  return { batchId: accepted.batchId, state: accepted.state ?? { target, cancelled: false } };
+}
+
+/** Such as `2/5 nodes, 1 without a file, 120M of 512M, 40M/s, 3.0s`. */
+function progressText(files: FetchedFiles, nodes: number, elapsedMs: number): string {
+  const { ended, progress: { bytes, knownBytes } } = files;
+  const failed = ended.values().reduce((sum, { file }) => sum + Number(file === undefined), 0);
+  const seconds = elapsedMs / 1_000;
+  return [
+    `${ended.size}/${nodes} nodes`,
+    ...countIfAny(failed, "without a file"),
+    `${bytesText(bytes)} of ${bytesText(knownBytes)}`,
+    `${bytesText(Math.round(bytes / Math.max(seconds, 0.1)))}/s`,
+    `${seconds.toFixed(1)}s`,
+  ].join(", ");
+}

@@ -1,0 +1,39 @@
+/**
+ * The part of a daemon for `gcheck fetch`: it gives out its own files, and pulls those of others.
+ * @module
+ */
+import type { FetchService } from "../api/fetch_requests.ts";
+import { formatPeer } from "../base/peers.ts";
+import { FetchAccess } from "../fetch/fetch_access.ts";
+import { FilePuller } from "../fetch/file_puller.ts";
+import { FileServer } from "../fetch/file_server.ts";
+import type { Core } from "./core.ts";
+
+/** Starts to serve files. `close` ends all transfers of this node's files. */
+export function startFetching({ node, common, resources }: Core): FetchService & { close(): void } {
+  const { trust, runtime: { host, ownPaths = () => [] } } = resources;
+  const { clock, random, members, records } = common;
+  const { peers } = node;
+  const served = records("fetch.served");
+  const access = new FetchAccess({ trust, host, ownPaths, self: members.asTarget, served, clock });
+  const server = new FileServer({
+    ...common,
+    access,
+    auditOf: (order, path) => trust.auditOfFetch(order, path),
+  });
+  return {
+    peers,
+    clock,
+    random,
+    puller: new FilePuller({ ...common, peers, server }),
+    members: node.membership,
+    unjoinedPeers: () => node.unjoinedPeers().map(formatPeer),
+    admit(order, path) {
+      const [refusal, audit] = [trust.admit(order), trust.auditOfFetch(order, path)];
+      if (refusal === undefined) audit.requested();
+      else audit.refused(refusal.reason);
+      return refusal;
+    },
+    close: () => server.close(),
+  };
+}

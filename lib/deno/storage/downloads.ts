@@ -1,0 +1,104 @@
+/**
+ * Writes fetched files. Only their owner can read them, whatever their modes were on the members: a
+ * file may have been guarded by its directory there.
+ * @module
+ */
+import { errorText, HostError, UsageError } from "../../base/errors.ts";
+import type { Download, DownloadFolder } from "../../runtime/downloads.ts";
+
+const FOLDER_MODE = 0o700;
+const FILE_MODE = 0o600;
+/** What a shell shows for a program that SIGTERM has ended. */
+const TERMINATED_STATUS = 143;
+
+/** Opens a folder, and creates it with its parents if need be. Raises `UsageError`. */
+export function openDownloadFolder(folder: string): DownloadFolder {
+  const isNew = statusOf(folder) === undefined;
+  try {
+    Deno.mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+  } catch (cause) {
+    const reason = isNew ? reasonOf(cause) : "it exists, and is no directory";
+    throw new UsageError(`cannot create the folder ${JSON.stringify(folder)}: ${reason}`, {
+      cause,
+    });
+  }
+  const unfinished = new Set<Download>();
+  // SIGHUP gets no handler, which would undo nohup.
+  const terminate = () => {
+    for (const download of unfinished) download.discard();
+    Deno.exit(TERMINATED_STATUS);
+  };
+  Deno.addSignalListener("SIGTERM", terminate);
+  return {
+    create: (subfolder, name) => createDownload(`${folder}/${subfolder}`, name, unfinished),
+    has: (subfolder, name) => statusOf(`${folder}/${subfolder}/${name}`)?.isFile ?? false,
+    close() {
+      Deno.removeSignalListener("SIGTERM", terminate);
+      if (isNew) removeQuietly(folder);
+    },
+  };
+}
+
+function createDownload(directory: string, name: string, unfinished: Set<Download>): Download {
+  const path = `${directory}/${name}`;
+  const partial = `${directory}/.gcheck-${crypto.randomUUID()}.partial`;
+  const attempt = <T>(step: () => T): T => {
+    try {
+      return step();
+    } catch (cause) {
+      throw new HostError(`cannot write ${path}: ${reasonOf(cause)}`, { cause });
+    }
+  };
+  const before = statusOf(directory);
+  const file = attempt(() => {
+    if (before === undefined) Deno.mkdirSync(directory, { mode: FOLDER_MODE });
+    // A link could lead out of the folder.
+    else if (!before.isDirectory) throw new Error(`${directory} is a link, or no directory`);
+    return Deno.openSync(partial, { write: true, createNew: true, mode: FILE_MODE });
+  });
+  const download: Download = {
+    write: (data) =>
+      attempt(() => {
+        for (let done = 0; done < data.length;) done += file.writeSync(data.subarray(done));
+      }),
+    finish: (modifiedMs) =>
+      attempt(() => {
+        if (modifiedMs !== undefined) file.utimeSync(new Date(), new Date(modifiedMs));
+        file.syncSync();
+        file.close();
+        Deno.renameSync(partial, path);
+        unfinished.delete(download);
+      }),
+    discard() {
+      unfinished.delete(download);
+      file[Symbol.dispose]();
+      removeQuietly(partial);
+      if (before === undefined) removeQuietly(directory);
+    },
+  };
+  unfinished.add(download);
+  return download;
+}
+
+/** Does not follow a link at the end of the path. */
+function statusOf(path: string): Deno.FileInfo | undefined {
+  try {
+    return Deno.lstatSync(path);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Removes a file or an empty directory, if it can. */
+function removeQuietly(path: string): void {
+  try {
+    Deno.removeSync(path);
+  } catch {
+    // It is gone, or holds other files.
+  }
+}
+
+/** The text of an error of the system, without its number and the call. */
+function reasonOf(error: unknown): string {
+  return errorText(error).replace(/ \(os error \d+\).*/s, "");
+}

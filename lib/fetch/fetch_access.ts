@@ -1,0 +1,79 @@
+/**
+ * Whether a node gives out a file. A fetch needs all that `gcheck run cat` needs: a valid signature,
+ * a cluster key, the policy for commands, and a line in the audit log. Since nothing can be redacted
+ * in a file that must arrive whole, the daemon's own files are refused, except for its audit log.
+ * @module
+ */
+import { quoteWord } from "../checks/command_line.ts";
+import { Confinement } from "../checks/confined_host.ts";
+import type { Batch } from "../model/batch.ts";
+import { matchesTarget, type TargetedMember } from "../model/target.ts";
+import type { Host } from "../runtime/host.ts";
+import { readRecord, type Records } from "../runtime/records.ts";
+import type { Clock } from "../runtime/runtime.ts";
+import type { Trust } from "../trust/trust.ts";
+import type { ReadableHost } from "./file_reader.ts";
+
+/** Options of `FetchAccess`. */
+export interface FetchAccessOptions {
+  readonly trust: Pick<Trust, "admit" | "signerOf" | "fetchRefusal" | "auditPath">;
+  readonly host: Host;
+  /** The absolute paths of the daemon's keys, tokens, configuration, secrets and state. */
+  readonly ownPaths: () => readonly string[];
+  /** This node. */
+  readonly self: () => TargetedMember;
+  /** The signed orders that were served, until they expire. */
+  readonly served: Records;
+  readonly clock: Clock;
+}
+
+/** Decides on the fetches of one node. */
+export class FetchAccess {
+  readonly #options: FetchAccessOptions;
+  readonly #confined: Host;
+  /** The keys that are being written to `served`. */
+  readonly #storing = new Set<string>();
+
+  constructor(options: FetchAccessOptions) {
+    this.#options = options;
+    this.#confined = new Confinement(options.host, options.ownPaths).hostFor(["/"]);
+  }
+
+  /**
+   * Why an order is refused; undefined if its file may be read, which holds once for a signed order.
+   * `caller` is undefined for this node's own client. Rejects with `StoreError`.
+   */
+  async refusal(order: Batch, path: string, caller?: string): Promise<string | undefined> {
+    const { trust, self } = this.#options;
+    const distrust = trust.admit(order);
+    if (distrust !== undefined) return distrust.toOrigin ?? distrust.reason;
+    if (caller !== undefined && caller !== order.origin.name) return "the order is of another node";
+    if (!matchesTarget(order.target, self())) return "this node is not in the target";
+    const refusal = trust.fetchRefusal(`gcheck fetch ${quoteWord(path)}`, caller === undefined);
+    if (refusal !== undefined || trust.signerOf(order) === undefined) return refusal;
+    return await this.#useOnce(order) ? undefined : "this node has served the signed order before";
+  }
+
+  /** The host on which to read a path. Its calls reject with `OwnFileError` for a file of the daemon. */
+  hostFor(path: string): ReadableHost {
+    const { trust, host } = this.#options;
+    return path.replace(/\.\d+$/, "") === trust.auditPath ? host : this.#confined;
+  }
+
+  /** Remembers an order, also over a restart. False if it was known. */
+  async #useOnce({ id, expiresAtMs }: Batch): Promise<boolean> {
+    const { served, clock } = this.#options;
+    const key = `${sortable(expiresAtMs || Number.MAX_SAFE_INTEGER)} ${id}`;
+    if (this.#storing.has(key) || readRecord(served, key) !== undefined) return false;
+    this.#storing.add(key);
+    void served.deleteRange({ before: sortable(Math.floor(clock.wallMs())) });
+    const error = await served.put(key, Uint8Array.of(1));
+    this.#storing.delete(key);
+    if (error !== undefined) throw error;
+    return true;
+  }
+}
+
+function sortable(timeMs: number): string {
+  return String(timeMs).padStart(16, "0");
+}

@@ -1,0 +1,228 @@
+/**
+ * The origin's end of `gcheck fetch`: pulls the files of the members, and passes them on to the
+ * client without storing them.
+ *
+ * A file comes in rounds of one window each. The next round starts when the client has taken the last
+ * one, so a slow client slows the members down. The window doubles after a quick round and halves
+ * after a slow one: on a slow link, the other messages between the nodes never wait for long.
+ * @module
+ */
+import { formatDuration } from "../base/duration.ts";
+import { firstReleaseWith } from "../base/features.ts";
+import type { PeerView } from "../batches/types.ts";
+import type { CallResult, PeerCalls } from "../cluster/transport/peer_calls.ts";
+import type { Batch } from "../model/batch.ts";
+import { FETCH_PART_BYTES, FETCH_WINDOW_BYTES, type FetchEnd } from "../model/fetch.ts";
+import { pause } from "../runtime/on_abort.ts";
+import type { Clock, Random, Timers } from "../runtime/runtime.ts";
+import { isUp, memberStateName } from "../status/read_model.ts";
+import type { FileServer } from "./file_server.ts";
+import {
+  END_TRANSFER,
+  type PartAnswer,
+  type PartRequest,
+  READ_PART,
+  TRANSFER_ID_BYTES,
+} from "./methods.ts";
+
+/** Members that one fetch asks at once. */
+const MEMBERS_MAX = 32;
+const FIRST_WINDOW_BYTES = 32 * 1024;
+const LEAST_WINDOW_BYTES = 8 * 1024;
+/** All windows of one origin together, unless each is the least. */
+const ALL_WINDOWS_BYTES = 2 * FETCH_WINDOW_BYTES;
+const QUICK_ROUND_MS = 1_000;
+const SLOW_ROUND_MS = 2_500;
+/** Longer than a stream may take. */
+const CALL_TIMEOUT_MS = 12_000;
+/** Pause after a round that has brought nothing. */
+const RETRY_MS = 250;
+/** A member that answers only `wait` for this long is given up. */
+const WAIT_MAX_MS = 15 * 60_000;
+
+/** The next bytes of a member's file, or its end. A part without bytes shows that the member works. */
+export type FileEvent =
+  | {
+    readonly type: "file_part";
+    readonly node: string;
+    readonly sizeBytes: number;
+    readonly data: Uint8Array;
+  }
+  | { readonly type: "file_end"; readonly node: string; readonly end: FetchEnd };
+
+/** One fetch. */
+export interface Pull {
+  readonly order: Batch;
+  /** A member that does not answer for this long is unreached. */
+  readonly patienceMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** Options of a `FilePuller`. */
+export interface FilePullerOptions {
+  readonly calls: Pick<PeerCalls, "call">;
+  readonly peers: PeerView;
+  /** Has the files of this node. */
+  readonly server: Pick<FileServer, "read" | "end">;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly random: Random;
+}
+
+/** Pulls files for the clients of one daemon. */
+export class FilePuller {
+  readonly #options: FilePullerOptions;
+  /** The number of files that are being pulled, for all clients. */
+  #active = 0;
+
+  constructor(options: FilePullerOptions) {
+    this.#options = options;
+  }
+
+  /** The events of all these members; those of each one are in order. Ends when the signal aborts. */
+  async *pull(nodes: readonly string[], pull: Pull): AsyncGenerator<FileEvent, void, undefined> {
+    const stop = new AbortController();
+    const abort = () => stop.abort();
+    pull.signal.addEventListener("abort", abort);
+    const ready: { event: FileEvent; taken: () => void }[] = [];
+    let wake = () => {};
+    stop.signal.addEventListener("abort", () => wake());
+    const emit = (event: FileEvent) =>
+      new Promise<void>((taken) => {
+        if (stop.signal.aborted) return taken();
+        ready.push({ event, taken });
+        wake();
+      });
+    const queue = nodes.values();
+    const work = async () => {
+      for (const node of queue) {
+        if (stop.signal.aborted) return;
+        const end = await this.#pullOne(node, { ...pull, signal: stop.signal }, emit);
+        await emit({ type: "file_end", node, end });
+      }
+    };
+    const workers = Promise.all(Array.from({ length: MEMBERS_MAX }, work));
+    workers.then(abort, abort);
+    try {
+      while (!stop.signal.aborted && !pull.signal.aborted) {
+        if (ready.length === 0) await new Promise<void>((resolve) => wake = resolve);
+        else {
+          yield ready[0]!.event;
+          ready.shift()!.taken();
+        }
+      }
+      if (!pull.signal.aborted) await workers;
+    } finally {
+      pull.signal.removeEventListener("abort", abort);
+      abort();
+      for (const { taken } of ready) taken();
+    }
+  }
+
+  async #pullOne(
+    node: string,
+    pull: Pull,
+    emit: (event: FileEvent) => Promise<void>,
+  ): Promise<FetchEnd> {
+    const { peers, calls, server, random } = this.#options;
+    const obstacle = this.#findObstacle(node);
+    if (obstacle !== undefined) return obstacle;
+    const transfer = random.bytes(TRANSFER_ID_BYTES);
+    this.#active++;
+    try {
+      return await this.#runRounds(node, { ...pull, transfer }, emit);
+    } finally {
+      this.#active--;
+      if (node === peers.self.name) server.end(transfer);
+      else void calls.call(node, END_TRANSFER, transfer);
+    }
+  }
+
+  async #runRounds(
+    node: string,
+    { order, patienceMs, signal, transfer }: Pull & { readonly transfer: Uint8Array },
+    emit: (event: FileEvent) => Promise<void>,
+  ): Promise<FetchEnd> {
+    const { clock, timers } = this.#options;
+    let [received, sizeBytes, window] = [0, 0, FIRST_WINDOW_BYTES];
+    let [heardMs, progressMs] = [clock.nowMs(), clock.nowMs()];
+    while (!signal.aborted) {
+      const [startMs, before] = [clock.nowMs(), received];
+      const share = Math.floor(ALL_WINDOWS_BYTES / this.#active);
+      window = Math.max(LEAST_WINDOW_BYTES, Math.min(window, share, FETCH_WINDOW_BYTES));
+      const timeoutMs = Math.min(CALL_TIMEOUT_MS, heardMs + patienceMs - startMs);
+      const common = { transfer, received, order: received === 0 ? order : undefined };
+      const round = splitRange(
+        received,
+        Math.min(window, Math.max(0, sizeBytes - received) || window),
+      )
+        .map((range) => ({
+          ...range,
+          result: this.#ask(node, { ...common, ...range }, timeoutMs),
+        }));
+      for (const { offset, result: asked } of round) {
+        const result = await asked;
+        if (!result.ok && result.failure === "unsupported") return this.#tooOld(node);
+        if (!result.ok || offset !== received) continue;
+        const answer = result.response;
+        if (answer.type === "failed") return answer.end;
+        const { data = new Uint8Array(), end = undefined } = answer.type === "part" ? answer : {};
+        if (answer.type === "part") sizeBytes = answer.sizeBytes;
+        received += data.length;
+        await emit({ type: "file_part", node, sizeBytes, data });
+        if (end !== undefined) return end;
+        heardMs = clock.nowMs();
+      }
+      const tookMs = clock.nowMs() - startMs;
+      if (tookMs > SLOW_ROUND_MS) window = Math.floor(window / 2);
+      if (received > before) {
+        if (tookMs < QUICK_ROUND_MS) window *= 2;
+        progressMs = clock.nowMs();
+        continue;
+      }
+      await pause(RETRY_MS, timers, signal);
+      const obstacle = this.#findObstacle(node);
+      if (obstacle !== undefined) return obstacle;
+      if (clock.nowMs() - heardMs >= patienceMs) {
+        return { status: "unreached", reason: `no answer for ${formatDuration(patienceMs)}` };
+      }
+      if (clock.nowMs() - progressMs >= WAIT_MAX_MS) {
+        return { status: "error", reason: `no data for ${formatDuration(WAIT_MAX_MS)}` };
+      }
+    }
+    return { status: "error", reason: "the client has ended the fetch" };
+  }
+
+  async #ask(node: string, request: PartRequest, ms: number): Promise<CallResult<PartAnswer>> {
+    const { peers, calls, server } = this.#options;
+    if (node !== peers.self.name) return await calls.call(node, READ_PART, request, ms);
+    return { ok: true, response: await server.read(request) };
+  }
+
+  /** Why a member cannot be asked; undefined if it can. */
+  #findObstacle(node: string): FetchEnd | undefined {
+    const peer = this.#options.peers.peer(node);
+    if (!isUp(peer)) {
+      return { status: "unreached", reason: `it has ${memberStateName(peer?.state ?? "left")}` };
+    }
+    const reason = peer?.unsupported;
+    return reason === undefined ? undefined : { status: "refused", reason };
+  }
+
+  #tooOld(node: string): FetchEnd {
+    const { version = "an older release" } = this.#options.peers.peer(node) ?? {};
+    const needed = firstReleaseWith("file_fetch");
+    return {
+      status: "refused",
+      reason: `it runs ${version}, and fetch needs ${needed}: upgrade it`,
+    };
+  }
+}
+
+/** The ranges of the calls for `bytes` from `start` on. */
+function splitRange(start: number, bytes: number): Pick<PartRequest, "offset" | "length">[] {
+  return Array.from({ length: Math.ceil(bytes / FETCH_PART_BYTES) }, (_, index) => ({
+    offset: start + index * FETCH_PART_BYTES,
+    length: Math.min(FETCH_PART_BYTES, bytes - index * FETCH_PART_BYTES),
+  }));
+}

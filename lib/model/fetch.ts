@@ -1,0 +1,84 @@
+/**
+ * What `gcheck fetch` asks for, and how it ends on a member. The request is the body of an order, so
+ * it is signed and verified as a batch is. No node accepts that body as a batch, or the reverse.
+ * @module
+ */
+import { PATH_MAX_BYTES, REASON_MAX_BYTES } from "../base/limits.ts";
+import {
+  checked,
+  type Codec,
+  count,
+  decodeMessage,
+  encodeMessage,
+  malformed,
+  oneOf,
+  optional,
+  record,
+  row,
+  text,
+} from "../base/msgpack_codec.ts";
+
+/** The bytes of a file in one call between nodes, and in one reply to `gcheck`. */
+export const FETCH_PART_BYTES: number = 512 * 1024;
+/** The bytes of one file that are on their way, and that its member holds in memory. */
+export const FETCH_WINDOW_BYTES: number = 4 * FETCH_PART_BYTES;
+
+/** The file to fetch. */
+export interface WantedFile {
+  /** Absolute. */
+  readonly path: string;
+  /** A larger file is not sent. */
+  readonly maxBytes: number;
+}
+
+/** How a fetch can end on a member. */
+export const FETCH_STATUSES = [
+  "fetched",
+  "missing",
+  "refused",
+  "error",
+  "unreached",
+  "left_out",
+] as const;
+
+/** One of `FETCH_STATUSES`. */
+export type FetchStatus = typeof FETCH_STATUSES[number];
+
+/** The end of a fetch on one member. */
+export interface FetchEnd {
+  readonly status: FetchStatus;
+  /** Why there is no file; for `fetched`, what has happened to the file meanwhile. */
+  readonly reason?: string;
+  /** For `fetched`: the SHA-256 of what the member has read, in hexadecimal. */
+  readonly sha256?: string;
+  /** For `fetched`: when the file was last changed, in Unix milliseconds. */
+  readonly modifiedMs?: number;
+}
+
+/** A `FetchEnd` as it travels. */
+export const FETCH_END: Codec<FetchEnd> = record<FetchEnd>({
+  status: oneOf(FETCH_STATUSES),
+  reason: optional(text({ max: REASON_MAX_BYTES })),
+  sha256: optional(text({ min: 64, max: 64 })),
+  modifiedMs: optional(count(8.64e15)),
+});
+
+const BODY = row<WantedFile & { readonly type: "fetch" }>({
+  type: oneOf(["fetch"]),
+  path: checked(text({ max: PATH_MAX_BYTES }), (path, at) => {
+    if (path.startsWith("/") && !path.includes("\0")) return path;
+    throw malformed(at, "an absolute path");
+  }),
+  maxBytes: count(),
+});
+
+/** The body of an order to fetch a file. */
+export function encodeWantedFile(file: WantedFile): Uint8Array<ArrayBuffer> {
+  return encodeMessage(BODY, { type: "fetch", ...file });
+}
+
+/** Reads such a body. Raises `WireError`. */
+export function decodeWantedFile(body: Uint8Array): WantedFile {
+  const { path, maxBytes } = decodeMessage(body, { codec: BODY, what: "the order of a fetch" });
+  return { path, maxBytes };
+}
