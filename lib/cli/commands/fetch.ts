@@ -14,7 +14,7 @@ import { fetchRecord, fetchText } from "../../status/fetch_records.ts";
 import { countIfAny } from "../../status/text/counts.ts";
 import { FetchedFiles } from "../fetched_files.ts";
 import { printOutput } from "../output.ts";
-import { RedrawnLine } from "../redrawn_line.ts";
+import { RedrawnLines } from "../redrawn_lines.ts";
 import { signerOf, signOrder } from "../signed_submission.ts";
 import { mistypedCondition, refuseOrWarn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
@@ -99,10 +99,10 @@ async function receive(
   const { settings: { timeoutMs, target }, clock } = context;
   const startMs = clock.nowMs();
   let accepted: ReplyOf<"accepted"> | undefined;
-  const line = new RedrawnLine({
+  const line = new RedrawnLines({
     ...context,
     write: context.printError,
-    text: () => progressText(files, accepted?.nodes.length ?? 0, clock.nowMs() - startMs),
+    lines: () => [progressText(files, accepted?.nodes.length ?? 0, clock.nowMs() - startMs)],
   });
   let reason = "the daemon has sent nothing of it";
   try {
