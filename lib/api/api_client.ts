@@ -4,7 +4,13 @@
  * @module
  */
 import type { Target } from "../model/target.ts";
-import type { FleetStatus, History, HistoryQuery, MemberStatus } from "../status/fleet_model.ts";
+import type {
+  FleetStatus,
+  History,
+  HistoryQuery,
+  MemberStatus,
+  PassingMembers,
+} from "../status/fleet_model.ts";
 import type { BatchInfo, MemberInfo } from "../status/read_model.ts";
 import type { ScheduleInfo } from "../status/schedule_model.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
@@ -45,17 +51,7 @@ export class ApiClient {
 
   /** The status of the members of a target; by default, of all. */
   async status(target?: Target): Promise<FleetStatus> {
-    const replies = await this.replies({ type: "status", allKinds: true, target });
-    const pages = ofType(replies, "status");
-    const { collectors = [], unjoinedPeers } = pages[0] ?? {};
-    const silences = silencesIn(replies);
-    return {
-      members: pages.flatMap(({ members }) => members),
-      schedules: schedulesIn(replies),
-      collectors,
-      ...(unjoinedPeers && { unjoinedPeers }),
-      ...(silences.length > 0 && { silences }),
-    };
+    return statusIn(await this.replies({ type: "status", allKinds: true, target }));
   }
 
   /**
@@ -98,6 +94,24 @@ export class ApiClient {
   entry(collection: string, key: string): Promise<ReplyOf<"entry">> {
     return this.ask({ type: "entry", collection, key });
   }
+}
+
+/** The status in the replies to the request `status`. */
+export function statusIn(replies: readonly Reply[]): FleetStatus {
+  const pages = ofType(replies, "status");
+  const { collectors = [], unjoinedPeers } = pages[0] ?? {};
+  const silences = silencesIn(replies);
+  const counts = pages.flatMap(({ passing }) => passing ?? []);
+  const sum = (name: keyof PassingMembers) => counts.reduce((sum, each) => sum + each[name], 0);
+  const passing = { members: sum("members"), passed: sum("passed"), skipped: sum("skipped") };
+  return {
+    members: pages.flatMap(({ members }) => members),
+    schedules: schedulesIn(replies),
+    collectors,
+    ...(unjoinedPeers && { unjoinedPeers }),
+    ...(silences.length > 0 && { silences }),
+    ...(counts.length > 0 && { passing }),
+  };
 }
 
 function schedulesIn(replies: readonly Reply[]): ScheduleInfo[] {

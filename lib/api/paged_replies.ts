@@ -22,7 +22,7 @@ export function memberPages(members: Members, peers: MembershipPeers): ReplyOf<"
 
 /** The members of a status in at least one page. */
 export function statusPages(
-  { members, collectors, unjoinedPeers }: FleetStatus,
+  { members, collectors, unjoinedPeers, passing }: FleetStatus,
 ): ReplyOf<"status">[] {
   const all: MemberStatus[][] = [[]];
   let checks = 0;
@@ -34,7 +34,13 @@ export function statusPages(
     all.at(-1)!.push(member);
     for (const run of member.runs) checks += run.checks.length;
   }
-  return all.map((members) => ({ type: "status", members, collectors, unjoinedPeers }));
+  return all.map((members, page) => ({
+    type: "status",
+    members,
+    collectors,
+    unjoinedPeers,
+    ...(passing && page === 0 && { passing }),
+  }));
 }
 
 /** A history in at least one page. */

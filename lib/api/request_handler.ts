@@ -8,6 +8,7 @@ import type { Tokens } from "../access/tokens.ts";
 import type { BatchId } from "../model/id.ts";
 import type { Dissemination } from "../batches/dissemination.ts";
 import type { GossipEvent } from "../batches/types.ts";
+import { briefStatus } from "../fleet/brief_status.ts";
 import type { ReceiverTest } from "../notify/notifier.ts";
 import { chooseCollection, SILENCES } from "../silences/entry.ts";
 import type { Silences } from "../silences/silences.ts";
@@ -104,14 +105,14 @@ export class RequestHandler implements ClientService {
     pause: (request) => this.#steer(request),
     resume: (request) => this.#steer(request),
     schedules: () => [...this.#scheduleReplies(this.#options.schedules.list()), SETTLED],
-    status: async ({ allKinds, target }) => {
+    status: async ({ allKinds, target, brief, name }) => {
       const { fleet } = this.#options;
       const silences = this.#silences(allKinds);
       const status = await fleet.detailed(await fleet.status(target));
       return [
         ...silences,
         ...this.#scheduleReplies(status.schedules),
-        ...statusPages(status),
+        ...statusPages(brief ? briefStatus(status, name) : status),
         SETTLED,
       ];
     },

@@ -17,7 +17,15 @@ import {
   text,
 } from "../base/msgpack_codec.ts";
 import { ENTRY, ENTRY_NAME } from "../cluster/replication/entry.ts";
-import { AVAILABILITY_ROW, EVENT, PERIOD, QUERY, RUN_STATE, TIME } from "../fleet/codec.ts";
+import {
+  AVAILABILITY_ROW,
+  EVENT,
+  PASSING_MEMBERS,
+  PERIOD,
+  QUERY,
+  RUN_STATE,
+  TIME,
+} from "../fleet/codec.ts";
 import { AMOUNT } from "../model/amount.ts";
 import { CHECK, FIELD_NAME } from "../model/check.ts";
 import { FETCH_END, FETCH_PART_BYTES } from "../model/fetch.ts";
@@ -192,6 +200,10 @@ export const REQUESTS = {
         target: optional(TARGET),
         /** Also the silences that `gcheck` 0.2.0 would misread. A daemon of 0.2.0 has none. */
         allKinds: optional(boolean),
+        /** Whether members that pass may only be counted. Before 0.4.0, a daemon sends them all. */
+        brief: optional(boolean),
+        /** With `brief`: the `SCHEDULE` or `SCHEDULE/CHECK` that the client shows; absent for all. */
+        name: optional(FREE_TEXT),
       },
     },
     replies: ["silence", "schedule", "status"],
@@ -363,6 +375,8 @@ export const REPLIES = {
     collectors: list(NODE_NAME),
     /** The peers of `-peers` that the daemon has not reached, if it is not in its cluster. */
     unjoinedPeers: optional(list(FREE_TEXT)),
+    /** With `brief`: the members that are only counted, and their checks. The pages add up. */
+    passing: optional(PASSING_MEMBERS),
   },
   /** The state of one schedule on a member. */
   run: { run: RUN_STATE },

@@ -56,7 +56,10 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "batches reply": { open: "more", parts: { batches: "BatchInfo" } },
   "members reply": { parts: { members: "MemberInfo" } },
   "schedule reply": { parts: { schedule: "ScheduleInfo" } },
-  "status reply": { open: "collectors unjoinedPeers", parts: { members: "MemberStatus" } },
+  "status reply": {
+    open: "collectors unjoinedPeers",
+    parts: { members: "MemberStatus", passing: "PassingMembers" },
+  },
   "run reply": { parts: { run: "RunState" } },
   "history reply": { open: "unanswered more", parts: { events: "Event" } },
   "availability reply": { open: "fromMs unanswered", parts: { rows: "AvailabilityRow" } },
@@ -122,6 +125,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
       drain: "Drain",
     },
   },
+  PassingMembers: { open: "members passed skipped" },
   Drain: { open: "isChanging", admin: { failure: "content" } },
   Receiver: { open: "name kind queued sent failed error refused refusal idle" },
   RunState: {

@@ -29,6 +29,7 @@ import {
   type HistoryQuery,
   MEMBER_CHANGES,
   type OwnState,
+  type PassingMembers,
   type Repair,
   type RunState,
 } from "../status/fleet_model.ts";
@@ -199,3 +200,10 @@ export function cutResult(
     : action.end;
   return { ...checked, action: { ...action, end, output: text, droppedBytes } };
 }
+
+/** The members that a brief status only counts. */
+export const PASSING_MEMBERS = record<PassingMembers>({
+  members: count(),
+  passed: count(),
+  skipped: count(),
+});

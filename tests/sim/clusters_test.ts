@@ -226,3 +226,24 @@ Deno.test("apply shows an equal change once, and tries it on one cluster after t
   const members = (await gcheck("list-members")).stdout;
   assertMatch(members, /^eu\/a .*\neu\/b .*\nus\/a .*\nus\/b .*\n4 members: 4 alive\n$/m);
 });
+
+Deno.test("for text, a daemon sends its problems and only counts the members that pass", async () => {
+  using world = await DaemonWorld.of(5);
+  const [asked, , , broken] = world.daemons;
+  await asked.addSchedule("base", "-every 10s", { ...check("disk"), ...check("load") });
+  broken.break("disk");
+  await world.pass(30_000);
+  const sent = async (name) => {
+    const replies = await world.until(asked.ask({ type: "status", brief: true, name }), 10_000);
+    const { members, passing } = replies.find(({ type }) => type === "status");
+    return [members.map(({ name }) => name), passing];
+  };
+  assertEquals(await sent(), [["n0", "n3"], { members: 3, passed: 6, skipped: 0 }]);
+  assertEquals(await sent("base/load"), [["n0"], { members: 4, passed: 4, skipped: 0 }]);
+  assertMatch(
+    (await asked.gcheck("status")).stdout,
+    /^FAIL +5 nodes answered: 9 passed, 1 failed/m,
+  );
+  assertMatch((await asked.gcheck("status base/load")).stdout, /^PASS +5 nodes answered: 5 passed/);
+  assertMatch((await asked.gcheck("status base/lod")).stderr, /the nearest known one is load/);
+});

@@ -1,0 +1,61 @@
+/**
+ * The brief form of a status, for text: it only counts the members of which the text says nothing. The
+ * daemon makes it, so that a large cluster sends a few kilobytes and its problems. A client makes it of
+ * each page of a daemon that cannot.
+ * @module
+ */
+import { UsageError } from "../base/errors.ts";
+import { isAccepted, isSuccess } from "../model/check.ts";
+import type { FleetStatus, MemberStatus, RunState } from "../status/fleet_model.ts";
+import { receiverProblems } from "../status/receiver_model.ts";
+import { statusOfName } from "./selection.ts";
+
+/**
+ * A status with the same text, for all schedules or for `SCHEDULE[/CHECK]`. Of the passing members with
+ * the same schedules the first one stays, since the order of the rows follows from it. If there is no
+ * such name, no member stays: `statusOfName` raises the error again.
+ */
+export function briefStatus(status: FleetStatus, name?: string): FleetStatus {
+  const shown = new Map(selectMembers(status, name).map((member) => [member.name, member]));
+  const passing = { members: 0, passed: 0, skipped: 0, ...status.passing };
+  const kinds = new Set<string>();
+  const members = status.members.filter(({ name }) => {
+    const member = shown.get(name);
+    if (member === undefined || !isPassing(member)) return member !== undefined;
+    const kind = member.runs.map(({ schedule, version, checks }) =>
+      [schedule, version.counter, version.hash, ...checks.map(({ result }) => result.check)].join()
+    ).join(";");
+    if (!kinds.has(kind)) return Boolean(kinds.add(kind));
+    passing.members++;
+    for (const { counts } of member.runs) {
+      passing.passed += counts.pass;
+      passing.skipped += counts.skipped;
+    }
+    return false;
+  });
+  return { ...status, members, passing };
+}
+
+function selectMembers(status: FleetStatus, name: string | undefined): readonly MemberStatus[] {
+  try {
+    return (name === undefined ? status : statusOfName(status, name)).members;
+  } catch (error) {
+    if (error instanceof UsageError) return [];
+    throw error;
+  }
+}
+
+/** Whether the text has neither a row nor a note about a member. */
+function isPassing(member: MemberStatus): boolean {
+  const { standing, why, stale, drain, runs, repairing, waiting, overdue, receivers } = member;
+  return standing === "ok" && why === undefined && !stale && drain === undefined &&
+    repairing.length + waiting.length + overdue.length === 0 && runs.length > 0 &&
+    runs.every(hasNoFinding) && receivers.every((each) => receiverProblems(each).length === 0);
+}
+
+function hasNoFinding({ counts, checks, omitted }: RunState): boolean {
+  return !omitted && counts.fail + counts.error + counts.warning + counts.repaired === 0 &&
+    checks.every(({ flapping, result: { outcome, action, output } }) =>
+      !flapping && !action && !output && isSuccess(outcome) && !isAccepted(outcome)
+    );
+}
