@@ -42,6 +42,7 @@ Deno.test("batches: an expired batch with results is listed", async () => {
     origin: "me",
     summary: CHECKS,
     counts: { ...COUNTS, targeted: 2, answered: 1, notPassing: 1 },
+    ranOn: "me",
     target: {},
     cancelled: false,
   });
@@ -61,6 +62,7 @@ Deno.test("batches: newest first, with counts if this node is the origin", async
       batchId: testId(1),
       ...common,
       counts: { ...COUNTS, targeted: 3, answered: 2, unreached: 1, owed: 1, notPassing: 1 },
+      ranOn: "b, me",
     },
     { batchId: testId(0), ...common, partial: true },
   ]);

@@ -11,6 +11,7 @@ import { decodeReport, reportPassed } from "../model/report.ts";
 import { matchesTarget, namesAll, type Target } from "../model/target.ts";
 import type { ReplyOf, ReplyTo, Request } from "./protocol.ts";
 import type { BatchEnd, BatchState, NameConflict, NodeProgress } from "../status/read_model.ts";
+import { foldNames } from "../status/name_list.ts";
 import { WireError } from "../base/errors.ts";
 import type { Dissemination } from "../batches/dissemination.ts";
 import { isSettled, shownProgress } from "../batches/stages.ts";
@@ -18,9 +19,11 @@ import type { BatchStore } from "../journal/batch_store.ts";
 import type { Members, MembershipPeers } from "../node/membership_peers.ts";
 import { BatchCatalog, type BatchLookup } from "./batch_catalog.ts";
 import type { Followers } from "./followed_lines.ts";
+import { RAN_ON_MAX_LENGTH } from "./message_parts.ts";
 import { MemberPhases, type MemberPhasesOptions } from "./member_phases.ts";
 import {
   type CollectedResults,
+  type OriginCounts,
   type OriginFailure,
   OriginResults,
   type OriginResultsOptions,
@@ -78,7 +81,8 @@ export class BatchResults {
       collected: (batchId) => this.#collected(batchId),
       counts: (batchId, nodes) => {
         const counts = this.catalog.counts(batchId, nodes);
-        return counts && { ...counts, ...this.#gaps(batchId, this.catalog.state(batchId).target) };
+        return counts &&
+          { ...counts, ...this.#originFields(batchId, this.catalog.state(batchId).target) };
       },
     });
   }
@@ -134,7 +138,7 @@ export class BatchResults {
   async list(filter: Request<"batches">): Promise<ReplyOf<"batches">> {
     const list = this.catalog.newest(filter);
     const known = list.batches.map((batch) =>
-      batch.counts ? { ...batch, ...this.#gaps(batch.batchId, batch.target) } : batch
+      batch.counts ? { ...batch, ...this.#originFields(batch.batchId, batch.target) } : batch
     );
     const counted = await this.#origins.withCounts(known, filter.nodes);
     // A sample may have left out the members that the target selects.
@@ -289,6 +293,16 @@ export class BatchResults {
     const state = this.catalog.state(batchId);
     const left = this.#left(batchId, state.target);
     return { ...state, left: unlessEmpty(left), ...this.#gaps(batchId, state.target) };
+  }
+
+  /** What only the origin can add to a batch in the list, beside its counts. */
+  #originFields(batchId: BatchId, target: Target): Omit<OriginCounts, "batchId"> {
+    const started = (this.#options.batches.progress(batchId)?.entries() ?? [].values())
+      .filter(([, { state }]) => state === "done" || state === "running")
+      .map(([name]) => name).take(RAN_ON_MAX_LENGTH + 1).toArray();
+    const ranOn = started.length > RAN_ON_MAX_LENGTH ? "" : foldNames(started).join(", ");
+    const isShort = ranOn !== "" && ranOn.length <= RAN_ON_MAX_LENGTH;
+    return { ...this.#gaps(batchId, target), ...isShort && { ranOn } };
   }
 
   /** What makes a batch incomplete: name conflicts, and a cluster that this node has not joined. */

@@ -215,6 +215,12 @@ export const BATCH_COUNTS = record<
   })),
 });
 
+/** The list of batches names the members of a batch if that takes at most so many characters. */
+export const RAN_ON_MAX_LENGTH = 60;
+
+/** The names of those members. */
+export const RAN_ON = optional(text({ max: 3 * RAN_ON_MAX_LENGTH }));
+
 /** A row of the list of batches. */
 export const BATCH_INFO = record<BatchInfo>({
   ...STATE_FIELDS,
@@ -223,6 +229,7 @@ export const BATCH_INFO = record<BatchInfo>({
   origin: NODE_NAME,
   summary: SUMMARY,
   counts: optional(BATCH_COUNTS),
+  ranOn: RAN_ON,
 });
 
 /** Why `cancel` found nothing to stop. */

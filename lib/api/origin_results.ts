@@ -13,7 +13,7 @@ import { boolean, bytes, count, list, optional, record } from "../base/msgpack_c
 import { pause } from "../runtime/on_abort.ts";
 import type { Timers } from "../runtime/runtime.ts";
 import type { BatchInfo, BatchState, NodeProgress } from "../status/read_model.ts";
-import { BATCH_COUNTS, BATCH_STATE, PROGRESS, STATE_FIELDS } from "./message_parts.ts";
+import { BATCH_COUNTS, BATCH_STATE, PROGRESS, RAN_ON, STATE_FIELDS } from "./message_parts.ts";
 import type { ReplyTo } from "./protocol.ts";
 
 /** A page is full at this number of members, or of bytes of reports: it fits in one response. */
@@ -56,7 +56,7 @@ export interface Page {
 /** The parts of a row in the list of batches that only the origin knows. */
 export type OriginCounts = Pick<
   BatchInfo,
-  "batchId" | "counts" | "rollout" | "conflicts" | "unjoinedPeers"
+  "batchId" | "counts" | "ranOn" | "rollout" | "conflicts" | "unjoinedPeers"
 >;
 
 const CURSOR = { position: count(), offset: count(REPORT_BODY_MAX_BYTES) };
@@ -99,6 +99,7 @@ export const RESULTS_COUNTS: Method<CountsRequest, readonly OriginCounts[]> = {
     record<OriginCounts>({
       batchId: BATCH_ID_TEXT,
       counts: optional(BATCH_COUNTS),
+      ranOn: RAN_ON,
       rollout: STATE_FIELDS.rollout,
       conflicts: STATE_FIELDS.conflicts,
       unjoinedPeers: STATE_FIELDS.unjoinedPeers,

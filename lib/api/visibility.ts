@@ -76,7 +76,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   BatchState: BATCH,
   BatchInfo: {
     ...BATCH,
-    open: `${BATCH.open} batchId issuedAtMs`,
+    open: `${BATCH.open} batchId issuedAtMs ranOn`,
     parts: { ...BATCH.parts, summary: "BodySummary", counts: "BatchCounts" },
   },
   BodySummary: { open: "type names dryRun step" },

@@ -134,7 +134,7 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly version?: Integer;
   /** The id of a `batch`. */
   readonly batch?: string;
-  /** The target of a `batch` in words, and how many members have run it if not all. */
+  /** In words: the members that have run a `batch` if they are few, and its target. */
   readonly ran_on?: string;
   /** Who made an `edit` or sent a `batch`, through `node`. */
   readonly author?: AuthorRecord;

@@ -38,12 +38,17 @@ export function batchSubject(
   return { change: changesTags(batch) ? "tags" : rollout || held ? "roll-out" : "run", reason };
 }
 
-/** The members that a batch was for, and how many have run it if not all: `role=web (1 of 3)`. */
-export function describeReach({ target: { nodes, where }, counts }: BatchInfo): string {
+/**
+ * The members that have run a batch, and its target: `web-1, web-2 (target: role=web)`. Many are counted if
+ * not all have run it: `role=web (100 of 300)`.
+ */
+export function describeReach({ target: { nodes, where }, counts, ranOn }: BatchInfo): string {
   const names = nodes?.includes("*") ? undefined : nodes && foldNames(nodes).join(", ");
   const target = [names, where].filter(Boolean).join(" with ") || "all members";
   const { answered = 0, targeted = 0 } = counts ?? {};
-  return answered < targeted ? `${target} (${answered} of ${targeted})` : target;
+  const share = answered < targeted ? `${answered} of ${targeted}` : "";
+  if (ranOn === undefined || ranOn === target) return share ? `${target} (${share})` : target;
+  return `${ranOn} (target: ${target})`;
 }
 
 /** The details of a change in one line, such as `version 4: raise the timeout`. */

@@ -1,4 +1,4 @@
-/** The phases that the members of a roll-out tell its origin, on the shipped daemons. */
+/** What the origin shows of the members of a batch: their phases, and who has run it, on the shipped daemons. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { check, DaemonWorld, repaired } from "./simulator/daemons.ts";
 
@@ -26,4 +26,16 @@ Deno.test("any member shows the phases of a roll-out, each while it lasts", asyn
     assertMatch((await n0.gcheck(`results ${id}`)).stdout, /^not answered, running \(1\): n1$/m);
   }
   assertEquals([...seen], ["draining", "changing", "verifying", "returning", "done"]);
+});
+
+Deno.test("the history of any member names those on which a command ran, and its target", async () => {
+  using world = await DaemonWorld.of(3);
+  const [n0, , n2] = world.daemons;
+  const { stdout } = await n0.gcheck("-nodes n1,n2 -limit 1 -output json run true");
+  const [{ node }] = JSON.parse(stdout).nodes;
+  await world.pass(5_000);
+  for (const each of [n0, n2]) {
+    const row = new RegExp(` ${node} \\(target: n1, n2\\) +\\w{26} .* through n0$`, "m");
+    assertMatch((await each.gcheck("history")).stdout, row);
+  }
 });

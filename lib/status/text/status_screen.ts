@@ -3,22 +3,20 @@
  * @module
  */
 import { printable } from "../../base/printable.ts";
-import { isAccepted, isSuccess } from "../../model/check.ts";
+import { isSuccess } from "../../model/check.ts";
 import type { BatchReport } from "../batch_report.ts";
 import type { FleetStatus } from "../fleet_model.ts";
 import { type MemberStatusRecord, memberStatusRecord } from "../fleet_records.ts";
 import { fleetReport } from "../fleet_report.ts";
-import { nameOrCount, onlyWaits, statusHeadline } from "../headline.ts";
+import { onlyWaits, statusHeadline } from "../headline.ts";
 import { type ScheduleRecord, scheduleRecord } from "../schedule_records.ts";
+import { type CheckGroups, countFindings, LISTED_MAX } from "./audits.ts";
 import { labelledText, type ScreenOptions, wrappedText } from "./blocks.ts";
-import { countIfAny } from "./counts.ts";
-import { groupOutcomes, type OutcomeGroup } from "./outcome_rows.ts";
+import { groupOutcomes } from "./outcome_rows.ts";
 import { outcomesOnScreen } from "./screen_rows.ts";
 import { summaryText, verdictCell } from "./summary.ts";
 import { ageText } from "./times.ts";
 
-/** A schedule with more checks to show is an audit, as on the page. */
-const LISTED_MAX = 8;
 /** Of an audit with more than `LISTED_MAX` failures, the newest ones that are shown. */
 const NEWEST_MAX = 2;
 const WORST_FIRST = ["fail", "error", "warning", "skipped"];
@@ -30,9 +28,6 @@ export interface StatusScreenOptions extends ScreenOptions {
   /** Whether the user has named the schedule, so that all its findings are listed. */
   readonly isNamed?: boolean;
 }
-
-/** The groups of one check. */
-type Check = readonly OutcomeGroup[];
 
 /** What the text of a status is made from. */
 export interface ScreenContent {
@@ -83,13 +78,13 @@ export function screenText(
 }
 
 /** Failures come before warnings, and then the newest first. */
-function compareUrgency(a: Check, b: Check): number {
-  const newestMs = (check: Check) =>
+function compareUrgency(a: CheckGroups, b: CheckGroups): number {
+  const newestMs = (check: CheckGroups) =>
     check.reduce((most, { sinceMs }) => sinceMs === Infinity ? most : Math.max(most, sinceMs), 0);
   return rankOf(a) - rankOf(b) || newestMs(b) - newestMs(a);
 }
 
-function rankOf(check: Check): number {
+function rankOf(check: CheckGroups): number {
   const rank = WORST_FIRST.findIndex((status) =>
     check.some(({ result: { outcome } }) => outcome.status === status && !isSuccess(outcome))
   );
@@ -100,13 +95,13 @@ function rankOf(check: Check): number {
 interface Audit {
   readonly schedule: string;
   /** Its checks that are only counted. */
-  readonly folded: readonly Check[];
+  readonly folded: readonly CheckGroups[];
   /** Whether some of its checks are listed. */
   readonly isPartial: boolean;
 }
 
 /** `checks` are in the order of urgency. A few failures among many warnings are not folded. */
-function findAudits(checks: readonly Check[]): Audit[] {
+function findAudits(checks: readonly CheckGroups[]): Audit[] {
   const bySchedule = Map.groupBy(checks, ([first]) => first!.result.check.split("/", 1)[0]!);
   return [...bySchedule].filter(([, all]) => all.length > LISTED_MAX).map(([schedule, all]) => {
     const failures = all.filter((check) => rankOf(check) < WORST_FIRST.indexOf("warning")).length;
@@ -117,21 +112,8 @@ function findAudits(checks: readonly Check[]): Audit[] {
 
 /** `audit: 300 warnings on web-1; "gcheck status audit" lists them`. */
 function auditLine({ schedule, folded, isPartial }: Audit): string {
-  const groups = folded.flat();
-  const counts = [...Map.groupBy(groups, nounOf)].flatMap(([noun, same]) => {
-    const count = same.reduce((sum, { nodes }) => sum + nodes.length, 0);
-    return countIfAny(count, count === 1 ? noun : `${noun}s`);
-  });
-  const where = nameOrCount([...new Set(groups.flatMap(({ nodes }) => nodes))]);
   return printable(
-    `${schedule}: ${isPartial ? "also " : ""}${counts.join(", ")} on ${where}; ` +
+    `${schedule}: ${isPartial ? "also " : ""}${countFindings(folded)}; ` +
       `"gcheck status ${schedule}" lists them`,
   );
-}
-
-function nounOf({ result: { outcome } }: OutcomeGroup): string {
-  if (isAccepted(outcome)) return "accepted finding";
-  const { status } = outcome;
-  if (status === "warning" || status === "error") return status;
-  return status === "fail" ? "failure" : `${status} check`;
 }

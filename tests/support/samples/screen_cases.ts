@@ -197,7 +197,11 @@ export const SCREEN_CASES = {
       detail: "keeps web-3 in maintenance until 2027-01-15T08:50:00Z",
     }),
     { type: "member", atMs: ago(300), node: "web-3", change: "failed", seenBy: ["db-1"] },
-    batch(140, ["run"], { target: { where: "role=web" }, command: "systemctl restart nginx" }),
+    batch(140, ["run"], {
+      target: { where: "role=web" },
+      ranOn: "web-2",
+      command: "systemctl restart nginx",
+    }),
     { ...change(130, "web-2", "shop", NGINX), type: "repair" },
   ]),
   rollout_healthy: progress(

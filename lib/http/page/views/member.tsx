@@ -2,6 +2,7 @@
  * One member: its checks with their values, its facts, and its timeline.
  * @module
  */
+import { withCauseFirst } from "../../../status/cause.ts";
 import type {
   CheckStateRecord,
   MemberStatusRecord,
@@ -200,7 +201,7 @@ function Run(
                     {title && <span class="muted">{title}</span>}
                     {result.flapping && <Badge tone="warning" label="flapping" />}
                   </div>
-                  {reason && <p>{reason}</p>}
+                  {reason && <p>{withCauseFirst(reason)}</p>}
                   {description && <p class="muted">{description}</p>}
                   <Values values={performance} />
                   {result.output && <Output text={result.output} />}
