@@ -58,14 +58,10 @@ export class BatchCatalog {
    * all. The origin includes expired batches as long as it has their results in memory.
    */
   newest({ sinceMs, nodes }: BatchFilter): { batches: BatchInfo[]; more?: true } {
-    const { batches } = this.#options;
     const max = sinceMs === undefined ? BATCH_LINES_MAX : RESULTS_IN_MEMORY_MAX;
-    const ids = new Set(batches.batches().map(({ id }) => id));
-    for (const { batchId } of batches.collections()) ids.add(batchId);
     const listed: BatchInfo[] = [];
     let checks = 0;
-    // Ids sort by time of issue.
-    for (const id of [...ids].sort().reverse()) {
+    for (const id of this.newestIds()) {
       if (issueTimeOf(id) < (sinceMs ?? 0)) break;
       if (nodes !== undefined && !this.#isFor(id, nodes)) continue;
       const info = this.#info(id, nodes);
@@ -76,6 +72,14 @@ export class BatchCatalog {
       listed.push(info);
     }
     return { batches: listed };
+  }
+
+  /** The ids of the batches in memory, newest first: ids sort by time of issue. */
+  newestIds(): BatchId[] {
+    const { batches } = this.#options;
+    const ids = new Set(batches.batches().map(({ id }) => id));
+    for (const { batchId } of batches.collections()) ids.add(batchId);
+    return [...ids].sort().reverse();
   }
 
   /** The counts and the roll-out of a batch whose results this node has in memory. */

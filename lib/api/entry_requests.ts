@@ -8,6 +8,7 @@ import type { Replication } from "../cluster/replication/replication.ts";
 import { StoreError, UsageError } from "../base/errors.ts";
 import type { Peer, PeerView } from "../batches/types.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { DEFINITIONS } from "../schedules/definition.ts";
 import type { MemberReceipt } from "./message_parts.ts";
 import type { ReplyOf, ReplyTo, Request } from "./protocol.ts";
 
@@ -31,6 +32,20 @@ export async function readEntry(
   if (!map?.byOperators) return noCollection(collection);
   await replication.sync();
   return { type: "entry", node: peers.self.name, token, ...map.base(key) };
+}
+
+/** The entries that a request `schedules` asks for, beside the schedules that it lists. */
+export function scheduleEntries(
+  { entriesOf, allEntries }: Request<"schedules">,
+  listed: readonly { readonly name: string }[],
+  { replication, peers }: EntryService,
+  { token }: Caller,
+): ReplyOf<"entry">[] {
+  if (entriesOf === undefined) return [];
+  const map = replication.find(DEFINITIONS)!;
+  const others = allEntries ? listed.map(({ name }) => name) : [];
+  return [...entriesOf, ...others.filter((name) => !entriesOf.includes(name))]
+    .map((name) => ({ type: "entry", node: peers.self.name, token, ...map.base(name) }));
 }
 
 /** Answers `put_entry`; `signal` ends the collection of receipts. */

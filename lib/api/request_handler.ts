@@ -14,11 +14,13 @@ import { chooseCollection, SILENCES } from "../silences/entry.ts";
 import type { Silences } from "../silences/silences.ts";
 import type { FleetView } from "../status/fleet_model.ts";
 import type { ScheduleInfo, ScheduleView, UnmatchedAlerts } from "../status/schedule_model.ts";
+import type { Order } from "../model/order.ts";
+import { mistypedCondition } from "../status/mistyped_condition.ts";
 import { denial, withSender } from "./authorization.ts";
 import type { BatchLookup } from "./batch_catalog.ts";
 import { BatchIssuer, type BatchIssuerOptions } from "./batch_issuer.ts";
 import { BatchResults, type BatchResultsOptions, unknownBatch } from "./batch_results.ts";
-import { type EntryService, putEntry, readEntry } from "./entry_requests.ts";
+import { type EntryService, putEntry, readEntry, scheduleEntries } from "./entry_requests.ts";
 import { fetchFiles, type FetchService } from "./fetch_requests.ts";
 import { HiddenComparisons } from "./hidden_comparisons.ts";
 import { ReplyFilter } from "./hidden_replies.ts";
@@ -91,7 +93,7 @@ export class RequestHandler implements ClientService {
     check: (request, signal, caller) => this.#check(request, signal, caller),
     members: () => [...memberPages(this.#options.members, this.#options.peers), SETTLED],
     batches: (request) => this.#results.list(request),
-    results: (request, signal) => this.#results.of(request, signal),
+    results: (request, signal) => this.#results.of(this.#withWholeId(request), signal),
     cancel: ({ batchId }) => this.#cancel(batchId),
     put_input: (request) => {
       this.#options.inputs.put(request, request.part);
@@ -104,7 +106,13 @@ export class RequestHandler implements ClientService {
     precedence: () => ({ type: "precedence", precedence: this.#options.precedence() }),
     pause: (request) => this.#steer(request),
     resume: (request) => this.#steer(request),
-    schedules: () => [...this.#scheduleReplies(this.#options.schedules.list()), SETTLED],
+    schedules: async (request, _signal, caller) => {
+      const { entries, schedules } = this.#options;
+      if (request.entriesOf) await entries.replication.sync();
+      const listed = schedules.list();
+      const stored = scheduleEntries(request, listed, entries, caller);
+      return [...this.#scheduleReplies(listed), ...stored, SETTLED];
+    },
     status: async ({ allKinds, target, brief, name }) => {
       const { fleet } = this.#options;
       const silences = this.#silences(allKinds);
@@ -217,6 +225,10 @@ export class RequestHandler implements ClientService {
     signal: AbortSignal,
     caller: Caller,
   ): AsyncGenerator<ReplyTo<"check">, void, undefined> {
+    const mistyped = request.refusesMistyped && this.#findMistyped(request.order);
+    if (mistyped) {
+      return yield { type: "error", code: "bad_request", message: `${mistyped}; nothing was sent` };
+    }
     const batch = this.#issuer.submit({ ...request, order: withSender(request.order, caller) });
     if ("code" in batch) return yield batch;
     const untilIssued = () => this.#issuer.untilIssued(batch.id);
@@ -227,6 +239,20 @@ export class RequestHandler implements ClientService {
           ...silenceWarnings(batch, reply.nodes, this.#options.alerts.silences.list()),
         };}
     }
+  }
+
+  #findMistyped(order: Order): string | undefined {
+    const where = order.type === "unsigned" ? order.target.where : undefined;
+    const { members, peers } = this.#options;
+    if (where === undefined) return undefined;
+    return mistypedCondition(where, memberPages(members, peers).flatMap((page) => page.members));
+  }
+
+  #withWholeId(request: Request<"results">): Request<"results"> {
+    const { idStart } = request;
+    const batchId = idStart &&
+      this.#results.catalog.newestIds().find((id) => id.startsWith(idStart));
+    return batchId ? { ...request, batchId } : request;
   }
 
   async #steer({ batchId, type: step }: Request<"pause" | "resume">): Promise<ReplyTo<"pause">> {

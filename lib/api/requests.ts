@@ -29,7 +29,7 @@ import {
 import { AMOUNT } from "../model/amount.ts";
 import { CHECK, FIELD_NAME } from "../model/check.ts";
 import { FETCH_END, FETCH_PART_BYTES } from "../model/fetch.ts";
-import { BATCH_ID_TEXT } from "../model/id.ts";
+import { BATCH_ID_TEXT, ID_CHARACTERS } from "../model/id.ts";
 import { ORDER } from "../model/order.ts";
 import { PRECEDENCE } from "../model/precedence.ts";
 import { NODE_PATTERNS, TARGET } from "../model/target.ts";
@@ -51,6 +51,9 @@ import {
   SILENCE_INFO,
   TOKEN_INFO,
 } from "./message_parts.ts";
+
+/** Names in `entriesOf`: more than a cluster has schedules. */
+export const ENTRY_NAMES_MAX = 256;
 
 /** The definition of a request. */
 export interface RequestDefinition<ByRelease, Early, Last> {
@@ -88,6 +91,10 @@ export const REQUESTS = {
         /** Whether to send `lines` of the commands with the field `follow` too. Default false. */
         follow: optional(boolean),
       },
+      "0.4.0": {
+        /** Whether a target with a condition that is probably mistyped gets `bad_request`. */
+        refusesMistyped: optional(boolean),
+      },
     },
     replies: ["accepted", "state", "progress", "lines"],
     last: "settled",
@@ -122,6 +129,10 @@ export const REQUESTS = {
         batchId: BATCH_ID_TEXT,
         /** Whether to follow the batch until it is settled. Default false. */
         wait: optional(boolean),
+      },
+      "0.4.0": {
+        /** The newest batch in memory whose id begins so takes the place of `batchId`. */
+        idStart: optional(text({ min: 1, max: ID_CHARACTERS })),
       },
     },
     replies: ["accepted", "state", "progress"],
@@ -187,8 +198,16 @@ export const REQUESTS = {
   /** Lists the schedules that the daemon holds, in the order of their names. */
   schedules: request({
     role: "view",
-    fields: { "0.2.0": {} },
-    replies: ["schedule"],
+    fields: {
+      "0.2.0": {},
+      "0.4.0": {
+        /** Also the replies to `entry` for these schedules, in this order, after one exchange with a peer. */
+        entriesOf: optional(list(ENTRY_NAME, ENTRY_NAMES_MAX)),
+        /** With `entriesOf`: after those, the entries of all other listed schedules. */
+        allEntries: optional(boolean),
+      },
+    },
+    replies: ["schedule", "entry"],
     last: "settled",
   }),
   /** Reads the status of the fleet, with all silences and schedules. */

@@ -11,6 +11,7 @@ import {
   CLIENT_REQUEST_MAX_BYTES,
 } from "../base/limits.ts";
 import { VERSION } from "../base/version.ts";
+import { Slots } from "../checks/slots.ts";
 import { LinkedAbort } from "../runtime/on_abort.ts";
 import type { ByteStream, Timers } from "../runtime/runtime.ts";
 import { decodeRequest, encodeReply } from "./codec.ts";
@@ -21,6 +22,9 @@ import {
   type RequestFrames,
 } from "./multiplexing.ts";
 import type { Reply, Request } from "./protocol.ts";
+
+/** Requests about entries that are handled at once: each calls members, which accept few calls at once. */
+const PARALLEL_ENTRIES_MAX = 8;
 
 /** Options of `ServedConnection`. */
 export interface ServedConnectionOptions {
@@ -49,6 +53,7 @@ interface RunningRequest {
 export class ServedConnection {
   readonly #options: ServedConnectionOptions;
   readonly #running = new Map<number, RunningRequest>();
+  readonly #entrySlots = new Slots({ count: PARALLEL_ENTRIES_MAX });
   #writing: Promise<unknown> = Promise.resolve();
   /** Runs while no request is open. */
   #idle: StreamDeadline | undefined;
@@ -115,12 +120,15 @@ export class ServedConnection {
     const admitted = admit(request);
     if ("type" in admitted) return await this.#write(id, admitted);
     using _counted = admitted;
+    using slot = this.#entrySlots.slot();
     // An entry may be the revocation of the caller's own token.
     const revoked = request.type === "put_entry" ? undefined : caller.revoked;
     using ending = new LinkedAbort([cancelled, revoked]);
     let isAnswered = false;
     try {
-      for await (const reply of handle(request, ending.signal)) {
+      const isOfEntry = request.type === "entry" || request.type === "put_entry";
+      const mayStart = !isOfEntry || await slot.take(ending.signal);
+      for await (const reply of mayStart ? handle(request, ending.signal) : []) {
         if (ending.signal.aborted) break;
         await this.#write(id, reply);
         isAnswered = isLastReply(request, reply);

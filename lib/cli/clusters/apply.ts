@@ -9,7 +9,8 @@ import { invalidChecks } from "../commands/check_file.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { readFleet, readSource } from "../commands/watch/apply.ts";
 import { changeClusters } from "./changes.ts";
-import { deriveContext, type Dispatch, listSites } from "./each_cluster.ts";
+import { deriveContext } from "../commands/derived_context.ts";
+import { type Dispatch, listSites } from "./each_cluster.ts";
 import { collectOutput, printOutputs } from "./outputs.ts";
 
 /** Applies the file to each cluster. Returns the exit status. */

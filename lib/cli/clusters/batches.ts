@@ -30,10 +30,10 @@ import { formatOutput, type Output } from "../output.ts";
 import { ProgressLine } from "../progress_line.ts";
 import { refuseOrWarn } from "../slips.ts";
 import { changeClusters } from "./changes.ts";
+import { deriveContext } from "../commands/derived_context.ts";
 import {
   askAll,
   attempt,
-  deriveContext,
   type Dispatch,
   findMistyped,
   listSites,

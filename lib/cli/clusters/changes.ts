@@ -8,10 +8,10 @@ import { pause } from "../../runtime/on_abort.ts";
 import { type ClusterPart, listClusters } from "../../status/clusters/cluster_part.ts";
 import type { CommandContext, Requester } from "../commands/context.ts";
 import { Interrupted } from "../commands/interrupted.ts";
+import { deriveContext } from "../commands/derived_context.ts";
 import {
   allClusters,
   attempt,
-  deriveContext,
   type Dispatch,
   printShared,
   requireNoRefusal,

@@ -16,6 +16,7 @@ import {
 import type { MemberInfo } from "../../status/read_model.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
+import { deriveContext } from "../commands/derived_context.ts";
 import { Interrupted } from "../commands/interrupted.ts";
 import { requireKnownNames } from "../commands/list_members.ts";
 import { mistypedCondition } from "../slips.ts";
@@ -29,17 +30,6 @@ export interface Site {
 
 /** Runs the command of a context on its one cluster. Returns the exit status. */
 export type Dispatch = (context: CommandContext) => Promise<number>;
-
-/** A context with some parts replaced. Unlike a spread, it does not read `interrupted`. */
-export function deriveContext(
-  context: CommandContext,
-  parts: Partial<CommandContext>,
-): CommandContext {
-  return Object.defineProperties({} as CommandContext, {
-    ...Object.getOwnPropertyDescriptors(context),
-    ...Object.getOwnPropertyDescriptors(parts),
-  });
-}
 
 /** A context that reads each input once, since stdin or a FIFO cannot be read for each cluster. */
 export function readingOnce(context: CommandContext): CommandContext {

@@ -16,10 +16,10 @@ import { isoTime } from "../../status/text/times.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { readTimeline, warnOfUnknownName } from "../commands/watch/status.ts";
 import { warn } from "../slips.ts";
+import { deriveContext } from "../commands/derived_context.ts";
 import {
   askAll,
   askMembers,
-  deriveContext,
   findMistyped,
   listSites,
   printShared,

@@ -11,7 +11,8 @@ import {
 } from "../../status/clusters/cluster_records.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { type Output, printOutput } from "../output.ts";
-import { attempt, deriveContext, type Dispatch, type Site } from "./each_cluster.ts";
+import { deriveContext } from "../commands/derived_context.ts";
+import { attempt, type Dispatch, type Site } from "./each_cluster.ts";
 
 /** What a command has put out on one cluster. */
 export interface ClusterOutput extends ClusterJson {

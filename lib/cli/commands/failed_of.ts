@@ -15,7 +15,7 @@ import { foldNames } from "../../status/name_list.ts";
 import type { NodeResults } from "../../status/node_results.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf, repliesTo } from "./daemon_replies.ts";
-import { batchIdOf, resumeCommand } from "./find_batch.ts";
+import { findResults, resumeCommand } from "./find_batch.ts";
 import { isTargeted } from "../../status/member_selection.ts";
 
 /** How a member did in a batch, in the words of the messages. */
@@ -41,8 +41,8 @@ export async function failedTarget(
   context: CommandContext,
   typed: string,
 ): Promise<{ readonly target: Target } | { readonly exitStatus: number }> {
-  const batchId = await batchIdOf(context, typed);
-  const nodes = await nodesOf(context, batchId);
+  const { batchId, context: found } = await findResults(context, typed);
+  const nodes = await nodesOf(found, batchId);
   const known = await apiOf(context).members();
   const members = new Map(known.map((member) => [member.name, member]));
   const { target } = context.settings;

@@ -48,8 +48,7 @@ const EARLIER: readonly Reply[] = [
 
 async function send(earlier: readonly Reply[], flags: readonly string[] = []) {
   const accepted: Reply = { type: "accepted", batchId: ID, nodes: [] };
-  const forTarget = flags.some((flag) => flag.startsWith("-target")) ? [MEMBERS] : [];
-  const bench = new CommandBench({ script: [...forTarget, earlier, MEMBERS, [accepted]] });
+  const bench = new CommandBench({ script: [MEMBERS, earlier, [accepted]] });
   const status = await bench.run(`-failed-of=${ID}`, "-no-wait", ...flags, "run", "uptime");
   const sent = bench.requests.at(-1);
   const order = sent?.type === "check" && sent.order.type === "unsigned" ? sent.order : undefined;
@@ -83,13 +82,13 @@ Deno.test("without a failure nothing is sent, and the status says whether all ha
 });
 
 Deno.test("results that came in part only choose nobody", async () => {
-  const bench = new CommandBench({ script: [[...EARLIER.slice(0, 4), "wait"]] });
+  const bench = new CommandBench({ script: [MEMBERS, [...EARLIER.slice(0, 4), "wait"]] });
   const running = bench.run(`-failed-of=${ID}`, "-timeout=1s", "run", "uptime");
   const refused = assertRejects(() => running, UnreachableError, "did not answer within -timeout");
   await settle();
   await bench.time.pass(1_000);
   await refused;
-  assertEquals(bench.requests.length, 1);
+  assertEquals(bench.requests.map(({ type }) => type), ["members", "results"]);
 });
 
 Deno.test("only the origin knows who failed: another daemon names it", async () => {

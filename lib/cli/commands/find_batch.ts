@@ -10,7 +10,8 @@ import { UsageError } from "../../base/errors.ts";
 import { CLIENT_FLAGS } from "../client_flags.ts";
 import { printable } from "../../base/printable.ts";
 import type { CommandContext } from "./context.ts";
-import { apiOf } from "./daemon_replies.ts";
+import { apiOf, repliesIfKnown } from "./daemon_replies.ts";
+import { withReplies } from "./send_ahead.ts";
 
 /** Maximum length of an argument quoted in an error, in characters. */
 const QUOTED_MAX_LENGTH = 40;
@@ -25,8 +26,7 @@ export async function batchIdOf(
   context: CommandContext,
   typed: string,
 ): Promise<BatchId> {
-  // Only a to z: the upper case of some other letters is a letter that ids contain (U+017F is S).
-  const start = typed.replace(/[a-z]/g, (letter) => letter.toUpperCase());
+  const start = upperCase(typed);
   if (isBatchId(start)) return start;
   const { command } = context.settings;
   // Ids begin with a digit, and most names of schedules with a letter.
@@ -50,6 +50,35 @@ export async function batchIdOf(
     known = await apiOf(context).ask({ type: "batches", sinceMs });
   }
   return listedId(context, typed, start, known.batches);
+}
+
+/**
+ * As `batchIdOf`, for a command that then reads the results of the batch without waiting. If they have
+ * come in the same round trip, the context that it returns has them.
+ */
+export async function findResults(
+  context: CommandContext,
+  typed: string,
+): Promise<{ readonly batchId: BatchId; readonly context: CommandContext }> {
+  const idStart = upperCase(typed);
+  if (isBatchId(idStart) || !isStartOfId(idStart)) {
+    return { batchId: await batchIdOf(context, typed), context };
+  }
+  const first = idStart.padEnd(ID_CHARACTERS, "0") as BatchId;
+  // After an error the results are asked for again, by their whole id.
+  const early = repliesIfKnown(context, { type: "results", batchId: first, idStart })
+    .catch(() => undefined);
+  const batchId = await batchIdOf(context, typed);
+  const replies = await early ?? [];
+  if (replies[0]?.type !== "accepted" || replies[0].batchId !== batchId) {
+    return { batchId, context };
+  }
+  return { batchId, context: withReplies(context, { type: "results", batchId }, replies) };
+}
+
+/** Only a to z: the upper case of some other letters is a letter that ids contain (U+017F is S). */
+function upperCase(typed: string): string {
+  return typed.replace(/[a-z]/g, (letter) => letter.toUpperCase());
 }
 
 function isStartOfId(text: string): boolean {

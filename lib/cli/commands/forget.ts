@@ -21,17 +21,19 @@ import { warn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { writerOf } from "./entries.ts";
+import { sendAhead } from "./send_ahead.ts";
 
 /** Forgets the members that the words name. Returns the exit status; raises `UsageError`. */
 export async function forget(context: CommandContext): Promise<number> {
   const patterns = (context.settings.words ?? []).flatMap(parseNodePatterns);
   const signer = await signerOf(context);
-  const schedules = await apiOf(context).schedules();
-  const members = await apiOf(context).members();
+  const api = apiOf(context);
+  const [schedules, members] = await Promise.all([api.schedules(), api.members()]);
   const names = sortNames(new Set(patterns.flatMap((pattern) => namesOf(pattern, members))));
+  const ahead = sendAhead(context, (api) => names.map((name) => api.entry(FORGOTTEN, name)));
   // A name may be forgotten again, for the members that lacked or refused the entry.
   for (const name of names.filter((name) => !members.some((each) => each.name === name))) {
-    const current = await apiOf(context).entry(FORGOTTEN, name);
+    const current = await apiOf(ahead).entry(FORGOTTEN, name);
     if (current.entry === undefined) throw unknownMember(name, members);
   }
   const atMs = Math.floor(context.clock.wallMs());
@@ -39,7 +41,7 @@ export async function forget(context: CommandContext): Promise<number> {
   const lines: { node: string; members: MemberReceipt[] }[] = [];
   try {
     for (const key of names) {
-      const current = await apiOf(context).entry(FORGOTTEN, key);
+      const current = await apiOf(ahead).entry(FORGOTTEN, key);
       const change = { collection: FORGOTTEN, key, value };
       const written = await writerOf(context, signer).write(current, change);
       const others = written.receipts.filter(({ node }) => !names.includes(node));

@@ -12,6 +12,7 @@ import type { CommandContext, Requester } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { seeLater } from "./find_batch.ts";
 import { sendChecks } from "./send_batch.ts";
+import { sendAhead } from "./send_ahead.ts";
 
 const RECONNECT_MS = 2_000;
 
@@ -41,7 +42,7 @@ export async function sendToHosts(
   context: CommandContext,
   checks: readonly Check[],
 ): Promise<number> {
-  const { command, target, failedOf, limit, dryRun } = context.settings;
+  const { command, target, failedOf, limit, dryRun, healthy } = context.settings;
   const isForAll = (target.where ?? target.nodes ?? failedOf ?? limit) === undefined;
   if (context.isTyped && isForAll && !dryRun) {
     throw new UsageError(
@@ -49,8 +50,9 @@ export async function sendToHosts(
         "-nodes '*' for all; nothing was sent",
     );
   }
-  const origin = (await apiOf(context).members()).find(({ self }) => self)!.name;
-  return await sendChecks({ ...context, client: overReboot(context, origin) }, checks);
+  const ahead = sendAhead(context, (api) => [api.members(), healthy && api.schedules()]);
+  const origin = (await apiOf(ahead).members()).find(({ self }) => self)!.name;
+  return await sendChecks({ ...ahead, client: overReboot(ahead, origin) }, checks);
 }
 
 /** A client that follows a batch again when its origin is back from its own reboot. */

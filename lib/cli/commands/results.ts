@@ -12,24 +12,29 @@ import { sinceTimeMs } from "../../status/since.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { listFailed } from "./failed_of.ts";
-import { batchIdOf, pauseCommand } from "./find_batch.ts";
+import { batchIdOf, findResults, pauseCommand } from "./find_batch.ts";
 import { requireKnownNames } from "./list_members.ts";
 import { showBatch, untilRolloutEnds } from "./show_batch.ts";
 import { printable } from "../../base/printable.ts";
+import { sendAhead } from "./send_ahead.ts";
 
 /** Lists batches, or shows the one whose id begins with the argument. Returns the exit status. */
 export async function results(context: CommandContext): Promise<number> {
   const { argument, waitsForMissing, since, target: { nodes } } = context.settings;
-  if (argument !== undefined) {
+  if (argument !== undefined && waitsForMissing) {
     const batchId = await batchIdOf(context, argument);
-    const wait = waitsForMissing ? { wait: true } : {};
-    return await showBatch(context, { type: "results", batchId, ...wait });
+    return await showBatch(context, { type: "results", batchId, wait: true });
   }
+  if (argument !== undefined) {
+    const { batchId, context: found } = await findResults(context, argument);
+    return await showBatch(found, { type: "results", batchId });
+  }
+  const ahead = sendAhead(context, (api) => nodes && api.members());
   const nowMs = context.clock.wallMs();
   const filter = { ...(since && { sinceMs: sinceTimeMs(since, nowMs) }), ...(nodes && { nodes }) };
   const reply = await apiOf(context).ask({ type: "batches", ...filter });
   if (nodes !== undefined && reply.batches.length === 0) {
-    const members = await apiOf(context).members();
+    const members = await apiOf(ahead).members();
     requireKnownNames({ nodes }, members);
   }
   printOutput(context, batchesOutput(reply.batches, nowMs));
@@ -53,8 +58,8 @@ export function batchesOutput(batches: readonly BatchInfo[], nowMs: number): Out
 
 /** Resumes the roll-out whose id begins with the argument, and shows it. Returns the exit status. */
 export async function resume(context: CommandContext): Promise<number> {
-  const batchId = await batchIdOf(context, context.settings.argument ?? "");
-  const failed = await listFailed(context, batchId);
+  const { batchId, context: found } = await findResults(context, context.settings.argument ?? "");
+  const failed = await listFailed(found, batchId);
   await apiOf(context).ask({ type: "resume", batchId });
   if (failed !== "") {
     const pause = pauseCommand(context, batchId);

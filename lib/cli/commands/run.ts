@@ -21,6 +21,7 @@ import { misplacedFlags, refuseOrWarn, shutdownWarning, warn } from "../slips.ts
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { sendChecks } from "./send_batch.ts";
+import { sendAhead } from "./send_ahead.ts";
 
 /** With `-timeout`, the command is killed this long before it, so that its nodes can report. */
 const REPORT_MS = 2_000;
@@ -88,10 +89,15 @@ async function inputField(
 ): Promise<FieldValues> {
   if (input.length <= INPUT_IN_BATCH_MAX_BYTES) return { base64: input.toBase64() };
   const sha256 = createHash("sha256").update(input).digest("hex");
-  for (let index = 0; index * INPUT_PART_BYTES < input.length; index++) {
-    const part = input.subarray(index * INPUT_PART_BYTES, (index + 1) * INPUT_PART_BYTES);
-    await apiOf(context).ask({ type: "put_input", sha256, index, part });
-  }
+  const requests = Array.from(
+    { length: Math.ceil(input.length / INPUT_PART_BYTES) },
+    (_, index) => {
+      const part = input.subarray(index * INPUT_PART_BYTES, (index + 1) * INPUT_PART_BYTES);
+      return { type: "put_input", sha256, index, part } as const;
+    },
+  );
+  const ahead = sendAhead(context, (api) => requests.map((request) => api.ask(request)));
+  for (const request of requests) await apiOf(ahead).ask(request);
   return { sha256, size: input.length };
 }
 

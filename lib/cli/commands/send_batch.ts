@@ -29,25 +29,30 @@ import { type Output, printOutput } from "../output.ts";
 import { batchRequest, type Signer, signerOf } from "../signed_submission.ts";
 import { mistypedCondition, refuseOrWarn, warn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
-import { apiOf, repliesTo, silent } from "./daemon_replies.ts";
+import { apiOf, repliesIfKnown, repliesTo, silent } from "./daemon_replies.ts";
 import { warnOfExpiry } from "./pause.ts";
 import { interruptedEarly, showBatch, untilRolloutEnds } from "./show_batch.ts";
 import { ifInterrupted } from "./interrupted.ts";
 import { releaseNeededBy } from "../../api/compatibility.ts";
+import { sendAhead } from "./send_ahead.ts";
 
 /** Sends checks and, without `-no-wait`, waits for their results. Returns the exit status. */
 export async function sendChecks(
-  context: CommandContext,
+  given: CommandContext,
   checks: readonly Check[],
 ): Promise<number> {
-  const { settings } = context;
-  const { failedOf, target: { where } } = settings;
+  const { settings, collector } = given;
+  const { failedOf, healthy, rollout, expiresInMs, signKeyFile } = settings;
   // A target for several clusters is compared with the members of all of them.
-  if (where !== undefined && context.collector === undefined) {
-    const members = await apiOf(context).members();
-    const mistyped = mistypedCondition(where, members);
-    if (mistyped !== undefined) refuseOrWarn(context, mistyped);
-  }
+  const where = collector === undefined ? settings.target.where : undefined;
+  const needsMembers = Boolean(failedOf ?? healthy ?? (rollout && expiresInMs));
+  const context = sendAhead(
+    given,
+    (api) => [needsMembers && api.members(), healthy && api.schedules()],
+  );
+  // Nothing must be signed for a mistyped target.
+  const checksFirst = needsMembers || signKeyFile !== undefined;
+  if (where !== undefined && checksFirst) await checkCondition(context, where);
   const chosen = failedOf === undefined
     ? settings
     : await (await import("./failed_of.ts")).failedTarget(context, failedOf);
@@ -60,12 +65,36 @@ export async function sendChecks(
     : { type: "checks", checks, ...(guard && { guard }) };
   await warnOfExpiry(context, checks, chosen.target);
   const request = await checkRequest(context, body, chosen.target);
-  if (!settings.wait) return await sendWithoutWaiting(context, request);
-  return await showBatch(
-    settings.rollout?.delayMs || guard ? untilRolloutEnds(context) : context,
-    request,
-    checks,
-  );
+  const send = (request: RequestSource) =>
+    settings.wait
+      ? showBatch(rollout?.delayMs || guard ? untilRolloutEnds(context) : context, request, checks)
+      : sendWithoutWaiting(context, request);
+  if (where === undefined || checksFirst) return await send(request);
+  if (context.isTyped) return await send(refusingMistyped(context, request, where));
+  // A script only gets a warning, for which the batch need not wait. If the daemon fails, `send` says so.
+  const warned = checkCondition(context, where).catch(() => {});
+  return await send(request).finally(() => warned);
+}
+
+/** Refuses a condition of `-target` that is probably mistyped, or warns of it. */
+async function checkCondition(context: CommandContext, where: string): Promise<void> {
+  const mistyped = mistypedCondition(where, await apiOf(context).members());
+  if (mistyped !== undefined) refuseOrWarn(context, mistyped);
+}
+
+/** Leaves `checkCondition` to a daemon that is able to do it, which saves a round trip. */
+function refusingMistyped(
+  context: CommandContext,
+  source: RequestSource,
+  where: string,
+): RequestSource {
+  return async (daemon) => {
+    const request = typeof source === "function" ? await source(daemon) : source;
+    const refusing = { ...request, refusesMistyped: true };
+    if (!isOlder(daemon.release, releaseNeededBy(refusing))) return refusing;
+    await checkCondition(context, where);
+    return request;
+  };
 }
 
 /**
@@ -146,10 +175,6 @@ async function checkRequest(
  * It is unchanged if the daemon's release has none.
  */
 async function withPrecedence(context: CommandContext, signer: Signer): Promise<Signer> {
-  const request = { type: "precedence" } as const;
-  // An older daemon gets a request that it knows, and its replies are ignored.
-  const source: RequestSource = ({ release }) =>
-    isOlder(release, releaseNeededBy(request)) ? { type: "members" } : request;
-  const [reply] = await repliesTo(context, source);
+  const [reply] = await repliesIfKnown(context, { type: "precedence" }) ?? [];
   return reply?.type === "precedence" ? { ...signer, precedence: reply.precedence } : signer;
 }

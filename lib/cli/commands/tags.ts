@@ -27,8 +27,8 @@ export async function tags(context: CommandContext): Promise<number> {
   const changes = changesOf(words);
   const signer = await signerOf(context);
   // Also without a signer: a daemon without `tag_changes` is then named as too old.
-  const place = await apiOf(context).ask({ type: "precedence" });
-  const members = await apiOf(context).members();
+  const api = apiOf(context);
+  const [place, members] = await Promise.all([api.ask({ type: "precedence" }), api.members()]);
   const nodes = target.nodes ?? members.filter(({ self }) => self).map(({ name }) => name);
   const request = batchRequest({
     order: {

@@ -24,6 +24,7 @@ import { warn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { removeEntry, writerOf } from "./entries.ts";
+import { sendAhead } from "./send_ahead.ts";
 
 /** Carries out the step that the argument names. Returns the exit status. */
 export async function token(context: CommandContext): Promise<number> {
@@ -49,6 +50,7 @@ async function create(
   signer: Signer | undefined,
 ): Promise<number> {
   const { role = "view", paths, expiresInMs, outFile = "-", output } = context.settings;
+  const ahead = sendAhead(context, (api) => api.members());
   const current = await apiOf(context).entry(TOKENS, name);
   if (current.entry?.value !== undefined) {
     throw new UsageError(`token "${name}" exists already: revoke it first, or choose another name`);
@@ -57,7 +59,7 @@ async function create(
   const createdAtMs = Math.floor(context.clock.wallMs());
   const expiresAtMs = expiresInMs ? createdAtMs + expiresInMs : undefined;
   const grant = { role, createdAtMs, author: context.user(), expiresAtMs, paths };
-  if (sentGrant(grant).later !== undefined) await warnOfOlderDaemons(context);
+  if (sentGrant(grant).later !== undefined) await warnOfOlderDaemons(ahead);
   const value = encodeStoredToken({ ...grant, ...verifierOf(created) });
   const change = { collection: TOKENS, key: name, value };
   const written = await writerOf(context, signer).write(current, change);

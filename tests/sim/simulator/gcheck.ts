@@ -26,6 +26,8 @@ export interface CommandParts
   readonly file: object;
   /** The same for a fleet file, and for the source of `copy`. */
   readonly input?: object | undefined;
+  /** Replaces parts of the context. */
+  readonly context?: Partial<CommandContext>;
 }
 
 /**
@@ -34,7 +36,7 @@ export interface CommandParts
  */
 export async function startCommand(
   args: readonly string[],
-  { file, input = {}, client, clusters, ...parts }: CommandParts,
+  { file, input = {}, client, clusters, context: replaced, ...parts }: CommandParts,
 ): Promise<{ readonly ended: Promise<CommandResult> }> {
   const asks = Promise.withResolvers<void>();
   const printed = { stdout: "", stderr: "" };
@@ -66,6 +68,7 @@ export async function startCommand(
       readInput: async () => ({ bytes: await read(input) }),
       stdinIsFile: () => false,
       user: () => "ada",
+      ...replaced,
     };
     return await dispatchCommand(context as CommandContext);
   };

@@ -9,7 +9,7 @@ import { yamlOf } from "../../../lib/checks/files/extend.ts";
 import { loadChecks, loadWritten } from "../../../lib/checks/files/load.ts";
 import { presentCheck } from "../../../lib/checks/present_state.ts";
 import { Prober } from "../../../lib/checks/probe.ts";
-import { UsageError } from "../../../lib/base/errors.ts";
+import { UnreachableError, UsageError } from "../../../lib/base/errors.ts";
 import type { CommandContext } from "../../../lib/cli/commands/context.ts";
 import { dispatchCommand } from "../../../lib/cli/command_table.ts";
 import { parseClientArguments } from "../../../lib/cli/client_settings.ts";
@@ -138,6 +138,10 @@ export class CommandBench {
   }
 
   async *#answer(request: Request, signal: AbortSignal): AsyncGenerator<Reply> {
+    // The scripts have the replies to the requests of any daemon, so this one lacks the shortcuts.
+    if (request.type === "results" && request.idStart !== undefined) {
+      throw new UnreachableError("the daemon is too old", { reason: "version" });
+    }
     const steps = this.#options.script?.[this.requests.length] ?? [];
     this.requests.push(request);
     for (const step of steps) {

@@ -101,7 +101,7 @@ export const REQUESTS: {
     { type: "availability", period: "month", schedule: "base", check: "motd" },
   ],
   entry: [{ type: "entry", collection: "schedules", key: "base" }],
-  schedules: [{ type: "schedules" }],
+  schedules: [{ type: "schedules" }, { type: "schedules", entriesOf: ["base"], allEntries: true }],
   tokens: [{ type: "tokens" }],
   compare_hidden: [{ type: "compare_hidden", schedule: "web", checks: BODIES.checks[0]!.checks }],
   silences: [{ type: "silences" }],
@@ -130,7 +130,7 @@ export const REQUESTS: {
   put_input: [{ type: "put_input", sha256: "a".repeat(64), index: 7, part: Uint8Array.of(0, 255) }],
   members: [{ type: "members" }],
   batches: [{ type: "batches" }],
-  results: [{ type: "results", batchId: ID }],
+  results: [{ type: "results", batchId: ID }, { type: "results", batchId: ID, idStart: "01J" }],
   cancel: [{ type: "cancel", batchId: OTHER_ID }],
 };
 

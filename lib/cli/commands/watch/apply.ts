@@ -26,14 +26,18 @@ import { checkScheduleGuard } from "../guard.ts";
 import { checkTarget, draftOf } from "./schedule_add.ts";
 import {
   type ClusterFacts,
+  compareHidden,
   type Draft,
   type Plan,
   planChange,
   readCluster,
   readStored,
   withSignature,
+  writePlan,
 } from "./schedule_plan.ts";
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
+import { deriveContext } from "../derived_context.ts";
+import { sendAhead } from "../send_ahead.ts";
 
 /** A schedule of a fleet file, with its checks. */
 export interface Wanted {
@@ -56,14 +60,25 @@ export async function apply(context: CommandContext): Promise<number> {
   const { argument = "", prunes, dryRun, strict, output, showsFiles } = context.settings;
   const wanted = await readFleet(context, argument, await readSource(context, argument));
   if (wanted === undefined) return invalidChecks(context);
-  const cluster = await readCluster(context);
+  const names = wanted.map(({ draft }) => draft.name);
+  const cluster = await readCluster(context, { names, all: true });
   const kept = context.settings.prunes ? [] : cluster.schedules;
   const schedules = [...wanted.map(({ draft }) => draft), ...kept];
   for (const { place, draft } of wanted) {
     withSource(place, () => checkScheduleGuard(draft, schedules, cluster.members));
   }
   const plans: Plan[] = [];
-  for (const each of wanted) plans.push(await planWanted(each, cluster));
+  const { client: comparing } = sendAhead(
+    context,
+    (api) =>
+      wanted.map(({ draft }) =>
+        compareHidden(api, draft, cluster.members, cluster.entries.get(draft.name))
+      ),
+  );
+  for (const each of wanted) {
+    const own = deriveContext(each.context, { client: comparing });
+    plans.push(await planWanted({ ...each, context: own }, cluster));
+  }
   const signer = await signerOf(context);
   const writes = plans.map((plan): Step => {
     // Several operators may apply one file, each with a key that the cluster trusts.
@@ -76,7 +91,7 @@ export async function apply(context: CommandContext): Promise<number> {
   const removals: Step[] = [];
   const remaining = plans.map(({ name, next }) => ({ name, ...next.present! }));
   for (const name of unlisted) {
-    const stored = await readStored(context, name);
+    const stored = await readStored(context, name, cluster);
     const { present } = stored.versions;
     if (!prunes) {
       if (present !== undefined) remaining.push({ name, ...present });
@@ -92,6 +107,21 @@ export async function apply(context: CommandContext): Promise<number> {
     throw new UsageError("flag -diff needs a token of the role admin: leave it out");
   }
 
+  // To send an unchanged entry only asks which members hold it, so that need not wait for its turn.
+  const unchanged = dryRun ? [] : steps.filter(({ plan }) => plan.change.change === "unchanged");
+  const { client: confirming } = sendAhead(
+    context,
+    (api) =>
+      unchanged.map(({ plan }) =>
+        api.ask({ type: "put_entry", entry: plan.current.entry!, confirm: true })
+      ),
+  );
+  const confirmed = new Map<string, ScheduleChange>();
+  for (const { name, plan } of unchanged) {
+    const early = { ...plan, context: deriveContext(plan.context, { client: confirming }) };
+    confirmed.set(name, await writePlan(early, signer));
+  }
+
   const changes: ScheduleChange[] = [];
   for (const { name, plan, members } of steps) {
     const { change: planned, differences = [] } = plan.change;
@@ -103,7 +133,7 @@ export async function apply(context: CommandContext): Promise<number> {
         await fileDifferences(plan.versions.present?.checks, plan.next.present?.checks),
       );
     }
-    const change = await carryOut(plan, { members, signer });
+    const change = confirmed.get(name) ?? await carryOut(plan, { members, signer });
     changes.push(change);
     if (output === "text") context.print(changeText(change, context));
     if (change.failures) break;
@@ -185,7 +215,7 @@ export async function planWanted(
   { context, place, draft }: Wanted,
   cluster: ClusterFacts,
 ): Promise<Plan> {
-  const facts = { ...cluster, ...await readStored(context, draft.name) };
+  const facts = { ...cluster, ...await readStored(context, draft.name, cluster) };
   return await withSource(place, () => {
     checkTarget(context, cluster.members, `schedule ${facts.name}: `);
     return planChange(context, draft, facts);

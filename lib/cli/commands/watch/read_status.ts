@@ -4,9 +4,11 @@
  */
 import { UnreachableError } from "../../../base/errors.ts";
 import { statusOfName } from "../../../fleet/selection.ts";
+import { isPattern } from "../../../model/node_patterns.ts";
 import type { FleetStatus, MemberStatus } from "../../../status/fleet_model.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
+import { sendAhead } from "../send_ahead.ts";
 
 /** If `-nodes` selects at most this many members, they are asked for all their checks. */
 const DETAILS_MAX_MEMBERS = 10;
@@ -14,8 +16,16 @@ const DETAILS_MAX_MEMBERS = 10;
 /** The status that the flags and the argument select. Raises `UsageError` for an unknown name. */
 export async function readStatus(context: CommandContext): Promise<FleetStatus> {
   const { argument: name, target } = context.settings;
-  const whole = await withDetails(context, await apiOf(context).status(target));
+  const whole = await withDetails(withNamedDetails(context), await apiOf(context).status(target));
   return name === undefined ? whole : statusOfName(whole, name);
+}
+
+/** Sends ahead the requests of `withDetails` that follow from the flags alone. */
+function withNamedDetails(context: CommandContext): CommandContext {
+  const { target: { nodes = [] }, verbose, output } = context.settings;
+  const isWanted = (verbose || output !== "text") && nodes.length <= DETAILS_MAX_MEMBERS;
+  const names = isWanted && !nodes.some(isPattern) ? nodes : [];
+  return sendAhead(context, (api) => names.map((node) => api.ask({ type: "member_status", node })));
 }
 
 /** Adds the values of passing checks, and what a summary omits, for a few members of `-nodes`. */

@@ -6,7 +6,7 @@
 import { STEP_DONE } from "../../../api/entry_changes.ts";
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
 import { nameProblem } from "../../../status/schedule_codec.ts";
-import { type ControlStep, DEFINITIONS } from "../../../schedules/definition.ts";
+import type { ControlStep } from "../../../schedules/definition.ts";
 import { pauseWarning } from "../../../status/schedule_records.ts";
 import { decodeVersions } from "../../../schedules/versions.ts";
 import { printOutput } from "../../output.ts";
@@ -18,6 +18,7 @@ import { apiOf } from "../daemon_replies.ts";
 import { removeEntry, writerOf } from "../entries.ts";
 import { unknownSchedule } from "../../../fleet/selection.ts";
 import { addSchedule } from "./schedule_add.ts";
+import { readSchedules } from "./schedule_plan.ts";
 import { rollBack } from "./schedule_rollback.ts";
 
 /** Carries out the step that the argument names. Returns the exit status. */
@@ -32,14 +33,14 @@ export async function schedule(context: CommandContext): Promise<number> {
   if (problem !== undefined) throw new UsageError(problem);
   if (step === "add") return await addSchedule(context, name);
   if (step === "rollback") return await rollBack(context, name);
-  const current = await apiOf(context).entry(DEFINITIONS, name);
+  const { schedules, entries } = await readSchedules(context, { names: [name] });
+  const current = entries.get(name)!;
   const { entry } = current;
   if (step === "remove" && entry !== undefined) {
     const removed = await removeEntry(context, { ...current, entry }, await signerOf(context));
     const { receipts, entry: { counter: version } } = removed;
     return printChange(context, { schedule: name, version, change: "removed", receipts });
   }
-  const schedules = await apiOf(context).schedules();
   const info = schedules.find((each) => each.name === name);
   if (entry?.value === undefined || info === undefined || step === "remove") {
     throw unknownSchedule(name, schedules);

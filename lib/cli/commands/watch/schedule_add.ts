@@ -20,7 +20,7 @@ import { timeZoneWarning } from "../../time_zones.ts";
 import { invalidChecks, readChecks } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
 import { checkScheduleGuard } from "../guard.ts";
-import { type Draft, planChange, readCluster, readStored, withSignature } from "./schedule_plan.ts";
+import { type Draft, planChange, readFacts, withSignature } from "./schedule_plan.ts";
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
 
@@ -29,7 +29,7 @@ export async function addSchedule(context: CommandContext, name: string): Promis
   const draft = await draftOf(context, name);
   if (draft === undefined) return invalidChecks(context);
   const signer = await signerOf(context);
-  const facts = { ...await readStored(context, name), ...await readCluster(context) };
+  const facts = await readFacts(context, name);
   checkTarget(context, facts.members);
   checkScheduleGuard(draft, facts.schedules, facts.members);
   const plan = withSignature(await planChange(context, draft, facts), signer);

@@ -28,10 +28,10 @@ import { type ClusterFacts, readCluster, readStored } from "./schedule_plan.ts";
 export async function exportSchedules(context: CommandContext, directory: string): Promise<number> {
   const texts = new Map<string, string>();
   const listed = new Map<string, object>();
-  const cluster = await readCluster(context);
+  const cluster = await readCluster(context, { all: true });
   for (const info of cluster.schedules) {
     const { name } = info;
-    const { current, versions: { present } } = await readStored(context, name);
+    const { current, versions: { present } } = await readStored(context, name, cluster);
     if (current.hidden) {
       throw new UsageError(
         `schedule ${name} has values that are hidden from this token: export it with the role admin`,

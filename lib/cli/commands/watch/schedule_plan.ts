@@ -3,7 +3,9 @@
  * of `schedule add`, `schedule rollback` and `apply`.
  * @module
  */
+import type { ApiClient } from "../../../api/api_client.ts";
 import type { ReplyOf } from "../../../api/protocol.ts";
+import { ENTRY_NAMES_MAX } from "../../../api/requests.ts";
 import { supports } from "../../../base/features.ts";
 import type { Check } from "../../../model/check.ts";
 import { HIDDEN, withheldCheck } from "../../../model/passwords.ts";
@@ -24,7 +26,7 @@ import type { ScheduleChange } from "../../schedule_output.ts";
 import type { Signer } from "../../signed_submission.ts";
 import { warn } from "../../slips.ts";
 import type { CommandContext } from "../context.ts";
-import { apiOf } from "../daemon_replies.ts";
+import { apiOf, repliesIfKnown } from "../daemon_replies.ts";
 import { needsSignature, writerOf } from "../entries.ts";
 import { arbitersOf } from "./schedule_arbiters.ts";
 
@@ -38,6 +40,16 @@ export interface Draft extends ScheduleSettings {
 export interface ClusterFacts {
   readonly members: readonly MemberInfo[];
   readonly schedules: readonly ScheduleInfo[];
+  /** The entries that were read with them, by name. */
+  readonly entries: ReadonlyMap<string, ReplyOf<"entry">>;
+}
+
+/** The entries to read with the schedules. */
+export interface WantedEntries {
+  /** These schedules need not exist. */
+  readonly names?: readonly string[];
+  /** Also those of all other schedules, if the daemon sends them in the same reply. */
+  readonly all?: boolean;
 }
 
 /** The entry of a schedule as the daemon holds it. */
@@ -59,17 +71,56 @@ export interface Plan extends Stored {
   readonly isUnsure?: boolean | undefined;
 }
 
-/** Reads the members and the schedules. */
-export async function readCluster(context: CommandContext): Promise<ClusterFacts> {
-  const api = apiOf(context);
-  return { members: await api.members(), schedules: await api.schedules() };
+/** Reads the members, and the schedules as `readSchedules` does, in one round trip. */
+export async function readCluster(
+  context: CommandContext,
+  wanted: WantedEntries = {},
+): Promise<ClusterFacts> {
+  const [members, stored] = await Promise.all([
+    apiOf(context).members(),
+    readSchedules(context, wanted),
+  ]);
+  return { members, ...stored };
 }
 
-/** Reads the entry of a schedule. */
-export async function readStored(context: CommandContext, name: string): Promise<Stored> {
-  const current = await apiOf(context).entry(DEFINITIONS, name);
+/** Reads the schedules with some of their entries. The list is not older than the entries. */
+export async function readSchedules(
+  context: CommandContext,
+  { names = [], all = false }: WantedEntries,
+): Promise<Omit<ClusterFacts, "members">> {
+  const api = apiOf(context);
+  const entriesOf = names.slice(0, ENTRY_NAMES_MAX);
+  const replies = await repliesIfKnown(context, { type: "schedules", entriesOf, allEntries: all });
+  if (replies === undefined) {
+    const entries = new Map<string, ReplyOf<"entry">>();
+    for (const name of names) entries.set(name, await api.entry(DEFINITIONS, name));
+    return { schedules: await api.schedules(), entries };
+  }
+  const entries = replies.filter((reply) => reply.type === "entry");
+  return {
+    schedules: replies.flatMap((reply) => reply.type === "schedule" ? [reply.schedule] : []),
+    entries: new Map(entries.map((each, index) => [entriesOf[index] ?? each.entry!.key, each])),
+  };
+}
+
+/** Reads the entry of a schedule, unless `known` has it. */
+export async function readStored(
+  context: CommandContext,
+  name: string,
+  known?: Pick<ClusterFacts, "entries">,
+): Promise<Stored> {
+  const current = known?.entries.get(name) ?? await apiOf(context).entry(DEFINITIONS, name);
   const value = current.entry?.value;
   return { name, current, versions: value ? decodeVersions(value) : {} };
+}
+
+/** Reads the cluster and the entry of one schedule, in one round trip. */
+export async function readFacts(
+  context: CommandContext,
+  name: string,
+): Promise<ClusterFacts & Stored> {
+  const cluster = await readCluster(context, { names: [name] });
+  return { ...cluster, ...await readStored(context, name, cluster) };
 }
 
 /** As `planOf`; the daemon compares the values that it hides from the token, if it is able to. */
@@ -78,10 +129,20 @@ export async function planChange(
   draft: Draft,
   facts: ClusterFacts & Stored,
 ): Promise<Plan> {
-  const isAble = facts.members.some((each) => each.self && supports(each, "hidden_comparisons"));
-  if (!facts.current.hidden || !isAble) return planOf(context, draft, facts);
-  const request = { type: "compare_hidden", schedule: draft.name, checks: draft.checks } as const;
-  return planOf(context, draft, facts, (await apiOf(context).ask(request)).fields);
+  const compared = await compareHidden(apiOf(context), draft, facts.members, facts.current);
+  return planOf(context, draft, facts, compared?.fields);
+}
+
+/** Asks the daemon for the hidden values that differ; undefined if there are none, or it cannot. */
+export function compareHidden(
+  api: ApiClient,
+  { name, checks }: Draft,
+  members: readonly MemberInfo[],
+  current: ReplyOf<"entry"> | undefined,
+): Promise<ReplyOf<"hidden_differences">> | undefined {
+  const isAble = members.some((each) => each.self && supports(each, "hidden_comparisons"));
+  if (!current?.hidden || !isAble) return undefined;
+  return api.ask({ type: "compare_hidden", schedule: name, checks });
 }
 
 /** The change from what is stored to a draft. Raises `UsageError`. */

@@ -14,8 +14,7 @@ import {
   type Plan,
   planOf,
   planToEndStage,
-  readCluster,
-  readStored,
+  readFacts,
   type Stored,
   warnOfForeignVersion,
   writePlan,
@@ -24,7 +23,7 @@ import {
 /** Rolls the schedule `name` back. Returns the exit status. */
 export async function rollBack(context: CommandContext, name: string): Promise<number> {
   const signer = await signerOf(context);
-  const facts = { ...await readStored(context, name), ...await readCluster(context) };
+  const facts = await readFacts(context, name);
   const plan = facts.versions.stage ? planToEndStage(context, facts) : restoring(context, facts);
   warnOfForeignVersion(plan, signer);
   return printChange(context, await writePlan(plan, signer));

@@ -24,6 +24,7 @@ import { timeZoneWarning } from "../../time_zones.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
+import { sendAhead } from "../send_ahead.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -32,16 +33,25 @@ export function silence(context: CommandContext): Promise<number> {
   const { argument: step, secondArgument: name = "" } = context.settings;
   const { silencedSchedule: schedule, silencedCheck: check } = context.settings;
   if (step === "add" && name) return addNamed(context, "silence", name);
-  if (step === "add") return add(context, { kind: "silence", schedule, check });
-  return step === "list" ? list(context) : remove(context, name);
+  if (step === "add") {
+    const ahead = sendAhead(
+      context,
+      (api) => [api.members(), (schedule || check) && api.schedules()],
+    );
+    return add(ahead, { kind: "silence", schedule, check });
+  }
+  return step === "list" ? list(context) : remove(sendAhead(context, (api) => api.members()), name);
 }
 
 /** Starts or ends maintenance. Returns the exit status. */
 export async function maintenance(context: CommandContext): Promise<number> {
   const { argument: step, target: { nodes, where: target } } = context.settings;
-  if (step === "start") return await add(context, { kind: "maintenance" });
+  if (step === "start") {
+    return await add(sendAhead(context, (api) => api.members()), { kind: "maintenance" });
+  }
   // Maintenance that has run out is no error of the script that ends it.
-  const changes = await changesOf(context, (problem) => warn(context, problem));
+  const ahead = sendAhead(context, (api) => [api.members(), api.silences(), api.status()]);
+  const changes = await changesOf(ahead, (problem) => warn(context, problem));
   const done = await changes.endMaintenance({ nodes, target });
   const lines = done.map(silenceChangeRecord);
   printOutput(context, {
@@ -58,10 +68,14 @@ export function mark(context: CommandContext, kind: SilenceKind): Promise<number
 }
 
 async function addNamed(
-  context: CommandContext,
+  given: CommandContext,
   kind: SilenceKind,
   name: string | undefined,
 ): Promise<number> {
+  const context = sendAhead(
+    given,
+    (api) => [api.members(), name && api.schedules(), kind === "ack" && api.status()],
+  );
   const isSchedule = kind !== "accept" && name !== undefined &&
     (await apiOf(context).schedules()).some((schedule) => schedule.name === name);
   return await add(context, { kind, [isSchedule ? "schedule" : "check"]: name });

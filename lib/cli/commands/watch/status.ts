@@ -24,6 +24,7 @@ import { mistypedCondition, warn } from "../../slips.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { requireKnownNames } from "../list_members.ts";
+import { sendAhead } from "../send_ahead.ts";
 import { readStatus } from "./read_status.ts";
 
 /** The pause between two requests of `-watch`. */
@@ -41,8 +42,13 @@ export interface StatusScreen {
 
 /** Shows the status, once or until Control-C. Returns the exit status. */
 export async function status(context: CommandContext): Promise<number> {
-  await checkTarget(context);
-  return await showStatus(context, () => fetchScreen(context));
+  const checked = checkTarget(context);
+  return await showStatus(context, async () => {
+    const screen = fetchScreen(context);
+    // An error in the target is the one to report.
+    await Promise.all([checked, screen.catch(() => {})]);
+    return await screen;
+  });
 }
 
 /** Prints the status that `fetch` gives, as `-watch` and `-quiet` say. Returns the exit status. */
@@ -57,8 +63,9 @@ export async function showStatus(
 }
 
 /** Shows the events. Returns the exit status: 3 if those of a member are missing. */
-export async function history(context: CommandContext): Promise<number> {
-  const { argument: check } = context.settings;
+export async function history(given: CommandContext): Promise<number> {
+  const { argument: check, target: { nodes } } = given.settings;
+  const context = sendAhead(given, (api) => [nodes && api.members(), check && api.schedules()]);
   const found = await readTimeline(context);
   const { events, unanswered, more } = found;
   // A member that is no longer known may have events. Edits are listed for any name.
@@ -91,7 +98,8 @@ export async function readTimeline(context: CommandContext): Promise<History<Tim
   const timeline = context.settings.timeline || context.settings.output === "text";
   const query = { ...period, edits: timeline, timeline, nodes, ...(check && { check }) };
   const api = apiOf(context);
-  return timelineOf(await api.history(query), await api.batchesSince(query), query);
+  const [events, batches] = await Promise.all([api.history(query), api.batchesSince(query)]);
+  return timelineOf(events, batches, query);
 }
 
 /** A mistyped name must not look like a quiet night. */

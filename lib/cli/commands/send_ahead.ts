@@ -1,0 +1,82 @@
+/**
+ * Sends requests before a command needs their replies, so that they share one round trip.
+ * @module
+ */
+import { equals } from "@std/bytes";
+import { ApiClient } from "../../api/api_client.ts";
+import type { RequestSource } from "../../api/client.ts";
+import { encodeRequest } from "../../api/codec.ts";
+import type { Reply, Request } from "../../api/protocol.ts";
+import { onAbort } from "../../runtime/on_abort.ts";
+import type { CommandContext, Requester } from "./context.ts";
+import { deriveContext } from "./derived_context.ts";
+
+/** A request that was sent ahead. */
+interface EarlyRequest {
+  readonly request: Request;
+  readonly replies: Promise<readonly Reply[]>;
+  readonly ending: AbortController;
+  /** The encoded request, once it was compared. */
+  bytes?: Uint8Array;
+}
+
+/**
+ * Sends at once the requests that `ask` makes. In the context that it returns, an equal request gets
+ * their replies, however often it is made: so a command must not poll with it. Errors and `-timeout`
+ * take effect only there. The requests must be harmless if the command ends before it needs them.
+ *
+ * ```ts
+ * context = sendAhead(context, (api) => [api.members(), isGuarded && api.schedules()]);
+ * const members = await apiOf(context).members();
+ * ```
+ */
+export function sendAhead(
+  context: CommandContext,
+  ask: (api: ApiClient) => unknown,
+): CommandContext {
+  const early: EarlyRequest[] = [];
+  const api = new ApiClient((request) => {
+    const ending = new AbortController();
+    const replies = Array.fromAsync(context.client.request(request, { signal: ending.signal }));
+    replies.catch(() => {});
+    early.push({ request, replies, ending });
+    // The replies are for the equal request.
+    return new Promise(() => {});
+  });
+  ask(api);
+  return answering(context, early);
+}
+
+/** A context in which a request has these replies, and is not sent. */
+export function withReplies(
+  context: CommandContext,
+  request: Request,
+  replies: readonly Reply[],
+): CommandContext {
+  const ending = new AbortController();
+  return answering(context, [{ request, replies: Promise.resolve(replies), ending }]);
+}
+
+function answering(context: CommandContext, early: readonly EarlyRequest[]): CommandContext {
+  const client: Requester = {
+    request(source, options) {
+      const found = findEqual(source, early);
+      return found ? replay(found, options.signal) : context.client.request(source, options);
+    },
+  };
+  return deriveContext(context, { client });
+}
+
+function findEqual(source: RequestSource, early: readonly EarlyRequest[]) {
+  if (typeof source === "function") return undefined;
+  const candidates = early.filter(({ request }) => request.type === source.type);
+  const bytes = candidates.length > 0 && encodeRequest(source);
+  return candidates.find((each) =>
+    bytes && equals(each.bytes ??= encodeRequest(each.request), bytes)
+  );
+}
+
+async function* replay({ replies, ending }: EarlyRequest, signal: AbortSignal) {
+  const removeListener = onAbort(signal, () => ending.abort(signal.reason));
+  yield* await replies.finally(removeListener);
+}

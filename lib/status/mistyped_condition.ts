@@ -1,0 +1,81 @@
+/**
+ * Finds a condition of a target that is valid, but probably mistyped.
+ * @module
+ */
+import {
+  parseExpression,
+  type TargetCondition,
+  type TargetExpression,
+} from "../model/target_expression.ts";
+import { nearWord } from "../base/near_word.ts";
+import type { MemberInfo } from "./read_model.ts";
+
+/** Signs of wildcards, alternatives, a further condition or a comment. */
+const NO_SINGLE_VALUE = /[*?|;=~<>#]/;
+
+/**
+ * The message about the first condition that is probably mistyped; undefined if there is none. Such
+ * a condition names a tag or fact that no member has, or excludes a value that no member has and
+ * that is close to one of theirs, as `role!=bd` does, or is no single value: `role!=`, `role!=db*`.
+ */
+export function mistypedCondition(
+  where: string,
+  members: readonly Pick<MemberInfo, "tags" | "facts">[],
+): string | undefined {
+  const known = valuesByName(members);
+  for (const [{ name, operator, value }, isNegated] of conditionsOf(parseExpression(where))) {
+    const values = known.get(name);
+    if (values === undefined) {
+      const nearest = nearWord(name, [...known.keys()]);
+      const hint = nearest === undefined
+        ? '"gcheck list-members" and "gcheck facts" show all'
+        : `the nearest known one is ${JSON.stringify(nearest)}`;
+      return `flag -target: no member has a tag or fact ${JSON.stringify(name)}: ${hint}`;
+    }
+    const excludes = operator === (isNegated ? "=" : "!=");
+    if (!excludes || values.has(value)) continue;
+    const excludesNone = `flag -target: no member has the value ${JSON.stringify(value)} of ` +
+      `${JSON.stringify(name)}, so none is excluded`;
+    if (value === "") return `${excludesNone}: write a value after ${operator}`;
+    if (NO_SINGLE_VALUE.test(value) || values.has(value.split(/\s/, 1)[0]!)) {
+      return `${excludesNone}: put a comma between conditions, or use !~ with a regular expression`;
+    }
+    // A value that differs in a number, as eu-3 from eu-1, is another value and no typing error.
+    const others = [...values].filter((other) => withoutDigits(other) !== withoutDigits(value));
+    const nearest = nearWord(value, others);
+    if (nearest === undefined) continue;
+    return `${excludesNone}: the nearest known one is ${JSON.stringify(nearest)}`;
+  }
+  return undefined;
+}
+
+/** The values that members have, by each name that a condition can use. */
+function valuesByName(
+  members: readonly Pick<MemberInfo, "tags" | "facts">[],
+): ReadonlyMap<string, ReadonlySet<string>> {
+  const known = new Map<string, Set<string>>();
+  const add = (name: string, value: string) =>
+    known.set(name, (known.get(name) ?? new Set<string>()).add(value));
+  for (const { tags, facts = {} } of members) {
+    for (const [name, value] of Object.entries(tags)) add(name, value);
+    for (const [name, value] of Object.entries(facts)) {
+      add(name, value);
+      add(`facts.${name}`, value);
+    }
+  }
+  return known;
+}
+
+/** Each condition, and whether an odd number of `not` applies to it. */
+function conditionsOf(
+  expression: TargetExpression,
+  isNegated = false,
+): (readonly [TargetCondition, boolean])[] {
+  if (expression.type === "condition") return [[expression, isNegated]];
+  if (expression.type === "not") return conditionsOf(expression.of, !isNegated);
+  return expression.of.flatMap((part) => conditionsOf(part, isNegated));
+}
+
+function withoutDigits(text: string): string {
+  return text.replace(/\d+/g, "");
+}
