@@ -84,7 +84,7 @@ export function withSender(given: Order, caller: Caller): Order {
 }
 
 /** Undefined if the order is not signed, or is malformed: the handler then refuses it. */
-function signedContent(order: Order): BatchContent | undefined {
+export function signedContent(order: Order): BatchContent | undefined {
   try {
     return order.type === "signed" ? decodeBatchContent(order.content) : undefined;
   } catch (error) {

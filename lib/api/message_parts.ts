@@ -145,6 +145,8 @@ export const MEMBER_INFO = record<MemberInfo>({
   ephemeral: optional(boolean),
   unsupported: optional(text({ max: REFUSAL_REASON_MAX_BYTES })),
   degraded: optional(oneOf(["udp", "tcp"])),
+  indirect: optional(boolean),
+  unreachable: optional(boolean),
   conflict: optional(ADDRESS),
   self: boolean,
 });

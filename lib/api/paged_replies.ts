@@ -58,8 +58,13 @@ function pages<T>(items: readonly T[], size: number): T[][] {
 
 function listMembers(members: Members, peers: MembershipPeers): MemberInfo[] {
   const self = members.self().name;
+  const isUnreachable = members.ownReachability === "unreachable";
   return Array.from(members.members(), (member): MemberInfo => {
-    const { runsGossipcheck, tags, facts, version, unsupported, ephemeral } = peers.meta(member);
+    const meta = peers.meta(member);
+    const { runsGossipcheck, tags, facts, version, unsupported, ephemeral } = meta;
+    // No ack over UDP gets back to a node that is unreachable: that says nothing of the member.
+    const degraded = isUnreachable ? undefined : member.degraded;
+    const unreachable = member.name === self ? isUnreachable : meta.unreachable;
     return {
       name: member.name,
       address: member.address,
@@ -71,7 +76,9 @@ function listMembers(members: Members, peers: MembershipPeers): MemberInfo[] {
       ephemeral: ephemeral || undefined,
       unsupported,
       self: member.name === self,
-      degraded: member.degraded === "indirect" ? undefined : member.degraded,
+      degraded: degraded === "indirect" ? undefined : degraded,
+      indirect: degraded === "indirect" || undefined,
+      unreachable: unreachable && member.state !== "left" || undefined,
       conflict: members.conflict?.(member.name),
     };
   });

@@ -57,6 +57,8 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   };
   /** Whether a member can open a TCP connection to this node. */
   readonly connectsBack: (member: string) => Promise<boolean>;
+  /** Why a request gets no answer now, since it would be false. Default: all get one. */
+  readonly findObstacle?: (request: Request, signal: AbortSignal) => Promise<string | undefined>;
   readonly entries: EntryService;
   readonly tokens: Pick<Tokens, "list">;
   /** Makes a link; undefined if the daemon serves no page. */
@@ -210,6 +212,8 @@ export class RequestHandler implements ClientService {
   ): AsyncGenerator<Reply, void, undefined> {
     const message = this.denial(request, caller);
     if (message !== undefined) return yield { type: "error", code: "forbidden", message };
+    const obstacle = await this.#options.findObstacle?.(request, signal);
+    if (obstacle !== undefined) return yield { type: "error", code: "busy", message: obstacle };
     const { token } = caller;
     // The casts: the type checker cannot relate a request to the table entries of its type.
     const subject = REQUESTS[request.type].changes?.(request as never);

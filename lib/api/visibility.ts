@@ -112,7 +112,8 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   },
 
   MemberInfo: {
-    open: "name state tags facts version runsGossipcheck ephemeral unsupported degraded self",
+    open: "name state tags facts version runsGossipcheck ephemeral unsupported degraded self " +
+      "indirect unreachable",
     parts: { address: "Address", conflict: "Address" },
   },
   MemberStatus: {

@@ -15,6 +15,7 @@ import type { Silences } from "../silences/silences.ts";
 import type { Schedules } from "../schedules/schedules.ts";
 import type { Batches } from "./batches.ts";
 import type { Core } from "./core.ts";
+import { findUnreachable } from "./unreachable_node.ts";
 import { startFetching } from "./fetching.ts";
 
 /** The events that open requests wait for. */
@@ -64,6 +65,7 @@ export class Serving {
       schedules,
       members: node.membership,
       connectsBack: serveConnectBack(calls, node.membership),
+      findObstacle: (request, signal) => findUnreachable(core, request, signal),
       peers,
       batches: dissemination,
       precedence: () => order.predecessors.next(),

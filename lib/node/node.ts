@@ -403,7 +403,10 @@ export class Node {
 
   #onMemberEvent(event: SwimEvent): void {
     if (event.type === "user_message") return this.#onUserPacket(event);
-    logMemberEvent(event, { log: this.#options.runtime.log, self: this.#options.name });
+    // No ack over UDP gets back to a node that is unreachable: that says nothing of the member.
+    if (event.type !== "member_degraded" || this.membership.ownReachability !== "unreachable") {
+      logMemberEvent(event, { log: this.#options.runtime.log, self: this.#options.name });
+    }
     this.#options.state.known?.notice(event);
     this.#formerNames.notice(event);
     if (event.type === "member_failed" || event.type === "member_left") {

@@ -180,6 +180,8 @@ export function memberRecord(member: MemberInfo): MemberRecord {
     ephemeral: member.ephemeral,
     unsupported: member.unsupported,
     degraded: member.degraded,
+    indirect: member.indirect,
+    unreachable: member.unreachable,
     name_conflict: member.conflict && formatAddress(member.conflict),
     self: member.self,
   };

@@ -293,6 +293,10 @@ export interface MemberRecord {
   readonly unsupported?: string;
   /** The only transport that reaches it, `udp` or `tcp`; absent if both do. */
   readonly degraded?: string;
+  /** True if the daemon that replied reaches it only through other members. */
+  readonly indirect?: boolean;
+  /** True if it has found that no member reaches it at `address`, although it reaches them. */
+  readonly unreachable?: boolean;
   /** The address of another live node with the same name; absent if there is none. */
   readonly name_conflict?: string;
   /** Whether it is the daemon that replied. */

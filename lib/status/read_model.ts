@@ -36,6 +36,10 @@ export interface MemberInfo {
   readonly unsupported?: string;
   /** The only transport that reaches it; absent if both do. */
   readonly degraded?: "udp" | "tcp";
+  /** Whether the answering daemon reaches it only through other members. */
+  readonly indirect?: boolean;
+  /** Whether it has found that no member reaches it at `address`, although it reaches them. */
+  readonly unreachable?: boolean;
   /** The address of another live node with the same name; absent if there is none. */
   readonly conflict?: Address;
   /** Whether it is the daemon that answers. */

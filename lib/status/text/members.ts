@@ -3,7 +3,9 @@
  * @module
  */
 import { formatAddress } from "../../base/address.ts";
-import { sortNames } from "../name_list.ts";
+import { printable } from "../../base/printable.ts";
+import { unreachableText } from "../../model/unreachable.ts";
+import { describeNames, sortNames } from "../name_list.ts";
 import type { MemberInfo } from "../read_model.ts";
 import { printableCell } from "./cell_text.ts";
 import { countIfAny, plural } from "./counts.ts";
@@ -35,6 +37,7 @@ export function membersText(members: readonly MemberInfo[], options: TextOptions
   const conflicts = members.filter(({ conflict }) => conflict !== undefined).length;
   const parts = [
     ...states,
+    ...countIfAny(members.filter(({ unreachable }) => unreachable).length, "unreachable"),
     ...countIfAny(foreign, "foreign"),
     ...countIfAny(unsupported, "unsupported"),
     ...countIfAny(conflicts, conflicts === 1 ? "name conflict" : "name conflicts"),
@@ -52,8 +55,25 @@ export function membersText(members: readonly MemberInfo[], options: TextOptions
   return [
     rows.length === 0 ? "" : table(columns, { rows, ...options }),
     members.some(hasUnknownVersion) ? UNKNOWN_VERSION_HINT : "",
+    ...reachNotes(members).map((note) => `${printable(note)}\n`),
     parts.length === 0 ? `${total}\n` : `${total}: ${parts.join(", ")}\n`,
   ].join("");
+}
+
+/** Says what to do about the members that are unreachable, or reached only through others. */
+function reachNotes(members: readonly MemberInfo[]): string[] {
+  const namesOf = (some: readonly MemberInfo[]) =>
+    describeNames(some.map(({ name }) => name), { maxColumns: 60 });
+  const unreachable = members.filter(({ unreachable }) => unreachable);
+  const indirect = members.filter(({ indirect }) => indirect);
+  const [first, second] = unreachable;
+  const notes = first === undefined
+    ? []
+    : [unreachableText(namesOf(unreachable), second ? undefined : first.address)];
+  if (indirect.length === 0) return notes;
+  const through = `this daemon reaches ${namesOf(indirect)} only through other members: ` +
+    "open the port between these hosts, for TCP and UDP in both directions";
+  return [...notes, through];
 }
 
 function gossipcheckCell({ runsGossipcheck, unsupported }: MemberInfo): string {
@@ -70,11 +90,13 @@ function versionCell(member: MemberInfo): Cell {
   return { text: printableCell(member.version ?? "") };
 }
 
-function stateCell({ state, degraded, conflict }: MemberInfo): Cell {
+function stateCell({ state, degraded, indirect, unreachable, conflict }: MemberInfo): Cell {
   if (conflict !== undefined) {
     const other = formatAddress(conflict);
     return { text: `${state}, name conflict with ${other}`, style: "red" };
   }
+  if (unreachable) return { text: `${state}, unreachable`, style: "red" };
+  if (indirect) return { text: `${state}, only through others`, style: "yellow" };
   const styles: Readonly<Record<MemberInfo["state"], Style>> = {
     alive: "green",
     suspect: "yellow",

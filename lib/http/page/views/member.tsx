@@ -137,6 +137,8 @@ function cautionsOf(member: MemberRecord, status: MemberStatusRecord | undefined
     status?.reason && `${status.stale ? "these are its last known results: " : ""}${status.reason}`,
     member.unsupported ?? (!member.gossipcheck && "it does not run gossipcheck"),
     member.degraded && `only ${member.degraded.toUpperCase()} reaches it`,
+    member.indirect && "this node reaches it only through other members",
+    member.unreachable && `no member reaches it at ${member.address}, although it reaches them`,
     member.name_conflict && `the node at ${member.name_conflict} has the same name`,
     ...status?.receivers.flatMap(receiverProblems).map((text) => `its ${text}`) ?? [],
   ].flatMap((line) => line ? [describeError(line)] : []);

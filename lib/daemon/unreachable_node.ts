@@ -1,0 +1,63 @@
+/**
+ * Refuses the requests that a node would answer falsely while no member reaches it: no entry of a
+ * replicated map, no status and no result gets to it then.
+ * @module
+ */
+import { signedContent } from "../api/authorization.ts";
+import type { Request } from "../api/protocol.ts";
+import { FORGOTTEN } from "../members/forgotten.ts";
+import { unreachableText } from "../model/unreachable.ts";
+import { pause } from "../runtime/on_abort.ts";
+import type { Core } from "./core.ts";
+
+/** The longest time that a request waits until a node that has just joined knows whether it is reached. */
+const DOUBT_MAX_MS = 15_000;
+const POLL_MS = 50;
+
+/** Resolves with the reason why a request is not answered; with undefined if it is. */
+export async function findUnreachable(
+  core: Core,
+  request: Request,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { node: { membership }, common: { replication, timers } } = core;
+  if (membership.ownReachability === "reachable" || !needsMembers(request, core)) return undefined;
+  const isInDoubt = () => membership.ownReachability === "unknown" && !replication.synced;
+  for (let ms = 0; ms < DOUBT_MAX_MS && isInDoubt() && !signal.aborted; ms += POLL_MS) {
+    await pause(POLL_MS, timers, signal);
+  }
+  const isUnreachable = membership.ownReachability === "unreachable" || isInDoubt();
+  return isUnreachable ? unreachableText("this node", membership.self().address) : undefined;
+}
+
+/** Whether the answer depends on what other members send. A new type of request does. */
+function needsMembers(request: Request, { node: { membership, dissemination } }: Core): boolean {
+  const self = membership.self().name;
+  const isOwnRemoval = (collection: string, key: string) =>
+    collection === FORGOTTEN && key === self;
+  switch (request.type) {
+    // The messages that stop a batch get out.
+    case "cancel":
+    case "pause":
+    case "members":
+    case "connect_back":
+    case "precedence":
+    case "put_input":
+    case "notify_test":
+    case "login_link":
+      return false;
+    case "check": {
+      const { order } = request;
+      const target = order.type === "signed" ? signedContent(order)?.target : order.target;
+      return target?.nodes?.join() !== self;
+    }
+    case "results":
+      return dissemination.batch(request.batchId)?.origin.name !== self;
+    case "entry":
+      return !isOwnRemoval(request.collection, request.key);
+    case "put_entry":
+      return !isOwnRemoval(request.entry.collection, request.entry.key);
+    default:
+      return true;
+  }
+}
