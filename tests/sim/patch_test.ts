@@ -48,6 +48,22 @@ Deno.test("patch reboots in the same drain after a restart, and drains only for 
   }
 });
 
+Deno.test("the origin shows that a member changes, and then that it reboots", async () => {
+  const { world, origin, member, packages } = await patchedWorld();
+  using _ = world;
+  const batch = await send(origin, "patch -reboot -nodes n1");
+  for (
+    const [phase, hasBegun] of [
+      ["changing", () => packages.isUpgrading],
+      ["rebooting", () => reboots(member).length > 0],
+    ]
+  ) {
+    await world.passUntil(hasBegun, 2 * MINUTE);
+    await world.pass(2_000);
+    assertEquals(JSON.parse(await results(origin, `${batch} -output json`)).nodes[0].phase, phase);
+  }
+});
+
 Deno.test("a reboot in the middle of a patch waits, and serves for both", async () => {
   const { world, origin, member, packages, reboot } = await patchedWorld();
   using _ = world;
