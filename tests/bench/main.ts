@@ -29,6 +29,7 @@ import { burstsBeside, programsBeside } from "./release.ts";
 import { REPAIR } from "./repair.ts";
 import { scale } from "./scale.ts";
 import { SCHEDULES } from "./schedules.ts";
+import { SITES } from "./sites.ts";
 import { STATUS } from "./status.ts";
 
 const {
@@ -79,6 +80,7 @@ const SECTIONS = [
   STATUS,
   LARGE_FAILURE,
   scale(Number(members)),
+  SITES,
   HTTP,
   PAGE,
 ];

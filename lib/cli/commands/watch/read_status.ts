@@ -2,12 +2,15 @@
  * Reads the status of a cluster in as much detail as the output needs.
  * @module
  */
+import { statusIn } from "../../../api/api_client.ts";
+import type { Reply } from "../../../api/protocol.ts";
 import { UnreachableError } from "../../../base/errors.ts";
+import { briefStatus } from "../../../fleet/brief_status.ts";
 import { statusOfName } from "../../../fleet/selection.ts";
 import { isPattern } from "../../../model/node_patterns.ts";
 import type { FleetStatus, MemberStatus } from "../../../status/fleet_model.ts";
 import type { CommandContext } from "../context.ts";
-import { apiOf } from "../daemon_replies.ts";
+import { apiOf, follow, silent } from "../daemon_replies.ts";
 import { sendAhead } from "../send_ahead.ts";
 
 /** If `-nodes` selects at most this many members, they are asked for all their checks. */
@@ -15,9 +18,26 @@ const DETAILS_MAX_MEMBERS = 10;
 
 /** The status that the flags and the argument select. Raises `UsageError` for an unknown name. */
 export async function readStatus(context: CommandContext): Promise<FleetStatus> {
-  const { argument: name, target } = context.settings;
-  const whole = await withDetails(withNamedDetails(context), await apiOf(context).status(target));
+  const { argument: name, output, target, verbose } = context.settings;
+  const whole = output === "text" && !verbose && target.nodes === undefined
+    ? await readBrief(context)
+    : await withDetails(withNamedDetails(context), await apiOf(context).status(target));
   return name === undefined ? whole : statusOfName(whole, name);
+}
+
+/** An older daemon sends all members. Each page is then made brief, so that they are never all held. */
+async function readBrief(context: CommandContext): Promise<FleetStatus> {
+  const { argument: name, target, timeoutMs } = context.settings;
+  const replies: Reply[] = [];
+  const request = { type: "status", allKinds: true, target, brief: true, name } as const;
+  const isWhole = await follow(context, request, (reply) => {
+    if (reply.type !== "status") return void replies.push(reply);
+    const page = statusIn([...replies.filter(({ type }) => type === "schedule"), reply]);
+    const { members, passing } = briefStatus(page, name);
+    replies.push({ ...reply, members, passing });
+  }, () => timeoutMs);
+  if (!isWhole) throw silent(context);
+  return statusIn(replies);
 }
 
 /** Sends ahead the requests of `withDetails` that follow from the flags alone. */
