@@ -7,6 +7,7 @@ import { type Caller, OWNER, ROLES } from "../access/caller.ts";
 import { confinedBody } from "../access/confinement.ts";
 import { CHECK_TYPES } from "../checks/registry.ts";
 import { type BatchContent, encodeBatchContent } from "../model/batch.ts";
+import { encodeWantedFile } from "../model/fetch.ts";
 import { type BatchBody, encodeBody } from "../model/body.ts";
 import { CHECK as CHECK_CODEC, type Check } from "../model/check.ts";
 import { denial } from "./authorization.ts";
@@ -29,6 +30,11 @@ const READS = [
 ];
 const FILE: Check = { name: "a", type: "file_exists", fields: { path: "/a" }, actionTimeoutMs: 1 };
 const COMMAND = { type: "command", fields: { command: "true" } };
+const FETCH: Request = {
+  type: "fetch",
+  order: { ...ORDER, body: encodeWantedFile({ path: "/a", maxBytes: 9 }) },
+  patienceMs: 9,
+};
 
 function sending(body: BatchBody | Uint8Array): Request {
   const bytes = body instanceof Uint8Array ? body : encodeBody(body);
@@ -60,7 +66,7 @@ for (const role of ROLES) {
   Deno.test(`role ${role}: every request is allowed or forbidden as the manual says`, async () => {
     for (const [type, [sample]] of Object.entries(REQUESTS)) {
       const bench = new HandlerBench();
-      const request = type === "check" ? checking({}) : sample!;
+      const request = { check: checking({}), fetch: FETCH }[type] ?? sample!;
       const [first] = await answerTo(bench.handler, request, { token: "t", role });
       const isAllowed = role === "admin" || (role !== "metrics" && READS.includes(type)) ||
         (role === "operator" && type === "pause") ||
@@ -72,6 +78,12 @@ for (const role of ROLES) {
     assertEquals(denialOf(ofToken, { token: "t", role }) === undefined, role === "admin");
   });
 }
+
+Deno.test("a signed fetch must name the token of its caller", () => {
+  const request: Request = { ...FETCH, order: signed({}).order };
+  assertEquals(denialOf(request, { token: "ci", role: "admin" }), undefined);
+  assertStringIncludes(denialOf(request, { token: "t", role: "admin" })!, "for another token");
+});
 
 Deno.test("a refusal names the role that is enough for the batch", () => {
   const operator: Caller = { token: "t", role: "operator" };

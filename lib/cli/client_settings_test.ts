@@ -19,6 +19,7 @@ const CLIENT_DEFAULTS: ClientSettings = {
   sleepMs: 1_000,
   secretsDirectory: "/etc/gossipcheck/secrets",
   bootTimeoutMs: 600_000,
+  maxFileBytes: 2 ** 30,
   rebootCommand: "reboot",
   verbose: false,
   dryRun: false,
@@ -48,6 +49,12 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     onlySecurity: true,
     reboots: true,
     rollout: { size: { type: "count", count: 1 }, maxFailures: 0, reboots: true, patches: true },
+  }],
+  [["fetch", "-max-size=8G", "/a", "out"], {
+    command: "fetch",
+    argument: "/a",
+    secondArgument: "out",
+    maxFileBytes: 8 * 2 ** 30,
   }],
   [["copy", "-validate=true", "a", "/b"], {
     command: "copy",
@@ -331,6 +338,7 @@ const REFUSED: readonly [string[], string][] = [
   [["ls", "--json"], "unknown flag -json: write -o json"],
   [["ls", "-ojson"], "unknown flag -ojson: write -o json"],
   [["check"], "command check needs checks: give -file FILE"],
+  [["fetch", "/a", "b", "-max-size=0"], 'flag -max-size: bad value "0": expected a size'],
   [["copy", "a", "/b", "-mode=u+x"], 'flag -mode: bad value "u+x": expected an octal mode'],
   [["-script=-", "-stdin", "run"], "flags -script and -stdin both read stdin"],
   [["-follow", "-no-wait", "run", "true"], "flags -follow and -no-wait exclude each other"],

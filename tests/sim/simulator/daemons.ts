@@ -369,14 +369,16 @@ export class WorldDaemon {
    */
   async gcheck(
     line: string | readonly string[],
-    options: Partial<Pick<CommandParts, "file" | "input" | "clock">> & { readonly token?: Token } =
-      {},
+    options: Partial<Pick<CommandParts, "file" | "input" | "folder" | "clock">> & {
+      readonly token?: Token;
+    } = {},
   ): Promise<CommandResult> {
     const world = this.#world;
     const client = this.#client(options.token, world.operator.host.clock);
     const { ended } = await startCommand(wordsOf(line), {
       file: options.file ?? {},
       input: options.input,
+      folder: options.folder,
       client,
       clock: options.clock ?? world.operator.host.clock,
       timers: world.operator,

@@ -7,6 +7,7 @@ import { loadChecks } from "../../../lib/checks/files/load.ts";
 import { parseClientArguments } from "../../../lib/cli/client_settings.ts";
 import type { CommandContext, Requester } from "../../../lib/cli/commands/context.ts";
 import { dispatchCommand } from "../../../lib/cli/command_table.ts";
+import type { DownloadFolder } from "../../../lib/runtime/downloads.ts";
 
 /** What a command has printed, and its exit status. */
 export interface CommandResult {
@@ -26,6 +27,8 @@ export interface CommandParts
   readonly file: object;
   /** The same for a fleet file, and for the source of `copy`. */
   readonly input?: object | undefined;
+  /** Where `fetch` writes. */
+  readonly folder?: DownloadFolder | undefined;
   /** Replaces parts of the context. */
   readonly context?: Partial<CommandContext>;
 }
@@ -36,7 +39,7 @@ export interface CommandParts
  */
 export async function startCommand(
   args: readonly string[],
-  { file, input = {}, client, clusters, context: replaced, ...parts }: CommandParts,
+  { file, input = {}, folder, client, clusters, context: replaced, ...parts }: CommandParts,
 ): Promise<{ readonly ended: Promise<CommandResult> }> {
   const asks = Promise.withResolvers<void>();
   const printed = { stdout: "", stderr: "" };
@@ -66,6 +69,7 @@ export async function startCommand(
       loadChecks: (options) => loadChecks(options, access),
       checkFile: { read: () => read(input), extend() {} },
       readInput: async () => ({ bytes: await read(input) }),
+      openDownloadFolder: () => Promise.resolve(folder!),
       stdinIsFile: () => false,
       user: () => "ada",
       ...replaced,

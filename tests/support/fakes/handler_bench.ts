@@ -141,6 +141,12 @@ export const BARE_NODE = {
   connectsBack: () => true,
   audit: () => {},
   inputs: { put: () => {} },
+  files: {
+    peers: { self: { name: "me", address: { host: "127.0.0.1", port: 1 } } },
+    clock: { wallMs: () => 1 },
+    random: { bytes: (length: number) => new Uint8Array(length) },
+    admit: () => ({ reason: "this bench has no files" }),
+  },
 };
 
 /** The handler of the node `me`. Its batches have the ids `testId(0)`, `testId(1)` and so on. */
