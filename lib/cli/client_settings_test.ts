@@ -282,6 +282,11 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     alertAfter: 1,
     alertWhen: { type: "count", count: 2 },
   }],
+  [[...SCHEDULE_ADD, "-every=1s", "-fail-when=100%"], {
+    ...SCHEDULE,
+    everyMs: 1_000,
+    failWhen: { type: "percent", percent: 100 },
+  }],
   [[...SCHEDULE_ADD, "-every=1s", "-max-repairing=5%", "-arbiters=a,b,c"], {
     ...SCHEDULE,
     everyMs: 1_000,
