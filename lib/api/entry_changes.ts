@@ -58,17 +58,21 @@ export class EntryWriter {
     this.#signer = signer;
   }
 
-  /** Sends an entry as it is; the daemon may hold it already. */
-  async put(entry: Entry): Promise<WrittenEntry> {
-    const { receipts } = await this.#api.ask({ type: "put_entry", entry, confirm: true });
+  /** Sends an entry as it is; the daemon may hold it already. Without `confirm` there are no receipts. */
+  async put(entry: Entry, { confirm = true } = {}): Promise<WrittenEntry> {
+    const { receipts } = await this.#api.ask({ type: "put_entry", entry, confirm });
     return { entry, receipts };
   }
 
   /** Writes the version after `current`, which `ApiClient.entry` has returned. */
-  async write(current: ReplyOf<"entry">, change: EntryChange): Promise<WrittenEntry> {
+  async write(
+    current: ReplyOf<"entry">,
+    change: EntryChange,
+    options: { readonly confirm?: boolean } = {},
+  ): Promise<WrittenEntry> {
     const unsigned = nextEntry(current, { ...change, author: this.#author() });
     const signature = await this.#signer?.sign(unsigned.content);
-    return await this.put(signature ? entryOf(unsigned.content, signature) : unsigned);
+    return await this.put(signature ? entryOf(unsigned.content, signature) : unsigned, options);
   }
 
   /** Adds a silence under a new id. Raises `UsageError` if it is too large. */

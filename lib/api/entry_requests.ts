@@ -4,6 +4,7 @@
  */
 import type { Caller } from "../access/caller.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
+import type { Receipt } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
 import { StoreError, UsageError } from "../base/errors.ts";
 import type { Peer, PeerView } from "../batches/types.ts";
@@ -17,7 +18,7 @@ const PARALLEL_RECEIPTS = 128;
 
 /** What the answers need of a node. */
 export interface EntryService {
-  readonly replication: Pick<Replication, "find" | "sync" | "confirm">;
+  readonly replication: Pick<Replication, "find" | "sync" | "confirm" | "receipts">;
   readonly peers: PeerView;
   readonly calls: Pick<PeerCalls, "supports">;
 }
@@ -90,9 +91,14 @@ async function receiptsOf(
   const { peers } = service;
   const receipts: MemberReceipt[] = [{ node: peers.self.name, state: "held" }];
   const queue = [...peers.peers()].filter((peer) => peer.runsGossipcheck && peer.state !== "left");
+  const asked = queue.filter(({ name, state }) => state !== "dead" && service.calls.supports(name));
+  const known = await service.replication.receipts(asked.map(({ name }) => name), entry, signal);
   await Promise.all(Array.from({ length: PARALLEL_RECEIPTS }, async () => {
     for (let peer; !signal.aborted && (peer = queue.pop());) {
-      receipts.push({ node: peer.name, ...await receiptOf(peer, entry, service) });
+      receipts.push({
+        node: peer.name,
+        ...await receiptOf(peer, entry, service, known.get(peer.name)),
+      });
     }
   }));
   return receipts;
@@ -102,10 +108,11 @@ async function receiptOf(
   { name, state }: Peer,
   entry: Entry,
   { replication, calls }: EntryService,
+  known: Receipt | undefined,
 ): Promise<Omit<MemberReceipt, "node">> {
   if (state === "dead") return { state: "unreached" };
   if (!calls.supports(name)) return { state: "too_old" };
-  const receipt = await replication.confirm(name, entry);
+  const receipt = known ?? await replication.confirm(name, entry);
   if (receipt === undefined || receipt.state === "missing") return { state: "unreached" };
   return { ...receipt, state: receipt.state };
 }

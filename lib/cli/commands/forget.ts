@@ -7,6 +7,7 @@ import { UsageError } from "../../base/errors.ts";
 import { firstReleaseWith, supports } from "../../base/features.ts";
 import { encodeMessage } from "../../base/msgpack_codec.ts";
 import { nearWord } from "../../base/near_word.ts";
+import { printable } from "../../base/printable.ts";
 import { explainNotForgettable, FORGET_RECORD, FORGOTTEN } from "../../members/forgotten.ts";
 import { isPattern, matchesPattern, parseNodePatterns } from "../../model/node_patterns.ts";
 import { isTargeted } from "../../status/member_selection.ts";
@@ -22,6 +23,9 @@ import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { writerOf } from "./entries.ts";
 import { sendAhead } from "./send_ahead.ts";
+
+/** Maximum receipts of one command. Beyond it, only the last name is confirmed by each member. */
+const RECEIPTS_MAX = 1_000_000;
 
 /** Forgets the members that the words name. Returns the exit status; raises `UsageError`. */
 export async function forget(context: CommandContext): Promise<number> {
@@ -39,12 +43,20 @@ export async function forget(context: CommandContext): Promise<number> {
   const atMs = Math.floor(context.clock.wallMs());
   const value = encodeMessage(FORGET_RECORD, { atMs, user: context.user() });
   const lines: { node: string; members: MemberReceipt[] }[] = [];
+  const forgotten = new Set(names);
+  const confirmsAll = names.length * members.length <= RECEIPTS_MAX;
+  const isConfirmed = (name: string) => confirmsAll || name === names.at(-1);
+  if (!confirmsAll) {
+    warn(context, `these are ${names.length} names: the members confirm only the last one`);
+  }
   try {
     for (const key of names) {
       const current = await apiOf(ahead).entry(FORGOTTEN, key);
       const change = { collection: FORGOTTEN, key, value };
-      const written = await writerOf(context, signer).write(current, change);
-      const others = written.receipts.filter(({ node }) => !names.includes(node));
+      const written = await writerOf(context, signer).write(current, change, {
+        confirm: isConfirmed(key),
+      });
+      const others = written.receipts.filter(({ node }) => !forgotten.has(node));
       lines.push({ node: key, members: others.sort((a, b) => compareNames(a.node, b.node)) });
     }
   } finally {
@@ -52,7 +64,11 @@ export async function forget(context: CommandContext): Promise<number> {
     if (lines.length > 0) {
       printOutput(context, {
         text: (options) =>
-          lines.map(({ node, members }) => receiptsText(`${node} forgotten`, members, options))
+          lines.map(({ node, members }) =>
+            isConfirmed(node)
+              ? receiptsText(`${node} forgotten`, members, options)
+              : `${printable(node)} forgotten\n`
+          )
             .join(""),
         document: { forgotten: lines },
         lines,
