@@ -6,7 +6,7 @@ import { encodeContent, entryOf } from "../../lib/cluster/replication/entry.ts";
 import { Replication } from "../../lib/cluster/replication/replication.ts";
 import type { PeerCalls } from "../../lib/cluster/transport/peer_calls.ts";
 import { Envelope } from "../../lib/cluster/wire/envelope.ts";
-import { gatherHistory } from "../../lib/fleet/history.ts";
+import { gatherHistory, serveHistoryAsDelegate } from "../../lib/fleet/history.ts";
 import { EVENTS } from "../../lib/fleet/methods.ts";
 import { memoryRecords } from "../../lib/journal/records.ts";
 import { FORGET_RECORD, FORGOTTEN, ForgottenMembers } from "../../lib/members/forgotten.ts";
@@ -263,4 +263,45 @@ Deno.test("the maintenance of one of 10,000 members ends, and that of all others
   const changes = new SilenceChanges({ ...options, api, writer });
   await changes.endMaintenance({ nodes: [members[0]!.name] });
   assertEquals(staying, members.slice(1).map(({ name }) => name));
+});
+
+Deno.test("a delegate reads all pages of a member's history", async () => {
+  const { of } = directCalls();
+  const all = numbered(300, (index) => ({ ...member(index), runsGossipcheck: true }));
+  for (const { name: node } of all) {
+    const calls = of(node);
+    const event = { type: "member", atMs: 1_000, node, change: "started", seenBy: [node] };
+    calls.serve(EVENTS, ({ before }) => before ? { events: [event] } : { events: [], next: 1 });
+    serveHistoryAsDelegate(calls);
+  }
+  const peer = (name: string) => all.find((each) => each.name === name);
+  const peers = { self: all[0], peers: () => all.slice(1), peer };
+  const { events, unanswered } = await gatherHistory({ sinceMs: 0 }, { peers, calls: of("asker") });
+  assertEquals([events.length, unanswered], [all.length, []]);
+});
+
+Deno.test("delegates get the receipts of many members, also of one that is late", async () => {
+  const time = new VirtualTime();
+  const { of } = directCalls();
+  const names = numbered(300, (index) => `web-${index}`);
+  const nodes = names.map((self) => {
+    const runtime = { timers: time, random: new SeededRandom(1), log: LOG, alive: () => [] };
+    const options = { self, calls: of(self), records: memoryRecords() };
+    const replication = new Replication({ ...runtime, ...options });
+    const refusal = () => self === "web-7" ? "no" : undefined;
+    // Only the first delegate needs its timers.
+    if (self !== "web-0") replication.close();
+    return { replication, map: replication.map({ name: "things", maxKeys: 1, refusal }) };
+  });
+  const entry = await nodes[0]!.map.write("a", Uint8Array.of(7));
+  for (const { map } of nodes.slice(2)) await map.merge(entry);
+  const asking = nodes[0]!.replication.receipts(names, entry, new AbortController().signal);
+  await time.pass(100);
+  await nodes[1]!.map.merge(entry);
+  await time.pass(1_000);
+  const receipts = await asking;
+  assertEquals(receipts.size, names.length);
+  assertEquals([...receipts].filter(([, { state }]) => state !== "held"), [
+    ["web-7", { state: "refused", reason: "no" }],
+  ]);
 });
