@@ -354,7 +354,7 @@ export const KNOWN_MEMBERS_MAX = 20_000;
  */
 export const KNOWN_MEMBERS_KEEP_MS = 7 * 24 * 3_600_000;
 /** Sessions of other nodes that the link keeps a replay window for, of 1 KiB each. */
-export const LINK_SESSIONS_MAX = 10_000;
+export const LINK_SESSIONS_MAX = 20_000;
 /** Minimum payload of each fragment of a message except the last. */
 export const FRAGMENT_MIN_BYTES = 512;
 /** Messages in reassembly, from all senders. */
