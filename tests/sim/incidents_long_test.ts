@@ -36,6 +36,17 @@ Deno.test("a restart on a full disk is no recovery, and is not green", async () 
   assertEquals(await world.after(3 * MINUTE), [RESOLVED]);
 });
 
+Deno.test("a member that passes and then dies has recovered", async () => {
+  using world = await watched(3);
+  const [n0, n1] = world.daemons;
+  n1.break("disk");
+  assertEquals(await world.after(MINUTE), [FAILS]);
+  n1.mend("disk");
+  while ((await n0.status()).members[1].standing !== "ok") await world.pass(100);
+  n1.kill();
+  assertEquals(aboutDisk(await world.after(2 * MINUTE)), [RESOLVED]);
+});
+
 Deno.test("a failure in an outage of the receiver outlives a restart of all senders", async () => {
   using world = await watched(3);
   world.web.reachable = () => false;
