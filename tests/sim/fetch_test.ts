@@ -1,6 +1,7 @@
 /** `gcheck fetch` among whole daemons, with members and a network that fail. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { concat } from "@std/bytes";
+import { HostError } from "../../lib/base/errors.ts";
 import { memberFolder } from "../../lib/cli/fetched_files.ts";
 import type { DownloadFolder } from "../../lib/runtime/downloads.ts";
 import { DaemonWorld, type WorldDaemon } from "./simulator/daemons.ts";
@@ -152,6 +153,10 @@ Deno.test("each restriction of a node holds for a fetch", async () => {
     .forEach((text, index) => assertStringIncludes(ends[index + 1], text));
   assertEquals(n1.audit.at(-1).event, "fetch_refused");
   assertEquals((await fetch(n3, "-nodes n3")).ends, ["fetched"]);
+  n3.audit.push = () => {
+    throw new HostError("the audit log cannot be written");
+  };
+  assertEquals((await fetch(n3, "-nodes n3")).ends, ["error: the audit log cannot be written"]);
 });
 
 Deno.test("the name of a member leads to a folder of its own", () => {
