@@ -113,6 +113,9 @@ Deno.test("a cluster that is not reached is named by each command in each format
       assertMatch(stdout, named[format] ?? /\bus\b[^]*not reached: no gossipcheckd answers/);
     }
   }
+  const typed = { ...options, isTyped: true };
+  assertEquals((await gcheck("check c.json -target zone=west", typed)).status, 3);
+  assertMatch((await gcheck("check c.json -target zone!=west", typed)).stderr, /without us: not r/);
   assertMatch(
     (await gcheck("status", { columns: 100 })).stdout,
     /^INCOMPLETE +cluster us is not reached; elsewhere, all checks pass on 2 members\n/,

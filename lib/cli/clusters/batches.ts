@@ -92,11 +92,15 @@ async function selectSites(
     if (unjoined !== undefined) throw new UnreachableError(unjoined);
     return { members, isSelected: false };
   });
-  const members = parts.map(({ cluster, report }) => ({ cluster, report: report?.members }));
-  const mistyped = findMistyped(context, members);
-  if (mistyped !== undefined) refuseOrWarn(context, mistyped);
+  const members = parts.map((part) => ({ ...part, report: part.report?.members }));
   const unreached = parts.filter(({ gap }) => gap?.state === "unreached");
-  if (unreached.length === 0 && !parts.some(({ report }) => report?.isSelected)) {
+  const selectsAny = parts.some(({ report }) => report?.isSelected);
+  // A target that selects nobody here may be meant for a cluster that is not reached.
+  const mistyped = selectsAny || unreached.length === 0
+    ? findMistyped(context, members)
+    : undefined;
+  if (mistyped !== undefined) refuseOrWarn(context, mistyped);
+  if (unreached.length === 0 && !selectsAny) {
     throw new UsageError("the target names no member of any cluster; list-members shows them all");
   }
   const sites = all.map((site, index) =>

@@ -162,7 +162,10 @@ export function findMistyped(
   parts: readonly ClusterPart<MemberInfo[]>[],
 ): string | undefined {
   const members = parts.flatMap(({ report }) => report ?? []);
-  return where && members.length > 0 ? mistypedCondition(where, members) : undefined;
+  const mistyped = where && members.length > 0 ? mistypedCondition(where, members) : undefined;
+  const unreached = parts.filter(({ gap }) => gap?.state === "unreached");
+  if (mistyped === undefined || unreached.length === 0) return mistyped;
+  return `${mistyped} (without ${listClusters(unreached)}: not reached)`;
 }
 
 /** Raises `UsageError` for a name of `-nodes` that no cluster has, if all have answered. */
