@@ -1,5 +1,10 @@
 /** `apply`, staged versions, `rollback` and `export` on signed daemons behind a real HAProxy. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { encodeFrame, readFrame } from "../../../lib/api/frames.ts";
+import { CLIENT_FRAME_MAX_BYTES } from "../../../lib/base/limits.ts";
+import { DenoNetwork } from "../../../lib/deno/net/network.ts";
+import { passBytes } from "../../../lib/runtime/pass_bytes.ts";
+import type { ByteStream } from "../../../lib/runtime/runtime.ts";
 import { TestCluster } from "../../support/cluster.ts";
 import { freePort } from "../../support/free_port.ts";
 import { Haproxy, hasHaproxy } from "../../support/haproxy.ts";
@@ -8,31 +13,42 @@ import { eventually, mustRun, TestProcess } from "../../support/process.ts";
 import { commandOf, PROJECT } from "../../support/programs.ts";
 
 const NAMES = ["n1", "n2", "n3"];
+/** The hello and the proof of a client. */
+const HANDSHAKE_FRAMES = 2;
 const isSkipped = !await hasHaproxy();
 
 /** Runs `gcheck` and kills it when it begins its request number `at`. Returns whether it got so far. */
 async function killedAt(at: number, address: string, args: readonly string[]): Promise<boolean> {
-  using relay = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const server = `-server=127.0.0.1:${relay.addr.port}`;
+  const network = new DenoNetwork();
+  const relay = network.listenStreams({ host: "127.0.0.1", port: 0 });
+  const server = `-server=127.0.0.1:${relay.local.port}`;
   await using client = new TestProcess(commandOf("gcheck", [server, ...args]));
-  const copies: Promise<unknown>[] = [];
-  let isKilled = false;
-  const relaying = (async () => {
-    for await (const inner of relay) {
-      isKilled = copies.length + 1 === at;
-      if (isKilled) {
-        await client.stop("SIGKILL");
-        return inner.close();
-      }
-      const outer = await Deno.connect({ hostname: "127.0.0.1", port: +address.split(":")[1]! });
-      const both = [inner.readable.pipeTo(outer.writable), outer.readable.pipeTo(inner.writable)];
-      copies.push(Promise.allSettled(both));
+  let requests = 0;
+  const passRequests = async (inner: ByteStream, outer: ByteStream) => {
+    const limits = { maxBytes: CLIENT_FRAME_MAX_BYTES };
+    for (let frames = 1, frame; (frame = await readFrame(inner, limits)); frames++) {
+      if (frames > HANDSHAKE_FRAMES && ++requests >= at) return await client.stop("SIGKILL");
+      await outer.write(encodeFrame(frame));
     }
+  };
+  const carry = async (inner: ByteStream) => {
+    const daemon = { host: "127.0.0.1", port: +address.split(":")[1]! };
+    const outer = await network.connect(daemon, { timeoutMs: 30_000 });
+    const replies = passBytes(outer, inner, 64 * 1024);
+    await Promise.allSettled([passRequests(inner, outer)]);
+    inner.close();
+    outer.close();
+    await replies;
+  };
+  const relaying = (async () => {
+    const copies: Promise<void>[] = [];
+    for (let inner; (inner = await relay.accept());) copies.push(carry(inner));
+    await Promise.all(copies);
   })();
   await client.status;
-  if (!isKilled) relay.close();
-  await Promise.all([relaying, ...copies]);
-  return isKilled;
+  relay.close();
+  await relaying;
+  return requests >= at;
 }
 
 Deno.test({
@@ -91,7 +107,7 @@ Deno.test({
     assertEquals(asked.get("first")?.size, 1);
     setWeb({ page: page("up") });
     await gcheck(1, `apply ${fleet} -dry-run -strict`);
-    assert(await killedAt(7, cluster.origin.clientAddress, apply.split(" ")));
+    assert(await killedAt(5, cluster.origin.clientAddress, apply.split(" ")));
     assertMatch(await gcheck(0, apply), /stage 2 of web.*\nschedule web added/);
     await serves(NAMES);
     const { schedules } = await json(apply);
@@ -109,7 +125,7 @@ Deno.test({
     const out = new Set<string>();
     let wasStaged = false;
     // The first requests only read.
-    for (let at = 4; await killedAt(at, cluster.origin.clientAddress, apply.split(" "));) {
+    for (let at = 3; await killedAt(at, cluster.origin.clientAddress, apply.split(" "));) {
       const [staged] = (await json("schedule show web", 2)).staged_nodes ?? [];
       if (staged !== undefined) {
         wasStaged = true;
@@ -129,7 +145,7 @@ Deno.test({
   await t.step("all members show an interrupted roll-out, and rollback ends it", async () => {
     setWeb({ page: page("up"), added: exists("missing") });
     const args = apply.split(" ");
-    assert(await killedAt(6, cluster.origin.clientAddress, args));
+    assert(await killedAt(5, cluster.origin.clientAddress, args));
     await eventually(async () => {
       const status = await gcheck(1, "status", 1);
       assertMatch(status, /web\/added/);
