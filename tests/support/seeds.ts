@@ -5,7 +5,7 @@
 
 /**
  * The seeds from 1 to `count`, or of these the share in percent that the variable `SIM_SEEDS` says, at
- * least one: `deno task test` tries a fifth, `deno task test:long` all. That task finds the short
+ * least one: `deno task test` tries a tenth, `deno task test:long` all. That task finds the short
  * test files with seeds by their import of this file.
  */
 export function seeds(count: number): number[] {
