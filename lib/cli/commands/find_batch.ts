@@ -113,35 +113,33 @@ function quoted(typed: string): string {
   );
 }
 
-/** The command line that shows a batch, or lists all, with the same `-server`. */
+/** The command line that shows a batch, or lists all, with the same `-cluster` or `-server`. */
 export function seeLater(context: CommandContext, batchId: string | undefined): string {
   return commandLine(context, ["results", batchId]);
 }
 
-/** The command line that cancels a batch, with the same `-server`. */
+/** The command line that cancels a batch, with the same `-cluster` or `-server`. */
 export function cancelCommand(context: CommandContext, batchId: string): string {
   return commandLine(context, ["cancel", printable(batchId)]);
 }
 
-/** The command line that pauses a roll-out, with the same `-server`. */
+/** The command line that pauses a roll-out, with the same `-cluster` or `-server`. */
 export function pauseCommand(context: CommandContext, batchId: string): string {
   return commandLine(context, ["pause", printable(batchId)]);
 }
 
-/** The command line that resumes a roll-out, with the same `-server`. */
+/** The command line that resumes a roll-out, with the same `-cluster` or `-server`. */
 export function resumeCommand(context: CommandContext, batchId: string): string {
   return commandLine(context, ["resume", printable(batchId)]);
 }
 
-function commandLine(
-  { settings, collector }: CommandContext,
-  words: readonly (string | undefined)[],
-): string {
+function commandLine({ settings }: CommandContext, words: readonly (string | undefined)[]): string {
+  const { cluster, namesServer } = settings;
   const server = formatAddress(settings.server);
-  const isDefault = server === CLIENT_FLAGS.server.default;
-  const flags = collector
-    ? [`-cluster=${settings.cluster}`]
-    : isDefault
+  // The file of a cluster also has its token and its certificate.
+  const flags = cluster !== undefined && !namesServer
+    ? [`-cluster=${cluster}`]
+    : server === CLIENT_FLAGS.server.default
     ? []
     : [`-server=${server}`];
   return ["gcheck", ...flags, ...words]

@@ -89,6 +89,8 @@ Deno.test("an argument that no id begins with is refused before anything is sent
   assertStringIncludes(error.message, `"${"x".repeat(40)}…" is not a batch id`);
   assertStringIncludes(error.message, 'see "gcheck -server=10.0.0.1:9 results"');
   assert(error.message.length < 300);
+  const named = await assertRejects(() => elsewhere.run("-cluster=eu", "cancel", "x"), UsageError);
+  assertStringIncludes(named.message, 'see "gcheck -cluster=eu results"');
   // An empty argument would match every id.
   const nothing = new CommandBench({ script: [[listOf(ID)]] });
   await assertRejects(() => nothing.run("results", ""), UsageError, '"" is not a batch id');
