@@ -14,6 +14,8 @@ export interface Terminal {
   readonly stdout: boolean;
   /** The width of the terminal of stdout; undefined if it is none. */
   readonly columns: number | undefined;
+  /** Reads the present height of that terminal; undefined if it is none, or reports none. */
+  readonly rows: () => number | undefined;
   /** Whether stdin and stderr are terminals. */
   readonly interactive: boolean;
   /** Whether stdout is a terminal with colors, and `NO_COLOR` is not set. */
@@ -29,6 +31,7 @@ export function describeTerminal(): Terminal {
   return {
     stdout,
     columns: stdout ? Deno.consoleSize().columns || DEFAULT_COLUMNS : undefined,
+    rows: () => stdout && Deno.consoleSize().rows || undefined,
     interactive: Deno.stdin.isTerminal() && Deno.stderr.isTerminal(),
     color: stdout && !Deno.noColor && !isDumb,
     redraws: Deno.stderr.isTerminal() && !isDumb,

@@ -32,13 +32,16 @@ const PASS = { status: "pass" } as const;
 
 /** How the notes of a report state Unix times. */
 export interface NoteTimes {
-  /** After `last known`. */
-  readonly past: (timeMs: number) => string;
+  /** The counts of a last known state, with the time of its summary. */
+  readonly lastKnown: (counts: string, timeMs: number) => string;
   /** After `from` and `until`. */
   readonly future: (timeMs: number) => string;
 }
 
-const DATES: NoteTimes = { past: (timeMs) => `at ${timeText(timeMs)}`, future: timeText };
+const DATES: NoteTimes = {
+  lastKnown: (counts, timeMs) => `last known at ${timeText(timeMs)}: ${counts}`,
+  future: timeText,
+};
 
 /** One check of a member. */
 export interface StatusResult {
@@ -321,7 +324,7 @@ function lastKnownText(group: readonly MemberStatus[], time: NoteTimes): string 
     `${sum(runs, "pass") + sum(runs, "repaired")} passed`,
     ...countIfAny(sum(runs, "fail") + sum(runs, "warning") + sum(runs, "error"), "did not"),
   ];
-  return `; last known ${time.past(heardAtMs)}: ${counts.join(", ")}`;
+  return `; ${time.lastKnown(counts.join(", "), heardAtMs)}`;
 }
 
 function scheduleNotes(schedule: ScheduleInfo): string[] {

@@ -79,5 +79,5 @@ Deno.test("-max-repairs counts for one content of a check, and a stage names the
   await node.start();
   const [count, stdout] = await repairsAfter(`${add} -batch-size 1`, { ...first, ...check("ok") });
   assertEquals(count, 3);
-  assertMatch(stdout, /check m: .*; no repair: held: it was repaired once in 1h \(-max-repairs\)/);
+  assertMatch(stdout, /check m: .*; no repair: held: its repair ran once in 1h \(-max-repairs\)/);
 });

@@ -15,7 +15,7 @@ import { reportFormat } from "../../status/formats/registry.ts";
 import { isForScreen } from "../../status/text/blocks.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { readStatus } from "../commands/watch/read_status.ts";
-import { showStatus, type StatusScreen } from "../commands/watch/status.ts";
+import { screenOptions, showStatus, type StatusScreen } from "../commands/watch/status.ts";
 import { formatOutput } from "../output.ts";
 import { warn } from "../slips.ts";
 import {
@@ -70,8 +70,7 @@ function screenOf(
   context: CommandContext,
   parts: readonly ClusterPart<FleetStatus>[],
 ): StatusScreen {
-  const { settings: { argument: name, output, watch }, color, terminal, columns, verbose } =
-    context;
+  const { settings: { output, watch }, color, terminal, columns, verbose } = context;
   const options = { color, terminal, columns, verbose, showPassing: verbose };
   const join = () =>
     joinReports(
@@ -84,7 +83,7 @@ function screenOf(
     ? reportFormat("text").write(join(), { ...options, columns: undefined })
     : "";
   if (output === "text" && isForScreen(options)) {
-    const screen = { ...options, nowMs: context.clock.wallMs(), isNamed: name !== undefined };
+    const screen = { ...options, ...screenOptions(context) };
     return { ...clustersOnScreen(parts, screen), content };
   }
   if (output !== "json" && output !== "jsonl") {

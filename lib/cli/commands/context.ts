@@ -78,6 +78,8 @@ export interface CommandContext {
   readonly terminal: boolean;
   /** The width of the terminal of stdout; undefined if it is none. */
   readonly columns: number | undefined;
+  /** Reads the present height of that terminal, if it is known. */
+  readonly rows?: () => number | undefined;
   /** Whether stdin and stderr are terminals: a person is watching. */
   readonly interactive: boolean;
   /** Whether that person has typed the command, and not started a script that has it. */

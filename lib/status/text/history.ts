@@ -12,7 +12,7 @@ import type { TimelineEvent } from "../fleet_model.ts";
 import { describeNames, foldNames } from "../name_list.ts";
 import { blockOf, linesOf } from "./action_output.ts";
 import { type BlockRow, isForScreen, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
-import { lastLine, printableCell } from "./cell_text.ts";
+import { actionLine, printableCell } from "./cell_text.ts";
 import type { Column } from "./columns.ts";
 import { explainAction, explainResult, joinExplanation, membersOnScreen } from "./screen_rows.ts";
 import { type Cell, table, type TextOptions } from "./table.ts";
@@ -190,7 +190,7 @@ function eventText(type: TimelineEvent["type"], { outcome, action }: CheckResult
 
 function actionText({ action }: CheckResult): string {
   if (action === undefined) return "";
-  return [endText(action.end), lastLine(action.output)].filter((part) => part !== "").join(": ");
+  return [endText(action.end), actionLine(action)].filter((part) => part !== "").join(": ");
 }
 
 function outputOf(event: TimelineEvent): string {

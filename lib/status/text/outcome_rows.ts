@@ -11,7 +11,7 @@ import {
   isSuccess,
 } from "../../model/check.ts";
 import { printable } from "../../base/printable.ts";
-import { lastLine, printableCell } from "./cell_text.ts";
+import { actionLine, printableCell } from "./cell_text.ts";
 import { describeNames, foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
 import type { BatchReport } from "../batch_report.ts";
@@ -42,7 +42,7 @@ export interface OutcomeRowsOptions {
 export interface OutcomeGroup {
   readonly result: CheckResult;
   readonly nodes: string[];
-  readonly lastLines: Set<string>;
+  readonly actionLines: Set<string>;
   /** The earliest start of their results; `Infinity` if none is known. */
   sinceMs: number;
 }
@@ -120,9 +120,9 @@ export function outcomeCell({ outcome }: CheckResult): Cell {
   return { text: isAccepted(outcome) ? "accepted" : outcome.status, style: STYLES[outcome.status] };
 }
 
-/** How the action of a group ended, with its last line; empty without an action. */
-export function describeAction({ result: { action }, lastLines }: OutcomeGroup): string {
-  return action === undefined ? "" : actionText(action.end, lastLines);
+/** How the action of a group ended, with its `actionLine`; empty without an action. */
+export function describeAction({ result: { action }, actionLines }: OutcomeGroup): string {
+  return action === undefined ? "" : actionText(action.end, actionLines);
 }
 
 /**
@@ -140,10 +140,10 @@ function addTo(
   sinceMs = Infinity,
 ): void {
   const key = JSON.stringify([result.outcome, result.action?.end]);
-  const group = groups.get(key) ?? { result, nodes: [], lastLines: new Set<string>(), sinceMs };
+  const group = groups.get(key) ?? { result, nodes: [], actionLines: new Set<string>(), sinceMs };
   group.sinceMs = Math.min(group.sinceMs, sinceMs);
   group.nodes.push(node);
-  if (result.action !== undefined) group.lastLines.add(lastLine(result.action.output));
+  if (result.action !== undefined) group.actionLines.add(actionLine(result.action));
   groups.set(key, group);
 }
 
@@ -189,8 +189,9 @@ function rowOf(
   ];
 }
 
-function actionText(end: ActionEnd, lastLines: ReadonlySet<string>): string {
-  const [line = ""] = lastLines;
-  const more = lastLines.size > 1 ? " (last lines differ)" : "";
+function actionText(end: ActionEnd, actionLines: ReadonlySet<string>): string {
+  const [line = ""] = actionLines;
+  const what = end.type === "exited" && end.code === 0 ? "last lines" : "outputs";
+  const more = actionLines.size > 1 ? ` (${what} differ)` : "";
   return line === "" && more === "" ? endText(end) : `${endText(end)}: ${line}${more}`;
 }

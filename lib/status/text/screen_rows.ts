@@ -2,14 +2,12 @@
  * The results of a report on a terminal: the cause first and whole, and times as ages.
  * @module
  */
-import { findErrorLine, namesError } from "../../base/error_line.ts";
 import { printable } from "../../base/printable.ts";
 import { type CheckResult, endText } from "../../model/check.ts";
-import { withoutDifference } from "../../model/file_contents.ts";
 import { splitReason } from "../cause.ts";
 import { describeNames } from "../name_list.ts";
 import { type BlockRow, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
-import { lastLine } from "./cell_text.ts";
+import { actionLine } from "./cell_text.ts";
 import { plural } from "./counts.ts";
 import {
   describeAction,
@@ -54,14 +52,18 @@ export function explainResult({ title, outcome }: CheckResult): [cause: string, 
 }
 
 /** How the action of a result ended, with the line that names its error or else its last one. Printable. */
-export function explainAction({ action }: CheckResult): string {
+export function explainAction(result: CheckResult): string {
+  const { action } = result;
   if (action === undefined) return "";
-  const { end, output } = action;
-  if (end.type === "refused" && end.reason.startsWith("held: ")) return printable(end.reason);
-  const hasRun = end.type === "exited" && end.code === 0;
-  const error = hasRun ? "" : findErrorLine(withoutDifference(output));
-  const line = namesError(error) ? error : lastLine(output);
-  return printable([endText(end), line].filter(Boolean).join(": "));
+  return printable(
+    findHold(result) ?? [endText(action.end), actionLine(action)].filter(Boolean).join(": "),
+  );
+}
+
+/** Why a brake or a silence has held the action of a result, if one has. */
+export function findHold({ action }: CheckResult): string | undefined {
+  const end = action?.end;
+  return end?.type === "refused" && end.reason.startsWith("held: ") ? end.reason : undefined;
 }
 
 /** The parts of `explainResult` in one cell. */
@@ -73,7 +75,7 @@ function rowOf(group: OutcomeGroup, { isLocal, nowMs }: OutcomesOptions): BlockR
   const { result, nodes, sinceMs } = group;
   const [members, check] = [isLocal ? "" : membersOnScreen(nodes), printable(result.check)];
   const [label, explanation] = [outcomeCell(result), explainResult(result)];
-  const action = group.lastLines.size > 1
+  const action = group.actionLines.size > 1
     ? printable(describeAction(group))
     : explainAction(result);
   const age = nowMs === undefined || sinceMs === Infinity ? "" : ageText(nowMs - sinceMs);

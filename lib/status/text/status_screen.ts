@@ -3,9 +3,9 @@
  * @module
  */
 import { printable } from "../../base/printable.ts";
-import { isSuccess } from "../../model/check.ts";
+import { type CheckResult, isSuccess } from "../../model/check.ts";
 import type { BatchReport } from "../batch_report.ts";
-import type { FleetStatus } from "../fleet_model.ts";
+import type { FleetStatus, MemberStatus, Repair } from "../fleet_model.ts";
 import { type MemberStatusRecord, memberStatusRecord } from "../fleet_records.ts";
 import { fleetReport } from "../fleet_report.ts";
 import { onlyWaits, statusHeadline } from "../headline.ts";
@@ -13,12 +13,14 @@ import { type ScheduleRecord, scheduleRecord } from "../schedule_records.ts";
 import { type CheckGroups, countFindings, LISTED_MAX } from "./audits.ts";
 import { labelledText, type ScreenOptions, wrappedText } from "./blocks.ts";
 import { groupOutcomes } from "./outcome_rows.ts";
-import { outcomesOnScreen } from "./screen_rows.ts";
+import { explainAction, findHold, outcomesOnScreen } from "./screen_rows.ts";
 import { summaryText, verdictCell } from "./summary.ts";
 import { ageText } from "./times.ts";
 
 /** Of an audit with more than `LISTED_MAX` failures, the newest ones that are shown. */
 const NEWEST_MAX = 2;
+/** More drained members are not named in the command that ends their drain. */
+const DRAINED_MAX = 5;
 const WORST_FIRST = ["fail", "error", "warning", "skipped"];
 
 /** Options of `statusOnScreen`. */
@@ -27,6 +29,8 @@ export interface StatusScreenOptions extends ScreenOptions {
   readonly nowMs: number;
   /** Whether the user has named the schedule, so that all its findings are listed. */
   readonly isNamed?: boolean;
+  /** The height of the terminal. A text that scrolls the headline out of it repeats that at its end. */
+  readonly rows?: number | undefined;
 }
 
 /** What the text of a status is made from. */
@@ -45,10 +49,13 @@ export function statusOnScreen(status: FleetStatus, options: StatusScreenOptions
 
 /** The content of a status at a Unix time. */
 export function screenContent(status: FleetStatus, nowMs: number): ScreenContent {
-  const report = fleetReport(status, {
-    past: (timeMs) => `${ageText(nowMs - timeMs)} ago`,
+  const plain = fleetReport({ ...status, members: status.members.map(withFailedRepairs) }, {
+    // A member sends no summary while its results stay the same, so this is not the age of its failure.
+    lastKnown: (counts, timeMs) => `last known: ${counts} (summary ${ageText(nowMs - timeMs)} old)`,
     future: (timeMs) => `${ageText(timeMs - nowMs)} from now`,
   });
+  const notes = [...plain.fleet!.notes, ...suggestDrainEnd(status.members)];
+  const report = { ...plain, fleet: { ...plain.fleet!, notes } };
   const nodes = status.members.map((each) =>
     memberStatusRecord(each, status.schedules, { passing: false })
   );
@@ -72,9 +79,41 @@ export function screenText(
     ...Array.from(awaited, (name) => `"gcheck schedule run ${name}" runs ${name} now`),
     summaryText(report, "member"),
   ];
-  return labelledText(verdictCell(report), printable(headline), options) +
+  const head = labelledText(verdictCell(report), printable(headline), options);
+  const text = head +
     outcomesOnScreen(checks.filter((check) => !folded.has(check)), options) +
     lines.map((line) => wrappedText(line, options)).join("");
+  return text.split("\n").length > (options.rows ?? Infinity) ? text + head : text;
+}
+
+/** A member whose held repairs also say how the last one ended, if that has failed. */
+function withFailedRepairs(member: MemberStatus): MemberStatus {
+  if (member.repairs.length === 0) return member;
+  const runs = member.runs.map((run) => {
+    const repairs = member.repairs.filter(({ schedule }) => schedule === run.schedule);
+    const checks = run.checks.map((state) => (
+      { ...state, result: withFailedRepair(state.result, repairs) }
+    ));
+    return { ...run, checks };
+  });
+  return { ...member, runs };
+}
+
+function withFailedRepair(result: CheckResult, repairs: readonly Repair[]): CheckResult {
+  const hold = findHold(result);
+  if (hold === undefined) return result;
+  const last = repairs.findLast((repair) => repair.result.check === result.check)?.result;
+  if (last?.action === undefined || isSuccess(last.outcome)) return result;
+  const reason = `${hold}; last repair: ${explainAction(last)}`;
+  return { ...result, action: { ...result.action!, end: { type: "refused", reason } } };
+}
+
+/** The next step for the members that stay drained. */
+function suggestDrainEnd(members: readonly MemberStatus[]): string[] {
+  const names = members.filter(({ drain }) => drain?.failure).map(({ name }) => printable(name));
+  if (names.length === 0) return [];
+  const nodes = names.length > DRAINED_MAX ? "NAME" : names.join(",");
+  return [`"gcheck maintenance end -nodes ${nodes}" ends the drain`];
 }
 
 /** Failures come before warnings, and then the newest first. */

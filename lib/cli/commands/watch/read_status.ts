@@ -4,7 +4,7 @@
  */
 import { statusIn } from "../../../api/api_client.ts";
 import type { Reply } from "../../../api/protocol.ts";
-import { UnreachableError } from "../../../base/errors.ts";
+import { GossipcheckError, UnreachableError, UsageError } from "../../../base/errors.ts";
 import { briefStatus } from "../../../fleet/brief_status.ts";
 import { statusOfName } from "../../../fleet/selection.ts";
 import { isPattern } from "../../../model/node_patterns.ts";
@@ -22,7 +22,24 @@ export async function readStatus(context: CommandContext): Promise<FleetStatus> 
   const whole = output === "text" && !verbose && target.nodes === undefined
     ? await readBrief(context)
     : await withDetails(withNamedDetails(context), await apiOf(context).status(target));
-  return name === undefined ? whole : statusOfName(whole, name);
+  if (name === undefined) return whole;
+  const isKnown = whole.schedules.some((schedule) => schedule.name === name.split("/", 1)[0]);
+  const hint = isKnown ? undefined : await suggestNodesFlag(context, name);
+  if (hint) throw new UsageError(`there is no schedule ${JSON.stringify(name)}: ${hint}`);
+  return statusOfName(whole, name);
+}
+
+/** The hint for an argument that is the name of a member. None if the members cannot be read. */
+export async function suggestNodesFlag(
+  context: CommandContext,
+  name: string,
+): Promise<string | undefined> {
+  const members = await apiOf(context).members().catch((error) => {
+    if (error instanceof GossipcheckError) return [];
+    throw error;
+  });
+  const isMember = members.some((member) => member.name === name);
+  return isMember ? `to select that member, use -nodes ${name}` : undefined;
 }
 
 /** An older daemon sends all members. Each page is then made brief, so that they are never all held. */

@@ -12,7 +12,8 @@ import { reportFormat } from "../../../status/formats/registry.ts";
 import { foldNames } from "../../../status/name_list.ts";
 import { timelineOf } from "../../../status/timeline.ts";
 import { isForScreen } from "../../../status/text/blocks.ts";
-import { statusOnScreen } from "../../../status/text/status_screen.ts";
+import { fitHeight } from "../../../status/text/fit_height.ts";
+import { statusOnScreen, type StatusScreenOptions } from "../../../status/text/status_screen.ts";
 import type { TextOptions } from "../../../status/text/table.ts";
 import { historyText } from "../../../status/text/history.ts";
 import { timeText } from "../../../status/text/times.ts";
@@ -25,12 +26,18 @@ import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { requireKnownNames } from "../list_members.ts";
 import { sendAhead } from "../send_ahead.ts";
-import { readStatus } from "./read_status.ts";
+import { readStatus, suggestNodesFlag } from "./read_status.ts";
 
 /** The pause between two requests of `-watch`. */
 const WATCH_MS = 1_000;
 /** Moves the cursor home, and erases the screen. */
 const CLEAR_SCREEN = "\x1b[H\x1b[2J";
+/** Moves the cursor home, and erases that line. */
+const CLEAR_FIRST_LINE = "\x1b[H\x1b[K";
+/** Erases from the cursor down. Terminals copy the screen to their scrollback if all of it is erased. */
+const CLEAR_BELOW = "\x1b[J";
+/** If more members have events of a check, the history has the commands of all selected members. */
+const NAMED_MEMBERS_MAX = 100;
 
 /** A status as it is printed. */
 export interface StatusScreen {
@@ -60,6 +67,14 @@ export async function showStatus(
   if (context.settings.watch) return await watch(context, screen, fetch);
   if (!context.settings.quiet || screen.exitStatus !== EXIT_STATUS.ok) context.print(screen.text);
   return screen.exitStatus;
+}
+
+/** The options of a status on a terminal that follow from the command line and the present moment. */
+export function screenOptions(
+  { settings: { argument, watch }, clock, rows }: CommandContext,
+): Pick<StatusScreenOptions, "nowMs" | "isNamed" | "rows"> {
+  const isNamed = argument !== undefined;
+  return { nowMs: clock.wallMs(), isNamed, rows: watch ? undefined : rows?.() };
 }
 
 /** Shows the events. Returns the exit status: 3 if those of a member are missing. */
@@ -99,7 +114,12 @@ export async function readTimeline(context: CommandContext): Promise<History<Tim
   const query = { ...period, edits: timeline, timeline, nodes, ...(check && { check }) };
   const api = apiOf(context);
   const [events, batches] = await Promise.all([api.history(query), api.batchesSince(query)]);
-  return timelineOf(events, batches, query);
+  const listed = [...new Set(events.events.flatMap((each) => "result" in each ? each.node : []))];
+  const isOnScreen = context.settings.output === "text" && isForScreen(context);
+  if (!check || !isOnScreen || listed.length === 0) return timelineOf(events, batches, query);
+  // A command on these members may be the cause of their events.
+  const ranOn = listed.length > NAMED_MEMBERS_MAX ? nodes : listed;
+  return timelineOf(events, await api.batchesSince({ ...period, timeline, nodes: ranOn }), query);
 }
 
 /** A mistyped name must not look like a quiet night. */
@@ -110,7 +130,9 @@ export async function warnOfUnknownName(context: CommandContext, name: string): 
     ...checks.flatMap((check) => [check.name, `${schedule}/${check.name}`]),
   ]);
   if (names.includes(name)) return;
-  warn(context, `no present schedule or check is named ${JSON.stringify(name)}`);
+  const hint = await suggestNodesFlag(context, name);
+  const unknown = `no present schedule or check is named ${JSON.stringify(name)}`;
+  warn(context, hint ? `${unknown}: ${hint}` : unknown);
 }
 
 /** Prints the status again when it changes. While the daemon does not answer, it says so. */
@@ -123,14 +145,25 @@ async function watch(
   const redraws = terminal && settings.output === "text";
   let shown: StatusScreen | undefined;
   let sinceMs = 0;
+  let drawn: string | undefined;
   for (let screen = first;;) {
     const isChanged = screen.content !== shown?.content;
     if (isChanged) sinceMs = clock.wallMs();
-    // A terminal shows ages, which change by themselves.
-    if (isChanged || redraws && screen.text !== shown?.text) {
-      const head = `status since ${timeText(sinceMs)}; Control-C ends it\n`;
-      const clear = redraws ? CLEAR_SCREEN + head : "";
-      if (screen.exitStatus !== EXIT_STATUS.unreachable || redraws) print(clear + screen.text);
+    if (redraws) {
+      // A terminal shows ages, which change by themselves, and its height may change.
+      const text = fitHeight(
+        `status since ${timeText(sinceMs)}; Control-C ends it\n${screen.text}`,
+        {
+          rows: context.rows?.(),
+          columns: context.columns,
+          keepsLast: context.verbose,
+        },
+      );
+      if (drawn === undefined) print(CLEAR_SCREEN + text);
+      else if (text !== drawn) print(CLEAR_FIRST_LINE + text.replace("\n", `${CLEAR_BELOW}\n`));
+      drawn = text;
+    } else if (isChanged) {
+      if (screen.exitStatus !== EXIT_STATUS.unreachable) print(screen.text);
       else context.printError(screen.text);
     }
     shown = screen;
@@ -144,8 +177,7 @@ async function watch(
 }
 
 async function fetchScreen(context: CommandContext): Promise<StatusScreen> {
-  const { settings: { argument: name, output, watch }, color, terminal, columns, verbose } =
-    context;
+  const { settings: { output, watch }, color, terminal, columns, verbose } = context;
   const status = await readStatus(context);
   const report = fleetReport(status);
   const format = reportFormat(output);
@@ -155,7 +187,7 @@ async function fetchScreen(context: CommandContext): Promise<StatusScreen> {
     ? reportFormat("text").write(report, { ...options, columns: undefined })
     : "";
   if (output === "text" && isForScreen(options)) {
-    const screen = { ...options, nowMs: context.clock.wallMs(), isNamed: name !== undefined };
+    const screen = { ...options, ...screenOptions(context) };
     return { text: statusOnScreen(status, screen), content, exitStatus };
   }
   if (output !== "json" && output !== "jsonl") {
