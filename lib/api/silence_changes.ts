@@ -18,6 +18,7 @@ import { isTargeted } from "../status/member_selection.ts";
 import type { MemberInfo } from "../status/read_model.ts";
 import {
   coversMember,
+  DRAIN_END,
   type Hold,
   type ListedScope,
   type SilenceChange,
@@ -144,8 +145,7 @@ export class SilenceChanges {
       .filter(({ name, drain }) => drain?.isChanging === false && coversMember(scope, name));
     const ofDrains: SilenceInfo[] = [];
     for (const nodes of divideNames(drained.map(({ name }) => name))) {
-      const order = { kind: "maintenance", nodes, for: 60_000, comment: "ends a drain" } as const;
-      ofDrains.push((await this.add(order)).silence);
+      ofDrains.push((await this.add({ ...DRAIN_END, nodes })).silence);
     }
     const ending = [...silences, ...ofDrains].flatMap((silence) => {
       const exact = silence.target ? [] : silence.nodes?.filter((name) => !isPattern(name)) ?? [];

@@ -140,7 +140,8 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   },
   Repair: { open: "schedule atMs", parts: { result: "Result" } },
   Event: {
-    open: "type atMs node schedule reason change seenBy kind name version signer detail check",
+    open:
+      "type atMs node schedule reason change seenBy kind name version signer detail check nodes",
     parts: { result: "Result", author: "Author" },
     admin: { id: "digest" },
   },

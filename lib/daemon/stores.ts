@@ -11,9 +11,13 @@ import { Catalog } from "../schedules/catalog.ts";
 import { Drains } from "../silences/drains.ts";
 import { Silences } from "../silences/silences.ts";
 import { authorRecord } from "../status/author.ts";
-import { silenceText } from "../status/text/silences.ts";
+import { isDrainEnd } from "../status/silence_model.ts";
+import { describeSilencedMembers, silenceText } from "../status/text/silences.ts";
 import { isoSeconds } from "../status/text/times.ts";
 import type { Core } from "./core.ts";
+
+/** The edit of a silence with more names is listed in the history of every member. */
+const EDIT_NODES_MAX = 100;
 
 /** The stores of one daemon. */
 export class Stores {
@@ -71,10 +75,16 @@ function openSilences(
       // The text is stored, and read in other time zones.
       const detail = silenceText({ ...silence, comment: "" }, isoSeconds);
       const edit = { name, change, id, origin, signer, author, schedule, check, detail };
-      events.publish({ type: "edited", kind: "silence", ...edit });
+      const { kind, nodes, target: where } = silence;
+      const named = nodes && nodes.length <= EDIT_NODES_MAX && { nodes };
+      const event = { type: "edited", kind: "silence", ...edit, ...named } as const;
+      if (!isDrainEnd(silence)) events.publish(event);
+      else if (change === "removed") {
+        const members = describeSilencedMembers(silence);
+        events.publish({ ...event, detail: `ends the drain of ${members}` });
+      }
       const by = { origin, signer, author: author && authorRecord(author) };
       trust.silenceChanged({ change, silence: name, detail, ...by });
-      const { kind, nodes, target: where } = silence;
       if (change !== "removed" || kind !== "maintenance") return;
       if (!matchesTarget({ nodes, where }, common.members.asTarget())) return;
       events.publish({ type: "maintenance_removed" });

@@ -138,6 +138,7 @@ export const EVENT: Codec<HistoryEvent> = taggedRow<HistoryEvent, "type">("type"
     schedule: optional(line),
     detail: optional(line),
     check: optional(line),
+    nodes: optional(NODE_PATTERNS),
   },
 });
 

@@ -95,7 +95,7 @@ function cutEvent(event: HistoryEvent): HistoryEvent {
 
 function isSelected(event: HistoryEvent, { nodes, check, edits, timeline }: HistoryQuery): boolean {
   if (event.type === "edited") {
-    // A change concerns the members that its schedule or its silence names, which an event does not say.
+    // The node that gathers the events selects the changes by their members.
     const pattern = event.kind === "schedule" ? event.name : event.schedule ?? "*";
     if (check === undefined) return timeline === true;
     const [schedule = "", ...rest] = check.split("/");

@@ -40,9 +40,15 @@ import { CrashLoops } from "./crash_loops.ts";
 import { checksPage, Details, fetchChecks } from "./details.ts";
 import { Detour } from "./detour.ts";
 import { EventLog } from "./event_log.ts";
-import { gatherHistory, serveHistoryAsDelegate } from "./history.ts";
+import { dropUnrelatedSilences, gatherHistory, serveHistoryAsDelegate } from "./history.ts";
 import { MemberTable } from "./member_table.ts";
-import { COLLECTORS, type FleetPeers, rankCollectors, readsOnlyDetails } from "./members.ts";
+import {
+  COLLECTORS,
+  fleetMembers,
+  type FleetPeers,
+  rankCollectors,
+  readsOnlyDetails,
+} from "./members.ts";
 import { CHECKS, EVENTS, PUBLISH, READ } from "./methods.ts";
 import { Spans } from "./own_availability.ts";
 import { OwnChecks } from "./own_state.ts";
@@ -263,8 +269,16 @@ export class Fleet implements FleetView {
   }
 
   /** Asks the members for their events. */
-  history(query: HistoryQuery, signal?: AbortSignal): Promise<History> {
-    return gatherHistory(query, this.#options, signal);
+  async history(query: HistoryQuery, signal?: AbortSignal): Promise<History> {
+    const history = await gatherHistory(query, this.#options, signal);
+    const { peers, schedules } = this.#options;
+    const schedule = query.check?.split("/")[0] ?? "";
+    const members = fleetMembers(peers)
+      .filter((each) => !this.#schedules.has(schedule) || schedules.applies(schedule, each))
+      .map(({ name }) => name);
+    const isNarrowed = query.nodes !== undefined || this.#schedules.has(schedule);
+    if (!isNarrowed) return history;
+    return { ...history, events: dropUnrelatedSilences(history.events, query, members) };
   }
 
   /** Asks the members for their availability. A large fleet keeps the answer for a while. */

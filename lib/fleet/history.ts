@@ -87,6 +87,27 @@ export async function gatherHistory(
   return { events, unanswered: sortNames(unanswered), more };
 }
 
+/**
+ * Drops the edits of silences that name only members outside a query. `members` are those that run the
+ * schedule of the query now, or all; one with an event of its own counts too, since it has run it.
+ */
+export function dropUnrelatedSilences(
+  events: readonly HistoryEvent[],
+  { nodes, check }: HistoryQuery,
+  members: readonly string[],
+): HistoryEvent[] {
+  const recorders = events.filter(({ type }) => type !== "edited").map(({ node }) => node);
+  // A member that is no longer known can still be asked for by its name.
+  const named = check === undefined && nodes || [];
+  const selected = [...new Set([...members, ...recorders, ...named])]
+    .filter((name) => !nodes || matchesNames(nodes, name));
+  return events.filter((event) => {
+    if (event.type !== "edited" || event.nodes === undefined) return true;
+    const isOfSchedule = !nodes && event.schedule !== undefined;
+    return isOfSchedule || selected.some((name) => matchesNames(event.nodes!, name));
+  });
+}
+
 /** Makes this node a delegate that reads all pages of a member: a long log has many without an event. */
 export function serveHistoryAsDelegate(calls: PeerCalls): void {
   serveAsDelegate(calls, EVENTS, async (member, request) => {

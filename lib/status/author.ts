@@ -6,9 +6,10 @@ import type { Author } from "../model/sender.ts";
 import type { SenderRecord, Time } from "./json_types.ts";
 import { isoTime } from "./text/times.ts";
 
-/** By the first word of `silenceText`: what it means that such a silence is added, and removed. */
+/** By the first word of an edit's detail: what it means that such a silence is added, and removed. */
 const SILENCE_LABELS: Readonly<Record<string, readonly [string, string]>> = {
   keeps: ["maintenance started", "maintenance ended"],
+  ends: ["drain ended", "drain ended"],
   holds: ["silence started", "silence ended"],
   acknowledges: ["acknowledged", "acknowledgement ended"],
   accepts: ["accepted", "acceptance withdrawn"],
@@ -28,6 +29,8 @@ export interface Edited {
   readonly schedule?: string;
   /** The check that a silence names. */
   readonly check?: string;
+  /** The names and patterns of the members that a silence names, unless they are many. */
+  readonly nodes?: readonly string[];
   /** One line that says what has changed. */
   readonly detail?: string;
   /** The hash of the entry, which is the same on all nodes. */

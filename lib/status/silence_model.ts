@@ -170,6 +170,15 @@ export function coversMember({ nodes, target, matched = [] }: ListedScope, node:
   return names === undefined || matchesNames(names, node);
 }
 
+/** The maintenance that is added and removed at once to end the drain of a failed roll-out. */
+export const DRAIN_END = { kind: "maintenance", for: 60_000, comment: "ends a drain" } as const;
+
+/** Whether a silence is a `DRAIN_END`, and so no maintenance that an operator has started. */
+export function isDrainEnd({ kind, comment, createdAtMs, endsAtMs }: Silence): boolean {
+  return kind === DRAIN_END.kind && comment === DRAIN_END.comment &&
+    endsAtMs - createdAtMs === DRAIN_END.for;
+}
+
 /** What a silence does while it is in effect. */
 export function effectsOf({ kind = "silence", hold }: Silence): readonly Effect[] {
   return hold === undefined ? EFFECTS[kind] : [hold];

@@ -85,6 +85,29 @@ Deno.test("a change that fills the disk and fails ends the hold of its drain", a
   assertStringIncludes(sent, "web/app");
 });
 
+Deno.test("the end of a drain is one event, in the history of its member and its schedules", async () => {
+  using world = await started(check("app"));
+  const { n0, n1 } = world;
+  await n0.addSchedule("db", "-every 24h -nodes n0", check("up"));
+  n1.break("patch");
+  n1.machine.onRepaired = () => n1.break("app");
+  const line = "-nodes n1 -drain 0s -healthy web -healthy-timeout 5s -file c.json check";
+  await n0.gcheck(line, { file: repaired("patch") });
+  await world.pass(10_000);
+  await n0.gcheck("maintenance end -nodes n1");
+  await n0.gcheck("maintenance start -nodes n0");
+  const edits = async (flags: string) =>
+    (await n0.gcheck(`history ${flags}`.trim())).stdout.match(/(drain|maintenance) (end|start)ed/g);
+  assertEquals((await edits(""))?.sort(), ["drain ended", "maintenance started"]);
+  for (const flags of ["web", "web/app", "-nodes n1"]) {
+    assertEquals(await edits(flags), ["drain ended"], flags);
+  }
+  for (const flags of ["db", "-nodes n0"]) {
+    assertEquals(await edits(flags), ["maintenance started"], flags);
+  }
+  assertMatch((await n0.gcheck("history")).stdout, /drain ended +ends the drain of n1 +by /);
+});
+
 Deno.test("the others end the hold of a drain whose member does not, at its deadline", async () => {
   using world = await started(check("app"));
   const { n0, n1 } = world;
