@@ -271,13 +271,14 @@ export class Fleet implements FleetView {
   /** Asks the members for their events. */
   async history(query: HistoryQuery, signal?: AbortSignal): Promise<History> {
     const history = await gatherHistory(query, this.#options, signal);
-    const { peers, schedules } = this.#options;
+    const { peers, schedules, self } = this.#options;
     const schedule = query.check?.split("/")[0] ?? "";
+    const isOfSchedule = this.#schedules.has(schedule);
+    if (query.nodes === undefined && !isOfSchedule) return history;
     const members = fleetMembers(peers)
-      .filter((each) => !this.#schedules.has(schedule) || schedules.applies(schedule, each))
+      .map((peer) => peer.name === this.#name ? self() : peer)
+      .filter((member) => !isOfSchedule || schedules.applies(schedule, member))
       .map(({ name }) => name);
-    const isNarrowed = query.nodes !== undefined || this.#schedules.has(schedule);
-    if (!isNarrowed) return history;
     return { ...history, events: dropUnrelatedSilences(history.events, query, members) };
   }
 

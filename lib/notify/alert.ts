@@ -4,6 +4,9 @@
  */
 import type { Severity } from "../model/check.ts";
 
+/** The time for which a flapping alert must have no incident before it is resolved. */
+export const FLAP_WINDOW_MS: number = 10 * 60_000;
+
 /** The kinds of alerts. `overflow` stands for the alerts of a schedule that a log has no place for. */
 export const ALERT_KINDS = [
   "check",

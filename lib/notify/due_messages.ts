@@ -5,7 +5,14 @@
  * @module
  */
 import type { Severity } from "../model/check.ts";
-import { type AlertNews, findStartMs, type Incident, incidentKey, pickSubject } from "./alert.ts";
+import {
+  type AlertNews,
+  findStartMs,
+  FLAP_WINDOW_MS,
+  type Incident,
+  incidentKey,
+  pickSubject,
+} from "./alert.ts";
 import {
   type ComparedAlert,
   type ComparedIncident,
@@ -19,8 +26,6 @@ import { END_TEXTS, groupReasons, listOverflowIncidents, makeLink } from "./word
 
 /** An alert that begins for this time, each within `FLAP_WINDOW_MS` of its end, is flapping. */
 const FLAP_STARTS = 3;
-/** Also the time for which a flapping alert must have no incident before it is resolved. */
-export const FLAP_WINDOW_MS: number = 10 * 60_000;
 
 /** One alert of a notification that is due. */
 export interface DueMessage {

@@ -77,7 +77,20 @@ Deno.test("a subject names a few members, and a recovery says where and after ho
     ],
     [
       { ...over, kind: "member_failed", schedule: undefined, check: undefined },
-      "[RESOLVED] the cluster has no failed members: n1 is back, 12m after it began",
+      "[RESOLVED] n1 answers again after 12m",
+    ],
+    [{ ...over, kind: "member_left" }, "[RESOLVED] n1 runs again after 12m"],
+    [
+      { ...over, kind: "member_drained", nodes: ["n1", "n2"], count: 2 },
+      "[RESOLVED] n1, n2 are in service again after 12m",
+    ],
+    [
+      { ...over, kind: "brake" },
+      "[RESOLVED] a/b no longer waits for a repair on n1, 12m after it began",
+    ],
+    [
+      { ...over, kind: "brake", check: undefined },
+      "[RESOLVED] a may run repairs again, 12m after it began",
     ],
   ];
   for (const [fields, subject] of cases) {
@@ -103,7 +116,11 @@ Deno.test("a subject sums up as the status does, and a line has its members and 
   const cases = [
     [[lag], "db/lag fails on n1", 'db/lag fails on n1: 340 s behind (exit 1 of "lag.sh")'],
     [[down], "n2 has failed", "n2 has failed"],
-    [[absent("member_drained", "n3", "why")], "n3 stays drained", "n3 stays drained: why"],
+    [
+      [absent("member_drained", "n3", "why")],
+      "n3 stays drained",
+      'n3 stays drained: why; "gcheck maintenance end -nodes n3" ends the drain',
+    ],
     [[...audit, lag, down], "db/lag fails on n1; n2 has failed; 300 warnings"],
     [[on("a", "n[1-9]", 9), on("b", "n[1-9]", 9)], "2 checks fail on 9 members"],
     [[on("a", "n[1-9]", 9), on("b", "m[1-9]", 9)], "2 checks fail on at least 9 members"],
@@ -116,6 +133,14 @@ Deno.test("a subject sums up as the status does, and a line has its members and 
   }
   const subject = makeSubjectLine(composeNotification(audit, 1, ENVELOPE));
   assertEquals(subject, "[WARNING] 300 warnings on n1 (cluster prod)");
+});
+
+Deno.test("a flapping alert says when its recovery is sent", () => {
+  const { text } = composeNotification([failure("a", "b", { state: "flapping" })], 1, ENVELOPE);
+  assertMatch(
+    text,
+    /is flapping on n1: .*; its recovery is sent after 10 minutes without a failure/,
+  );
 });
 
 Deno.test("alerts beyond the lines of a text are counted", () => {

@@ -132,8 +132,9 @@ Deno.test("repairs, brakes, and failed and overdue members share one message", a
   const lines = () =>
     world.web.take().map((text) => text.replace(/ \(cluster \S+\)/, "").split("\n"));
   assertEquals(lines(), [[
-    "[CRITICAL] base/c0 has stopped repairs on n0: has reached -max-repairs",
-    "[CRITICAL] more has stopped repairs on n4: its repair failed; all repairs are " +
+    "[CRITICAL] base/c0 is not being repaired on n0: it was already repaired as often as " +
+    "-max-repairs allows",
+    "[CRITICAL] more runs no repairs after a failure on n4: its repair failed; all repairs are " +
     'halted until "gcheck schedule resume more"',
     FIRING,
     "[CRITICAL] more/c2 fails on n4: /checks/c2 does not exist",

@@ -31,7 +31,7 @@ const CRON_SPREAD_MS = 30_000;
 const SPREAD_MAX_MS = 5 * 60_000;
 
 const BRAKES: Readonly<Partial<Record<HoldReason, string>>> = {
-  max_repairs: "has reached -max-repairs",
+  max_repairs: "it was already repaired as often as -max-repairs allows",
   no_lease: "gets no lease from the arbiters",
 };
 

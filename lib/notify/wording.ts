@@ -14,7 +14,7 @@ import {
 import { ageText } from "../status/text/times.ts";
 import { foldNames, sortNames } from "../status/name_list.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
-import type { Alert, AlertNews, Incident } from "./alert.ts";
+import { type Alert, type AlertNews, FLAP_WINDOW_MS, type Incident } from "./alert.ts";
 import type { Resolution } from "./proofs.ts";
 
 const REASONS_MAX = 5;
@@ -27,7 +27,7 @@ type HeadlineKind = typeof HEADLINE_KINDS[number];
 
 const PROBLEMS: Readonly<Record<Exclude<AlertNews["kind"], HeadlineKind>, string>> = {
   repair: "ran its repair on",
-  brake: "has stopped repairs on",
+  brake: "is not being repaired on",
   member_overdue: "is overdue on",
   overflow: "has too many alerts to list, on",
   no_majority: "cannot repair without",
@@ -36,13 +36,20 @@ const PROBLEMS: Readonly<Record<Exclude<AlertNews["kind"], HeadlineKind>, string
 const RECOVERIES: Readonly<Record<AlertNews["kind"], string>> = {
   check: "no longer fails",
   repair: "is no longer repaired",
-  brake: "no longer stops repairs",
+  brake: "no longer waits for a repair",
   member_failed: "has no failed members",
   member_overdue: "is no longer overdue",
   overflow: "has no unlisted alerts any more",
   member_left: "is no longer missing members",
   no_majority: "has a majority of its arbiters again",
   member_drained: "has no drained members",
+};
+
+/** What one member and several do when an alert about members is resolved. */
+const RETURNS: Readonly<Partial<Record<AlertNews["kind"], readonly [string, string]>>> = {
+  member_failed: ["answers again", "answer again"],
+  member_left: ["runs again", "run again"],
+  member_drained: ["is in service again", "are in service again"],
 };
 
 /** Why an alert is over, as the field `ended` says it. A recovery has no such field. */
@@ -111,11 +118,12 @@ function describeEvent(news: AlertNews): string {
   const name = nameAlert(news);
   if (state === "resolved") {
     return ended === undefined
-      ? `${name} ${describeRecovery(kind, node)}`
+      ? describeRecovery(news)
       : `${name} no longer alerts${TOPICS[kind]}${node ? ` for ${node}` : ""}: ${ended}`;
   }
   const { text: members } = nameMembers([news]);
   if (isFlapping(news)) return `${name} is flapping on ${members}`;
+  if (isHalt(news)) return `${name} runs no repairs after a failure on ${members}`;
   if (!isHeadlineKind(kind)) return `${name} ${PROBLEMS[kind]} ${members}`;
   return describeAlerts([{ ...news, severity: "critical" }]);
 }
@@ -126,6 +134,11 @@ function nameAlert({ schedule = "the cluster", check, title }: AlertNews): strin
 
 function isFlapping({ kind, state, recurring }: AlertNews): boolean {
   return kind === "check" && state === "flapping" && !recurring;
+}
+
+/** Whether `-max-failures` has halted all repairs of a schedule. */
+function isHalt({ kind, check }: AlertNews): boolean {
+  return kind === "brake" && check === undefined;
 }
 
 function isHeadlineKind(kind: AlertNews["kind"]): kind is HeadlineKind {
@@ -160,10 +173,13 @@ export function describeAlerts(alerts: readonly AlertNews[]): string {
   return printable(describeProblems(problems).map(({ text }) => text).join("; "));
 }
 
-function describeRecovery(kind: AlertNews["kind"], node: string | undefined): string {
-  if (node === undefined) return RECOVERIES[kind];
-  if (kind === "member_failed" || kind === "member_left") return `has ${node} back`;
-  return kind === "member_drained" ? `no longer drains ${node}` : `${RECOVERIES[kind]} on ${node}`;
+function describeRecovery(news: AlertNews): string {
+  const { kind, node, nodes = [], count } = news;
+  const returns = RETURNS[kind];
+  if (returns && node !== undefined) return `${node} ${returns[0]}`;
+  if (returns && count > 0) return `${nameOrCount(nodes, count)} ${returns[count === 1 ? 0 : 1]}`;
+  if (isHalt(news)) return `${nameAlert(news)} may run repairs again`;
+  return `${nameAlert(news)} ${RECOVERIES[kind]}${node === undefined ? "" : ` on ${node}`}`;
 }
 
 /**
@@ -171,7 +187,7 @@ function describeRecovery(kind: AlertNews["kind"], node: string | undefined): st
  * not repeat the names and the state that the headline has.
  */
 export function describeMembers(news: AlertNews, { afterHeadline = false } = {}): string {
-  const { kind, reasons, count } = news;
+  const { kind, state, reasons, count } = news;
   const named = afterHeadline && nameMembers([news]).text;
   const parts = reasons.map(({ nodes, reason }) => {
     const names = nodes.join(", ") + (nodes.length === NAMES_MAX ? ", …" : "");
@@ -181,7 +197,18 @@ export function describeMembers(news: AlertNews, { afterHeadline = false } = {})
   });
   const further = count - reasons.reduce((sum, each) => sum + each.count, 0);
   if (parts.length > 0 && further > 0) parts.push(`${further} with other reasons`);
-  return printable(parts.join("; "));
+  if (kind === "member_drained" && state !== "resolved") parts.push(describeDrainEnd(news));
+  if (afterHeadline && state === "flapping") {
+    parts.push(`its recovery is sent after ${FLAP_WINDOW_MS / 60_000} minutes without a failure`);
+  }
+  return printable(parts.filter(Boolean).join("; "));
+}
+
+/** The command that ends a drain. It names a single member, if a shell takes the name as it is. */
+function describeDrainEnd(news: AlertNews): string {
+  const { text, count } = nameMembers([news]);
+  const name = count === 1 && /^[\w.-]+$/.test(text) ? text : "NAME";
+  return `"gcheck maintenance end -nodes ${name}" ends the drain`;
 }
 
 /** Where an alert has recovered, and how long after its start: `on web-2, 12m after it began`. */
@@ -189,14 +216,11 @@ export function describeReturn(news: AlertNews, nowMs: number): string {
   const { kind, state, ended, node, nodes = [], count, started_at: at = "" } = news;
   if (state !== "resolved" || ended !== undefined) return "";
   const members = printable(nameOrCount(nodes, count));
-  const isOfMembers = ["member_failed", "member_left", "member_drained"].includes(kind);
-  const where = node !== undefined || count === 0 || kind === "no_majority"
-    ? ""
-    : isOfMembers
-    ? `: ${members} ${count === 1 ? "is" : "are"} back`
-    : ` on ${members}`;
+  const isPlaced = node !== undefined || count === 0 || kind === "no_majority" || isHalt(news);
+  const where = isPlaced || RETURNS[kind] ? "" : ` on ${members}`;
   const ageMs = nowMs - Date.parse(at);
-  return where + (ageMs >= 0 ? `, ${ageText(ageMs)} after it began` : "");
+  if (!(ageMs >= 0)) return where;
+  return RETURNS[kind] ? ` after ${ageText(ageMs)}` : `${where}, ${ageText(ageMs)} after it began`;
 }
 
 /**

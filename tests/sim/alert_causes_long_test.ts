@@ -3,7 +3,7 @@ import { assertEquals, assertMatch } from "@std/assert";
 import { check, DaemonWorld, notifying, repaired } from "./simulator/daemons.ts";
 
 const MINUTE = 60_000;
-const CLUSTER = /, \w+ after it began| \(cluster \w+\)/g;
+const CLUSTER = /, \w+ after it began|(?<=again) after \w+| \(cluster \w+\)/g;
 const FAILS = "[CRITICAL] base/disk fails on n2: /checks/disk does not exist";
 
 async function watched(size, { flags = "", file = check("disk"), settings = {} } = {}) {
@@ -35,7 +35,7 @@ Deno.test("a member that is shut down alerts if it is not back in time", async (
   assertEquals(await world.after(3 * MINUTE), []);
   await n2.start();
   assertEquals(await world.after(MINUTE), [
-    "[RESOLVED] the cluster is no longer missing members: n2 is back",
+    "[RESOLVED] n2 runs again",
   ]);
 });
 
@@ -215,7 +215,7 @@ Deno.test("a member that waits for its turn to repair is no brake", async () => 
   const { stdout } = await world.daemons[0].gcheck("status");
   assertMatch(stdout, /repairing base\/disk/);
   assertEquals(stdout.includes("held"), false, stdout);
-  assertEquals((await world.after(MINUTE)).filter((line) => /stop/.test(line)), []);
+  assertEquals((await world.after(MINUTE)).filter((line) => /being repaired/.test(line)), []);
 });
 
 for (const why of ["the check was removed", "a member that had it was forgotten"]) {
@@ -229,7 +229,8 @@ for (const why of ["the check was removed", "a member that had it was forgotten"
     }
     world.daemons[2].break("disk");
     assertEquals(await world.after(40_000), [
-      FAILS.replace("]", ", FLAPPING]").replace("n2", "n2 (this alert keeps returning)"),
+      FAILS.replace("]", ", FLAPPING]").replace("n2", "n2 (this alert keeps returning)") +
+      "; its recovery is sent after 10 minutes without a failure",
     ]);
     await ENDS[why](world.daemons);
     assertEquals(await world.after(MINUTE), [`[ENDED] base/disk no longer alerts: ${why}`]);

@@ -85,7 +85,7 @@ Deno.test("a member that fails stops the roll-out, stays drained and alerts", as
   assertStringIncludes(again.stdout, "PASS");
   await world.pass(60_000);
   assertEquals(drained(world), []);
-  assertStringIncludes(told(world), "has no drained members");
+  assertStringIncludes(told(world), `${node} is in service again`);
 
   failed.break("patch");
   await n0.gcheck(`${GUARD} -nodes ${node} -file c.json check`, { file });

@@ -6,7 +6,7 @@ import { check, DaemonWorld, notifying } from "./simulator/daemons.ts";
 const MINUTE = 60_000;
 const FAILS = "[CRITICAL] base/disk fails on n1: /checks/disk does not exist";
 const FULL = ({ sql }) => /INSERT/.test(sql) && /record/.test(sql) ? "disk is full" : undefined;
-const NOTES = /, \w+ after it began| \(cluster \w+\)/g;
+const NOTES = /, \w+ after it began|(?<=again) after \w+| \(cluster \w+\)/g;
 const RESOLVED = "[RESOLVED] base/disk no longer fails on n1";
 
 async function watched(size, { flags = "-every 10s", settings = notifying() } = {}) {
@@ -137,7 +137,7 @@ Deno.test("a host that was cut off does not report the others when it returns", 
   world.heal();
   world.web.reachable = () => true;
   assertEquals(await world.after(3 * MINUTE), [
-    "[RESOLVED] the cluster has no failed members: n2 is back",
+    "[RESOLVED] n2 answers again",
   ]);
 });
 

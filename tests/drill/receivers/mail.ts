@@ -11,12 +11,12 @@ import { addReceiver, isRefusing, namesIn, record, senderAt } from "./receiver.t
 
 /** The words by which a line names its kind of alert. */
 const KINDS = [
-  [/ha(s|ve) failed|lost contact|failed members/, "member_failed"],
-  [/ha(s|ve) left|is missing|missing members|shut down/, "member_left"],
-  [/drained/, "member_drained"],
+  [/ha(s|ve) failed|lost contact|failed members|answers? again/, "member_failed"],
+  [/ha(s|ve) left|is missing|missing members|shut down|runs? again/, "member_left"],
+  [/drained|in service again/, "member_drained"],
   [/overdue/, "member_overdue"],
   [/repair without|arbiters/, "no_majority"],
-  [/repairs/, "brake"],
+  [/repairs|being repaired|waits for a repair/, "brake"],
   [/alerts to list|unlisted/, "overflow"],
 ] as const;
 
