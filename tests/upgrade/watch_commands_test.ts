@@ -193,6 +193,10 @@ async function holds(fleet: Fleet, operator: Operator): Promise<void> {
   };
   await operator.run("ack", ["ack", "web/known", "-comment=seen"]);
   await operator.run("ack of no problem", ["ack", "web/serves"]);
+  await operator.run("status with an acknowledgement", ["status", "-nodes=b"]);
+  // It would end by itself, at any time after the finding is accepted.
+  const { silences } = await fleet.json("a", ["silence", "list"]);
+  await fleet.change("a", `silence remove ${silences.find(({ kind }: Json) => kind === "ack").id}`);
   await operator.run("accept", ["accept", "web/known", "-for=180d", "-comment=known"]);
   await eventually(async () => assertEquals((await fleet.gcheck("a", ["status"])).code, 0));
   await operator.run("status with an accepted finding", ["status", "-nodes=b"]);
