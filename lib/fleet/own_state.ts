@@ -189,7 +189,7 @@ export class OwnChecks {
     const { self: node, record } = this.#options;
     const last = this.#runs.get(schedule);
     const earlier = new Map(last?.checks.map((state) => [state.result.check, state]));
-    // The runs of a withdrawn version do not count towards `-alert-after`.
+    // The runs of a withdrawn version count neither towards `-alert-after` nor as flapping.
     const countsAnew = last !== undefined && isWithdrawn(last, this.#applied.get(schedule)?.info);
     // Release 0.2.0 cannot decode `booting`; the result has the reason.
     const holds = new Map(
@@ -205,7 +205,9 @@ export class OwnChecks {
       if (pending?.has(check)) return pendingState(before, result, atMs);
       if (before !== undefined && repeated?.has(check)) return before;
       const run = { atMs, held: holds.get(check), repairs: repairs.get(check) ?? [] };
-      const state = { ...nextState(before, result, run), ...(countsAnew && { runs: 1 }) };
+      const next = nextState(before, result, run);
+      const { runs, recent, flapping } = countsAnew ? nextState(undefined, result, run) : next;
+      const state = { ...next, runs, recent, flapping };
       const type = eventType(before, state);
       if (type !== undefined) {
         record({ type, atMs, node, schedule, result: withoutRepair(result) });

@@ -128,6 +128,18 @@ Deno.test("a silence does not hold the recovery of an alert that was sent", asyn
   assertStringIncludes(await world.after(10_000), "[RESOLVED] web/app");
 });
 
+Deno.test("versions that are taken back again and again make no check flap", async () => {
+  using world = await started(check("app"));
+  const { n0, n1 } = world;
+  n1.break("typo");
+  const file = { app: check("typo").typo };
+  const add = "schedule add web -file c.json -nodes n1 -every 10s -batch-size 1";
+  for (let attempt = 0; attempt < 4; attempt++) {
+    assertStringIncludes((await n0.gcheck(add, { file })).stdout, "rolled back");
+    assertEquals(await world.after(15_000), "");
+  }
+});
+
 Deno.test("the results of a version that was rolled back do not count", async () => {
   const cron = ["-cron", "0 4 * * 0"];
   using world = await started(repaired("app"), cron);
