@@ -100,7 +100,10 @@ export class Proofs {
     const known = this.#resolveSubject(subject) ?? this.#resolveMember(subject, incident, member);
     if (known !== undefined) return incident.isSettled ? known : undefined;
     if (member === undefined || !isOfRuns(subject)) return undefined;
-    return this.#isLater(subject, incident) ? this.#resolveRun(subject, member) : undefined;
+    const resolution = this.#resolveRun(subject, member);
+    // It is the other members that have changed then, so this one sends no new summary.
+    const maySame = resolution === "below_threshold" && incident.isSettled;
+    return resolution && this.#isLater(subject, incident, maySame) ? resolution : undefined;
   }
 
   /**
@@ -171,12 +174,18 @@ export class Proofs {
    * Whether the member's summary was made after the one that showed the incident. The last summary of a
    * member that has gone silent may be of any age, so only its stamp can say that.
    */
-  #isLater(subject: AlertSubject, { node, stamp, isSettled }: OpenIncident): boolean {
+  #isLater(
+    subject: AlertSubject,
+    { node, stamp, isSettled }: OpenIncident,
+    maySame: boolean,
+  ): boolean {
     const present = this.stamp(subject, node);
     const { runs, stale } = this.#status.members[this.#indexOf(node)]!;
     const isCurrent = isSettled && !stale;
     if (present === undefined || stamp === undefined) return isCurrent;
-    if (present.session === stamp.session) return present.sequence > stamp.sequence;
+    if (present.session === stamp.session) {
+      return present.sequence > stamp.sequence || maySame && present.sequence === stamp.sequence;
+    }
     // Sessions have no order, and the clock may have been set back between them.
     return present.runAtMs > stamp.runAtMs ||
       isCurrent &&
