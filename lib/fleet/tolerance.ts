@@ -7,7 +7,12 @@ import { failuresNeeded, tallyFailures } from "../status/fail_when.ts";
 import type { FleetStatus, FleetView, MemberStatus, RunState } from "../status/fleet_model.ts";
 import { withRepairs } from "../status/fleet_report.ts";
 import { acceptFailures, acceptResult } from "../status/outcomes.ts";
-import { type ScheduleInfo, scheduleOn, type ScheduleView } from "../status/schedule_model.ts";
+import {
+  isStagedVersion,
+  type ScheduleInfo,
+  scheduleOn,
+  type ScheduleView,
+} from "../status/schedule_model.ts";
 import { amountText } from "../status/schedule_records.ts";
 import { judgeStanding, withDrain } from "./standing.ts";
 
@@ -58,9 +63,10 @@ function findTolerance({ schedules, members }: FleetStatus): Tolerance {
   }));
 }
 
+/** A roll-out judges the runs of its stages itself, by the `-fail-when` of their version. */
 function showRun(run: RunState, tolerance: Tolerance): RunState {
   const tolerated = tolerance.get(run.schedule);
-  if (tolerated === undefined) return run;
+  if (tolerated === undefined || isStagedVersion(run.version)) return run;
   return acceptFailures(run, tolerated.info, (check) => tolerated.reasons.get(check));
 }
 

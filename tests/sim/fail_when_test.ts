@@ -40,8 +40,7 @@ Deno.test("with 100%, a check passes while one member passes, and the others are
   assertEquals((await world.status()).summary.failed, 3);
   assertEquals((await world.status("-nodes n1")).exit_status, 1);
   n0.mend("backup");
-  await world.pass(3 * MINUTE);
-  assertEquals((await world.told()).at(-1), "resolved");
+  assertEquals(await world.told(), ["resolved"]);
   assertEquals((await world.status()).exit_status, 0);
 });
 
@@ -74,6 +73,23 @@ Deno.test("a member that goes down with a failure still counts towards -fail-whe
   world.daemons[1].kill();
   assertEquals((await world.told()).filter((state) => state === "resolved"), []);
   assertEquals((await world.status()).nodes[0].results[0].status, "fail");
+});
+
+Deno.test("a roll-out counts the failures of its version, whichever member comes first", async () => {
+  using world = await backups("100%");
+  const [n0, n1, n2] = world.daemons;
+  const rollOut = async (name, failWhen, title) => {
+    const flags = `-every 10s -batch-size 1 -fail-when ${failWhen}`;
+    await n0.addSchedule(name, flags, check("backup", { title })).catch(() => {});
+    const { schedules } = await n0.status();
+    return schedules.find((each) => each.name === name)?.checks[0].title;
+  };
+  for (const name of ["base", "a", "b"]) assertEquals(await rollOut(name, "100%", "new"), "new");
+  assertEquals(await rollOut("base", "2", "strict"), "new");
+  n2.break("backup");
+  assertEquals(await rollOut("c", "100%", "broken"), undefined);
+  n1.mend("backup");
+  assertEquals(await rollOut("c", "3", "mended"), "mended");
 });
 
 Deno.test("failures beyond the details of a summary are accepted too", async () => {

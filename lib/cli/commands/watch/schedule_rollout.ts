@@ -6,6 +6,7 @@
 import { UsageError } from "../../../base/errors.ts";
 import { firstReleaseWith, supports } from "../../../base/features.ts";
 import { rendezvous } from "../../../base/rendezvous.ts";
+import { resolveAmount } from "../../../model/amount.ts";
 import { resolveRollout, sizeOfStage } from "../../../model/stage_sizes.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import { DEFINITIONS } from "../../../schedules/definition.ts";
@@ -94,6 +95,8 @@ async function rollOut(
   const { context, name, versions: { present, previous, stage: earlier } } = plan;
   const definition = plan.next.present!;
   const rollout = resolveRollout(context.settings.rollout!, members.length);
+  const { failWhen } = definition;
+  const failuresNeeded = failWhen ? resolveAmount(failWhen, members.length) : 1;
   const failedBefore = await failuresBefore(plan);
   const changed = new Set(plan.change.differences?.map(({ check }) => check));
   const isKnownFailure = (node: string, check: string) =>
@@ -125,7 +128,14 @@ async function rollOut(
       }`,
     );
     const judge = () =>
-      judgeStage(context, { name, definition, version: entry, nodes, isKnownFailure });
+      judgeStage(context, {
+        name,
+        definition,
+        version: entry,
+        nodes,
+        failuresNeeded,
+        isKnownFailure,
+      });
     failures = receipts.filter(({ state }) => state === "refused")
       .map(({ node, reason }) => ({ node, reason: `it refuses the version: ${reason}` }));
     if (failures.length === 0) failures = await judge();

@@ -29,12 +29,14 @@ export interface WrittenStage {
   /** Of the entry. */
   readonly version: ScheduleVersion;
   readonly nodes: readonly string[];
+  /** On how many members a check must fail before it counts against the version. */
+  readonly failuresNeeded: number;
   /** Whether a check is unchanged, and did not pass on that member before. */
   isKnownFailure(node: string, check: string): boolean;
 }
 
 /**
- * The failures of a stage, as soon as there is one; none if all its members have passed, or if the
+ * The failures of a stage, as soon as one counts; none if all its members have passed, or if the
  * schedule was changed by someone else. It gives up if no member is decided within `-timeout` plus
  * the time that a run may take.
  */
@@ -45,12 +47,12 @@ export async function judgeStage(
   const { clock, timers, interrupted, settings } = context;
   const patienceMs = settings.timeoutMs + runMs(stage.definition.checks);
   const open = new Set(stage.nodes);
+  const failures: StageFailureRecord[] = [];
   for (let deadlineMs = clock.nowMs() + patienceMs;;) {
     const { members, schedules } = await apiOf(context).status();
     const info = schedules.find(({ name }) => name === stage.name);
     if (info?.version.hash !== stage.version.hash) return [];
     const byName = new Map(members.map((member) => [member.name, member]));
-    const failures: StageFailureRecord[] = [];
     for (const node of open) {
       const found = await judgeMember(context, stage, { node, member: byName.get(node) });
       if (found === undefined) continue;
@@ -58,7 +60,11 @@ export async function judgeStage(
       open.delete(node);
       deadlineMs = clock.nowMs() + patienceMs;
     }
-    if (failures.length > 0 || open.size === 0) return failures;
+    const byCheck = Map.groupBy(failures, ({ check }) => check);
+    const counting = failures.filter(({ check }) =>
+      check === undefined || byCheck.get(check)!.length >= stage.failuresNeeded
+    );
+    if (counting.length > 0 || open.size === 0) return counting;
     if (clock.nowMs() >= deadlineMs) {
       const reason = `no result of the new version within ${formatDuration(patienceMs)}`;
       return Array.from(open, (node) => ({ node, reason }));
