@@ -1,6 +1,4 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-// gcheck would load it while virtual time passes.
-import "../../lib/cli/commands/guard.ts";
 import { check, DaemonWorld, notifying, repaired } from "./simulator/daemons.ts";
 import { WorldPackages } from "./simulator/packages.ts";
 

@@ -6,6 +6,9 @@ import { GossipcheckError } from "../../../lib/base/errors.ts";
 import { loadChecks } from "../../../lib/checks/files/load.ts";
 import { parseClientArguments } from "../../../lib/cli/client_settings.ts";
 import type { CommandContext, Requester } from "../../../lib/cli/commands/context.ts";
+// Commands load these after their first request, while virtual time would pass.
+import "../../../lib/cli/commands/failed_of.ts";
+import "../../../lib/cli/commands/guard.ts";
 import { dispatchCommand } from "../../../lib/cli/command_table.ts";
 import type { DownloadFolder } from "../../../lib/runtime/downloads.ts";
 
