@@ -28,7 +28,8 @@ Deno.test("a restart on a full disk is no recovery, and is not green", async () 
   n1.disk.failure = FULL;
   n1.break("disk");
   await world.passUntil(() => world.web.notifications.length > 0, 4 * MINUTE);
-  assertEquals(await world.after(0), [FAILS]);
+  // A sender that is stopped before it has the answer of the receiver sends the message again.
+  assertEquals(await world.after(1_000), [FAILS]);
   await n1.start();
   assertEquals(await world.after(40_000), []);
   assertEquals((await n0.status()).members[1].standing, "unknown");
