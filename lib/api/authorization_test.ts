@@ -27,6 +27,7 @@ const READS = [
   "silences",
   "entry",
   "login_link",
+  "identity",
 ];
 const FILE: Check = { name: "a", type: "file_exists", fields: { path: "/a" }, actionTimeoutMs: 1 };
 const COMMAND = { type: "command", fields: { command: "true" } };

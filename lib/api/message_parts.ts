@@ -3,6 +3,7 @@
  * and reports of batches pass through undecoded.
  * @module
  */
+import { type Role, ROLES } from "../access/caller.ts";
 import {
   GRANT_FIELDS,
   receivedGrant,
@@ -132,6 +133,9 @@ export const PROGRESS = tagged<NodeProgress, "state">("state", {
   skipped: { node: NODE_NAME, reason: oneOf(SKIP_REASONS) },
   refused: { node: NODE_NAME, reason: text({ max: REFUSAL_REASON_MAX_BYTES }) },
 });
+
+/** The role of a token. */
+export const ROLE = oneOf<Role>(ROLES);
 
 /** A row of the member list. */
 export const MEMBER_INFO = record<MemberInfo>({

@@ -16,6 +16,7 @@ import type { FleetView } from "../status/fleet_model.ts";
 import type { ScheduleInfo, ScheduleView, UnmatchedAlerts } from "../status/schedule_model.ts";
 import type { Order } from "../model/order.ts";
 import { mistypedCondition } from "../status/mistyped_condition.ts";
+import { isUp } from "../status/read_model.ts";
 import { denial, withSender } from "./authorization.ts";
 import type { BatchLookup } from "./batch_catalog.ts";
 import { BatchIssuer, type BatchIssuerOptions } from "./batch_issuer.ts";
@@ -79,6 +80,9 @@ type Handler<T extends Request["type"]> = (
 type Replies<R> = R | R[];
 
 const SETTLED = { type: "settled" } as const;
+
+/** Sessions in the reply `identity`: enough for two member lists that differ a little. */
+const SESSIONS_MAX = 32;
 
 const NO_PAGE = 'the daemon serves no page: add "http: 127.0.0.1:3507" to its configuration, ' +
   "or give it -http 127.0.0.1:3507, and restart it";
@@ -154,6 +158,12 @@ export class RequestHandler implements ClientService {
       putEntry(request, this.#options.entries, signal, caller),
     compare_hidden: (request, signal) => this.#comparisons.compare(request, signal),
     tokens: () => ({ type: "tokens", tokens: this.#options.tokens.list() }),
+    identity: (_request, _signal, { token, role }) => {
+      const { members, peers } = this.#options;
+      const sessions = members.members().filter(isUp)
+        .flatMap((member) => peers.meta(member).session ?? []);
+      return { type: "identity", sessions: sessions.sort().slice(0, SESSIONS_MAX), token, role };
+    },
     login_link: (_request, _signal, caller) => {
       const link = this.#options.links(caller);
       if (link === undefined) return { type: "error", code: "bad_request", message: NO_PAGE };

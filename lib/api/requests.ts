@@ -46,6 +46,7 @@ import {
   PROGRESS,
   RECEIPT,
   RECEIVER_TEST,
+  ROLE,
   ROLLOUT,
   SCHEDULE_INFO,
   SILENCE_INFO,
@@ -325,6 +326,8 @@ export const REQUESTS = {
   tokens: request({ role: "admin", fields: { "0.2.0": {} }, last: "tokens" }),
   /** Asks for a link that logs in to the daemon's page, with the role of the client's token. */
   login_link: request({ role: "view", fields: { "0.2.0": {} }, last: "login_link" }),
+  /** Asks what tells this cluster from others, and for the role of the client's token. */
+  identity: request({ role: "view", fields: { "0.4.0": {} }, last: "identity" }),
 };
 
 /** The codecs of the fields of the replies, by their `type`. */
@@ -456,6 +459,14 @@ export const REPLIES = {
     url: text({ max: 4_096 }),
     /** In Unix milliseconds. */
     expiresAtMs: count(8.64e15),
+  },
+  /** The cluster and the client, as the daemon knows them. */
+  identity: {
+    /** The lowest sessions of the live members. Two daemons of one cluster share some. */
+    sessions: list(FREE_TEXT),
+    /** The name of the client's token; absent for the daemon's own. */
+    token: optional(ENTRY_NAME),
+    role: ROLE,
   },
   /** The request was carried out. */
   done: {

@@ -70,6 +70,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "hidden_differences reply": { parts: { fields: "FieldName" } },
   "tokens reply": { admin: { tokens: "all" } },
   "login_link reply": { open: "url expiresAtMs" },
+  "identity reply": { open: "sessions token role" },
   "done reply": { open: "origin", parts: { ended: "BatchEnd" } },
   "error reply": { open: "code message" },
 

@@ -9,7 +9,7 @@ import type { ClusterAccess, CommandContext, LocalRunner } from "./commands/cont
 import { COMMANDS, takesFlag } from "./definitions/groups.ts";
 import { dispatchCommand } from "./command_table.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
-import { selectClusters, withCluster } from "./access/clusters.ts";
+import { openClusters, selectClusters, withCluster } from "./access/clusters.ts";
 import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./find_token.ts";
 import { warn } from "./slips.ts";
 import type { GossFiles } from "./goss_files.ts";
@@ -157,11 +157,14 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
   const random = new DenoRandom();
   const access = (settings: ClientSettings) =>
     openAccess(settings, { environment, clock, timers, random });
-  const names = selectClusters(typed, CONFIG_MACHINE);
-  const accesses: ClusterAccess[] = names === undefined ? [await access(typed)] : [];
-  for (const cluster of names ?? []) {
-    accesses.push(await withSource(`cluster ${cluster}`, () => access({ ...typed, cluster })));
-  }
+  const names = selectClusters(
+    typed,
+    CONFIG_MACHINE,
+    (message) => warn({ printError: printMessage }, message),
+  );
+  const accesses = names
+    ? await openClusters(typed, names, CONFIG_MACHINE, access)
+    : [await access(typed)];
   const { settings, client, agent } = accesses[0]!;
   const { command } = settings;
   let goss: GossFiles | undefined;

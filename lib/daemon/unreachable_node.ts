@@ -45,6 +45,7 @@ function needsMembers(request: Request, { node: { membership, dissemination } }:
     case "put_input":
     case "notify_test":
     case "login_link":
+    case "identity":
       return false;
     case "check": {
       const { order } = request;

@@ -41,6 +41,9 @@ async function measure(
   const fleet = largeFleet(MEMBERS);
   const token = crypto.getRandomValues(new Uint8Array(32));
   async function* handle(request: Request): AsyncGenerator<Reply> {
+    if (request.type === "identity") {
+      return yield { type: "identity", sessions: [crypto.randomUUID()], role: "admin" };
+    }
     const status = isBrief && request.type === "status" && request.brief
       ? briefStatus(fleet, request.name)
       : fleet;

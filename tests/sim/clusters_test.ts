@@ -1,6 +1,8 @@
 /** `-cluster` with several clusters: `eu` and `us` have two members each, with the same names. */
 import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { parseNamedToken } from "../../lib/access/named_token.ts";
 import { Client } from "../../lib/api/client.ts";
+import { UnreachableError } from "../../lib/base/errors.ts";
 // gcheck would load them while virtual time passes.
 import "../../lib/cli/commands/check_file.ts";
 import "../../lib/cli/commands/guard.ts";
@@ -11,28 +13,29 @@ import { startCommand } from "./simulator/gcheck.ts";
 import { WorldPackages } from "./simulator/packages.ts";
 import { SeededRandom } from "./simulator/time.ts";
 
-async function twoClusters() {
+async function twoClusters(names = { eu: ["a", "b"], us: ["a", "b"] }) {
   const world = new DaemonWorld();
   const clusters = { eu: [], us: [] };
   for (const [cluster, daemons] of Object.entries(clusters)) {
-    for (const name of ["a", "b"]) {
+    for (const name of names[cluster]) {
       const tags = new Map(cluster === "eu" && name === "b" ? [["role", "db"]] : []);
       const peers = daemons.map(({ peer }) => peer);
       daemons.push(await world.add(`${cluster}-${name}`, { name, peers, tags }));
     }
+    await world.pass(7);
   }
   await world.pass(5_000);
   let commands = 0;
   /** Runs a line on the clusters that its `-cluster` lists, or else on both. */
-  async function gcheck(line, options = {}) {
+  async function gcheck(line, { tokens = {}, wrap = (client) => client, ...options } = {}) {
     const { operator } = world;
     const random = new SeededRandom(`gcheck ${++commands}`);
     const names = /-cluster=(\S+)/.exec(line)?.[1].split(",") ?? ["eu", "us"];
     const clients = new Map(names.map((name) => {
-      const [{ host, token }] = clusters[name];
+      const { host, token } = name === "spare" ? clusters.eu[1] : clusters[name][0];
       const server = { host: host.address.host, port: 5924 };
       const parts = { network: operator, timers: operator, random, timeoutMs: 5_000 };
-      return [name, new Client({ ...parts, server, token })];
+      return [name, wrap(new Client({ ...parts, server, token: tokens[name] ?? token }))];
     }));
     const { ended } = await startCommand(line.split(" "), {
       file: {},
@@ -249,4 +252,119 @@ Deno.test("for text, a daemon sends its problems and only counts the members tha
   );
   assertMatch((await asked.gcheck("status base/load")).stdout, /^PASS +5 nodes answered: 5 passed/);
   assertMatch((await asked.gcheck("status base/lod")).stderr, /the nearest known one is load/);
+});
+
+/** A daemon of 0.3.0, in clusters whose members all have the same private address. */
+const older = (client) => ({
+  async *request(request, options) {
+    if (request.type === "identity") throw new UnreachableError("old", { reason: "version" });
+    for await (const reply of client.request(request, options)) {
+      const address = { host: "10.0.0.1", port: 3505 };
+      yield reply.type === "members"
+        ? { ...reply, members: reply.members.map((each) => ({ ...each, address })) }
+        : reply;
+    }
+  },
+});
+
+Deno.test("two files that reach one cluster are refused, and two equal clusters are not", async () => {
+  using sites = await twoClusters();
+  const { eu, us, world, gcheck } = sites;
+  for (const [first] of [eu, us]) await first.gcheck("token create ops -role admin");
+  eu[0].break("motd");
+  const lines = ["check c.json", "check c.json -batch-size 1", "apply fleet.json"];
+  for (const wrap of [undefined, older]) {
+    const options = { ...fleet(repaired("motd")), wrap };
+    for (const line of [...lines, "status", "history", "list-members"]) {
+      assertEquals(await gcheck(`-cluster=eu,us,spare ${line}`, options), {
+        status: 2,
+        stdout: "",
+        stderr: "gcheck: the cluster files eu.yaml and spare.yaml reach the same cluster: " +
+          "select only one of them\n",
+      });
+    }
+    assertEquals((await gcheck("list-members", options)).status, 0);
+  }
+  assertEquals(world.repairs, []);
+
+  await gcheck("apply fleet.json", fleet(check("disk")));
+  await gcheck("check c.json", { file: check("disk") });
+  await world.pass(30_000);
+  assertEquals((await gcheck("status", { wrap: older })).status, 0);
+
+  let isAway = true;
+  const late = (client, index = late.count++) => ({
+    async *request(request, options) {
+      if (request.type === "check") isAway = false;
+      if (index === 1 && isAway) throw new UnreachableError("away");
+      yield* client.request(request, options);
+    },
+  });
+  late.count = 0;
+  const options = { file: check("disk"), wrap: late };
+  const { stdout } = await gcheck("-cluster=eu,spare check c.json -batch-size 1", options);
+  assertMatch(stdout, /^spare: refused: the cluster files eu.yaml and spare.yaml/m);
+});
+
+Deno.test("each name must be in some cluster, and each cluster gets the names that it has", async () => {
+  using sites = await twoClusters({ eu: ["a", "web"], us: ["a", "till"] });
+  const { eu, us, world, gcheck } = sites;
+  const options = { file: repaired("motd") };
+  for (const command of ["check c.json", "check c.json -batch-size 1"]) {
+    for (const [nodes, count] of [["web,till", 2], ["a,till", 3], ["eu/a,t*", 2]]) {
+      const { status, stdout } = await gcheck(`${command} -nodes ${nodes}`, options);
+      assertMatch(stdout, RegExp(`^PASS {2}2 clusters, ${count} nodes answered`, "m"));
+      assertEquals(status, 0);
+    }
+  }
+  const history = (await gcheck("history")).stdout;
+  assertMatch(history, /:\d\d +us\/a, us\/till +\w+ +roll-out/);
+  assertNotMatch(history, /:\d\d +(a|web|till)\b/);
+  eu[0].break("motd");
+  const refuses = async (nodes, name) => {
+    for (const command of ["check c.json -batch-size 1", "status", "history", "list-members"]) {
+      const { status, stderr } = await gcheck(`${command} -nodes ${nodes}`, options);
+      assertMatch(stderr, RegExp(`^gcheck: no member is named "${name}"`), command);
+      assertEquals(status, 2);
+    }
+  };
+  await refuses("eu/a,us/tll", "us/tll");
+  await refuses("a,tll", "tll");
+  const input = { schedules: { base: { file: "c.json", every: "10s", nodes: ["us/till"] } } };
+  const applied = await gcheck("apply fleet.json", { ...options, input });
+  assertMatch(applied.stderr, /nodes has "us\/till", but a fleet file names members without/);
+  assertEquals(applied.status, 2);
+  us[0].kill();
+  await refuses("a,eu/wbe", "eu/wbe");
+  assertEquals(world.repairs, []);
+});
+
+Deno.test("a role that is too low for one cluster sends nothing to any", async () => {
+  using sites = await twoClusters();
+  const { eu, us, world, gcheck } = sites;
+  const create = async (role) => ({
+    us: parseNamedToken((await us[0].gcheck(`token create t${role} -role ${role}`)).stdout.trim()),
+  });
+  const [viewing, checking] = [await create("view"), await create("check")];
+  eu[0].break("motd");
+  for (const wrap of [undefined, older]) {
+    for (const tokens of [viewing, checking]) {
+      for (const line of ["check c.json", "check c.json -batch-size 1", "apply fleet.json"]) {
+        const { status, stderr } = await gcheck(line, { ...fleet(repaired("motd")), tokens, wrap });
+        assertMatch(
+          stderr,
+          /^gcheck: us: refused: token "t\w+" has the role .*nothing was sent\n$/,
+        );
+        assertEquals(status, 2);
+      }
+    }
+    const options = { ...fleet(check("disk")), wrap };
+    assertMatch(
+      (await gcheck("check c.json", { ...options, tokens: checking })).stdout,
+      /2 clusters, 4 nodes answered/,
+    );
+    const dry = await gcheck("apply fleet.json -dry-run", { ...options, tokens: viewing });
+    assertEquals(dry.status, 0);
+  }
+  assertEquals([world.repairs, (await eu[0].status()).schedules], [[], []]);
 });

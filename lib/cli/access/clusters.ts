@@ -4,7 +4,7 @@
  * pattern or `all` selects several of these files.
  * @module
  */
-import { UsageError } from "../../base/errors.ts";
+import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { withSource } from "../../base/flag_errors.ts";
 import type { ConfigMachine } from "../../config/configuration.ts";
 import { resolveSettings, type SettingsOf } from "../../config/flag_table.ts";
@@ -13,6 +13,7 @@ import { FILE } from "../../config/value_kinds.ts";
 import { isPattern, matchesPattern, parseNodePatterns } from "../../model/node_patterns.ts";
 import { sortNames } from "../../status/name_list.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "../client_flags.ts";
+import type { ClusterAccess } from "../commands/context.ts";
 import { takesFlag } from "../definitions/groups.ts";
 import { CLUSTER_NAME, SERVER_ADDRESS } from "../flag_values.ts";
 
@@ -30,6 +31,9 @@ export const CLUSTERS_COMMANDS = [
   "apply",
 ] as const;
 
+/** Those of them that change nothing. */
+const QUESTIONS: readonly string[] = ["status", "history", "list-members"];
+
 /** The keys of a cluster's file. */
 const KEYS = {
   server: CLIENT_FLAGS.server,
@@ -43,7 +47,8 @@ export type ClusterFiles = Pick<ConfigMachine, "variable" | "kindOf" | "list" | 
 
 /**
  * The settings with what the variables and the cluster add: a flag wins over both, and `-cluster` or
- * `-server` over both variables. Rejects with `UsageError`.
+ * `-server` over both variables. In `-nodes`, `eu/web-1` is `web-1` of the cluster `eu`. Rejects with
+ * `UsageError`.
  */
 export async function withCluster(
   settings: ClientSettings,
@@ -55,11 +60,16 @@ export async function withCluster(
   const chosen = settings.cluster === undefined && !namesServer ? fromVariables(files) : settings;
   if (chosen.cluster === undefined) return { ...settings, server: chosen.server ?? server };
   const { signKeyFile, ...cluster } = await readCluster(chosen.cluster, files, warn);
+  const prefix = `${chosen.cluster}/`;
+  const nodes = settings.target.nodes?.map((name) =>
+    name.startsWith(prefix) ? name.slice(prefix.length) : name
+  );
   return {
     ...cluster,
     ...(signKeyFile !== undefined && takesFlag(command, "sign") && { signKeyFile }),
     ...settings,
     server: namesServer ? server : cluster.server,
+    ...(nodes && { target: { ...settings.target, nodes } }),
   };
 }
 
@@ -71,6 +81,7 @@ export async function withCluster(
 export function selectClusters(
   settings: ClientSettings,
   files: ClusterFiles,
+  warn: WarnOfSetting,
 ): string[] | undefined {
   const { command, namesServer } = settings;
   if (!takesFlag(command, "cluster")) return undefined;
@@ -92,9 +103,21 @@ export function selectClusters(
       `flag -server names one daemon, and ${source}${cluster} several clusters: leave one out`,
     );
   }
+  const skipped = new Set<string>();
   const names = parseNodePatterns(cluster).flatMap((name) => {
     const pattern = name === "all" && !known.includes("all") ? "*" : name;
     if (!isPattern(pattern)) return name;
+    for (const file of listFiles(files)) {
+      const [, stem] = /^(.+)\.(?:ya?ml|json)$/i.exec(file) ?? [];
+      if (stem === undefined || file.endsWith(".yaml") || !matchesPattern(pattern, stem)) continue;
+      if (skipped.has(file)) continue;
+      skipped.add(file);
+      warn(
+        `${
+          clustersFolder(files)
+        }/${file} is left out: the name of a cluster's file must end in .yaml`,
+      );
+    }
     const found = known.filter((each) => matchesPattern(pattern, each));
     if (found.length > 0) return found;
     const others = known.length === 0 ? "" : `, or name some of ${known.join(", ")}`;
@@ -105,6 +128,37 @@ export function selectClusters(
     );
   });
   return [...new Set(names)];
+}
+
+/**
+ * Opens several clusters. For a question, one whose file, token or certificate cannot be read gets a
+ * client that says so, and the others answer. Rejects with `UsageError`.
+ */
+export async function openClusters(
+  typed: ClientSettings,
+  names: readonly string[],
+  files: ClusterFiles,
+  open: (settings: ClientSettings) => Promise<ClusterAccess>,
+): Promise<ClusterAccess[]> {
+  const goesOn = QUESTIONS.includes(typed.command) && !typed.tokenFile && !typed.caFile;
+  const accesses: ClusterAccess[] = [];
+  for (const cluster of names) {
+    const settings = { ...typed, cluster };
+    const access = await withSource(
+      `cluster ${cluster}`,
+      () =>
+        open(settings).catch((error): ClusterAccess => {
+          const isKnown = clusterNames(files).includes(cluster);
+          if (!(error instanceof UsageError && goesOn && isKnown)) throw error;
+          const next = () => Promise.reject(new UnreachableError(error.message, { cause: error }));
+          const request = () => ({ [Symbol.asyncIterator]: () => ({ next }) });
+          return { settings, client: { request } };
+        }),
+    );
+    // The names of `-nodes` are divided among the clusters later.
+    accesses.push({ ...access, settings: { ...access.settings, target: typed.target } });
+  }
+  return accesses;
 }
 
 function fromVariables(files: ClusterFiles): Partial<Pick<ClientSettings, "server" | "cluster">> {
@@ -153,9 +207,12 @@ async function readCluster(
 
 /** The names of the user's clusters. Raises `UsageError`. */
 export function clusterNames(files: ClusterFiles): string[] {
+  return listFiles(files).flatMap((file) => /^(.+)\.yaml$/.exec(file)?.[1] ?? []).sort();
+}
+
+function listFiles(files: ClusterFiles): readonly string[] {
   const folder = clustersFolder(files);
-  return (files.kindOf(folder) === "folder" ? files.list(folder) : [])
-    .flatMap((file) => /^(.+)\.yaml$/.exec(file)?.[1] ?? []).sort();
+  return files.kindOf(folder) === "folder" ? files.list(folder) : [];
 }
 
 /** By the XDG Base Directory Specification, which ignores a relative path. */

@@ -1,8 +1,8 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { UsageError } from "../../base/errors.ts";
+import { UnreachableError, UsageError } from "../../base/errors.ts";
 import type { ClientSettings } from "../client_flags.ts";
 import { parseClientArguments } from "../client_settings.ts";
-import { selectClusters, withCluster } from "./clusters.ts";
+import { openClusters, selectClusters, withCluster } from "./clusters.ts";
 
 const FOLDER = "/home/ops/.config/gossipcheck/clusters";
 const FILES: Record<string, string> = {
@@ -18,7 +18,7 @@ function resolve(line: string, variables: Record<string, string> = {}): Promise<
     kindOf: (path) => path === FOLDER ? "folder" : text(path) === undefined ? undefined : "file",
     list: () => [...Object.keys(FILES), "prod.token"],
     read: (path) => text(path)!,
-  });
+  }, () => {});
 }
 
 Deno.test("flags win over a cluster and the variables, which set-up commands ignore", async () => {
@@ -58,7 +58,7 @@ function select(line: string, names: string[], variables: Record<string, string>
     kindOf: () => "folder",
     list: () => names.map((name) => `${name}.yaml`),
     read: () => "",
-  });
+  }, () => {});
 }
 
 Deno.test("a list, a pattern or all selects several clusters, for the commands that take them", () => {
@@ -81,4 +81,46 @@ Deno.test("a list, a pattern or all selects several clusters, for the commands t
     assertThrows(() => select(line, names), UsageError, message);
   }
   assertThrows(() => select("status -cluster=all", []), UsageError, "there is no such cluster");
+});
+
+const parse = (line: string) => parseClientArguments(line.split(" ")) as ClientSettings;
+const folderOf = (...files: string[]) => ({
+  variable: (name: string) => name === "HOME" ? "/home/ops" : undefined,
+  kindOf: () => "folder" as const,
+  list: () => files,
+  read: () => "",
+});
+
+Deno.test("a pattern warns of a file that it leaves out for its ending", () => {
+  const files = folderOf("eu.yaml", "eu.token", "eu.crt", "asia.yml");
+  const warned = (clusters: string) => {
+    const lines: string[] = [];
+    selectClusters(parse(`status -cluster=${clusters}`), files, (line) => lines.push(line));
+    return lines.map((line) => line.split(":")[0]);
+  };
+  assertEquals(warned("all,*"), [`${FOLDER}/asia.yml is left out`]);
+  assertEquals(warned("e*"), []);
+});
+
+Deno.test("with one cluster, a name of -nodes may have that cluster before it", async () => {
+  const { target } = await resolve("-cluster=prod run -nodes prod/a,b,us/c true");
+  assertEquals(target.nodes, ["a", "b", "us/c"]);
+});
+
+Deno.test("a cluster that cannot be opened stops a change, and is not reached by a question", async () => {
+  const open = (line: string, names = ["eu", "shop"]) =>
+    openClusters(
+      parse(line),
+      names,
+      folderOf("eu.yaml", "shop.yaml"),
+      (settings) =>
+        settings.cluster === "eu"
+          ? Promise.resolve({ settings, client: undefined as never })
+          : Promise.reject(new UsageError("no token")),
+    );
+  const [, shop] = await open("status");
+  const replies = shop!.client.request({ type: "members" }, new AbortController());
+  await assertRejects(() => Array.fromAsync(replies), UnreachableError, "no token");
+  await assertRejects(() => open("run true"), UsageError, "cluster shop: no token");
+  await assertRejects(() => open("status", ["eu", "shp"]), UsageError, "cluster shp");
 });

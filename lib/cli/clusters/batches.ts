@@ -37,7 +37,9 @@ import {
   type Dispatch,
   findMistyped,
   listSites,
+  requireKnownMembers,
   type Site,
+  withOwnNames,
 } from "./each_cluster.ts";
 import { collectOutput, printOutputs } from "./outputs.ts";
 
@@ -72,8 +74,8 @@ export async function sendToClusters(context: CommandContext, dispatch: Dispatch
 }
 
 /**
- * Leaves out the clusters of which the target selects no member. Raises `UsageError` if it selects none
- * at all, or is probably mistyped.
+ * Gives each cluster the names that it has, and leaves out those of which the target selects no member.
+ * Raises `UsageError` if it selects none at all, or is probably mistyped.
  */
 async function selectSites(
   context: CommandContext,
@@ -94,6 +96,7 @@ async function selectSites(
   });
   const members = parts.map((part) => ({ ...part, report: part.report?.members }));
   const unreached = parts.filter(({ gap }) => gap?.state === "unreached");
+  requireKnownMembers(context, members);
   const selectsAny = parts.some(({ report }) => report?.isSelected);
   // A target that selects nobody here may be meant for a cluster that is not reached.
   const mistyped = selectsAny || unreached.length === 0
@@ -103,9 +106,11 @@ async function selectSites(
   if (unreached.length === 0 && !selectsAny) {
     throw new UsageError("the target names no member of any cluster; list-members shows them all");
   }
-  const sites = all.map((site, index) =>
-    parts[index]!.report?.isSelected === false ? { cluster: site.cluster } : site
-  );
+  const sites = all.map((site, index) => {
+    const { report } = parts[index]!;
+    if (report === undefined) return site;
+    return report.isSelected ? withOwnNames(site, report.members) : { cluster: site.cluster };
+  });
   return { sites, unreached };
 }
 

@@ -1,29 +1,38 @@
 /**
- * The order of a change on several clusters. It is first rehearsed on all, so that a usage error on one
- * sends nothing to any. Then it goes to all at once, or, if it has stages, to one after the other.
+ * The order of a change on several clusters. It is first rehearsed on all, so that a usage error or a
+ * role that is too low on one sends nothing to any. Then it goes to all at once, or, if it has stages, to
+ * one after the other.
  * @module
  */
+import { type Caller, roleRefusal } from "../../access/caller.ts";
+import { denial } from "../../api/authorization.ts";
+import type { RequestSource } from "../../api/client.ts";
 import type { Request } from "../../api/protocol.ts";
+import { UsageError } from "../../base/errors.ts";
 import { pause } from "../../runtime/on_abort.ts";
 import { type ClusterPart, listClusters } from "../../status/clusters/cluster_part.ts";
 import type { CommandContext, Requester } from "../commands/context.ts";
+import { apiOf } from "../commands/daemon_replies.ts";
 import { Interrupted } from "../commands/interrupted.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import {
   allClusters,
   attempt,
   type Dispatch,
+  namesMembers,
   printShared,
   requireNoRefusal,
   type Site,
+  withOwnNames,
 } from "./each_cluster.ts";
+import { identifyClusters, type Identity, readCaller } from "./identity.ts";
 
 /** The requests that a rehearsal sends. It ends at the first other one. */
 const QUESTIONS: ReadonlySet<Request["type"]> = new Set(
   ["members", "schedules", "status", "entry", "compare_hidden"] as const,
 );
 
-/** A rehearsal has come to its first change. */
+/** A rehearsal has come to its first change. The message, if any, says why the daemon would refuse it. */
 class Rehearsed extends Error {}
 
 /** A change on several clusters. */
@@ -48,9 +57,14 @@ export async function changeClusters<T>(
   context: CommandContext,
   { sites, dispatch, change, stages, unreached = [] }: ClustersChange<T>,
 ): Promise<ClusterPart<T>[]> {
-  const rehearsals = await allClusters(sites.map(async (site) => {
-    const lost = unreached.find(({ cluster }) => cluster === site.cluster);
-    return lost ? { ...lost, lines: [] } : await rehearse(site, dispatch);
+  const findLost = (site: Site) => unreached.find(({ cluster }) => cluster === site.cluster);
+  const identities = await identifyClusters(
+    sites.map((site) => findLost(site) ? { cluster: site.cluster } : site),
+  );
+  const rehearsals = await allClusters(sites.map(async (site, index) => {
+    const { report, ...part } = identities[index]!;
+    if (report === undefined) return { ...findLost(site) ?? part, lines: [] };
+    return await rehearse(site, dispatch, report);
   }));
   printShared(context, rehearsals.filter(({ gap, lines }) => !gap || lines.length > 0));
   requireNoRefusal(rehearsals);
@@ -76,7 +90,9 @@ export async function changeClusters<T>(
           if (context.interrupted.aborted) throw new Interrupted(`interrupted before ${cluster}`);
         }
         // A cluster that was not reached at first may be back by its turn.
-        parts.push(await change(site));
+        const isLate = rehearsals[index]!.gap !== undefined;
+        const others = sites.filter((_, other) => other < index || !rehearsals[other]!.gap);
+        parts.push(await (isLate ? changeLate(site, others, change) : change(site)));
       } catch (error) {
         if (!(error instanceof Interrupted)) throw error;
         const done = parts.filter(({ gap }) => gap === undefined);
@@ -89,16 +105,43 @@ export async function changeClusters<T>(
   return parts;
 }
 
+/** Changes a cluster that was not reached at first, if it is back and is none of the `others`. */
+async function changeLate<T>(
+  site: Site,
+  others: readonly Site[],
+  change: ClustersChange<T>["change"],
+): Promise<ClusterPart<T>> {
+  const { cluster } = site;
+  const { report: own, gap } = await attempt(site, async (context) => {
+    const members = await apiOf(context).members();
+    await identifyClusters([...others, site]);
+    return namesMembers(context) ? withOwnNames(site, members) : site;
+  });
+  if (own?.context !== undefined) return await change(own);
+  return { cluster, gap: gap ?? { state: "not_selected" } };
+}
+
+/** Why the daemon would refuse a change. One that is signed on its way is judged by its command. */
+function findDenial(caller: Caller, request: RequestSource, command: string): string | undefined {
+  return typeof request === "function"
+    ? roleRefusal(caller, command === "check" ? "check" : "admin")
+    : denial(caller, request, () => ({}));
+}
+
 /** Runs the command up to its first change, and keeps its messages. */
 async function rehearse(
   site: Site,
   dispatch: Dispatch,
+  identity: Identity,
 ): Promise<ClusterPart<unknown> & { readonly lines: readonly string[] }> {
   let text = "";
   const part = await attempt(site, async (context) => {
+    const caller = await readCaller(identity);
     const client: Requester = {
       async *request(request, options) {
-        if (typeof request === "function" || !QUESTIONS.has(request.type)) throw new Rehearsed();
+        if (typeof request === "function" || !QUESTIONS.has(request.type)) {
+          throw new Rehearsed(findDenial(caller, request, context.settings.command));
+        }
         yield* context.client.request(request, options);
       },
     };
@@ -107,6 +150,7 @@ async function rehearse(
       .catch((error) => {
         if (error instanceof Interrupted) throw new Interrupted("interrupted; nothing was sent");
         if (!(error instanceof Rehearsed)) throw error;
+        if (error.message) throw new UsageError(`refused: ${error.message}; nothing was sent`);
       });
   });
   return { ...part, lines: text.split("\n").filter(Boolean) };

@@ -15,7 +15,7 @@ import {
 } from "../../status/clusters/cluster_part.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
 import type { CommandContext } from "../commands/context.ts";
-import { apiOf } from "../commands/daemon_replies.ts";
+import { apiOf, Forbidden } from "../commands/daemon_replies.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import { Interrupted } from "../commands/interrupted.ts";
 import { requireKnownNames } from "../commands/list_members.ts";
@@ -94,7 +94,9 @@ export async function attempt<T>(
       throw new Interrupted(`${cluster}: ${error.message}`);
     }
     if (!(error instanceof UnreachableError || error instanceof UsageError)) throw error;
-    const state = error instanceof UsageError ? "refused" : "unreached";
+    const state = error instanceof UsageError || error instanceof Forbidden
+      ? "refused"
+      : "unreached";
     // The advice to start a daemon or to give -server does not fit a cluster's file.
     const reason = withoutTokens(error.message).replace(/: (start one with|give -server) .*$/, "");
     return { cluster, gap: { state, reason } };
@@ -168,15 +170,37 @@ export function findMistyped(
   return `${mistyped} (without ${listClusters(unreached)}: not reached)`;
 }
 
-/** Raises `UsageError` for a name of `-nodes` that no cluster has, if all have answered. */
+/** Whether `-nodes` has a name without wildcards. */
+export function namesMembers({ settings }: CommandContext): boolean {
+  return settings.target.nodes?.some((name) => !isPattern(name)) ?? false;
+}
+
+/** Raises `UsageError` for a name of `-nodes` that no cluster has, if all that may have it have answered. */
 export function requireKnownMembers(
-  { settings: { target } }: CommandContext,
-  parts: readonly ClusterPart<readonly MemberInfo[]>[],
+  context: CommandContext,
+  parts: readonly ClusterPart<readonly Pick<MemberInfo, "name">[]>[],
 ): void {
-  if (!target.nodes?.some((name) => !isPattern(name))) return;
-  if (parts.some(({ gap }) => gap?.state === "unreached")) return;
+  if (!namesMembers(context)) return;
+  const isOf = (name: string, cluster: string) => name.startsWith(qualifyName(cluster, ""));
+  const silent = parts.filter(({ gap }) => gap && gap.state !== "not_selected");
+  const nodes = context.settings.target.nodes!.filter((name) => {
+    const owner = parts.find(({ cluster }) => isOf(name, cluster));
+    return owner ? !silent.includes(owner) : silent.length === 0;
+  });
   const members = parts.flatMap(({ cluster, report = [] }) =>
-    report.flatMap((each) => [each, { ...each, name: qualifyName(cluster, each.name) }])
+    report.flatMap(({ name }) => [{ name }, { name: qualifyName(cluster, name) }])
   );
-  requireKnownNames(target, members);
+  requireKnownNames({ nodes }, members as MemberInfo[]);
+}
+
+/** A site whose `-nodes` has only the patterns, and the names of its own members. */
+export function withOwnNames(site: Site, members: readonly MemberInfo[]): Site {
+  const { cluster, context } = site;
+  if (context?.settings.target.nodes === undefined) return site;
+  const { settings } = context;
+  const known = new Set(members.map(({ name }) => name));
+  const nodes = settings.target.nodes!.filter((name) => isPattern(name) || known.has(name));
+  if (nodes.length === 0) return { cluster };
+  const target = { ...settings.target, nodes };
+  return { cluster, context: deriveContext(context, { settings: { ...settings, target } }) };
 }

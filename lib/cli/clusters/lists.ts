@@ -14,6 +14,7 @@ import { historyText } from "../../status/text/history.ts";
 import { membersText } from "../../status/text/members.ts";
 import { isoTime } from "../../status/text/times.ts";
 import type { CommandContext } from "../commands/context.ts";
+import { apiOf } from "../commands/daemon_replies.ts";
 import { readTimeline, warnOfUnknownName } from "../commands/watch/status.ts";
 import { warn } from "../slips.ts";
 import { deriveContext } from "../commands/derived_context.ts";
@@ -22,15 +23,17 @@ import {
   askMembers,
   findMistyped,
   listSites,
+  namesMembers,
   printShared,
   requireKnownMembers,
 } from "./each_cluster.ts";
+import { askDistinct } from "./identity.ts";
 import { printClusters } from "./outputs.ts";
 
 /** Shows the members of all clusters. Returns the exit status. */
 export async function listClustersMembers(context: CommandContext): Promise<number> {
   const sites = listSites(context);
-  const all = await askMembers(sites);
+  const all = await askDistinct(sites, (own) => apiOf(own).members());
   requireKnownMembers(context, all);
   const mistyped = findMistyped(context, all);
   if (mistyped) warn(context, mistyped);
@@ -50,9 +53,20 @@ export async function listClustersMembers(context: CommandContext): Promise<numb
 
 /** Shows the events of all clusters in the order of their times. Returns the exit status. */
 export async function showClustersHistory(context: CommandContext): Promise<number> {
-  const { argument: check, target } = context.settings;
+  const { argument: check } = context.settings;
   const sites = listSites(context);
-  const found = await askAll(sites, readTimeline);
+  const [found, members] = await Promise.all([
+    askDistinct(sites, readTimeline),
+    namesMembers(context) ? askMembers(sites) : [],
+  ]);
+  // A member that was forgotten still has its events.
+  requireKnownMembers(
+    context,
+    members.map(({ report = [], ...part }, index) => {
+      const past = found[index]!.report?.events.map(({ node }) => ({ name: node })) ?? [];
+      return { ...part, report: [...report, ...past] };
+    }),
+  );
   // Before the first event of a cluster that has left some out, the joined history would have holes.
   const fromMs = Math.max(
     0,
@@ -64,9 +78,6 @@ export async function showClustersHistory(context: CommandContext): Promise<numb
   ).sort((a, b) => a.atMs - b.atMs);
   if (events.every(({ type }) => type === "edited")) {
     const answered = sites.filter((_, index) => found[index]!.report);
-    if (target.nodes && found.every(({ gap }) => gap?.state !== "unreached")) {
-      requireKnownMembers(context, await askMembers(answered));
-    }
     const warned = await askAll(check ? answered : [], async (own) => {
       const lines: string[] = [];
       const printError = (text: string) => void lines.push(text.trimEnd());
@@ -109,6 +120,15 @@ export async function showClustersHistory(context: CommandContext): Promise<numb
 function qualifyEvent(cluster: string, event: TimelineEvent): TimelineEvent {
   const qualify = (name: string) => qualifyName(cluster, name);
   const node = qualify(event.node);
+  if (event.type === "batch") {
+    const { target, ranOn } = event.batch;
+    const batch = {
+      ...event.batch,
+      target: { ...target, nodes: (target.nodes ?? ["*"]).map(qualify) },
+      ...ranOn && { ranOn: ranOn.split(", ").map(qualify).join(", ") },
+    };
+    return { ...event, node, batch };
+  }
   return event.type === "member"
     ? { ...event, node, seenBy: event.seenBy.map(qualify) }
     : { ...event, node };

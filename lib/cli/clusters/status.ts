@@ -2,7 +2,6 @@
  * `status` on several clusters.
  * @module
  */
-import { isPattern } from "../../model/node_patterns.ts";
 import type { BatchReport } from "../../status/batch_report.ts";
 import type { ClusterPart } from "../../status/clusters/cluster_part.ts";
 import { clustersLines, clustersRecord } from "../../status/clusters/cluster_records.ts";
@@ -19,20 +18,23 @@ import { screenOptions, showStatus, type StatusScreen } from "../commands/watch/
 import { formatOutput } from "../output.ts";
 import { warn } from "../slips.ts";
 import {
-  askAll,
   askMembers,
   findMistyped,
   listSites,
+  namesMembers,
   requireKnownMembers,
   type Site,
 } from "./each_cluster.ts";
+import { askDistinct } from "./identity.ts";
 
 /** Shows the status of all clusters, once or until Control-C. Returns the exit status. */
 export function showClustersStatus(context: CommandContext): Promise<number> {
   const sites = listSites(context);
   let isChecked = false;
   return showStatus(context, async () => {
-    const parts = (await askAll(sites, readStatus)).map((part) => withSelection(context, part));
+    const parts = (await askDistinct(sites, readStatus)).map((part) =>
+      withSelection(context, part)
+    );
     if (!isChecked) await checkTarget(context, sites, parts);
     isChecked = true;
     return screenOf(context, parts);
@@ -56,13 +58,19 @@ async function checkTarget(
   sites: readonly Site[],
   parts: readonly ClusterPart<FleetStatus>[],
 ): Promise<void> {
-  const { where, nodes = [] } = context.settings.target;
-  if (parts.some(({ gap }) => gap?.state === "unreached")) return;
-  const hasNames = nodes.some((name) => !isPattern(name));
-  if (!hasNames && (where === undefined || parts.some(({ report }) => report))) return;
-  const members = await askMembers(sites);
+  const { where } = context.settings.target;
+  const isLost = (index: number) => parts[index]!.gap?.state === "unreached";
+  const isWhole = !parts.some((_, index) => isLost(index));
+  const mayBeMistyped = where !== undefined && isWhole && !parts.some(({ report }) => report);
+  if (!namesMembers(context) && !mayBeMistyped) return;
+  const asked = await askMembers(
+    sites.map((site, index) => isLost(index) ? { cluster: site.cluster } : site),
+  );
+  const members = asked.map((part, index) =>
+    isLost(index) ? { ...part, gap: parts[index]!.gap } : part
+  );
   requireKnownMembers(context, members);
-  const mistyped = findMistyped(context, members);
+  const mistyped = isWhole && findMistyped(context, members);
   if (mistyped) warn(context, mistyped);
 }
 

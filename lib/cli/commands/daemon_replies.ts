@@ -11,6 +11,9 @@ import { UnreachableError, UsageError } from "../../base/errors.ts";
 import type { CommandContext } from "./context.ts";
 import { Interrupted } from "./interrupted.ts";
 
+/** The daemon knows the token, and does not allow it the request. */
+export class Forbidden extends UnreachableError {}
+
 /**
  * Sends a request and calls `onReply` with each reply. Returns false if `-timeout` ended the wait;
  * with `patienceMs`, it gives up that long after the last reply instead. Raises `Interrupted`, the
@@ -87,7 +90,7 @@ function errorOf(reply: Reply & { type: "error" }, { settings }: CommandContext)
     case "bad_request":
       return new UsageError(reply.message);
     case "forbidden":
-      return new UnreachableError(reply.message, { reason: "unauthorised" });
+      return new Forbidden(reply.message, { reason: "unauthorised" });
     case "busy":
     case "refused":
     case "too_large":

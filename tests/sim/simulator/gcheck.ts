@@ -67,7 +67,10 @@ export async function startCommand(
       interrupted: new AbortController().signal,
       client: noticed(client),
       clusters: clusters && Array.from(clusters, ([cluster, client]) => (
-        { settings: { ...settings, cluster }, client: noticed(client) }
+        {
+          settings: { ...settings, cluster, server: { ...settings.server, hostname: cluster } },
+          client: noticed(client),
+        }
       )),
       loadChecks: (options) => loadChecks(options, access),
       checkFile: { read: () => read(input), extend() {} },

@@ -106,6 +106,7 @@ export const REQUESTS: {
   compare_hidden: [{ type: "compare_hidden", schedule: "web", checks: BODIES.checks[0]!.checks }],
   silences: [{ type: "silences" }],
   login_link: [{ type: "login_link" }],
+  identity: [{ type: "identity" }],
   notify_test: [{ type: "notify_test" }, { type: "notify_test", name: "ops" }],
   precedence: [{ type: "precedence" }],
   pause: [{ type: "pause", batchId: OTHER_ID }],
@@ -229,6 +230,7 @@ export const REPLIES: { readonly [T in Reply["type"]]: readonly (Reply & { type:
   }],
   hidden_differences: [{ type: "hidden_differences", fields: [{ check: "a", name: "password" }] }],
   login_link: [{ type: "login_link", url: "http://[::1]:3507/#login=code", expiresAtMs: 1 }],
+  identity: [{ type: "identity", sessions: ["0123456789abcdef"], token: "ci", role: "view" }],
   notify_tested: [{ type: "notify_tested", tests: [{ name: "ops", kind: "email", error: "why" }] }],
   entry_put: [{
     type: "entry_put",

@@ -6,6 +6,7 @@ import { CheckFileError, EXIT_STATUS, UsageError } from "../../../base/errors.ts
 import { withSource } from "../../../base/flag_errors.ts";
 import { shownPath } from "../../../base/paths.ts";
 import { SourceText } from "../../../checks/files/source.ts";
+import { matchesPattern } from "../../../model/node_patterns.ts";
 import { SCHEDULES_MAX } from "../../../schedules/definition.ts";
 import type { ApplyRecord } from "../../../status/schedule_records.ts";
 import { parseFleetFile } from "../../fleet_file.ts";
@@ -217,9 +218,23 @@ export async function planWanted(
 ): Promise<Plan> {
   const facts = { ...cluster, ...await readStored(context, draft.name, cluster) };
   return await withSource(place, () => {
+    refuseClusterNames(context, cluster);
     checkTarget(context, cluster.members, `schedule ${facts.name}: `);
     return planChange(context, draft, facts);
   });
+}
+
+/** Raises `UsageError` for `CLUSTER/NAME` in `nodes`, which would select nobody. */
+function refuseClusterNames({ settings }: CommandContext, { members }: ClusterFacts): void {
+  const qualified = settings.cluster &&
+    settings.target.nodes?.find((name) =>
+      name.includes("/") && !members.some((member) => matchesPattern(name, member.name))
+    );
+  if (!qualified) return;
+  throw new UsageError(
+    `nodes has ${JSON.stringify(qualified)}, but a fleet file names members without their ` +
+      "cluster: write the name alone, or select the members by a tag",
+  );
 }
 
 /** Reads the text of a fleet file. Raises `UsageError`. */
