@@ -58,7 +58,7 @@ export function batchesText(
       { text: contentText(batch, verbose) },
     ];
   });
-  return table(COLUMNS, { rows, ...options });
+  return table(COLUMNS, { ...options, rows });
 }
 
 /** The length at which the starts of all ids differ. */

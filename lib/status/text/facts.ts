@@ -30,7 +30,7 @@ export function factsText(members: readonly MemberInfo[], options: TextOptions):
       { text: having.length === members.length ? "" : nodesText(having, options) },
     ]);
   });
-  return table(["FACT", "VALUE", "NODES"], { rows, ...options }) + aboutText(members, options);
+  return table(["FACT", "VALUE", "NODES"], { ...options, rows }) + aboutText(members, options);
 }
 
 function nodesText(

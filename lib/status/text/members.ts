@@ -53,7 +53,7 @@ export function membersText(members: readonly MemberInfo[], options: TextOptions
   ];
   const total = plural(members.length, "member");
   return [
-    rows.length === 0 ? "" : table(columns, { rows, ...options }),
+    rows.length === 0 ? "" : table(columns, { ...options, rows }),
     members.some(hasUnknownVersion) ? UNKNOWN_VERSION_HINT : "",
     ...reachNotes(members).map((note) => `${printable(note)}\n`),
     parts.length === 0 ? `${total}\n` : `${total}: ${parts.join(", ")}\n`,
