@@ -188,7 +188,7 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
     printError: printMessage,
     terminal: terminal.stdout,
     columns: terminal.columns,
-    rows: terminal.rows,
+    readHeight: terminal.rows,
     interactive: terminal.interactive,
     isTyped,
     verbose: settings.verbose,

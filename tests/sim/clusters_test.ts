@@ -229,7 +229,7 @@ Deno.test("apply shows an equal change once, and tries it on one cluster after t
   const { stdout } = await gcheck("history");
   assertMatch(stdout, /eu\/a, us\/a +base +schedule added[^]*us\/b +base\/disk +fail/);
   assertNotMatch(stdout, /:\d\d +[ab] /);
-  const members = (await gcheck("list-members", { rows: () => 24 })).stdout;
+  const members = (await gcheck("list-members", { readHeight: () => 24 })).stdout;
   assertMatch(members, /^eu\/a .*\neu\/b .*\nus\/a .*\nus\/b .*\n4 members: 4 alive\n$/m);
 });
 

@@ -79,7 +79,7 @@ export interface CommandContext {
   /** The width of the terminal of stdout; undefined if it is none. */
   readonly columns: number | undefined;
   /** Reads the present height of that terminal, if it is known. */
-  readonly rows?: () => number | undefined;
+  readonly readHeight?: () => number | undefined;
   /** Whether stdin and stderr are terminals: a person is watching. */
   readonly interactive: boolean;
   /** Whether that person has typed the command, and not started a script that has it. */

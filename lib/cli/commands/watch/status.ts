@@ -154,7 +154,7 @@ async function watch(
       const text = fitHeight(
         `status since ${timeText(sinceMs)}; Control-C ends it\n${screen.text}`,
         {
-          rows: context.rows?.(),
+          rows: context.readHeight?.(),
           columns: context.columns,
           keepsLast: context.verbose,
         },

@@ -9,7 +9,7 @@ import { startCommand } from "../../../../tests/sim/simulator/gcheck.ts";
 import { MEMBER_SAMPLE, RUN_SAMPLE } from "../../../../tests/support/samples/fleet_samples.ts";
 import { settle, VirtualTime } from "../../../../tests/support/fakes/virtual_time.ts";
 
-const TERMINAL = { terminal: true, columns: 80, rows: () => 24 };
+const TERMINAL = { terminal: true, columns: 80, readHeight: () => 24 };
 const NAMES = ["app", ...Array.from({ length: 30 }, (_, index) => `c${index}`)];
 const SCHEDULE = {
   name: "web",
@@ -101,7 +101,7 @@ Deno.test("-watch fits the height, also a new one, and erases the whole screen o
     let rows = 24;
     const { time, started } = start(`status web -watch${flags}`, TALL, {
       ...TERMINAL,
-      rows: () => rows,
+      readHeight: () => rows,
       print: (text) => void frames.push(text),
       interrupted: interrupt.signal,
     });
