@@ -71,10 +71,10 @@ export async function showStatus(
 
 /** The options of a status on a terminal that follow from the command line and the present moment. */
 export function screenOptions(
-  { settings: { argument, watch }, clock, rows }: CommandContext,
+  { settings: { argument, watch }, clock, readHeight }: CommandContext,
 ): Pick<StatusScreenOptions, "nowMs" | "isNamed" | "rows"> {
   const isNamed = argument !== undefined;
-  return { nowMs: clock.wallMs(), isNamed, rows: watch ? undefined : rows?.() };
+  return { nowMs: clock.wallMs(), isNamed, rows: watch ? undefined : readHeight?.() };
 }
 
 /** Shows the events. Returns the exit status: 3 if those of a member are missing. */
