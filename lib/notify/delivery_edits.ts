@@ -60,15 +60,16 @@ export interface Acceptance extends AlertVersions {
 
 /** Records that the receiver has accepted a message. */
 export function recordAcceptance(due: DueMessage, acceptance: Acceptance): LogEdit {
-  const { compared: { subject, alert }, state, record, reported } = due;
+  const { compared: { subject, alert, unrecorded }, state, record, reported } = due;
   const { serial, count, before, now } = acceptance;
   const incidents = new Map<string, IncidentRecord | undefined>();
-  for (const { key, record: sent } of reported) {
+  for (const { key, record: sent, state: was } of reported) {
     const present = now?.incidents.get(key)?.value;
     if (present?.delivery !== "attempted") continue;
-    // The others may have become more while the message was on its way.
+    // The receiver knows of the others that the message had, whatever their number was before or is now.
+    const told = was === "shown" && alert?.parts === undefined ? unrecorded.shown : sent.count;
     const parts = alert?.parts?.slice(0, PARTS_MAX).map(hashPart);
-    const extent = key === OTHERS && { count: sent.count, parts };
+    const extent = key === OTHERS && { count: told, parts };
     incidents.set(key, { ...present, ...extent, delivery: "accepted", isTentative: undefined });
   }
   for (const [key, { value }] of state === "resolved" ? now?.incidents ?? [] : []) {

@@ -101,6 +101,11 @@ const STORIES = {
     [{}, "resolved 1", "unanswered"],
     [{ a: "fail" }, "firing 1"],
   ],
+  "a member that was away when a large alert arrived is news when it is back": [
+    [many(300), "", "lost"],
+    [many(299), "firing 299"],
+    [many(300), "update 300"],
+  ],
   "a large alert counts its members, and ends with the last one": [
     [many(300), "firing 300"],
     [many(301), "update 301"],
