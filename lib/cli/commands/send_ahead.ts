@@ -25,7 +25,7 @@ interface EarlyRequest {
  * their replies, however often it is made: so a command must not poll with it. Errors and `-timeout`
  * take effect only there. The requests must be harmless if the command ends before it needs them.
  *
- * ```ts
+ * ```ts ignore
  * context = sendAhead(context, (api) => [api.members(), isGuarded && api.schedules()]);
  * const members = await apiOf(context).members();
  * ```
