@@ -50,7 +50,8 @@ Deno.test("a node that crashes after forwarding a batch and before its commit ha
 
 Deno.test("nodes with slow disks that crash at random moments, losing what is not on the disk, never run twice", async () => {
   let ran = 0;
-  for (const seed of seeds(10)) {
+  const tried = seeds(10);
+  for (const seed of tried) {
     using world = new GossipWorld({ seed, nodes: 6 });
     for (const { disk } of world.nodes.values()) {
       disk.commitMs = world.random.next() * COMMIT_MS;
@@ -77,7 +78,7 @@ Deno.test("nodes with slow disks that crash at random moments, losing what is no
       ran += world.runs(id).filter((count) => count === 1).length;
     }
   }
-  assert(ran > 100, `${ran} runs`);
+  assert(ran > 50 * tried.length, `${ran} runs`);
 });
 
 Deno.test("a daemon with a slow disk answers probes and clients, and runs checks of other batches meanwhile", async () => {
