@@ -108,7 +108,7 @@ Deno.test("a wrong clock undoes no forgetting", async () => {
 Deno.test("the oldest forgotten names make room for new ones", async () => {
   using world = await DaemonWorld.of(1, { seed: SEED });
   const [node] = world.daemons;
-  const rows = Array.from({ length: 2_510 }, (_, atMs) => {
+  const rows = Array.from({ length: 19_510 }, (_, atMs) => {
     const value = encodeMessage(FORGET_RECORD, { atMs, user: "" });
     const change = { collection: FORGOTTEN, key: `old${atMs}`, writer: "n0", value };
     const entry = entryOf(encodeContent(nextContent(undefined, change)));
@@ -118,7 +118,7 @@ Deno.test("the oldest forgotten names make room for new ones", async () => {
   await node.start();
   await world.pass(1_000);
   const map = node.daemon.replication.find(FORGOTTEN);
-  assertEquals([map.entries().length, map.get("old9")], [2_500, undefined]);
+  assertEquals([map.entries().length, map.get("old9")], [19_500, undefined]);
 });
 
 Deno.test("a new node that was never told of a failed member makes nobody forget it", async () => {
