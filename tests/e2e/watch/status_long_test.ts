@@ -52,7 +52,7 @@ Deno.test("status and history survive a killed collector, a restart of all, and 
         );
         await watch.waitFor(/PASS/);
         Deno.removeSync(cluster.path(`data-${victim}`));
-        await watch.waitFor(/PASS[^]*\[2J[^]*FAIL {2}1 check fails on /);
+        await watch.waitFor(/PASS[^]*\[J[^]*FAIL {2}1 check fails on /);
         await watch.type(CONTROL_C);
         assertEquals((await watch.ended()).code, 130);
         await until(at(reader), { [victim]: "failing" });
