@@ -18,6 +18,9 @@
  *   them. So any number of seats may change at once.
  * - A seat names a member and the random id of its state, which step 2 returns. A member with another
  *   state neither grants nor promises until a later step 2 has given it the table.
+ * - A seat without an id has never voted. If such seats and lost states leave no majority, all the
+ *   remaining voters stand for one in steps 1 and 3, unless the lost states alone are a majority. Each
+ *   earlier majority has one of them, and no later one can do without them.
  *
  * Generation 0 has no ids, so it is replaced at once, by the same members. Clocks and the membership
  * decide only when a change is tried, and who is proposed.
@@ -93,6 +96,16 @@ interface Watch {
   attempts: number;
   /** The highest ballot seen. */
   ballot: number;
+}
+
+/** One attempt to change a roster. */
+interface Plan {
+  /** The present arbiters that can vote, and how many of them must. */
+  readonly voters: string[];
+  readonly quorum: number;
+  /** The next arbiters, and those of them that can take the lease table. */
+  readonly names: string[];
+  readonly copied: string[];
 }
 
 /** Takes part in the changes of the arbiters of all schedules. */
@@ -224,7 +237,7 @@ export class Succession {
     const seals = [...await callAll(calls, plan.voters, SEAL, { ...scope, ballot, attempt })];
     watch.ballot = Math.max(ballot, ...seals.map(([, seal]) => seal.ballot));
     const tables = seals.flatMap(([, { table }]) => table ?? []);
-    if (tables.length < quorumSize(roster.seats)) return false;
+    if (tables.length < plan.quorum) return false;
 
     const [last] = seals.flatMap(([, { accepted }]) => accepted ?? [])
       .sort((a, b) => b.ballot - a.ballot);
@@ -243,7 +256,7 @@ export class Succession {
 
     const proposal = { ballot, seats: next };
     const accepted = await callAll(calls, plan.voters, ACCEPT, { ...scope, proposal });
-    if (accepted.size < quorumSize(roster.seats)) return false;
+    if (accepted.size < plan.quorum) return false;
     if (!await this.#tryWrite(rosters.publishNext(schedule, roster, next))) return false;
     const [before, arbiters] = [roster.seats, next].map((each) => seatNames(each).join(","));
     if (before !== arbiters) {
@@ -261,7 +274,7 @@ export class Succession {
     schedule: Schedule,
     roster: Roster,
     watch: Watch,
-  ): Promise<{ voters: string[]; names: string[]; copied: string[] } | undefined> {
+  ): Promise<Plan | undefined> {
     const { calls, isUp, rosters, seats } = this.#options;
     const present = seatNames(roster.seats);
     const wanted = this.#choose(schedule, watch, isUp);
@@ -275,19 +288,23 @@ export class Succession {
       );
     const asked = [...new Set([...present, ...wanted, ...spare])].filter(isUp);
     const ids = await callAll(calls, asked, COPY, callScope(schedule, roster));
-    const voters = roster.seats.filter(({ name, stateId }) =>
-      ids.has(name) && (roster.generation === 0 || ids.get(name) === stateId)
+    const voters = seatNames(
+      roster.seats.filter(({ name, stateId }) =>
+        ids.has(name) && (roster.generation === 0 || ids.get(name) === stateId)
+      ),
     );
+    const stateless = rosters.stateless(schedule);
+    const quorum = successionQuorum(roster.seats, stateless.filter((it) => !voters.includes(it)));
     const names = this.#choose(schedule, watch, (name) => ids.has(name));
     const isNeeded = roster.generation === 0
       // An arbiter that is up may get the definition late, or lack `arbiter_succession`.
       ? present.every((name) => ids.has(name) || !isUp(name)) ||
         watch.attempts >= FIRST_ATTEMPTS && !this.#hasOldMember(schedule)
-      : !hasSameNames(names, present) || rosters.stateless(schedule).some((name) => ids.has(name));
+      : !hasSameNames(names, present) || stateless.some((name) => ids.has(name));
     const copied = names.filter((name) => ids.has(name));
-    const isPossible = voters.length >= quorumSize(present) && copied.length >= quorumSize(names);
+    const isPossible = voters.length >= quorum && copied.length >= quorumSize(names);
     if (!isPossible || !(isNeeded || seats.currentSeal(schedule))) return undefined;
-    return { voters: seatNames(voters), names, copied };
+    return { voters, quorum, names, copied };
   }
 
   /** Resolves with false if another node was first or the disk is full; the next review retries. */
@@ -300,6 +317,13 @@ export class Succession {
       throw error;
     }
   }
+}
+
+/** The votes that replace a roster, of which the `stateless` arbiters give none. */
+function successionQuorum(seats: readonly Seat[], stateless: readonly string[]): number {
+  const majority = quorumSize(seats);
+  const lost = seats.filter(({ name, stateId }) => stateId && stateless.includes(name));
+  return lost.length < majority ? Math.min(majority, seats.length - stateless.length) : majority;
 }
 
 /** A member that has missed the copy keeps the id of its seat: it knows all that it has granted. */

@@ -131,6 +131,30 @@ Deno.test("an arbiter that has lost its state votes only when it has the leases 
   assertEquals(mostAtOnce(world.repairs), 1);
 });
 
+Deno.test("an arbiter that was away from the beginning does not count as one that has lost its state", async () => {
+  using world = await DaemonWorld.of(3);
+  const [holder, wiped, away] = world.daemons;
+  world.partition([away]);
+  await holder.addSchedule("base", `${ONE_AT_A_TIME} -arbiters n0,n1,n2`, SLOW);
+  holder.machine.repairMs = () => 170_000;
+  await world.pass(30_000);
+  holder.break("motd");
+  await world.passUntil(() => world.repairs.length > 0, MINUTE);
+  wiped.wipe();
+  await wiped.start({ peers: [holder.peer] });
+  await world.pass(10_000);
+  world.heal();
+  await world.passUntil(async () => !(await shown(holder)).missing_arbiters, MINUTE, 2_000);
+  world.partition([holder]);
+  away.break("motd");
+  await world.pass(MINUTE);
+  assertEquals(world.repairs.length, 1);
+  world.heal();
+  await world.pass(2 * MINUTE);
+  await assertRepairs(world, away);
+  assertEquals(mostAtOnce(world.repairs), 1);
+});
+
 Deno.test("a lost majority is shown before a repair is needed, and -arbiters ends it", async () => {
   for (const [arbiters, loss] of [["auto", "wipe"], ["auto", "kill"], ["n0,n1,n2", "wipe"]]) {
     const flags = `${ONE_AT_A_TIME} -arbiters ${arbiters}`;
