@@ -42,7 +42,10 @@ export interface DueMessage {
 /** What decides which messages are due, beside the alerts. */
 export interface MessageContext {
   readonly ages: VersionAges;
-  /** Whether this node has caught up with the others since its start. If not, it sends no end. */
+  /**
+   * Whether this node has caught up with the others since its start. If not, it sends only what fails
+   * now: the others may have sent and ended the rest, and it could not end that again.
+   */
   readonly isCurrent: boolean;
   /** Between reminders; 0 if there are none. */
   readonly repeatMs: number;
@@ -58,12 +61,17 @@ export function findDueMessages(
   context: MessageContext,
 ): DueMessage[] {
   return compared.flatMap((each) => {
+    if (!context.isCurrent && !each.incidents.some(isPresent)) return [];
     const unsent = each.incidents.filter(isUnsent);
     const due = isFiring(each.message)
       ? findUpdate(each, unsent, context)
       : findBeginning(each, unsent, context);
-    return due ?? (unsent.length === 0 && context.isCurrent && findEnd(each, context) || []);
+    return due ?? (unsent.length === 0 && findEnd(each, context) || []);
   });
+}
+
+function isPresent({ state, incident }: ComparedIncident): boolean {
+  return state === "shown" && !incident?.isStale;
 }
 
 /** An incident that is over is still sent, so that a failure during an outage of the receiver is not lost. */

@@ -17,14 +17,15 @@ import { RECORD_REASON_BYTES } from "./log_codec.ts";
 import { isFiring, isQuiet } from "./logged_alerts.ts";
 import { type IncidentRecord, type LogEdit, OTHERS } from "./notification_log.ts";
 import type { Observation } from "./observation.ts";
+import { Shares } from "./shares.ts";
 import { listOverflowIncidents } from "./wording.ts";
 
 /** Maximum records of one alert's incidents; the record of `OTHERS` counts the further ones. */
 export const ALERT_RECORDS_MAX = 100;
 /** An alert with more incidents than that gets only this many records, as examples. */
 const SAMPLE_RECORDS = 8;
-/** Maximum records of incidents in a log, beside `GUARANTEED_RECORDS` and `OTHERS` for each alert. */
-export const LOG_RECORDS_MAX = 1_500;
+/** The records of incidents that the alerts share, beside `GUARANTEED_RECORDS` and `OTHERS` for each. */
+const SHARED_RECORDS_MAX = 1_250;
 const GUARANTEED_RECORDS = 2;
 /** The alerts whose end a log remembers, for a copy that was cut off and still has them as firing. */
 export const ENDED_ALERTS_MAX = 500;
@@ -50,14 +51,17 @@ export function findIncidentChanges(
   compared: readonly ComparedAlert[],
   context: ChangeContext,
 ): IncidentChange[] {
-  let free = compared.reduce((left, { incidents }) => left - incidents.length, LOG_RECORDS_MAX);
+  const shares = new Shares(SHARED_RECORDS_MAX);
+  for (const { subject: { schedule }, alert, incidents } of compared) {
+    const { severity } = alert ?? incidents[0]?.record ?? {};
+    if (severity) shares.take({ schedule, severity }, countShared(incidents.map(({ key }) => key)));
+  }
   const changes = compared.flatMap((each): IncidentChange[] => {
     const { key, subject, alert } = each;
     const isJoining = joinsQuietly(each, context.ages);
     const opened = alert?.parts
       ? openOverflow(each, alert)
-      : alert && openIncidents(each, { alert, free, isJoining }, context.observation);
-    free -= opened?.size ?? 0;
+      : alert && openIncidents(each, { alert, shares, isJoining }, context.observation);
     const closed = context.isCurrent ? closeIncidents(each, context.observation) : undefined;
     const change = (type: IncidentChange["type"], incidents: RecordEdits | undefined) =>
       incidents?.size ? [{ key, subject, type, incidents }] : [];
@@ -80,16 +84,21 @@ function joinsQuietly(
     messageVersions.every((each) => ages.isOwn(each) && ages.ageMs(each) < (alert?.spreadMs ?? 0));
 }
 
-/** The alert in the status, the free records of the log, and the result of `joinsQuietly`. */
+/** How many of the records of one alert, given by their keys, are not guaranteed. */
+function countShared(keys: readonly string[]): number {
+  return Math.max(0, keys.filter((key) => key !== OTHERS).length - GUARANTEED_RECORDS);
+}
+
+/** The alert in the status, the shared records of the log, and the result of `joinsQuietly`. */
 interface Opening {
   readonly alert: Alert;
-  readonly free: number;
+  readonly shares: Shares;
   readonly isJoining: boolean;
 }
 
 function openIncidents(
   compared: ComparedAlert,
-  { alert, free, isJoining }: Opening,
+  { alert, shares, isJoining }: Opening,
   { proofs, isIsolated }: Observation,
 ): RecordEdits {
   const { subject, message, incidents, unrecorded } = compared;
@@ -110,7 +119,10 @@ function openIncidents(
   const doubt = isIsolated && isAboutAbsence(subject) && { isTentative: true };
   const most = alert.incidents.length > ALERT_RECORDS_MAX ? SAMPLE_RECORDS : ALERT_RECORDS_MAX;
   const taken = known.size - Number(known.has(OTHERS));
-  let room = Math.min(most - taken, Math.max(free, GUARANTEED_RECORDS - taken));
+  let room = Math.min(
+    most - taken,
+    Math.max(0, GUARANTEED_RECORDS - taken) + shares.roomFor(alert),
+  );
   let example: Incident | undefined;
   for (const incident of alert.incidents) {
     const key = incidentKey(incident);
@@ -125,6 +137,8 @@ function openIncidents(
     const record = { ...makeRecord(alert, incident), delivery, stamp };
     edits.set(key, delivery === "accepted" ? record : { ...record, ...doubt });
   }
+  const keys = [...new Set([...known.keys(), ...edits.keys()])];
+  shares.take(alert, countShared(keys) - countShared([...known.keys()]));
 
   const count = unrecorded.shown - edits.size;
   if (isCounted) return edits.size === 0 ? edits : edits.set(OTHERS, { ...others, count });

@@ -3,15 +3,15 @@
  * together with others, so that no limit hides a failure.
  * @module
  */
+import type { Severity } from "../model/check.ts";
 import { type Alert, alertKey, type AlertSubject, isEmptyAlert, narrowAlert } from "./alert.ts";
 import { isQuiet, type LoggedAlert } from "./logged_alerts.ts";
+import { Shares } from "./shares.ts";
 
 /** Maximum open alerts of checks. Alerts of members and of whole schedules are few, and always listed. */
 export const CHECK_ALERTS_MAX = 500;
 /** Maximum open alerts of single members, for a receiver with `per_member`. */
 export const SINGLE_ALERTS_MAX = 200;
-/** The alerts of one schedule and severity take at most this many times the places that are free. */
-const SHARE = 4;
 
 /** The alerts as a receiver gets them, by their keys. */
 export function placeAlerts(
@@ -27,15 +27,15 @@ export function placeAlerts(
 
 /** The alerts that have a place or get one, and for each schedule one that stands for its others. */
 function withOverflow(alerts: readonly Alert[], open: readonly LoggedAlert[]): Alert[] {
-  const taken = new Map<string, number>();
+  const shares = new Shares(CHECK_ALERTS_MAX);
   const known = new Set<string>();
-  const take = (subject: AlertSubject, group: string) => {
+  const take = (subject: AlertSubject, severity: Severity) => {
     if (subject.check === undefined || known.has(sharedKey(subject))) return;
     known.add(sharedKey(subject));
-    taken.set(group, (taken.get(group) ?? 0) + 1);
+    shares.take({ ...subject, severity }, 1);
   };
   for (const { subject, message, incidents: [first] } of open) {
-    take(subject, `${subject.schedule} ${(message ?? first![1].value).severity}`);
+    take(subject, (message ?? first![1].value).severity);
   }
   const { listed = [], fresh = [] } = Object.groupBy(
     alerts,
@@ -43,10 +43,8 @@ function withOverflow(alerts: readonly Alert[], open: readonly LoggedAlert[]): A
   );
   fresh.sort((a, b) => Number(a.severity === "warning") - Number(b.severity === "warning"));
   const rest = fresh.filter((alert) => {
-    const group = `${alert.schedule} ${alert.severity}`;
-    const isFull = (taken.get(group) ?? 0) >= SHARE * (CHECK_ALERTS_MAX - known.size);
-    if (alert.incidents.length === 0 || isFull) return true;
-    take(alert, group);
+    if (alert.incidents.length === 0 || shares.roomFor(alert) === 0) return true;
+    take(alert, alert.severity);
     listed.push(alert);
     return false;
   });

@@ -48,6 +48,31 @@ Deno.test("a member that passes and then dies has recovered", async () => {
   assertEquals(aboutDisk(await world.after(2 * MINUTE)), [RESOLVED]);
 });
 
+Deno.test("an audit that fails everywhere takes no names from the alerts of other schedules", async () => {
+  using world = await watched(6, { flags: "-every 2s -alert-after 1" });
+  const controls = Array.from({ length: 300 }, (_, index) => `control_${index}`);
+  for (const daemon of world.daemons) for (const name of controls) daemon.break(name);
+  const audit = Object.assign({}, ...controls.map((name) => check(name)));
+  await world.daemons[0].addSchedule("audit", "-every 5m -alert-after 1", audit);
+  await world.after(MINUTE);
+  const [n0, ...failing] = world.daemons.slice(0, 5);
+  const leaving = failing.at(-1);
+  world.web.reachable = () => false;
+  for (const daemon of failing) daemon.break("disk");
+  await world.pass(20_000);
+  await leaving.shutDown();
+  await world.pass(5_000);
+  world.web.reachable = () => true;
+  // The alert stays open for the member that has left, so the receiver must know of that one.
+  assertEquals(aboutDisk(await world.after(MINUTE)), [
+    FAILS.replace("n1", "4 members: n1, n2, n3, n4"),
+  ]);
+  for (const daemon of failing) daemon.mend("disk");
+  assertEquals(aboutDisk(await world.after(30_000)), []);
+  await leaving.start({ peers: [n0.peer] });
+  assertMatch(aboutDisk(await world.after(MINUTE)).join(), /^\[RESOLVED\][^[]*$/);
+});
+
 Deno.test("a failure in an outage of the receiver outlives a restart of all senders", async () => {
   using world = await watched(3);
   world.web.reachable = () => false;
@@ -126,6 +151,24 @@ Deno.test("a sender that has not caught up since its start ends no alert", async
   world.heal();
   assertEquals(aboutDisk(await world.after(2 * MINUTE)), [RESOLVED]);
   assertEquals((await n0.gcheck("status")).status, 0);
+});
+
+Deno.test("a sender that has not caught up since its start sends no failure that may be over", async () => {
+  using world = await watched(3, { settings: {} });
+  const [n0, n1, n2] = world.daemons;
+  for (const daemon of [n0, n2]) await daemon.start(notifying());
+  world.web.reachable = () => false;
+  n1.break("disk");
+  await world.pass(MINUTE);
+  n2.kill();
+  world.web.reachable = () => true;
+  n1.mend("disk");
+  assertEquals(aboutDisk(await world.after(2 * MINUTE)), [FAILS, RESOLVED]);
+  world.partition([n2]);
+  await n2.start(notifying());
+  assertEquals(aboutDisk(await world.after(3 * MINUTE)), []);
+  world.heal();
+  assertEquals(aboutDisk(await world.after(3 * MINUTE)), []);
 });
 
 Deno.test("a host that was cut off does not report the others when it returns", async () => {
