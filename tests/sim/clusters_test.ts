@@ -292,16 +292,7 @@ Deno.test("two files that reach one cluster are refused, and two equal clusters 
   await world.pass(30_000);
   assertEquals((await gcheck("status", { wrap: older })).status, 0);
 
-  let isAway = true;
-  const late = (client, index = late.count++) => ({
-    async *request(request, options) {
-      if (request.type === "check") isAway = false;
-      if (index === 1 && isAway) throw new UnreachableError("away");
-      yield* client.request(request, options);
-    },
-  });
-  late.count = 0;
-  const options = { file: check("disk"), wrap: late };
+  const options = { file: check("disk"), wrap: secondIsLate() };
   const { stdout } = await gcheck("-cluster=eu,spare check c.json -batch-size 1", options);
   assertMatch(stdout, /^spare: refused: the cluster files eu.yaml and spare.yaml/m);
 });
@@ -367,4 +358,48 @@ Deno.test("a role that is too low for one cluster sends nothing to any", async (
     assertEquals(dry.status, 0);
   }
   assertEquals([world.repairs, (await eu[0].status()).schedules], [[], []]);
+});
+
+Deno.test("names do not leave out a cluster whose daemon has not joined", async () => {
+  using sites = await twoClusters();
+  const { us, gcheck } = sites;
+  for (const each of us) each.wipe();
+  await us[0].start({ peers: [us[1].peer] });
+  for (const flags of ["-nodes b -batch-size 1", "-nodes a,b", "-nodes a,b -batch-size 1"]) {
+    const { status, stdout } = await gcheck(`check c.json ${flags}`, { file: check("disk") });
+    assertMatch(stdout, /^us: not reached: .*has not joined its cluster/m, `${flags}: ${stdout}`);
+    assertEquals(status, 3);
+  }
+  assertEquals((await gcheck("check c.json -nodes a", { file: check("disk") })).status, 0);
+});
+
+/** Wraps clients so that the first request to the second cluster fails. */
+function secondIsLate() {
+  let [clients, requests] = [0, 0];
+  return (client, index = clients++) => ({
+    async *request(request, options) {
+      if (index === 1 && requests++ === 0) throw new UnreachableError("away");
+      yield* client.request(request, options);
+    },
+  });
+}
+
+Deno.test("the target is compared with a cluster that is back by its turn", async () => {
+  using sites = await twoClusters({ eu: ["a", "b"], us: ["a", "till"] });
+  const expected = {
+    "-nodes b,us/tll": [3, /^us: refused: no member is named "us\/tll"/m],
+    "-nodes a,tll": [3, /^us: refused: no member is named "tll"/m],
+    "-nodes b,till": [0, /^PASS {2}2 clusters, 2 nodes answered/m],
+    "-nodes b": [0, /^us: no member is selected/m],
+    "-target role=db": [0, /^us: no member is selected/m],
+  };
+  for (const [target, [exitStatus, pattern]] of Object.entries(expected)) {
+    const options = { file: check("disk"), wrap: secondIsLate() };
+    const { status, stdout } = await sites.gcheck(`check c.json -batch-size 1 ${target}`, options);
+    assertMatch(stdout, pattern);
+    assertEquals(status, exitStatus, target);
+  }
+  const typed = { file: check("disk"), wrap: secondIsLate(), isTyped: true };
+  const line = "check c.json -batch-size 1 -nodes till -target rol!=db";
+  assertMatch((await sites.gcheck(line, typed)).stdout, /^us: refused: .*no member has a tag/m);
 });

@@ -5,6 +5,7 @@
 import { addReply } from "../../api/batch_replies.ts";
 import { EXIT_STATUS, UnreachableError, UsageError } from "../../base/errors.ts";
 import { allPassed } from "../../model/check.ts";
+import { isPattern } from "../../model/node_patterns.ts";
 import { type BatchReport, mayChange, ReportBuilder } from "../../status/batch_report.ts";
 import { type ClusterPart, sharedLines } from "../../status/clusters/cluster_part.ts";
 import { clustersLines, clustersRecord } from "../../status/clusters/cluster_records.ts";
@@ -17,7 +18,8 @@ import {
   reportRecord,
   resultRecord,
 } from "../../status/json_records.ts";
-import { isTargeted } from "../../status/member_selection.ts";
+import { isTargeted, unknownName } from "../../status/member_selection.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
 import type { ArrivedResults } from "../../status/report_format.ts";
 import { unjoinedLines } from "../../status/text/batch_status.ts";
 import { isForScreen } from "../../status/text/blocks.ts";
@@ -29,7 +31,7 @@ import { seeLater } from "../commands/find_batch.ts";
 import { formatOutput, type Output } from "../output.ts";
 import { ProgressLine } from "../progress_line.ts";
 import { refuseOrWarn } from "../slips.ts";
-import { changeClusters } from "./changes.ts";
+import { changeClusters, type ClustersChange } from "./changes.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import {
   askAll,
@@ -39,7 +41,6 @@ import {
   listSites,
   requireKnownMembers,
   type Site,
-  withOwnNames,
 } from "./each_cluster.ts";
 import { collectOutput, printOutputs } from "./outputs.ts";
 
@@ -57,8 +58,7 @@ export async function sendToClusters(context: CommandContext, dispatch: Dispatch
   }
   if (command === "check" && await readChecks(context) === undefined) return invalidChecks(context);
   const progress = new JointProgress(context);
-  const { sites, unreached } = await selectSites(context, listSites(progress.context));
-  const plan = { sites, dispatch, unreached };
+  const plan = { ...await selectSites(context, listSites(progress.context)), dispatch };
   if (!wait) {
     const change = (site: Site) => collectOutput(site, dispatch);
     const parts = await changeClusters(context, { ...plan, change });
@@ -70,7 +70,13 @@ export async function sendToClusters(context: CommandContext, dispatch: Dispatch
     change: (site) => sendToCluster(context, site, dispatch, progress),
     stages: rollout && { delayMs: rollout.delayMs ?? 0, hasFailed },
   }).finally(() => progress.stop());
-  return printJoined(context, sites, parts, clock.nowMs() - startMs);
+  return printJoined(context, plan.sites, parts, clock.nowMs() - startMs);
+}
+
+/** The members of a cluster, and whether the target selects one of them. */
+interface Selection {
+  readonly members: MemberInfo[];
+  readonly isSelected: boolean;
 }
 
 /**
@@ -80,38 +86,60 @@ export async function sendToClusters(context: CommandContext, dispatch: Dispatch
 async function selectSites(
   context: CommandContext,
   all: readonly Site[],
-): Promise<{ readonly sites: readonly Site[]; readonly unreached: ClusterPart<unknown>[] }> {
+): Promise<Pick<ClustersChange<unknown>, "sites" | "unreached" | "selectLate">> {
   const { where, nodes } = context.settings.target;
-  if ((where ?? nodes) === undefined) return { sites: all, unreached: [] };
-  const parts = await askAll(all, async (own) => {
-    const [api, { target }] = [apiOf(own), own.settings];
-    const members = await api.members();
-    if (members.some((each) => each.runsGossipcheck && isTargeted(each, target))) {
-      return { members, isSelected: true };
-    }
-    // A daemon that has not joined does not know the members that the target may select.
-    const [unjoined] = unjoinedLines((await api.status(target)).unjoinedPeers);
-    if (unjoined !== undefined) throw new UnreachableError(unjoined);
-    return { members, isSelected: false };
-  });
+  if ((where ?? nodes) === undefined) return { sites: all };
+  const parts = await askAll(all, readSelection);
   const members = parts.map((part) => ({ ...part, report: part.report?.members }));
   const unreached = parts.filter(({ gap }) => gap?.state === "unreached");
-  requireKnownMembers(context, members);
   const selectsAny = parts.some(({ report }) => report?.isSelected);
+  const checkTarget = (checksConditions: boolean) => {
+    requireKnownMembers(context, members);
+    const mistyped = checksConditions ? findMistyped(context, members) : undefined;
+    if (mistyped !== undefined) refuseOrWarn(context, mistyped);
+  };
   // A target that selects nobody here may be meant for a cluster that is not reached.
-  const mistyped = selectsAny || unreached.length === 0
-    ? findMistyped(context, members)
-    : undefined;
-  if (mistyped !== undefined) refuseOrWarn(context, mistyped);
+  checkTarget(selectsAny || unreached.length === 0);
   if (unreached.length === 0 && !selectsAny) {
     throw new UsageError("the target names no member of any cluster; list-members shows them all");
   }
-  const sites = all.map((site, index) => {
-    const { report } = parts[index]!;
-    if (report === undefined) return site;
-    return report.isSelected ? withOwnNames(site, report.members) : { cluster: site.cluster };
-  });
-  return { sites, unreached };
+  return {
+    sites: all.map((site, index) => withSelection(site, parts[index]!.report)),
+    unreached,
+    async selectLate(site) {
+      const { cluster } = site;
+      const selection = await readSelection(site.context!);
+      const index = members.findIndex((each) => each.cluster === cluster);
+      members[index] = { cluster, report: selection.members };
+      checkTarget(selection.isSelected && !selectsAny);
+      return withSelection(site, selection);
+    },
+  };
+}
+
+/** Raises `UnreachableError` if the daemon has not joined, and the target may mean members that it lacks. */
+async function readSelection(context: CommandContext): Promise<Selection> {
+  const [api, { target }] = [apiOf(context), context.settings];
+  const members = await api.members();
+  const isSelected = members.some((each) => each.runsGossipcheck && isTargeted(each, target));
+  // A daemon that knows a second member has joined.
+  if (!isSelected || (members.length === 1 && unknownName(target, members) !== undefined)) {
+    const [unjoined] = unjoinedLines((await api.status(target)).unjoinedPeers);
+    if (unjoined !== undefined) throw new UnreachableError(unjoined);
+  }
+  return { members, isSelected };
+}
+
+/** A site whose `-nodes` has only the patterns and the names of its own members, if those are known. */
+function withSelection(site: Site, selection: Selection | undefined): Site {
+  const { cluster, context } = site;
+  if (selection?.isSelected === false) return { cluster };
+  if (selection === undefined || context?.settings.target.nodes === undefined) return site;
+  const { settings } = context;
+  const known = new Set(selection.members.map(({ name }) => name));
+  const nodes = settings.target.nodes!.filter((name) => isPattern(name) || known.has(name));
+  const target = { ...settings.target, nodes };
+  return { cluster, context: deriveContext(context, { settings: { ...settings, target } }) };
 }
 
 /** Whether a roll-out has stopped or not ended, or has more failures than `-max-failures` allows. */

@@ -8,22 +8,19 @@ import { type Caller, roleRefusal } from "../../access/caller.ts";
 import { denial } from "../../api/authorization.ts";
 import type { RequestSource } from "../../api/client.ts";
 import type { Request } from "../../api/protocol.ts";
-import { UsageError } from "../../base/errors.ts";
+import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { pause } from "../../runtime/on_abort.ts";
 import { type ClusterPart, listClusters } from "../../status/clusters/cluster_part.ts";
 import type { CommandContext, Requester } from "../commands/context.ts";
-import { apiOf } from "../commands/daemon_replies.ts";
 import { Interrupted } from "../commands/interrupted.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import {
   allClusters,
   attempt,
   type Dispatch,
-  namesMembers,
   printShared,
   requireNoRefusal,
   type Site,
-  withOwnNames,
 } from "./each_cluster.ts";
 import { identifyClusters, type Identity, readCaller } from "./identity.ts";
 
@@ -43,6 +40,8 @@ export interface ClustersChange<T> {
   readonly change: (site: Site) => Promise<ClusterPart<T>>;
   /** The clusters that an earlier question has not reached. */
   readonly unreached?: readonly ClusterPart<unknown>[];
+  /** Compares the target with a cluster that is back by its turn. Raises what `attempt` makes a gap. */
+  readonly selectLate?: (site: Site) => Promise<Site>;
   /** Present if the change has stages. */
   readonly stages?: {
     /** The time between two clusters. */
@@ -55,8 +54,9 @@ export interface ClustersChange<T> {
 /** Makes the change. Raises `UsageError` before anything is sent, and `Interrupted`. */
 export async function changeClusters<T>(
   context: CommandContext,
-  { sites, dispatch, change, stages, unreached = [] }: ClustersChange<T>,
+  options: ClustersChange<T>,
 ): Promise<ClusterPart<T>[]> {
+  const { sites, dispatch, change, stages, unreached = [] } = options;
   const findLost = (site: Site) => unreached.find(({ cluster }) => cluster === site.cluster);
   const identities = await identifyClusters(
     sites.map((site) => findLost(site) ? { cluster: site.cluster } : site),
@@ -92,7 +92,7 @@ export async function changeClusters<T>(
         // A cluster that was not reached at first may be back by its turn.
         const isLate = rehearsals[index]!.gap !== undefined;
         const others = sites.filter((_, other) => other < index || !rehearsals[other]!.gap);
-        parts.push(await (isLate ? changeLate(site, others, change) : change(site)));
+        parts.push(await (isLate ? changeLate(site, others, options) : change(site)));
       } catch (error) {
         if (!(error instanceof Interrupted)) throw error;
         const done = parts.filter(({ gap }) => gap === undefined);
@@ -109,13 +109,14 @@ export async function changeClusters<T>(
 async function changeLate<T>(
   site: Site,
   others: readonly Site[],
-  change: ClustersChange<T>["change"],
+  { change, selectLate }: ClustersChange<T>,
 ): Promise<ClusterPart<T>> {
   const { cluster } = site;
-  const { report: own, gap } = await attempt(site, async (context) => {
-    const members = await apiOf(context).members();
-    await identifyClusters([...others, site]);
-    return namesMembers(context) ? withOwnNames(site, members) : site;
+  const { report: own, gap } = await attempt(site, async () => {
+    const { gap } = (await identifyClusters([...others, site])).at(-1)!;
+    // Without its identity, it may be a cluster that has had the change.
+    if (gap !== undefined) throw new UnreachableError(gap.reason!);
+    return await selectLate?.(site) ?? site;
   });
   if (own?.context !== undefined) return await change(own);
   return { cluster, gap: gap ?? { state: "not_selected" } };

@@ -192,15 +192,3 @@ export function requireKnownMembers(
   );
   requireKnownNames({ nodes }, members as MemberInfo[]);
 }
-
-/** A site whose `-nodes` has only the patterns, and the names of its own members. */
-export function withOwnNames(site: Site, members: readonly MemberInfo[]): Site {
-  const { cluster, context } = site;
-  if (context?.settings.target.nodes === undefined) return site;
-  const { settings } = context;
-  const known = new Set(members.map(({ name }) => name));
-  const nodes = settings.target.nodes!.filter((name) => isPattern(name) || known.has(name));
-  if (nodes.length === 0) return { cluster };
-  const target = { ...settings.target, nodes };
-  return { cluster, context: deriveContext(context, { settings: { ...settings, target } }) };
-}
