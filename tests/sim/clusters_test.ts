@@ -3,6 +3,7 @@ import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { parseNamedToken } from "../../lib/access/named_token.ts";
 import { Client } from "../../lib/api/client.ts";
 import { UnreachableError } from "../../lib/base/errors.ts";
+import { INPUT_IN_BATCH_MAX_BYTES } from "../../lib/base/limits.ts";
 // gcheck would load them while virtual time passes.
 import "../../lib/cli/commands/check_file.ts";
 import "../../lib/cli/commands/guard.ts";
@@ -402,4 +403,16 @@ Deno.test("the target is compared with a cluster that is back by its turn", asyn
   const typed = { file: check("disk"), wrap: secondIsLate(), isTyped: true };
   const line = "check c.json -batch-size 1 -nodes till -target rol!=db";
   assertMatch((await sites.gcheck(line, typed)).stdout, /^us: refused: .*no member has a tag/m);
+});
+
+Deno.test("a large input does not end the rehearsal", async () => {
+  using sites = await twoClusters();
+  const { eu, world, gcheck } = sites;
+  await eu[0].addSchedule("web", "-every 10s", check("nginx"));
+  const input = { text: "x".repeat(INPUT_IN_BATCH_MAX_BYTES) };
+  const { status, stdout, stderr } = await gcheck("run -stdin -healthy web cat", { input });
+  assertMatch(stderr, /^gcheck: us: flag -healthy: there is no schedule "web"/, stdout);
+  assertEquals(status, 2);
+  const [{ batches }] = await world.until(eu[0].ask({ type: "batches" }), 10_000);
+  assertEquals(batches, []);
 });

@@ -24,7 +24,7 @@ import {
 } from "./each_cluster.ts";
 import { identifyClusters, type Identity, readCaller } from "./identity.ts";
 
-/** The requests that a rehearsal sends. It ends at the first other one. */
+/** The requests that a rehearsal sends. It ends at the first other one, except `put_input`. */
 const QUESTIONS: ReadonlySet<Request["type"]> = new Set(
   ["members", "schedules", "status", "entry", "compare_hidden"] as const,
 );
@@ -140,10 +140,12 @@ async function rehearse(
     const caller = await readCaller(identity);
     const client: Requester = {
       async *request(request, options) {
-        if (typeof request === "function" || !QUESTIONS.has(request.type)) {
-          throw new Rehearsed(findDenial(caller, request, context.settings.command));
-        }
-        yield* context.client.request(request, options);
+        const type = typeof request === "function" ? "check" : request.type;
+        if (QUESTIONS.has(type)) return yield* context.client.request(request, options);
+        const denied = findDenial(caller, request, context.settings.command);
+        // A large input is stored before the command line is compared with the cluster.
+        if (type !== "put_input" || denied !== undefined) throw new Rehearsed(denied);
+        yield { type: "done" };
       },
     };
     const printError = (more: string) => void (text += more);
