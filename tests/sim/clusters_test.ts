@@ -416,3 +416,27 @@ Deno.test("a large input does not end the rehearsal", async () => {
   const [{ batches }] = await world.until(eu[0].ask({ type: "batches" }), 10_000);
   assertEquals(batches, []);
 });
+
+Deno.test("Control-C names each cluster that has ended, with its verdict", async () => {
+  using sites = await twoClusters();
+  const { eu, world, gcheck } = sites;
+  eu[0].break("disk");
+  for (const flags of ["", " -batch-size 2 -max-failures 1"]) {
+    const control = new AbortController();
+    let count = 0;
+    const wrap = (client, index = count++) => ({
+      async *request(request, options) {
+        for await (const reply of client.request(request, options)) {
+          yield reply;
+          if (index === 0 || reply.type !== "accepted") continue;
+          await new Promise((resolve) => world.network.schedule.after(5_000, resolve));
+          control.abort();
+        }
+      },
+    });
+    const options = { file: check("disk"), wrap, context: { interrupted: control.signal } };
+    const { status, stderr } = await gcheck(`check c.json${flags}`, options);
+    assertMatch(stderr, /^gcheck: eu: done: FAIL\ngcheck: us: interrupted; batch \w+ continues/);
+    assertEquals(status, 130);
+  }
+});

@@ -10,7 +10,13 @@ import type { RequestSource } from "../../api/client.ts";
 import type { Request } from "../../api/protocol.ts";
 import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { pause } from "../../runtime/on_abort.ts";
-import { type ClusterPart, listClusters } from "../../status/clusters/cluster_part.ts";
+import {
+  type ClusterPart,
+  describeGap,
+  listClusters,
+  sharedLines,
+} from "../../status/clusters/cluster_part.ts";
+import type { Verdict } from "../../status/verdict.ts";
 import type { CommandContext, Requester } from "../commands/context.ts";
 import { Interrupted } from "../commands/interrupted.ts";
 import { deriveContext } from "../commands/derived_context.ts";
@@ -52,7 +58,7 @@ export interface ClustersChange<T> {
 }
 
 /** Makes the change. Raises `UsageError` before anything is sent, and `Interrupted`. */
-export async function changeClusters<T>(
+export async function changeClusters<T extends { readonly verdict: Verdict }>(
   context: CommandContext,
   options: ClustersChange<T>,
 ): Promise<ClusterPart<T>[]> {
@@ -69,13 +75,15 @@ export async function changeClusters<T>(
   printShared(context, rehearsals.filter(({ gap, lines }) => !gap || lines.length > 0));
   requireNoRefusal(rehearsals);
   const ready = sites.map((site, index) => withoutRepeats(site, rehearsals[index]!.lines));
-  if (stages === undefined) {
-    return await allClusters(ready.map((site, index) => {
-      const { cluster, gap } = rehearsals[index]!;
-      return gap ? Promise.resolve({ cluster, gap }) : change(site);
-    }));
-  }
   const parts: ClusterPart<T>[] = [];
+  if (stages === undefined) {
+    return await allClusters(ready.map(async (site, index) => {
+      const { cluster, gap } = rehearsals[index]!;
+      return parts[index] = gap ? { cluster, gap } : await change(site);
+    })).catch((error) => {
+      throw error instanceof Interrupted ? namingOthers(error, parts.filter(Boolean), []) : error;
+    });
+  }
   let failed: string | undefined;
   for (const [index, site] of ready.entries()) {
     const { cluster } = site;
@@ -95,8 +103,7 @@ export async function changeClusters<T>(
         parts.push(await (isLate ? changeLate(site, others, options) : change(site)));
       } catch (error) {
         if (!(error instanceof Interrupted)) throw error;
-        const done = parts.filter(({ gap }) => gap === undefined);
-        throw namingOthers(error, done, sites.slice(index + 1).filter(({ context }) => context));
+        throw namingOthers(error, parts, sites.slice(index + 1).filter(({ context }) => context));
       }
       const { gap, report } = parts.at(-1)!;
       if (gap ? gap.state !== "not_selected" : stages.hasFailed(report!)) failed = cluster;
@@ -169,13 +176,16 @@ function withoutRepeats(site: Site, shown: readonly string[]): Site {
   return { ...site, context: deriveContext(context, { printError }) };
 }
 
+/** The interruption, between the verdicts of the clusters that have ended and those not started. */
 function namingOthers(
   { message }: Interrupted,
-  done: readonly Site[],
+  ended: readonly ClusterPart<{ readonly verdict: Verdict }>[],
   rest: readonly Site[],
 ): Interrupted {
   const lines = [
-    done.length > 0 && `${listClusters(done)}: done`,
+    ...sharedLines(ended.map(({ cluster, gap, report }) => (
+      { cluster, lines: [gap ? describeGap(gap) : `done: ${report!.verdict.toUpperCase()}`] }
+    ))),
     message,
     rest.length > 0 && `${listClusters(rest)}: not started`,
   ];
