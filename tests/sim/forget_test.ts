@@ -1,9 +1,14 @@
 /** Forgotten members among whole daemons in virtual time: nodes that are down, new or cut off. */
 import { assert, assertEquals } from "@std/assert";
 import { nextEntry } from "../../lib/api/entry_changes.ts";
+import type { Request } from "../../lib/api/protocol.ts";
 import { encodeMessage } from "../../lib/base/msgpack_codec.ts";
+import type { Requester } from "../../lib/cli/commands/context.ts";
 import { FORGET_RECORD, FORGOTTEN } from "../../lib/members/forgotten.ts";
+import { pause } from "../../lib/runtime/on_abort.ts";
 import { DaemonWorld, type WorldDaemon } from "./simulator/daemons.ts";
+import { startCommand } from "./simulator/gcheck.ts";
+import { SeededRandom } from "./simulator/time.ts";
 
 const SEEDS = Array.from({ length: Number(Deno.env.get("FORGET_SEEDS") ?? 2) }, (_, seed) => seed);
 
@@ -155,4 +160,30 @@ Deno.test("a node learns that a member which answers over UDP cannot connect to 
   assertEquals(await reply(), "done");
   world.network.cutStreams(a.host.address);
   assertEquals(await reply(), "error");
+});
+
+Deno.test("the first change of forget does not wait behind the reads of all other names", async () => {
+  using world = new DaemonWorld();
+  const [a] = await start(world);
+  for (const daemon of world.daemons.slice(1)) daemon.kill();
+  await world.pass(120_000);
+  // A daemon handles a few entries at a time, in their order. This one takes a second for each.
+  let queue = Promise.resolve();
+  const client: Requester = {
+    async *request(request, { signal }) {
+      await (queue = queue.then(() => pause(1_000, world.operator, new AbortController().signal)));
+      signal.throwIfAborted();
+      yield* await a.ask(request as Request);
+    },
+  };
+  const { ended } = await startCommand(["forget", "-timeout=2500ms", "b", "c", "x"], {
+    file: {},
+    client,
+    clock: world.operator.host.clock,
+    timers: world.operator,
+    random: new SeededRandom("gcheck"),
+  });
+  const { status, stderr } = await world.until(ended, 60_000);
+  assertEquals([status, stderr], [0, ""]);
+  await assertState(world, "a", undefined);
 });

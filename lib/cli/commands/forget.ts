@@ -35,10 +35,12 @@ export async function forget(context: CommandContext): Promise<number> {
   const [schedules, members] = await Promise.all([api.schedules(), api.members()]);
   const names = sortNames(new Set(patterns.flatMap((pattern) => namesOf(pattern, members))));
   const ahead = sendAhead(context, (api) => names.map((name) => api.entry(FORGOTTEN, name)));
-  // A name may be forgotten again, for the members that lacked or refused the entry.
-  for (const name of names.filter((name) => !members.some((each) => each.name === name))) {
+  const known = new Set(members.map(({ name }) => name));
+  // All are awaited here: the first change would wait behind them, with one -timeout for all.
+  for (const name of names) {
     const current = await apiOf(ahead).entry(FORGOTTEN, name);
-    if (current.entry === undefined) throw unknownMember(name, members);
+    // A name may be forgotten again, for the members that lacked or refused the entry.
+    if (current.entry === undefined && !known.has(name)) throw unknownMember(name, members);
   }
   const atMs = Math.floor(context.clock.wallMs());
   const value = encodeMessage(FORGET_RECORD, { atMs, user: context.user() });
