@@ -70,7 +70,6 @@ export interface WelcomedToken {
 
 /** A connection on which requests may be sent. Replies may be read once `daemon.grant` has resolved. */
 export interface DialedConnection {
-  readonly stream: ByteStream;
   readonly channel: FrameChannel;
   readonly daemon: Required<DaemonIdentity>;
   /** Whether it carries any number of requests; otherwise it carries one. */
@@ -110,7 +109,6 @@ export class Dialer {
     const { node, release, secrets } = await this.#greet(stream).catch(fail);
     const grant = this.#welcome(stream, secrets).finally(cancel).catch(fail);
     return {
-      stream,
       channel: new FrameChannel(stream, { self: "gcheck", secrets }),
       daemon: { node, release: release ?? (await grant).release, grant },
       isMultiplexed: release !== undefined,

@@ -67,14 +67,14 @@ export function listSites(context: CommandContext): Site[] {
       clusters: undefined,
       collector: { results() {}, report() {}, output() {} },
       print: (text) => print(text.replace(/^(?=.)/gm, `${cluster}: `)),
-      printError: (text) => printError(withCluster(cluster, text)),
+      printError: (text) => printError(withClusterName(cluster, text)),
     });
     return { cluster, context: own };
   });
 }
 
 /** A message to stderr with the name of its cluster. A progress line stays as it is. */
-export function withCluster(cluster: string, text: string): string {
+function withClusterName(cluster: string, text: string): string {
   return text.startsWith("\r") ? text : text.replace(/^(gcheck: )?(?=.)/gm, `$1${cluster}: `);
 }
 

@@ -201,10 +201,7 @@ export async function readFleet(
   const wanted: Wanted[] = [];
   for (const { name, place, settings } of listed) {
     const { rollout = settings.rollout } = context.settings;
-    // A copy would read `interrupted`, and so end the effect of Control-C while files are read.
-    const own: CommandContext = Object.create(context, {
-      settings: { value: { ...context.settings, ...settings, rollout } },
-    });
+    const own = deriveContext(context, { settings: { ...context.settings, ...settings, rollout } });
     const draft = await withSource(place, () => draftOf(own, name));
     if (draft !== undefined) wanted.push({ context: own, place, draft });
   }
