@@ -298,6 +298,28 @@ Deno.test("two files that reach one cluster are refused, and two equal clusters 
   assertMatch(stdout, /^spare: refused: the cluster files eu.yaml and spare.yaml/m);
 });
 
+Deno.test("a cluster that cannot be told from another one gets no change", async () => {
+  using sites = await twoClusters();
+  const { eu, world, gcheck } = sites;
+  await eu[0].gcheck("token create ops -role admin");
+  eu[0].machine.repairHelps = false;
+  eu[0].break("motd");
+  let [clients, questions] = [0, 0];
+  const wrap = (client, index = clients++) =>
+    older({
+      async *request(request, options) {
+        if (index === 1 && request.type === "tokens" && questions++ === 0) {
+          throw new UnreachableError("away");
+        }
+        yield* client.request(request, options);
+      },
+    });
+  const file = repaired("motd");
+  const { stdout } = await gcheck("-cluster=eu,spare check c.json", { file, wrap });
+  assertEquals(world.repairs.length, 1);
+  assertMatch(stdout, /^spare: not reached: away/m);
+});
+
 Deno.test("each name must be in some cluster, and each cluster gets the names that it has", async () => {
   using sites = await twoClusters({ eu: ["a", "web"], us: ["a", "till"] });
   const { eu, us, world, gcheck } = sites;

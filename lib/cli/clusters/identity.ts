@@ -4,8 +4,8 @@
  */
 import { type Caller, OWNER, ROLES } from "../../access/caller.ts";
 import { formatAddress } from "../../base/address.ts";
-import { UsageError } from "../../base/errors.ts";
-import type { ClusterPart } from "../../status/clusters/cluster_part.ts";
+import { UnreachableError, UsageError } from "../../base/errors.ts";
+import type { ClusterGap, ClusterPart } from "../../status/clusters/cluster_part.ts";
 import { isUp } from "../../status/read_model.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { apiOf, Forbidden, repliesIfKnown } from "../commands/daemon_replies.ts";
@@ -20,6 +20,8 @@ export interface Identity {
   /** Absent, like `caller`, if its release does not say. */
   readonly sessions?: ReadonlySet<string>;
   readonly caller?: Caller;
+  /** Set if it did not answer a question of the comparison, so that it may be any cluster. */
+  gap?: ClusterGap;
 }
 
 /** Asks each daemon for its identity. Raises `UsageError` if two are of one cluster. */
@@ -49,7 +51,11 @@ export async function identifyClusters(sites: readonly Site[]): Promise<ClusterP
     ),
   );
   const twins = pairs[areSame.indexOf(true)];
-  if (twins === undefined) return parts;
+  if (twins === undefined) {
+    return parts.map((part) =>
+      part.report?.gap ? { cluster: part.cluster, gap: part.report.gap } : part
+    );
+  }
   const [a, b] = twins.map(({ context }) => `${context.settings.cluster}.yaml`);
   throw new UsageError(
     `the cluster files ${a} and ${b} reach the same cluster: select only one of them`,
@@ -89,7 +95,7 @@ function serverOf({ context }: Identity): string {
   return formatAddress(context.settings.server);
 }
 
-/** The addresses of the live members, by their sorted names. None if the daemon does not answer. */
+/** The addresses of the live members, by their sorted names. */
 async function readMembers(identity: Identity): Promise<Map<string, string>> {
   const members = await ask(identity, (context) => apiOf(context).members()) ?? [];
   return new Map(
@@ -120,8 +126,22 @@ async function readMade(identity: Identity): Promise<string[]> {
   ];
 }
 
-async function ask<T>({ context }: Identity, work: (context: CommandContext) => Promise<T>) {
-  return (await attempt({ cluster: context.settings.cluster!, context }, work)).report;
+/** Resolves with undefined if the daemon does not know the question, refuses it, or is not reached. */
+async function ask<T>(
+  identity: Identity,
+  work: (context: CommandContext) => Promise<T>,
+): Promise<T | undefined> {
+  const { context } = identity;
+  const { report, gap } = await attempt(
+    { cluster: context.settings.cluster!, context },
+    () =>
+      work(context).catch((error) => {
+        if (error instanceof UnreachableError && error.reason === "version") return undefined;
+        throw error;
+      }),
+  );
+  if (gap?.state === "unreached") identity.gap ??= gap;
+  return report;
 }
 
 function hasNewest(events: readonly string[], of: readonly string[]): boolean {
