@@ -27,9 +27,9 @@ type Tolerance = ReadonlyMap<string, Tolerated>;
 
 /** A view that applies `-fail-when`. It counts all members, whichever of them a client asks for. */
 export function tolerantView(fleet: FleetView, schedules: ScheduleView): FleetView {
-  const tolerate = async (): Promise<Tolerance> =>
+  const tolerate = async (whole?: Promise<FleetStatus>): Promise<Tolerance> =>
     schedules.list().some(({ failWhen }) => failWhen)
-      ? findTolerance(await fleet.status())
+      ? findTolerance(await (whole ?? fleet.status()))
       : new Map();
   return {
     own: () => fleet.own(),
@@ -37,7 +37,9 @@ export function tolerantView(fleet: FleetView, schedules: ScheduleView): FleetVi
     history: (query, signal) => fleet.history(query, signal),
     availability: (query) => fleet.availability(query),
     async status(target) {
-      const [status, tolerance] = await Promise.all([fleet.status(target), tolerate()]);
+      const selected = fleet.status(target);
+      const whole = (target?.nodes ?? target?.where) === undefined ? selected : undefined;
+      const [status, tolerance] = await Promise.all([selected, tolerate(whole)]);
       if (tolerance.size === 0) return status;
       const members = status.members.map((each) => showMember(each, status.schedules, tolerance));
       return { ...status, members };

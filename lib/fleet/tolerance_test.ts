@@ -1,0 +1,29 @@
+import { assertEquals } from "@std/assert";
+import { largeFleet } from "../../tests/support/samples/large_fleet.ts";
+import type { FleetView, MemberStatus } from "../status/fleet_model.ts";
+import type { ScheduleView } from "../status/schedule_model.ts";
+import { tolerantView } from "./tolerance.ts";
+
+const FLEET = largeFleet(100);
+const FAILING = { ...FLEET.members[99]!, repairing: [] };
+
+/** The view of some members with `-fail-when 100%`, and the targets whose status it has read. */
+function viewOf(members: readonly MemberStatus[]) {
+  const failWhen = { type: "percent", percent: 100 } as const;
+  const schedules = FLEET.schedules.map((info) => ({ ...info, failWhen }));
+  const reads: unknown[] = [];
+  const status: FleetView["status"] = (target) => {
+    reads.push(target);
+    return Promise.resolve({ ...FLEET, schedules, members });
+  };
+  const view = tolerantView({ status } as FleetView, { list: () => schedules } as ScheduleView);
+  return { view, reads };
+}
+
+Deno.test("the status of all members is read once", async () => {
+  for (const target of [undefined, {}]) {
+    const { view, reads } = viewOf([FAILING, FLEET.members[0]!]);
+    assertEquals((await view.status(target)).members[0]!.standing, "ok");
+    assertEquals(reads.length, 1);
+  }
+});
