@@ -27,3 +27,15 @@ Deno.test("the status of all members is read once", async () => {
     assertEquals(reads.length, 1);
   }
 });
+
+Deno.test("a member that cannot run the schedule hides no failure", async () => {
+  const standingBeside = async (other: Partial<MemberStatus>) => {
+    const idle = { ...FAILING, name: "idle", standing: "unknown", runs: [], ...other } as const;
+    return (await viewOf([FAILING, idle]).view.status()).members[0]!.standing;
+  };
+  assertEquals(await standingBeside({ version: "0.4.0" }), "ok");
+  assertEquals(await standingBeside({ version: undefined }), "ok");
+  assertEquals(await standingBeside({ version: "0.3.0", runs: FLEET.members[0]!.runs }), "ok");
+  assertEquals(await standingBeside({ version: "0.3.0" }), "failing");
+  assertEquals(await standingBeside({ version: undefined, standing: "too_old" }), "failing");
+});

@@ -3,6 +3,7 @@
  * enough members.
  * @module
  */
+import { supports } from "../base/features.ts";
 import { resolveAmount } from "../model/amount.ts";
 import { isSuccess } from "../model/check.ts";
 import type { MemberStatus } from "./fleet_model.ts";
@@ -21,14 +22,15 @@ export interface FailureTally {
 
 /**
  * The tallies of the checks of a schedule, by their names. Only a member that may pass a check speaks
- * for it: one that skips it or has left does not count, and one that is down counts only where it failed.
+ * for it: one that skips it, has left or cannot run the schedule does not count, and one that is down
+ * counts only where it failed.
  */
 export function tallyFailures(
   info: ScheduleInfo,
   members: readonly MemberStatus[],
 ): Map<string, FailureTally> {
-  const counting = members.filter(({ state, schedules }) =>
-    state !== "left" && schedules.includes(info.name)
+  const counting = members.filter((member) =>
+    member.state !== "left" && member.schedules.includes(info.name) && !cannotRun(member, info)
   );
   const total = counting.filter(({ state }) => state !== "failed").length;
   const tallies = new Map(
@@ -52,4 +54,10 @@ export function tallyFailures(
 /** On how many members a check must fail; never more than count, so it fails if it passes nowhere. */
 export function failuresNeeded({ failWhen }: ScheduleInfo, { total }: FailureTally): number {
   return failWhen === undefined ? 1 : resolveAmount(failWhen, total);
+}
+
+/** Whether a member's release refuses a schedule with `-fail-when`, and it runs no earlier version. */
+function cannotRun({ standing, version, runs }: MemberStatus, { name }: ScheduleInfo): boolean {
+  if (runs.some(({ schedule }) => schedule === name)) return false;
+  return standing === "too_old" || version !== undefined && !supports({ version }, "fail_when");
 }
