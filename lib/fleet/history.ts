@@ -2,7 +2,7 @@
  * Gathers the history from the members that have recorded it.
  * @module
  */
-import { matchesNames } from "../model/node_patterns.ts";
+import { isPattern, matchesNames, matchesPattern } from "../model/node_patterns.ts";
 import { askEach } from "../cluster/transport/parallel_calls.ts";
 import { askThroughDelegates, serveAsDelegate } from "../cluster/transport/delegated_calls.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
@@ -101,10 +101,18 @@ export function dropUnrelatedSilences(
   const named = check === undefined && nodes || [];
   const selected = [...new Set([...members, ...recorders, ...named])]
     .filter((name) => !nodes || matchesNames(nodes, name));
+  // Each member may have had silences of its own, so only a new pattern is compared with all members.
+  const verdicts = new Map(selected.map((name) => [name, true]));
+  const namesSelected = (pattern: string) => {
+    const verdict = verdicts.get(pattern) ??
+      (isPattern(pattern) && selected.some((name) => matchesPattern(pattern, name)));
+    verdicts.set(pattern, verdict);
+    return verdict;
+  };
   return events.filter((event) => {
     if (event.type !== "edited" || event.nodes === undefined) return true;
     const isOfSchedule = !nodes && event.schedule !== undefined;
-    return isOfSchedule || selected.some((name) => matchesNames(event.nodes!, name));
+    return isOfSchedule || event.nodes.some(namesSelected);
   });
 }
 
