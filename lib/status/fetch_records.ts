@@ -10,7 +10,7 @@ import { compareNames, foldNames } from "./name_list.ts";
 import type { BatchState } from "./read_model.ts";
 import { conflictText, leftLines, unjoinedLines } from "./text/batch_status.ts";
 import { countIfAny, plural } from "./text/counts.ts";
-import { VERDICT_STYLES } from "./text/summary.ts";
+import { verdictCell } from "./text/summary.ts";
 import { paint, table, type TextOptions } from "./text/table.ts";
 import { EXIT_STATUS_OF, lacksNodes, type Verdict } from "./verdict.ts";
 
@@ -86,7 +86,8 @@ export function fetchRecord(fetch: {
 
 /** The files, a line for each reason why members have given none, and a summary. */
 export function fetchText(fetch: FetchRecord, state: BatchState, options: TextOptions): string {
-  const { nodes, verdict } = fetch;
+  const { nodes } = fetch;
+  const { text: verdict, style } = verdictCell(fetch);
   const byStatus = Map.groupBy(nodes, ({ status }) => status);
   const fetched = byStatus.get("fetched") ?? [];
   const isCut = options.terminal && !options.verbose;
@@ -120,7 +121,7 @@ export function fetchText(fetch: FetchRecord, state: BatchState, options: TextOp
     ...leftLines(state),
     ...(state.conflicts ?? []).map((conflict) => printable(conflictText(conflict))),
     ...unjoinedLines(state.unjoinedPeers),
-    `${paint(verdict.toUpperCase(), { ...options, style: VERDICT_STYLES[verdict] })}  ` +
+    `${paint(verdict, { ...options, style })}  ` +
     `${plural(nodes.length, "node")}: ${[`fetched ${total}`, ...counts].join(", ")} in ` +
     `${(fetch.elapsed_ms / 1_000).toFixed(2)}s`,
   ];

@@ -21,8 +21,7 @@ import { countIfAny, memberNoun, plural } from "./counts.ts";
 import { describePhase, phaseLines } from "./phases.ts";
 import type { Cell, Style, TextOptions } from "./table.ts";
 
-/** The colour of each verdict. */
-export const VERDICT_STYLES: Readonly<Record<Verdict, Style>> = {
+const VERDICT_STYLES: Readonly<Record<Verdict, Style>> = {
   pass: "green",
   warning: "yellow",
   fail: "red",
