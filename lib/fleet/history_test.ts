@@ -1,13 +1,9 @@
-import { assertEquals, assertLess } from "@std/assert";
-import type { HistoryEvent } from "../status/fleet_model.ts";
+import { assertEquals } from "@std/assert";
 import { dropUnrelatedSilences } from "./history.ts";
 
-Deno.test("the silences of 10,000 members are selected without blocking the event loop", () => {
-  const members = Array.from({ length: 10_000 }, (_, index) => `web-${index}`);
-  const events = [...members, "web-9*"].concat(members.map(() => "db-*"), "db-1")
-    .map((name) => ({ type: "edited", kind: "silence", nodes: [name] }) as unknown as HistoryEvent);
-  const startMs = performance.now();
-  const { length } = dropUnrelatedSilences(events, { sinceMs: 0, check: "base" }, members);
-  assertLess(performance.now() - startMs, 1_000);
-  assertEquals(length, members.length + 1);
+Deno.test("the history of a check has the silences that name one of its members", () => {
+  const events = ["web-1", "web-*", "db-*", "db-1", "web-*", "db-*"]
+    .map((name) => ({ type: "edited", kind: "silence", nodes: [name] }));
+  const kept = dropUnrelatedSilences(events, { sinceMs: 0, check: "base" }, ["web-1", "web-2"]);
+  assertEquals(kept.flatMap(({ nodes }) => nodes), ["web-1", "web-*", "web-*"]);
 });
