@@ -150,6 +150,11 @@ function findScheduleAlerts(
   );
   const byCheck = findFailures(info, members);
   const tallies = info.failWhen && tallyFailures(info, members);
+  const awaited =
+    members.filter(({ stale, waiting, runs }) =>
+      !stale && waiting.includes(schedule) && !runs.some((run) => run.schedule === schedule)
+    ).length;
+  const counts = { targeted: members.length, awaited };
   const isLate = new Set(listLate(context, schedule));
   const overdue = members
     .filter((each) =>
@@ -168,7 +173,7 @@ function findScheduleAlerts(
       const tally = tallies?.get(check.name);
       return found.length === 0 ? [] : [
         ...findBrakeAlert(info, check, found).map((alert) => applyHolds(holding(alert, isQueued))),
-        ...findCheckAlert({ info, check, found, targeted: members.length, tally }, applyHolds),
+        ...findCheckAlert({ info, check, found, ...counts, tally }, applyHolds),
       ];
     }),
     ...criticalAlert({ kind: "member_overdue", schedule }, overdue).map(applyHolds),
@@ -239,6 +244,8 @@ interface CheckFailures {
   readonly found: readonly Found[];
   /** The number of members that run its schedule. */
   readonly targeted: number;
+  /** How many of them wait for their first run. */
+  readonly awaited: number;
   /** Present if its schedule has `-fail-when`. */
   readonly tally: FailureTally | undefined;
 }
@@ -246,17 +253,18 @@ interface CheckFailures {
 /**
  * An alert begins when enough members that are not held have failed for long enough. It then names all
  * that fail: by its second run, a failure has been found by every member that has it. A check that was
- * skipped for its dependency neither alerts nor has recovered.
+ * skipped for its dependency neither alerts nor has recovered. A member that waits for its first run
+ * delays the beginning of an alert, but does not end one.
  */
 function findCheckAlert(
-  { info, check: { name: check, title, severity }, found, targeted, tally }: CheckFailures,
+  { info, check: { name: check, title, severity }, found, targeted, awaited, tally }: CheckFailures,
   applyHolds: ApplyHolds,
 ): Alert[] {
   const { name: schedule, timing, alertAfter, alertWhen } = info;
-  const needed = alertWhen === undefined ? 1 : resolveAmount(alertWhen, targeted);
-  const reaches = (count: "failing" | "lasting") =>
-    tally === undefined || tally[count] >= failuresNeeded(info, tally);
-  if (found.length < needed || !reaches("failing")) return [];
+  const reaches = (members: number, count: "failing" | "lasting", leftOut: number) =>
+    members >= (alertWhen === undefined ? 1 : resolveAmount(alertWhen, targeted - leftOut)) &&
+    (tally === undefined || tally[count] >= failuresNeeded(info, { total: tally.total - leftOut }));
+  if (!reaches(found.length, "failing", awaited)) return [];
   const { failing = [], skipped = [] } = Object.groupBy(
     found,
     ({ finding: { outcome } }) =>
@@ -275,8 +283,7 @@ function findCheckAlert(
   });
   const held = new Set(alert.held);
   const sent = failing.filter(({ incident }) => !held.has(incident));
-  const isDue = reaches("lasting") &&
-    sent.filter(({ finding }) => finding.isLasting).length >= needed;
+  const isDue = reaches(sent.filter(({ finding }) => finding.isLasting).length, "lasting", 0);
   const isMinor = (isDue ? sent : failing).every(({ incident }) => incident.isWarning);
   return [{
     ...isDue ? alert : holding(alert, () => true),

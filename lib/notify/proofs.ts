@@ -213,7 +213,6 @@ export class Proofs {
     }
     if (kind !== "check" || outcome === undefined || isSuccess(outcome)) return "passed";
     if (member.stale) return undefined;
-    if (member.stale) return undefined;
     return outcome.status === "warning" ? "still_warning" : "below_threshold";
   }
 

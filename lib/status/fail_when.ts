@@ -52,7 +52,10 @@ export function tallyFailures(
 }
 
 /** On how many members a check must fail; never more than count, so it fails if it passes nowhere. */
-export function failuresNeeded({ failWhen }: ScheduleInfo, { total }: FailureTally): number {
+export function failuresNeeded(
+  { failWhen }: ScheduleInfo,
+  { total }: Pick<FailureTally, "total">,
+): number {
   return failWhen === undefined ? 1 : resolveAmount(failWhen, total);
 }
 

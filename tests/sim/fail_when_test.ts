@@ -44,6 +44,26 @@ Deno.test("with 100%, a check passes while one member passes, and the others are
   assertEquals((await world.status()).exit_status, 0);
 });
 
+for (const flag of ["-fail-when", "-alert-when"]) {
+  Deno.test(`with ${flag} 100%, a new member ends no alert before its first run`, async () => {
+    using world = await DaemonWorld.of(2, { settings: notifying() });
+    const [n0] = world.daemons;
+    const told = async (line) => {
+      if (line) await n0.gcheck(line);
+      await world.pass(MINUTE);
+      return world.web.notifications.splice(0).flatMap(({ alerts }) => alerts)
+        .map(({ state }) => state);
+    };
+    for (const daemon of world.daemons) daemon.break("backup");
+    await n0.addSchedule("base", ["-cron", "0 3 * * *", flag, "100%"], check("backup"));
+    assertEquals(await told("schedule run base"), ["firing"]);
+    (await world.add()).break("backup");
+    assertEquals(await told(), []);
+    n0.mend("backup");
+    assertEquals(await told("schedule run base"), ["resolved"]);
+  });
+}
+
 const NO_LONGER_PASSES = {
   "is killed": ([, , n2]) => n2.kill(),
   "is shut down": ([, , n2]) => n2.shutDown(),
