@@ -263,7 +263,7 @@ export class Dispatcher implements Channel {
         this.#log.edit(messages.flatMap((due, index) => recordUnsent(due, versions[index]!)));
       }
       if (!isRefused) return false;
-      const isRetry = keys.every((key) => this.#refusals.has(key));
+      const isRetry = this.#refusals.hasAll(keys);
       this.health.rejected(failure, { id: notification.id }, { isRetry });
       this.#refusals.add(keys);
     }

@@ -52,6 +52,39 @@ Deno.test("of alerts that were refused together, those arrive that the receiver 
   assertMatch(world.web.take().join("|"), /^\[CRITICAL] base\/b fails on [^|]*$/);
 });
 
+for (const bad of ["a", "b"]) {
+  Deno.test(`other messages do not keep an alert together with the refused ${bad}`, async () => {
+    using world = await started(1, ({ alerts }) => (
+      alerts.some(({ check }) => check === bad) ? { status: 400 } : undefined
+    ));
+    const [n0] = world.daemons;
+    const others = ["c", "d", "e", "f", "g", "h"];
+    await n0.addSchedule("more", "-every 5s", Object.assign({}, ...others.map((it) => check(it))));
+    n0.break("a", "b");
+    for (const other of others) {
+      await world.pass(30_000);
+      n0.break(other);
+    }
+    const told = world.web.take().map((text) => /\w+\/\w/.exec(text)[0]);
+    assertEquals(told.slice(0, 2), ["more/c", bad === "a" ? "base/b" : "base/a"]);
+  });
+}
+
+Deno.test("further refusals do not put off the retry of earlier ones", async () => {
+  using world = await started(1, ({ alerts }) => (
+    alerts.some(({ check }) => check !== "b") ? { status: 400 } : undefined
+  ));
+  const [n0] = world.daemons;
+  const others = ["c", "d", "e", "f"];
+  await n0.addSchedule("more", "-every 5s", Object.assign({}, ...others.map((it) => check(it))));
+  n0.break("a", "b");
+  for (const other of others) {
+    await world.pass(40_000);
+    n0.break(other);
+  }
+  assertMatch(world.web.take().join("|"), /^\[CRITICAL] base\/b fails on [^|]*$/);
+});
+
 for (const answer of [400, 503]) {
   Deno.test(`an incident that met ${answer} and is then silenced delays no recovery`, async () => {
     let status = answer;
