@@ -207,11 +207,13 @@ export class Proofs {
     }
     const findings = this.#findingsByCheck(run);
     if (findings === undefined) return undefined;
-    const outcome = findings.get(check ?? "")?.outcome;
+    const finding = findings.get(check ?? "");
+    const outcome = finding?.outcome;
     if (outcome?.status === "skipped") {
       return outcome.accepted ? "accepted" : outcome.planned ? "skipped" : undefined;
     }
-    if (kind !== "check" || outcome === undefined || isSuccess(outcome)) return "passed";
+    if (outcome === undefined || isSuccess(outcome)) return "passed";
+    if (kind === "brake") return hasHadRepair(finding!) ? "passed" : undefined;
     if (member.stale) return undefined;
     return outcome.status === "warning" ? "still_warning" : "below_threshold";
   }
@@ -240,6 +242,12 @@ export class Proofs {
 export function isFinal(resolution: Resolution): boolean {
   return ["forgotten", "schedule_removed", "check_removed", "not_targeted", "not_matched"]
     .includes(resolution);
+}
+
+/** Whether the repair of a check that still fails has run. A hold on repairs only hides their brakes. */
+function hasHadRepair({ held, state }: Finding): boolean {
+  const action = state?.result.action;
+  return held === "back_off" || action !== undefined && action.end.type !== "refused";
 }
 
 /** Whether only a run can end the incidents of an alert. */

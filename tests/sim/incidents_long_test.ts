@@ -1,7 +1,7 @@
 /** Alerts where two faults meet: an incident ends only on proof, and no message depends on one sender. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { parseReceivers } from "../../lib/notify/receiver_settings.ts";
-import { check, DaemonWorld, notifying } from "./simulator/daemons.ts";
+import { check, DaemonWorld, notifying, repaired } from "./simulator/daemons.ts";
 
 const MINUTE = 60_000;
 const FAILS = "[CRITICAL] base/disk fails on n1: /checks/disk does not exist";
@@ -115,6 +115,26 @@ Deno.test("a sender that returns does not repeat an incident that the others hav
     assertEquals(await world.after(3 * MINUTE), []);
   }
 });
+
+for (const hold of ["", " -hold repairs"]) {
+  Deno.test(`silence add${hold} neither ends nor repeats the alert of a brake`, async () => {
+    using world = await watched(2);
+    const [n0, n1] = world.daemons;
+    const brakes = async () => {
+      await world.pass(MINUTE);
+      return world.web.notifications.splice(0).flatMap(({ alerts }) => alerts)
+        .filter(({ kind }) => kind === "brake").map(({ state }) => state);
+    };
+    await n0.addSchedule("heal", "-every 10s -max-repairs 1", repaired("motd"));
+    n1.machine.repairHelps = false;
+    n1.break("motd");
+    assertEquals(await brakes(), ["firing"]);
+    assertEquals((await n0.gcheck(`silence add -for 50s -nodes n1${hold}`)).status, 0);
+    assertEquals([await brakes(), await brakes()], [[], []]);
+    n1.mend("motd");
+    assertEquals(await brakes(), ["resolved"]);
+  });
+}
 
 Deno.test("an alert that operators end again and again is not flapping", async () => {
   using world = await watched(2);
