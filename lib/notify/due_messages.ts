@@ -145,9 +145,11 @@ function findEnd(compared: ComparedAlert, { endId }: MessageContext): DueMessage
     !incidents.every(({ record: { resolution } }) => resolution && isFinal(resolution));
   const lastEnd = message!.state === "resolved" ? message!.lastEnd : endId;
   const resolutions = incidents.flatMap(({ record }) => record.resolution ?? []);
+  // That a member still fails matters more than why the others are over.
   const resolution = resolutions.length === 0
     ? message!.resolution
-    : resolutions.find((each) => END_TEXTS[each]);
+    : resolutions.find((each) => each === "below_threshold") ??
+      resolutions.find((each) => END_TEXTS[each]);
   return {
     compared,
     state: "resolved",

@@ -114,12 +114,14 @@ export function summarizeAlert(news: AlertNews): string {
 }
 
 function describeEvent(news: AlertNews): string {
-  const { kind, state, ended, node } = news;
+  const { kind, state, ended, schedule, node, nodes } = news;
   const name = nameAlert(news);
   if (state === "resolved") {
+    // Without its members, the end of an alert of the cluster would read as if it were switched off.
+    const members = node ?? (schedule === undefined ? nodes?.join(", ") : undefined);
     return ended === undefined
       ? describeRecovery(news)
-      : `${name} no longer alerts${TOPICS[kind]}${node ? ` for ${node}` : ""}: ${ended}`;
+      : `${name} no longer alerts${TOPICS[kind]}${members ? ` for ${members}` : ""}: ${ended}`;
   }
   const { text: members } = nameMembers([news]);
   if (isFlapping(news)) return `${name} is flapping on ${members}`;
