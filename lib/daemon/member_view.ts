@@ -29,6 +29,8 @@ export interface MemberView {
   readonly scheduling: () => readonly TargetedMember[];
   /** Whether this node knows of no other member, and has no peer to look for. */
   readonly isAlone: () => boolean;
+  /** The health of this node's own network, by its probes: 0 is healthy, and by default 7 the worst. */
+  readonly healthScore: () => number;
   /** Whether the stored state may be that of a cluster that this node was taken out of. */
   readonly mayBeMoved: () => boolean;
 }
@@ -53,6 +55,7 @@ export function memberView(node: Node, claim: OwnClaim, host: FactWatch): Member
       ...peers.peers().filter((peer) => isUp(peer) && calls.supports(peer.name)),
     ],
     isAlone: () => peers.peers().length === 0 && node.unjoinedPeers().length === 0,
+    healthScore: () => node.membership.healthScore,
     mayBeMoved: () =>
       claim.isRekeyed && node.reachedPeers() === "none" && !peers.peers().some(isUpMember),
   };

@@ -126,6 +126,8 @@ export class AlertPoster implements Channel {
     } else if (observed) {
       this.#compare(observed);
       this.#apply(waitMs, isCurrent);
+      // The network may be back before the next attempt is due.
+      for (const key of this.#listDoubtful()) this.#tentative.add(key);
     }
     this.#repeat();
     void this.#flush();
@@ -220,14 +222,17 @@ export class AlertPoster implements Channel {
     this.#isSending = false;
   }
 
-  /** Whether the next request may go, if this node is isolated and reports absent members in it. */
-  async #confirmAbsence(): Promise<boolean> {
-    const absences = [...this.#isIsolated ? this.#unsent.news : []].filter((key) => {
+  /** The keys of the new sets about absent members, while this node is isolated. */
+  #listDoubtful(): string[] {
+    return [...this.#isIsolated ? this.#unsent.news : []].filter((key) => {
       const set = this.#firing.get(key);
       return set && isAboutAbsence(readSubject(set.labels)!);
     });
-    if (absences.length === 0) return true;
-    for (const key of absences) this.#tentative.add(key);
+  }
+
+  /** Whether the next request may go, if this node is isolated and reports absent members in it. */
+  async #confirmAbsence(): Promise<boolean> {
+    if (this.#listDoubtful().length === 0) return true;
     const result = await this.#host.isolation.confirm(this.receiver);
     if (typeof result !== "string") this.health.failed(result, {});
     return result === "isolated";

@@ -1,7 +1,7 @@
 /**
- * A node that has lost all other members cannot know who has failed: they, or its own network. It
- * reports them only if it reaches the receiver and still none of them. When it returns, it waits for
- * the membership to heal before it says who is absent.
+ * A node that no member answers cannot know who has failed: they, or its own network. It reports them
+ * only if it reaches the receiver and still none of them. When it returns, it waits for the membership
+ * to heal before it says who is absent.
  * @module
  */
 import { CURRENCY } from "../cluster/replication/methods.ts";
@@ -14,12 +14,19 @@ import type { ReceiverClient } from "./receivers/deliver.ts";
 
 /** The time that the membership gets to heal: after a member has answered, and after the first is back. */
 const HEALING_MS = { answered: 60_000, back: 15_000 };
+/**
+ * A node declares the others failed one by one, which takes minutes in a large cluster. Its health score
+ * shows sooner that it is cut off: from this score on, and for this time afterwards.
+ */
+const CUT_OFF = { score: 5, ms: 60_000 };
 /** How many of the lost members are asked, and how long they have to answer. */
 const PROBES = { count: 5, timeoutMs: 2_000 };
 
 /** Options of `Isolation`. */
 export interface IsolationOptions {
   readonly self: string;
+  /** The local health score of the membership. */
+  readonly healthScore: () => number;
   readonly calls: PeerCalls;
   readonly client: Pick<ReceiverClient, "reach">;
   readonly clock: Clock;
@@ -32,13 +39,15 @@ export class Isolation {
   #lost: readonly string[] = [];
   /** Whether a lost member has answered in this isolation. That delays the alert only once. */
   #hasAnswer = false;
+  #hasLostAll = false;
+  #cutOffUntilMs = -Infinity;
   #returningUntilMs = -Infinity;
 
   constructor(options: IsolationOptions) {
     this.#options = options;
   }
 
-  /** Whether some members have failed, and no other one is alive. */
+  /** Whether some members have failed, and no other one is alive or this node seems cut off. */
   get isIsolated(): boolean {
     return this.#lost.length > 0;
   }
@@ -50,15 +59,16 @@ export class Isolation {
 
   /** To be called with each status. */
   update(members: readonly MemberStatus[]): void {
-    const { self, clock } = this.#options;
-    if (members.some(({ name, state }) => state === "alive" && name !== self)) {
-      if (this.isIsolated) this.#returningUntilMs = clock.nowMs() + HEALING_MS.back;
-      this.#lost = [];
-      this.#hasAnswer = false;
-    } else {
-      const failed = members.values().filter(({ state }) => state === "failed");
-      this.#lost = failed.take(PROBES.count).map(({ name }) => name).toArray();
-    }
+    const { self, healthScore, clock } = this.#options;
+    const nowMs = clock.nowMs();
+    if (healthScore() >= CUT_OFF.score) this.#cutOffUntilMs = nowMs + CUT_OFF.ms;
+    const hasOther = members.some(({ name, state }) => state === "alive" && name !== self);
+    if (hasOther && this.#hasLostAll) this.#returningUntilMs = nowMs + HEALING_MS.back;
+    const isTrusted = hasOther && nowMs >= this.#cutOffUntilMs;
+    this.#lost = isTrusted ? [] : members.values().filter(({ state }) => state === "failed")
+      .take(PROBES.count).map(({ name }) => name).toArray();
+    this.#hasLostAll = !hasOther && this.isIsolated;
+    this.#hasAnswer &&= this.isIsolated;
   }
 
   /**

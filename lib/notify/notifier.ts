@@ -70,6 +70,7 @@ export interface NotifySettings extends ObserverSettings {
 export interface NotifierOptions extends Runtime, ObserverOptions {
   readonly members: UpMembers & {
     readonly isAlone: () => boolean;
+    readonly healthScore: () => number;
     /** This node and the other members, in any state. */
     readonly all: () => readonly TargetedMember[];
   };
@@ -124,7 +125,7 @@ export class Notifier {
     this.#matches = openMap(replication, "notify_matches", decodeMatch);
     this.#timers = new TimerSet(timers);
     const client = receiverClient(host, timers, this.#stopping.signal);
-    const isolation = new Isolation({ self: members.self, calls, client, clock });
+    const isolation = new Isolation({ ...members, calls, client, clock });
     this.#observer = new Observer(options, isolation);
     this.#host = {
       ...options,

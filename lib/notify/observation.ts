@@ -43,7 +43,7 @@ export interface Observation {
   readonly status: FleetStatus;
   /** Whether a hold covers an incident, also one that the status no longer shows. */
   readonly isHeld: (subject: AlertSubject, node: string) => boolean;
-  /** Whether this node has lost all other members. */
+  /** As in `Isolation`. */
   readonly isIsolated: boolean;
   /** Names of receivers that a node has failed to send to. */
   readonly downReceivers: readonly string[];

@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { parseReceivers } from "../../lib/notify/receiver_settings.ts";
 import { check, DaemonWorld, notifying, repaired } from "./simulator/daemons.ts";
+import { WEBHOOK } from "./simulator/web_server.ts";
 
 const MINUTE = 60_000;
 const FAILS = "[CRITICAL] base/disk fails on n1: /checks/disk does not exist";
@@ -204,6 +205,30 @@ Deno.test("a host that was cut off does not report the others when it returns", 
     "[RESOLVED] n2 answers again",
   ]);
 });
+
+// The network is back while the host has declared only some others failed, or waits for a retry.
+for (
+  const [size, seed, cutMs] of [[3, 31, 17_044], [3, 97, 21_617], [5, 9, 54_772], [5, 12, 53_611]]
+) {
+  Deno.test(`one of ${size} hosts reports no other after a cut of ${cutMs} ms`, async () => {
+    const receivers = parseReceivers(JSON.stringify([
+      { name: "ops", webhook: WEBHOOK },
+      { name: "am", alertmanager: "http://r.test" },
+    ]));
+    using world = await DaemonWorld.of(size, { seed, settings: { receivers } });
+    await world.daemons[0].addSchedule("base", "-every 10s", check("disk"));
+    await world.pass(8_000);
+    world.partition([world.daemons[2]]);
+    world.web.reachable = (from) => from !== "n2";
+    await world.pass(cutMs);
+    world.heal();
+    world.web.reachable = () => true;
+    await world.pass(MINUTE);
+    const named = world.web.requests.flatMap(({ body }) => body ? JSON.parse(body) : [])
+      .flatMap(({ text, labels }) => text?.match(/\bn\d\b/g) ?? labels.node);
+    assertEquals(named.filter((name) => name !== "n2"), []);
+  });
+}
 
 for (const hasDisk of [true, false]) {
   Deno.test(`a daemon that dies in every run is overdue, ${hasDisk ? "with" : "without"} a disk`, async () => {
