@@ -6,7 +6,7 @@ import { isIp } from "../base/address.ts";
 import { UsageError } from "../base/errors.ts";
 import { withSource } from "../base/flag_errors.ts";
 import { printable } from "../base/printable.ts";
-import { describeDoubtfulMatch } from "../notify/match.ts";
+import { describeDoubtfulMatch } from "../notify/select/match.ts";
 import { type DaemonSettings, readDaemonFlags, resolveDaemonSettings } from "./daemon_settings.ts";
 import type { Flag } from "./flag_table.ts";
 import type { HelpRequest } from "./help.ts";

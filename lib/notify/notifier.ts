@@ -20,30 +20,30 @@ import type { Host } from "../runtime/host.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 import type { OpenRecords } from "../runtime/records.ts";
-import { AlertPoster } from "./alert_poster.ts";
-import type { Channel, ChannelHost } from "./channel.ts";
-import { explainIdleMatch, findUnmatched } from "./coverage.ts";
-import { Dispatcher } from "./dispatcher.ts";
-import { Isolation } from "./isolation.ts";
-import { decodeLog } from "./log_codec.ts";
-import { decodeMatch, MATCH, type Match, selectByMatch, withoutWarnings } from "./match.ts";
-import { EMPTY_LOG } from "./notification_log.ts";
-import type { Observation } from "./observation.ts";
-import { decodeLedger } from "./old_ledger.ts";
-import { type ClusterName, composeTest } from "./notification.ts";
+import { AlertPoster } from "./send/alert_poster.ts";
+import type { Channel, ChannelHost } from "./send/channel.ts";
+import { explainIdleMatch, findUnmatched } from "./select/coverage.ts";
+import { Dispatcher } from "./send/dispatcher.ts";
+import { Isolation } from "./observe/isolation.ts";
+import { decodeLog } from "./log/log_codec.ts";
+import { decodeMatch, MATCH, type Match, selectByMatch, withoutWarnings } from "./select/match.ts";
+import { EMPTY_LOG } from "./log/notification_log.ts";
+import type { Observation } from "./observe/observation.ts";
+import { decodeLedger } from "./log/old_ledger.ts";
+import { type ClusterName, composeTest } from "./text/notification.ts";
 import {
   type ObservedFleet,
   Observer,
   type ObserverOptions,
   type ObserverSettings,
-} from "./observer.ts";
+} from "./observe/observer.ts";
 import type { Receiver } from "./receiver_settings.ts";
 import { ERROR_MAX_BYTES } from "./receivers/attempt.ts";
 import { receiverClient } from "./receivers/deliver.ts";
 import { openMap } from "../cluster/replication/open_map.ts";
-import { Senders, type UpMembers } from "./senders.ts";
-import { EXCHANGE_LOG } from "./shared_log.ts";
-import { Turns } from "./turns.ts";
+import { Senders, type UpMembers } from "./send/senders.ts";
+import { EXCHANGE_LOG } from "./log/shared_log.ts";
+import { Turns } from "./send/turns.ts";
 
 /** Time between two readings of the status. */
 export const ROUND_MS = 2_000;

@@ -14,7 +14,7 @@ import { utf8Length } from "../base/utf8.ts";
 import { mustCompile, type Target } from "../model/target.ts";
 import { parseExpression, withPlainSizes } from "../model/target_expression.ts";
 import { RECEIVER_KINDS, type ReceiverKind } from "../status/receiver_model.ts";
-import { type Match, PATTERNS_MAX } from "./match.ts";
+import { type Match, PATTERNS_MAX } from "./select/match.ts";
 
 /** Maximum receivers of a node. */
 export const RECEIVERS_MAX = 20;

@@ -13,10 +13,10 @@ import {
   type Notification,
 } from "../alert.ts";
 import type { Severity } from "../../model/check.ts";
-import { type ClusterName, withoutMentions } from "../notification.ts";
-import type { IncidentStamp } from "../proofs.ts";
+import { type ClusterName, withoutMentions } from "../text/notification.ts";
+import type { IncidentStamp } from "../observe/proofs.ts";
 import type { Endpoint } from "../receiver_settings.ts";
-import { describeMembers, groupReasons, makeLink, summarizeAlert } from "../wording.ts";
+import { describeMembers, groupReasons, makeLink, summarizeAlert } from "../text/wording.ts";
 
 const PREFIX = "gossipcheck_";
 /** The members that the description of a shared alert names. */

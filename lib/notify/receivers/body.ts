@@ -7,7 +7,7 @@ import { CheckFileError, UsageError } from "../../base/errors.ts";
 import { withSource } from "../../base/flag_errors.ts";
 import { renderValue } from "../../checks/goss/template.ts";
 import type { AlertNews, Notification } from "../alert.ts";
-import { composeNotification, composeTest, withoutMentions } from "../notification.ts";
+import { composeNotification, composeTest, withoutMentions } from "../text/notification.ts";
 import type { Receiver, Webhook } from "../receiver_settings.ts";
 
 /** A missing field is an error in a template, so those that a notification may lack are empty. */

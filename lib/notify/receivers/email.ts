@@ -13,7 +13,7 @@ import type { Timers } from "../../runtime/runtime.ts";
 import type { ServiceOptions, ServiceStream } from "../../runtime/services.ts";
 import { createTransport } from "../../std/nodemailer.ts";
 import type { Notification } from "../alert.ts";
-import { makeSubjectLine } from "../notification.ts";
+import { makeSubjectLine } from "../text/notification.ts";
 import { type Destination, DOMAIN_NAME } from "../receiver_settings.ts";
 import { type Attempt, DeliveryError, findServer } from "./attempt.ts";
 import { isRefusal, replyText, SmtpDialogue, type SmtpReply } from "./smtp.ts";

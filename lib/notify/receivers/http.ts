@@ -8,7 +8,7 @@ import { AnswerReader, type HttpHead } from "../../checks/probes/http/http_excha
 import { authorizationOf, withoutUser } from "../../checks/probes/http/http_fields.ts";
 import { HttpSender } from "../../checks/probes/http/http_sender.ts";
 import type { Notification } from "../alert.ts";
-import { escapeForChat } from "../notification.ts";
+import { escapeForChat } from "../text/notification.ts";
 import type { Endpoint, Webhook } from "../receiver_settings.ts";
 import { type Attempt, DeliveryError, type DeliveryFailure } from "./attempt.ts";
 

@@ -1,0 +1,204 @@
+/** The pure core as a whole: from incidents and a log to messages, and back into the log. */
+import { assert, assertEquals } from "@std/assert";
+import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
+import { encodeMessage } from "../../base/msgpack_codec.ts";
+import { VALUE_MAX_BYTES } from "../../cluster/replication/entry.ts";
+import { compareAlerts } from "./comparison.ts";
+import { recordAcceptance, recordAttempt } from "./delivery_edits.ts";
+import { describeMessage, findDueMessages } from "./due_messages.ts";
+import { findIncidentChanges } from "./incident_changes.ts";
+import { NOTIFICATION_LOG } from "./log_codec.ts";
+import { lastSerial, readLog } from "./logged_alerts.ts";
+import { editLog, EMPTY_LOG, mergeLogs } from "./notification_log.ts";
+import { placeAlerts } from "./places.ts";
+
+const AGES = { ageMs: () => 3_600_000, isOwn: () => true, isInherited: () => true };
+
+/** `states` has `fail`, `warn`, `held` or `unknown` for each member that does not pass. */
+function observe(states, checks = ["disk"]) {
+  const having = (state) =>
+    Object.keys(states).filter((node) => states[node] === state)
+      .map((node) => ({ node, reason: "it is full" }));
+  const warnings = having("warn").map((each) => ({ ...each, isWarning: true }));
+  const [incidents, held] = [[...having("fail"), ...warnings], having("held")];
+  const alert = { kind: "check", schedule: "base", severity: "critical", incidents, held };
+  return {
+    alerts: incidents.length + held.length > 0 ? checks.map((check) => ({ ...alert, check })) : [],
+    proofs: {
+      stamp() {},
+      resolve: (_, { node }) => states[node] === undefined ? "passed" : undefined,
+      resolveOthers: (_, except) => Object.keys(states).every(except) ? "passed" : undefined,
+    },
+    isHeld: () => false,
+  };
+}
+
+/** One sender. In a round, its message `arrives`, is `lost`, or arrives `unanswered`. */
+function sender(writer = 1, perMember = 0) {
+  return {
+    log: EMPTY_LOG,
+    round(observation, outcome = "arrives") {
+      const edit = (edits) => this.log = editLog(this.log, writer, edits);
+      const compare = () => {
+        const logged = readLog(this.log);
+        const alerts = placeAlerts(observation.alerts, logged, perMember);
+        return compareAlerts(alerts, logged, observation, AGES);
+      };
+      const context = { observation, ages: AGES, isCurrent: true, repeatMs: 0, updateMs: 0 };
+      for (let pass = 0; pass < 2; pass++) edit(findIncidentChanges(compare(), context));
+      const serial = lastSerial(this.log) + 1;
+      const due = findDueMessages(compare(), { ...context, endId: 10 * serial + writer });
+      const now = readLog(edit(due.flatMap(recordAttempt)));
+      if (outcome === "arrives") {
+        edit(due.map((each) => {
+          const logged = now.get(each.compared.key);
+          return recordAcceptance(each, { serial, count: 1, before: logged, now: logged });
+        }));
+      }
+      return outcome === "lost" ? [] : due.map(describeMessage);
+    },
+  };
+}
+
+const brief = (alerts) =>
+  alerts.map(({ state, node, count }) => [state, node ?? count].join(" ")).join(", ");
+const many = (count, state = "fail") =>
+  Object.fromEntries(Array.from({ length: count }, (_, index) => [`n${index}`, state]));
+
+/** Each step has the states of the members, the message that must follow, and the fate of that. */
+const STORIES = {
+  "a held member hides nothing of another": [
+    [{ a: "held" }, ""],
+    [{ a: "held", b: "fail" }, "firing 1"],
+    [{ a: "held" }, "resolved 1"],
+    [{ a: "held", b: "fail" }, "firing 1"],
+  ],
+  "a hold and an unknown state close nothing, and are no news when they end": [
+    [{ a: "fail" }, "firing 1"],
+    [{ a: "held" }, ""],
+    [{ a: "unknown" }, ""],
+    [{ a: "fail" }, ""],
+    [{}, "resolved 1"],
+  ],
+  "a member that has recovered is news when it fails again": [
+    [{ a: "fail", b: "fail" }, "firing 2"],
+    [{ a: "fail" }, ""],
+    [{ a: "fail", b: "fail" }, "update 2"],
+  ],
+  "a member is news when its warning becomes critical": [
+    [{ a: "fail", b: "warn" }, "firing 2"],
+    [{ a: "fail", b: "fail" }, "update 2"],
+    [{ a: "fail", b: "warn" }, ""],
+  ],
+  "a failure that is over when the receiver is back is sent, and then its end": [
+    [{ a: "fail" }, "", "lost"],
+    [{}, "firing 1"],
+    [{}, "resolved 1"],
+    [{}, ""],
+  ],
+  "an end that may have arrived is followed by the alert if the failure returns": [
+    [{ a: "fail" }, "firing 1"],
+    [{}, "resolved 1", "unanswered"],
+    [{ a: "fail" }, "firing 1"],
+  ],
+  "a member that was away when a large alert arrived is news when it is back": [
+    [many(300), "", "lost"],
+    [many(299), "firing 299"],
+    [many(300), "update 300"],
+  ],
+  "a large alert counts its members, and ends with the last one": [
+    [many(300), "firing 300"],
+    [many(301), "update 301"],
+    [many(200), ""],
+    [many(201), "update 201"],
+    [{ ...many(50), n200: "unknown" }, ""],
+    [{ n200: "unknown" }, ""],
+    [{}, "resolved 1"],
+  ],
+};
+
+for (const [name, steps] of Object.entries(STORIES)) {
+  Deno.test(name, () => {
+    const one = sender();
+    const sent = steps.map(([states, , outcome]) => brief(one.round(observe(states), outcome)));
+    assertEquals(sent, steps.map(([, expected]) => expected));
+  });
+}
+
+Deno.test("with per_member, so many members have an alert of their own, and the others share one", () => {
+  const one = sender(1, 2);
+  const steps = [{ a: "fail" }, { a: "fail", ...many(3) }, many(3), {}];
+  assertEquals(steps.map((states) => brief(one.round(observe(states)))), [
+    "firing a",
+    "firing 2, firing n0",
+    "resolved a",
+    "resolved 2, resolved n0",
+  ]);
+});
+
+Deno.test("the log of a failure of everything fits a replicated map, and loses no alert", () => {
+  const checks = Array.from({ length: 600 }, (_, index) => `control_${index}`);
+  for (const members of [100, 150]) {
+    const one = sender();
+    const sent = one.round(observe(many(members), checks));
+    assertEquals([sent.length, new Set(sent.map(({ count }) => count))], [401, new Set([members])]);
+    assert(encodeMessage(NOTIFICATION_LOG, one.log).length < VALUE_MAX_BYTES / 2);
+    assertEquals(one.round(observe(many(members), checks)), []);
+    assertEquals(one.round(observe({}, checks)).length, 401);
+  }
+});
+
+Deno.test("whatever senders lose or miss of each other, the receiver ends up knowing the truth", () => {
+  for (let seed = 1; seed <= 300; seed++) {
+    const random = new SeededRandom(seed);
+    const pick = (items) => items[random.below(items.length)];
+    const senders = [1, 2, 3].map((writer) => sender(writer));
+    const meet = (one, other) => one.log = mergeLogs(one.log, other.log);
+    const truth = {};
+    let believed = "resolved";
+    const hear = (alerts) => believed = alerts.at(-1)?.state ?? believed;
+    for (let step = 0; step < 25; step++) {
+      const node = pick(["a", "b", "c"]);
+      if (random.below(2)) truth[node] = "fail";
+      else delete truth[node];
+      if (random.below(2)) meet(pick(senders), pick(senders));
+      const view = { ...truth, ...random.below(2) && { [pick(["a", "b", "c"])]: "unknown" } };
+      hear(pick(senders).round(observe(view), pick(["arrives", "arrives", "lost", "unanswered"])));
+    }
+    const [last] = senders;
+    for (const other of senders) meet(last, other);
+    for (let round = 0; round < 3; round++) hear(last.round(observe(truth)));
+    assertEquals(believed === "resolved", Object.keys(truth).length === 0, `seed ${seed}`);
+    assertEquals(last.round(observe(truth)), [], `seed ${seed}`);
+  }
+});
+
+Deno.test("an end that is sent again after a merge still says that it is no recovery", () => {
+  const [one, other] = [sender(1), sender(2)];
+  one.round(observe({ a: "fail" }));
+  other.log = one.log;
+  const removed = { ...observe({}), proofs: { resolve: () => "schedule_removed" } };
+  const [{ ended }] = one.round(removed);
+  other.round(observe({ a: "fail", b: "fail" }));
+  // Only the message of the other sender is concurrent with the end.
+  const incidents = new Map([["b", undefined]]);
+  const [{ subject }] = other.log.alerts.values();
+  one.log = mergeLogs(one.log, editLog(other.log, 2, [{ subject, incidents }]));
+  assert(ended);
+  assertEquals(one.round(removed).map((each) => [each.state, each.ended]), [["resolved", ended]]);
+});
+
+Deno.test("an isolated sender does not report members that are back by its next round", () => {
+  const isolated = observe({ a: "fail" });
+  const alerts = [{
+    kind: "member_failed",
+    severity: "critical",
+    incidents: isolated.alerts[0].incidents,
+  }];
+  const observation = { ...isolated, alerts, isIsolated: true };
+  const compared = compareAlerts(placeAlerts(alerts, new Map(), 0), new Map(), observation, AGES);
+  const changes = findIncidentChanges(compared, { observation, ages: AGES, isCurrent: true });
+  const one = sender();
+  one.log = editLog(EMPTY_LOG, 1, changes);
+  assertEquals([changes.length, one.round(observe({}))], [1, []]);
+});

@@ -1,0 +1,206 @@
+/**
+ * The notification log of a receiver: the incidents that it should know of, and how far each has got.
+ * Any sender may edit its copy, and copies merge by record, so no side of a conflict is lost.
+ *
+ * Each version of a record is named by its writer and that writer's counter, and a log knows the
+ * highest counter of each writer. A version that one copy has and the other lacks is therefore either
+ * new or deleted, and no tombstone is needed. Concurrent versions stay side by side until an edit
+ * replaces them. This is the dot store of Almeida, Shoker and Baquero, "Delta state replicated data
+ * types", 2018. No clock takes part.
+ * @module
+ */
+import type { Severity } from "../../model/check.ts";
+import { alertKey, type AlertSubject, incidentKey, pickSubject } from "../alert.ts";
+import type { IncidentStamp, Resolution } from "../observe/proofs.ts";
+
+/** The writers without a record that a log remembers. An older copy can bring back what they deleted. */
+const FORMER_WRITERS_MAX = 200;
+/** A writer's id is a generation, which orders the writers, and this many random values. */
+const WRITER_RANDOM = 2 ** 24;
+
+/** How far an incident has got: not sent, in a message that may have arrived, or in an accepted one. */
+export const DELIVERIES = ["waiting", "attempted", "accepted"] as const;
+
+/** The `node` of the record that stands for all members of an alert that have no record of their own. */
+export const OTHERS = "";
+
+/** One incident. */
+export interface IncidentRecord {
+  readonly node: string;
+  /** As in `Incident`. */
+  readonly atMs?: number | undefined;
+  readonly delivery: typeof DELIVERIES[number];
+  /** Absent while the incident is open. */
+  readonly resolution?: Resolution | undefined;
+  readonly severity: Severity;
+  /** For a message that is sent when the status no longer shows the incident. */
+  readonly reason: string;
+  /** When it began, in Unix milliseconds, for people. */
+  readonly sinceMs?: number | undefined;
+  readonly stamp?: IncidentStamp | undefined;
+  /** Set if an isolated sender has found it. It is not sent once it is over. */
+  readonly isTentative?: boolean | undefined;
+  /** For `OTHERS`: the number of members. */
+  readonly count?: number | undefined;
+  /** For an alert of the kind `overflow`: the hashes of the alerts that the receiver knows of. */
+  readonly parts?: readonly number[] | undefined;
+}
+
+/** The last message about one alert. */
+export interface MessageRecord {
+  readonly state: "firing" | "flapping" | "resolved";
+  /** False if it was attempted, and nobody knows whether it has arrived. */
+  readonly isAccepted: boolean;
+  readonly severity: Severity;
+  /** The number of notifications that the receiver had accepted, with the last one about this alert. */
+  readonly serial: number;
+  /** How often the alert has begun, each time soon after its last end. */
+  readonly starts: number;
+  /** Identifies the last end of the alert that was attempted; 0 if there was none. */
+  readonly lastEnd: number;
+  /** The number of members that it named. */
+  readonly count: number;
+  /** When the alert began, in Unix milliseconds, for people. */
+  readonly startedAtMs?: number | undefined;
+  /** Why its last end was no recovery. That end may be sent again when its incidents are deleted. */
+  readonly resolution?: Resolution | undefined;
+}
+
+/** One version of a record. */
+export interface RecordVersion<Value> {
+  readonly writer: number;
+  readonly counter: number;
+  readonly value: Value;
+}
+
+/** The records of one alert, with all their concurrent versions. */
+export interface AlertRecords {
+  readonly subject: AlertSubject;
+  readonly messages: readonly RecordVersion<MessageRecord>[];
+  readonly incidents: readonly RecordVersion<IncidentRecord>[];
+}
+
+/** One copy of a log. It is never changed in place. */
+export interface NotificationLog {
+  /** By writer: the highest counter that this copy has seen. */
+  readonly seen: ReadonlyMap<number, number>;
+  /** By the key of the alert. */
+  readonly alerts: ReadonlyMap<string, AlertRecords>;
+}
+
+/** A change of the records of one alert. */
+export interface LogEdit {
+  readonly subject: AlertSubject;
+  /** The next message record, or none. Versions that it does not replace stay beside it. */
+  readonly message?: {
+    readonly value: MessageRecord | undefined;
+    readonly replaces: AlertRecords["messages"];
+  };
+  /** By the key of an incident: its next record, or undefined to delete it. */
+  readonly incidents?: ReadonlyMap<string, IncidentRecord | undefined>;
+}
+
+/** The log of a receiver that has been sent nothing. */
+export const EMPTY_LOG: NotificationLog = { seen: new Map(), alerts: new Map() };
+
+/** An id for a session that writes, higher than all that the log knows. `random` is in [0, 1). */
+export function newWriter({ seen }: NotificationLog, random: number): number {
+  const generation = Math.floor(Math.max(0, ...seen.keys()) / WRITER_RANDOM) + 1;
+  return Math.floor((generation + random) * WRITER_RANDOM);
+}
+
+/** The log after some edits; `log` itself if there are none. */
+export function editLog(
+  log: NotificationLog,
+  writer: number,
+  edits: readonly LogEdit[],
+): NotificationLog {
+  if (edits.length === 0) return log;
+  const alerts = new Map(log.alerts);
+  let counter = log.seen.get(writer) ?? 0;
+  const versions = <Value>(value: Value | undefined) =>
+    value === undefined ? [] : [{ writer, counter: ++counter, value }];
+  for (const { subject, message, incidents = new Map() } of edits) {
+    const key = alertKey(subject);
+    const { messages = [], incidents: before = [] } = alerts.get(key) ?? {};
+    const replaced = new Set(message?.replaces.map(versionId));
+    put(alerts, key, {
+      subject: pickSubject(subject),
+      messages: [
+        ...messages.filter((each) => !replaced.has(versionId(each))),
+        ...versions(message?.value),
+      ],
+      incidents: [
+        ...before.filter(({ value }) => !incidents.has(incidentKey(value))),
+        ...incidents.values().flatMap(versions<IncidentRecord>),
+      ],
+    });
+  }
+  return { seen: new Map(log.seen).set(writer, counter), alerts };
+}
+
+/** Merges two copies. The merge is commutative, associative and idempotent. */
+export function mergeLogs(one: NotificationLog, other: NotificationLog): NotificationLog {
+  const alerts = new Map<string, AlertRecords>();
+  const merge = <Version extends RecordVersion<unknown>>(
+    ones: readonly Version[] = [],
+    others: readonly Version[] = [],
+  ) => {
+    const shared = new Set(others.map(versionId));
+    return [
+      ...ones.filter((each) => shared.has(versionId(each)) || !hasSeen(other, each)),
+      ...others.filter((each) => !hasSeen(one, each)),
+    ];
+  };
+  for (const [key, { subject }] of new Map([...other.alerts, ...one.alerts])) {
+    const [ones, others] = [one.alerts.get(key), other.alerts.get(key)];
+    put(alerts, key, {
+      subject,
+      messages: merge(ones?.messages, others?.messages),
+      incidents: merge(ones?.incidents, others?.incidents),
+    });
+  }
+  const seen = new Map(one.seen);
+  for (const [writer, counter] of other.seen) {
+    seen.set(writer, Math.max(counter, seen.get(writer) ?? 0));
+  }
+  return { seen: withoutOldWriters(seen, alerts), alerts };
+}
+
+/** Whether two copies have the same versions. */
+export function hasSameRecords(one: NotificationLog, other: NotificationLog): boolean {
+  const [ones, others] = [listVersions(one.alerts), listVersions(other.alerts)];
+  const ids = new Set(ones.map(versionId));
+  return ones.length === others.length && others.every((each) => ids.has(versionId(each)));
+}
+
+/** Identifies a version among all copies. */
+export function versionId({ writer, counter }: RecordVersion<unknown>): string {
+  return `${writer}.${counter}`;
+}
+
+/** All versions of all records. */
+export function listVersions(alerts: NotificationLog["alerts"]): RecordVersion<unknown>[] {
+  return alerts.values().flatMap(({ messages, incidents }) => [...messages, ...incidents])
+    .toArray();
+}
+
+function hasSeen({ seen }: NotificationLog, { writer, counter }: RecordVersion<unknown>): boolean {
+  return counter <= (seen.get(writer) ?? 0);
+}
+
+function put(alerts: Map<string, AlertRecords>, key: string, records: AlertRecords): void {
+  if (records.messages.length + records.incidents.length > 0) alerts.set(key, records);
+  else alerts.delete(key);
+}
+
+function withoutOldWriters(
+  seen: NotificationLog["seen"],
+  alerts: NotificationLog["alerts"],
+): NotificationLog["seen"] {
+  if (seen.size <= FORMER_WRITERS_MAX) return seen;
+  const present = new Set(listVersions(alerts).map(({ writer }) => writer));
+  const former = [...seen.keys()].filter((writer) => !present.has(writer)).sort((a, b) => b - a);
+  const dropped = new Set(former.slice(FORMER_WRITERS_MAX));
+  return new Map(seen.entries().filter(([writer]) => !dropped.has(writer)));
+}

@@ -1,0 +1,322 @@
+/**
+ * Finds the incidents in the status of the fleet, and groups them into alerts. A pure function.
+ * @module
+ */
+import { findErrorLine } from "../../base/error_line.ts";
+import { resolveAmount } from "../../model/amount.ts";
+import { endText, isSuccess } from "../../model/check.ts";
+import { withoutContent, withoutDifference } from "../../model/file_contents.ts";
+import { findHold } from "../../silences/holds.ts";
+import { failuresNeeded, type FailureTally, tallyFailures } from "../../status/fail_when.ts";
+import type { FleetStatus, MemberStatus, Repair } from "../../status/fleet_model.ts";
+import { type Finding, findingsOf } from "../../status/outcomes.ts";
+import {
+  allChecks,
+  type HoldReason,
+  lacksMajority,
+  type ScheduledCheck,
+  type ScheduleInfo,
+  scheduleOn,
+} from "../../status/schedule_model.ts";
+import { blockedText } from "../../status/schedule_records.ts";
+import type { SilenceInfo } from "../../status/silence_model.ts";
+import { type Alert, type AlertSubject, type Incident, isAboutAbsence } from "../alert.ts";
+import type { Proofs } from "./proofs.ts";
+
+/** Older repairs are no news, for example to a new receiver. */
+const REPAIR_NEWS_MS = 3_600_000;
+/** The time over which members spread the runs of a cron schedule. */
+const CRON_SPREAD_MS = 30_000;
+/** Longest time in which further members join an alert without a notification. */
+const SPREAD_MAX_MS = 5 * 60_000;
+
+const BRAKES: Readonly<Partial<Record<HoldReason, string>>> = {
+  max_repairs: "it was already repaired as often as -max-repairs allows",
+  no_lease: "gets no lease from the arbiters",
+};
+
+/** What a sender needs of the status of the fleet. */
+export interface Observation {
+  readonly alerts: readonly Alert[];
+  readonly proofs: Proofs;
+  /** The status that it was made of. */
+  readonly status: FleetStatus;
+  /** Whether a hold covers an incident, also one that the status no longer shows. */
+  readonly isHeld: (subject: AlertSubject, node: string) => boolean;
+  /** As in `Isolation`. */
+  readonly isIsolated: boolean;
+  /** Names of receivers that a node has failed to send to. */
+  readonly downReceivers: readonly string[];
+}
+
+/** What a sender knows beside the status. All of it is JSON, so that a change is easy to find. */
+export interface AlertContext {
+  readonly silences: readonly SilenceInfo[];
+  /** The members that were shut down long enough ago to alert; absent if none ever does. */
+  readonly notBack: readonly string[] | undefined;
+  /** The schedules whose members take turns to repair, so that waiting for a lease is no problem. */
+  readonly repairing: readonly string[];
+  /** By schedule: the members that are up, and have been without a run for too long. */
+  readonly late: Readonly<Record<string, readonly string[]>>;
+  /** Whether this node is returning from isolation, so that it cannot say yet who is absent. */
+  readonly isReturning: boolean;
+}
+
+/** One check on one member. */
+interface Found {
+  readonly incident: Incident;
+  readonly finding: Finding;
+}
+
+/** Sorts the incidents of an alert into those that are sent and those that are held. */
+type ApplyHolds = (alert: Alert) => Alert;
+
+/** The alerts of a status, each with its held incidents apart. */
+export function findAlerts({ members, schedules }: FleetStatus, context: AlertContext): Alert[] {
+  const { notBack } = context;
+  const applyHolds = holdsIn(members, context);
+  const failed = members.filter(({ state }) => state === "failed")
+    .map(({ name }) => ({ node: name, reason: "failed" }));
+  const isLate = new Set(notBack);
+  const left = members.filter(({ state }) => state === "left");
+  const missed = left.filter(({ name, schedules }) => isLate.has(name) && schedules.length > 0)
+    .map(({ name }) => ({ node: name, reason: "it was shut down, and its checks do not run" }));
+  const expected = new Set(notBack && left.map(({ name }) => name)).difference(isLate);
+  const drained = members.flatMap(({ name: node, drain }) =>
+    drain?.failure ? [{ node, reason: withoutContent(drain.failure) }] : []
+  );
+  return [
+    ...[
+      ...criticalAlert({ kind: "member_failed" }, failed),
+      ...criticalAlert({ kind: "member_left" }, missed),
+      ...criticalAlert({ kind: "member_drained" }, drained),
+    ].map(applyHolds),
+    ...schedules.flatMap((info) => [
+      ...findScheduleAlerts(info, members, context, applyHolds),
+      ...findArbiterAlert(info, expected).map(applyHolds),
+    ]),
+  ];
+}
+
+function holdsIn(members: readonly MemberStatus[], context: AlertContext): ApplyHolds {
+  const byName = new Map(members.map((member) => [member.name, member]));
+  return (alert) => {
+    if (context.isReturning && isAboutAbsence(alert)) return holding(alert, () => true);
+    const { schedule, check } = alert;
+    // No change explains that a member is up and stays unheard, so its drain does not hold that.
+    const late = new Set(alert.kind === "member_overdue" ? listLate(context, schedule!) : []);
+    const [incidents, held] = [[] as Incident[], [...alert.held ?? []]];
+    for (const incident of alert.incidents) {
+      const { node, isWarning } = incident;
+      const problem = { node, schedule, check, severity: isWarning ? "warning" : alert.severity };
+      const hold = findHold(
+        context.silences,
+        late.has(node) ? undefined : byName.get(node),
+        problem,
+      );
+      if (hold === "alerts") held.push(incident);
+      else incidents.push(hold === "reminders" ? { ...incident, isAcknowledged: true } : incident);
+    }
+    return { ...alert, incidents, held };
+  };
+}
+
+function listLate({ late }: AlertContext, schedule: string): readonly string[] {
+  return Object.hasOwn(late, schedule) ? late[schedule]! : [];
+}
+
+/** The alert with some of its incidents held. */
+function holding(alert: Alert, isHeld: (each: Incident) => boolean): Alert {
+  const { incidents = [], held } = Object.groupBy(
+    alert.incidents,
+    (each) => isHeld(each) ? "held" : "incidents",
+  );
+  return held ? { ...alert, incidents, held: [...alert.held ?? [], ...held] } : alert;
+}
+
+function criticalAlert(subject: AlertSubject, incidents: readonly Incident[]): Alert[] {
+  return incidents.length === 0 ? [] : [{ ...subject, severity: "critical", incidents }];
+}
+
+function findScheduleAlerts(
+  info: ScheduleInfo,
+  all: readonly MemberStatus[],
+  context: AlertContext,
+  applyHolds: ApplyHolds,
+): Alert[] {
+  const { name: schedule } = info;
+  const members = all.filter(({ state, schedules }) =>
+    state !== "left" && schedules.includes(schedule)
+  );
+  const byCheck = findFailures(info, members);
+  const tallies = info.failWhen && tallyFailures(info, members);
+  const awaited =
+    members.filter(({ stale, waiting, runs }) =>
+      !stale && waiting.includes(schedule) && !runs.some((run) => run.schedule === schedule)
+    ).length;
+  const counts = { targeted: members.length, awaited };
+  const isLate = new Set(listLate(context, schedule));
+  const overdue = members
+    .filter((each) =>
+      each.state !== "failed" && (isOverdue(each, schedule) || isLate.has(each.name))
+    )
+    .map(({ name, why }) => ({ node: name, reason: why ?? "it has not run" }));
+  const halted = (info.haltedBy ?? []).map((node) => ({
+    node,
+    reason: `its repair failed; all repairs are halted until "gcheck schedule resume ${schedule}"`,
+  }));
+  const isQueued = ({ reason }: Incident) =>
+    reason === BRAKES.no_lease && context.repairing.includes(schedule);
+  const alerts = [
+    ...allChecks(info).flatMap((check) => {
+      const found = byCheck.get(check.name)!;
+      const tally = tallies?.get(check.name);
+      return found.length === 0 ? [] : [
+        ...findBrakeAlert(info, check, found).map((alert) => applyHolds(holding(alert, isQueued))),
+        ...findCheckAlert({ info, check, found, ...counts, tally }, applyHolds),
+      ];
+    }),
+    ...criticalAlert({ kind: "member_overdue", schedule }, overdue).map(applyHolds),
+    ...criticalAlert({ kind: "brake", schedule }, halted).map(applyHolds),
+  ];
+  return [
+    ...info.paused ? alerts.map((alert) => holding(alert, () => true)) : alerts,
+    ...findRepairAlerts(schedule, members).map(applyHolds),
+  ];
+}
+
+/** By the name of each check of a schedule: the members on which it flaps or does not succeed. */
+function findFailures(info: ScheduleInfo, members: readonly MemberStatus[]): Map<string, Found[]> {
+  const byCheck = new Map(allChecks(info).map(({ name }) => [name, [] as Found[]]));
+  for (const { name: node, runs, stale, waiting } of members) {
+    const run = runs.find(({ schedule }) => schedule === info.name);
+    if (run === undefined) continue;
+    const isStale = stale || run.version.hash !== scheduleOn(info, node).version.hash ||
+      run.isRestored && waiting.includes(info.name);
+    for (const finding of findingsOf(run, info).findings) {
+      const { check, outcome, flapping, state } = finding;
+      if (!flapping && isSuccess(outcome)) continue;
+      const incident: Incident = {
+        node,
+        reason: flapping ? "it is flapping" : withoutContent(outcome.reason ?? outcome.status),
+        sinceMs: state?.sinceMs,
+        isWarning: outcome.status === "warning" || undefined,
+        isStale: isStale || undefined,
+      };
+      byCheck.get(check)?.push({ incident, finding });
+    }
+  }
+  return byCheck;
+}
+
+/** The alert waits while the arbiters that are `expected` back would restore the majority. */
+function findArbiterAlert(info: ScheduleInfo, expected: ReadonlySet<string>): Alert[] {
+  if (!lacksMajority(info)) return [];
+  const { name: schedule, missingArbiters = [], paused } = info;
+  const incidents = missingArbiters.map((node) => ({ node, reason: blockedText(info) }));
+  const lost = missingArbiters.filter((name) => !expected.has(name));
+  const isHeld = paused || !lacksMajority({ ...info, missingArbiters: lost });
+  return criticalAlert({ kind: "no_majority", schedule }, incidents)
+    .map((alert) => holding(alert, () => isHeld));
+}
+
+function isOverdue({ overdue, stale, standing }: MemberStatus, schedule: string): boolean {
+  return overdue.includes(schedule) || stale && standing === "overdue";
+}
+
+function findBrakeAlert(
+  { name: schedule }: ScheduleInfo,
+  { name: check, severity }: ScheduledCheck,
+  found: readonly Found[],
+): Alert[] {
+  const incidents = found
+    .filter(({ finding }) => finding.held && BRAKES[finding.held] && finding.isLasting)
+    .map(({ incident: { node, isStale }, finding }) => (
+      { node, reason: BRAKES[finding.held!]!, isStale }
+    ));
+  return incidents.length === 0 ? [] : [{ kind: "brake", schedule, check, severity, incidents }];
+}
+
+/** The failures of one check. */
+interface CheckFailures {
+  readonly info: ScheduleInfo;
+  readonly check: ScheduledCheck;
+  readonly found: readonly Found[];
+  /** The number of members that run its schedule. */
+  readonly targeted: number;
+  /** How many of them wait for their first run. */
+  readonly awaited: number;
+  /** Present if its schedule has `-fail-when`. */
+  readonly tally: FailureTally | undefined;
+}
+
+/**
+ * An alert begins when enough members that are not held have failed for long enough. It then names all
+ * that fail: by its second run, a failure has been found by every member that has it. A check that was
+ * skipped for its dependency neither alerts nor has recovered. A member that waits for its first run
+ * delays the beginning of an alert, but does not end one.
+ */
+function findCheckAlert(
+  { info, check: { name: check, title, severity }, found, targeted, awaited, tally }: CheckFailures,
+  applyHolds: ApplyHolds,
+): Alert[] {
+  const { name: schedule, timing, alertAfter, alertWhen } = info;
+  const reaches = (members: number, count: "failing" | "lasting", leftOut: number) =>
+    members >= (alertWhen === undefined ? 1 : resolveAmount(alertWhen, targeted - leftOut)) &&
+    (tally === undefined || tally[count] >= failuresNeeded(info, { total: tally.total - leftOut }));
+  if (!reaches(found.length, "failing", awaited)) return [];
+  const { failing = [], skipped = [] } = Object.groupBy(
+    found,
+    ({ finding: { outcome } }) =>
+      outcome.status === "skipped" && !outcome.planned ? "skipped" : "failing",
+  );
+  const everyMs = timing.type === "every" ? timing.everyMs : CRON_SPREAD_MS;
+  const alert = applyHolds({
+    kind: "check",
+    schedule,
+    check,
+    severity,
+    incidents: failing.map(({ incident }) => incident),
+    held: skipped.map(({ incident }) => incident),
+    spreadMs: alertAfter > 1 ? 0 : Math.min(everyMs, SPREAD_MAX_MS),
+    ...(title && { title }),
+  });
+  const held = new Set(alert.held);
+  const sent = failing.filter(({ incident }) => !held.has(incident));
+  const isDue = reaches(sent.filter(({ finding }) => finding.isLasting).length, "lasting", 0);
+  const isMinor = (isDue ? sent : failing).every(({ incident }) => incident.isWarning);
+  return [{
+    ...isDue ? alert : holding(alert, () => true),
+    severity: isMinor && failing.length > 0 ? "warning" : severity,
+    flapping: sent.every(({ finding }) => finding.flapping),
+  }];
+}
+
+function findRepairAlerts(schedule: string, members: readonly MemberStatus[]): Alert[] {
+  const repairs = members.flatMap(({ name: node, runs, repairs }) => {
+    const latestMs = Math.max(...runs.map(({ atMs }) => atMs));
+    return repairs.filter((each) =>
+      each.schedule === schedule && latestMs - each.atMs < REPAIR_NEWS_MS
+    )
+      .map((repair) => ({ ...repair, node }));
+  });
+  return Array.from(Map.groupBy(repairs, ({ result }) => result.check), ([check, group]) => ({
+    kind: "repair",
+    severity: "warning",
+    schedule,
+    check,
+    incidents: group.map((each) => ({
+      node: each.node,
+      atMs: each.atMs,
+      reason: withoutContent(repairText(each)),
+    })),
+  }));
+}
+
+function repairText({ result: { outcome, action } }: Repair): string {
+  if (outcome.status === "repaired") return `repaired (${outcome.reason})`;
+  if (action === undefined) return `not repaired (${outcome.status})`;
+  const hasRun = action.end.type === "exited" && action.end.code === 0;
+  const line = hasRun ? "" : findErrorLine(withoutDifference(action.output));
+  return `not repaired (${endText(action.end)}${line && `: ${line}`})`;
+}

@@ -1,0 +1,21 @@
+import { assertEquals } from "@std/assert";
+import { MEMBER_SAMPLE } from "../../../tests/support/samples/fleet_samples.ts";
+import { findAlerts } from "./observation.ts";
+
+Deno.test("the alert of a failed repair has its error line, and no difference of a file", () => {
+  const timing = { type: "every", everyMs: 1_000 };
+  const schedules = [{ name: "base", timing, checks: [], brakes: { arbiters: [] } }];
+  const reasonFor = (code: number, output: string) => {
+    const [repair] = MEMBER_SAMPLE.repairs;
+    const result = { ...repair.result, action: { end: { type: "exited", code }, output } };
+    const members = [{ ...MEMBER_SAMPLE, runs: [], repairs: [{ ...repair, result }] }];
+    const context = { silences: [], repairing: [], late: {} };
+    return findAlerts({ members, schedules }, context)[0].incidents[0].reason;
+  };
+  assertEquals(
+    reasonFor(1, "go\nport 80: denied\nbye\n"),
+    "not repaired (exit 1: port 80: denied)",
+  );
+  assertEquals(reasonFor(0, "restarted\n"), "not repaired (exit 0)");
+  assertEquals(reasonFor(1, "--- old\n+++ new\n-secret error\n").includes("secret"), false);
+});

@@ -1,0 +1,196 @@
+/**
+ * Reads the status for the senders of a node, and finds the alerts in it only if it has changed.
+ * @module
+ */
+import { BoundedMap } from "../../base/bounded_map.ts";
+import type { Clock } from "../../runtime/runtime.ts";
+import { findHold } from "../../silences/holds.ts";
+import { fingerprintOf } from "../../status/fingerprint.ts";
+import type { FleetStatus, FleetView, MemberStatus } from "../../status/fleet_model.ts";
+import { isUp } from "../../status/read_model.ts";
+import { checkOf } from "../../status/schedule_model.ts";
+import type { SilenceInfo } from "../../status/silence_model.ts";
+import { type Alert, alertKey } from "../alert.ts";
+import type { Isolation } from "./isolation.ts";
+import { type AlertContext, findAlerts, type Observation } from "./observation.ts";
+import { Proofs } from "./proofs.ts";
+import { RunDeadlines } from "./run_deadlines.ts";
+
+/** An observation is made anew after this, for the age of repairs and the reasons of reminders. */
+const KEPT_MS = 5 * 60_000;
+/** Replaces `KEPT_MS` while a summary lacks outcomes, since its member does not report their changes. */
+const KEPT_WITH_GAPS_MS = 30_000;
+/** How long after a repair the next member of the queue may not have asked for its lease yet. */
+const HANDOVER_MS = 60_000;
+/** Maximum names of present and former members that are remembered. */
+const LISTED_MAX = 20_000;
+
+/** What an observer needs of the fleet. */
+export interface ObservedFleet extends Pick<FleetView, "status" | "detailed"> {
+  /** For how long a member has been down. */
+  downForMs(name: string): number;
+  /** The time without a run after which a member is overdue with a schedule. */
+  overdueAfterMs(schedule: string): number;
+}
+
+/** Options of `Observer`. */
+export interface ObserverOptions {
+  readonly fleet: ObservedFleet;
+  /** The silences that have not ended. */
+  readonly silences: () => readonly SilenceInfo[];
+  /** The names of the members that operators have forgotten. */
+  readonly forgotten: () => readonly string[];
+  /** How long a node lists a member that is down. */
+  readonly forgetAfterMs: number;
+  readonly clock: Clock;
+}
+
+/** The settings that an observation depends on. */
+export interface ObserverSettings {
+  /** The time after which a member that was shut down alerts; 0 if it never does. */
+  readonly alertLeftAfterMs: number;
+  /** The address of the page, for links. */
+  readonly httpUrl?: string;
+}
+
+/** An observation, and what it was made of. */
+interface Last {
+  readonly observation: Observation;
+  readonly inputs: string;
+  readonly untilMs: number;
+  /** The members in the newest status that has the same alerts. */
+  members: readonly MemberStatus[];
+}
+
+/** Observes the fleet. */
+export class Observer {
+  readonly #options: ObserverOptions;
+  readonly #isolation: Isolation;
+  readonly #startMs: number;
+  readonly #deadlines = new RunDeadlines();
+  /** The names of the members that any observation has had. */
+  readonly #listed = new BoundedMap<string, true>({ max: LISTED_MAX });
+  #last: Last | undefined;
+  /** By the key of each alert: when it was first observed. */
+  #seenAtMs = new Map<string, number>();
+  /** By schedule: a sum that changes when a repair ends, and when a repair was last noticed. */
+  #repairs = new Map<string, { readonly sum: number; readonly atMs: number }>();
+
+  constructor(options: ObserverOptions, isolation: Isolation) {
+    this.#options = options;
+    this.#isolation = isolation;
+    this.#startMs = options.clock.nowMs();
+  }
+
+  /** The same object while nothing changes; undefined if no collector answers. Never rejects. */
+  async observe(settings: ObserverSettings): Promise<Observation | undefined> {
+    const { clock, fleet } = this.#options;
+    const brief = await fleet.status();
+    const { members, schedules, collectors, unjoinedPeers } = brief;
+    this.#isolation.update(members);
+    if (collectors.length === 0) return undefined;
+    const context = this.#readContext(brief, settings);
+    const { isIsolated } = this.#isolation;
+    // The version of a schedule stands for its checks.
+    const timeless = schedules.map((info) => ({ ...info, checks: [], nextRunAtMs: 0 }));
+    const inputs = JSON.stringify([timeless, context, unjoinedPeers, settings.httpUrl]);
+    const last = this.#last;
+    if (last?.inputs === inputs && clock.nowMs() < last.untilMs && isSame(last.members, brief)) {
+      last.members = members;
+      return last.observation;
+    }
+    for (const { name } of members) this.#listed.set(name, true);
+    const status = await fleet.detailed(brief);
+    const down = members.filter(isUp).flatMap(({ receivers }) => receivers)
+      .filter(({ error }) => error);
+    const byName = new Map(members.map((member) => [member.name, member]));
+    const observation: Observation = {
+      alerts: this.#explain(findAlerts(status, context), status, settings),
+      proofs: new Proofs(status, {
+        alertsOfLeft: context.notBack !== undefined,
+        isForgotten: (node) => this.#isForgotten(node),
+        latest: () => made.members,
+      }),
+      status,
+      isHeld({ schedule, check }, node) {
+        const problem = { node, schedule, check, severity: "critical" } as const;
+        return findHold(context.silences, byName.get(node), problem) === "alerts";
+      },
+      isIsolated,
+      downReceivers: [...new Set(down.map(({ name }) => name))],
+    };
+    const hasGaps = members.some(({ runs }) => runs.some((run) => run.omitted && !run.outcomes));
+    const untilMs = clock.nowMs() + (hasGaps ? KEPT_WITH_GAPS_MS : KEPT_MS);
+    const made: Last = this.#last = { observation, inputs, untilMs, members };
+    return observation;
+  }
+
+  #readContext(status: FleetStatus, { alertLeftAfterMs }: ObserverSettings): AlertContext {
+    const { clock, forgetAfterMs, silences, fleet } = this.#options;
+    // A member must alert before it is forgotten.
+    const leftAfterMs = Math.min(alertLeftAfterMs, forgetAfterMs / 2);
+    const notBack = leftAfterMs === 0 ? undefined : status.members
+      .filter(({ name, state }) => state === "left" && fleet.downForMs(name) >= leftAfterMs)
+      .map(({ name }) => name);
+    return {
+      silences: silences(),
+      notBack,
+      repairing: this.#repairing(status),
+      late: this.#deadlines.findLate(status, (name) => fleet.overdueAfterMs(name), clock.nowMs()),
+      isReturning: this.#isolation.isReturning,
+    };
+  }
+
+  /** The alerts with their start, the description of their check, and their link. */
+  #explain(alerts: Alert[], { schedules }: FleetStatus, { httpUrl }: ObserverSettings): Alert[] {
+    const nowMs = Math.floor(this.#options.clock.wallMs());
+    this.#seenAtMs = new Map(
+      alerts.map(alertKey).map((key) => [key, this.#seenAtMs.get(key) ?? nowMs]),
+    );
+    return alerts.map((alert) => ({
+      ...alert,
+      seenAtMs: this.#seenAtMs.get(alertKey(alert))!,
+      description: checkOf(schedules, alert.schedule, alert.check)?.description,
+      pageUrl: httpUrl,
+    }));
+  }
+
+  /** The schedules of which a member repairs or is drained, or was within `HANDOVER_MS`. */
+  #repairing({ members, schedules }: FleetStatus): string[] {
+    const nowMs = this.#options.clock.nowMs();
+    const sums = new Map<string, number>();
+    const add = (schedule: string, ms: number) =>
+      sums.set(schedule, (sums.get(schedule) ?? 0) + ms);
+    const draining = schedules.filter(({ guard }) => guard).map(({ name }) => name);
+    for (const { drain, repairing, repairs } of members) {
+      // A schedule that drains also waits for the drains of other schedules and of roll-outs.
+      if (drain?.isChanging) { for (const schedule of draining) add(schedule, nowMs); }
+      for (const { schedule, atMs } of repairs) add(schedule, atMs);
+      // A repair that runs changes the sum in each round.
+      for (const { schedule } of repairing) add(schedule, nowMs);
+    }
+    this.#repairs = new Map(Array.from(sums, ([schedule, sum]) => {
+      const before = this.#repairs.get(schedule);
+      return [schedule, before?.sum === sum ? before : { sum, atMs: nowMs }];
+    }));
+    return [...this.#repairs].filter(([, { atMs }]) => nowMs - atMs < HANDOVER_MS)
+      .map(([schedule]) => schedule);
+  }
+
+  /** A new node may not learn of a member that was shut down, so to lack one proves nothing. */
+  #isForgotten(node: string): boolean {
+    const { clock, forgotten, forgetAfterMs } = this.#options;
+    return clock.nowMs() - this.#startMs > forgetAfterMs ||
+      this.#listed.get(node) !== undefined || forgotten().includes(node);
+  }
+}
+
+function isSame(before: readonly MemberStatus[], { members, schedules }: FleetStatus): boolean {
+  const alertAfter = (schedule: string) =>
+    schedules.find(({ name }) => name === schedule)?.alertAfter ?? 1;
+  return before.length === members.length &&
+    members.every((member, index) =>
+      member === before[index] ||
+      fingerprintOf(member, alertAfter) === fingerprintOf(before[index]!, alertAfter)
+    );
+}

@@ -1,0 +1,45 @@
+/**
+ * The deadline that a sender sets for a member's first run. A member gives itself that time anew at
+ * each start, so it cannot be the only judge: it may restart all the time, and have no disk to count on.
+ * @module
+ */
+import type { FleetStatus, MemberStatus } from "../../status/fleet_model.ts";
+
+/** A member notices by itself that it is overdue, and has this long to report that. */
+const GRACE_MS = 30_000;
+
+/** Remembers since when each member that is up has been without a recent run. */
+export class RunDeadlines {
+  /** By the version of a schedule and the member. */
+  #sinceMs = new Map<string, number>();
+
+  /** By schedule, the members that have missed their deadline. Call it with each status. */
+  findLate(
+    { members, schedules }: FleetStatus,
+    overdueAfterMs: (schedule: string) => number,
+    nowMs: number,
+  ): Record<string, string[]> {
+    const before = this.#sinceMs;
+    this.#sinceMs = new Map();
+    const unproven = members.filter((each) => isUnheard(each) || each.waiting.length > 0)
+      .filter(({ state }) => state === "alive" || state === "suspect");
+    if (unproven.length === 0) return {};
+    const late = schedules.filter(({ paused }) => !paused).map(({ name: schedule, version }) => {
+      const limitMs = overdueAfterMs(schedule) + GRACE_MS;
+      const names = unproven
+        .filter((each) => (isUnheard(each) ? each.schedules : each.waiting).includes(schedule))
+        .map(({ name }) => name).filter((name) => {
+          const key = `${version.hash} ${name}`;
+          const sinceMs = before.get(key) ?? nowMs;
+          this.#sinceMs.set(key, sinceMs);
+          return nowMs - sinceMs > limitMs;
+        });
+      return [schedule, names] as const;
+    });
+    return Object.fromEntries(late.filter(([, names]) => names.length > 0));
+  }
+}
+
+function isUnheard({ stale, standing }: MemberStatus): boolean {
+  return stale && standing === "unknown";
+}

@@ -1,0 +1,19 @@
+import { assertEquals } from "@std/assert";
+import { findUnmatchedScope } from "../../silences/scope.ts";
+import { matchesSchedule } from "./match.ts";
+
+const checks = (...names: string[]) => names.map((name) => ({ name }));
+const WEB = { name: "web", target: {}, checks: checks("nginx", "file /etc/hosts") };
+
+Deno.test("a match names a check alone or as SCHEDULE/CHECK", () => {
+  const selected = (pattern: string) =>
+    WEB.checks.filter(({ name }) => matchesSchedule({ check: [pattern] }, WEB, name)).length;
+  const patterns = ["nginx", "web/nginx", "w*/*", "file /etc/*", "db/nginx", "web*"];
+  assertEquals(patterns.map(selected), [1, 1, 2, 1, 0, 0]);
+});
+
+Deno.test("a match and a silence find a check that only a stage has", () => {
+  const info = { ...WEB, stage: { nodes: ["a"], checks: checks("new") } };
+  assertEquals(matchesSchedule({ check: ["new"] }, info), true);
+  assertEquals(findUnmatchedScope({ schedule: "web", check: "new" }, [], [info]), []);
+});

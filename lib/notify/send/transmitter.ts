@@ -1,0 +1,79 @@
+/**
+ * Hands one notification to a receiver, in the longest form that the receiver accepts.
+ * @module
+ */
+import type { Notification } from "../alert.ts";
+import type { ChannelHost } from "./channel.ts";
+import { DeferredMail } from "./deferred_mail.ts";
+import { listForms } from "../text/notification.ts";
+import type { ReceiverHealth } from "./receiver_health.ts";
+import type { Receiver } from "../receiver_settings.ts";
+import type { DeliveryFailure } from "../receivers/attempt.ts";
+import { RENEW_MS } from "./turns.ts";
+
+/** How a transmission has failed: the receiver is down, or has refused all forms of the message. */
+export interface FailedTransmission {
+  readonly failure: DeliveryFailure;
+  readonly isRefused: boolean;
+}
+
+/** Sends the notifications of one node to one receiver, one at a time. */
+export class Transmitter {
+  readonly #host: ChannelHost;
+  readonly #health: ReceiverHealth;
+  /** The last notification of which a form was refused, and the first form that was not. */
+  #shortened = { id: "", form: 0 };
+
+  /** The mail that only some recipients have got. */
+  readonly deferred: DeferredMail;
+
+  /** Reads the stored mail. Raises `StoreError`. */
+  constructor(receiver: string, host: ChannelHost, health: ReceiverHealth) {
+    this.#host = host;
+    this.#health = health;
+    this.deferred = new DeferredMail(receiver, host, health);
+  }
+
+  /** Makes one attempt for each form until one is accepted, and then resolves with undefined. */
+  async send(
+    receiver: Receiver,
+    notification: Notification,
+  ): Promise<FailedTransmission | undefined> {
+    const health = this.#health;
+    const { id } = notification;
+    const forms = listForms(notification, receiver.textBytes);
+    const first = this.#shortened.id === id ? Math.min(this.#shortened.form, forms.length - 1) : 0;
+    for (let index = first;; index++) {
+      const form = forms[index]!;
+      const failure = await this.#deliver(receiver, form);
+      if (failure === undefined || failure.type === "partial") {
+        health.accepted({ id });
+        if (failure) health.refused(failure.reason, { id });
+        this.deferred.add(form, failure?.deferred ?? []);
+        return undefined;
+      }
+      const isLast = index === forms.length - 1;
+      if (failure.type === "outage" || failure.type === "forbidden" && isLast) {
+        health.failed(failure, { id });
+        return { failure, isRefused: false };
+      }
+      if (failure.type === "refusal") this.#shortened = { id, form: isLast ? 0 : index + 1 };
+      if (isLast) return { failure, isRefused: true };
+      if (!health.isRetrying || failure.type === "refusal") health.shortened(failure, { id });
+    }
+  }
+
+  /** Renews the turn during an attempt: a mail server may take minutes. */
+  async #deliver(
+    receiver: Receiver,
+    notification: Notification,
+  ): Promise<DeliveryFailure | undefined> {
+    const { client, turns, timers } = this.#host;
+    const renew = () => {
+      void turns.take(receiver.name);
+      cancel = timers.after(RENEW_MS, renew);
+    };
+    let cancel = timers.after(RENEW_MS, renew);
+    return await client.deliver(receiver, notification).finally(() => cancel());
+  }
+}

@@ -1,0 +1,87 @@
+/**
+ * Keeps the senders of a receiver from sending at the same moment, as their retries could when it
+ * comes back. The first sender gives out turns and passes on the newest ledger of older senders with each. A node that
+ * gets no answer sends all the same: a duplicate is better than no notification.
+ * @module
+ */
+import { ENTRY, type Entry, ENTRY_NAME } from "../../cluster/replication/entry.ts";
+import type { ReplicatedMap } from "../../cluster/replication/replicated_map.ts";
+import type { Method, PeerCalls } from "../../cluster/transport/peer_calls.ts";
+import { boolean, optional, row } from "../../base/msgpack_codec.ts";
+import type { Clock } from "../../runtime/runtime.ts";
+import { SEND_TIMEOUT_MS } from "../receivers/attempt.ts";
+
+/** A turn ends after this time if its holder does not renew or return it. */
+const TURN_MS = 1.5 * SEND_TIMEOUT_MS;
+/** Time between two renewals of a turn. */
+export const RENEW_MS: number = TURN_MS / 3;
+
+/** A request for a turn, its return, or the answer, with the newest ledger of who sends it. */
+export interface TurnMessage {
+  readonly receiver: string;
+  /** In a request, whether the caller wants the turn; in the answer, whether it has it. */
+  readonly holds: boolean;
+  readonly ledger: Entry | undefined;
+}
+
+const MESSAGE = row<TurnMessage>({ receiver: ENTRY_NAME, holds: boolean, ledger: optional(ENTRY) });
+
+/** Takes, renews or returns a turn. */
+export const TURN: Method<TurnMessage, TurnMessage> = {
+  name: "notify.turn",
+  request: MESSAGE,
+  response: MESSAGE,
+};
+
+/** What the turns of a node need. */
+export interface TurnsOptions {
+  readonly calls: PeerCalls;
+  readonly ledgers: ReplicatedMap;
+  /** The sender of a receiver that has the first rank; undefined if none is up. */
+  readonly first: (receiver: string) => string | undefined;
+  readonly clock: Clock;
+}
+
+/** Asks for turns, and gives them out. */
+export class Turns {
+  readonly #options: TurnsOptions;
+  readonly #holders = new Map<string, { readonly node: string; readonly untilMs: number }>();
+
+  constructor(options: TurnsOptions) {
+    this.#options = options;
+    options.calls.serve(TURN, (request, from) => this.#answer(request, from));
+  }
+
+  /** Takes or renews the turn. Resolves with false if another node has it. */
+  take(receiver: string): Promise<boolean> {
+    return this.#ask(receiver, true);
+  }
+
+  /** Returns the turn. */
+  async leave(receiver: string): Promise<void> {
+    await this.#ask(receiver, false);
+  }
+
+  async #ask(receiver: string, holds: boolean): Promise<boolean> {
+    const { calls, ledgers, first } = this.#options;
+    const to = first(receiver);
+    if (to === undefined) return true;
+    const asked = await calls.call(to, TURN, { receiver, holds, ledger: ledgers.get(receiver) });
+    if (!asked.ok) return true;
+    if (asked.response.ledger) await ledgers.merge(asked.response.ledger);
+    return asked.response.holds;
+  }
+
+  async #answer({ receiver, holds, ledger }: TurnMessage, from: string): Promise<TurnMessage> {
+    const { ledgers, clock, first } = this.#options;
+    if (ledger) await ledgers.merge(ledger);
+    const holder = this.#holders.get(receiver);
+    const isFree = holder === undefined || holder.node === from || holder.untilMs <= clock.nowMs();
+    if (isFree) this.#holders.delete(receiver);
+    // Only receivers with senders are remembered, which bounds the map.
+    if (isFree && holds && first(receiver) !== undefined) {
+      this.#holders.set(receiver, { node: from, untilMs: clock.nowMs() + TURN_MS });
+    }
+    return { receiver, holds: isFree && holds, ledger: ledgers.get(receiver) };
+  }
+}

@@ -1,0 +1,234 @@
+/**
+ * Composes notifications: their ids, a text of limited size, and shorter forms for a receiver that
+ * refuses one.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { truncateUtf8, utf8Length } from "../../base/utf8.ts";
+import type { AlertNews, Notification } from "../alert.ts";
+import { type Receiver, TEXT_MIN_BYTES } from "../receiver_settings.ts";
+import {
+  describeAlerts,
+  describeMembers,
+  describeReturn,
+  isInHeadline,
+  listAdvice,
+  makeHeadline,
+  makeLabel,
+  nameMembers,
+} from "./wording.ts";
+
+const LINES_MAX = 30;
+/** More warnings of one schedule are an audit, as on the page. Critical alerts are listed if they can be. */
+const UNFOLDED_MAX = { warning: 8, critical: LINES_MAX };
+/** Slack recommends 4,000 characters at most, and Telegram refuses more than 4,096. */
+const CHAT_TEXT_BYTES = 4_000;
+/** Discord refuses more than 2,000 characters. */
+const SHORT_TEXT_BYTES = 2_000;
+const SHORTEST = { textBytes: TEXT_MIN_BYTES, alerts: 10 };
+/** The details of each line are cut to these sizes before any line is left out. */
+const DETAIL_BYTES = [Infinity, 800, 400, 200, 100, 50];
+
+/** The cluster, as notifications name it. */
+export interface ClusterName {
+  readonly id: string;
+  readonly name: string;
+}
+
+/** Who sends a notification to whom, and when. */
+export interface NotificationHeader {
+  readonly cluster: ClusterName;
+  readonly receiver: Receiver;
+  readonly sender: string;
+  readonly wallMs: number;
+}
+
+/** The notification about some alerts; `serial` counts the notifications to the receiver. */
+export function composeNotification(
+  alerts: readonly AlertNews[],
+  serial: number,
+  { cluster, receiver, sender, wallMs }: NotificationHeader,
+): Notification {
+  // Another sender may know another start, and have another page.
+  const shared = alerts.map(({ started_at: _at, url: _url, description: _text, ...news }) => news);
+  const identity = JSON.stringify([cluster.id, cluster.name, receiver.name, serial, shared]);
+  const maxBytes = receiver.textBytes ?? (receiver.kind === "webhook" ? CHAT_TEXT_BYTES : Infinity);
+  const at = new Date(wallMs).toISOString();
+  return {
+    id: createHash("sha256").update(identity).digest("hex").slice(0, 24),
+    cluster: cluster.name,
+    cluster_id: cluster.id,
+    receiver: receiver.name,
+    sender,
+    at,
+    text: renderText(alerts, { cluster: cluster.name, at }, maxBytes),
+    alerts,
+  };
+}
+
+/** The notification of `gcheck notify test`. */
+export function composeTest(envelope: NotificationHeader, url?: string): Notification {
+  const { sender, cluster, wallMs } = envelope;
+  const reason = "this is a test of gossipcheck; nothing is wrong";
+  const alert: AlertNews = {
+    kind: "check",
+    schedule: "notify",
+    check: "test",
+    state: "firing",
+    severity: "warning",
+    count: 1,
+    reasons: [{ reason, count: 1, nodes: [sender] }],
+    started_at: new Date(wallMs).toISOString(),
+    ...(url && { url }),
+  };
+  return {
+    ...composeNotification([alert], 0, envelope),
+    id: `test-${crypto.randomUUID()}`,
+    text: `[TEST] ${sender}: ${reason}${clusterNote(cluster.name)}${url ? `\n  ${url}` : ""}`,
+    test: true,
+  };
+}
+
+/**
+ * A notification and its shorter forms, the longest first. The last one has no reasons, titles and
+ * descriptions, in case it is their words that the receiver refuses.
+ */
+export function listForms(full: Notification, textBytes = Infinity): Notification[] {
+  const brief = full.alerts.map((news) => ({ ...news, reasons: news.reasons.slice(0, 1) }));
+  const short = {
+    ...full,
+    alerts: brief,
+    text: renderText(brief, full, Math.min(textBytes, SHORT_TEXT_BYTES)),
+  };
+  const bare = brief.map(({ title: _title, description: _description, ...news }) => ({
+    ...news,
+    reasons: news.reasons.map((each) => ({ ...each, reason: "…" })),
+  }));
+  const omitted = bare.length - SHORTEST.alerts;
+  const shortest = {
+    ...full,
+    alerts: byUrgency(bare).slice(0, SHORTEST.alerts),
+    text: renderText(bare, full, SHORTEST.textBytes),
+    ...(omitted > 0 && { omitted }),
+  };
+  const forms = new Map([full, short, shortest].map((form) => [JSON.stringify(form), form]));
+  return Array.from(forms.values(), (form, index) => index ? { ...form, shortened: true } : full);
+}
+
+/** The subject of a mail: the headline of its alerts, or else its most urgent alert. */
+export function makeSubjectLine(
+  { alerts, omitted = 0, cluster, at, text, test }: Notification,
+): string {
+  if (test) return text.split("\n")[0]!;
+  const first = byUrgency(alerts)[0]!;
+  const isNews = ({ state }: AlertNews) => state !== "reminder";
+  const alike = alerts.filter((news) => isInHeadline(news) && isNews(news) === isNews(first));
+  const isSummed = alike.length > 1 && alike.includes(first);
+  const headline = isSummed
+    ? `${makeLabel(first)} ${describeAlerts(alike)}`
+    : makeHeadline(first) + describeReturn(first, Date.parse(at));
+  const further = alerts.length + omitted - (isSummed ? alike.length : 1);
+  return headline + (further > 0 ? `, and ${further} more` : "") + clusterNote(cluster);
+}
+
+/**
+ * Keeps a chat service from notifying those whom a text seems to mention: `<!channel>` in Slack, and
+ * `@channel`, `@everyone` or `@name` in Mattermost and Discord. It inserts a space of zero width.
+ */
+export function withoutMentions(text: string): string {
+  return text.replaceAll(/(?<![\p{L}\p{N}])@|@(?=all|channel|everyone|here)|<(?=!)/giu, "$&\u200b");
+}
+
+/** A text as the webhooks of chat services take it. */
+export function escapeForChat(text: string): string {
+  return withoutMentions(
+    text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;"),
+  );
+}
+
+/**
+ * One line for each alert, within `maxBytes` also if it is escaped. Indented lines under it have its
+ * advice; if they do not fit, only the most urgent alert keeps them.
+ */
+function renderText(
+  alerts: readonly AlertNews[],
+  { cluster, at }: Pick<Notification, "cluster" | "at">,
+  maxBytes: number,
+): string {
+  const folded = foldAudits(alerts);
+  const chosen = byUrgency([...folded.keys()]).slice(0, LINES_MAX);
+  const render = (count: number, detailBytes: number, advised: readonly AlertNews[]) => {
+    const lines = chosen.slice(0, count)
+      .sort((a, b) => rankUrgency(a) - rankUrgency(b) || alerts.indexOf(a) - alerts.indexOf(b))
+      .flatMap((news) => [
+        [
+          makeHeadline(news) + describeReturn(news, Date.parse(at)),
+          cut(describeMembers(news, { afterHeadline: true }), detailBytes),
+        ].filter(Boolean).join(": "),
+        ...advised.includes(news) ? listAdvice(news, (text) => cut(text, detailBytes)) : [],
+        ...describeFolded(folded.get(news)!),
+      ]);
+    const further = chosen.slice(0, count)
+      .reduce((rest, news) => rest - 1 - folded.get(news)!.length, alerts.length);
+    if (further > 0) lines.push(`and ${further} more; "gcheck status" shows all`);
+    return lines.with(0, lines[0] + clusterNote(cluster)).join("\n");
+  };
+  const fits = (text: string) => utf8Length(escapeForChat(text)) <= maxBytes;
+  let text = "";
+  for (let count = chosen.length; count > 0; count--) {
+    for (const detailBytes of count === chosen.length ? DETAIL_BYTES : DETAIL_BYTES.slice(-1)) {
+      for (const advised of [chosen, chosen.slice(0, 1)]) {
+        if (fits(text = render(count, detailBytes, advised))) return text;
+      }
+    }
+  }
+  while (!fits(text)) text = cut(text, Math.floor(0.9 * utf8Length(text)));
+  return text;
+}
+
+/** The alerts that get a line, each with the further ones of its audit that are only counted. */
+function foldAudits(alerts: readonly AlertNews[]): Map<AlertNews, readonly AlertNews[]> {
+  const keyOf = ({ kind, schedule, state, severity, ended, node }: AlertNews) =>
+    JSON.stringify([kind, schedule, state, severity, ended, node]);
+  const groups = Map.groupBy(alerts, keyOf);
+  return new Map(alerts.flatMap((news): [AlertNews, AlertNews[]][] => {
+    const same = groups.get(keyOf(news))!;
+    if (news.kind !== "check" || same.length <= UNFOLDED_MAX[news.severity]) return [[news, []]];
+    return same[0] === news ? [[news, same.slice(1)]] : [];
+  }));
+}
+
+/** The indented line for the further alerts of an audit; none without such alerts. */
+function describeFolded(alerts: readonly AlertNews[]): string[] {
+  if (alerts[0] === undefined) return [];
+  const { schedule, state } = alerts[0];
+  const command = `gcheck ${state === "resolved" ? "history" : "status"} ${schedule}`;
+  return [
+    `  and ${alerts.length} more checks of ${schedule} on ${
+      nameMembers(alerts).text
+    }; "${command}" lists them`,
+  ];
+}
+
+/** The most urgent alerts first. Schedules take turns, so that none crowds out another. */
+function byUrgency(alerts: readonly AlertNews[]): AlertNews[] {
+  const groups = Map.groupBy(alerts, (news) => `${rankUrgency(news)} ${news.schedule}`);
+  return [...groups.values()].flatMap((group) => group.map((news, turn) => ({ news, turn })))
+    .sort((a, b) => rankUrgency(a.news) - rankUrgency(b.news) || a.turn - b.turn)
+    .map(({ news }) => news);
+}
+
+/** Lower is more urgent. */
+function rankUrgency({ state, severity }: AlertNews): number {
+  if (state === "resolved") return 2;
+  return (state === "reminder" ? 3 : 0) + Number(severity === "warning");
+}
+
+function cut(text: string, maxBytes: number): string {
+  const short = truncateUtf8(text, maxBytes).text;
+  return short === text ? text : `${short}…`;
+}
+
+function clusterNote(name: string): string {
+  return ` (cluster ${name})`;
+}

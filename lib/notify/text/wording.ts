@@ -1,0 +1,291 @@
+/**
+ * The text of notifications.
+ * @module
+ */
+import { printable } from "../../base/printable.ts";
+import { withCauseFirst } from "../../status/cause.ts";
+import {
+  counted,
+  describeProblems,
+  type HeadlineSubject,
+  nameOrCount,
+  type Problems,
+} from "../../status/headline.ts";
+import { ageText } from "../../status/text/times.ts";
+import { foldNames, sortNames } from "../../status/name_list.ts";
+import { truncateUtf8 } from "../../base/utf8.ts";
+import { type Alert, type AlertNews, FLAP_WINDOW_MS, type Incident } from "../alert.ts";
+import type { Resolution } from "../observe/proofs.ts";
+
+const REASONS_MAX = 5;
+const REASON_BYTES = 300;
+const NAMES_MAX = 20;
+
+/** The kinds of alerts that the headline of the status has words for. */
+const HEADLINE_KINDS = ["check", "member_failed", "member_left", "member_drained"] as const;
+type HeadlineKind = typeof HEADLINE_KINDS[number];
+
+const PROBLEMS: Readonly<Record<Exclude<AlertNews["kind"], HeadlineKind>, string>> = {
+  repair: "ran its repair on",
+  brake: "is not being repaired on",
+  member_overdue: "is overdue on",
+  overflow: "has too many alerts to list, on",
+  no_majority: "cannot repair without",
+};
+
+const RECOVERIES: Readonly<Record<AlertNews["kind"], string>> = {
+  check: "no longer fails",
+  repair: "is no longer repaired",
+  brake: "no longer waits for a repair",
+  member_failed: "has no failed members",
+  member_overdue: "is no longer overdue",
+  overflow: "has no unlisted alerts any more",
+  member_left: "is no longer missing members",
+  no_majority: "has a majority of its arbiters again",
+  member_drained: "has no drained members",
+};
+
+/** What one member and several do when an alert about members is resolved. */
+const RETURNS: Readonly<Partial<Record<AlertNews["kind"], readonly [string, string]>>> = {
+  member_failed: ["answers again", "answer again"],
+  member_left: ["runs again", "run again"],
+  member_drained: ["is in service again", "are in service again"],
+};
+
+/** Why an alert is over, as the field `ended` says it. A recovery has no such field. */
+export const END_TEXTS: Readonly<Record<Resolution, string | undefined>> = {
+  passed: undefined,
+  forgotten: "a member that had it was forgotten",
+  schedule_removed: "the schedule was removed",
+  check_removed: "the check was removed",
+  not_targeted: "the schedule no longer applies to a member that had it",
+  not_matched: "the receiver's match no longer selects it",
+  accepted: "the finding is accepted",
+  skipped: "the check is skipped",
+  still_warning: "it is still a warning",
+  below_threshold: "it still fails, but below -alert-when, -fail-when or the receiver's severity",
+  shut_down: "a member is shut down",
+};
+
+/** Distinguishes the alerts of one name that end without a recovery. */
+const TOPICS: Readonly<Record<AlertNews["kind"], string>> = {
+  check: "",
+  repair: " about its repair",
+  brake: " about stopped repairs",
+  member_failed: " about failed members",
+  member_overdue: " about overdue runs",
+  overflow: " about unlisted alerts",
+  member_left: " about members that were shut down",
+  no_majority: " about its arbiters",
+  member_drained: " about drained members",
+};
+
+/** The members of the alerts that an `overflow` alert stands for, with a reason that names those. */
+export function listOverflowIncidents(parts: readonly Alert[]): Incident[] {
+  const nodes = new Set(parts.flatMap(({ incidents }) => incidents.map(({ node }) => node)));
+  const names = new Set(parts.map(({ check }) => check));
+  const reason = `${parts.length} further alert${parts.length === 1 ? "" : "s"}, which ` +
+    `"gcheck status" shows: ${[...names].join(", ")}`;
+  return Array.from(nodes, (node) => ({ node, reason }));
+}
+
+/** Groups members by their reason. */
+export function groupReasons(incidents: readonly Incident[]): AlertNews["reasons"] {
+  return Array.from(Map.groupBy(incidents, ({ reason }) => reason))
+    .sort(([a, some], [b, others]) => others.length - some.length || (a < b ? -1 : 1))
+    .slice(0, REASONS_MAX).map(([reason, group]) => {
+      const names = new Set(group.map(({ node }) => node));
+      return {
+        reason: truncateUtf8(reason, REASON_BYTES).text,
+        count: names.size,
+        nodes: foldNames(names).slice(0, NAMES_MAX),
+      };
+    });
+}
+
+/** What has happened, and where: `base/motd fails on web-1, web-2`. */
+export function summarizeAlert(news: AlertNews): string {
+  const { unknown, recurring } = news;
+  const note = recurring ? " (this alert keeps returning)" : "";
+  const further = unknown
+    ? ` (${unknown} more had this problem and ${unknown === 1 ? "is" : "are"} not known now)`
+    : "";
+  return printable(describeEvent(news) + note + further);
+}
+
+function describeEvent(news: AlertNews): string {
+  const { kind, state, ended, schedule, node, nodes } = news;
+  const name = nameAlert(news);
+  if (state === "resolved") {
+    // Without its members, the end of an alert of the cluster would read as if it were switched off.
+    const members = node ?? (schedule === undefined ? nodes?.join(", ") : undefined);
+    return ended === undefined
+      ? describeRecovery(news)
+      : `${name} no longer alerts${TOPICS[kind]}${members ? ` for ${members}` : ""}: ${ended}`;
+  }
+  const { text: members } = nameMembers([news]);
+  if (isFlapping(news)) return `${name} is flapping on ${members}`;
+  if (isHalt(news)) return `${name} runs no repairs after a failure on ${members}`;
+  if (!isHeadlineKind(kind)) return `${name} ${PROBLEMS[kind]} ${members}`;
+  return describeAlerts([{ ...news, severity: "critical" }]);
+}
+
+function nameAlert({ schedule = "the cluster", check, title }: AlertNews): string {
+  return [schedule, check].filter(Boolean).join("/") + (title ? ` (${title})` : "");
+}
+
+function isFlapping({ kind, state, recurring }: AlertNews): boolean {
+  return kind === "check" && state === "flapping" && !recurring;
+}
+
+/** Whether `-max-failures` has halted all repairs of a schedule. */
+function isHalt({ kind, check }: AlertNews): boolean {
+  return kind === "brake" && check === undefined;
+}
+
+function isHeadlineKind(kind: AlertNews["kind"]): kind is HeadlineKind {
+  return (HEADLINE_KINDS as readonly string[]).includes(kind);
+}
+
+/** Whether `describeAlerts` can say an alert. */
+export function isInHeadline(news: AlertNews): boolean {
+  return news.state !== "resolved" && isHeadlineKind(news.kind) && !isFlapping(news);
+}
+
+/**
+ * The headline of some alerts in the words of the status, but with the name of a single failing check:
+ * `shop/nginx fails on web-2; db-1 has failed; 300 warnings`.
+ */
+export function describeAlerts(alerts: readonly AlertNews[]): string {
+  const { critical, warning, member_failed, member_left, member_drained } = Object.groupBy(
+    alerts,
+    ({ kind, severity }) => kind === "check" ? severity : kind,
+  );
+  const names = [...new Set(critical?.map(nameAlert))];
+  const text = names.length === 1 ? names[0]! : counted(names.length, "check");
+  const problems: Problems = {
+    failures: critical &&
+      { tone: "fail", checks: { text, count: names.length }, on: nameMembers(critical) },
+    failed: member_failed && nameMembers(member_failed),
+    left: member_left && nameMembers(member_left),
+    drained: member_drained && nameMembers(member_drained),
+    warnings: warning &&
+      { count: warning.reduce((sum, { count }) => sum + count, 0), on: nameMembers(warning) },
+  };
+  return printable(describeProblems(problems).map(({ text }) => text).join("; "));
+}
+
+function describeRecovery(news: AlertNews): string {
+  const { kind, node, nodes = [], count } = news;
+  const returns = RETURNS[kind];
+  if (returns && node !== undefined) return `${node} ${returns[0]}`;
+  if (returns && count > 0) return `${nameOrCount(nodes, count)} ${returns[count === 1 ? 0 : 1]}`;
+  if (isHalt(news)) return `${nameAlert(news)} may run repairs again`;
+  return `${nameAlert(news)} ${RECOVERIES[kind]}${node === undefined ? "" : ` on ${node}`}`;
+}
+
+/**
+ * Which members have the problem, and why: `web-[1-9]: it does not exist`. After a headline, it does
+ * not repeat the names and the state that the headline has.
+ */
+export function describeMembers(news: AlertNews, { afterHeadline = false } = {}): string {
+  const { kind, state, reasons, count } = news;
+  const named = afterHeadline && nameMembers([news]).text;
+  const parts = reasons.map(({ nodes, reason }) => {
+    const names = nodes.join(", ") + (nodes.length === NAMES_MAX ? ", …" : "");
+    const why = withCauseFirst(reason);
+    return [names !== named && names, !(afterHeadline && kind === "member_failed") && why]
+      .filter(Boolean).join(": ");
+  });
+  const further = count - reasons.reduce((sum, each) => sum + each.count, 0);
+  if (parts.length > 0 && further > 0) parts.push(`${further} with other reasons`);
+  if (kind === "member_drained" && state !== "resolved") parts.push(describeDrainEnd(news));
+  if (afterHeadline && state === "flapping") {
+    parts.push(`its recovery is sent after ${FLAP_WINDOW_MS / 60_000} minutes without a failure`);
+  }
+  return printable(parts.filter(Boolean).join("; "));
+}
+
+/** The command that ends a drain. It names a single member, if a shell takes the name as it is. */
+function describeDrainEnd(news: AlertNews): string {
+  const { text, count } = nameMembers([news]);
+  const name = count === 1 && /^[\w.-]+$/.test(text) ? text : "NAME";
+  return `"gcheck maintenance end -nodes ${name}" ends the drain`;
+}
+
+/** Where an alert has recovered, and how long after its start: `on web-2, 12m after it began`. */
+export function describeReturn(news: AlertNews, nowMs: number): string {
+  const { kind, state, ended, node, nodes = [], count, started_at: at = "" } = news;
+  if (state !== "resolved" || ended !== undefined) return "";
+  const members = printable(nameOrCount(nodes, count));
+  const isPlaced = node !== undefined || count === 0 || kind === "no_majority" || isHalt(news);
+  const where = isPlaced || RETURNS[kind] ? "" : ` on ${members}`;
+  const ageMs = nowMs - Date.parse(at);
+  if (!(ageMs >= 0)) return where;
+  return RETURNS[kind] ? ` after ${ageText(ageMs)}` : `${where}, ${ageText(ageMs)} after it began`;
+}
+
+/**
+ * The members of some alerts by their names if they are few, or else by their number. That is a lower
+ * bound if alerts have different lists that are folded or cut.
+ */
+export function nameMembers(alerts: readonly AlertNews[]): HeadlineSubject {
+  const lists = alerts.map(({ node, nodes, reasons, count }) => {
+    const listed = node ? [node] : nodes ?? reasons.flatMap(({ nodes }) => nodes);
+    return { listed: [...new Set(listed)], count };
+  });
+  const names = sortNames(new Set(lists.flatMap(({ listed }) => listed)))
+    .filter((name) => !/\[[\d,-]+]/.test(name));
+  const count = lists.reduce((most, { count }) => Math.max(most, count), Math.max(1, names.length));
+  const isExact = lists.every(({ listed, count }) => listed.length === count) ||
+    new Set(lists.map(({ listed, count }) => JSON.stringify([listed, count]))).size === 1;
+  const text = isExact ? nameOrCount(names, count) : `at least ${nameOrCount([], count)}`;
+  return { text: printable(text), count };
+}
+
+/** The label of an alert, such as `[CRITICAL]` or `[RESOLVED]`. */
+export function makeLabel({ kind, state, ended, severity }: AlertNews): string {
+  const label = kind === "repair"
+    ? "repair"
+    : { firing: severity, resolved: ended ? "ended" : state }[state as string] ??
+      `${severity}, ${state}`;
+  return `[${label.toUpperCase()}]`;
+}
+
+/** The label and the summary of an alert. */
+export function makeHeadline(news: AlertNews): string {
+  return `${makeLabel(news)} ${summarizeAlert(news)}`;
+}
+
+/**
+ * The indented lines under an alert that lasts: since when, what to do, and its link. An alert
+ * without description and link has none.
+ */
+export function listAdvice(news: AlertNews, cut: (description: string) => string): string[] {
+  const { state, description, url, started_at: at } = news;
+  if (state === "resolved" || !description && !url) return [];
+  const since = at && `since ${at.slice(0, 19).replace("T", " ")} UTC`;
+  const advice = description && cut(printable(description.trim().replaceAll(/\s+/g, " ")));
+  return [[since, advice].filter(Boolean).join(": "), url].filter(Boolean).map((line) =>
+    `  ${line}`
+  );
+}
+
+/** The link to what an alert is about, for some of its incidents; undefined without `http-url`. */
+export function makeLink(
+  { pageUrl, schedule, check }: Alert,
+  incidents: readonly Incident[],
+): string | undefined {
+  if (pageUrl === undefined) return undefined;
+  const path = schedule === undefined
+    ? incidents.length === 1 ? ["members", incidents[0]!.node] : [""]
+    : check === undefined
+    ? ["schedules", schedule]
+    : ["check", schedule, check];
+  // Chat services end a link before these characters.
+  const escaped = path.map((part) =>
+    encodeURIComponent(part.toWellFormed())
+      .replaceAll(/[!'()*~]|[._]$/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`)
+  );
+  return `${pageUrl}#/${escaped.join("/")}`;
+}
