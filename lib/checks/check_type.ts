@@ -58,6 +58,22 @@ export interface OutputRedactor {
   stream(write: (chunk: Uint8Array) => void): { write(chunk: Uint8Array): void; end(): void };
 }
 
+/** A value that outlasts a run of a check, and the daemon. It must survive JSON. */
+export interface Remembered<T> {
+  /** Raises `StoreError`. */
+  read(): T | undefined;
+  /** Never rejects: on a full disk the value lasts as long as the daemon. */
+  write(value: T): Promise<void>;
+}
+
+/** What a check can remember. */
+export interface CheckMemory {
+  /** A value of this check of this schedule, by a fixed name; `undefined` outside a schedule. */
+  own<T>(role: string): Remembered<T> | undefined;
+  /** A value about the host, which all checks of the node share. */
+  shared<T>(subject: string): Remembered<T>;
+}
+
 /** Arguments of a probe beside the fields of the check. */
 export interface ProbeContext {
   readonly host: Host;
@@ -79,6 +95,10 @@ export interface ProbeContext {
   readonly environment?: Readonly<Record<string, string>>;
   /** Absent without a daemon. */
   readonly origin?: OriginView | undefined;
+  /** Absent without a daemon. */
+  readonly memory?: CheckMemory | undefined;
+  /** Whether this is the first look after the check's action. */
+  readonly followsAction?: boolean | undefined;
   /** By field: matchers that take the place of the check's own, to see what is there. */
   readonly observers?: Readonly<Record<string, Matcher>>;
 }

@@ -15,7 +15,7 @@ import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
 import type { Host } from "../runtime/host.ts";
 import { abortReason, onAbort, pause } from "../runtime/on_abort.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
-import type { CheckType, OriginView, ProbeOutcome } from "./check_type.ts";
+import type { CheckMemory, CheckType, OriginView, ProbeOutcome } from "./check_type.ts";
 import { Confinement } from "./confined_host.ts";
 import { environmentOf } from "./environment.ts";
 import { errorOutcome, withShortReason } from "./outcomes.ts";
@@ -36,6 +36,9 @@ export interface Probe {
     readonly node: string;
     readonly batchId: string;
     readonly origin?: OriginView | undefined;
+    readonly memory?: CheckMemory | undefined;
+    /** As in `ProbeContext`. */
+    readonly followsAction?: boolean;
     /** The secrets of the check, whose own fields have their placeholders. */
     readonly revealed?: Revealed;
     /** Called before the check runs a command. If it raises `HostError`, the outcome is `error`. */
@@ -130,6 +133,8 @@ export class Prober {
       timeoutMs,
       environment: environmentOf({ check, options }),
       origin: options.origin,
+      memory: options.memory,
+      followsAction: options.followsAction,
     };
     const look = async () => {
       ended.signal.throwIfAborted();

@@ -72,8 +72,8 @@ const PORTABLE: Readonly<Record<Unit, RegExp>> = {
 };
 
 /** Fields whose amount is a least or a greatest one, if it is written without an operator. */
-const AT_LEAST = /free$|^available$|^days_left$/;
-const AT_MOST = /used$|^load\d+$|^(?:latency|offset|list_age|age|pending|security)$/;
+const AT_LEAST = /free$|^available$|^days_left$|^uptime$/;
+const AT_MOST = /used$|^load\d+$|^(?:latency|offset|list_age|age|pending|security|succeeded)$/;
 
 /** Fields whose plain number need not be whole. */
 const FRACTIONAL = /^load\d+$/;

@@ -4,6 +4,7 @@
  */
 import { PARALLEL_PER_CORE } from "../base/limits.ts";
 import type { NodeValues } from "../checks/variables/node.ts";
+import { CheckMemories } from "../run/check_memories.ts";
 import { Runner } from "../run/runner.ts";
 import { shareFiles } from "../runtime/file_shares.ts";
 import type { DetachedActions } from "../runtime/host.ts";
@@ -13,6 +14,7 @@ import type { Stores } from "./stores.ts";
 /** The runner that batches and schedules share, and what it needs of this node. */
 export interface Running {
   readonly runner: Runner;
+  readonly memories: CheckMemories;
   /** Undefined without a state directory. */
   readonly detached: DetachedActions | undefined;
   /** The values of this node that check files may use. */
@@ -27,6 +29,7 @@ export function createRunner({ node, common, resources }: Core, { boot }: Stores
   const finished = async () => {
     if (await boot.isBooting()) await boot.finished;
   };
+  const memories = new CheckMemories(common.records("run.check_memories"));
   const runner = new Runner({
     host: runtime.host,
     clock: common.clock,
@@ -34,6 +37,7 @@ export function createRunner({ node, common, resources }: Core, { boot }: Stores
     maxParallel: settings.maxParallel ?? Math.min(PARALLEL_PER_CORE * runtime.cores, checks),
     detached,
     owedActions: common.records("run.owed_actions"),
+    memories,
     boot: { id: runtime.machine?.bootId, finished },
     readSecrets: runtime.readSecrets,
     ownPaths: runtime.ownPaths,
@@ -45,5 +49,5 @@ export function createRunner({ node, common, resources }: Core, { boot }: Stores
     const env = runtime.checkVariables ?? new Map();
     return { node: new Map([["name", name], ["address", host]]), tags, facts: facts.facts, env };
   };
-  return { runner, detached, values };
+  return { runner, memories, detached, values };
 }

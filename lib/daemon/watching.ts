@@ -26,7 +26,7 @@ const STATUS_EVENTS = [
 export function startWatching(
   { node, events, common, forgotten, resources: { name, runtime, trust } }: Core,
   { silences, drains, catalog, boot }: Stores,
-  { runner, detached, values }: Running,
+  { runner, memories, detached, values }: Running,
   service: ServiceLock,
 ): { readonly schedules: Schedules; readonly fleet: Fleet } {
   logRepairs(events, common.log);
@@ -46,6 +46,14 @@ export function startWatching(
     isForgotten: (member) => forgotten.names.includes(member),
     bootId: runtime.machine?.bootId,
   });
+  // A check that returns starts anew, and does not report what happened while it was away.
+  const forgetChecks = (added?: string) =>
+    memories.keepOnly((schedule, check) =>
+      schedule !== added && schedules.applies(schedule, common.members.asTarget()) &&
+      catalog.get(schedule)!.definition.checks.some(({ name }) => name === check)
+    );
+  catalog.onChange(({ before, after }) => forgetChecks(before ? undefined : after?.name));
+  events.on("tags_changed", () => forgetChecks());
   const rechecks = new Rechecks({
     self: name,
     silences,

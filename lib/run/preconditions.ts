@@ -76,7 +76,10 @@ export async function unmetCondition(
   const check = conditionCheck(probe.check);
   const type = check && checkType(check.type);
   if (check === undefined || type === undefined) return undefined;
-  const outcome = await prober.outcome({ ...probe, check, type });
+  const { memory: both } = probe.options;
+  const memory = both && { ...both, own: <T>(role: string) => both.own<T>(`only_if ${role}`) };
+  const options = { ...probe.options, memory };
+  const outcome = await prober.outcome({ ...probe, check, type, options });
   if (isSuccess(outcome)) return undefined;
   const { status, reason } = outcome;
   if (status === "skipped") return outcome;

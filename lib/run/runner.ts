@@ -52,6 +52,7 @@ import { abortReason, LinkedAbort, onAbort, pause } from "../runtime/on_abort.ts
 import type { Records } from "../runtime/records.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import { type ActionPolicy, actionRefusal, checkProblem } from "./authorize.ts";
+import type { CheckMemories } from "./check_memories.ts";
 import { DetachedRunner, type ResumedCheck } from "./detached.ts";
 import { type HostChange, HostChanges, type HostTurn } from "./host_changes.ts";
 import { OwedActions } from "./owed_actions.ts";
@@ -74,6 +75,8 @@ export interface RunnerOptions {
   readonly detached?: DetachedActions | undefined;
   /** Keeps which actions are owed after written files; absent without a daemon. */
   readonly owedActions?: Records;
+  /** Absent without a daemon. */
+  readonly memories?: CheckMemories;
   /** Absent without a daemon. */
   readonly boot?: BootView;
   /** Reads the files of `{{secrets.NAME}}`, and never rejects. Default: there are none. */
@@ -359,6 +362,7 @@ export class Runner {
       node,
       batchId: run.id ?? "",
       origin: run.origin,
+      memory: this.#options.memories?.forCheck(run.schedule, check.name),
       revealed,
       beforeCommand,
       onStarting,
@@ -518,9 +522,10 @@ export class Runner {
     // A node that stops waits for running actions, so only a cancellation ends these checks.
     const cancelled = run.signal ?? NEVER;
     let measured: Pick<CheckResult, "performance"> = {};
-    const lookOnce = async (slot: Probe["slot"]) => {
+    const lookOnce = async (slot: Probe["slot"], followsAction = false) => {
       const { outcome, performance } = await this.#prober.find({
         ...probe,
+        options: { ...probe.options, followsAction },
         slot,
         stopping: cancelled,
       });
@@ -529,7 +534,7 @@ export class Runner {
     };
     const { clock, timers } = this.#options;
     const sinceMs = clock.nowMs();
-    const found = await lookOnce(probe.slot);
+    const found = await lookOnce(probe.slot, true);
     probe.slot.release();
     const look = async () => {
       using slot = this.#checkSlots.slot();

@@ -273,3 +273,43 @@ containerTest("service and failed_units agree with OpenRC", async (container) =>
   }
   await assertRows(container, [...enabled, ...rows, [FAILED_UNITS, /failed: crashed$/]]);
 });
+
+containerTest(
+  "service: crash loops and the last run of a job, beside systemd",
+  async (container) => {
+    await container.sh(`${UNIT}
+    always='Restart=always
+[Unit]
+StartLimitIntervalSec=0'
+    unit loop.service ExecStart= 'ExecStart=sh -c "sleep 2; exit 1"' RestartSec=0 "$always"
+    unit once.service "$always"
+    unit good.service Type=oneshot ExecStart= ExecStart=true
+    unit kept.service Type=oneshot ExecStart= ExecStart=true RemainAfterExit=yes
+    unit bad.service Type=oneshot ExecStart= ExecStart=false
+    unit never.service Type=oneshot ExecStart= ExecStart=true
+    mkdir -p /var/log/journal && journalctl --flush
+    systemctl daemon-reload
+    systemctl start loop once good kept
+    systemctl start bad || systemctl reset-failed bad
+    systemctl kill --signal=KILL once
+    until [ "$(systemctl show --value -p NRestarts loop)" -ge 2 ]; do sleep 0.2; done
+  `);
+    const job = (name) => service(name, { succeeded: "<1h" });
+    const jobs: Row[] = [
+      [job("good"), "pass"],
+      [job("kept"), "pass"],
+      [job("bad"), /^fail: .*ended with exit-code/],
+      [job("never"), /^fail: .*no run is recorded/],
+    ];
+    await assertRows(container, [
+      [service("loop"), /^fail: .*running is false/],
+      [service("once"), "pass"],
+      [service("once", { uptime: "<10m" }), "pass"],
+      [service("once", { uptime: ">10m" }), "fail"],
+      ...jobs,
+    ]);
+    await container.reboot();
+    await assertRows(container, jobs);
+  },
+  { boot: true },
+);

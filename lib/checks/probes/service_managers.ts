@@ -8,6 +8,7 @@ import { quote } from "../../base/quote.ts";
 import type { ProbeContext } from "../check_type.ts";
 import { type Kind, NAME } from "../kinds.ts";
 import { nonBlankLines, programError, runScript } from "./programs.ts";
+import { HISTORY_PROPERTIES, type UnitProperties } from "./unit_history.ts";
 
 /** Unit names of systemd, with its escapes; those of init scripts are among them. */
 const NAME_PATTERN = "^[A-Za-z0-9_][A-Za-z0-9_.:@\\\\-]*$";
@@ -35,6 +36,8 @@ export interface ServiceStatus {
   readonly unitFileState?: string;
   /** Those in which it starts; none with systemd. */
   readonly runlevels: readonly string[];
+  /** Present if a running systemd has answered. */
+  readonly unit?: UnitProperties;
 }
 
 /** The states in which a service runs. */
@@ -71,6 +74,8 @@ const FIND_MANAGER = `
 /** The targets that a normal boot reaches (bootup(7)). */
 const BOOT_TARGETS = "sysinit basic multi-user graphical default sockets timers paths local-fs " +
   "remote-fs swap cryptsetup getty";
+
+const SHOWN = ["Id", "LoadState", "ActiveState", "SubState", ...HISTORY_PROPERTIES];
 
 /**
  * Prints `KEY=VALUE` lines about the service $1, whose unit is $2; with $3, also the exit status of
@@ -124,9 +129,10 @@ const SCRIPT = `
   esac
 
   shown=
-  [ -z "$booted" ] || shown=$(systemctl show -p Id -p LoadState -p ActiveState -p SubState -- "$unit") || exit 1
+  [ -z "$booted" ] || shown=$(TZ=UTC systemctl show -p ${SHOWN.join(",")} -- "$unit") || exit 1
   if [ -n "$shown" ]; then
     printf '%s\\n' "$shown"
+    read -r seconds _ </proc/uptime && echo "Uptime=$seconds"
     set -f
     for line in $shown; do case $line in Id=*) unit=\${line#Id=} ;; esac; done
     set +f
@@ -227,6 +233,8 @@ export async function serviceStatus(
       ? startsAtBoot
       : exitStatus === "0",
     ...(unitFileState && { unitFileState }),
+    ...(values("Id").length > 0 &&
+      { unit: Object.fromEntries([...SHOWN, "Uptime"].map((key) => [key, values(key)[0]])) }),
     runlevels: [...new Set(levels.filter((level) => level !== undefined))],
   };
 }

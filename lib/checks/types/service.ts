@@ -3,9 +3,16 @@
  * @module
  */
 import { HostError } from "../../base/errors.ts";
-import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
-import { BOOLEAN, BOOLEAN_MATCHER, choice, LIST_MATCHER } from "../kinds.ts";
-import { judge } from "../observed.ts";
+import {
+  type CheckType,
+  defineCheckType,
+  optional,
+  type ProbeContext,
+  required,
+  withDefault,
+} from "../check_type.ts";
+import { BOOLEAN, BOOLEAN_MATCHER, choice, LIST_MATCHER, quantity } from "../kinds.ts";
+import { type Attribute, judge, measured } from "../observed.ts";
 import {
   FAILED_STATES,
   RUNNING_STATES,
@@ -13,6 +20,8 @@ import {
   type ServiceStatus,
   serviceStatus,
 } from "../probes/service_managers.ts";
+import { isInCrashLoop, lastRun, type UnitProperties, uptimeMs } from "../probes/unit_history.ts";
+import { formatTimeSpan, type Quantity } from "../quantity.ts";
 
 const NO_SERVICE: ServiceStatus = { state: "does not exist", isEnabled: false, runlevels: [] };
 const RUNNING = BOOLEAN_MATCHER.read(true);
@@ -30,8 +39,24 @@ export const SERVICE: CheckType = defineCheckType({
     name: required(SERVICE_NAME, "Name of the service; with systemd, any unit: fstrim.timer."),
     running: optional(
       BOOLEAN_MATCHER,
-      "Whether it runs: systemd says active. Default: true, if none of failed, enabled and " +
-        "runlevels is given.",
+      "Whether it runs: systemd says active. Default: true, if none of failed, enabled, " +
+        "runlevels and succeeded is given. `true` fails in a crash loop: systemd has restarted it " +
+        "twice within a minute, and it has not yet run for 10 s and for twice that interval.",
+    ),
+    allow_restarts: withDefault(BOOLEAN, {
+      summary:
+        "For a worker that exits by design: it has no crash loop, and also counts as running " +
+        "in the pause after an exit without an error.",
+      default: false,
+    }),
+    uptime: optional(
+      quantity("ms"),
+      'How long it has run since its last start or restart: ">1m". Needs systemd.',
+    ),
+    succeeded: optional(
+      quantity("ms"),
+      'For a job: its last run ended without an error, so long ago: "<26h". One that never ran ' +
+        "fails. After a reboot, the journal or the daemon's memory has that run. Needs systemd.",
     ),
     failed: optional(
       BOOLEAN_MATCHER,
@@ -77,8 +102,27 @@ export const SERVICE: CheckType = defineCheckType({
     const { name, running, failed, enabled, runlevels, optional: mayLack, absent } = fields;
     const found = await serviceStatus(name, context, fields.enabled_as);
     const status = found ?? (mayLack && !absent ? NO_SERVICE : undefined);
-    const isAlone = [failed, enabled, runlevels].every((field) => field === undefined);
+    const isAlone = [failed, enabled, runlevels, fields.succeeded].every((field) =>
+      field === undefined
+    );
     if (status?.isStarting && !absent && (running || isAlone)) context.isStarting?.();
+    const expected = running ?? (isAlone ? RUNNING : undefined);
+    const { unit } = status ?? {};
+    const isActive = () => RUNNING_STATES.includes(known(status!.state));
+    const isPausing = fields.allow_restarts && unit?.Result === "success" &&
+      unit.SubState?.includes("auto-restart") === true;
+    // One that must be stopped is not stopped by crashing.
+    const loops = unit !== undefined && !absent && !fields.allow_restarts &&
+      expected?.matches(false) === false && isActive() && await isInCrashLoop(unit, context);
+    const unitFor = (field: string) => {
+      if (unit !== undefined) return unit;
+      throw new HostError(`${field} of service ${name} is not known: it needs a running systemd`);
+    };
+    const ranMs = () => {
+      const ms = found && isActive() ? uptimeMs(unitFor("uptime"), context) : 0;
+      if (ms !== undefined) return ms;
+      throw new HostError(`systemd does not say since when ${name} runs`);
+    };
     return await judge({
       subject: `service ${name}`,
       exists: status !== undefined,
@@ -86,10 +130,21 @@ export const SERVICE: CheckType = defineCheckType({
       attributes: status && [
         {
           name: "running",
-          expected: running ?? (isAlone ? RUNNING : undefined),
-          read: () => RUNNING_STATES.includes(known(status.state)),
-          text: (isRunning) => `${isRunning} (${status.state})`,
+          expected,
+          read: () => isPausing || isActive() && !loops,
+          text: (isRunning) =>
+            `${isRunning} (${loops ? `crash loop, ${unit.NRestarts} restarts` : status.state})`,
         },
+        measured("uptime", {
+          expected: fields.uptime,
+          read: () => ({ ms: ranMs() }),
+          text: ({ ms = 0 }) => formatTimeSpan(ms),
+        }),
+        ...await successOf(
+          absent ? undefined : fields.succeeded,
+          () => unitFor("succeeded"),
+          context,
+        ),
         {
           name: "failed",
           expected: failed,
@@ -109,6 +164,28 @@ export const SERVICE: CheckType = defineCheckType({
     });
   },
 });
+
+/** The attribute `succeeded`. A run that has failed, or none, meets no comparison. */
+async function successOf(
+  expected: Quantity | undefined,
+  unit: () => UnitProperties,
+  context: ProbeContext,
+): Promise<Attribute[]> {
+  if (expected === undefined) return [];
+  const run = await lastRun(unit(), context);
+  const ms = Math.max(0, context.host.services.clock.wallMs() - (run?.endedMs ?? 0));
+  const ago = `${formatTimeSpan(ms)} ago`;
+  if (run?.result === "success") {
+    return [measured("succeeded", { expected, read: () => ({ ms }), text: () => ago })];
+  }
+  return [{
+    name: "succeeded",
+    expected: { expected: expected.expected || "a successful run", matches: () => false },
+    read: () => false,
+    text: () =>
+      `false (${run ? `its last run ended with ${run.result} ${ago}` : "no run is recorded"})`,
+  }];
+}
 
 function known<T>(value: T | HostError): T {
   if (value instanceof HostError) throw value;
