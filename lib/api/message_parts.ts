@@ -287,7 +287,12 @@ export const MEMBER_STATUS = record<Omit<MemberStatus, "stamp">>({
   why: optional(FREE_TEXT),
   stale: boolean,
   heardAtMs: optional(TIME),
-  drain: optional(record<Drain>({ isChanging: boolean, failure: optional(FREE_TEXT) })),
+  drain: optional(record<Drain>({
+    isChanging: boolean,
+    failure: optional(FREE_TEXT),
+    schedule: optional(SCHEDULE_NAME),
+    isJob: optional(boolean),
+  })),
   schedules: list(SCHEDULE_NAME),
 });
 

@@ -128,7 +128,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     },
   },
   PassingMembers: { open: "members passed skipped" },
-  Drain: { open: "isChanging", admin: { failure: "content" } },
+  Drain: { open: "isChanging schedule isJob", admin: { failure: "content" } },
   Receiver: { open: "name kind queued sent failed error refused refusal idle" },
   RunState: {
     open: "schedule atMs durationMs omitted outcomes provisional isRestored",

@@ -15,7 +15,7 @@ import type { ClusterIdentity } from "../members/cluster_identity.ts";
 import { defaultName } from "../config/daemon_settings.ts";
 import { bindAll } from "../node/bind.ts";
 import { AckReviews } from "../silences/ack_reviews.ts";
-import type { Drains } from "../silences/drains.ts";
+import type { Drains } from "../drains/drains.ts";
 import { Notifier } from "../notify/notifier.ts";
 import { SenderHolds } from "../silences/holds.ts";
 import type { Silences } from "../silences/silences.ts";
@@ -32,9 +32,9 @@ import { Core, type Resources } from "./core.ts";
 import type { DaemonEvents } from "./events.ts";
 import { FactWatch } from "./fact_watch.ts";
 import { GuardedRuns } from "./guarded_runs.ts";
-import { serveHealth } from "./member_health.ts";
-import { ServiceGuard } from "./service_guard.ts";
-import { guardStages } from "./stage_guard.ts";
+import { serveHealth } from "../drains/member_health.ts";
+import { ServiceGuard } from "../drains/service_guard.ts";
+import { guardStages } from "../drains/stage_guard.ts";
 import { createRunner } from "./running.ts";
 import { Serving } from "./serving.ts";
 import type { DaemonOptions } from "./settings.ts";
@@ -171,7 +171,7 @@ export class Daemon {
     serveHealth({ ...common, schedules, isDrained, isChanging: () => service.isChanging });
     guardStages({
       ...common,
-      events,
+      onStageDue: (listener) => events.on("stage_due", listener),
       dissemination: node.dissemination,
       peers: node.peers,
       schedules,

@@ -6,24 +6,23 @@
  * @module
  */
 import { formatDuration } from "../base/duration.ts";
-import { NOT_VALID, VALIDATING_COPY_SCRIPT } from "../checks/copy_script.ts";
-import { writesFile } from "../checks/file_repair.ts";
+import { describeFailure, hasChangedHost, isRunCommand } from "../drains/changes.ts";
+import type { Drains } from "../drains/drains.ts";
+import { GuardedChange } from "../drains/guarded_change.ts";
+import type { ServiceGuard } from "../drains/service_guard.ts";
+import { isUnderWay } from "../drains/states.ts";
 import { type Check, type CheckResult, isSuccess, type Outcome, resultOf } from "../model/check.ts";
 import type { Guard } from "../model/guard.ts";
 import type { BatchId } from "../model/id.ts";
-import { mayChangeHost } from "../model/precedence.ts";
 import type { Phase } from "../model/progress.ts";
 import { type Report, reportPassed } from "../model/report.ts";
 import type { Target } from "../model/target.ts";
-import type { Drains } from "../silences/drains.ts";
 import type { Runner } from "../run/runner.ts";
 import type { Run } from "../run/types.ts";
-import { abortReason, LinkedAbort, pause } from "../runtime/on_abort.ts";
+import { abortReason, LinkedAbort } from "../runtime/on_abort.ts";
 import type { Runtime } from "../runtime/runtime.ts";
-import { drainLimitMs } from "../schedules/repair_drain.ts";
 import type { Schedules } from "../schedules/schedules.ts";
-import { untilHealthy } from "../schedules/until_healthy.ts";
-import type { ServiceGuard } from "./service_guard.ts";
+import { changeMs } from "../schedules/timing.ts";
 
 /** Shown in place of a check's name if a member has not passed the schedule. */
 const HEALTHY_LABEL = "(healthy)";
@@ -100,26 +99,26 @@ export class GuardedRuns {
   /** Ends a run of an earlier session. `work` waits for its change, if that may have started. */
   async resume(run: GuardedRun, work: () => Ending): Ending {
     const { service } = this.#options;
-    const { isChanging, isWaiting, schedule } = service.drain ?? {};
+    const { drain } = service;
     // It was still waiting for the end of another change.
-    if (isChanging && schedule !== undefined) return await work();
+    if (isUnderWay(drain) && drain!.schedule !== undefined) return await work();
     if (!service.lock(holderOf(run), { isChanging: true })) return await work();
     const stopped = () => Promise.resolve(notChanged(run.checks, STOPPED_IN_DRAIN));
-    return await this.#finish(run, isWaiting ? stopped : work);
+    return await this.#finish(run, drain?.state === "draining" ? stopped : work);
   }
 
   /** Lets a drain of this node alert if no run is going to end it: the journal was lost. */
   endOrphan(): void {
     const { service } = this.#options;
-    const { isChanging, schedule } = service.drain ?? {};
-    if (service.holder !== undefined || !isChanging || schedule !== undefined) return;
-    void service.setDrain({ isChanging: false, failure: "it has lost the record of its roll-out" });
+    const { drain, holder } = service;
+    if (holder !== undefined || !isUnderWay(drain) || drain!.schedule !== undefined) return;
+    void service.setDrain({ state: "failed", failure: "it has lost the record of its roll-out" });
   }
 
   /** Ends the drain that a failed roll-out or repair has left on this node. */
   endFailed(): void {
     const { service } = this.#options;
-    if (service.drain?.isChanging === false) void service.setDrain(undefined);
+    if (service.drain?.state === "failed") void service.setDrain(undefined);
   }
 
   /** Ends all waits. */
@@ -127,23 +126,26 @@ export class GuardedRuns {
     this.#closing.abort("this node is stopping");
   }
 
+  #change({ id, guard, checks, enter }: GuardedRun, signal: AbortSignal): GuardedChange {
+    const plan = { guard, owner: {}, changeMs: changeMs(checks), logFields: { batch: id } };
+    const host = { ...this.#options, stopping: this.closing };
+    return new GuardedChange(host, { ...plan, signal, enter });
+  }
+
   /** Waits for the change, for the schedule, and until the load balancer has noticed the return. */
   async #finish(run: GuardedRun, work: () => Ending): Ending {
-    const { service, timers } = this.#options;
+    const { service } = this.#options;
     const { signal: closing } = this.#closing;
     const report = await work();
     if (report?.type !== "checks" || closing.aborted) return undefined;
-    const failure = reportPassed(report) ? await this.#untilHealthy(run) : undefined;
+    using stopping = new LinkedAbort([closing, run.signal]);
+    const change = this.#change(run, stopping.signal);
+    const failure = reportPassed(report) ? await this.#verify(run, change) : undefined;
     if (closing.aborted) return undefined;
     const results = [...report.results, ...failure ? [failure] : []];
     const wasOut = service.isChanging || service.drain !== undefined;
-    const outcome = await this.#endDrain(run, results);
-    using stopping = new LinkedAbort([closing, run.signal]);
-    const { drainMs } = run.guard;
-    if (drainMs && wasOut && service.drain === undefined && !stopping.signal.aborted) {
-      run.enter("returning");
-      await pause(drainMs, timers, stopping.signal);
-    }
+    const outcome = await this.#endDrain(run, change, results);
+    if (run.guard.drainMs && wasOut && service.drain === undefined) await change.awaitReturn();
     service.unlock(holderOf(run));
     if (outcome) results.push({ check: DRAIN_LABEL, outcome, durationMs: 0 });
     return { ...report, results };
@@ -151,8 +153,8 @@ export class GuardedRuns {
 
   /** Takes this node out of service. Resolves with why the change must not start, if it must not. */
   async #takeOut(run: GuardedRun, stopping: AbortSignal): Promise<string | undefined> {
-    const { id, target, guard, checks, signal, enter } = run;
-    const { log, schedules, service, timers } = this.#options;
+    const { target, guard, signal, enter } = run;
+    const { schedules, service } = this.#options;
     if (signal.aborted) return undefined;
     enter("waiting");
     const objection = await service.waitToTakeOut(
@@ -161,33 +163,21 @@ export class GuardedRuns {
       stopping,
     );
     if (objection !== undefined || guard.drainMs === undefined) return objection;
-    const record = async (isWaiting: boolean) => {
-      const [limitMs, failure] = [drainLimitMs(guard, checks, isWaiting), service.drain?.failure];
-      const error = await service.setDrain({ isChanging: true, failure, isWaiting, limitMs });
-      return error && `this node could not record its drain: ${error}`;
-    };
-    const failure = await record(true);
+    const change = this.#change(run, stopping);
+    const failure = await change.drain();
     if (failure !== undefined) return failure;
-    log.write("info", "drain_started", "drained this node for a roll-out", { batch: id });
-    enter("draining");
-    if (!stopping.aborted) await pause(guard.drainMs, timers, stopping);
     if (this.#closing.signal.aborted) return STOPPED_IN_DRAIN;
-    return signal.aborted ? undefined : await record(false);
+    return signal.aborted ? undefined : await change.start();
   }
 
   /** Runs the schedule until it passes. Resolves with a result that says why it has not. */
-  async #untilHealthy({ guard, signal, enter }: GuardedRun): Promise<CheckResult | undefined> {
+  async #verify(
+    { guard: { schedule, timeoutMs }, signal }: GuardedRun,
+    change: GuardedChange,
+  ): Promise<CheckResult | undefined> {
     const { clock, schedules } = this.#options;
-    const { schedule, timeoutMs } = guard;
     const startMs = clock.nowMs();
-    using stopping = new LinkedAbort([this.#closing.signal, signal]);
-    enter("verifying");
-    const { check } = schedules.health(schedule);
-    const problem = await untilHealthy(
-      check,
-      { timeoutMs, signal: stopping.signal },
-      this.#options,
-    );
+    const problem = await change.verify(schedules.health(schedule));
     if (problem === undefined) return undefined;
     const when = signal.aborted
       ? `before ${abortReason(signal)}`
@@ -200,52 +190,26 @@ export class GuardedRuns {
   /** Ends the drain, unless the change has failed. Resolves with why this node stays drained. */
   async #endDrain(
     { id, guard, checks }: GuardedRun,
+    change: GuardedChange,
     results: readonly CheckResult[],
   ): Promise<Outcome | undefined> {
-    const { log, service } = this.#options;
-    const { drain } = service;
+    const { drain } = this.#options.service;
     if (drain === undefined || guard.drainMs === undefined) return drain && STAYS_DRAINED;
-    const failed = results.find(({ outcome }) => !isPassing(outcome));
-    const isChanged = results.some((result, index) => {
-      const [{ action, outcome }, check] = [result, checks[index]];
-      if (check && isRefusedFile(check, result)) return false;
-      return action
-        ? action.end.type !== "refused"
-        : check && isRunCommand(check) && outcome.status !== "skipped";
+    const at = results.findIndex(({ outcome }) => !isPassing(outcome));
+    const { failure, storeError } = await change.end({
+      failure: results[at] && `roll-out ${id} failed: ${describeFailure(checks[at], results[at])}`,
+      isChanged: checks.some((check, index) =>
+        results[index] !== undefined && hasChangedHost(check, results[index])
+      ),
     });
-    // If nothing was changed, the node is as it was before: drained by an earlier failure, or not.
-    const failure = failed &&
-      (isChanged && drain.isChanging && !drain.isWaiting
-        ? `roll-out ${id} failed: ${failed.outcome.reason}`
-        : drain.failure);
-    const error = await service.setDrain(failure ? { isChanging: false, failure } : undefined);
-    if (failure) log.write("warn", "drain_kept", `this node stays drained: ${failure}`);
-    else log.write("info", "drain_ended", "this node is no longer drained", { batch: id });
-    if (error !== undefined) {
-      return {
-        status: "error",
-        reason: `this node could not record the end of its drain: ${error}`,
-      };
-    }
-    return failure ? STAYS_DRAINED : undefined;
+    if (storeError === undefined) return failure ? STAYS_DRAINED : undefined;
+    const reason = `this node could not record the end of its drain: ${storeError}`;
+    return { status: "error", reason };
   }
 }
 
 function holderOf({ id }: GuardedRun): string {
   return `roll-out ${id}`;
-}
-
-/** Whether a check changes the host without an action, as those of `gcheck run` and `copy` do. */
-function isRunCommand(check: Check): boolean {
-  return check.action === undefined && mayChangeHost(check);
-}
-
-/** Whether `validate` has refused the file of a `copy` or a `file_equals`, so that nothing was written. */
-function isRefusedFile(check: Check, { outcome, action }: CheckResult): boolean {
-  if (isSuccess(outcome)) return false;
-  return check.fields.script === VALIDATING_COPY_SCRIPT
-    ? outcome.reason?.includes(NOT_VALID) === true
-    : writesFile(check) && action?.output.startsWith(NOT_VALID) === true;
 }
 
 function isPassing(outcome: Outcome): boolean {

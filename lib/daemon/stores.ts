@@ -8,7 +8,7 @@ import { matchesTarget } from "../model/target.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 import { Boot } from "../schedules/boot.ts";
 import { Catalog } from "../schedules/catalog.ts";
-import { Drains } from "../silences/drains.ts";
+import { Drains } from "../drains/drains.ts";
 import { Silences } from "../silences/silences.ts";
 import { authorRecord } from "../status/author.ts";
 import { isDrainEnd } from "../status/silence_model.ts";

@@ -5,7 +5,7 @@
 import { formatPeer } from "../base/peers.ts";
 import { fillChecks } from "../checks/variables/node.ts";
 import { Fleet } from "../fleet/fleet.ts";
-import type { ServiceLock } from "../schedules/repair_drain.ts";
+import type { ServiceLock } from "../drains/service_guard.ts";
 import { Rechecks } from "../silences/rechecks.ts";
 import { Schedules } from "../schedules/schedules.ts";
 import type { Core } from "./core.ts";

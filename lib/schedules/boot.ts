@@ -11,9 +11,8 @@ import type { Log, Timers } from "../runtime/runtime.ts";
 import { formatDuration } from "../base/duration.ts";
 import { SCHEDULE_NAME, TOKEN } from "../status/schedule_codec.ts";
 import type { RepairHold } from "./repair_log.ts";
+import { BOOT_WAIT_MS } from "./timing.ts";
 
-/** The longest wait for the end of a boot: a unit may hang, or wait for a repair. */
-export const BOOT_WAIT_MS: number = 10 * 60_000;
 /** Without systemd, a boot has finished at this uptime. */
 export const BOOTED_UPTIME_MS: number = 2 * 60_000;
 const POLL_MS = 2_000;

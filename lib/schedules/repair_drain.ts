@@ -6,75 +6,27 @@
  * the drain, so the next member goes only when the load balancer uses this one again. After a failure
  * it stays drained and keeps the lease, until a later run passes or an operator ends the drain.
  *
- * The drain names its schedule and is durable, so a later session continues after a reboot.
+ * The steps are those of `lib/drains`. The drain names its schedule, so a later session continues.
  * @module
  */
 import { formatDuration } from "../base/duration.ts";
+import { describeFailure, hasChangedHost } from "../drains/changes.ts";
+import { type ChangeHost, GuardedChange } from "../drains/guarded_change.ts";
+import type { HealthSource } from "../drains/service_guard.ts";
+import { isUnderWay, type StoredDrain } from "../drains/states.ts";
 import type { Check, CheckResult } from "../model/check.ts";
 import type { Guard } from "../model/guard.ts";
-import { mayChangeHost } from "../model/precedence.ts";
-import type { Target } from "../model/target.ts";
-import { pause } from "../runtime/on_abort.ts";
-import type { Runtime } from "../runtime/runtime.ts";
-import type { Drain } from "../status/fleet_model.ts";
-import { healthProblem } from "../status/schedule_model.ts";
-import { BOOT_WAIT_MS } from "./boot.ts";
+import { findUnhealthy, healthProblem } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
 import type { RepairHold } from "./repair_log.ts";
 import type { KeptShare, LeaseUser } from "./shared_lease.ts";
-import { runMs } from "./timing.ts";
-import { untilHealthy } from "./until_healthy.ts";
+import { changeMs } from "./timing.ts";
 
-/** What a drain may take beyond the timeouts of its change, such as for a restart of the daemon. */
-const DRAIN_MARGIN_MS = 5 * 60_000;
-
-/** The schedule that says whether a member serves. */
-export interface HealthSource {
-  readonly schedule: string;
-  /** Its target; undefined if this node does not have it. */
-  readonly target: Target | undefined;
-  /** Runs it on this node. Resolves with the problem, if there is one. */
-  check(): Promise<string | undefined>;
-}
-
-/** Why a member must not go out of service. */
-export interface Objection {
-  readonly reason: string;
-  /** Whether the end of another change may lift it. */
-  readonly isTemporary: boolean;
-}
-
-/** A drain as its member stores it. */
-export interface StoredDrain extends Drain {
-  /** Set until the change has started. */
-  readonly isWaiting?: boolean;
-  /** With `isChanging`: the longest time until the member replaces or ends this version of its drain. */
-  readonly limitMs?: number;
-  /** The schedule for whose repairs it is drained; absent for a roll-out. */
-  readonly schedule?: string;
-}
-
-/** The right to take this member out of service. One roll-out or schedule holds it at a time. */
-export interface ServiceLock {
-  /** The roll-out or the schedule that holds the lock, in words. */
-  readonly holder: string | undefined;
-  readonly drain: StoredDrain | undefined;
-  /** Returns whether `holder` has the lock now. `isChanging`: its change has begun before a restart. */
-  lock(holder: string, options?: { readonly isChanging?: boolean }): boolean;
-  unlock(holder: string): void;
-  /** Asks whether the other members of `target` can do without this one. */
-  objection(target: Target, health: HealthSource): Promise<Objection | undefined>;
-  /** Asks as `objection` does. Without one, this member counts as changing until `unlock`. */
-  takeOut(target: Target, health: HealthSource): Promise<Objection | undefined>;
-  /** Replaces or ends the drain. Resolves with the reason if it could not be stored. */
-  setDrain(drain: StoredDrain | undefined): Promise<string | undefined>;
-}
+/** The guard of a drain whose schedule was removed before this session. */
+const LOST_GUARD: Guard = { schedule: "", timeoutMs: 0 };
 
 /** What a `RepairDrain` needs of its node. */
-export interface DrainHost extends Runtime {
-  readonly service: ServiceLock;
-  /** Aborts when this node stops. */
-  readonly stopping: AbortSignal;
+export interface DrainHost extends ChangeHost {
   readonly health: (schedule: string) => HealthSource;
   /** Returns why a schedule does not run on this node; undefined if it does. */
   readonly whyNotRun: (schedule: string) => string | undefined;
@@ -98,6 +50,10 @@ export class RepairDrain {
   #isSettling = false;
   /** The number of actions that have asked for the drain. */
   #asked = 0;
+  /** The actions of this drain that may have changed the host. An earlier session counts as one. */
+  #changes = 0;
+  /** By check: the end of its last action in this drain. A later run has the failure without it. */
+  readonly #acted = new Map<string, CheckResult>();
 
   /**
    * `decided` returns the newest results of the schedule; undefined while a check or a repair runs.
@@ -115,7 +71,8 @@ export class RepairDrain {
     this.#decided = decided;
     if (this.#drain === undefined) return;
     this.#kept = kept();
-    if (this.#drain.isChanging) host.service.lock(this.#holder, { isChanging: true });
+    this.#changes = Number(this.#drain.state === "changing");
+    if (this.isChanging) host.service.lock(this.#holder, { isChanging: true });
   }
 
   /** The lease that the drain keeps. Further repairs use it. */
@@ -125,7 +82,7 @@ export class RepairDrain {
 
   /** Whether this node is drained for repairs of the schedule that have not been judged yet. */
   get isChanging(): boolean {
-    return this.#drain?.isChanging === true;
+    return isUnderWay(this.#drain);
   }
 
   get #drain(): StoredDrain | undefined {
@@ -153,9 +110,17 @@ export class RepairDrain {
   }
 
   /** Records that an action starts. Resolves with the reason if that could not be stored. */
-  async starting({ definition: { guard, checks } }: Schedule): Promise<string | undefined> {
-    if (guard === undefined || !this.#drain?.isWaiting) return undefined;
-    return await this.#record({ guard, checks }, false);
+  async starting({ definition: { guard } }: Schedule): Promise<string | undefined> {
+    if (guard === undefined) return undefined;
+    this.#changes++;
+    return this.#drain?.state === "draining" ? await this.#change().start() : undefined;
+  }
+
+  /** To be called with the result of each action that `starting` has announced. */
+  ended(check: Check, result: CheckResult): void {
+    if (!this.isChanging) return;
+    if (!hasChangedHost(check, result)) this.#changes--;
+    this.#acted.set(result.check, result);
   }
 
   /** To be called when results, the schedule or the drain may have changed. */
@@ -166,6 +131,9 @@ export class RepairDrain {
       if (this.#begun === undefined && !this.#host.service.drain) this.#releaseLease();
       return;
     }
+    // After `resume` the lease of a failed repair would only block, also this member's next repair.
+    const isResumed = this.#kept?.lease.epoch !== this.#host.active(this.#name)?.epoch;
+    if (this.#drain.state === "failed" && isResumed) this.#releaseLease();
     this.#isSettling = true;
     void this.#settle().then((isOutdated) => {
       this.#isSettling = false;
@@ -174,8 +142,8 @@ export class RepairDrain {
   }
 
   async #begin({ definition }: Schedule, lease: LeaseUser): Promise<RepairHold | undefined> {
-    const { health, log, service, stopping, timers, whyNotRun } = this.#host;
-    const [guard, { checks, target }] = [definition.guard!, definition];
+    const { health, service, whyNotRun } = this.#host;
+    const [guard, { target }] = [definition.guard!, definition];
     const refuse = (reason: string): RepairHold => {
       if (!this.isChanging) service.unlock(this.#holder);
       return { why: "no_lease", reason: `${reason} (-drain)` };
@@ -186,73 +154,78 @@ export class RepairDrain {
     if (reason !== undefined) return refuse(reason);
     this.#guard = guard;
     // After a reboot the load balancer has had its time.
-    if (this.isChanging && !this.#drain!.isWaiting) return undefined;
-    const error = await this.#record({ guard, checks }, true);
-    if (error !== undefined) return refuse(error);
+    if (this.#drain?.state === "changing") return undefined;
+    this.#changes = 0;
+    this.#acted.clear();
     const before = this.#kept;
     this.#kept = lease.keep();
     before?.end();
-    log.write("info", "drain_started", "drained this node for a repair", { schedule: this.#name });
-    if (!stopping.aborted) await pause(guard.drainMs ?? 0, timers, stopping);
-    return undefined;
+    const error = await this.#change().drain();
+    if (error === undefined) return undefined;
+    if (this.#drain === undefined) this.#releaseLease();
+    return refuse(error);
   }
 
-  async #record(
-    { guard, checks }: { readonly guard: Guard; readonly checks: readonly Check[] },
-    isWaiting: boolean,
-  ): Promise<string | undefined> {
-    const { service } = this.#host;
-    const limitMs = drainLimitMs(guard, checks, isWaiting);
-    const drain = { ...service.drain, isChanging: true, isWaiting, limitMs, schedule: this.#name };
-    const error = await service.setDrain(drain);
-    return error && `this node could not record its drain: ${error}`;
+  #change(): GuardedChange {
+    const { active, stopping: signal } = this.#host;
+    const [schedule, { checks = [] } = {}] = [this.#name, active(this.#name)?.definition];
+    return new GuardedChange(this.#host, {
+      guard: this.#guard ?? LOST_GUARD,
+      owner: { schedule },
+      changeMs: changeMs(checks),
+      logFields: { schedule },
+      signal,
+    });
   }
 
   /** Ends the drain, or records its failure. Resolves with whether a further repair came between. */
   async #settle(): Promise<boolean> {
-    const { log, service, stopping } = this.#host;
+    const { active, service, stopping } = this.#host;
     const [results, asked, drain] = [this.#decided(), this.#asked, this.#drain!];
     if (results === undefined) return false;
-    // If no action has started, the node is as it was before: drained by an earlier failure, or not.
-    const failure = drain.isWaiting ? drain.failure : await this.#findFailure(results);
+    this.#guard = active(this.#name)?.definition.guard ?? this.#guard;
+    const failure = drain.state === "draining" ? drain.failure : await this.#findFailure(results);
     if (stopping.aborted) return false;
     if (asked !== this.#asked || this.#drain === undefined) return true;
-    if (failure !== undefined && !drain.isChanging) return false;
+    if (failure !== undefined && drain.state === "failed") return false;
     if (!service.lock(this.#holder, { isChanging: true })) return false;
     this.#begun = undefined;
-    await (this.#returning = failure === undefined ? this.#return() : this.#fail(failure));
+    await (this.#returning = this.#end(failure));
     this.#returning = undefined;
     service.unlock(this.#holder);
-    if (failure) log.write("warn", "drain_kept", `this node stays drained: ${failure}`);
     return asked !== this.#asked;
   }
 
-  async #fail(failure: string): Promise<void> {
-    await this.#host.service.setDrain({ isChanging: false, failure, schedule: this.#name });
-  }
-
-  async #return(): Promise<void> {
-    const { log, service, stopping, timers } = this.#host;
-    await service.setDrain(undefined);
-    log.write("info", "drain_ended", "this node is no longer drained", { schedule: this.#name });
-    if (!stopping.aborted) await pause(this.#guard?.drainMs ?? 0, timers, stopping);
+  async #end(found: string | undefined): Promise<void> {
+    const change = this.#change();
+    const { failure } = await change.end({ failure: found, isChanged: this.#changes > 0 });
+    if (failure !== undefined) return;
+    await change.awaitReturn();
     this.#releaseLease();
   }
 
   /** Why this node must stay drained. The first time, it has `-healthy-timeout` to pass. */
   async #findFailure(results: readonly CheckResult[]): Promise<string | undefined> {
-    const { active, health, isAccepted, stopping: signal } = this.#host;
-    const { checks = [], guard = this.#guard } = active(this.#name)?.definition ?? {};
+    const { active, health, isAccepted } = this.#host;
+    const [guard, { checks = [] } = {}] = [this.#guard, active(this.#name)?.definition];
     if (guard === undefined) return `schedule ${this.#name} was changed or removed during a repair`;
-    this.#guard = guard;
     const open = results.filter(({ check }) => !isAccepted?.(this.#name, check));
-    const repaired = new Set(checks.filter(({ action }) => action).map(({ name }) => name));
-    const unrepaired = healthProblem(open.filter(({ check }) => repaired.has(check)), checks);
-    if (unrepaired !== undefined) return `a repair of schedule ${this.#name} failed: ${unrepaired}`;
+    const repaired = new Map(checks.filter(({ action }) => action).map((c) => [c.name, c]));
+    const failed = open.filter(({ check }) => repaired.has(check))
+      .sort((a, b) => Number(this.#acted.has(b.check)) - Number(this.#acted.has(a.check)));
+    const unrepaired = findUnhealthy(failed, checks);
+    if (unrepaired !== undefined) {
+      const { check } = unrepaired;
+      const { action } = this.#acted.get(check) ?? unrepaired;
+      const why = describeFailure(repaired.get(check), { ...unrepaired, action });
+      return `a repair of schedule ${this.#name} failed: ${check}: ${why}`;
+    }
     const { schedule, timeoutMs } = guard;
-    const { check } = health(schedule);
-    if (!this.isChanging) return schedule === this.#name ? healthProblem(open, checks) : check();
-    const problem = await untilHealthy(check, { timeoutMs, signal }, this.#host);
+    const source = health(schedule);
+    if (!this.isChanging) {
+      return schedule === this.#name ? healthProblem(open, checks) : source.check();
+    }
+    const problem = await this.#change().verify(source);
     return problem && `after a repair of schedule ${this.#name}, schedule ${schedule} did not ` +
         `pass within ${formatDuration(timeoutMs)}: ${problem}`;
   }
@@ -261,15 +234,4 @@ export class RepairDrain {
     this.#kept?.end();
     this.#kept = undefined;
   }
-}
-
-/**
- * The longest time of one part of a drain: the wait before the change, or else the changes one after
- * the other and the wait for health.
- */
-export function drainLimitMs(guard: Guard, checks: readonly Check[], isWaiting: boolean): number {
-  if (isWaiting) return DRAIN_MARGIN_MS + (guard.drainMs ?? 0);
-  const changeMs = checks.filter(mayChangeHost)
-    .reduce((sum, check) => sum + runMs([check]) + (check.detach ? BOOT_WAIT_MS : 0), 0);
-  return DRAIN_MARGIN_MS + changeMs + guard.timeoutMs;
 }

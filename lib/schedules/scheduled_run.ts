@@ -59,7 +59,7 @@ export interface RunPlan {
   readonly checks: readonly Check[];
   /** The run's share of the node's lease; the run ends it. */
   readonly lease: LeaseUser;
-  readonly drain: Pick<RepairDrain, "begin" | "starting">;
+  readonly drain: Pick<RepairDrain, "begin" | "starting" | "ended">;
   /** Whether the machine was booting when the run began. */
   readonly isBooting: boolean;
   /** Whether a check that this run has decided has succeeded in its newest run. */
@@ -85,6 +85,8 @@ export class ScheduledRun {
   readonly #warned = new Set<string>();
   /** The repairs that have started and not ended, by check. */
   readonly #running = new Map<string, RunningRepair>();
+  /** Those of them that the drain knows of. */
+  readonly #announced = new Set<string>();
 
   constructor(schedule: Schedule, host: RunHost, plan: RunPlan) {
     const { name, entry } = schedule;
@@ -139,6 +141,7 @@ export class ScheduledRun {
         const repair = this.#running.get(result.check);
         this.#running.delete(result.check);
         if (repair) endRepair(this.#host, repair, result, [lease.lease() ?? []].flat());
+        if (this.#announced.delete(result.check)) this.#plan.drain.ended(repair!.check, result);
         onResult(result, this.#held.get(result.check));
       },
     });
@@ -197,6 +200,7 @@ export class ScheduledRun {
     if (lease && !leases.covers(lease, repairMs(check))) {
       throw new HostError("not started: the lease would end before the repair; the disk is slow");
     }
+    this.#announced.add(check.name);
     const unrecorded = await this.#plan.drain.starting(this.#schedule);
     if (unrecorded !== undefined) throw new HostError(`not started: ${unrecorded}`);
     publish({

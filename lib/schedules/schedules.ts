@@ -10,6 +10,8 @@ import type { Replication } from "../cluster/replication/replication.ts";
 import { formatDuration } from "../base/duration.ts";
 import { STATE_GRACE_MS } from "../base/limits.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import type { HealthSource, ServiceLock } from "../drains/service_guard.ts";
+import { isUnderWay } from "../drains/states.ts";
 import type { OpenRecords, Records } from "../runtime/records.ts";
 import { detachedId } from "../run/detached.ts";
 import type { RunContext } from "../run/types.ts";
@@ -33,7 +35,6 @@ import type { Catalog, CatalogChange, Schedule } from "./catalog.ts";
 import { CONTROLS, decodeControl, DEFINITIONS, hasNamedArbiters } from "./definition.ts";
 import { Leases } from "./leases.ts";
 import { type RepairHold, RepairLog } from "./repair_log.ts";
-import type { HealthSource, ServiceLock } from "./repair_drain.ts";
 import { Rosters } from "./rosters.ts";
 import type { RunHost, RunSubject } from "./scheduled_run.ts";
 import { Seats } from "./seats.ts";
@@ -406,7 +407,7 @@ export class Schedules implements ScheduleView {
   #externalHold({ name, entry, definition }: Schedule, check: string): RepairHold | undefined {
     const { clock, holdsRepairs, members, replication, service } = this.#options;
     // A schedule with a guard waits for the lock of the service instead.
-    const isDrained = service.drain?.isChanging && definition.guard === undefined;
+    const isDrained = isUnderWay(service.drain) && definition.guard === undefined;
     if (isDrained || holdsRepairs(name, check)) {
       return { why: "silence", reason: "a silence holds repairs" };
     }

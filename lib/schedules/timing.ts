@@ -4,6 +4,7 @@
  */
 import type { Check } from "../model/check.ts";
 import type { Guard } from "../model/guard.ts";
+import { mayChangeHost } from "../model/precedence.ts";
 import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
 import type { Timing } from "../status/schedule_model.ts";
 import { cronTimes } from "./cron.ts";
@@ -12,6 +13,8 @@ import { cronTimes } from "./cron.ts";
 const CRON_SPREAD_MS = 30_000;
 /** The longest time for which an alert waits for a second failing run by default. */
 const SECOND_RUN_MAX_MS = 10 * 60_000;
+/** The longest wait for the end of a boot: a unit may hang, or wait for a repair. */
+export const BOOT_WAIT_MS: number = 10 * 60_000;
 /** Time to end an action after its timeout. */
 const KILL_MS = 10_000;
 
@@ -95,6 +98,12 @@ export function repairMs(check: Check): number {
 /** The time that the slowest check may take with its repair. */
 export function runMs(checks: readonly Check[]): number {
   return checks.reduce((most, check) => Math.max(most, probeMs(check) + repairMs(check)), 0);
+}
+
+/** The time that all changes of the checks may take, one after the other and with their reboots. */
+export function changeMs(checks: readonly Check[]): number {
+  return checks.filter(mayChangeHost)
+    .reduce((sum, check) => sum + runMs([check]) + (check.detach ? BOOT_WAIT_MS : 0), 0);
 }
 
 /** The time that a drain adds to a repair: before it, until the member has passed, and after that. */

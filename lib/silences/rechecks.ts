@@ -3,12 +3,13 @@
  * and names the hold in its summary until their results are there. `holds.ts` has the part of a sender.
  * @module
  */
+import type { Drains } from "../drains/drains.ts";
+import { isUnderWay } from "../drains/states.ts";
 import { within } from "../runtime/on_abort.ts";
 import type { Timers } from "../runtime/runtime.ts";
 import type { Schedules } from "../schedules/schedules.ts";
 import type { ScheduleRan } from "../status/schedule_model.ts";
 import { coversMember, HOLDS, type SilenceScope } from "../status/silence_model.ts";
-import type { Drains } from "./drains.ts";
 import { DRAIN_ID, RECHECK_MS } from "./holds.ts";
 import { schedulesIn } from "./scope.ts";
 import type { Silences } from "./silences.ts";
@@ -55,7 +56,7 @@ export class Rechecks {
     const before = this.#holding;
     const own = HOLDS.flatMap((hold) => silences.own(hold));
     this.#holding = new Map<string, SilenceScope>([
-      ...drains.of(self)?.isChanging ? [[DRAIN_ID, {}] as const] : [],
+      ...isUnderWay(drains.of(self)) ? [[DRAIN_ID, {}] as const] : [],
       ...own.filter((each) => coversMember(each, self)).map((each) => [each.id, each] as const),
     ]);
     for (const [id, scope] of before) if (!this.#holding.has(id)) void this.#recheck(id, scope);

@@ -103,6 +103,10 @@ export interface Drain {
   readonly isChanging: boolean;
   /** Why it has stayed drained after a roll-out. */
   readonly failure?: string;
+  /** The schedule for whose repairs it is drained; absent for a roll-out. */
+  readonly schedule?: string;
+  /** Whether that schedule is a job. */
+  readonly isJob?: boolean;
 }
 
 /** Orders the summaries of one member: within a session, a later summary has a higher sequence. */

@@ -171,13 +171,21 @@ export function healthProblem(
   results: Iterable<CheckResult>,
   checks: readonly { readonly name: string; readonly severity?: Severity }[],
 ): string | undefined {
+  const bad = findUnhealthy(results, checks);
+  return bad && `${bad.check}: ${bad.outcome.reason}`;
+}
+
+/** The result that `healthProblem` describes. */
+export function findUnhealthy(
+  results: Iterable<CheckResult>,
+  checks: readonly { readonly name: string; readonly severity?: Severity }[],
+): CheckResult | undefined {
   const minor = new Set(
     checks.filter((each) => each.severity === "warning").map(({ name }) => name),
   );
-  const bad = Iterator.from(results).find(({ check, outcome }) =>
+  return Iterator.from(results).find(({ check, outcome }) =>
     !isSuccess(outcome) && outcome.status !== "warning" && !minor.has(check)
   );
-  return bad && `${bad.check}: ${bad.outcome.reason}`;
 }
 
 /** Why the action of a failing check was not started. */

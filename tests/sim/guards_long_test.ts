@@ -30,7 +30,9 @@ Deno.test("a member is drained before its change, and the next waits for its hea
   const drainedAtMs = new Map();
   for (const { name, daemon } of world.daemons) {
     daemon.drains.onChange((changed) => {
-      if (changed === name && daemon.drains.of(name)?.isWaiting) drainedAtMs.set(name, world.nowMs);
+      if (changed === name && daemon.drains.of(name)?.state === "draining") {
+        drainedAtMs.set(name, world.nowMs);
+      }
     });
   }
   const { status, stdout } = await n0.gcheck(`${GUARD} -file c.json check`, { file });
@@ -161,7 +163,7 @@ Deno.test("a roll-out outlives gcheck, its origin and a restart of a drained mem
   members[0].wipe();
   await members[0].start();
   await world.pass(180_000);
-  assert(!n0.daemon.drains.of("n1")?.isChanging);
+  assert(!n0.daemon.drains.status("n1")?.isChanging);
 });
 
 Deno.test("a daemon that stops in its drain starts nothing, and says so", async () => {

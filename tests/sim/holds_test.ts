@@ -112,7 +112,7 @@ Deno.test("the others end the hold of a drain whose member does not, at its dead
   using world = await started(check("app"));
   const { n0, n1 } = world;
   await n0.gcheck("-nodes n1 -drain 0s -healthy web -no-wait run repair patch");
-  await world.passUntil(() => n0.daemon.drains.of("n1")?.isWaiting === false, 5_000, 10);
+  await world.passUntil(() => n0.daemon.drains.of("n1")?.state === "changing", 5_000, 10);
   n1.kill();
   assertEquals((await world.after(14 * MINUTE)).includes("drained"), false);
   assertStringIncludes(await world.after(2 * MINUTE), "its change has not ended within 15m");

@@ -12,7 +12,7 @@ import { memoryRecords } from "../../lib/journal/records.ts";
 import { FORGET_RECORD, FORGOTTEN, ForgottenMembers } from "../../lib/members/forgotten.ts";
 import { MissedForgetting } from "../../lib/members/missed_forgetting.ts";
 import { StreamServer } from "../../lib/node/stream_server.ts";
-import { Drains } from "../../lib/silences/drains.ts";
+import { Drains } from "../../lib/drains/drains.ts";
 import { decodeSilence, encodeSilence } from "../../lib/silences/entry.ts";
 import type { SilenceInfo } from "../../lib/status/silence_model.ts";
 import { MemoryCalls } from "../support/fakes/memory_calls.ts";
@@ -140,7 +140,9 @@ Deno.test("10,000 members are drained, and one change costs a peer a few kilobyt
   const [a, b] = ["a", "b"].map((name) => start(name, of(name)));
   const [here, there] = [a, b].map((node) => new Drains({ ...node, isMember: () => true }));
   const steps = await countSteps(async () => {
-    for (let index = 0; index < SIZE; index++) await here.set(`web-${index}`, { isChanging: true });
+    for (let index = 0; index < SIZE; index++) {
+      await here.set(`web-${index}`, { state: "changing" });
+    }
   });
   assertLess(steps / SIZE, 10);
   await b.sync("a");

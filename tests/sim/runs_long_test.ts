@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { BOOT_WAIT_MS, BOOTED_UPTIME_MS } from "../../lib/schedules/boot.ts";
+import { BOOTED_UPTIME_MS } from "../../lib/schedules/boot.ts";
+import { BOOT_WAIT_MS } from "../../lib/schedules/timing.ts";
 import { check, DaemonWorld, mostAtOnce, notifying, repaired } from "./simulator/daemons.ts";
 
 const MINUTE = 60_000;

@@ -27,7 +27,7 @@ import { encodeReport } from "../../../lib/model/report.ts";
 import { DisseminationHost } from "../../../lib/node/dissemination_host.ts";
 import { StreamServer } from "../../../lib/node/stream_server.ts";
 import type { Address, DatagramSocket } from "../../../lib/runtime/runtime.ts";
-import { encodeDrain } from "../../../lib/silences/drains.ts";
+import { encodeDrain } from "../../../lib/drains/states.ts";
 import type { HistoryEvent, RunState } from "../../../lib/status/fleet_model.ts";
 import type { ScheduleInfo } from "../../../lib/status/schedule_model.ts";
 import { standInPeer, type StandInPlan } from "./plan.ts";
@@ -176,7 +176,7 @@ export class StandIn {
   /** Sends the daemon the entry that drains this member. Resolves with whether it has accepted it. */
   async drain(): Promise<boolean> {
     const { name } = this.#self;
-    const value = encodeDrain({ isChanging: true });
+    const value = encodeDrain({ state: "changing" });
     const content = { collection: "drains", key: name, writer: name, removals: 0, counter: 1 };
     const entry = entryOf(encodeContent({ ...content, value }));
     const pushed = await this.#gossip.calls.call(this.#host.daemon!.name, PUSH, { entry }, 60_000);

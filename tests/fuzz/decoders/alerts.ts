@@ -2,7 +2,7 @@
 import { ServiceError, WireError } from "../../../lib/base/errors.ts";
 import { decodeMessage, encodeMessage } from "../../../lib/base/msgpack_codec.ts";
 import { encodeUtf8 } from "../../../lib/base/utf8.ts";
-import { decodeDrain } from "../../../lib/silences/drains.ts";
+import { decodeDrain } from "../../../lib/drains/states.ts";
 import { decodeLedger, encodeLedger } from "../../../lib/notify/log/old_ledger.ts";
 import { decodeLog, NOTIFICATION_LOG } from "../../../lib/notify/log/log_codec.ts";
 import { editLog, EMPTY_LOG } from "../../../lib/notify/log/notification_log.ts";

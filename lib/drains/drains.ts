@@ -8,52 +8,21 @@
  */
 import { MEMBER_RECORDS_MAX } from "../base/cluster_size.ts";
 import { formatDuration } from "../base/duration.ts";
-import { REASON_MAX_BYTES } from "../base/limits.ts";
-import {
-  boolean,
-  count,
-  decodeMessage,
-  encodeMessage,
-  optional,
-  row,
-  text,
-  tryDecode,
-} from "../base/msgpack_codec.ts";
-import { truncateUtf8 } from "../base/utf8.ts";
+import { count, encodeMessage, row, text, tryDecode } from "../base/msgpack_codec.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
 import { openMap } from "../cluster/replication/open_map.ts";
 import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
 import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Clock } from "../runtime/runtime.ts";
-import type { StoredDrain } from "../schedules/repair_drain.ts";
 import type { Drain } from "../status/fleet_model.ts";
-import { SCHEDULE_NAME } from "../status/schedule_codec.ts";
+import { decodeDrain, encodeDrain, isUnderWay, type StoredDrain } from "./states.ts";
 
 /** The limit of a changing drain whose member states none. */
 const LIMIT_DEFAULT_MS = 3_600_000;
 
-const DRAIN = row<StoredDrain>({
-  isChanging: boolean,
-  failure: optional(text({ max: REASON_MAX_BYTES })),
-  isWaiting: optional(boolean),
-  limitMs: optional(count()),
-  schedule: optional(SCHEDULE_NAME),
-});
-
 /** When this node got the version of a drain that has this hash, by its own wall clock. */
 const RECEIVED = row({ hash: text({ max: 64 }), atMs: count() });
-
-/** Encodes the value of an entry. */
-export function encodeDrain(drain: StoredDrain): Uint8Array {
-  const failure = drain.failure && truncateUtf8(drain.failure, REASON_MAX_BYTES).text;
-  return encodeMessage(DRAIN, { ...drain, ...(failure && { failure }) });
-}
-
-/** Decodes the value of an entry. Raises `WireError`. */
-export function decodeDrain(value: Uint8Array): StoredDrain {
-  return decodeMessage(value, { codec: DRAIN, what: "a drain" });
-}
 
 /** Options of `Drains`. */
 export interface DrainsOptions {
@@ -103,12 +72,13 @@ export class Drains {
   status(name: string): Drain | undefined {
     const drain = this.of(name);
     if (drain === undefined) return undefined;
-    const { isChanging, failure, limitMs = LIMIT_DEFAULT_MS } = drain;
+    const { state: _, limitMs = LIMIT_DEFAULT_MS, ...shown } = drain;
+    const isChanging = isUnderWay(drain);
     if (isChanging && this.#clock.nowMs() - this.#receivedMs.get(name)! >= limitMs) {
       const late = `its change has not ended within ${formatDuration(limitMs)}`;
-      return { isChanging: false, failure: late };
+      return { ...shown, isChanging: false, failure: late };
     }
-    return { isChanging, ...(failure !== undefined && { failure }) };
+    return { ...shown, isChanging };
   }
 
   /** The names of the members whose drains hold their alerts now. */
@@ -122,7 +92,7 @@ export class Drains {
    */
   async set(name: string, drain: StoredDrain | undefined): Promise<void> {
     const value = drain && encodeDrain(drain);
-    await (drain?.isChanging ? this.#map.write(name, value) : this.#map.announce(name, value));
+    await (isUnderWay(drain) ? this.#map.write(name, value) : this.#map.announce(name, value));
   }
 
   /** Calls back with the name of a member whose drain has changed. */
@@ -131,7 +101,7 @@ export class Drains {
   }
 
   #receive({ key: name, hash }: Entry): void {
-    if (this.of(name)?.isChanging) {
+    if (isUnderWay(this.of(name))) {
       this.#receivedMs.set(name, this.#clock.nowMs());
       const received = { hash, atMs: Math.floor(this.#clock.wallMs()) };
       void this.#records.put(name, encodeMessage(RECEIVED, received), { lazy: true });

@@ -14,17 +14,44 @@ import { matchesTarget, type Target } from "../model/target.ts";
 import { backoffMs } from "../runtime/backoff.ts";
 import { LinkedAbort, pause } from "../runtime/on_abort.ts";
 import type { Runtime } from "../runtime/runtime.ts";
-import type {
-  HealthSource,
-  Objection,
-  ServiceLock,
-  StoredDrain,
-} from "../schedules/repair_drain.ts";
-import type { Drains } from "../silences/drains.ts";
+import type { Drains } from "./drains.ts";
 import { askHealth, CHANGE_WAIT_MS, type HealthAnswer, isServing } from "./member_health.ts";
+import type { StoredDrain } from "./states.ts";
 
 /** The most members that are asked at once. */
 const PARALLEL = 16;
+
+/** The schedule that says whether a member serves. */
+export interface HealthSource {
+  readonly schedule: string;
+  /** Its target; undefined if this node does not have it. */
+  readonly target: Target | undefined;
+  /** Runs it on this node. Resolves with the problem, if there is one. */
+  check(): Promise<string | undefined>;
+}
+
+/** Why a member must not go out of service. */
+export interface Objection {
+  readonly reason: string;
+  /** Whether the end of another change may lift it. */
+  readonly isTemporary: boolean;
+}
+
+/** The right to take this member out of service. One roll-out or schedule holds it at a time. */
+export interface ServiceLock {
+  /** The roll-out or the schedule that holds the lock, in words. */
+  readonly holder: string | undefined;
+  readonly drain: StoredDrain | undefined;
+  /** Returns whether `holder` has the lock now. `isChanging`: its change has begun before a restart. */
+  lock(holder: string, options?: { readonly isChanging?: boolean }): boolean;
+  unlock(holder: string): void;
+  /** Asks whether the other members of `target` can do without this one. */
+  objection(target: Target, health: HealthSource): Promise<Objection | undefined>;
+  /** Asks as `objection` does. Without one, this member counts as changing until `unlock`. */
+  takeOut(target: Target, health: HealthSource): Promise<Objection | undefined>;
+  /** Replaces or ends the drain. Resolves with the reason if it could not be stored. */
+  setDrain(drain: StoredDrain | undefined): Promise<string | undefined>;
+}
 
 /** Options of `ServiceGuard`. */
 export interface ServiceGuardOptions extends Runtime {

@@ -14,12 +14,10 @@ import { guardOf, readBody } from "../model/body.ts";
 import { matchesTarget } from "../model/target.ts";
 import { pause } from "../runtime/on_abort.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
-import type { Schedules } from "../schedules/schedules.ts";
-import type { Drains } from "../silences/drains.ts";
 import type { FleetView } from "../status/fleet_model.ts";
 import { foldNames } from "../status/name_list.ts";
-import { healthProblem } from "../status/schedule_model.ts";
-import type { DaemonEvents } from "./events.ts";
+import { healthProblem, type ScheduleView } from "../status/schedule_model.ts";
+import type { Drains } from "./drains.ts";
 import { askHealth, CHANGE_WAIT_MS, type HealthAnswer, isServing } from "./member_health.ts";
 
 /** For this long after its start, an origin waits for the members that it has not heard of. */
@@ -30,12 +28,13 @@ const CHANGE_RETRY_MS = 10_000;
 
 /** Options of `guardStages`. */
 export interface StageGuardOptions {
-  readonly events: DaemonEvents;
+  /** Calls back with each stage that waits for a decision. */
+  readonly onStageDue: (listener: (stage: StageDue) => void) => void;
   readonly dissemination: Pick<Dissemination, "batch" | "clearStage" | "isCancelled">;
   readonly peers: PeerView;
   readonly calls: PeerCalls;
   readonly drains: Pick<Drains, "of">;
-  readonly schedules: Pick<Schedules, "list">;
+  readonly schedules: Pick<ScheduleView, "list">;
   readonly fleet: Pick<FleetView, "member">;
   /** Whether an operator has taken a member out of service. */
   readonly isInMaintenance: (member: string) => boolean;
@@ -47,9 +46,9 @@ export interface StageGuardOptions {
 
 /** Decides on the stages of the roll-outs of this node. */
 export function guardStages(options: StageGuardOptions): void {
-  const { events, dissemination, peers, clock, timers, signal } = options;
+  const { onStageDue, dissemination, peers, clock, timers, signal } = options;
   const startMs = clock.nowMs();
-  events.on("stage_due", async (stage) => {
+  onStageDue(async (stage) => {
     const isRejoining = () =>
       clock.nowMs() - startMs < REJOIN_MS && targeted(stage, peers).some(({ unheard }) => unheard);
     while (!signal.aborted && isRejoining()) await pause(RETRY_MS, timers, signal);

@@ -8,8 +8,8 @@ import { truncateUtf8 } from "../base/utf8.ts";
 import type { Peer } from "../batches/types.ts";
 import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { GUARD_SCHEDULE } from "../model/guard.ts";
-import type { Schedules } from "../schedules/schedules.ts";
-import type { Drains } from "../silences/drains.ts";
+import type { Drains } from "./drains.ts";
+import { isUnderWay } from "./states.ts";
 
 /** What a member says of itself. It serves if no field is set. */
 export interface Health {
@@ -56,7 +56,7 @@ export function isServing({ isChanging, isDrained, problem, failure }: HealthAns
 /** Options of `serveHealth`. */
 export interface ServeHealthOptions {
   readonly calls: PeerCalls;
-  readonly schedules: Pick<Schedules, "checkHealth">;
+  readonly schedules: { checkHealth(schedule: string): Promise<string | undefined> };
   readonly isChanging: () => boolean;
   readonly isDrained: () => boolean;
 }
@@ -83,12 +83,12 @@ export async function askHealth(
   { calls, drains }: { readonly calls: PeerCalls; readonly drains: Pick<Drains, "of"> },
 ): Promise<HealthAnswer> {
   const without = (failure: Required<HealthAnswer>["failure"]): HealthAnswer =>
-    drains.of(name)?.isChanging ? { isChanging: true } : { failure };
+    isUnderWay(drains.of(name)) ? { isChanging: true } : { failure };
   if (state === "dead" || state === "left") return without("down");
   const answer = await calls.call(name, HEALTH, schedule, ANSWER_MS);
   if (answer.ok) return answer.response;
   if (answer.failure !== "unsupported") return without("unanswered");
-  if (drains.of(name)?.isChanging) return { isChanging: true };
+  if (isUnderWay(drains.of(name))) return { isChanging: true };
   const short = await calls.call(name, IS_HEALTHY, schedule, ANSWER_MS);
   if (short.ok) return short.response ? {} : { problem: "it fails a check, or is drained" };
   return without(short.failure === "unsupported" ? "unsupported" : "unanswered");

@@ -30,7 +30,7 @@ function pair() {
 Deno.test("another node ends the hold of a drain at its limit, also over its own restart", async () => {
   for (const [limitMs, minutes, text] of [[10 * MINUTE, 10, "10m"], [undefined, 60, "1h"]]) {
     const { time, start, a } = pair();
-    await a.set("a", { isChanging: true, limitMs });
+    await a.set("a", { state: "changing", limitMs });
     await time.pass((minutes - 1) * MINUTE);
     const b = start("b");
     assertEquals([b.status("a"), b.changing()], [{ isChanging: true }, ["a"]]);
@@ -42,11 +42,11 @@ Deno.test("another node ends the hold of a drain at its limit, also over its own
 
 Deno.test("on a full disk a drain cannot begin, and its end gets out and is stored later", async () => {
   const { time, disks, start, a, b } = pair();
-  await a.set("a", { isChanging: true });
+  await a.set("a", { state: "changing" });
   disks.a.isFull = true;
-  const failed = { isChanging: false, failure: "it broke" };
+  const failed = { state: "failed", failure: "it broke" };
   await assertRejects(() => a.set("a", failed), StoreError);
-  await assertRejects(() => a.set("a", { isChanging: true }), StoreError);
+  await assertRejects(() => a.set("a", { state: "changing" }), StoreError);
   await time.pass(1_000);
   assertEquals([a.status("a"), b.status("a")], [failed, failed]);
   disks.a.isFull = false;
