@@ -48,7 +48,7 @@ Deno.test("on a full disk a drain cannot begin, and its end gets out and is stor
   await assertRejects(() => a.set("a", failed), StoreError);
   await assertRejects(() => a.set("a", { state: "changing" }), StoreError);
   await time.pass(1_000);
-  assertEquals([a.status("a"), b.status("a")], [failed, failed]);
+  assertEquals([a.of("a"), b.of("a")], [failed, failed]);
   disks.a.isFull = false;
   await time.pass(MINUTE);
   assertEquals(start("a").status("a"), failed);
