@@ -1,0 +1,419 @@
+/**
+ * The second half of the model: it holds the messages of each alert against the verdicts. Every message
+ * must be expected, and every expectation must be met in its window of time. A window is as wide as
+ * the rounds of a sender make it; only a change that is shorter than `notify-wait` may be told or not.
+ * @module
+ */
+import type { Story } from "./story.ts";
+import { type Course, followCourses, type Span, type Timeline } from "./timeline.ts";
+import type { Level, Message, Trace } from "./trace.ts";
+import type { Verdict } from "./truth.ts";
+
+/** A sender sees a change in its next round of 2 s, and ends its wait in another one. */
+const ROUNDS_MS = 5_000;
+/** The third sender waits 40 s longer than the first. */
+const TAKEOVER_MS = 40_000;
+/** A crashed collector delays a round until it is known to have failed. */
+const DETECTION_MS = 15_000;
+const UPDATE_WAITS = 6;
+const FLAP_WINDOW_MS = 600_000;
+/** An alert that begins for this time in a row keeps returning. */
+const RETURNING_STARTS = 3;
+
+/** A difference between the model and the product. */
+export interface Disagreement {
+  readonly atMs: number;
+  readonly receiver: string;
+  readonly subject: string;
+  /** What is wrong, without names and times. */
+  readonly rule: string;
+  readonly node?: string | undefined;
+}
+
+/**
+ * All disagreements, the first one first. While a new `match` reaches the senders one by one, they must
+ * change to it once: at any of the reloads.
+ */
+export function audit(story: Story, trace: Trace): Disagreement[] {
+  const reloads = trace.facts.filter(({ type }) => type === "reloaded").map(({ atMs }) => atMs);
+  let best: Disagreement[] | undefined;
+  for (const agreedMs of reloads.length > 0 ? reloads : [0]) {
+    const found = auditCourses(followCourses(story, trace, agreedMs), story, trace);
+    if (best === undefined || found.length < best.length) best = found;
+    if (best.length === 0) break;
+  }
+  return best!.sort((a, b) => a.atMs - b.atMs);
+}
+
+function auditCourses(courses: readonly Course[], story: Story, trace: Trace): Disagreement[] {
+  const unclaimed = new Set(trace.messages);
+  const found = courses.flatMap((course) => {
+    const { receiver, subject, members } = course;
+    const groups = receiver.perMember ? [...members.keys()] : [undefined];
+    return groups.flatMap((node) => {
+      const messages = trace.messages.filter((each) =>
+        each.receiver === receiver.name && each.subject === subject && each.node === node
+      );
+      for (const each of messages) unclaimed.delete(each);
+      const own = node === undefined ? members : new Map([[node, members.get(node)!]]);
+      const alert = new AlertAudit({ ...course, members: own }, messages, story, trace);
+      return Array.from(
+        alert.check(),
+        ([atMs, rule, about = node]) => (
+          { atMs, receiver: receiver.name, subject, rule, node: about }
+        ),
+      );
+    });
+  });
+  const rule = "is told, and nothing in the story can cause it";
+  return [...found, ...Array.from(unclaimed, (message) => ({ ...message, rule }))];
+}
+
+/** A time, a rule and a member. */
+type Finding = readonly [number, string, string?];
+
+const isDue = (verdict: Verdict) => verdict.is === "due";
+const isOver = (verdict: Verdict) => verdict.is === "over";
+const isDeliberate = (it: Verdict) => it.is === "over" && ["removed", "accepted"].includes(it.how);
+const levelIn = (verdict: Verdict): Level => verdict.is === "due" ? verdict.level : 0;
+
+/** One alert of one receiver, from the start of the story to its end. */
+class AlertAudit {
+  readonly #course: Course;
+  readonly #members: readonly [string, Timeline][];
+  readonly #messages: readonly Message[];
+  readonly #story: Story;
+  readonly #trace: Trace;
+
+  constructor(course: Course, messages: readonly Message[], story: Story, trace: Trace) {
+    this.#course = course;
+    this.#members = [...course.members];
+    this.#messages = messages;
+    this.#story = story;
+    this.#trace = trace;
+  }
+
+  *check(): Iterable<Finding> {
+    if (this.#course.subject.startsWith("repair")) return yield* this.#checkRepairs();
+    for (const [index, message] of this.#messages.entries()) {
+      const before = this.#since(message.atMs, index);
+      const isBeginning = message.state === "firing" || message.state === "flapping";
+      if (isBeginning !== (before.length === 0)) {
+        yield [message.atMs, `is ${message.state}, and ${isBeginning ? "was" : "is not"} open`];
+      } else if (message.state === "resolved") yield* this.#checkEnd(message, before);
+      else {
+        yield* this.#checkMembers(message, before);
+        yield* isBeginning ? this.#checkLabel(message) : this.#checkCause(message, before);
+      }
+      if (message.state === "resolved") continue;
+      const nextMs = this.#messages[index + 1]?.atMs ?? this.#trace.endMs;
+      yield* this.#expectSequel([...before, message], nextMs);
+    }
+    for (const [node, line] of this.#members) yield* this.#expectIncidents(node, line);
+  }
+
+  /** Each repair is told once, unless a hold or the receiver's selection keeps it back. */
+  *#checkRepairs(): Iterable<Finding> {
+    const check = this.#course.subject.split(" ")[1];
+    for (const [node, line] of this.#members) {
+      const repairs = this.#trace.facts
+        .filter((each) => each.type === "repair" && each.node === node && each.check === check);
+      const told = this.#messages.filter((each) => names(each, node));
+      for (const { atMs } of repairs) {
+        const dueMs = this.#deadline(atMs, (UPDATE_WAITS + 1) * this.#story.waitMs);
+        const isOwed = dueMs < this.#trace.endMs && line.during(atMs, dueMs).every(isDue);
+        if (isOwed && !told.some((each) => each.atMs > atMs && each.atMs <= dueMs)) {
+          yield [dueMs, "a repair is not told", node];
+        }
+      }
+      for (const [index, { atMs }] of told.entries()) {
+        if (repairs.filter((each) => each.atMs < atMs).length <= index) {
+          yield [atMs, "is told more often than it ran", node];
+        } else if (!line.during(this.#seenFrom(atMs), atMs).some(isDue)) {
+          yield [atMs, "is told, though it is held or not selected", node];
+        }
+      }
+    }
+    for (const { atMs, state, level, nodes, past } of this.#messages) {
+      const strangers = [...nodes, ...past].some((node) => !this.#course.members.has(node));
+      if (state !== "firing" && state !== "update" || level !== 1 || strangers) {
+        yield [atMs, "is no plain warning about members"];
+      }
+    }
+  }
+
+  /** A message names the members that have the problem, with their worst severity, and no others. */
+  *#checkMembers(message: Message, before: readonly Message[]): Iterable<Finding> {
+    const { atMs, nodes, past, level } = message;
+    const [seenMs, waitedMs] = [this.#seenFrom(atMs), this.#seenFrom(atMs - this.#story.waitMs)];
+    let [least, most] = [0, 0];
+    for (const node of [...nodes, ...past].filter((each) => !this.#course.members.has(each))) {
+      yield [atMs, "names no member, or a part of the crowd", node];
+    }
+    for (const [node, line] of this.#members) {
+      const recent = line.during(waitedMs, atMs);
+      if (recent.every(isDue)) {
+        if (!nodes.includes(node)) yield [atMs, "leaves out a member that has it", node];
+        least = Math.max(least, Math.min(...recent.map(levelIn)));
+      }
+      if (nodes.includes(node)) {
+        const isEnding = recent.some(isDue) && recent.some(isOver);
+        if (!isEnding && !line.during(seenMs, atMs).some(isDue)) {
+          yield [atMs, "names a member that does not have it", node];
+        }
+        most = Math.max(most, ...recent.map(levelIn));
+      } else if (past.includes(node)) {
+        const toldMs = this.#messages.findLast((it) => it.atMs < atMs && names(it, node))?.atMs;
+        const untold = line.during(toldMs ?? 0, atMs);
+        if (!untold.some(isDue)) yield [atMs, "tells of a past that was not, or is known", node];
+        if (nodes.length === 0) most = Math.max(most, ...untold.map(levelIn));
+      }
+      // What the receiver has been told of a member stays, while nothing newer is known.
+      if (recent.some(({ is }) => is === "undecided") && before.some((it) => names(it, node))) {
+        if (nodes.length === 0) most = Math.max(most, before.at(-1)!.level);
+      }
+    }
+    if (level < least) yield [atMs, "is a warning, though a member is critical"];
+    if (level > most && most > 0) yield [atMs, "is critical, though no member is"];
+  }
+
+  /** An alert begins as flapping if its check flaps on all its members, or if it keeps returning. */
+  *#checkLabel(message: Message): Iterable<Finding> {
+    const { atMs, state, nodes } = message;
+    if (this.#course.receiver.isAlertmanager) return;
+    const flaps = nodes.map((node) =>
+      this.#course.members.get(node)?.during(this.#seenFrom(atMs - this.#story.waitMs), atMs)
+        .filter(isDue).map((each) => each.is === "due" && each.flaps) ?? []
+    );
+    const [least, most] = this.#countStarts(this.#messages.indexOf(message));
+    const must = least >= RETURNING_STARTS ||
+      nodes.length > 0 && flaps.every((each) => each.length > 0 && each.every(Boolean));
+    const may = most >= RETURNING_STARTS || flaps.every((each) => each.some(Boolean));
+    if (state === "flapping" ? !may : must) yield [atMs, `begins as ${state}, wrongly`];
+  }
+
+  /** The least and the most times that an alert has begun in a row, up to one of its beginnings. */
+  #countStarts(index: number): [number, number] {
+    const [message, end] = [this.#messages[index]!, this.#messages[index - 1]];
+    if (end === undefined) return [1, 1];
+    const run = this.#since(end.atMs, index - 1);
+    const [least, most] = this.#countStarts(index - 1 - run.length);
+    const gapMs = message.atMs - end.atMs;
+    // An operator's change is no flapping, and a sender that restarts counts anew.
+    const isReset = this.#hasRestart(end.atMs, message.atMs) ||
+      this.#members.some(([, line]) => line.during(run[0]?.atMs ?? 0, end.atMs).some(isDeliberate));
+    return [
+      gapMs < FLAP_WINDOW_MS - ROUNDS_MS && !isReset ? least + 1 : 1,
+      gapMs < FLAP_WINDOW_MS + ROUNDS_MS ? most + 1 : 1,
+    ];
+  }
+
+  /** An update has news and keeps its distance; a reminder has its time and is not acknowledged. */
+  *#checkCause(message: Message, before: readonly Message[]): Iterable<Finding> {
+    const { atMs, state, level } = message;
+    const [last, { waitMs, repeatMs }] = [before.at(-1)!, this.#story];
+    if (state === "reminder") {
+      if (atMs - last.atMs < repeatMs - ROUNDS_MS) yield [atMs, "reminds too early"];
+      const isWanted = this.#members.some(([, line]) =>
+        line.during(this.#seenFrom(atMs), atMs).some((it) => it.is === "due" && !it.isAcknowledged)
+      );
+      if (!isWanted) yield [atMs, "reminds of what is acknowledged or held"];
+      return;
+    }
+    if (level > last.level || this.#course.receiver.isAlertmanager && level !== last.level) return;
+    const news = this.#members.filter(([node, line]) => {
+      if (!names(message, node)) return false;
+      const told = before.findLast((each) => names(each, node));
+      if (told === undefined) return true;
+      const verdicts = line.during(this.#seenFrom(told.atMs - waitMs), atMs);
+      const levels = verdicts.map(levelIn);
+      const hasRisen = levels.includes(1) && levels.lastIndexOf(2) > levels.indexOf(1);
+      return hasRisen || before[0]!.state !== "flapping" && verdicts.some(isOver);
+    });
+    if (news.length === 0) return yield [atMs, "is an update without news"];
+    // Nothing but this update keeps the alert from ending.
+    const holdsUpEnd = this.#members.every(([node, line]) =>
+      !before.some((each) => names(each, node)) || line.during(last.atMs - waitMs, atMs).some(isOver)
+    );
+    const hasRisen = news.some(([, line]) => line.during(atMs - 2 * waitMs - ROUNDS_MS, atMs).some((it) => levelIn(it) === 1));
+    if (atMs - last.atMs < UPDATE_WAITS * waitMs - 1_000 && !holdsUpEnd && !(level === 2 && hasRisen)) {
+      yield [atMs, "is an update too soon after the last message"];
+    }
+  }
+
+  /** An alert ends when it is over on all members that it has named, and says how. */
+  *#checkEnd({ atMs, isEnded, level }: Message, before: readonly Message[]): Iterable<Finding> {
+    const { waitMs } = this.#story;
+    const ends: Verdict[] = [];
+    for (const [node, line] of this.#members) {
+      const told = before.findLast((each) => names(each, node));
+      const fromMs = (told ?? before[0]!).atMs;
+      const own = line.during(told?.past.includes(node) ? 0 : this.#seenFrom(fromMs - waitMs), atMs)
+        .filter(isOver);
+      const hasIt = line.during(this.#seenFrom(atMs - waitMs), atMs).every(isDue);
+      if (hasIt || told && own.length === 0) yield [atMs, "ends, though it is not over", node];
+      if (told || line.during(fromMs, atMs).some(isDue)) ends.push(...own);
+    }
+    if (ends.length > 0 && !ends.some((it) => it.is === "over" && (it.how !== "passed") === isEnded)) {
+      yield [atMs, isEnded ? "says that it is no recovery" : "says that it is a recovery"];
+    }
+    if (level > Math.max(...before.map((each) => each.level))) yield [atMs, "ends as critical"];
+    const isQuiet = this.#members.every(([, line]) =>
+      line.spans(isDue).every((it) => !this.#lasts(it) || it.untilMs < atMs - FLAP_WINDOW_MS)
+    );
+    if (before[0]!.state === "flapping" && !isQuiet && !ends.some(isDeliberate)) {
+      yield [atMs, "ends within ten minutes of its flapping"];
+    }
+  }
+
+  /** What must follow the messages of an open alert, if no other one has come by `nextMs`. */
+  *#expectSequel(told: readonly Message[], nextMs: number): Iterable<Finding> {
+    const [last, { waitMs, repeatMs }] = [told.at(-1)!, this.#story];
+    const { isAlertmanager } = this.#course.receiver;
+    for (const [node, line] of this.#members) {
+      const lasting = (meets: (verdict: Verdict) => unknown, fromMs: number) =>
+        line.spans(meets).flatMap((span) => {
+          const dueMs = this.#deadline(Math.max(span.fromMs + waitMs, fromMs), 0);
+          return dueMs < Math.min(span.untilMs, nextMs) ? dueMs : [];
+        })[0];
+      const dueMs = isAlertmanager
+        ? last.level === 2 && lasting((it) => levelIn(it) === 1, last.atMs + UPDATE_WAITS * waitMs)
+        : lasting((it) => it.is === "due" && !it.isAcknowledged, this.#countedFrom(last.atMs, repeatMs));
+      if (dueMs) yield [dueMs, isAlertmanager ? "stays critical" : "no reminder comes", node];
+    }
+    const candidates = this.#members.flatMap(([, line]) => line.spans(isOver))
+      .map(({ fromMs }) => this.#deadline(Math.max(fromMs + waitMs, last.atMs), 0));
+    for (const closedMs of candidates.sort((a, b) => a - b)) {
+      const isRemoved = this.#members.every(([node, line]) =>
+        !told.some((each) => names(each, node)) ||
+        line.during(told[0]!.atMs, closedMs).every((it) => it.is !== "over" || it.how === "removed")
+      );
+      const dueMs = told[0]!.state === "flapping" && !isRemoved
+        ? this.#deadline(this.#countedFrom(closedMs, FLAP_WINDOW_MS), 0)
+        : closedMs;
+      const isHeldUp = this.#members.some(([node, line]) =>
+        line.during(closedMs, dueMs).some(isDue) ||
+        this.#mayBeOpen(line, closedMs) &&
+          (this.#mayKnow(node, line, told, closedMs) ||
+            line.during(closedMs, closedMs)[0]!.is !== "undecided")
+      );
+      if (dueMs < nextMs && !isHeldUp) return yield [dueMs, "its end is not told"];
+    }
+  }
+
+  /** An incident that has lasted for `notify-wait` is told, also if it is over by then; so is its rise. */
+  *#expectIncidents(node: string, line: Timeline): Iterable<Finding> {
+    const { waitMs } = this.#story;
+    for (const level of [1, 2] as const) {
+      for (const span of line.spans((each) => levelIn(each) >= level)) {
+        if (!this.#lasts(span)) continue;
+        const { fromMs } = span;
+        const openedMs = this.#deadline(fromMs, waitMs);
+        const told = this.#since(openedMs);
+        const before = this.#since(fromMs);
+        const named = before.findLast((each) => names(each, node));
+        const mayKnowLevel = level === 1 || before.at(-1)?.level === 2 &&
+            (!named || line.during(this.#seenFrom(named.atMs), fromMs - 1).some((it) => levelIn(it) === 2));
+        const isKnown = named !== undefined && before[0]!.state === "flapping" ||
+          this.#mayBeOpen(line, fromMs - 1) && this.#mayKnow(node, line, before, fromMs - 1) ||
+          this.#mayJoin(span, told) && (level === 1 || told.at(-1)!.level === 2);
+        if (isKnown && mayKnowLevel && told[0] === (before[0] ?? told[0])) continue;
+        const isUrgent = told.length === 0 || level > told.at(-1)!.level;
+        const dueMs = isUrgent
+          ? openedMs
+          : Math.max(openedMs, this.#deadline(told.at(-1)!.atMs, UPDATE_WAITS * waitMs));
+        const isKeptBack = line.during(fromMs, dueMs)
+          .some((each) => each.is === "undecided" || isDeliberate(each));
+        const isTold = this.#messages.some((each) =>
+          each.atMs >= fromMs && each.atMs <= dueMs && names(each, node) &&
+          (each.level >= level || each.atMs > span.untilMs)
+        );
+        if (isTold || isKeptBack || dueMs > this.#trace.endMs) continue;
+        yield [dueMs, level === 2 ? "a critical incident is not told" : "an incident is not told", node];
+      }
+    }
+  }
+
+  /** The messages of the alert that is open before a time, or before the message with an index. */
+  #since(atMs: number, index?: number): Message[] {
+    const earlier = this.#messages.slice(0, index).filter((each) => each.atMs <= atMs);
+    return earlier.slice(earlier.findLastIndex(({ state }) => state === "resolved") + 1);
+  }
+
+  /** Whether an incident may have begun by a time, and need not have been closed. */
+  #mayBeOpen(line: Timeline, atMs: number): boolean {
+    const last = line.spans(isDue).findLast(({ fromMs }) => fromMs <= atMs);
+    return last !== undefined && !line.spans(isOver).some(({ fromMs, untilMs }) =>
+      fromMs >= last.untilMs && this.#lasts({ fromMs, untilMs: Math.min(untilMs, atMs) })
+    );
+  }
+
+  /** Whether the messages of an alert may stand for a member. */
+  #mayKnow(node: string, line: Timeline, told: readonly Message[], atMs: number): boolean {
+    return told.some((each) => names(each, node)) ||
+      line.spans(isDue).some((span) => span.fromMs <= atMs && this.#mayJoin(span, told));
+  }
+
+  /** With `-alert-after 1`, a member that fails just after a message joins the alert without an update. */
+  #mayJoin({ fromMs, untilMs }: Span, told: readonly Message[]): boolean {
+    if (this.#course.receiver.perMember) return false;
+    const withinMs = this.#course.joins.findLast((each) => each.fromMs <= fromMs)!.withinMs;
+    return withinMs > 0 && told.some(({ atMs }) => untilMs > atMs && fromMs < atMs + withinMs);
+  }
+
+  /** Whether a state has lasted so long that a sender must have acted on it. */
+  #lasts({ fromMs, untilMs }: Span): boolean {
+    return untilMs >= this.#deadline(fromMs, this.#story.waitMs);
+  }
+
+  /** The end of a wait that a sender counts anew when it restarts. */
+  #countedFrom(fromMs: number, waitMs: number): number {
+    let startMs = fromMs;
+    for (const fact of this.#trace.facts) {
+      const isStart = fact.type === "started" && this.#story.senders.includes(fact.node);
+      if (isStart && fact.atMs > startMs && fact.atMs < startMs + waitMs + ROUNDS_MS) {
+        startMs = fact.atMs;
+      }
+    }
+    return startMs + waitMs;
+  }
+
+  #hasRestart(fromMs: number, untilMs: number): boolean {
+    return this.#trace.facts.some((it) =>
+      it.type === "started" && this.#story.senders.includes(it.node) && it.atMs > fromMs &&
+      it.atMs < untilMs
+    );
+  }
+
+  /** By when a message must have come that is due `waitMs` after a time. */
+  #deadline(fromMs: number, waitMs: number): number {
+    let dueMs = fromMs + waitMs + ROUNDS_MS;
+    for (const span of this.#delays()) {
+      if (span.fromMs < dueMs && span.untilMs > fromMs) {
+        dueMs = Math.max(dueMs, span.untilMs + waitMs + ROUNDS_MS);
+      }
+    }
+    return dueMs;
+  }
+
+  /** The earliest time that the status of a sender at a time may be from. */
+  #seenFrom(atMs: number): number {
+    const delay = this.#delays().find((it) => it.fromMs < atMs && it.untilMs > atMs - ROUNDS_MS);
+    return (delay?.fromMs ?? atMs) - ROUNDS_MS;
+  }
+
+  /** The times in which a sender takes over, or waits for a collector that has crashed. */
+  #delays(): Span[] {
+    return this.#delaysFound ??= this.#trace.facts.flatMap((fact) => {
+      if (fact.type !== "stopped" && fact.type !== "started" || fact.atMs < 5_000) return [];
+      const forMs = this.#story.senders.includes(fact.node) ? TAKEOVER_MS : DETECTION_MS;
+      return { fromMs: fact.atMs, untilMs: fact.atMs + forMs };
+    });
+  }
+
+  #delaysFound: Span[] | undefined;
+}
+
+function names({ nodes, past }: Message, node: string): boolean {
+  return nodes.includes(node) || past.includes(node);
+}

@@ -1,0 +1,114 @@
+/**
+ * Holds the alerts of the shipped daemons against the model. As a program it tries the seeds from the
+ * first argument to the second (default: 1 to 500), and prints the first disagreement of each. Of a
+ * single seed it prints the whole story, shrunk if it fails.
+ *
+ *     --size N    the senders see N members
+ *     --hours N   the story lasts for N hours, with the default times
+ *     --whole     does not shrink
+ * @module
+ */
+import { parseArgs } from "@std/cli/parse-args";
+import { print } from "../seed_program.ts";
+import { audit, type Disagreement } from "./audit.ts";
+import { play } from "./play.ts";
+import { drawStory, type Story } from "./story.ts";
+import type { TimedFact } from "./trace.ts";
+
+/** A story that was played. */
+export interface Trial {
+  readonly story: Story;
+  readonly trace: Awaited<ReturnType<typeof play>>;
+  readonly disagreements: readonly Disagreement[];
+}
+
+/** Plays a story, and audits its trace. */
+export async function tryStory(story: Story): Promise<Trial> {
+  const trace = await play(story);
+  return { story, trace, disagreements: audit(story, trace) };
+}
+
+/** Leaves out steps of a story for as long as its first disagreement stays: halves first, then less. */
+export async function shrink(failed: Trial, run = tryStory): Promise<Trial> {
+  const [first] = failed.disagreements as [Disagreement];
+  const isSame = ({ rule, subject }: Disagreement) => rule === first.rule && subject === first.subject;
+  let best = failed;
+  for (let size = Math.ceil(best.story.steps.length / 2); size >= 1; size = Math.floor(size / 2)) {
+    for (let end = best.story.steps.length; end > 0; end -= size) {
+      const trial = await run(leaveOut(best, Math.max(0, end - size), end, isSame));
+      if (trial.disagreements.some(isSame)) best = trial;
+    }
+  }
+  return best;
+}
+
+/** The other steps keep their times, and the story ends soon after its disagreement. */
+function leaveOut(
+  { story, trace, disagreements }: Trial,
+  start: number,
+  end: number,
+  isSame: (each: Disagreement) => boolean,
+): Story {
+  const gapMs = story.steps.slice(start, end).reduce((sum, { afterMs }) => sum + afterMs, 0);
+  const later = story.steps.slice(end)
+    .map((step, index) => index === 0 ? { ...step, afterMs: step.afterMs + gapMs } : step);
+  const spareMs = Math.max(0, trace.endMs - disagreements.find(isSame)!.atMs - 60_000);
+  const restMs = Math.max(0, story.restMs + (later.length === 0 ? gapMs : 0) - spareMs);
+  return { ...story, steps: [...story.steps.slice(0, start), ...later], restMs };
+}
+
+/** A disagreement for people. */
+export function describe({ atMs, receiver, subject, node, rule }: Disagreement): string {
+  return `${seconds(atMs)} ${receiver}, ${subject}${node ? ` on ${node}` : ""}: ${rule}`;
+}
+
+/** What happened in a story, what was told, and what is wrong with that. */
+export function tell({ story, trace, disagreements }: Trial): string {
+  const { steps: _steps, schedules: _schedules, ...settings } = story;
+  const last = new Map<string, string>();
+  const describeFact = ({ atMs: _at, ...fact }: TimedFact) => {
+    if (fact.type !== "run") return Object.values(fact).map((it) => JSON.stringify(it)).join(" ");
+    const bad = Object.entries(fact.outcomes).filter(([, { level }]) => level > 0)
+      .map(([check, { level, held }]) => `${check} ${level === 1 ? "warns" : "fails"} ${held ?? ""}`);
+    const key = `${fact.node} runs ${fact.schedule}`;
+    const isNews = bad.length > 0 || last.get(key);
+    last.set(key, bad.join());
+    return isNews ? `${key}: ${bad.map((it) => it.trim()).join(", ") || "all pass"}` : "";
+  };
+  const lines: [number, string][] = [
+    ...trace.facts.map((fact): [number, string] => [fact.atMs, describeFact(fact)]),
+    ...trace.texts.map(([atMs, text]): [number, string] => [atMs, `  ${text}`]),
+    ...trace.messages.filter(({ receiver }) => receiver === "alertmanager").map((it) =>
+      [it.atMs, `  alertmanager: ${it.subject} on ${it.node} ${it.state} ${it.level}`] as [number, string]
+    ),
+  ];
+  return [
+    JSON.stringify(settings),
+    ...lines.filter(([, text]) => text).sort((a, b) => a[0] - b[0])
+      .map(([atMs, text]) => `${seconds(atMs)} ${text.replaceAll('"', "")}`),
+    ...disagreements.map((each) => `WRONG ${describe(each)}`),
+  ].join("\n");
+}
+
+function seconds(ms: number): string {
+  return `${(ms / 1_000).toFixed(1)}s`;
+}
+
+if (import.meta.main) {
+  const flags = parseArgs(Deno.args, { string: ["size", "hours"], boolean: ["whole"] });
+  const [first = 1, last = flags._.length > 0 ? first : 500] = flags._.map(Number);
+  const [size, hours] = [flags.size, flags.hours].map((it) => it ? Number(it) : undefined);
+  let [failed, messages, virtualMs] = [0, 0, 0];
+  for (let seed = first; seed <= last; seed++) {
+    const trial = await tryStory(drawStory(seed, { size, hours }));
+    const [wrong] = trial.disagreements;
+    if (flags._.length === 1) print(tell(wrong && !flags.whole ? await shrink(trial) : trial));
+    else if (wrong) print(`seed ${seed}: ${describe(wrong)}`);
+    failed += Number(wrong !== undefined);
+    messages += trial.trace.messages.length;
+    virtualMs += trial.trace.endMs;
+  }
+  const time = `${(virtualMs / 3_600_000).toFixed(1)} hours`;
+  print(`seeds ${first} to ${last}: ${failed} failed, ${messages} messages in ${time}`);
+  if (failed > 0) Deno.exitCode = 1;
+}

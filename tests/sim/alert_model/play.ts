@@ -1,0 +1,292 @@
+/**
+ * Plays a story on the shipped daemons in the simulator, and records its trace.
+ * @module
+ */
+import type { DaemonOptions } from "../../../lib/daemon/settings.ts";
+import { parseReceivers } from "../../../lib/notify/receiver_settings.ts";
+import type { ScheduleRan } from "../../../lib/status/schedule_model.ts";
+import { ALERTMANAGER, Alertmanager } from "../simulator/alertmanager.ts";
+import { check, DaemonWorld, repaired, type WorldDaemon } from "../simulator/daemons.ts";
+import { WEBHOOK } from "../simulator/web_server.ts";
+import { multiplyMember } from "./crowd.ts";
+import { readMessages } from "./reading.ts";
+import {
+  type Action,
+  type Match,
+  MINOR,
+  REPAIRED,
+  type Silence,
+  type Story,
+  type Version,
+} from "./story.ts";
+import { type Fact, type Level, type Receiver, RECEIVERS, type TimedFact } from "./trace.ts";
+import type { Trace } from "./trace.ts";
+
+/** A check is a warning if its file has this size. */
+const WARNING_BYTES = 50;
+const LEVELS: Readonly<Record<string, Level>> = { warning: 1, fail: 2, error: 2 };
+
+/** Plays a story. `texts` has the notifications for people. */
+export async function play(story: Story): Promise<Trace & { texts: [number, string][] }> {
+  using player = new Player(story);
+  return await player.play();
+}
+
+class Player implements Disposable {
+  readonly #story: Story;
+  readonly #world: DaemonWorld;
+  readonly #receivers: readonly Receiver[];
+  readonly #facts: TimedFact[] = [];
+  /** The members that are not forgotten. */
+  readonly #members = new Map<string, WorldDaemon>();
+  /** By `NODE CHECK`: the outcomes of the next runs, as in a step. */
+  readonly #outcomes = new Map<string, string>();
+  /** The checks, as `NODE CHECK`, that are only a warning while they are broken. */
+  readonly #mild = new Set<string>();
+  /** By the id of each silence that may be in effect: its id in the product. */
+  readonly #silences = new Map<number, string>();
+  /** The members that do not run, and that the others do not list so yet. */
+  readonly #unnoticed = new Set<string>();
+
+  constructor(story: Story) {
+    this.#story = story;
+    // `per_member` has a bound of 100.
+    this.#receivers = RECEIVERS.filter(({ name }) => story.crowd === 1 || name !== "each");
+    const settings = { notifyWaitMs: story.waitMs, alertLeftAfterMs: story.leftAfterMs };
+    this.#world = new DaemonWorld({ seed: story.seed, settings });
+  }
+
+  async play(): ReturnType<typeof play> {
+    const [story, world] = [this.#story, this.#world];
+    const alertmanager = new Alertmanager(world);
+    for (const node of story.members) await this.#join(node);
+    this.#watchMembership();
+    if (story.crowd > 1) multiplyMember(this.#first.daemon.fleet, story.crowd);
+    await world.pass(5_000);
+    for (const [name, version] of Object.entries(story.schedules)) {
+      await this.#define(name, version);
+    }
+    await world.pass(20_000);
+    for (const step of story.steps) {
+      await world.pass(step.afterMs);
+      await this.#act(step);
+    }
+    // What still hovers comes to rest.
+    for (const [key, runs] of this.#outcomes) this.#outcomes.set(key, runs.replace("*", ""));
+    await world.pass(story.restMs);
+    const { notifications } = world.web;
+    return {
+      receivers: this.#receivers,
+      facts: this.#facts.sort((a, b) => a.atMs - b.atMs),
+      messages: readMessages(notifications, alertmanager.changes, story.crowd),
+      endMs: world.nowMs,
+      texts: notifications.map((it) => [it.atMs, `${it.sender} to ${it.receiver}: ${it.text}`]),
+    };
+  }
+
+  [Symbol.dispose](): void {
+    this.#world[Symbol.dispose]();
+  }
+
+  get #first(): WorldDaemon {
+    return this.#world.daemons[0]!;
+  }
+
+  #note(fact: Fact, atMs = this.#world.nowMs): void {
+    this.#facts.push({ ...fact, atMs });
+  }
+
+  /** An action that cannot be taken in the present state is left out. */
+  async #act(action: Action): Promise<unknown> {
+    const member = "node" in action ? this.#members.get(action.node ?? "") : undefined;
+    switch (action.type) {
+      case "outcomes":
+        this.#outcomes.set(`${action.node} ${action.check.split("/")[1]}`, action.runs);
+        return member && this.#advance(member, action.check.split("/")[1]!);
+      case "repairs help":
+        return member && (member.machine.repairHelps = action.helps);
+      case "silence":
+        return (member || !action.node) && await this.#silence(action);
+      case "end silence": {
+        const [id, listed] = this.#silences.entries().next().value ?? [];
+        if (id === undefined) return;
+        this.#silences.delete(id);
+        return await this.#gcheck(`silence remove ${listed}`, { type: "silence ended", id });
+      }
+      case "define":
+        return await this.#define(action.schedule, action.version);
+      case "pause":
+      case "resume":
+      case "remove":
+        return await this.#gcheck(`schedule ${action.type} ${action.schedule}`, action);
+      case "shut down":
+      case "crash":
+        return member?.host.running && member !== this.#first &&
+          await this.#stop(member, action.type === "crash");
+      case "boot":
+        return member && !member.host.running && await this.#boot(member);
+      case "forget":
+        return member && !member.host.running && await this.#forget(member);
+      case "join":
+        return !this.#world.daemons.some(({ name }) => name === action.node) &&
+          await this.#join(action.node);
+      case "match":
+        return this.#rollOut(action.match, action.order, action.gapMs);
+    }
+  }
+
+  /** Runs a command. If it is not refused, the fact holds from its start. */
+  async #gcheck(line: string, fact: Fact, file?: object): Promise<string | undefined> {
+    const atMs = this.#world.nowMs;
+    const { stdout } = await this.#first.gcheck(line, file && { file });
+    if (stdout === "" || stdout.includes("unchanged")) return undefined;
+    this.#note(fact, atMs);
+    return stdout;
+  }
+
+  #define(schedule: string, version: Version): Promise<unknown> {
+    const { checks, everyMs, alertAfter, alertWhen, failWhen } = version;
+    const sizes = { size: `<${2 * WARNING_BYTES}`, warn: { size: `<${WARNING_BYTES}` } };
+    const file = checks.map((name) =>
+      name === MINOR
+        ? check(name, { severity: "warning" })
+        : (name === REPAIRED ? repaired : check)(name, sizes)
+    );
+    const line = `schedule add ${schedule} -file checks.json -every ${everyMs}ms ` +
+      `-alert-after ${alertAfter} -max-repairs 2` +
+      (alertWhen ? ` -alert-when ${alertWhen}` : "") + (failWhen ? ` -fail-when ${failWhen}` : "");
+    return this.#gcheck(line, { type: "define", schedule, version }, Object.assign({}, ...file));
+  }
+
+  async #silence(silence: Silence): Promise<void> {
+    const { kind, node, check, forMs } = silence;
+    // An acknowledgement lists names, and the daemon that takes it does not see the crowd.
+    if (kind === "ack" && this.#story.crowd > 1) return;
+    const [id, endMs] = [this.#facts.length, this.#world.nowMs + forMs];
+    const scope = check ? `${kind.startsWith("silence") ? "-check " : ""}${check}` : "";
+    const line = `${kind} ${scope} -nodes ${node ?? ""}* -for ${forMs}ms -comment story`;
+    const stdout = await this.#gcheck(line, { type: "silence", id, silence });
+    if (stdout === undefined) return;
+    this.#silences.set(id, stdout.split(" ")[1]!);
+    this.#world.network.schedule.after(endMs - this.#world.nowMs, () => {
+      if (this.#silences.delete(id)) this.#note({ type: "silence ended", id }, endMs);
+    });
+  }
+
+  #settings(node: string, match?: Match): Partial<DaemonOptions> {
+    const { senders, repeatMs } = this.#story;
+    const receivers = this.#receivers.map(({ name, level, perMember, isAlertmanager }) => ({
+      name,
+      match,
+      ...isAlertmanager ? { alertmanager: ALERTMANAGER } : {
+        webhook: WEBHOOK,
+        repeat: `${repeatMs}ms`,
+        severity: level === 2 ? "critical" : "warning",
+        ...(perMember && { per_member: 20 }),
+      },
+    }));
+    return senders.includes(node) ? { receivers: parseReceivers(JSON.stringify(receivers)) } : {};
+  }
+
+  #rollOut(match: Match, order: readonly string[], gapMs: number): void {
+    const world = this.#world;
+    for (const [index, node] of order.filter((it) => this.#story.senders.includes(it)).entries()) {
+      world.network.schedule.after(index * gapMs, () => {
+        const member = this.#members.get(node);
+        if (member === undefined) return;
+        member.settings = this.#settings(node, match);
+        this.#note({ type: "reloaded", node, match });
+        member.reload().catch((error) => world.fail(error));
+      });
+    }
+  }
+
+  async #join(node: string): Promise<void> {
+    const member = await this.#world.add(node, this.#settings(node));
+    this.#members.set(node, member);
+    const { machine } = member;
+    const fileStatus = machine.fileStatus.bind(machine);
+    machine.fileStatus = async (path, call) => {
+      const name = path.split("/").at(-1)!;
+      const isMild = machine.broken.has(name) && this.#mild.has(`${node} ${name}`);
+      if (!isMild || name === MINOR) return await fileStatus(path, call);
+      return { type: "file", mode: 0o644, userId: 0, groupId: 0, sizeBytes: WARNING_BYTES };
+    };
+    this.#started(member);
+  }
+
+  async #boot(member: WorldDaemon): Promise<void> {
+    await this.#noticed(member);
+    await member.start();
+    this.#started(member);
+  }
+
+  async #forget(member: WorldDaemon): Promise<void> {
+    const { name: node } = member;
+    await this.#noticed(member);
+    if (await this.#gcheck(`forget ${node}`, { type: "forgotten", node })) {
+      this.#members.delete(node);
+    }
+  }
+
+  #started(member: WorldDaemon): void {
+    const { name: node, daemon: { events } } = member;
+    this.#note({ type: "started", node });
+    events.on("schedule_ran", (run) => this.#ran(member, run));
+    events.on("repair_ended", ({ schedule, check }) => {
+      this.#note({ type: "repair", node, check: `${schedule}/${check}` });
+    });
+  }
+
+  /** A crash is a shutdown that no member hears of. So it loses nothing that a disk should have. */
+  async #stop(member: WorldDaemon, isCrash: boolean): Promise<void> {
+    const world = this.#world;
+    // A daemon that ends as it sends or repairs is a fault, for the crossed simulation.
+    const isBusy = () =>
+      world.nowMs - (world.web.requests.at(-1)?.atMs ?? 0) < 300 ||
+      member.machine.repairs.some(({ endMs }) => endMs > world.nowMs - 1_000);
+    await world.passUntil(() => !isBusy(), 60_000);
+    this.#note({ type: "stopped", node: member.name });
+    this.#unnoticed.add(member.name);
+    if (isCrash) world.partition([member]);
+    await member.shutDown();
+    world.heal();
+  }
+
+  /** To detect a failure is the work of the membership, so its time is a fact of the story. */
+  #watchMembership(): void {
+    const { events, fleet } = this.#first.daemon;
+    events.on("member_changed", async ({ name: node }) => {
+      if (!this.#unnoticed.has(node)) return;
+      const atMs = this.#world.nowMs;
+      const { state } = (await fleet.status()).members.find(({ name }) => name === node) ?? {};
+      if (state !== "failed" && state !== "left") return;
+      if (this.#unnoticed.delete(node)) this.#note({ type: state, node }, atMs);
+    });
+  }
+
+  #noticed({ name }: WorldDaemon): Promise<void> {
+    return this.#world.passUntil(() => !this.#unnoticed.has(name), 120_000, 500);
+  }
+
+  #ran(member: WorldDaemon, { schedule, results, held, pending, repeated }: ScheduleRan): void {
+    const decided = results.filter(({ check }) => !pending?.has(check) && !repeated?.has(check));
+    const outcomes = Object.fromEntries(decided.map(({ check, outcome }) => [check, {
+      level: LEVELS[outcome.status] ?? 0,
+      held: held.find((each) => each.check === check)?.why,
+    }]));
+    this.#note({ type: "run", node: member.name, schedule, outcomes });
+    for (const { check } of decided) this.#advance(member, check);
+  }
+
+  /** Prepares the machine for the next run of a check. */
+  #advance(member: WorldDaemon, check: string): void {
+    const key = `${member.name} ${check}`;
+    const runs = this.#outcomes.get(key);
+    if (!runs) return;
+    const [next, rest] = [runs[0]!, runs.slice(1)];
+    this.#outcomes.set(key, rest.endsWith("*") ? `${rest.slice(0, -1)}${next}*` : rest);
+    member[next === "p" ? "mend" : "break"](check);
+    this.#mild[next === "w" ? "add" : "delete"](key);
+  }
+}

@@ -1,0 +1,222 @@
+/**
+ * Stories: what happens to a small fleet on an ordinary day. A story is plain data, and stays valid if
+ * any of its steps are left out, so that one that fails can be shrunk.
+ * @module
+ */
+import { SeededRandom } from "../simulator/time.ts";
+
+/** The settings and the checks of a schedule. A number of members is a count or a percentage. */
+export interface Version {
+  readonly checks: readonly string[];
+  readonly everyMs: number;
+  readonly alertAfter: number;
+  readonly alertWhen?: string | undefined;
+  readonly failWhen?: string | undefined;
+}
+
+/** What a silence does, by the words of its command. */
+export type HoldKind =
+  | "maintenance start"
+  | "silence add"
+  | "silence add -hold alerts"
+  | "silence add -hold repairs"
+  | "accept"
+  | "ack";
+
+/** A silence. Without `node` it covers all members, and without `check` all of a member. */
+export interface Silence {
+  readonly kind: HoldKind;
+  readonly node?: string | undefined;
+  /** `SCHEDULE/CHECK`. */
+  readonly check?: string | undefined;
+  readonly forMs: number;
+}
+
+/** What a receiver's `match` selects. */
+export interface Match {
+  readonly schedule?: string;
+  readonly check?: string;
+}
+
+/** One thing that happens. */
+export type Action =
+  /**
+   * The outcomes of the next runs, a letter each: pass, warning or failure. The last one stays; after
+   * a `*` all repeat.
+   */
+  | { readonly type: "outcomes"; readonly node: string; readonly check: string; runs: string }
+  | { readonly type: "repairs help"; readonly node: string; readonly helps: boolean }
+  | { readonly type: "silence" } & Silence
+  | { readonly type: "end silence" }
+  | { readonly type: "define"; readonly schedule: string; readonly version: Version }
+  | { readonly type: "pause" | "resume" | "remove"; readonly schedule: string }
+  | { readonly type: "shut down" | "crash" | "boot" | "forget" | "join"; readonly node: string }
+  /** A `match` for all receivers, which the senders reload in this order, `gapMs` apart. */
+  | { readonly type: "match"; readonly match: Match; order: readonly string[]; gapMs: number };
+
+/** An action, and the time from the one before. */
+export type Step = Action & { readonly afterMs: number };
+
+/** A fleet, and what happens to it. */
+export interface Story {
+  readonly seed: number;
+  /** The first one stays up, and takes the commands. */
+  readonly members: readonly string[];
+  /** The members that have the receivers. */
+  readonly senders: readonly string[];
+  /** For how many members `CROWD` stands in the status that the senders read. */
+  readonly crowd: number;
+  readonly waitMs: number;
+  readonly repeatMs: number;
+  readonly leftAfterMs: number;
+  readonly schedules: Readonly<Record<string, Version>>;
+  readonly steps: readonly Step[];
+  /** The time that passes after the last step. */
+  readonly restMs: number;
+}
+
+/** The member that stands for many in a large fleet. */
+export const CROWD = "n1";
+/** The check that has a repair. */
+export const REPAIRED = "motd";
+/** The check with `severity: warning`. */
+export const MINOR = "cert";
+
+const CHECKS = { base: ["disk", MINOR, REPAIRED], web: ["app", "db"] };
+const OUTCOMES = [
+  ...["f", "f", "f", "w", "w", "p", "p", "p"],
+  // Bad runs that pass by themselves, and warnings that become failures and the reverse.
+  ...["fp", "ffp", "fffp", "fw", "wwwf", "wwwfw", "fffw", "fffwwf", "wwwfffp"],
+  // Values that hover, and alerts that return.
+  ...["wp*", "fp*", "wf*", "wpwpwpwf", "wpwpwpwpfp", "fffpp*"],
+];
+const HOLD_KINDS: readonly HoldKind[] = [
+  ...["maintenance start", "maintenance start", "silence add", "accept", "ack", "ack"] as const,
+  ...["silence add -hold alerts", "silence add -hold repairs"] as const,
+];
+
+/** Options of `drawStory`. */
+export interface StoryOptions {
+  /** The members that the senders see. Default: three or four, which all have a daemon. */
+  readonly size?: number | undefined;
+  /** Stretches the story over so many hours, with the default times. Default: a few minutes. */
+  readonly hours?: number | undefined;
+}
+
+/** The story of a seed. */
+export function drawStory(seed: number, { size, hours }: StoryOptions = {}): Story {
+  const random = new SeededRandom(`story ${seed}`);
+  const all = random.pick([["n0", "n1", "n2"], ["n0", "n1", "n2"], ["n0", "n1", "n2", "n3"]]);
+  const senders = random.pick([["n0"], ["n0", "n2"], ["n0", "n1", "n2"]]);
+  const everyMs = hours === undefined ? 20_000 : 300_000;
+  const author = new Author(random, all, senders, everyMs);
+  const schedules = { base: author.version("base"), web: author.version("web") };
+  const steps: Step[] = [];
+  const lengthMs = hours === undefined ? 300_000 : hours * 3_600_000;
+  for (let atMs = 0; atMs < lengthMs; atMs += steps.at(-1)!.afterMs) steps.push(...author.steps());
+  const members = size === 1 ? ["n0"] : all;
+  return {
+    seed,
+    members,
+    senders: size === undefined ? senders : ["n0"],
+    crowd: Math.max(1, (size ?? 0) - members.length + 1),
+    ...hours === undefined
+      ? { waitMs: 4_000, repeatMs: 120_000, leftAfterMs: 40_000 }
+      : { waitMs: 10_000, repeatMs: 4 * 3_600_000, leftAfterMs: 600_000 },
+    schedules,
+    // A fleet of one has all the troubles of the larger one.
+    steps: size === 1
+      ? steps.map((step) => "node" in step && step.node ? { ...step, node: "n0" } : step)
+      : steps,
+    // Each fourth story lasts until its flapping has ended, which takes 20 runs and 10 minutes.
+    restMs: seed % 4 === 0 ? 25 * everyMs + 630_000 : 5 * everyMs,
+  };
+}
+
+/** Draws steps. Most are about one check, so that they meet in one alert. */
+class Author {
+  readonly #random: SeededRandom;
+  readonly #members: string[];
+  readonly #senders: readonly string[];
+  readonly #everyMs: number;
+  readonly #favourite: string;
+  readonly #down = new Set<string>();
+  #hasMatched = false;
+
+  constructor(random: SeededRandom, members: string[], senders: string[], everyMs: number) {
+    this.#random = random;
+    this.#members = [...members];
+    this.#senders = senders;
+    this.#everyMs = everyMs;
+    this.#favourite = random.pick(["base/disk", "base/motd", "web/app", "web/app"]);
+  }
+
+  version(schedule: string): Version {
+    const random = this.#random;
+    const some = () => random.pick(["2", "50%", "100%"]);
+    const all = CHECKS[schedule as keyof typeof CHECKS];
+    return {
+      checks: random.chance(0.15) ? all.slice(1) : all,
+      everyMs: this.#everyMs * random.pick([1, 1, 1.5]),
+      alertAfter: random.pick([1, 2, 2, 3]),
+      alertWhen: random.chance(0.15) ? some() : undefined,
+      failWhen: random.chance(0.15) ? some() : undefined,
+    };
+  }
+
+  /** Actions at one moment. */
+  steps(): Step[] {
+    const actions = this.#actions();
+    const afterMs = this.#random.below(1.5 * this.#everyMs) + 1;
+    return actions.map((action, index) => ({ ...action, afterMs: index ? 1 : afterMs }));
+  }
+
+  #actions(): Action[] {
+    const random = this.#random;
+    const [node, check] = [random.pick(this.#members), this.#check()];
+    const schedule = check.split("/")[0]!;
+    const draw = random.next();
+    if (this.#down.has(node) && draw < 0.7) {
+      this.#down.delete(node);
+      if (draw < 0.6) return [{ type: "boot", node }];
+      this.#members.splice(this.#members.indexOf(node), 1);
+      return [{ type: "forget", node }];
+    }
+    const runs = random.pick(OUTCOMES);
+    if (draw < 0.5) return [{ type: "outcomes", node, check, runs }];
+    if (draw < 0.6) return this.#members.map((node) => ({ type: "outcomes", node, check, runs }));
+    if (draw < 0.72) return [{ type: "silence", ...this.#silence(node, check) }];
+    if (draw < 0.75) return [{ type: "end silence" }];
+    if (draw < 0.80) return [{ type: "define", schedule, version: this.version(schedule) }];
+    if (draw < 0.85) {
+      return [{ type: random.pick(["pause", "resume", "resume", "remove"] as const), schedule }];
+    }
+    if (draw < 0.87) return [{ type: "repairs help", node, helps: random.chance(0.3) }];
+    if (draw < 0.89 && !this.#members.includes("n4")) {
+      this.#members.push("n4");
+      return [{ type: "join", node: "n4" }];
+    }
+    if (draw < 0.93 && !this.#hasMatched) {
+      this.#hasMatched = true;
+      const match = random.pick([{ schedule: "web" }, { schedule: "base" }, { check: "d*" }]);
+      const order = random.chance(0.5) ? this.#senders : this.#senders.toReversed();
+      return [{ type: "match", match, order, gapMs: 3 * this.#everyMs }];
+    }
+    if (node !== "n0") this.#down.add(node);
+    return [{ type: random.pick(["shut down", "crash"] as const), node }];
+  }
+
+  #check(): string {
+    const all = Object.entries(CHECKS).flatMap(([name, each]) => each.map((it) => `${name}/${it}`));
+    return this.#random.chance(0.65) ? this.#favourite : this.#random.pick(all);
+  }
+
+  #silence(node: string, check: string): Silence {
+    const random = this.#random;
+    const [kind, forMs] = [random.pick(HOLD_KINDS), this.#everyMs * random.pick([3, 6, 50])];
+    if (kind === "maintenance start") return { kind, node, forMs };
+    if (random.chance(0.3)) return { kind, check, forMs };
+    const isWhole = kind.startsWith("silence") && random.chance(0.3);
+    return { kind, node, check: isWhole ? undefined : check, forMs };
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * The verdicts of the model over the time of a story, for each receiver, subject and member.
+ * @module
+ */
+import type { Story } from "./story.ts";
+import type { Receiver, TimedFact, Trace } from "./trace.ts";
+import { Truth, type Verdict } from "./truth.ts";
+
+/** A period of time. */
+export interface Span {
+  readonly fromMs: number;
+  untilMs: number;
+}
+
+/** The verdicts on one subject on one member. */
+export class Timeline {
+  readonly #segments: (Span & { readonly verdict: Verdict; readonly text: string })[] = [];
+
+  /** Sets the verdict from a time on. */
+  set(fromMs: number, verdict: Verdict): void {
+    const [last, text] = [this.#segments.at(-1), JSON.stringify(verdict)];
+    if (last?.text === text) return;
+    if (last) last.untilMs = fromMs;
+    this.#segments.push({ fromMs, untilMs: Infinity, verdict, text });
+  }
+
+  /** The verdicts at any moment of a period. */
+  during(fromMs: number, untilMs: number): Verdict[] {
+    return this.#segments.filter((each) => each.fromMs <= untilMs && each.untilMs > fromMs)
+      .map(({ verdict }) => verdict);
+  }
+
+  /** The longest periods in which the verdicts meet a condition. */
+  spans(meets: (verdict: Verdict) => unknown): Span[] {
+    const spans: Span[] = [];
+    for (const { fromMs, untilMs } of this.#segments.filter((each) => meets(each.verdict))) {
+      if (spans.at(-1)?.untilMs === fromMs) spans.at(-1)!.untilMs = untilMs;
+      else spans.push({ fromMs, untilMs });
+    }
+    return spans;
+  }
+}
+
+/** One subject as one receiver should know it. */
+export interface Course {
+  readonly receiver: Receiver;
+  readonly subject: string;
+  readonly members: ReadonlyMap<string, Timeline>;
+  /** As in `Truth`, from each of these times on. */
+  readonly joins: { readonly fromMs: number; readonly withinMs: number }[];
+}
+
+/** The courses of all subjects, if the senders change to a new `match` at `agreedMs`. */
+export function followCourses(story: Story, trace: Trace, agreedMs: number): Course[] {
+  const { facts, receivers } = trace;
+  const nodes = new Set(facts.flatMap((each) => each.type === "started" ? each.node : []));
+  const checks = new Set(
+    facts.flatMap((each) =>
+      each.type === "define" ? each.version.checks.map((name) => `${each.schedule}/${name}`) : []
+    ),
+  );
+  const subjects = [
+    ...["member_failed", "member_left"],
+    ...[...checks].flatMap((check) => ["check", "brake", "repair"].map((it) => `${it} ${check}`)),
+  ];
+  const courses = receivers.flatMap((receiver) =>
+    subjects.map((subject): Course => {
+      const members = new Map(Array.from(nodes, (node) => [node, new Timeline()]));
+      return { receiver, subject, members, joins: [] };
+    })
+  );
+  // Verdicts also change when a member has been shut down for long enough.
+  const ticks = facts.flatMap(({ type, atMs }) => type === "left" ? atMs + story.leftAfterMs : []);
+  const moments = Map.groupBy<number, TimedFact>(facts, ({ atMs }) => atMs);
+  const truth = new Truth(story);
+  for (const atMs of [...new Set([...moments.keys(), ...ticks])].sort((a, b) => a - b)) {
+    truth.nowMs = atMs + 0.001;
+    for (const fact of moments.get(atMs) ?? []) {
+      truth.add(fact);
+      if (fact.type === "reloaded" && atMs >= agreedMs) truth.match = fact.match;
+    }
+    for (const { receiver, subject, members, joins } of courses) {
+      for (const [node, line] of members) line.set(atMs, truth.judge(receiver, subject, node));
+      const withinMs = truth.joinsWithinMs(subject);
+      if (joins.at(-1)?.withinMs !== withinMs) joins.push({ fromMs: atMs, withinMs });
+    }
+  }
+  return courses;
+}

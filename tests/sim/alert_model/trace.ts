@@ -1,0 +1,76 @@
+/**
+ * What the model is given: what happened in a story, and what the receivers got. Times are those of the
+ * simulated world.
+ * @module
+ */
+import type { Match, Silence, Version } from "./story.ts";
+
+/** How bad an outcome or an incident is: 0 is a success, 1 a warning and 2 critical. */
+export type Level = 0 | 1 | 2;
+
+/** One check in a run. */
+export interface Outcome {
+  readonly level: Level;
+  /** Why it was not repaired. */
+  readonly held?: string | undefined;
+}
+
+/** Something that has happened in the fleet. */
+export type Fact =
+  /** `outcomes` has the checks that the run has decided. */
+  | { type: "run"; node: string; schedule: string; outcomes: Record<string, Outcome> }
+  | { type: "repair"; node: string; check: string }
+  | { type: "silence"; id: number; silence: Silence }
+  | { type: "silence ended"; id: number }
+  | { type: "define"; schedule: string; version: Version }
+  | { type: "pause" | "resume" | "remove"; schedule: string }
+  /** `stopped`: its daemon has ended. `failed`, `left`: the others list it so. */
+  | { type: "started" | "stopped" | "failed" | "left" | "forgotten"; node: string }
+  | { type: "reloaded"; node: string; match: Match };
+
+/** A fact with its time. */
+export type TimedFact = Fact & { readonly atMs: number };
+
+/** One alert in a notification, or a change of what fires in Alertmanager. */
+export interface Message {
+  readonly atMs: number;
+  readonly receiver: string;
+  /** The kind, and then `SCHEDULE/CHECK` or `SCHEDULE` if it has them: `check base/disk`. */
+  readonly subject: string;
+  /** The member, if the alert is about it alone. */
+  readonly node?: string | undefined;
+  readonly state: "firing" | "update" | "flapping" | "reminder" | "resolved";
+  readonly level: Level;
+  /** The members that it names as having the problem. */
+  readonly nodes: readonly string[];
+  /** The members that it names in the past tense. */
+  readonly past: readonly string[];
+  /** Of `resolved`: whether it says that it is no recovery. */
+  readonly isEnded: boolean;
+}
+
+/** How a receiver is configured. */
+export interface Receiver {
+  readonly name: string;
+  /** The least level that it gets. */
+  readonly level: Level;
+  readonly perMember: boolean;
+  /** It has no reminders and no flapping alerts, and its labels follow the severity both ways. */
+  readonly isAlertmanager?: true;
+}
+
+/** The receivers of every story. */
+export const RECEIVERS: readonly Receiver[] = [
+  { name: "chat", level: 1, perMember: false },
+  { name: "pager", level: 2, perMember: false },
+  { name: "each", level: 1, perMember: true },
+  { name: "alertmanager", level: 1, perMember: true, isAlertmanager: true },
+];
+
+/** A story as it was played. Both lists are in the order of their times. */
+export interface Trace {
+  readonly receivers: readonly Receiver[];
+  readonly facts: readonly TimedFact[];
+  readonly messages: readonly Message[];
+  readonly endMs: number;
+}

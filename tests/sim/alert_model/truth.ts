@@ -1,0 +1,301 @@
+/**
+ * The first half of the model: which incidents exist, from the facts so far. It follows the manual
+ * (docs/alerts.md, notifications.md, silences.md and schedules.md), and knows nothing of senders.
+ * @module
+ */
+import { CROWD, type Match, type Silence, type Story, type Version } from "./story.ts";
+import type { Level, Outcome, Receiver, TimedFact } from "./trace.ts";
+
+/** A check flaps from six changes in 20 runs, until at most one is left. */
+const FLAPPING = { runs: 20, begins: 6, ends: 1 };
+
+/** What a receiver should know of one subject on one member. */
+export type Verdict =
+  /** It has the problem. */
+  | { is: "due"; level: Level; flaps?: boolean; isAcknowledged?: boolean }
+  /** No news: it is held, not known, or has not lasted. An incident neither begins nor ends. */
+  | { is: "undecided" }
+  /** `passed` is a recovery. After `removed`, an alert cannot return. */
+  | { is: "over"; how: "passed" | "ended" | "removed" | "accepted" };
+
+const UNDECIDED: Verdict = { is: "undecided" };
+const PASSED: Verdict = { is: "over", how: "passed" };
+const ENDED: Verdict = { is: "over", how: "ended" };
+const REMOVED: Verdict = { is: "over", how: "removed" };
+
+/** Whether the runs of one check on one member were at least as bad as one level. */
+class Series {
+  /** The runs in a row that were. */
+  runs = 0;
+  flaps = false;
+  #recent: boolean[] = [];
+
+  add(isBad: boolean): void {
+    this.runs = isBad ? this.runs + 1 : 0;
+    const recent = this.#recent = [...this.#recent, isBad].slice(-FLAPPING.runs);
+    const changes = recent.filter((each, index) => index > 0 && each !== recent[index - 1]).length;
+    this.flaps = this.flaps ? changes > FLAPPING.ends : changes >= FLAPPING.begins;
+  }
+}
+
+interface CheckState {
+  last: Outcome;
+  readonly series: Record<1 | 2, Series>;
+  /** Whether its repair has run since it reached a brake. */
+  isRepaired: boolean;
+}
+
+interface Member {
+  state: "alive" | "failed" | "left";
+  sinceMs: number;
+  /** By `SCHEDULE/CHECK`. */
+  readonly checks: Map<string, CheckState>;
+  /** The schedules whose present version it has run since its boot. */
+  readonly current: Set<string>;
+  /** The checks whose results were found under a hold that has ended. */
+  readonly rechecking: Set<string>;
+}
+
+/** `acknowledged` has the level of each `NODE SCHEDULE/CHECK` that an `ack` still covers. */
+type Hold = Silence & { readonly acknowledged: Map<string, Level> };
+
+/** The fleet after some facts. */
+export class Truth {
+  readonly #story: Story;
+  readonly #members = new Map<string, Member>();
+  readonly #schedules = new Map<string, Version & { isPaused: boolean }>();
+  readonly #holds = new Map<number, Hold>();
+  /** The `match` that the senders have agreed on. */
+  match: Match = {};
+  nowMs = 0;
+
+  constructor(story: Story) {
+    this.#story = story;
+  }
+
+  /** Takes the next fact. */
+  add(fact: TimedFact): void {
+    const member = "node" in fact ? this.#members.get(fact.node) : undefined;
+    switch (fact.type) {
+      case "started": {
+        const checks = member?.checks ?? new Map();
+        const fresh = { current: new Set<string>(), rechecking: new Set<string>() };
+        this.#members.set(fact.node, { state: "alive", sinceMs: fact.atMs, checks, ...fresh });
+        return;
+      }
+      case "failed":
+      case "left":
+        return void Object.assign(member!, { state: fact.type, sinceMs: fact.atMs });
+      case "forgotten":
+        return void this.#members.delete(fact.node);
+      case "run":
+        return this.#addRun(fact.node, fact.schedule, fact.outcomes);
+      case "repair": {
+        const state = member?.checks.get(fact.check);
+        return void (state && (state.isRepaired = true));
+      }
+      case "define":
+      case "remove":
+        return this.#define(fact.schedule, fact.type === "define" ? fact.version : undefined);
+      case "pause":
+      case "resume": {
+        const schedule = this.#schedules.get(fact.schedule);
+        return void (schedule && (schedule.isPaused = fact.type === "pause"));
+      }
+      case "silence":
+        return this.#addHold(fact.id, fact.silence);
+      case "silence ended":
+        return this.#endHold(fact.id);
+    }
+  }
+
+  /** The verdict on a subject, such as `check base/disk`, on a member. */
+  judge(receiver: Receiver, subject: string, node: string): Verdict {
+    const [kind, check] = subject.split(" ") as [string, string?];
+    const member = this.#members.get(node);
+    if (member === undefined || !this.#selects(check)) return REMOVED;
+    if (check === undefined) return this.#judgeMember(kind, node, member);
+    if (kind === "repair") {
+      if (receiver.level === 2) return ENDED;
+      return this.#isHeld(node, check) ? UNDECIDED : { is: "due", level: 1 };
+    }
+    const { alertAfter, isPaused } = this.#schedules.get(scheduleOf(check))!;
+    const state = member.checks.get(check);
+    if (state === undefined || !member.current.has(scheduleOf(check))) return UNDECIDED;
+    const { last, series } = state;
+    const isUp = member.state === "alive";
+    if (this.#isAccepted(node, check) && last.level > 0) {
+      return isUp ? { is: "over", how: "accepted" } : UNDECIDED;
+    }
+    const flaps = ([1, 2] as const).some((it) => it >= receiver.level && series[it].flaps);
+    if (kind === "brake" && (last.level === 0 || state.isRepaired)) return PASSED;
+    if (last.level === 0 && !flaps) return PASSED;
+    if (!isUp) return UNDECIDED;
+    if (last.level < receiver.level && !flaps) return ENDED;
+    const { staysOpen, mayBegin } = this.#count(check);
+    if (!staysOpen) return ENDED;
+    const level = findLevel(state, alertAfter);
+    if (level < receiver.level || !mayBegin || isPaused || this.#isHeld(node, check)) {
+      return UNDECIDED;
+    }
+    if (kind === "brake" && last.held !== "max_repairs") return UNDECIDED;
+    const isAcknowledged = this.#holds.values().some((it) =>
+      it.acknowledged.has(`${node} ${check}`)
+    );
+    return { is: "due", level, flaps: kind === "check" && flaps, isAcknowledged };
+  }
+
+  /** For how long after a message further members join the alert of a subject without an update. */
+  joinsWithinMs(subject: string): number {
+    const [kind, check = ""] = subject.split(" ");
+    const schedule = this.#schedules.get(scheduleOf(check));
+    return kind === "check" && schedule?.alertAfter === 1 ? Math.min(schedule.everyMs, 300_000) : 0;
+  }
+
+  #judgeMember(kind: string, node: string, { state, sinceMs }: Member): Verdict {
+    if (state === "alive") return PASSED;
+    if (kind !== `member_${state}`) return UNDECIDED;
+    if (state === "left" && this.#schedules.size === 0) return ENDED;
+    const isEarly = state === "left" && this.nowMs - sinceMs < this.#story.leftAfterMs;
+    return isEarly || this.#isHeld(node, undefined) ? UNDECIDED : { is: "due", level: 2 };
+  }
+
+  /** An alert about a member is selected if one of its schedules is. */
+  #selects(check: string | undefined): boolean {
+    const selected = [...this.#schedules].flatMap(([schedule, { checks }]) =>
+      checks.filter((name) =>
+        schedule === (this.match.schedule ?? schedule) &&
+        name.startsWith(this.match.check?.replace("*", "") ?? "")
+      ).map((name) => `${schedule}/${name}`)
+    );
+    if (check !== undefined) return selected.includes(check);
+    return selected.length > 0 || Object.keys(this.match).length === 0;
+  }
+
+  /** Applies `-alert-when` and `-fail-when` to a check. */
+  #count(check: string): { staysOpen: boolean; mayBegin: boolean } {
+    const schedule = scheduleOf(check);
+    const { alertAfter, alertWhen, failWhen } = this.#schedules.get(schedule)!;
+    const sums = { targeted: 0, found: 0, due: 0, total: 0, failing: 0, lasting: 0 };
+    for (const [node, member] of this.#members) {
+      const weight = node === CROWD ? this.#story.crowd : 1;
+      const add = (sum: keyof typeof sums, counts: unknown) => sums[sum] += counts ? weight : 0;
+      const state = member.checks.get(check);
+      const isAccepted = this.#isAccepted(node, check) && Boolean(state?.last.level);
+      const fails = !isAccepted && state?.last.level;
+      const lasts = !isAccepted && state && findLevel(state, alertAfter) > 0;
+      // A member in maintenance counts with its last result, also while it is down.
+      const isExpected = this.#covering(node, undefined, ["maintenance start"]);
+      if (member.state === "left" && !isExpected) continue;
+      add("targeted", true);
+      add("found", fails || lasts);
+      add("due", lasts && !this.#isHeld(node, check));
+      add("total", !isAccepted && (member.state === "alive" || isExpected || fails));
+      add("failing", fails);
+      add("lasting", fails && lasts);
+    }
+    const reaches = (amount: string | undefined, members: number, of: number) => {
+      if (amount === undefined) return true;
+      const wanted = amount.endsWith("%") ? Math.ceil(of * parseInt(amount) / 100) : Number(amount);
+      return members >= Math.min(wanted, of);
+    };
+    const { targeted, found, due, total, failing, lasting } = sums;
+    return {
+      staysOpen: reaches(alertWhen, found, targeted) && reaches(failWhen, failing, total),
+      mayBegin: reaches(alertWhen, due, targeted) && reaches(failWhen, lasting, total),
+    };
+  }
+
+  #addRun(node: string, schedule: string, outcomes: Record<string, Outcome>): void {
+    const member = this.#members.get(node)!;
+    const version = this.#schedules.get(schedule);
+    if (version === undefined) return;
+    member.current.add(schedule);
+    for (const check of member.checks.keys()) {
+      const [of, name] = check.split("/");
+      if (of === schedule && !version.checks.includes(name!)) member.checks.delete(check);
+    }
+    for (const [name, last] of Object.entries(outcomes)) {
+      const check = `${schedule}/${name}`;
+      const { series = { 1: new Series(), 2: new Series() }, isRepaired = false } =
+        member.checks.get(check) ?? {};
+      for (const level of [1, 2] as const) series[level].add(last.level >= level);
+      member.checks.set(check, {
+        last,
+        series,
+        isRepaired: isRepaired && last.held !== "max_repairs",
+      });
+      member.rechecking.delete(check);
+      // An acknowledgement ends where the problem is over, or has become worse.
+      for (const { acknowledged } of this.#holds.values()) {
+        const isOver = last.level === 0 && !series[1].flaps;
+        const key = `${node} ${check}`;
+        if (isOver || last.level > acknowledged.get(key)!) acknowledged.delete(key);
+      }
+    }
+  }
+
+  #define(name: string, version: Version | undefined): void {
+    const isPaused = this.#schedules.get(name)?.isPaused ?? false;
+    if (version === undefined) this.#schedules.delete(name);
+    else this.#schedules.set(name, { ...version, isPaused });
+    for (const { current, checks, state } of this.#members.values()) {
+      current.delete(name);
+      if (version !== undefined || state !== "alive") continue;
+      for (const check of checks.keys()) if (scheduleOf(check) === name) checks.delete(check);
+    }
+  }
+
+  #addHold(id: number, silence: Silence): void {
+    const acknowledged = new Map<string, Level>();
+    for (const [node, { checks }] of silence.kind === "ack" ? this.#members : []) {
+      const state = checks.get(silence.check!);
+      if (state === undefined || node !== (silence.node ?? node)) continue;
+      const flapsAt = state.series[2].flaps ? 2 : state.series[1].flaps ? 1 : 0;
+      const level = Math.max(state.last.level, flapsAt) as Level;
+      if (level > 0) acknowledged.set(`${node} ${silence.check}`, level);
+    }
+    this.#holds.set(id, { ...silence, acknowledged });
+  }
+
+  /** Only what still fails in the run after a hold alerts. */
+  #endHold(id: number): void {
+    const hold = this.#holds.get(id);
+    this.#holds.delete(id);
+    if (hold === undefined || !HOLDS_ALERTS.includes(hold.kind)) return;
+    for (const [node, { checks, rechecking, state }] of this.#members) {
+      for (const check of state === "alive" ? checks.keys() : []) {
+        const runs = !this.#schedules.get(scheduleOf(check))?.isPaused;
+        if (runs && covers(hold, node, check)) rechecking.add(check);
+      }
+    }
+  }
+
+  #isHeld(node: string, check: string | undefined): boolean {
+    return this.#covering(node, check, HOLDS_ALERTS) ||
+      check !== undefined && this.#members.get(node)!.rechecking.has(check);
+  }
+
+  #isAccepted(node: string, check: string): boolean {
+    return this.#covering(node, check, ["accept"]);
+  }
+
+  #covering(node: string, check: string | undefined, kinds: readonly string[]): boolean {
+    return this.#holds.values().some((it) => kinds.includes(it.kind) && covers(it, node, check));
+  }
+}
+
+const HOLDS_ALERTS = ["maintenance start", "silence add", "silence add -hold alerts", "accept"];
+
+function covers(silence: Silence, node: string, check: string | undefined): boolean {
+  return node === (silence.node ?? node) && check === (silence.check ?? check);
+}
+
+/** The worst level at which a check flaps, or that it has had in `alertAfter` runs in a row. */
+function findLevel({ series }: CheckState, alertAfter: number): Level {
+  return ([2, 1] as const).find((it) => series[it].flaps || series[it].runs >= alertAfter) ?? 0;
+}
+
+function scheduleOf(check: string): string {
+  return check.split("/")[0]!;
+}
