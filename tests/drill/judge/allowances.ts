@@ -1,5 +1,5 @@
 /**
- * What no design can avoid. The judge accepts nothing else that is untrue, and counts each use.
+ * What the judge accepts although it is untrue or untold. It accepts nothing else, and counts each use.
  * @module
  */
 
@@ -8,7 +8,11 @@ export const ALLOWANCES = {
   duplicate: "amid faults, a sender cannot know whether an attempt has arrived, and sends it again",
   unmatched_end: "amid faults, an attempt that may have arrived gets its end, also if it has not",
   partition: "a sender tells what its side of a partition sees",
+  false_recovery: "a sender ends an alert in which the other side of a partition has a member",
   rumour: "when a partition heals, one side's verdict on a member spreads until it is refuted",
+  joined: "with -alert-after 1, a member that fails just after a message joins the alert unnamed",
+  held_overdue: "a member is not told as overdue, since holds may cover all of its schedules",
+  catching_up: "a sender that has been cut off since its start ends no alert for ten minutes",
 } as const;
 
 /** The name of an allowance. */

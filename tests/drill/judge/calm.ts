@@ -4,6 +4,7 @@
  * @module
  */
 import { CATCH_UP_MAX_MS } from "../../../lib/cluster/replication/catch_up.ts";
+import type { Allowance } from "./allowances.ts";
 import { type Belief, Beliefs, DOWN_KINDS, subjectText } from "./beliefs.ts";
 import {
   type Calm,
@@ -19,21 +20,45 @@ import { type Case, FLAP_WINDOW_MS, Truth } from "./truth.ts";
 /** From the effect of a repair to the release of its lease. */
 const RELEASE_MS = 10_000;
 
+/** The allowances for what is not told at a calm. */
+const AT_CALMS: readonly Allowance[] = ["joined", "held_overdue", "catching_up"];
+
 /** The truth at a calm. */
 interface Moment extends Calm {
   readonly evidence: Evidence;
   readonly truth: Truth;
   readonly members: readonly string[];
   readonly failing: readonly (Failure & Case)[];
+  readonly allowances: readonly Allowance[];
+}
+
+/** The allowances without which less would hold at a calm. */
+export function findUsedAllowances(evidence: Evidence, calm: Calm): Allowance[] {
+  const describe = (without?: Allowance) =>
+    JSON.stringify(unsettled(evidence, calm, AT_CALMS.filter((each) => each !== without)));
+  const withAll = describe();
+  return AT_CALMS.filter((each) => describe(each) !== withAll);
 }
 
 /** What does not hold at a calm. A test waits until this is empty, or its patience ends. */
-export function unsettled(evidence: Evidence, { atMs, views: all }: Calm): Violation[] {
+export function unsettled(
+  evidence: Evidence,
+  { atMs, views: all }: Calm,
+  allowances: readonly Allowance[] = AT_CALMS,
+): Violation[] {
   const truth = new Truth(evidence);
   const views = all.filter(({ viewer }) => truth.absence(viewer, atMs) === undefined);
   const failing = evidence.failures.filter((each) => overlaps(each, atMs))
     .map((each) => ({ ...each, kind: "check", about: each.check }));
-  const moment = { evidence, truth, atMs, views, members: truth.members(atMs), failing };
+  const moment = {
+    evidence,
+    truth,
+    atMs,
+    views,
+    members: truth.members(atMs),
+    failing,
+    allowances,
+  };
   const as = (rule: Violation["rule"], texts: string[]) =>
     texts.map((text) => ({ rule, atMs, text }));
   const beliefs = new Map(evidence.receivers.map(({ name }) => [name, new Beliefs()]));
@@ -142,7 +167,7 @@ function untold(receiver: ReceiverRule, told: Beliefs, moment: Moment): string[]
     const absence = truth.absence(node, atMs);
     if (belief?.named.has(node) || absence !== undefined && absence !== "narrow") return true;
     if (absence === "narrow" && (isUnheard(node) || isExcused(node, moment))) return true;
-    return belief !== undefined && !receiver.perMember && mayHaveJoined(failure, belief);
+    return belief !== undefined && !receiver.perMember && mayHaveJoined(failure, belief, moment);
   };
   const ofChecks = failing.filter((each) => each.critical || !receiver.criticalOnly)
     .filter((each) => !isTold(each) && !truth.mayBeHeld(each, "alerts", atMs))
@@ -151,17 +176,23 @@ function untold(receiver: ReceiverRule, told: Beliefs, moment: Moment): string[]
 }
 
 /** Whether a failure began so soon after the last message that it joins an open alert unnamed. */
-function mayHaveJoined({ fromMs, joinsWithinMs }: Failure, { named, lastMs }: Belief): boolean {
+function mayHaveJoined(
+  { fromMs, joinsWithinMs }: Failure,
+  { named, lastMs }: Belief,
+  { allowances }: Moment,
+): boolean {
+  if (!allowances.includes("joined")) return false;
   return joinsWithinMs !== undefined && named.size > 0 && fromMs <= lastMs + joinsWithinMs;
 }
 
 /** Whether holds may cover all the schedules that a member is overdue with. */
-function isExcused(node: string, { truth, atMs, views }: Moment): boolean {
-  return views.some((view) =>
-    shownIn(view, node)?.schedules.every((about) =>
-      truth.mayBeHeld({ kind: "member_overdue", about, node }, "alerts", atMs)
-    )
-  );
+function isExcused(node: string, { truth, atMs, views, allowances }: Moment): boolean {
+  return allowances.includes("held_overdue") &&
+    views.some((view) =>
+      shownIn(view, node)?.schedules.every((about) =>
+        truth.mayBeHeld({ kind: "member_overdue", about, node }, "alerts", atMs)
+      )
+    );
 }
 
 /** A trial polls until this is empty, so it waits for the next reminder. */
@@ -187,13 +218,15 @@ function dueEnds(receiver: ReceiverRule, belief: Belief, moment: Moment): string
   const over = named.filter((each) => isOver(each, moment));
   if (over.length === 0 || receiver.perMember && !hasFlapped) return over.map(caseText);
   const unnamed = members.map((node) => ({ ...belief, node })).filter((each) =>
-    hasFlapped || truth.failures(each).some((failure) => mayHaveJoined(failure, belief))
+    hasFlapped || truth.failures(each).some((failure) => mayHaveJoined(failure, belief, moment))
   );
   return [...named, ...unnamed].every((each) => isOver(each, moment)) ? over.map(caseText) : [];
 }
 
 /** Whether a sender has been separated from the others since its recent start: it may end nothing yet. */
-function isCatchingUp(sender: string | undefined, { evidence, truth, atMs }: Moment): boolean {
+function isCatchingUp(sender: string | undefined, moment: Moment): boolean {
+  const { evidence, truth, atMs, allowances } = moment;
+  if (!allowances.includes("catching_up")) return false;
   const session = evidence.sessions.findLast((it) => it.node === sender && it.startMs <= atMs);
   if (session === undefined || atMs - session.startMs > CATCH_UP_MAX_MS + evidence.lagMs) {
     return false;

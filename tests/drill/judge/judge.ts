@@ -11,7 +11,7 @@
  */
 import { wrongActions } from "./actions.ts";
 import { type Allowance, countUses } from "./allowances.ts";
-import { unsettled } from "./calm.ts";
+import { findUsedAllowances, unsettled } from "./calm.ts";
 import type { Evidence, Violation } from "./evidence.ts";
 import { wrongNotices } from "./untrue.ts";
 
@@ -38,5 +38,9 @@ export function judge(evidence: Evidence): Verdict {
     ...findings.filter(({ allowance }) => allowance === undefined),
     ...wrongActions(evidence),
   ].sort((a, b) => a.atMs - b.atMs);
-  return { violations, allowed: countUses(findings.flatMap(({ allowance }) => allowance ?? [])) };
+  const uses = [
+    ...findings.flatMap(({ allowance }) => allowance ?? []),
+    ...evidence.calms.flatMap((calm) => findUsedAllowances(evidence, calm)),
+  ];
+  return { violations, allowed: countUses(uses) };
 }

@@ -61,7 +61,7 @@ Deno.test("the judge wants each member named, unless it fails just after a messa
   const told = { notices: [notice(20, "firing", ["a"])], calms: [calm(50)] };
   const second = (more) => ({ ...told, failures: [FAILURE, { ...FAILURE, node: "b", ...more }] });
   assertEquals(verdict(second({})).length, 1);
-  assertEquals(verdict(second({ fromMs: 30, joinsWithinMs: 10 })), []);
+  assertEquals(verdict(second({ fromMs: 30, joinsWithinMs: 10 })), ["1 joined"]);
   assertEquals(verdict(second({ fromMs: 31, joinsWithinMs: 10 })).length, 1);
 });
 
@@ -95,8 +95,11 @@ Deno.test("the judge wants no end from a sender that has been cut off since its 
       outages: [{ node: "b", kind: "narrow", fromMs: 12 }],
       sessions: [{ node: "b", startMs, upMs: startMs }],
       calms: [calm(atMs)],
-    }).filter((text) => text.includes("the end of")).length;
-  assertEquals([ends(15, 900), ends(5, 900), ends(15, 700_000)], [0, 1, 1]);
+    }).flatMap((text) => text.match(/the end of|1 catching_up/) ?? []).join();
+  assertEquals(
+    [ends(15, 900), ends(5, 900), ends(15, 700_000)],
+    ["1 catching_up", "the end of", "the end of"],
+  );
 });
 
 Deno.test("the judge applies a hold to its member alone", () => {
@@ -170,6 +173,28 @@ Deno.test("the judge allows a sender to report only the members that it cannot r
       `untrue: ${sender} told ops that member_failed is firing, which is not so on b`,
     ]);
   }
+});
+
+Deno.test("the judge takes lost large packets for no rumour about the other members", () => {
+  const notices = [notice(20, "firing", ["b"], { kind: "member_failed", about: "", sender: "c" })];
+  assertEquals(verdict({ outages: [{ node: "a", kind: "narrow", fromMs: 5 }], notices }), [
+    "untrue: c told ops that member_failed is firing, which is not so on b",
+  ]);
+});
+
+Deno.test("the judge counts a false recovery in a partition apart", () => {
+  const notices = [
+    notice(20, "firing", ["a"], { sender: "a" }),
+    notice(30, "resolved", [], { sender: "b" }),
+  ];
+  const outages = [{ node: "a", kind: "cut", fromMs: 5 }];
+  assertEquals(verdict({ failures: [FAILURE], outages, notices }), ["1 false_recovery"]);
+});
+
+Deno.test("the judge counts a crash loop that a hold may keep from being told", () => {
+  const outages = [{ node: "a", kind: "loop", fromMs: 5 }];
+  const calms = [calm(50, { state: "unknown" })];
+  assertEquals(verdict({ outages, calms, holds: [hold("a", ["alerts"])] }), ["1 held_overdue"]);
 });
 
 Deno.test("the judge allows duplicates only amid faults, and counts them", () => {

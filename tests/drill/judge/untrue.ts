@@ -94,11 +94,7 @@ function whyUnreached(node: string, claim: Claim): Allowance | undefined {
   const isDelayed = evidence.refusals.some((each) => overlaps(each, sinceMs, atMs));
   const hasHealed = ({ untilMs = Infinity }: Span) =>
     untilMs <= atMs && untilMs >= (isDelayed ? sinceMs : atMs) - RUMOUR_MS;
-  // A member with lost packets reaches some members at times, and so spreads its verdict all the time.
-  const isRumour = truth.separations(node).some((each) =>
-    each.node !== sender &&
-    (hasHealed(each) || each.kind === "narrow" && overlaps(each, sinceMs, atMs))
-  );
+  const isRumour = truth.separations(node).some((each) => each.node !== sender && hasHealed(each));
   return isRumour ? "rumour" : undefined;
 }
 
@@ -140,7 +136,7 @@ function flawsOfEnd(claim: Claim): Flaw[] {
         )
       );
     const text = `which is not so on ${node}`;
-    return { rule: "untrue", text, allowance: isUnaware ? "partition" : undefined };
+    return { rule: "untrue", text, allowance: isUnaware ? "false_recovery" : undefined };
   });
   if (notice.isExpired && notice.kind !== "repair") {
     return [...flaws, { rule: "untold", text: "by no sender" }];
