@@ -14,12 +14,14 @@ import {
   emptyEvidence,
   type Episode,
   type Evidence,
+  type Notice,
   type Outage,
   type Span,
   type Violation,
 } from "../drill/judge/evidence.ts";
 import { judge } from "../drill/judge/judge.ts";
 import { noticesOf, viewOf } from "../drill/judge/reading.ts";
+import { type AlertChange, Alertmanager } from "./simulator/alertmanager.ts";
 import { DaemonWorld, notifying, type WorldDaemon } from "./simulator/daemons.ts";
 
 /** How late a notification may be. */
@@ -48,15 +50,17 @@ export class Trial implements Disposable {
   /** The outages that end with the start of their daemons. */
   readonly #stops: Outage[] = [];
   readonly #quality: DaemonWorld["network"]["quality"];
+  readonly #alertmanager: Alertmanager;
 
   constructor(seed: number, settings: Partial<DaemonOptions> = {}) {
     this.world = new DaemonWorld({ seed, settings: { ...notifying(), ...settings } });
     this.#quality = this.world.network.quality;
-    for (const { name, repeatMs, perMember } of this.world.settings.receivers!) {
-      const reminds = repeatMs > 0 && repeatMs < LAG_MS;
+    this.#alertmanager = new Alertmanager(this.world);
+    for (const { name, kind, repeatMs, perMember } of this.world.settings.receivers!) {
+      const reminds = kind !== "alertmanager" && repeatMs > 0 && repeatMs < LAG_MS;
       this.evidence.receivers.push({
         name,
-        perMember: perMember !== undefined,
+        perMember: perMember !== undefined || kind === "alertmanager",
         ...(reminds && { repeatMs }),
       });
     }
@@ -79,6 +83,14 @@ export class Trial implements Disposable {
       ...web.notifications.flatMap(({ atMs, sender, receiver, text }) =>
         text.split("\n").map((line) => ({ atMs, text: `  ${sender} to ${receiver}: ${line}` }))
       ),
+      ...readChanges(this.#alertmanager.changes).map((
+        { atMs, sender, state, kind, about, nodes },
+      ) => (
+        {
+          atMs,
+          text: `  ${sender ?? "nobody"} to alertmanager: ${state} ${kind} ${about} ${nodes}`,
+        }
+      )),
     ].sort((a, b) => a.atMs - b.atMs).map(textOf);
   }
 
@@ -306,7 +318,8 @@ export class Trial implements Disposable {
     const told = web.notifications.filter(({ test }) => !test).flatMap((each) =>
       noticesOf(each, each.atMs)
     );
-    notices.splice(0, Infinity, ...told);
+    told.push(...readChanges(this.#alertmanager.changes));
+    notices.splice(0, Infinity, ...told.sort((a, b) => a.atMs - b.atMs));
     actions.splice(
       0,
       Infinity,
@@ -320,6 +333,30 @@ export class Trial implements Disposable {
       }),
     );
   }
+}
+
+/** What the receiver `alertmanager` was told. A problem lasts there while any of its alerts fires. */
+function readChanges(changes: readonly AlertChange[]): Notice[] {
+  const firing = new Map<string, number>();
+  return changes.flatMap(({ atMs, sender, fires, alert: { labels } }, index): Notice[] => {
+    const { alertname = "", schedule, check, node = "" } = labels;
+    const kind = alertname.replace("gossipcheck_", "");
+    const about = [schedule, check].filter(Boolean).join("/");
+    const key = `${kind} ${about} ${node}`;
+    const count = (firing.get(key) ?? 0) + (fires ? 1 : -1);
+    firing.set(key, count);
+    // A change of its labels ends one alert and begins another, in either order.
+    const isRelabelled = changes.slice(Math.max(0, index - 50), index + 50).some((other) =>
+      other.atMs === atMs && other.fires !== fires &&
+      ["alertname", "schedule", "check", "node"].every((it) =>
+        other.alert.labels[it] === labels[it]
+      )
+    );
+    if (kind === "test" || kind === "repair" && !fires) return [];
+    if (kind !== "repair" && (isRelabelled || count !== Number(fires))) return [];
+    const notice = { atMs, receiver: "alertmanager", sender, kind, about, nodes: [node] };
+    return [{ ...notice, state: fires ? "firing" : "resolved", isExpired: sender === undefined }];
+  });
 }
 
 /** The `CHECK` of `SCHEDULE/CHECK`. */

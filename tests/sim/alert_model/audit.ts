@@ -233,10 +233,15 @@ class AlertAudit {
     if (news.length === 0) return yield [atMs, "is an update without news"];
     // Nothing but this update keeps the alert from ending.
     const holdsUpEnd = this.#members.every(([node, line]) =>
-      !before.some((each) => names(each, node)) || line.during(last.atMs - waitMs, atMs).some(isOver)
+      !before.some((each) => names(each, node)) ||
+      line.during(last.atMs - waitMs, atMs).some(isOver)
     );
-    const hasRisen = news.some(([, line]) => line.during(atMs - 2 * waitMs - ROUNDS_MS, atMs).some((it) => levelIn(it) === 1));
-    if (atMs - last.atMs < UPDATE_WAITS * waitMs - 1_000 && !holdsUpEnd && !(level === 2 && hasRisen)) {
+    const hasRisen = news.some(([, line]) =>
+      line.during(atMs - 2 * waitMs - ROUNDS_MS, atMs).some((it) => levelIn(it) === 1)
+    );
+    if (
+      atMs - last.atMs < UPDATE_WAITS * waitMs - 1_000 && !holdsUpEnd && !(level === 2 && hasRisen)
+    ) {
       yield [atMs, "is an update too soon after the last message"];
     }
   }
@@ -254,7 +259,9 @@ class AlertAudit {
       if (hasIt || told && own.length === 0) yield [atMs, "ends, though it is not over", node];
       if (told || line.during(fromMs, atMs).some(isDue)) ends.push(...own);
     }
-    if (ends.length > 0 && !ends.some((it) => it.is === "over" && (it.how !== "passed") === isEnded)) {
+    if (
+      ends.length > 0 && !ends.some((it) => it.is === "over" && (it.how !== "passed") === isEnded)
+    ) {
       yield [atMs, isEnded ? "says that it is no recovery" : "says that it is a recovery"];
     }
     if (level > Math.max(...before.map((each) => each.level))) yield [atMs, "ends as critical"];
@@ -278,7 +285,10 @@ class AlertAudit {
         })[0];
       const dueMs = isAlertmanager
         ? last.level === 2 && lasting((it) => levelIn(it) === 1, last.atMs + UPDATE_WAITS * waitMs)
-        : lasting((it) => it.is === "due" && !it.isAcknowledged, this.#countedFrom(last.atMs, repeatMs));
+        : lasting(
+          (it) => it.is === "due" && !it.isAcknowledged,
+          this.#countedFrom(last.atMs, repeatMs),
+        );
       if (dueMs) yield [dueMs, isAlertmanager ? "stays critical" : "no reminder comes", node];
     }
     const candidates = this.#members.flatMap(([, line]) => line.spans(isOver))
@@ -313,7 +323,8 @@ class AlertAudit {
         const before = this.#since(fromMs);
         const named = before.findLast((each) => names(each, node));
         const mayKnowLevel = level === 1 || before.at(-1)?.level === 2 &&
-            (!named || line.during(this.#seenFrom(named.atMs), fromMs - 1).some((it) => levelIn(it) === 2));
+            (!named ||
+              line.during(this.#seenFrom(named.atMs), fromMs - 1).some((it) => levelIn(it) === 2));
         const isKnown = named !== undefined && before[0]!.state === "flapping" ||
           this.#mayBeOpen(line, fromMs - 1) && this.#mayKnow(node, line, before, fromMs - 1) ||
           this.#mayJoin(span, told) && (level === 1 || told.at(-1)!.level === 2);
@@ -329,7 +340,11 @@ class AlertAudit {
           (each.level >= level || each.atMs > span.untilMs)
         );
         if (isTold || isKeptBack || dueMs > this.#trace.endMs) continue;
-        yield [dueMs, level === 2 ? "a critical incident is not told" : "an incident is not told", node];
+        yield [
+          dueMs,
+          level === 2 ? "a critical incident is not told" : "an incident is not told",
+          node,
+        ];
       }
     }
   }
@@ -343,9 +358,10 @@ class AlertAudit {
   /** Whether an incident may have begun by a time, and need not have been closed. */
   #mayBeOpen(line: Timeline, atMs: number): boolean {
     const last = line.spans(isDue).findLast(({ fromMs }) => fromMs <= atMs);
-    return last !== undefined && !line.spans(isOver).some(({ fromMs, untilMs }) =>
-      fromMs >= last.untilMs && this.#lasts({ fromMs, untilMs: Math.min(untilMs, atMs) })
-    );
+    return last !== undefined &&
+      !line.spans(isOver).some(({ fromMs, untilMs }) =>
+        fromMs >= last.untilMs && this.#lasts({ fromMs, untilMs: Math.min(untilMs, atMs) })
+      );
   }
 
   /** Whether the messages of an alert may stand for a member. */

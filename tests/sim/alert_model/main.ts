@@ -31,7 +31,8 @@ export async function tryStory(story: Story): Promise<Trial> {
 /** Leaves out steps of a story for as long as its first disagreement stays: halves first, then less. */
 export async function shrink(failed: Trial, run = tryStory): Promise<Trial> {
   const [first] = failed.disagreements as [Disagreement];
-  const isSame = ({ rule, subject }: Disagreement) => rule === first.rule && subject === first.subject;
+  const isSame = ({ rule, subject }: Disagreement) =>
+    rule === first.rule && subject === first.subject;
   let best = failed;
   for (let size = Math.ceil(best.story.steps.length / 2); size >= 1; size = Math.floor(size / 2)) {
     for (let end = best.story.steps.length; end > 0; end -= size) {
@@ -69,7 +70,9 @@ export function tell({ story, trace, disagreements }: Trial): string {
   const describeFact = ({ atMs: _at, ...fact }: TimedFact) => {
     if (fact.type !== "run") return Object.values(fact).map((it) => JSON.stringify(it)).join(" ");
     const bad = Object.entries(fact.outcomes).filter(([, { level }]) => level > 0)
-      .map(([check, { level, held }]) => `${check} ${level === 1 ? "warns" : "fails"} ${held ?? ""}`);
+      .map(([check, { level, held }]) =>
+        `${check} ${level === 1 ? "warns" : "fails"} ${held ?? ""}`
+      );
     const key = `${fact.node} runs ${fact.schedule}`;
     const isNews = bad.length > 0 || last.get(key);
     last.set(key, bad.join());
@@ -79,7 +82,10 @@ export function tell({ story, trace, disagreements }: Trial): string {
     ...trace.facts.map((fact): [number, string] => [fact.atMs, describeFact(fact)]),
     ...trace.texts.map(([atMs, text]): [number, string] => [atMs, `  ${text}`]),
     ...trace.messages.filter(({ receiver }) => receiver === "alertmanager").map((it) =>
-      [it.atMs, `  alertmanager: ${it.subject} on ${it.node} ${it.state} ${it.level}`] as [number, string]
+      [it.atMs, `  alertmanager: ${it.subject} on ${it.node} ${it.state} ${it.level}`] as [
+        number,
+        string,
+      ]
     ),
   ];
   return [

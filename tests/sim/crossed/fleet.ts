@@ -3,13 +3,14 @@
  * @module
  */
 import { parseReceivers } from "../../../lib/notify/receiver_settings.ts";
+import { ALERTMANAGER } from "../simulator/alertmanager.ts";
 import { check, repaired, type WorldDaemon } from "../simulator/daemons.ts";
 import { SeededRandom } from "../simulator/time.ts";
 import { WEBHOOK } from "../simulator/web_server.ts";
 import { Trial } from "../trial.ts";
 
-/** Three can have a fault, and the fourth keeps what the cluster knows. */
-const MEMBERS = 4;
+/** Three can have a fault. Of seven, some are neither sender nor collector nor arbiter. */
+const MEMBERS = 7;
 const BOOT_MS = 5_000;
 
 /** Checks with long names: together their failures do not fit into a small packet. */
@@ -41,8 +42,9 @@ export class Fleet extends Trial {
       { name: "pager", repeat: "never", ...(random.chance(0.3) && { per_member: MEMBERS }) },
       { name: "chat", repeat: "1m" },
     ].map((each) => ({ ...each, webhook: WEBHOOK }));
+    const alertmanager = { name: "alertmanager", alertmanager: ALERTMANAGER };
     super(seed, {
-      receivers: parseReceivers(JSON.stringify(receivers)),
+      receivers: parseReceivers(JSON.stringify([...receivers, alertmanager])),
       notifyWaitMs,
       alertLeftAfterMs: 20_000,
       tags: new Map([["role", "web"]]),
