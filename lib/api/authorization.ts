@@ -21,6 +21,7 @@ import type { Order } from "../model/order.ts";
 import type { Sender } from "../model/sender.ts";
 import { SILENCE_COLLECTIONS } from "../silences/entry.ts";
 import { CONTROLS } from "../schedules/definition.ts";
+import { RUN_REQUESTS } from "../schedules/run_request.ts";
 import type { Request } from "./protocol.ts";
 import { REQUESTS } from "./requests.ts";
 
@@ -28,7 +29,7 @@ import { REQUESTS } from "./requests.ts";
 export type KnownBatch = Partial<Pick<Batch, "sender" | "body">>;
 
 /** The collections that the role `operator` may write. None of them holds a command. */
-const OPERATED: readonly string[] = [...SILENCE_COLLECTIONS, CONTROLS];
+const OPERATED: readonly string[] = [...SILENCE_COLLECTIONS, CONTROLS, RUN_REQUESTS];
 
 /** Why a caller may not make a request, in one line; undefined if it may. */
 export function denial(

@@ -14,6 +14,7 @@ import {
   currentControl,
   encodeNextControl,
 } from "../schedules/definition.ts";
+import { encodeRunRequest, RUN_REQUESTS, type RunRequest } from "../schedules/run_request.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
 import type { ApiClient } from "./api_client.ts";
 import type { MemberReceipt } from "./message_parts.ts";
@@ -97,6 +98,11 @@ export class EntryWriter {
       { collection: CONTROLS, key: definition.key, overrules: step === "pause" },
       (entry) => encodeNextControl(currentControl(definition, entry), step, wallMs),
     );
+  }
+
+  /** Asks for a run of a schedule, with flags. */
+  requestRun(key: string, request: RunRequest): Promise<WrittenEntry> {
+    return this.#update({ collection: RUN_REQUESTS, key }, () => encodeRunRequest(request));
   }
 
   async #update(

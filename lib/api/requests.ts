@@ -298,7 +298,7 @@ export const REQUESTS = {
   }),
   /**
    * Writes the next version of a key, and replies once it is durable. All maps but those of silences
-   * and `schedule_controls` need the role `admin`.
+   * and `schedule_controls` and `schedule_runs` need the role `admin`.
    */
   put_entry: request({
     role: "operator",

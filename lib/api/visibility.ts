@@ -101,7 +101,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     parts: { outcome: "Outcome", action: "Action" },
     admin: { output: "output" },
   },
-  Outcome: { open: "status planned accepted", admin: { reason: "content" } },
+  Outcome: { open: "status planned accepted due", admin: { reason: "content" } },
   Action: {
     open: "droppedBytes durationMs",
     parts: { end: "ActionEnd" },
@@ -131,7 +131,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   Drain: { open: "isChanging schedule isJob", admin: { failure: "content" } },
   Receiver: { open: "name kind queued sent failed error refused refusal idle" },
   RunState: {
-    open: "schedule atMs durationMs omitted outcomes provisional isRestored",
+    open: "schedule atMs durationMs omitted outcomes provisional isRestored awaitsTurn",
     parts: { version: "Version", counts: "RunCounts", checks: "CheckState" },
   },
   RunCounts: { open: "pass repaired warning fail error skipped" },
@@ -150,7 +150,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
 
   Guard: { open: "schedule drainMs timeoutMs" },
   ScheduleInfo: {
-    open: "name writer signer alertAfter paused haltedBy arbitersNamed missingArbiters " +
+    open: "name writer signer alertAfter job paused haltedBy arbitersNamed missingArbiters " +
       "nextRunAtMs awaitsRun unmatched unmatchedChecks unmatchedNodes isRollback",
     parts: {
       timing: "Timing",

@@ -62,6 +62,10 @@ const FEATURES = {
   seat_handover: { since: "0.4.0" },
   /** Keeps the severities of acknowledged problems, and narrows acknowledgements without being asked. */
   ack_reviews: { since: "0.4.0", isAssumed: true },
+  /** Accepts a schedule with `-job`, and `schedule run` with flags. */
+  jobs: { since: "0.5.0" },
+  /** Takes several schedules in `-healthy`. */
+  several_healthy: { since: "0.5.0" },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

@@ -24,6 +24,8 @@ export const MAP_ORDER: readonly string[] = [
   "schedule_ranked_controls",
   "schedule_controls",
   "schedules",
+  // A node has a schedule before it is asked to run it.
+  "schedule_runs",
   // A node has all else that a peer holds before it stops waiting for a forgotten member.
   "forgotten",
 ];

@@ -43,6 +43,7 @@ export function startWatching(
     isAccepted: (schedule, check) => silences.matches({ node: name, schedule, check }, "accept"),
     publish: (event) => events.publish(event),
     endActions: runtime.endActions,
+    hasFailedMember: (schedule) => drains.hasFailed(schedule),
     isForgotten: (member) => forgotten.names.includes(member),
     bootId: runtime.machine?.bootId,
   });

@@ -81,6 +81,14 @@ export class Drains {
     return { ...shown, isChanging };
   }
 
+  /** Whether a member stays drained after a repair of a schedule. */
+  hasFailed(schedule: string): boolean {
+    return [...this.#map.entries()].some(({ key }) => {
+      const drain = this.status(key);
+      return drain?.schedule === schedule && drain.failure !== undefined;
+    });
+  }
+
   /** The names of the members whose drains hold their alerts now. */
   changing(): string[] {
     return [...this.#receivedMs.keys()].filter((name) => this.status(name)?.isChanging);

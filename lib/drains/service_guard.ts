@@ -26,6 +26,8 @@ export interface HealthSource {
   readonly schedule: string;
   /** Its target; undefined if this node does not have it. */
   readonly target: Target | undefined;
+  /** If `schedule` names several: each one that applies to this node. */
+  readonly parts?: readonly HealthSource[];
   /** Runs it on this node. Resolves with the problem, if there is one. */
   check(): Promise<string | undefined>;
 }
@@ -151,11 +153,25 @@ export class ServiceGuard implements ServiceLock {
   }
 
   async objection(target: Target, health: HealthSource): Promise<Objection | undefined> {
+    // Each service must keep a member of its own.
+    for (const part of health.parts ?? [health]) {
+      const objection = await this.#objection(target, part, health.parts && part.target);
+      if (objection !== undefined) return objection;
+    }
+    return undefined;
+  }
+
+  /** `within` narrows the members of `target` that count. */
+  async #objection(
+    target: Target,
+    health: HealthSource,
+    within: Target = {},
+  ): Promise<Objection | undefined> {
     const { isDrained, peers, random } = this.#options;
     const others = (of: Target | undefined) =>
       [...peers.peers()].filter((peer) => of && peer.runsGossipcheck && matchesTarget(of, peer));
     // A target of one member may be meant to go down, but not during the change of another one.
-    const targeted = others(target);
+    const targeted = others(target).filter((peer) => matchesTarget(within, peer));
     const members = targeted.length > 0 ? targeted : others(health.target);
     if (members.length === 0 || isDrained()) return undefined;
     const queue = sample(members, members.length, random);

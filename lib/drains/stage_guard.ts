@@ -11,6 +11,7 @@ import type { Peer, PeerView, StageDue, StageVerdict } from "../batches/types.ts
 import { askEach } from "../cluster/transport/parallel_calls.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { guardOf, readBody } from "../model/body.ts";
+import { healthSchedules } from "../model/guard.ts";
 import { matchesTarget } from "../model/target.ts";
 import { pause } from "../runtime/on_abort.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
@@ -83,7 +84,7 @@ async function decide(
   mayWait: boolean,
   options: StageGuardOptions,
 ): Promise<StageVerdict | undefined> {
-  const { nodes, passed, waiting, schedule, spareFailures } = stage;
+  const { passed, schedule, spareFailures } = stage;
   const { isInMaintenance, peers } = options;
   const changed = passed.filter((name) => !isInMaintenance(name))
     .flatMap((name) => peers.peer(name) ?? []);
@@ -91,7 +92,43 @@ async function decide(
   const relapsed = [...earlier].filter(([, { problem, failure }]) => problem ?? failure);
   if (relapsed.length > spareFailures) return { objection: relapseText(schedule, relapsed) };
   if (mayWait && earlier.values().some(({ isChanging }) => isChanging)) return undefined;
-  const members = targeted(stage, peers);
+  const [members, names] = [targeted(stage, peers), healthSchedules(schedule)];
+  if (names.length === 1) {
+    return await keepServing({ ...stage, members, earlier }, mayWait, options);
+  }
+  // Each service must keep a member of its own.
+  for (const { name, target } of options.schedules.list()) {
+    if (!names.includes(name)) continue;
+    const own = members.filter((member) => matchesTarget(target, member));
+    const isOwn = Set.prototype.has.bind(new Set(own.map((member) => member.name)));
+    const nodes = stage.nodes.filter(isOwn);
+    if (nodes.length === 0) continue;
+    const part = {
+      schedule: name,
+      nodes,
+      waiting: stage.waiting.filter(isOwn),
+      members: own,
+      earlier: new Map([...earlier].filter(([member]) => isOwn(member))),
+    };
+    const verdict = await keepServing(part, mayWait, options);
+    if (verdict === undefined || Object.keys(verdict).length > 0) return verdict;
+  }
+  return {};
+}
+
+/** The part of a stage that one schedule targets. */
+interface ServicePart extends Pick<StageDue, "schedule" | "nodes" | "waiting"> {
+  readonly members: readonly Peer[];
+  /** The answers of the members of earlier stages. */
+  readonly earlier: ReadonlyMap<string, HealthAnswer>;
+}
+
+/** Decides whether a member outside the stage serves, as `decide` does. */
+async function keepServing(
+  { schedule, nodes, waiting, members, earlier }: ServicePart,
+  mayWait: boolean,
+  options: StageGuardOptions,
+): Promise<StageVerdict | undefined> {
   if (members.length < 2 || earlier.values().some(isServing)) return {};
 
   const unasked = members.filter(({ name }) => !earlier.has(name));

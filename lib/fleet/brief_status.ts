@@ -5,7 +5,7 @@
  * @module
  */
 import { UsageError } from "../base/errors.ts";
-import { isAccepted, isSuccess } from "../model/check.ts";
+import { isAccepted, isDue, isSuccess } from "../model/check.ts";
 import type { FleetStatus, MemberStatus, RunState } from "../status/fleet_model.ts";
 import { receiverProblems } from "../status/receiver_model.ts";
 import { statusOfName } from "./selection.ts";
@@ -56,6 +56,7 @@ function isPassing(member: MemberStatus): boolean {
 function hasNoFinding({ counts, checks, omitted }: RunState): boolean {
   return !omitted && counts.fail + counts.error + counts.warning + counts.repaired === 0 &&
     checks.every(({ flapping, result: { outcome, action, output } }) =>
-      !flapping && !action && !output && isSuccess(outcome) && !isAccepted(outcome)
+      !flapping && !action && !output && isSuccess(outcome) && !isAccepted(outcome) &&
+      !isDue(outcome)
     );
 }

@@ -76,6 +76,7 @@ export const RUN_STATE: Codec<RunState> = row<RunState>({
   outcomes: optional(bytes({ max: CHECKS_MAX })),
   provisional: optional(boolean),
   isRestored: optional(boolean),
+  awaitsTurn: optional(boolean),
 });
 
 /** One repair. */

@@ -135,6 +135,7 @@ export class Fleet implements FleetView {
       clock,
       overdueAfterMs: (schedule) => schedules.overdueAfterMs(schedule),
       hasMissedRun: (schedule, atMs) => schedules.hasMissedRun(schedule, atMs),
+      isJobOverdue: (schedule) => schedules.isJobOverdue(schedule),
       record: (event) => this.#log.append(event),
     });
     this.#collector = new Collector(session, records("fleet.summaries"), clock);

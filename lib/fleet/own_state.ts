@@ -2,7 +2,7 @@
  * What the schedules have found on this node, and which of it goes into the history.
  * @module
  */
-import { type CheckResult, isSuccess, type Outcome } from "../model/check.ts";
+import { type CheckResult, isFailure, isSuccess, type Outcome } from "../model/check.ts";
 import { encodeMessage, tryDecode } from "../base/msgpack_codec.ts";
 import type { Records } from "../runtime/records.ts";
 import type { Clock } from "../runtime/runtime.ts";
@@ -20,6 +20,7 @@ import type {
   ScheduleInfo,
   ScheduleRan,
 } from "../status/schedule_model.ts";
+import { dueResult } from "../status/due.ts";
 import { cutResult, REPAIRS, RUN_STATE } from "./codec.ts";
 import type { CrashLoops } from "./crash_loops.ts";
 import type { Past, Spans } from "./own_availability.ts";
@@ -54,6 +55,8 @@ export interface OwnChecksOptions {
   readonly overdueAfterMs: (schedule: string) => number;
   /** Whether a further run of a schedule was due after one that began at a time. */
   readonly hasMissedRun: (schedule: string, atMs: number) => boolean;
+  /** Whether a run of a job was due, and has not happened. */
+  readonly isJobOverdue: (schedule: string) => boolean;
   /** Adds an event to this node's history. */
   readonly record: (event: HistoryEvent) => void;
 }
@@ -143,6 +146,10 @@ export class OwnChecks {
     const { clock, overdueAfterMs } = this.#options;
     const late = { overdue: [] as string[], waiting: [] as string[] };
     for (const [name, { info, sinceMs, outdated }] of this.#applied) {
+      if (info.job) {
+        if (this.#options.isJobOverdue(name)) late.overdue.push(name);
+        continue;
+      }
       const run = this.#runOf(name);
       const limitMs = overdueAfterMs(name);
       const isRecent = run?.version.hash === info.version.hash && run !== outdated &&
@@ -169,7 +176,12 @@ export class OwnChecks {
     const repair = { schedule, atMs, result: cutResult(result, OUTPUT_MAX_BYTES, 0) };
     this.#repairing = this.#repairing
       .filter((each) => each.schedule !== schedule || each.result.check !== check);
-    if (type === "repair_started") return void (this.#repairing = [...this.#repairing, repair]);
+    if (type === "repair_started") {
+      const before = this.#runs.get(schedule)?.checks.find((each) => each.result.check === check);
+      const isDue = this.#applied.get(schedule)?.info.job && !this.#hasFailed(schedule, before);
+      const shown = isDue ? { ...repair, result: dueResult(repair.result) } : repair;
+      return void (this.#repairing = [...this.#repairing, shown]);
+    }
     if (result.action?.end.type === "refused") return;
     this.#repairs = [...this.#repairs, repair].slice(-REPAIRS_KEPT);
     this.#uncounted.set(schedule, [...this.#uncounted.get(schedule) ?? [], repair]);
@@ -185,7 +197,7 @@ export class OwnChecks {
 
   /** Takes the results of a run. */
   ran(event: ScheduleRan): void {
-    const { schedule, version, atMs, durationMs, results, held, pending, repeated } = event;
+    const { schedule, version, atMs, durationMs, results, held, pending, repeated, due } = event;
     const { self: node, record } = this.#options;
     const last = this.#runs.get(schedule);
     const earlier = new Map(last?.checks.map((state) => [state.result.check, state]));
@@ -193,15 +205,20 @@ export class OwnChecks {
     const countsAnew = last !== undefined && isWithdrawn(last, this.#applied.get(schedule)?.info);
     // Release 0.2.0 cannot decode `booting`; the result has the reason.
     const holds = new Map(
-      held.map(({ check, why }) => [check, why === "booting" ? undefined : why]),
+      held.map((
+        { check, why },
+      ) => [check, why === "booting" || why === "postponed" || due?.has(check) ? undefined : why]),
     );
     const repairs = Map.groupBy(this.#uncounted.get(schedule) ?? [], ({ result }) => result.check);
     const counts = { pass: 0, repaired: 0, warning: 0, fail: 0, error: 0, skipped: 0 };
     let isChanged = this.#beforeBoot.delete(schedule) || repairs.size > 0 ||
       this.#stored.get(schedule)?.version.hash !== version.hash;
-    const checks = results.map((result) => {
-      const { check } = result;
+    const checks = results.map((found) => {
+      const { check } = found;
       const before = earlier.get(check);
+      const result = due?.has(check) && !this.#hasFailed(schedule, before)
+        ? dueResult(found)
+        : found;
       if (pending?.has(check)) return pendingState(before, result, atMs);
       if (before !== undefined && repeated?.has(check)) return before;
       const run = { atMs, held: holds.get(check), repairs: repairs.get(check) ?? [] };
@@ -229,6 +246,7 @@ export class OwnChecks {
       counts,
       checks,
       ...(event.provisional && { provisional: true }),
+      ...(due?.size && { awaitsTurn: true }),
       isRestored: false,
     };
     this.#options.crashes.retain((name) => name !== schedule);
@@ -264,6 +282,14 @@ export class OwnChecks {
       const result = { check, outcome, durationMs: 0 };
       record({ type: "change", atMs: this.#wallMs(), node, schedule, result });
     }
+  }
+
+  /** Whether a check of a job has failed since it last passed. It is then not due while it is retried. */
+  #hasFailed(schedule: string, state: CheckState | undefined): boolean {
+    if (state === undefined) return false;
+    const { check, outcome } = state.result;
+    const last = this.#uncounted.get(schedule)?.findLast(({ result }) => result.check === check);
+    return last ? !isSuccess(last.result.outcome) : isFailure(outcome);
   }
 
   /** Whether the last run of a schedule still says what the state is. */

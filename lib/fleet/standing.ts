@@ -114,7 +114,8 @@ export function judgeStanding(summary: OwnState, schedules: readonly ScheduleInf
     : schedules.length > 0 && schedules.every(({ paused }) => paused)
     ? "all its schedules are paused"
     : undefined;
-  const fails = runs.some(isFailing) || summary.repairing.length > 0;
+  const fails = runs.some(isFailing) ||
+    summary.repairing.some(({ result }) => !isSuccess(result.outcome));
   const standing = fails ? "failing" : why === undefined ? "ok" : "unknown";
   return { standing, ...(why !== undefined && { why }) };
 }

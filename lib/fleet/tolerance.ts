@@ -13,7 +13,7 @@ import {
   scheduleOn,
   type ScheduleView,
 } from "../status/schedule_model.ts";
-import { amountText } from "../status/schedule_records.ts";
+import { amountText } from "../status/schedule_settings.ts";
 import { judgeStanding, withDrain } from "./standing.ts";
 
 /** The checks of a schedule whose failures are accepted now, each with the reason for that. */

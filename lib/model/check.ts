@@ -179,6 +179,8 @@ export type Outcome =
     readonly planned?: boolean;
     /** Set in the status, for a failure that an operator has accepted. */
     readonly accepted?: boolean;
+    /** Set in the status, for a failure that a job is going to repair. */
+    readonly due?: boolean;
   }
   | { readonly status: "repaired"; readonly reason: string };
 
@@ -290,6 +292,11 @@ export function resultOf(
 /** Whether an outcome stands for a failure that an operator has accepted. */
 export function isAccepted(outcome: Outcome): boolean {
   return outcome.status === "skipped" && outcome.accepted === true;
+}
+
+/** Whether an outcome stands for a failure that a job is going to repair. */
+export function isDue(outcome: Outcome): boolean {
+  return outcome.status === "skipped" && outcome.due === true;
 }
 
 /** Whether an outcome is a success: `pass`, `repaired`, or `skipped` as the check file says. */
@@ -457,7 +464,12 @@ export const OUTCOME: Codec<Outcome> = tolerant(
     warning: { reason },
     fail: { reason },
     error: { reason },
-    skipped: { reason, planned: optional(boolean), accepted: optional(boolean) },
+    skipped: {
+      reason,
+      planned: optional(boolean),
+      accepted: optional(boolean),
+      due: optional(boolean),
+    },
     repaired: { reason },
   }),
   (name) => ({ status: "error", reason: `unsupported outcome ${name}: use a later version` }),

@@ -12,7 +12,7 @@ export const HEALTHY_TIMEOUT_MS: number = 5 * 60_000;
 
 /** What a member does before and after its change. */
 export interface Guard {
-  /** The schedule that it must pass after the change. */
+  /** The schedule that it must pass after the change; see `healthSchedules`. */
   readonly schedule: string;
   /** The time that it has for that. */
   readonly timeoutMs: number;
@@ -20,8 +20,16 @@ export interface Guard {
   readonly drainMs?: number;
 }
 
-/** The name of the schedule of `-healthy`. */
-export const GUARD_SCHEDULE: Codec<string> = text({ min: 1, max: 128 });
+/** Maximum length of the value of `-healthy`. */
+export const HEALTHY_MAX_BYTES = 128;
+
+/** The names in a value of `-healthy`. A member must pass those of them that target it. */
+export function healthSchedules(healthy: string): string[] {
+  return healthy.split(",");
+}
+
+/** The value of `-healthy`. */
+export const GUARD_SCHEDULE: Codec<string> = text({ min: 1, max: HEALTHY_MAX_BYTES });
 
 /** A guard as it travels in a body. */
 export const GUARD: Codec<Guard> = row<Guard>({

@@ -28,6 +28,7 @@ import {
   HALTS,
   SCHEDULES_MAX,
 } from "./definition.ts";
+import { decodeRunRequest, RUN_REQUESTS, type RunRequest } from "./run_request.ts";
 import { makeTimetable, type Timetable } from "./timing.ts";
 import {
   decodeVersions,
@@ -73,6 +74,7 @@ export class Catalog {
   readonly #definitions: ReplicatedMap;
   readonly #controls: Controls;
   readonly #halts: ReplicatedMap;
+  readonly #runRequests: ReplicatedMap;
   readonly #log: Log;
   readonly #self: string;
   readonly #schedules = new Map<string, Schedule>();
@@ -92,6 +94,10 @@ export class Catalog {
     });
     this.#halts = replication.map(rules(HALTS, decodeHalt));
     this.#controls = new Controls(replication, rules(CONTROLS, decodeControl));
+    this.#runRequests = replication.map({
+      ...rules(RUN_REQUESTS, decodeRunRequest),
+      byOperators: true,
+    });
     const definitions = rules(DEFINITIONS, readVersions);
     this.#definitions = replication.map({
       ...definitions,
@@ -114,6 +120,13 @@ export class Catalog {
   /** Calls back with each new entry of the three maps. */
   onChange(listener: (change: CatalogChange) => void): void {
     this.#listeners.push(listener);
+  }
+
+  /** Calls back with each new request of a run, and with its entry. */
+  onRunRequest(listener: (request: RunRequest, entry: Entry) => void): void {
+    this.#runRequests.onChange((entry) =>
+      entry.value && listener(decodeRunRequest(entry.value), entry)
+    );
   }
 
   /** A schedule by its name; `undefined` if there is none, or it was removed. */
@@ -194,6 +207,12 @@ export class Catalog {
       timetable: makeTimetable(definition.timing),
     };
   }
+}
+
+/** Whether a repair that was planned under `before` may still start: it was not changed, paused or resumed. */
+export function isStillWanted(before: Schedule, now: Schedule | undefined): boolean {
+  return now?.entry === before.entry && now.epoch === before.epoch &&
+    (!now.control.paused || before.control.paused);
 }
 
 /** Decodes an entry. Also raises for a cron expression or time zone that this node does not know. */

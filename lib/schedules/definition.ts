@@ -25,8 +25,9 @@ import {
   row,
   type ValueType,
 } from "../base/msgpack_codec.ts";
-import { exactRow, MEMBER, SETTINGS_FIELDS, TOKEN } from "../status/schedule_codec.ts";
+import { exactRow, MEMBER, TOKEN } from "../status/schedule_codec.ts";
 import type { ScheduleSettings } from "../status/schedule_model.ts";
+import { storedFields } from "../status/schedule_settings.ts";
 
 /** The collection of definitions. */
 export const DEFINITIONS = "schedules";
@@ -75,12 +76,9 @@ export interface Halt {
   readonly members: readonly string[];
 }
 
-const { guard: GUARD_FIELD, failWhen: FAIL_WHEN_FIELD, ...FIRST_FIELDS } = SETTINGS_FIELDS;
-
-/** A node without `drained_repairs` or `fail_when` refuses a schedule with items after its checks. */
-const SETTINGS_AND_CHECKS = exactRow<Omit<Definition, "choice">>({
-  ...FIRST_FIELDS,
-  checks: mapped<readonly Check[], Uint8Array>(bytes({ max: SCHEDULE_MAX_BYTES }), {
+/** A node refuses a schedule with a setting that its release lacks. */
+const SETTINGS_AND_CHECKS = exactRow<Omit<Definition, "choice">>(storedFields(
+  mapped<readonly Check[], Uint8Array>(bytes({ max: SCHEDULE_MAX_BYTES }), {
     write: (checks) => encodeBody({ type: "checks", checks }),
     read: (encoded, at) => {
       const body = decodeBody(encoded);
@@ -88,9 +86,7 @@ const SETTINGS_AND_CHECKS = exactRow<Omit<Definition, "choice">>({
       throw malformed(at, "checks");
     },
   }),
-  guard: GUARD_FIELD,
-  failWhen: FAIL_WHEN_FIELD,
-});
+));
 
 const CHOICE = optional(row<ArbiterChoice>({ named: boolean, since: count() }));
 /** The index of the choice in the row of the timing. */

@@ -2,12 +2,11 @@
  * A definition as named values for people, and the difference between two definitions.
  * @module
  */
-import type { Amount } from "../model/amount.ts";
 import type { Check, FieldName } from "../model/check.ts";
 import { hiddenCheck, withheldCheck } from "../model/passwords.ts";
 import { formatDuration } from "../base/duration.ts";
 import type { ScheduleSettings } from "../status/schedule_model.ts";
-import { amountText } from "../status/schedule_records.ts";
+import { describeSettings } from "../status/schedule_settings.ts";
 import { type Definition, hasNamedArbiters } from "./definition.ts";
 
 /** One value that differs. It was added if it has no `before`, and removed if it has no `after`. */
@@ -25,25 +24,7 @@ export type NamedValues = ReadonlyMap<string, string>;
 
 /** The settings that are set, by the names of their flags. */
 export function settingValues(settings: ScheduleSettings): NamedValues {
-  const { timing, target, brakes, guard, alertAfter, alertWhen, failWhen } = settings;
-  return formatValues({
-    ...(timing.type === "every"
-      ? { every: formatDuration(timing.everyMs) }
-      : { cron: timing.cron, "time-zone": timing.zone }),
-    target: target.where,
-    nodes: target.nodes?.join(","),
-    "max-repairing": amountValue(brakes.maxRepairing),
-    "max-repairs": brakes.maxRepairs,
-    "repair-window": formatDuration(brakes.repairWindowMs),
-    "max-failures": brakes.maxFailures,
-    arbiters: brakes.arbiters.join(",") || undefined,
-    drain: guard && formatDuration(guard.drainMs ?? 0),
-    healthy: guard?.schedule,
-    "healthy-timeout": guard && formatDuration(guard.timeoutMs),
-    "alert-after": alertAfter,
-    "alert-when": amountValue(alertWhen),
-    "fail-when": amountValue(failWhen),
-  });
+  return formatValues(describeSettings(settings, "flags"));
 }
 
 /** All values of a check but its name, by the names that a check file has for them. */
@@ -132,8 +113,4 @@ function formatValue(value: unknown): string {
   const isPlain = typeof value === "string" &&
     !/^(?:["[{\s]|(?:true|false|null|-?[\d.e+-]*)$)|\n|\s$/.test(value);
   return isPlain ? value : JSON.stringify(value);
-}
-
-function amountValue(amount: Amount | undefined): number | string | undefined {
-  return amount?.type === "count" ? amount.count : amount && amountText(amount);
 }

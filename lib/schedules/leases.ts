@@ -254,7 +254,10 @@ export class Leases {
         lease.untilMs = Math.max(lease.untilMs, sentMs + durationMs);
         return { votes };
       }
-      if (votes.late.size > 0) return { hold: slotsKeptHold(schedule, votes.late), votes };
+      if (votes.late.size > 0) {
+        const isQueued = votes.taken.size > votes.late.size;
+        return { hold: { ...slotsKeptHold(schedule, votes.late), isQueued }, votes };
+      }
       if (votes.taken.size > 0) return { hold: slotsTakenHold(), votes };
       if (!votes.changing || clock.nowMs() >= deadlineMs) {
         return { hold: noMajorityHold(roster, votes.problem), votes };
@@ -333,7 +336,11 @@ function addVote(votes: Votes, arbiter: string, response: LeaseResponse): void {
 }
 
 function slotsTakenHold(): RepairHold {
-  return { why: "no_lease", reason: "other members are repairing (-max-repairing)" };
+  return {
+    why: "no_lease",
+    reason: "other members are repairing (-max-repairing)",
+    isQueued: true,
+  };
 }
 
 function slotsKeptHold({ name }: Schedule, members: ReadonlySet<string>): RepairHold {

@@ -5,8 +5,8 @@
 import { backoffMs } from "../runtime/backoff.ts";
 import { weightOf } from "../base/rendezvous.ts";
 import type { HeldRepair, ScheduleRan } from "../status/schedule_model.ts";
-import type { Schedule } from "./catalog.ts";
-import { type RunOptions, Runs, type RunsHost } from "./runs.ts";
+import { isStillWanted, type Schedule } from "./catalog.ts";
+import { isWaiting, type RunOptions, Runs, type RunsHost } from "./runs.ts";
 import { repairMs } from "./timing.ts";
 
 /** A cron schedule reads the wall clock this often, and skips a run that is later than this. */
@@ -15,7 +15,7 @@ const WALL_CHECK_MS = 60_000;
 const REPEAT_GUARD_MS = 3 * 3_600_000;
 /** How late a timer may fire. */
 const TIMER_LAG_MS = 250;
-/** How long after a run a repair waits for a lease or a peer. */
+/** How long after a run a repair waits for a lease or a peer. A job waits while the turns advance. */
 const RETRY_MAX_MS = 3_600_000;
 
 /** The dependencies of a planner on its node. */
@@ -47,6 +47,8 @@ export class Planner {
   /** The wait of `#retry` that may still start a run. */
   #wait: symbol | undefined;
   #due: RunReason | undefined;
+  /** Whether an operator has asked for a run without repairs. */
+  #isCheckAsked = false;
   #lastStartMs = -Infinity;
   #lastCronMs = -Infinity;
   #nextRunAtMs: number | undefined;
@@ -62,7 +64,7 @@ export class Planner {
       undecided: (looksOnly) =>
         this.update(looksOnly && this.#due !== "undecided" ? "staged" : "undecided"),
       published: (schedule, held) => {
-        const waiting = held.find(({ why }) => why === "no_lease" || why === "not_synced");
+        const waiting = held.find(({ why }) => isWaiting(why));
         if (waiting === undefined || this.#wait !== undefined) return;
         this.#retry(schedule, waiting, this.#wait = Symbol(), 0);
       },
@@ -90,6 +92,12 @@ export class Planner {
     return promise;
   }
 
+  /** Starts a run without repairs, also during a pause. It replaces no other run. */
+  checkOnly(): void {
+    this.#isCheckAsked = true;
+    this.update();
+  }
+
   /** Ends a lease that is no longer needed. */
   reviewLease(): void {
     this.#runs.reviewLease();
@@ -104,16 +112,18 @@ export class Planner {
     this.#disarm();
     this.#nextRunAtMs = undefined;
     if (schedule === undefined) {
+      this.#isCheckAsked = false;
       this.#runNowResult?.resolve(undefined);
       return this.#due = this.#runNowResult = undefined;
     }
     if (this.#runNowResult !== undefined) return this.#arm(0, () => this.#startDue(schedule));
     const { timetable, definition: { timing }, control: { paused } } = schedule;
     const wallMs = clock.wallMs();
+    const spreadDelayMs = () => this.#phase * Math.min(spreadMs(), timetable.intervalMs(wallMs));
+    if (this.#isCheckAsked) return this.#arm(spreadDelayMs(), () => this.#startCheck());
     const isDue = this.#due !== undefined && (this.#due !== "changed" || timing.type === "every");
     if (this.#due === "asked" || isDue && !paused) {
-      const delayMs = this.#phase * Math.min(spreadMs(), timetable.intervalMs(wallMs));
-      return this.#arm(delayMs, () => this.#startDue(schedule));
+      return this.#arm(spreadDelayMs(), () => this.#startDue(schedule));
     }
     this.#due = undefined;
     if (paused) return;
@@ -143,10 +153,19 @@ export class Planner {
     if (!this.#isRunning) this.#disarm = timers.after(delayMs, callback);
   }
 
-  /** Starts the run that is due at once. A cron schedule repairs only at its times, or if asked to. */
+  /** Starts the run that is due at once. A cron schedule or a job repairs only at its times, or if asked to. */
   #startDue({ definition }: Schedule): void {
     const repairs = this.#due === "asked" || this.#due === "undecided";
-    this.#start({ looksOnly: definition.timing.type === "cron" && !repairs });
+    const isOutOfTurn = definition.timing.type === "cron" || !!definition.job && !this.#due;
+    if (this.#due === "asked") this.#host.jobs.advance(this.#name);
+    this.#start({ looksOnly: isOutOfTurn && !repairs });
+  }
+
+  #startCheck(): void {
+    const due = this.#due;
+    this.#isCheckAsked = false;
+    this.#start({ looksOnly: true });
+    this.update(due);
   }
 
   /** `isRetry`: whether the run is for a repair that has waited. */
@@ -156,7 +175,10 @@ export class Planner {
     if (schedule === undefined) return this.update();
     this.#due = undefined;
     // A run without actions replaces neither a repair that waits nor the run of a cron time.
-    if (!options.looksOnly) this.#wait = undefined;
+    if (!options.looksOnly) {
+      this.#wait = undefined;
+      this.#host.jobs.open(this.#name);
+    }
     if (!options.looksOnly && !isRetry) this.#lastStartMs = clock.nowMs();
     const startMs = clock.wallMs();
     this.#isRunning = true;
@@ -188,19 +210,21 @@ export class Planner {
    * then run again, since they may pass by that time.
    */
   #retry(schedule: Schedule, held: HeldRepair, wait: symbol, attempt: number): void {
-    const { active, clock, externalHold, random, timers } = this.#host;
+    const { active, clock, externalHold, jobs, random, timers } = this.#host;
     const isWanted = () =>
-      this.#wait === wait && active(this.#name) === schedule &&
-      clock.nowMs() - this.#lastStartMs < RETRY_MAX_MS;
+      this.#wait === wait && isStillWanted(schedule, active(this.#name)) &&
+      active(this.#name)!.haltedBy === undefined &&
+      (clock.nowMs() - this.#lastStartMs < RETRY_MAX_MS || jobs.mayContinue(this.#name));
     const later = () => this.#retry(schedule, held, wait, attempt + 1);
     timers.after(backoffMs({ attempt, firstMs: 1_000, maxMs: 30_000, random }), async () => {
       if (!isWanted()) return;
       if (this.#isRunning || externalHold(schedule, held.check) !== undefined) return later();
-      if (held.why === "not_synced") return this.#start({ isRetry: true });
+      if (held.why !== "no_lease") return this.#start({ isRetry: true });
       const longestMs = Math.max(...schedule.definition.checks.map(repairMs));
       const lease = this.#runs.leaseUser(schedule);
-      const refused = await lease.cover(longestMs) ?? await this.#runs.isDrainRefused(schedule);
+      const refused = await lease.cover(longestMs) ?? await this.#runs.findDrainRefusal(schedule);
       if (!refused && isWanted() && !this.#isRunning) return this.#start({ isRetry: true, lease });
+      if (refused?.isQueued && isWanted()) jobs.advance(this.#name);
       lease.end();
       later();
     });

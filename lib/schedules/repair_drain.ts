@@ -90,13 +90,16 @@ export class RepairDrain {
     return drain?.schedule === this.#name ? drain : undefined;
   }
 
-  /** Whether `begin` would be refused now. */
-  async isRefused({ definition: { guard, target } }: Schedule): Promise<boolean> {
+  /** Present if `begin` would be refused now. */
+  async findRefusal(
+    { definition: { guard, target } }: Schedule,
+  ): Promise<Pick<RepairHold, "isQueued"> | undefined> {
     const { health, service, whyNotRun } = this.#host;
-    if (guard === undefined) return false;
-    return (service.holder ?? this.#holder) !== this.#holder ||
-      whyNotRun(guard.schedule) !== undefined ||
-      await service.objection(target, health(guard.schedule)) !== undefined;
+    if (guard === undefined) return undefined;
+    if ((service.holder ?? this.#holder) !== this.#holder) return { isQueued: true };
+    if (whyNotRun(guard.schedule) !== undefined) return {};
+    const objection = await service.objection(target, health(guard.schedule));
+    return objection && { isQueued: objection.isTemporary };
   }
 
   /** Drains this node, and waits for the time of the drain. Resolves with why no action may start. */
@@ -131,9 +134,9 @@ export class RepairDrain {
       if (this.#begun === undefined && !this.#host.service.drain) this.#releaseLease();
       return;
     }
-    // After `resume` the lease of a failed repair would only block, also this member's next repair.
-    const isResumed = this.#kept?.lease.epoch !== this.#host.active(this.#name)?.epoch;
-    if (this.#drain.state === "failed" && isResumed) this.#releaseLease();
+    // After `resume` the lease would only block, also this member's next repair.
+    const epoch = this.#host.active(this.#name)?.epoch;
+    if (epoch !== undefined && this.#kept?.lease.epoch !== epoch) this.#releaseLease();
     this.#isSettling = true;
     void this.#settle().then((isOutdated) => {
       this.#isSettling = false;
@@ -168,10 +171,10 @@ export class RepairDrain {
 
   #change(): GuardedChange {
     const { active, stopping: signal } = this.#host;
-    const [schedule, { checks = [] } = {}] = [this.#name, active(this.#name)?.definition];
+    const [schedule, { checks = [], job } = {}] = [this.#name, active(this.#name)?.definition];
     return new GuardedChange(this.#host, {
       guard: this.#guard ?? LOST_GUARD,
-      owner: { schedule },
+      owner: { schedule, ...(job && { isJob: true }) },
       changeMs: changeMs(checks),
       logFields: { schedule },
       signal,

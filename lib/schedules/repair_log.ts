@@ -36,6 +36,8 @@ export interface RepairHold {
   readonly why: HeldRepair["why"];
   /** The text for users. It stays the same while the hold lasts, so that reports do not change. */
   readonly reason: string;
+  /** Whether it only waits for changes that are within their time, so that the turns advance. */
+  readonly isQueued?: boolean;
 }
 
 /** An action that has started; `check` is as in the definition, without the values of the node. */
@@ -163,6 +165,14 @@ export class RepairLog {
     const delayMs = Math.min(BACK_OFF_MAX_MS, intervalMs * (2 ** tries - 0.5));
     if (this.#clock.nowMs() - endMs >= delayMs) return undefined;
     return { why: "back_off", reason: "the last repair did not help; backing off" };
+  }
+
+  /** Ends the back-off of all checks of a schedule. A further failure doubles it as before. */
+  endBackOff(schedule: string): void {
+    const endMs = this.#clock.nowMs() - BACK_OFF_MAX_MS;
+    for (const history of this.#histories.values()) {
+      if (history.schedule === schedule) void this.#store({ ...history, endMs }, { lazy: true });
+    }
   }
 
   /** Records that an action starts. Resolves when that is durable, or with the error. */

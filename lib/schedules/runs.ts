@@ -25,6 +25,8 @@ import { dependencyOrder } from "../model/dependencies.ts";
 import type { HeldRepair, ScheduleRan } from "../status/schedule_model.ts";
 import type { Boot } from "./boot.ts";
 import type { Schedule } from "./catalog.ts";
+import { findDue } from "./jobs.ts";
+import type { RepairHold } from "./repair_log.ts";
 import { type DrainHost, RepairDrain } from "./repair_drain.ts";
 import { recoverRepairs, type RunHost, ScheduledRun } from "./scheduled_run.ts";
 import { type KeptShare, type LeaseUser, SharedLease } from "./shared_lease.ts";
@@ -63,6 +65,8 @@ interface LatestResult {
   /** `pending` and `repeated` are as in `ScheduleRan`. */
   state: "new" | "pending" | "repeated";
   readonly held?: HeldRepair["why"] | undefined;
+  /** Whether the check has run without its action. */
+  readonly isLookOnly?: boolean;
 }
 
 /** One run. */
@@ -180,9 +184,9 @@ export class Runs {
     );
   }
 
-  /** Whether this node could not drain itself for a repair now. */
-  isDrainRefused(schedule: Schedule): Promise<boolean> {
-    return this.#drain.isRefused(schedule);
+  /** Present if this node could not drain itself for a repair now. */
+  findDrainRefusal(schedule: Schedule): Promise<Pick<RepairHold, "isQueued"> | undefined> {
+    return this.#drain.findRefusal(schedule);
   }
 
   /** The newest results, unless a check or a repair is still to decide one. */
@@ -190,7 +194,7 @@ export class Runs {
     if (!this.#isRecovered || this.#undecided.size > 0) return undefined;
     if (!this.#host.applies(this.#name)) return [];
     const all = this.#last?.isPublished ? [...this.#last.latest.values()] : undefined;
-    return all?.some(({ state }) => state === "pending")
+    return all?.some(({ state, held }) => state === "pending" || held === "postponed")
       ? undefined
       : all?.map(({ result }) => result);
   }
@@ -273,7 +277,12 @@ export class Runs {
         const state = isBooting && !isSuccess(outcome) ? "pending" : "new";
         if (!own.has(check) && !isSuccess(outcome)) held = latest.get(check)?.held;
         const wait = isSuccess(outcome) ? undefined : this.#waiting.get(check)?.action;
-        latest.set(check, { result: wait ? { ...result, action: wait } : result, state, held });
+        latest.set(check, {
+          result: wait ? { ...result, action: wait } : result,
+          state,
+          held,
+          isLookOnly: !own.has(check),
+        });
         if (state === "pending") this.#runAfterBoot(looksOnly);
         if (round.isPublished) disarm ??= timers.after(0, publish);
       },
@@ -324,7 +333,21 @@ export class Runs {
     const [pending, repeated] = [namesInState("pending"), namesInState("repeated")];
     for (const each of all) if (each.state === "new") each.state = "repeated";
     repairs.update(name, active(name), results);
-    const run = { version, atMs, durationMs, results, held, pending, repeated };
+    const due = schedule.definition.job && findDue(checks, results, (check) => {
+      const { held, isLookOnly } = latest.get(check)!;
+      return pending.has(check) || (held === undefined ? !!isLookOnly : isWaiting(held));
+    });
+    if (due && due.size + pending.size === 0) this.#host.jobs.close(name);
+    const run = {
+      version,
+      atMs,
+      durationMs,
+      results,
+      held,
+      pending,
+      repeated,
+      ...(due && { due }),
+    };
     const provisional = repairsInStage(schedule) && (isEarly || pending.size > 0);
     const ran = {
       type: "schedule_ran",
@@ -338,6 +361,11 @@ export class Runs {
     this.#listener.published(schedule, held.filter(({ check }) => !this.#undecided.has(check)));
     return ran;
   }
+}
+
+/** Whether a held repair is tried again before the next run. */
+export function isWaiting(why: HeldRepair["why"]): boolean {
+  return why === "no_lease" || why === "not_synced" || why === "postponed";
 }
 
 /** Whether the first repair of each check is followed by a further run of all checks. */

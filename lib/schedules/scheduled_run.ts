@@ -14,7 +14,8 @@ import type { RunContext } from "../run/types.ts";
 import type { Clock, Random } from "../runtime/runtime.ts";
 import type { HeldRepair, ScheduleEvent } from "../status/schedule_model.ts";
 import { BOOT_HOLD } from "./boot.ts";
-import type { Catalog, Schedule } from "./catalog.ts";
+import { type Catalog, isStillWanted, type Schedule } from "./catalog.ts";
+import type { Jobs } from "./jobs.ts";
 import type { Lease, Leases } from "./leases.ts";
 import { haltedHold, type RepairHold, type RepairLog, type RunningRepair } from "./repair_log.ts";
 import type { RepairDrain } from "./repair_drain.ts";
@@ -35,6 +36,7 @@ export interface RunHost {
   readonly catalog: Pick<Catalog, "get">;
   readonly repairs: RepairLog;
   readonly leases: Leases;
+  readonly jobs: Jobs;
   readonly runner: Pick<Runner, "run" | "resume">;
   readonly detached?: Pick<DetachedActions, "remove"> | undefined;
   /** Ends what is left of actions of an earlier session; returns what survives, by id. */
@@ -148,7 +150,10 @@ export class ScheduledRun {
   }
 
   async #hold(check: Check): Promise<string | undefined> {
-    if (this.#isOutdated()) return "held: the schedule was changed during this run";
+    if (this.#isOutdated()) {
+      if (this.#schedule.definition.job) this.#held.set(check.name, "postponed");
+      return "held: the schedule was changed during this run";
+    }
     const broken = check.dependsOn?.find((name) => !this.#plan.hasSucceeded(name));
     if (broken !== undefined) {
       return `held: it depends on ${JSON.stringify(broken)}, which has failed meanwhile`;
@@ -164,9 +169,7 @@ export class ScheduledRun {
 
   /** Whether the schedule was replaced, removed, paused or resumed since the run began. */
   #isOutdated(): boolean {
-    const { name, entry, epoch, control } = this.#schedule;
-    const now = this.#host.catalog.get(name);
-    return now?.entry !== entry || now.epoch !== epoch || now.control.paused && !control.paused;
+    return !isStillWanted(this.#schedule, this.#host.catalog.get(this.#schedule.name));
   }
 
   #localHold({ name }: Check): RepairHold | undefined {
@@ -190,6 +193,8 @@ export class ScheduledRun {
     const index = checks.findIndex(({ name }) => name === check.name);
     const repair = { ...this.#subject, check: checks[index]!, index, found };
     this.#running.set(check.name, repair);
+    const { name, definition: { guard } } = this.#schedule;
+    this.#host.jobs.advance(name, repairMs(check) + guardMs(guard));
     onAction(found);
     const error = await repairs.recordStart(this.#schedule, repair);
     if (error !== undefined) {

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Check } from "../model/check.ts";
+import { healthSchedules } from "../model/guard.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
@@ -33,6 +34,8 @@ import { AuditedCommands } from "./audited_commands.ts";
 import type { Boot, BootOptions } from "./boot.ts";
 import type { Catalog, CatalogChange, Schedule } from "./catalog.ts";
 import { CONTROLS, decodeControl, DEFINITIONS, hasNamedArbiters } from "./definition.ts";
+import { Jobs, type JobsOptions } from "./jobs.ts";
+import type { RunRequest } from "./run_request.ts";
 import { Leases } from "./leases.ts";
 import { type RepairHold, RepairLog } from "./repair_log.ts";
 import { Rosters } from "./rosters.ts";
@@ -70,6 +73,7 @@ export interface SchedulesOptions
   extends
     Runtime,
     Pick<RunHost, "runner" | "detached" | "endActions" | "fill">,
+    Pick<JobsOptions, "hasFailedMember">,
     Pick<BootOptions, "bootId"> {
   readonly catalog: Catalog;
   readonly boot: Boot;
@@ -141,6 +145,7 @@ export class Schedules implements ScheduleView {
       ...shared,
       leases,
       repairs,
+      jobs: new Jobs(shared),
       signal: this.#kill.signal,
       stopping: this.#stopping.signal,
       health: (name) => this.health(name),
@@ -154,6 +159,7 @@ export class Schedules implements ScheduleView {
       externalHold: (schedule, check) => this.#externalHold(schedule, check),
     };
     catalog.onChange((change) => this.#onChange(change));
+    catalog.onRunRequest((request, entry) => this.#onRunRequest(request, entry));
     rosters.onChange((name) => {
       this.#succession.update(name);
       options.publish({ type: "schedules_changed" });
@@ -166,7 +172,13 @@ export class Schedules implements ScheduleView {
     const unfinished = [...repairs.interrupted, ...leases.restored].map((each) => each.schedule);
     const names = [...this.#applying, ...unfinished].concat(options.service.drain?.schedule ?? []);
     const start = (name: string) =>
-      this.#planner(name).update(boot.awaitsRun(name) ? "changed" : undefined);
+      this.#planner(name).update(
+        this.#host.jobs.mayContinue(name)
+          ? "undecided"
+          : this.#awaitsRun(name)
+          ? "changed"
+          : undefined,
+      );
     if (names.length > 0) timers.after(0, () => names.forEach(start));
   }
 
@@ -204,7 +216,7 @@ export class Schedules implements ScheduleView {
         paused: control.paused,
         ...(haltedBy && { haltedBy }),
         ...(nextRunAtMs !== undefined && { nextRunAtMs }),
-        ...(this.#boot.awaitsRun(name) && { awaitsRun: true }),
+        ...(this.#awaitsRun(name) && { awaitsRun: true }),
       };
     });
   }
@@ -216,15 +228,28 @@ export class Schedules implements ScheduleView {
     return definition !== undefined && matchesTarget(definition.target, member);
   }
 
-  /** Returns why a schedule does not run on this node; undefined if it does. */
-  whyNotRun(name: string): string | undefined {
-    const schedule = this.#host.active(name);
-    if (schedule === undefined) return `schedule ${name} does not run on this member`;
-    return schedule.control.paused ? `schedule ${name} is paused` : undefined;
+  /** Returns why a schedule, or those of `-healthy`, do not run on this node; undefined if they do. */
+  whyNotRun(healthy: string): string | undefined {
+    const own = this.#ownOf(healthy);
+    if (own.length === 0) return `schedule ${healthy} does not run on this member`;
+    const paused = own.find(({ control }) => control.paused);
+    return paused && `schedule ${paused.name} is paused`;
   }
 
-  /** Runs a schedule now, whatever its interval. Resolves with the health problem, if any. */
-  async checkHealth(name: string): Promise<string | undefined> {
+  /** Runs a schedule, or those of `-healthy`, now. Resolves with the health problem, if any. */
+  async checkHealth(healthy: string): Promise<string | undefined> {
+    const own = this.#ownOf(healthy);
+    if (own.length === 0) return this.whyNotRun(healthy);
+    const problems = await Promise.all(own.map(({ name }) => this.#checkOne(name)));
+    return problems.find((problem) => problem !== undefined);
+  }
+
+  /** Those of the schedules of `-healthy` that apply to this node. */
+  #ownOf(healthy: string): Schedule[] {
+    return healthSchedules(healthy).flatMap((name) => this.#host.active(name) ?? []);
+  }
+
+  async #checkOne(name: string): Promise<string | undefined> {
     const ran = this.whyNotRun(name) === undefined && await this.#planner(name).runNow();
     const schedule = this.#host.active(name);
     if (!ran || schedule === undefined) return this.whyNotRun(name) ?? "no run has ended";
@@ -235,7 +260,9 @@ export class Schedules implements ScheduleView {
   /** A schedule as the measure of whether members serve. */
   health(schedule: string): HealthSource {
     const target = this.#catalog.get(schedule)?.definition.target;
-    return { schedule, target, check: () => this.checkHealth(schedule) };
+    const parts = healthSchedules(schedule).length > 1 &&
+      this.#ownOf(schedule).map(({ name }) => this.health(name));
+    return { schedule, target, check: () => this.checkHealth(schedule), ...(parts && { parts }) };
   }
 
   /**
@@ -262,6 +289,12 @@ export class Schedules implements ScheduleView {
     if (schedule === undefined || schedule.control.paused) return false;
     const { clock, members } = this.#options;
     return isRunDueSince(schedule, members.self, { fromMs: atMs, toMs: clock.wallMs() });
+  }
+
+  /** Whether a run of a job was due on this node, and has not happened. */
+  isJobOverdue(name: string): boolean {
+    const schedule = this.#catalog.get(name);
+    return schedule !== undefined && this.#host.jobs.isOverdue(schedule);
   }
 
   /** To be called when the tags, the facts or the trusted keys of this node have changed. */
@@ -291,6 +324,25 @@ export class Schedules implements ScheduleView {
     this.#timers.close();
   }
 
+  /** Whether a boot has voided the last run. That of a job stands, so that its failures stay. */
+  #awaitsRun(name: string): boolean {
+    return this.#boot.awaitsRun(name) && !this.#catalog.get(name)?.definition.job;
+  }
+
+  #onRunRequest({ atMs, target, endsBackOff, skipsRepairs }: RunRequest, entry: Entry): void {
+    const { clock, members } = this.#options;
+    const [name, schedule] = [entry.key, this.#catalog.get(entry.key)];
+    if (schedule === undefined) return;
+    this.#reportChange({ entry, before: schedule, after: schedule }, "run");
+    const isRecent = Math.abs(clock.wallMs() - atMs) < RUN_REQUEST_MS;
+    if (!isRecent || !this.#applying.has(name) || !matchesTarget(target, members.asTarget())) {
+      return;
+    }
+    if (endsBackOff) this.#host.repairs.endBackOff(name);
+    if (skipsRepairs) this.#planner(name).checkOnly();
+    else this.#planner(name).update("asked");
+  }
+
   #planner(name: string): Planner {
     const planner = this.#planners.get(name) ?? new Planner(name, this.#host);
     this.#planners.set(name, planner);
@@ -301,6 +353,7 @@ export class Schedules implements ScheduleView {
   #matchTarget(name: string): boolean {
     const applied = this.#applying.delete(name);
     if (this.applies(name, this.#options.members.asTarget())) this.#applying.add(name);
+    this.#host.jobs.update(name, this.#applying.has(name) ? this.#catalog.get(name) : undefined);
     return applied !== this.#applying.has(name);
   }
 
@@ -326,7 +379,10 @@ export class Schedules implements ScheduleView {
     const isVoided = step === "rolled_back" && change.before !== undefined;
     const due = after?.isStaged || isVoided ? "staged" : "changed";
     const planner = this.#applying.has(name) ? this.#planner(name) : this.#planners.get(name);
-    planner?.update(isAsked ? "asked" : isNew ? due : undefined);
+    // The open run of a job goes on under the new version, and ends at a halt.
+    const isHalted = after?.haltedBy !== undefined && change.before?.haltedBy === undefined;
+    const goesOn = (isNew || isHalted) && this.#host.jobs.mayContinue(name);
+    planner?.update(isAsked ? "asked" : goesOn ? "undecided" : isNew ? due : undefined);
     publish({ type: "schedules_changed" });
   }
 
@@ -346,7 +402,10 @@ export class Schedules implements ScheduleView {
     if (stage && isOldOwn) keep(ofOld);
   }
 
-  #reportChange({ entry, before, after }: CatalogChange, change: Step | undefined): void {
+  #reportChange(
+    { entry, before, after }: Pick<CatalogChange, "entry" | "before" | "after">,
+    change: Step | undefined,
+  ): void {
     const { log, publish, trust } = this.#options;
     const { key: schedule, writer: origin, author } = entry;
     if (after?.haltedBy && !before?.haltedBy) {
@@ -408,6 +467,9 @@ export class Schedules implements ScheduleView {
     const { clock, holdsRepairs, members, replication, service } = this.#options;
     // A schedule with a guard waits for the lock of the service instead.
     const isDrained = isUnderWay(service.drain) && definition.guard === undefined;
+    if (isDrained && definition.job && !holdsRepairs(name, check)) {
+      return { why: "postponed", reason: "another change has drained this member" };
+    }
     if (isDrained || holdsRepairs(name, check)) {
       return { why: "silence", reason: "a silence holds repairs" };
     }

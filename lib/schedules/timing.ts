@@ -50,10 +50,11 @@ export function makeTimetable(timing: Timing): Timetable {
 }
 
 /**
- * The failing runs after which a check alerts by default: one if any two runs are over
+ * The failing runs after which a check alerts by default: one in a job, or if any two runs are over
  * `SECOND_RUN_MAX_MS` apart, else two. It does not depend on the present time.
  */
-export function defaultAlertAfter(timing: Timing): number {
+export function defaultAlertAfter(timing: Timing, isJob = false): number {
+  if (isJob) return 1;
   if (timing.type === "every") return timing.everyMs > SECOND_RUN_MAX_MS ? 1 : 2;
   const { after } = cronTimes(timing.cron, "UTC");
   // The fields are independent, so each minute of an hour, hour of a day and day of a year is enough.

@@ -19,6 +19,7 @@ import {
   row,
 } from "../base/msgpack_codec.ts";
 import { MEMBER } from "../status/schedule_codec.ts";
+import { withStagedSettings } from "../status/schedule_settings.ts";
 import {
   decodeDefinition,
   DEFINITION,
@@ -116,9 +117,8 @@ export function definitionForMember(
 ): Definition | undefined {
   const { present, stage } = versions;
   if (!stage?.nodes.includes(node)) return present && sharedDefinition(versions);
-  const { checks, timing, target, guard } = stage.definition;
-  const { guard: _, ...shared } = sharedDefinition(versions);
-  return { ...shared, checks, timing, target, ...(guard && { guard }) };
+  const { checks } = stage.definition;
+  return { ...withStagedSettings(sharedDefinition(versions), stage.definition), checks };
 }
 
 /** Encodes the versions; without `previous` if that does not fit. Raises `UsageError`. */

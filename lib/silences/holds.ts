@@ -45,6 +45,11 @@ export function findHold(
 ): "alerts" | "reminders" | undefined {
   const isOfSchedule = problem.schedule !== undefined;
   if (isOfSchedule && member?.drain?.isChanging) return "alerts";
+  // The alert of a member that a job has left drained has the cause, so its checks need none.
+  if (
+    problem.check !== undefined && member?.drain?.isJob &&
+    member.drain.schedule === problem.schedule
+  ) return "alerts";
   let held: "reminders" | undefined;
   for (const hold of holds) {
     const isInEffect = hold.hasEnded

@@ -3,7 +3,7 @@
  * a report, and each problem of the batch as a whole.
  * @module
  */
-import { type CheckResult, endText, isAccepted } from "../model/check.ts";
+import { type CheckResult, endText, isAccepted, isDue } from "../model/check.ts";
 import { keptText } from "./text/command_output.ts";
 import type { BatchReport } from "./batch_report.ts";
 import { type ClusterPart, describeGap, qualifyName } from "./clusters/cluster_part.ts";
@@ -30,7 +30,7 @@ export interface ReportCase {
   /** `(batch)` if it is about the whole node. */
   readonly check: string;
   readonly grade: Grade;
-  /** The outcome or the state of the node, as in JSON; or `accepted`. */
+  /** The outcome or the state of the node, as in JSON; or `accepted` or `due`. */
   readonly status: string;
   /** The title of the check and the reason of its outcome; may be empty. */
   readonly message: string;
@@ -113,7 +113,11 @@ function nodeFindings(progress: NodeResults, strict: boolean): ReportCase[] {
     node,
     check: result.check,
     grade: gradeOf(result, strict),
-    status: isAccepted(result.outcome) ? "accepted" : result.outcome.status,
+    status: isAccepted(result.outcome)
+      ? "accepted"
+      : isDue(result.outcome)
+      ? "due"
+      : result.outcome.status,
     message: reasonText(result),
     result,
   }));

@@ -56,6 +56,8 @@ export interface RunState {
    * so it proves no recovery. Absent if the member's release does not say.
    */
   readonly isRestored?: boolean;
+  /** Of a job: whether a check is due. */
+  readonly awaitsTurn?: boolean;
 }
 
 /** A repair that runs or has ended. */

@@ -18,9 +18,7 @@ import {
   text,
 } from "../base/msgpack_codec.ts";
 import { AMOUNT } from "../model/amount.ts";
-import { GUARD } from "../model/guard.ts";
-import { TARGET } from "../model/target.ts";
-import type { Brakes, ScheduleSettings, Timing } from "./schedule_model.ts";
+import type { Brakes, Timing } from "./schedule_model.ts";
 
 /** Maximum arbiters of a schedule. */
 export const ARBITERS_MAX = 5;
@@ -40,7 +38,8 @@ export const SCHEDULE_NAME: Codec<string> = checked(TOKEN, (name, at) => {
   throw malformed(at, "the name of a schedule");
 });
 
-function between(least: number, most: number): Codec<number> {
+/** A count within bounds. */
+export function between(least: number, most: number): Codec<number> {
   return checked(count(most), (value, at) => {
     if (value >= least) return value;
     throw malformed(at, `at least ${least}`);
@@ -60,7 +59,8 @@ export function exactRow<T extends object>(fields: Fields<T>): Codec<T> {
   };
 }
 
-const BRAKES = checked(
+/** The brakes of a schedule. */
+export const BRAKES: Codec<Brakes> = checked(
   exactRow<Brakes>({
     maxRepairing: optional(AMOUNT),
     maxRepairs: between(1, SCHEDULE_COUNT_MAX),
@@ -77,22 +77,14 @@ const BRAKES = checked(
   },
 );
 
-/** The codecs of the settings of a schedule. */
-export const SETTINGS_FIELDS: Fields<ScheduleSettings> = {
-  timing: taggedRow<Timing, "type">("type", {
-    every: { everyMs: between(EVERY_MIN_MS, EVERY_MAX_MS) },
-    cron: {
-      cron: text({ min: 1, max: CRON_MAX_BYTES }),
-      zone: text({ min: 1, max: CRON_MAX_BYTES }),
-    },
-  }),
-  target: TARGET,
-  brakes: BRAKES,
-  alertAfter: between(1, SCHEDULE_COUNT_MAX),
-  alertWhen: optional(AMOUNT),
-  guard: optional(GUARD),
-  failWhen: optional(AMOUNT),
-};
+/** When a schedule runs. */
+export const TIMING: Codec<Timing> = taggedRow<Timing, "type">("type", {
+  every: { everyMs: between(EVERY_MIN_MS, EVERY_MAX_MS) },
+  cron: {
+    cron: text({ min: 1, max: CRON_MAX_BYTES }),
+    zone: text({ min: 1, max: CRON_MAX_BYTES }),
+  },
+});
 
 /** Whether members must ask arbiters before they repair. */
 export function needsArbiters({ maxRepairing, maxFailures }: Omit<Brakes, "arbiters">): boolean {

@@ -39,6 +39,8 @@ export interface ScheduleSettings {
   readonly guard?: Guard;
   /** Members on which a check must fail before it fails in the status, or alerts. Default: one. */
   readonly failWhen?: Amount;
+  /** True if its repairs are planned work: a check that awaits one is due, which is no problem. */
+  readonly job?: boolean;
 }
 
 /** One check of a schedule, in short. */
@@ -204,8 +206,8 @@ export type HoldReason = typeof HOLD_REASONS[number];
 /** A repair that a run did not start. The check's result has a `refused` action that explains it. */
 export interface HeldRepair {
   readonly check: string;
-  /** `booting` does not leave the node. */
-  readonly why: HoldReason | "booting";
+  /** The further ones do not leave the node. `postponed`: a job waits for another change. */
+  readonly why: HoldReason | "booting" | "postponed";
 }
 
 /** A run of a schedule on this node has results. If its repairs are slow, they follow in further events. */
@@ -221,6 +223,8 @@ export interface ScheduleRan {
   readonly held: readonly HeldRepair[];
   /** The checks that wait for the end of a repair or of the boot: their results count as no run. */
   readonly pending?: ReadonlySet<string>;
+  /** Of a job: the checks whose repairs are under way or still to come, and their dependents. */
+  readonly due?: ReadonlySet<string>;
   /** The checks whose results an earlier event had. */
   readonly repeated?: ReadonlySet<string>;
   /** Set in a stage if a repair may have outdated the results; newer ones follow. */
@@ -266,4 +270,6 @@ export interface ScheduleView {
    * run of a cron schedule needs no such test, since it is overdue as soon as the next one is missed.
    */
   hasMissedRun(name: string, atMs: number): boolean;
+  /** Whether a run of a job was due on this node, and has not happened. */
+  isJobOverdue(name: string): boolean;
 }

@@ -2,13 +2,13 @@
  * Schedules in JSON, for `gcheck schedule` and the HTTP API.
  * @module
  */
-import type { Amount } from "../model/amount.ts";
 import type { Severity } from "../model/check.ts";
 import { type AuthorRecord, authorRecord } from "./author.ts";
 import { describeNames } from "./name_list.ts";
 import type { Integer, ReceiptRecord, Time } from "./json_types.ts";
 import { withOldNames } from "./old_names.ts";
 import { lacksMajority, type ScheduledCheck, type ScheduleInfo } from "./schedule_model.ts";
+import { describeSettings } from "./schedule_settings.ts";
 import { isoTime } from "./text/times.ts";
 
 /** One schedule. It has `every_ms`, or `cron` and `time_zone`. */
@@ -21,6 +21,8 @@ export interface ScheduleRecord {
   readonly every_ms?: Integer;
   readonly cron?: string;
   readonly time_zone?: string;
+  /** True if its repairs are planned work. */
+  readonly job?: true;
   readonly target: ScheduleTargetRecord;
   readonly checks: readonly ScheduledCheckRecord[];
   /** The members that may repair at once: `2` or `10%`. */
@@ -40,7 +42,7 @@ export interface ScheduleRecord {
   readonly halted_by?: readonly string[];
   /** How long a member is drained before its repairs; absent if it is not drained. */
   readonly drain_ms?: Integer;
-  /** With `drain_ms`: the schedule that a member must pass before its drain ends. */
+  /** With `drain_ms`: the schedule that a member must pass before its drain ends; several have commas between them. */
   readonly healthy?: string;
   /** The time that it has for that. */
   readonly healthy_timeout_ms?: Integer;
@@ -159,37 +161,21 @@ export interface DifferenceRecord {
   readonly after?: string;
 }
 
-/** `2` or `10%`. */
-export function amountText(amount: Amount): string {
-  return amount.type === "count" ? String(amount.count) : `${amount.percent}%`;
-}
+/** The fields that the settings of every schedule give. */
+type SettingKey = "target" | "max_repairs" | "repair_window_ms" | "arbiters" | "alert_after";
 
 /** The record of a schedule. */
 export function scheduleRecord(schedule: ScheduleInfo): ScheduleRecord {
-  const { timing, brakes, guard, alertWhen, failWhen, nextRunAtMs } = schedule;
+  const { nextRunAtMs } = schedule;
   return withOldNames<ScheduleRecord>("Schedule", {
     name: schedule.name,
     version: schedule.version.counter,
     state: stateOf(schedule),
-    ...(timing.type === "every"
-      ? { every_ms: timing.everyMs }
-      : { cron: timing.cron, time_zone: timing.zone }),
-    target: schedule.target,
+    ...describeSettings(schedule, "record") as Pick<ScheduleRecord, SettingKey>,
     checks: schedule.checks.map(checkRecord),
-    max_repairing: brakes.maxRepairing && amountText(brakes.maxRepairing),
-    max_repairs: brakes.maxRepairs,
-    repair_window_ms: brakes.repairWindowMs,
-    max_failures: brakes.maxFailures,
-    arbiters: brakes.arbiters,
     arbiters_named: schedule.arbitersNamed || undefined,
     missing_arbiters: schedule.missingArbiters,
     halted_by: schedule.haltedBy,
-    drain_ms: guard?.drainMs,
-    healthy: guard?.schedule,
-    healthy_timeout_ms: guard?.timeoutMs,
-    alert_after: schedule.alertAfter,
-    alert_when: alertWhen && amountText(alertWhen),
-    fail_when: failWhen && amountText(failWhen),
     unmatched: schedule.unmatched || undefined,
     unmatched_checks: schedule.unmatchedChecks,
     unmatched_nodes: schedule.unmatchedNodes,

@@ -7,12 +7,18 @@ import { type Feature, firstReleaseWith, supports } from "../../base/features.ts
 import { CHECKS_MAX } from "../../base/limits.ts";
 import { printable } from "../../base/printable.ts";
 import type { Check } from "../../model/check.ts";
-import { type Guard, HEALTHY_TIMEOUT_MS } from "../../model/guard.ts";
+import {
+  type Guard,
+  healthSchedules,
+  HEALTHY_MAX_BYTES,
+  HEALTHY_TIMEOUT_MS,
+} from "../../model/guard.ts";
 import type { Target } from "../../model/target.ts";
 import { isTargeted } from "../../status/member_selection.ts";
 import { foldNames } from "../../status/name_list.ts";
-import type { MemberInfo } from "../../status/read_model.ts";
+import { isUp, type MemberInfo } from "../../status/read_model.ts";
 import type { ScheduleInfo, ScheduleSettings } from "../../status/schedule_model.ts";
+import { describeSettings } from "../../status/schedule_settings.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 
@@ -33,61 +39,82 @@ export async function guardFor(
     throw refuse(`${checks.length} checks; maximum ${GUARDED_CHECKS_MAX}: split the file`);
   }
   const api = apiOf(context);
-  requireWatched(schedule, target, await api.schedules(), await api.members());
+  const [schedules, members] = [await api.schedules(), await api.members()];
+  requireWatched(schedule, target, schedules, members);
+  if (healthSchedules(schedule).length > 1) requireOfAll(members, "several_healthy", "-healthy");
   const timeoutMs = healthyTimeoutMs ?? HEALTHY_TIMEOUT_MS;
   return { schedule, timeoutMs, ...(drainMs !== undefined && { drainMs }) };
 }
 
 /** Raises `UsageError` if a member could never drain for a schedule, or is too old for its flags. */
 export function checkScheduleGuard(
-  { name, target, guard, failWhen }: ScheduleSettings & Pick<ScheduleInfo, "name">,
+  draft: ScheduleSettings & Pick<ScheduleInfo, "name">,
   schedules: readonly HealthSchedule[],
   members: readonly MemberInfo[],
 ): void {
-  if (failWhen !== undefined) requireOfAll(members, "fail_when", "-fail-when");
-  if (guard === undefined) return;
-  if (guard.schedule !== name) requireWatched(guard.schedule, target, schedules, members);
-  requireOfAll(members, "drained_repairs", "-drain");
+  const { name, target, guard } = draft;
+  if (guard !== undefined && guard.schedule !== name) {
+    if (healthSchedules(guard.schedule).includes(name)) {
+      throw refuse(`schedule ${name} cannot be one of its own several schedules: leave it out`);
+    }
+    requireWatched(guard.schedule, target, schedules, members);
+  }
+  for (const [flag, feature] of Object.entries(describeSettings(draft, "needs"))) {
+    requireOfAll(members, feature, `-${flag}`);
+  }
 }
 
-/** Any member may become an arbiter or a sender, and one that refuses a version keeps the one before. */
-function requireOfAll(members: readonly MemberInfo[], feature: Feature, flag: string): void {
+/**
+ * Raises `UsageError` unless all members have a feature of schedules. Any member may become an arbiter
+ * or a sender, and one that refuses a version keeps the one before. So one that is shut down counts.
+ */
+export function requireOfAll(members: readonly MemberInfo[], feature: Feature, flag: string): void {
   const tooOld = members.filter((member) =>
-    member.runsGossipcheck && member.state !== "left" && supports(member, "calls") &&
-    !supports(member, feature)
+    member.runsGossipcheck && supports(member, "calls") && !supports(member, feature)
   );
   if (tooOld.length === 0) return;
   const names = printable(foldNames(tooOld.map(({ name }) => name)).join(", "));
   const needed = firstReleaseWith(feature);
+  const gone = tooOld.some((member) => !isUp(member))
+    ? '; "gcheck forget" removes a member that is gone for good'
+    : "";
   throw new UsageError(
-    `flag ${flag}: a schedule needs gossipcheckd ${needed} or later for it: upgrade ${names}`,
+    `flag ${flag}: a schedule needs gossipcheckd ${needed} or later for it: upgrade ${names}${gone}`,
   );
 }
 
-/** Raises `UsageError` unless a schedule runs on all members of a target. */
+/** Raises `UsageError` unless one of the schedules of `-healthy` runs on each member of a target. */
 function requireWatched(
-  schedule: string,
+  healthy: string,
   target: Target,
   schedules: readonly HealthSchedule[],
   members: readonly MemberInfo[],
 ): void {
-  const info = schedules.find(({ name }) => name === schedule);
-  if (info === undefined) {
+  if (healthy.length > HEALTHY_MAX_BYTES) {
     throw refuse(
-      `there is no schedule ${JSON.stringify(schedule)}: "gcheck schedule list" shows all`,
+      `${healthy.length} characters; maximum ${HEALTHY_MAX_BYTES}: name fewer schedules`,
     );
   }
-  if (info.paused) {
-    throw refuse(`schedule ${schedule} is paused: run "gcheck schedule resume ${schedule}"`);
-  }
+  const named = healthSchedules(healthy).map((schedule) => {
+    const info = schedules.find(({ name }) => name === schedule);
+    if (info === undefined) {
+      throw refuse(
+        `there is no schedule ${JSON.stringify(schedule)}: "gcheck schedule list" shows all`,
+      );
+    }
+    if (info.paused) {
+      throw refuse(`schedule ${schedule} is paused: run "gcheck schedule resume ${schedule}"`);
+    }
+    return info;
+  });
   const unwatched = members.filter((member) =>
     member.runsGossipcheck && member.state !== "left" && isTargeted(member, target) &&
-    !isTargeted(member, info.target)
+    !named.some((info) => isTargeted(member, info.target))
   );
-  if (unwatched.length > 0) {
-    const names = foldNames(unwatched.map(({ name }) => name)).join(", ");
-    throw refuse(`schedule ${schedule} does not run on ${names}: leave them out with -target`);
-  }
+  if (unwatched.length === 0) return;
+  const names = foldNames(unwatched.map(({ name }) => name)).join(", ");
+  const subject = named.length > 1 ? `none of ${healthy} runs` : `schedule ${healthy} does not run`;
+  throw refuse(`${subject} on ${names}: leave them out with -target`);
 }
 
 function refuse(why: string): UsageError {

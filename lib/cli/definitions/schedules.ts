@@ -45,6 +45,12 @@ export const SCHEDULE_FLAGS = {
     meaning: "Interval of the schedule. The members spread their runs over it.",
   },
   ...shared("cron", "time-zone", "target", "nodes"),
+  job: {
+    field: "isJob",
+    on: true,
+    meaning: "The repairs are planned work, such as patching. A check that waits for its repair " +
+      "is due, and does not alert; a failed repair, an error and a missed run do.",
+  },
   "max-repairing": {
     field: "maxRepairing",
     value: AMOUNT_FLAG,
@@ -85,8 +91,8 @@ export const SCHEDULE_FLAGS = {
   healthy: {
     ...SHARED_FLAGS.healthy,
     unset: "the schedule itself",
-    meaning: "With -drain: the schedule that a member must pass after its repairs. The last " +
-      "member of a target of several that passes it is not drained.",
+    meaning: "With -drain: the schedules that a member must pass after its repairs. The last " +
+      "member of a target of several that passes one is not drained.",
   },
   "healthy-timeout": {
     ...SHARED_FLAGS["healthy-timeout"],
@@ -118,6 +124,19 @@ const DRY_RUN = {
   "dry-run": { ...SHARED_FLAGS["dry-run"], meaning: "Only show the difference." },
 } as const;
 const CHANGING = shared("comment", "sign");
+const RUNNING = {
+  retry: {
+    field: "endsBackOff",
+    on: true,
+    meaning: "End the back-off after failed repairs, so that this run tries them again.",
+  },
+  "no-repairs": {
+    field: "skipsRepairs",
+    on: true,
+    meaning: "Only check, which ends an alert after a repair by hand.",
+  },
+  ...shared("target", "nodes"),
+} as const;
 const OF_SCHEDULE = { needs: "the NAME of a schedule", completes: "schedules" } as const;
 const CHANGES_SCHEDULE = { ...OF_SCHEDULE, flags: CHANGING } as const;
 
@@ -146,6 +165,7 @@ export const SCHEDULE_COMMANDS = {
       "schedule pause web -comment 'new release'",
       "schedule resume web",
       "schedule run web",
+      "schedule run web -retry -nodes web-2",
       "schedule remove web",
       "schedule rollback web -dry-run",
       "schedule export backup",
@@ -160,7 +180,7 @@ export const SCHEDULE_COMMANDS = {
       show: OF_SCHEDULE,
       pause: CHANGES_SCHEDULE,
       resume: CHANGES_SCHEDULE,
-      run: CHANGES_SCHEDULE,
+      run: { ...OF_SCHEDULE, flags: { ...RUNNING, ...CHANGING } },
       remove: CHANGES_SCHEDULE,
       rollback: { ...OF_SCHEDULE, flags: { ...DRY_RUN, ...CHANGING } },
       export: { needs: "a DIRECTORY for fleet.yaml and the check files" },
@@ -169,6 +189,9 @@ export const SCHEDULE_COMMANDS = {
     flags: { ...shared("v"), ...ASKING },
     validate({ args: [step], given }) {
       if (step === "add") checkScheduleFlags(given);
+      if (given.has("retry") && given.has("no-repairs")) {
+        throw new UsageError("flags -retry and -no-repairs exclude each other: leave one out");
+      }
     },
   }),
   apply: defineCommand({
@@ -225,6 +248,9 @@ export function checkScheduleFlags(given: Pick<ReadonlySet<string>, "has">): voi
   }
   if (given.has("time-zone") && !given.has("cron")) {
     throw new UsageError("flag -time-zone needs -cron: an interval has no time zone");
+  }
+  if (given.has("job") && given.has("alert-after")) {
+    throw new UsageError("flag -alert-after does not go with -job, whose failures alert at once");
   }
   const needsDrain = ["healthy", "healthy-timeout"].find((flag) => given.has(flag));
   if (needsDrain !== undefined && !given.has("drain")) {

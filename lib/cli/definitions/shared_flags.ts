@@ -319,12 +319,12 @@ export const SHARED_FLAGS = {
   },
   healthy: {
     field: "healthy",
-    value: anyText("SCHEDULE"),
+    value: anyText("SCHEDULE,…"),
     unset: "none",
     meaning: "Roll out, by default one member at a time, and end a stage when its members have " +
       "passed a new run of this schedule. Members that do not pass it go first. No stage starts " +
       "while a changed member fails it, or that would take down the last healthy member of a " +
-      "target of several.",
+      "target of several. With several schedules, each counts for the members that it targets.",
   },
   "healthy-timeout": {
     field: "healthyTimeoutMs",

@@ -88,11 +88,11 @@ export class OwnSchedules {
   }
 }
 
-function stateOf({ name, paused }: ScheduleInfo, own: OwnState): OwnSchedule["state"] {
+function stateOf({ name, paused, job }: ScheduleInfo, own: OwnState): OwnSchedule["state"] {
   if (paused) return "paused";
   if (own.overdue.includes(name)) return "overdue";
   const hasRun = own.runs.some(({ schedule }) => schedule === name);
-  return hasRun && !own.waiting.includes(name) ? "current" : "waiting";
+  return (hasRun || job) && !own.waiting.includes(name) ? "current" : "waiting";
 }
 
 /** The results of a run by check. A run under way shows only in its repairs, whose results are newer. */

@@ -7,6 +7,7 @@ import { resolveAmount } from "../../model/amount.ts";
 import { endText, isSuccess } from "../../model/check.ts";
 import { withoutContent, withoutDifference } from "../../model/file_contents.ts";
 import { findHold } from "../../silences/holds.ts";
+import { describeRetry } from "../../status/due.ts";
 import { failuresNeeded, type FailureTally, tallyFailures } from "../../status/fail_when.ts";
 import type { FleetStatus, MemberStatus, Repair } from "../../status/fleet_model.ts";
 import { type Finding, findingsOf } from "../../status/outcomes.ts";
@@ -82,9 +83,12 @@ export function findAlerts({ members, schedules }: FleetStatus, context: AlertCo
   const missed = left.filter(({ name, schedules }) => isLate.has(name) && schedules.length > 0)
     .map(({ name }) => ({ node: name, reason: "it was shut down, and its checks do not run" }));
   const expected = new Set(notBack && left.map(({ name }) => name)).difference(isLate);
-  const drained = members.flatMap(({ name: node, drain }) =>
-    drain?.failure ? [{ node, reason: withoutContent(drain.failure) }] : []
-  );
+  const drained = members.filter(({ drain }) => drain?.failure).map((member) => ({
+    node: member.name,
+    reason: `${withoutContent(member.drain!.failure!)}; ${
+      describeRetry(member, { members, schedules })
+    }`,
+  }));
   return [
     ...[
       ...criticalAlert({ kind: "member_failed" }, failed),
@@ -181,7 +185,7 @@ function findScheduleAlerts(
   ];
   return [
     ...info.paused ? alerts.map((alert) => holding(alert, () => true)) : alerts,
-    ...findRepairAlerts(schedule, members).map(applyHolds),
+    ...info.job ? [] : findRepairAlerts(schedule, members).map(applyHolds),
   ];
 }
 

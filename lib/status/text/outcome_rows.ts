@@ -8,6 +8,7 @@ import {
   type CheckResult,
   endText,
   isAccepted,
+  isDue,
   isSuccess,
 } from "../../model/check.ts";
 import { printable } from "../../base/printable.ts";
@@ -117,7 +118,8 @@ export function splitGroups(
 
 /** The outcome of a result in its colour. */
 export function outcomeCell({ outcome }: CheckResult): Cell {
-  return { text: isAccepted(outcome) ? "accepted" : outcome.status, style: STYLES[outcome.status] };
+  const text = isAccepted(outcome) ? "accepted" : isDue(outcome) ? "due" : outcome.status;
+  return { text, style: STYLES[outcome.status] };
 }
 
 /** How the action of a group ended, with its `actionLine`; empty without an action. */
@@ -130,7 +132,7 @@ export function describeAction({ result: { action }, actionLines }: OutcomeGroup
  * a dry run found nothing that would refuse its action.
  */
 function isAsPlanned({ outcome, action }: CheckResult): boolean {
-  return action === undefined && isSuccess(outcome) && !isAccepted(outcome);
+  return action === undefined && isSuccess(outcome) && !isAccepted(outcome) && !isDue(outcome);
 }
 
 function addTo(

@@ -20,6 +20,7 @@ import { unknownSchedule } from "../../../fleet/selection.ts";
 import { addSchedule } from "./schedule_add.ts";
 import { readSchedules } from "./schedule_plan.ts";
 import { rollBack } from "./schedule_rollback.ts";
+import { runSchedule } from "./schedule_run.ts";
 
 /** Carries out the step that the argument names. Returns the exit status. */
 export async function schedule(context: CommandContext): Promise<number> {
@@ -45,6 +46,7 @@ export async function schedule(context: CommandContext): Promise<number> {
   if (entry?.value === undefined || info === undefined || step === "remove") {
     throw unknownSchedule(name, schedules);
   }
+  if (step === "run") return await runSchedule(context, info, entry);
   if (step !== "show") {
     const writer = writerOf(context, await signerOf(context));
     const { receipts } = await writer.controlSchedule(entry, step, context.clock.wallMs());

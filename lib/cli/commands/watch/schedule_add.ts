@@ -73,16 +73,17 @@ function settingsOf(context: CommandContext, name: string): ScheduleSettings {
     maxFailures,
     arbiters: [],
   };
-  const alertAfter = given.alertAfter ?? defaultAlertAfter(timing);
+  const alertAfter = given.alertAfter ?? defaultAlertAfter(timing, given.isJob);
   return {
     timing,
     target,
     brakes,
     alertAfter,
     alertWhen,
-    ...(guard && { guard }),
-    ...(failWhen && { failWhen }),
-  };
+    guard,
+    failWhen,
+    job: given.isJob || undefined,
+  } satisfies Record<keyof ScheduleSettings, unknown>;
 }
 
 function requireRuns(timing: Timing & { type: "cron" }, wallMs: number): void {

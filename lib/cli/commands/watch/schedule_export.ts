@@ -101,12 +101,12 @@ function keysOf(definition: Definition): object {
     "time-zone": SCHEDULE_DEFAULTS.timeZone,
     "max-repairs": SCHEDULE_DEFAULTS.maxRepairs,
     "repair-window": formatDuration(SCHEDULE_DEFAULTS.repairWindowMs),
-    "alert-after": defaultAlertAfter(definition.timing),
+    "alert-after": defaultAlertAfter(definition.timing, definition.job),
   };
-  // Numbers, and texts that need quotes, are in JSON.
+  // Numbers, switches, and texts that need quotes, are in JSON.
   const flags = Array.from(
     settingValues(definition),
-    ([flag, text]) => [flag, /^"|^\d+$/.test(text) ? JSON.parse(text) : text],
+    ([flag, text]) => [flag, /^"|^(?:\d+|true)$/.test(text) ? JSON.parse(text) : text],
   );
   return Object.fromEntries(
     flags.filter(([flag, value]) =>

@@ -1,0 +1,69 @@
+/**
+ * The command `schedule run`: starts a run now, on all members of a schedule or on some.
+ * @module
+ */
+import type { WrittenEntry } from "../../../api/entry_changes.ts";
+import { UsageError } from "../../../base/errors.ts";
+import type { Entry } from "../../../cluster/replication/entry.ts";
+import { isTargeted } from "../../../status/member_selection.ts";
+import { allChecks, type ScheduleInfo } from "../../../status/schedule_model.ts";
+import { printChange, printLine } from "../../schedule_output.ts";
+import { signerOf } from "../../signed_submission.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { writerOf } from "../entries.ts";
+import { requireOfAll } from "../guard.ts";
+
+/** Starts the run. `entry` is the schedule's definition. Returns the exit status. */
+export async function runSchedule(
+  context: CommandContext,
+  info: ScheduleInfo,
+  entry: Entry,
+): Promise<number> {
+  const { receipts } = await sendRequest(context, info, entry);
+  const { name: schedule } = info;
+  const change = { schedule, version: entry.counter, change: "started", receipts } as const;
+  const status = printChange(context, change);
+  const { endsBackOff, skipsRepairs } = context.settings;
+  if (skipsRepairs || !allChecks(info).some(({ hasAction }) => hasAction)) return status;
+  if (info.haltedBy) {
+    printLine(context, `its repairs stay halted until "gcheck schedule resume ${schedule}"`);
+  } else if (!endsBackOff) {
+    printLine(context, "this has not ended the back-off after a failed repair: -retry does");
+  }
+  return status;
+}
+
+async function sendRequest(
+  context: CommandContext,
+  { name, target: ofSchedule, stage }: ScheduleInfo,
+  entry: Entry,
+): Promise<Pick<WrittenEntry, "receipts">> {
+  const { target, endsBackOff = false, skipsRepairs = false } = context.settings;
+  const given = {
+    retry: endsBackOff,
+    "no-repairs": skipsRepairs,
+    nodes: target.nodes,
+    target: target.where,
+  };
+  const [flag] = Object.entries(given).find(([, value]) => value) ?? [];
+  const writer = writerOf(context, await signerOf(context));
+  const atMs = Math.floor(context.clock.wallMs());
+  if (flag === undefined) return await writer.controlSchedule(entry, "run", atMs);
+  const members = await apiOf(context).members();
+  requireOfAll(members, "jobs", `-${flag}`);
+  const selected = new Set(
+    members.filter((member) =>
+      member.runsGossipcheck && member.state !== "left" && isTargeted(member, target) &&
+      (isTargeted(member, ofSchedule) || stage?.nodes.includes(member.name))
+    ).map((member) => member.name),
+  );
+  if (selected.size === 0) {
+    throw new UsageError(
+      `schedule ${name} runs on none of the selected members: "gcheck schedule show ${name}" ` +
+        "has its target",
+    );
+  }
+  const { receipts } = await writer.requestRun(name, { atMs, target, endsBackOff, skipsRepairs });
+  return { receipts: receipts.filter(({ node }) => selected.has(node)) };
+}
