@@ -293,6 +293,19 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     maxRepairing: { type: "percent", percent: 5 },
     arbiters: ["a", "b", "c"],
   }],
+  [[...SCHEDULE_ADD, "-every=1s", "-job"], { ...SCHEDULE, everyMs: 1_000, isJob: true }],
+  [["schedule", "run", "base", "-retry"], {
+    command: "schedule",
+    argument: "run",
+    secondArgument: "base",
+    endsBackOff: true,
+  }],
+  [["schedule", "run", "base", "-no-repairs"], {
+    command: "schedule",
+    argument: "run",
+    secondArgument: "base",
+    skipsRepairs: true,
+  }],
   [["-file=f", "check", "-expires=never"], { ...CHECK, expiresInMs: 0 }],
   [["-file=f", "check", "-expires=1m30s"], { ...CHECK, expiresInMs: 90_000 }],
   [["init", "-node-name=a", "-tags=b=c", "-advertise=h:1", "-label=d", "-ephemeral"], {

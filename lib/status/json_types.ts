@@ -75,6 +75,8 @@ export interface OutcomeRecord {
   readonly planned?: boolean;
   /** True in the status for an accepted finding, which is `skipped` and `planned` too. */
   readonly accepted?: boolean;
+  /** True in the status for a failure that a job is going to repair; it is `skipped` and `planned` too. */
+  readonly due?: boolean;
   /** What the check measured, or the performance data of its plugin. */
   readonly performance?: readonly PerformanceRecord[];
   /** What the command of the check wrote: present after `gcheck run`, or if the check asks for it. */

@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { check, DaemonWorld, mostAtOnce, notifying, repaired } from "./simulator/daemons.ts";
 
 const [MINUTE, HOUR] = [60_000, 3_600_000];
@@ -19,7 +19,7 @@ Deno.test("a job that waits for its time or its turn leaves the status complete"
   using world = await jobWorld();
   const [origin] = world.daemons;
   assertEquals((await status(origin)).status, 0);
-  for (const { machine } of world.daemons) machine.repairMs = 30_000;
+  for (const { machine } of world.daemons) machine.repairMs = () => 30_000;
   assertMatch((await origin.gcheck("schedule run weekly")).stdout, /not ended the back-off/);
   await world.pass(15_000);
   const during = await status(origin);
@@ -105,9 +105,12 @@ Deno.test("with several schedules in -healthy, each service keeps a member", asy
   await origin.gcheck("schedule run weekly");
   await world.pass(2 * MINUTE);
   assertEquals(world.daemons.map(({ machine }) => machine.repairs.length), [1, 1, 0, 0]);
-  const { stdout, status } = await origin.gcheck(
-    "run -nodes n0,n1,n2,n3 -max-failures 1 -healthy web,db -healthy-timeout 2s true",
+  await origin.gcheck("schedule remove weekly");
+  const flags = "-no-wait -max-failures 1 -healthy web,db -healthy-timeout 2s";
+  const batch = (await origin.gcheck(`run ${flags} true`)).stdout.trim();
+  await world.pass(MINUTE);
+  assertMatch(
+    (await origin.gcheck(`results ${batch}`)).stdout,
+    /healthy by schedule db outside of n2/,
   );
-  assert(status !== 0);
-  assertMatch(stdout, /healthy by schedule db/);
 });
