@@ -12,7 +12,6 @@ import { GUARD, healthSchedules } from "../model/guard.ts";
 import { TARGET } from "../model/target.ts";
 import { between, BRAKES, TIMING } from "./schedule_codec.ts";
 import type { ScheduleSettings } from "./schedule_model.ts";
-import type { ScheduleRecord } from "./schedule_records.ts";
 
 /** One setting. Its functions are called only if it is set. */
 interface Setting<T> {
@@ -23,7 +22,8 @@ interface Setting<T> {
   readonly isStaged: boolean;
   /** Its values by the names of their flags. Different values must give different results. */
   readonly flags: (value: NonNullable<T>) => Readonly<Record<string, unknown>>;
-  readonly record: (value: NonNullable<T>) => Partial<ScheduleRecord>;
+  /** Its fields of `ScheduleRecord`. */
+  readonly record: (value: NonNullable<T>) => object;
   /** What all members must support, by the flag that asks for it. */
   readonly needs?: (value: NonNullable<T>) => Readonly<Record<string, Feature>>;
 }

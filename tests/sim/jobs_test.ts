@@ -107,7 +107,9 @@ Deno.test("with several schedules in -healthy, each service keeps a member", asy
   assertEquals(world.daemons.map(({ machine }) => machine.repairs.length), [1, 1, 0, 0]);
   await origin.gcheck("schedule remove weekly");
   const flags = "-no-wait -max-failures 1 -healthy web,db -healthy-timeout 2s";
-  const batch = (await origin.gcheck(`run ${flags} true`)).stdout.trim();
+  const batch =
+    (await origin.gcheck(`check -file checks.json ${flags}`, { file: repaired("updates") })).stdout
+      .trim();
   await world.pass(MINUTE);
   assertMatch(
     (await origin.gcheck(`results ${batch}`)).stdout,
