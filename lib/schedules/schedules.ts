@@ -196,7 +196,10 @@ export class Schedules implements ScheduleView {
       const arbiters = this.#rosters.current(schedule).seats.map((seat) => seat.name);
       const missingArbiters = this.#succession.missing(schedule);
       const { signer } = this.#verdict(entry);
-      const nextRunAtMs = this.#planners.get(name)?.nextRunAtMs;
+      const nextRunAtMs = this.#planners.get(name)?.nextRunAtMs ??
+        (definition.job && !control.paused
+          ? schedule.timetable.next(this.#options.clock.wallMs(), 0)
+          : undefined);
       return {
         ...definition,
         name,

@@ -14,6 +14,7 @@ import {
   type Repair,
   type RunState,
 } from "./fleet_model.ts";
+import { describeJobs, dueCount } from "./due.ts";
 import { foldNames } from "./name_list.ts";
 import type { AnsweredNode } from "./node_results.ts";
 import { type Finding, findingsOf } from "./outcomes.ts";
@@ -81,11 +82,18 @@ export function fleetReport(status: FleetStatus, time: NoteTimes = DATES): Batch
   const problems = problemsOf(status);
   const report = builder.report();
   const verdict = gaps.size + problems.length > 0 ? "incomplete" : report.verdict;
-  const notes = [...notesOf(status, time), ...problems].map(printable);
+  const notes = [...notesOf(status, time), ...describeJobs(status, time.future), ...problems].map(
+    printable,
+  );
   return {
     ...report,
     counts: withPassing(
-      { ...report.counts, ...outcomeCounts(watched), ...acceptedCount(status) },
+      {
+        ...report.counts,
+        ...outcomeCounts(watched),
+        ...acceptedCount(status),
+        ...dueCount({ ...status, members: watched }),
+      },
       status.passing,
     ),
     verdict,
@@ -278,7 +286,15 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus, time: NoteT
     member.why !== undefined && isWatched(member) ? [gapText(member)] : []
   ).map(({ group, line }) => line + lastKnownText(group, time));
   const others = [
-    lines(({ drain }) => drain?.isChanging ? ["drained for a roll-out"] : []),
+    lines(({ drain }) =>
+      drain?.isChanging
+        ? [
+          `drained for ${
+            drain.schedule === undefined ? "a roll-out" : `schedule ${drain.schedule}`
+          }`,
+        ]
+        : []
+    ),
     lines(({ repairing }) => repairing.map((r) => `repairing ${r.schedule}/${r.result.check}`)),
     lines(({ runs, stale }) =>
       stale ? [] : runs.flatMap(({ schedule, checks }) =>

@@ -84,7 +84,7 @@ export interface ScheduleInfo extends ScheduleSettings, UnmatchedAlerts {
   readonly arbitersNamed?: boolean;
   /** The arbiters that are down or have lost their state; absent if there is none. */
   readonly missingArbiters?: readonly string[];
-  /** In Unix milliseconds by this node's clock; absent if it is paused or does not apply here. */
+  /** In Unix milliseconds by this node's clock; absent if it is paused, or is no job and does not apply here. */
   readonly nextRunAtMs?: number;
   /** Whether this node has booted and not run it since. */
   readonly awaitsRun?: boolean;

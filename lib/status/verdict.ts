@@ -32,6 +32,8 @@ export interface BatchCounts {
   readonly skipped: number;
   /** Of the skipped checks of a status, the accepted findings; absent if there is none. */
   readonly accepted?: number;
+  /** Likewise the checks of jobs that are due. */
+  readonly due?: number;
   /** Skipped checks that are no success, because the check file did not ask to skip them. */
   readonly undecided: number;
 }

@@ -18,13 +18,15 @@ async function jobWorld(flags = "-drain 2s -healthy web", fields = {}) {
 Deno.test("a job that waits for its time or its turn leaves the status complete", async () => {
   using world = await jobWorld();
   const [origin] = world.daemons;
-  assertEquals((await status(origin)).status, 0);
+  const before = await status(origin);
+  assertEquals(before.status, 0);
+  assertMatch(before.stdout, /job weekly has not run yet; next run: 2025-01-0/);
   for (const { machine } of world.daemons) machine.repairMs = () => 30_000;
   assertMatch((await origin.gcheck("schedule run weekly")).stdout, /not ended the back-off/);
   await world.pass(15_000);
   const during = await status(origin);
   assertEquals(during.status, 0, during.stdout);
-  assertMatch(during.stdout, /weekly\/updates +due/);
+  assertMatch(during.stdout, /weekly\/updates +due[^]*job weekly last ran at[^]*3 due/);
   await world.pass(4 * MINUTE);
   assertEquals([world.repairs.length, mostAtOnce(world.repairs), world.web.take()], [3, 1, []]);
 });

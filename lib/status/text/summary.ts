@@ -113,7 +113,8 @@ export function summaryText(
     ...countIfAny(counts.warnings, counts.warnings === 1 ? "warning" : "warnings"),
     ...countIfAny(counts.failed, "failed"),
     ...countIfAny(counts.errors, "could not be decided"),
-    ...countIfAny(counts.skipped - (counts.accepted ?? 0), "skipped"),
+    ...countIfAny(counts.skipped - (counts.accepted ?? 0) - (counts.due ?? 0), "skipped"),
+    ...countIfAny(counts.due ?? 0, "due"),
     ...countIfAny(counts.accepted ?? 0, "accepted"),
   ].join(", ");
   const time = elapsedMs === undefined ? "" : ` in ${(elapsedMs / 1_000).toFixed(2)}s`;

@@ -26,6 +26,7 @@ import {
   encodeHalt,
   encodeNextControl,
 } from "../../../lib/schedules/definition.ts";
+import { decodeRunRequest, encodeRunRequest } from "../../../lib/schedules/run_request.ts";
 import { AGES } from "../../../lib/silences/ages.ts";
 import { ACCEPT, COPY, INSPECT, SEAL } from "../../../lib/schedules/arbiter_calls.ts";
 import { END, HAS_LEASE, LEASE, RELEASE } from "../../../lib/schedules/lease_calls.ts";
@@ -184,6 +185,17 @@ export const SCHEDULE_DECODERS: readonly Subject[] = [
     [encodeNextControl(CONTROL, "pause", 0)],
     decodeControl,
     (control) => encodeNextControl(control, "run", control.runAtMs),
+  ),
+  values(
+    "requests of runs",
+    [encodeRunRequest({
+      atMs: 1,
+      target: { nodes: ["a"] },
+      endsBackOff: true,
+      skipsRepairs: false,
+    })],
+    decodeRunRequest,
+    encodeRunRequest,
   ),
   values(
     "halts of schedules",

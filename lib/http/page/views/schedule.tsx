@@ -145,6 +145,7 @@ function Settings({ schedule }: { schedule: ScheduleRecord }): VNode {
         of={{
           Runs: timingText(schedule),
           "Next run": next,
+          Job: schedule.job && "its repairs are planned work",
           Target: describeTarget(schedule.target),
           Repairs: `at most ${max_repairs} of a check in ${window}`,
           Repairing: max_repairing && `at most ${max_repairing} at once`,
