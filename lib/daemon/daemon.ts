@@ -14,6 +14,7 @@ import { openState } from "../journal/node_state.ts";
 import type { ClusterIdentity } from "../members/cluster_identity.ts";
 import { defaultName } from "../config/daemon_settings.ts";
 import { bindAll } from "../node/bind.ts";
+import { judgedView } from "../fleet/judged_view.ts";
 import { AckReviews } from "../silences/ack_reviews.ts";
 import type { Drains } from "../drains/drains.ts";
 import { Notifier } from "../notify/notifier.ts";
@@ -148,7 +149,11 @@ export class Daemon {
     const { schedules, fleet } = startWatching(core, stores, running, service);
     this.schedules = schedules;
     this.fleet = fleet;
-    const ackReviews = this.#ackReviews = new AckReviews({ ...common, silences, fleet });
+    const ackReviews = this.#ackReviews = new AckReviews({
+      ...common,
+      silences,
+      fleet: judgedView(fleet, schedules, silences),
+    });
     events.on("holds_changed", () => ackReviews.holdsChanged());
     const holds = new SenderHolds({ ...common, silences, drains });
     const notifier = this.notifier = new Notifier({

@@ -8,7 +8,7 @@ import { RequestHandler } from "../api/request_handler.ts";
 import { ClientServer } from "../api/server.ts";
 import { Steering } from "../api/steering.ts";
 import type { Fleet } from "../fleet/fleet.ts";
-import { tolerantView } from "../fleet/tolerance.ts";
+import { judgedView } from "../fleet/judged_view.ts";
 import { serveConnectBack } from "../members/connect_back.ts";
 import type { Notifier } from "../notify/notifier.ts";
 import type { Silences } from "../silences/silences.ts";
@@ -61,7 +61,7 @@ export class Serving {
       },
       tokens,
       audit: (change) => trust.changeRequested(change),
-      fleet: tolerantView(fleet, schedules),
+      fleet: judgedView(fleet, schedules, silences),
       schedules,
       members: node.membership,
       connectsBack: serveConnectBack(calls, node.membership),

@@ -181,6 +181,8 @@ export type Outcome =
     readonly accepted?: boolean;
     /** Set in the status, for a failure that a job is going to repair. */
     readonly due?: boolean;
+    /** Set in the status, beside `accepted`, for a failure that stays below `-fail-when`. */
+    readonly tolerated?: boolean;
   }
   | { readonly status: "repaired"; readonly reason: string };
 
@@ -289,7 +291,12 @@ export function resultOf(
   };
 }
 
-/** Whether an outcome stands for a failure that an operator has accepted. */
+/** Whether an outcome stands for a failure that stays below the `-fail-when` of its schedule. */
+export function isTolerated(outcome: Outcome): boolean {
+  return outcome.status === "skipped" && outcome.tolerated === true;
+}
+
+/** Whether an outcome stands for a failure that an operator has accepted, or that is tolerated. */
 export function isAccepted(outcome: Outcome): boolean {
   return outcome.status === "skipped" && outcome.accepted === true;
 }
@@ -303,6 +310,11 @@ export function isDue(outcome: Outcome): boolean {
 export function isSuccess(outcome: Outcome): boolean {
   if (outcome.status === "skipped") return outcome.planned === true;
   return outcome.status === "pass" || outcome.status === "repaired";
+}
+
+/** Whether an outcome is a success or a warning: neither stops a roll-out, or makes a member unhealthy. */
+export function isAtMostWarning(outcome: Outcome): boolean {
+  return isSuccess(outcome) || outcome.status === "warning";
 }
 
 /** Whether an outcome is `fail` or `warning`. */
@@ -469,6 +481,7 @@ export const OUTCOME: Codec<Outcome> = tolerant(
       planned: optional(boolean),
       accepted: optional(boolean),
       due: optional(boolean),
+      tolerated: optional(boolean),
     },
     repaired: { reason },
   }),

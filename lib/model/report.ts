@@ -32,7 +32,7 @@ import {
   type ActionResult,
   CHECK_RESULT,
   type CheckResult,
-  isSuccess,
+  isAtMostWarning,
   OUTCOME,
   type Outcome,
 } from "./check.ts";
@@ -83,7 +83,7 @@ export function reportPassed(report: Report): boolean {
   const outcomes = report.type === "checks"
     ? report.results.map(({ outcome }) => outcome)
     : [report.outcome];
-  return outcomes.every((outcome) => isSuccess(outcome) || outcome.status === "warning");
+  return outcomes.every(isAtMostWarning);
 }
 
 /**

@@ -5,7 +5,7 @@
  */
 import { printable } from "../base/printable.ts";
 import type { RunState } from "../status/fleet_model.ts";
-import { acceptFailures } from "../status/outcomes.ts";
+import { excuseFailures } from "../status/outcomes.ts";
 import { covers, type SilenceInfo } from "../status/silence_model.ts";
 import { isoTime } from "../status/text/times.ts";
 
@@ -17,7 +17,7 @@ export function withAccepted(
 ): readonly RunState[] {
   if (silences.length === 0) return runs;
   return runs.map((run) =>
-    acceptFailures(run, undefined, (check) => {
+    excuseFailures(run, { as: "accepted" }, (check) => {
       const by = silences.findLast((each) => covers(each, { node, schedule: run.schedule, check }));
       return by && `accepted until ${isoTime(by.endsAtMs).slice(0, 10)}: ${printable(by.comment)}`;
     })

@@ -18,7 +18,7 @@ function statusOf(members: Record<string, string>) {
       ));
       const runs = [{ schedule: "base", version, checks }];
       const state = stale ? "failed" : "alive";
-      return { name, state, stale, runs, overdue: [], schedules: ["base"] };
+      return { name, state, stale, runs, overdue: [], waiting: [], schedules: ["base"] };
     }),
   };
 }

@@ -2,9 +2,10 @@
  * Compares the scope that an operator gives a silence with the members and schedules that exist.
  * @module
  */
-import { isSuccess, type Severity } from "../model/check.ts";
+import { isSuccess, isTolerated, type Severity } from "../model/check.ts";
 import { matchesPattern } from "../model/node_patterns.ts";
 import type { FleetStatus, MemberStatus } from "../status/fleet_model.ts";
+import { awaitsFirstRun } from "../status/fleet_verdict.ts";
 import { isTargeted } from "../status/member_selection.ts";
 import { type Finding, findingsOf } from "../status/outcomes.ts";
 import { isUp, type MemberInfo } from "../status/read_model.ts";
@@ -68,6 +69,10 @@ export function problemsIn(
   const infos = schedulesIn(scope, schedules).filter(({ name }) =>
     scope.problems?.some(({ schedule }) => schedule === name) ?? true
   );
+  // A member that has not run yet ends no alert, although the status tolerates the failures then.
+  const awaiting = new Set(
+    infos.filter(({ name }) => members.some((member) => awaitsFirstRun(member, name))),
+  );
   const problemsOf = (member: MemberStatus, info: ScheduleInfo): Silenced[] => {
     const { name: node, runs, overdue, stale, standing } = member;
     const { name: schedule, haltedBy = [], missingArbiters = [] } = info;
@@ -79,7 +84,9 @@ export function problemsIn(
     const run = runs.find((each) => each.schedule === schedule);
     const found = run && findingsOf(run, info);
     if (stale || !found?.isComplete) unknown.push({ node, schedule });
-    const failing = found?.findings.filter((each) => each.flapping || !isSuccess(each.outcome));
+    const failing = found?.findings.filter(({ flapping, outcome }) =>
+      flapping || !isSuccess(outcome) || isTolerated(outcome) && awaiting.has(info)
+    );
     const problemOf = (finding: Finding) => ({
       node,
       schedule,

@@ -97,7 +97,7 @@ export interface MemberStatusRecord {
 /** The document of `gcheck status`. */
 export interface StatusRecord {
   readonly exit_status: Integer;
-  /** Numbers of members by state, and of current outcomes, as for a batch; `accepted` if there are any. */
+  /** Numbers of members by state, and of current outcomes, as for a batch; `accepted`, and `tolerated` among them, if there are any. */
   readonly summary: Readonly<Record<string, Integer>>;
   /** Why the status as a whole is incomplete. */
   readonly problems: readonly string[];

@@ -2,7 +2,7 @@
  * The status of the fleet as a report, so that it has the formats and exit statuses of a batch.
  * @module
  */
-import { type CheckResult, isAccepted, isSuccess } from "../model/check.ts";
+import { type CheckResult, isAccepted, isSuccess, isTolerated } from "../model/check.ts";
 import { printable } from "../base/printable.ts";
 import { type BatchReport, ReportBuilder } from "./batch_report.ts";
 import {
@@ -242,13 +242,19 @@ function outcomeCounts(members: readonly MemberStatus[]): Partial<BatchReport["c
   };
 }
 
-/** The number of accepted findings in the current runs, if there are any. */
-export function acceptedCount({ members, schedules }: FleetStatus): { accepted?: number } {
-  const { length } = members.flatMap(({ stale, runs }) => stale ? [] : runs)
+/** The numbers of accepted findings in the current runs and of the tolerated ones among them, if any. */
+export function acceptedCount(
+  { members, schedules }: FleetStatus,
+): Pick<BatchCounts, "accepted" | "tolerated"> {
+  const found = members.flatMap(({ stale, runs }) => stale ? [] : runs)
     .filter(({ counts }) => counts.skipped > 0)
     .flatMap((run) => findingsOf(run, schedules.find(({ name }) => name === run.schedule)).findings)
     .filter(({ outcome }) => isAccepted(outcome));
-  return length === 0 ? {} : { accepted: length };
+  const tolerated = found.filter(({ outcome }) => isTolerated(outcome)).length;
+  return {
+    ...(found.length > 0 && { accepted: found.length }),
+    ...(tolerated > 0 && { tolerated }),
+  };
 }
 
 function sum(runs: readonly RunState[], status: keyof RunState["counts"]): number {

@@ -77,6 +77,8 @@ export interface OutcomeRecord {
   readonly accepted?: boolean;
   /** True in the status for a failure that a job is going to repair; it is `skipped` and `planned` too. */
   readonly due?: boolean;
+  /** True in the status for a failure that stays below `-fail-when`. It is `accepted` too. */
+  readonly tolerated?: boolean;
   /** What the check measured, or the performance data of its plugin. */
   readonly performance?: readonly PerformanceRecord[];
   /** What the command of the check wrote: present after `gcheck run`, or if the check asks for it. */

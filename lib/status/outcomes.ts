@@ -8,7 +8,13 @@
  */
 import { REASON_MAX_BYTES } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
-import { type CheckResult, isAccepted, isSuccess, type Outcome } from "../model/check.ts";
+import {
+  type CheckResult,
+  isAccepted,
+  isSuccess,
+  isTolerated,
+  type Outcome,
+} from "../model/check.ts";
 import type { CheckState, RunState } from "./fleet_model.ts";
 import { type HoldReason, type ScheduleInfo, scheduleOfVersion } from "./schedule_model.ts";
 
@@ -30,6 +36,9 @@ const ERROR = 4;
 const BRAKES: readonly (HoldReason | undefined)[] = [undefined, "max_repairs", "no_lease"];
 const [LASTING, FLAPPING, BRAKE_SHIFT] = [0b1000, 0b1_0000, 5];
 const REPEAT = 128;
+/** Only clients get this code. An accepted finding has no brake, so older ones read it as `ACCEPTED`. */
+const TOLERATED = ACCEPTED | 3 << BRAKE_SHIFT;
+const TOLERATED_OUTCOME = excusedOutcome("tolerated", `below -fail-when (${reason})`);
 
 /** A check that flaps, or whose outcome is not `pass`. */
 export interface Finding {
@@ -90,7 +99,7 @@ export function findingsOf(run: RunState, info: ScheduleInfo | undefined): Findi
     if (code === 0 || detailed.has(check)) return;
     findings.push({
       check,
-      outcome: OUTCOMES[code & 0b111] ?? OUTCOMES[ERROR]!,
+      outcome: code === TOLERATED ? TOLERATED_OUTCOME : OUTCOMES[code & 0b111] ?? OUTCOMES[ERROR]!,
       isLasting: (code & LASTING) !== 0,
       flapping: (code & FLAPPING) !== 0,
       held: BRAKES[code >> BRAKE_SHIFT],
@@ -117,42 +126,56 @@ export function runOfCheck(run: RunState, info: ScheduleInfo, check: string): Ru
   return { ...head, counts, checks };
 }
 
+/** Why a failure does not count: an operator has accepted it, or it stays below `-fail-when`. */
+export type Excuse = "accepted" | "tolerated";
+
 /**
- * A run in which some failures are accepted findings. `whyAccepted` gives the reason for a check, or
- * undefined if its failure stands. `info` is needed only for a run that omits details.
+ * A run in which some failures do not count; the same object if all do. `whyExcused` gives the reason
+ * for a check, or undefined if its failure stands. `info` is needed only for a run that omits details.
  */
-export function acceptFailures(
+export function excuseFailures(
   run: RunState,
-  info: ScheduleInfo | undefined,
-  whyAccepted: (check: string) => string | undefined,
+  { info, as }: { readonly info?: ScheduleInfo; readonly as: Excuse },
+  whyExcused: (check: string) => string | undefined,
 ): RunState {
   const counts = { ...run.counts };
   const reasons = new Map<string, string>();
   for (const { check, outcome } of findingsOf(run, info).findings) {
-    const why = isSuccess(outcome) ? undefined : whyAccepted(check);
+    const why = isSuccess(outcome) ? undefined : whyExcused(check);
     if (why === undefined) continue;
     reasons.set(check, why);
     counts[outcome.status]--;
     counts.skipped++;
   }
+  if (reasons.size === 0) return run;
+  const excused = as === "tolerated" ? TOLERATED : ACCEPTED;
   const checks = run.checks.map((state) => {
     const why = reasons.get(state.result.check);
     if (why === undefined) return state;
     const { held: _held, result, ...rest } = state;
-    return { ...rest, flapping: false, result: acceptResult(result, why) };
+    return { ...rest, flapping: false, result: excuseResult(result, as, why) };
   });
   const all = scheduleOfVersion(info, run.version)?.checks;
   const outcomes = all && run.outcomes && encodeCodes(
     decodeOutcomes(run.outcomes, all.length)
-      .map((code, index) => reasons.has(all[index]?.name ?? "") ? ACCEPTED : code),
+      .map((code, index) => reasons.has(all[index]?.name ?? "") ? excused : code),
   );
   return { ...run, counts, checks, ...(outcomes && { outcomes }) };
 }
 
-/** A failure as an accepted finding: a planned skip, which readers of all releases count as a success. */
-export function acceptResult({ action: _, ...result }: CheckResult, why: string): CheckResult {
+/** A failure that does not count: a planned skip, which readers of all releases count as a success. */
+export function excuseResult(
+  { action: _, ...result }: CheckResult,
+  as: Excuse,
+  why: string,
+): CheckResult {
   const { text: reason } = truncateUtf8(`${why} (${result.outcome.reason})`, REASON_MAX_BYTES);
-  return { ...result, outcome: { status: "skipped", reason, planned: true, accepted: true } };
+  return { ...result, outcome: excusedOutcome(as, reason) };
+}
+
+function excusedOutcome(as: Excuse, reason: string): Outcome {
+  const outcome = { status: "skipped", reason, planned: true, accepted: true } as const;
+  return as === "tolerated" ? { ...outcome, tolerated: true } : outcome;
 }
 
 function findingOf(state: CheckState, alertAfter: number): Finding {
@@ -161,6 +184,7 @@ function findingOf(state: CheckState, alertAfter: number): Finding {
 }
 
 function codeOf({ outcome, isLasting, flapping, held }: Finding): number {
+  if (isTolerated(outcome)) return TOLERATED;
   const status = outcome.status === "skipped" && outcome.planned
     ? isAccepted(outcome) ? ACCEPTED : PLANNED
     : OUTCOMES.findIndex(({ status }) => status === outcome.status);

@@ -3,7 +3,7 @@
  * @module
  */
 import type { Amount } from "../model/amount.ts";
-import { type CheckResult, isSuccess, type Severity } from "../model/check.ts";
+import { type CheckResult, isAtMostWarning, type Severity } from "../model/check.ts";
 import type { Guard } from "../model/guard.ts";
 import type { Author } from "../model/sender.ts";
 import type { Target, TargetedMember } from "../model/target.ts";
@@ -186,7 +186,7 @@ export function findUnhealthy(
     checks.filter((each) => each.severity === "warning").map(({ name }) => name),
   );
   return Iterator.from(results).find(({ check, outcome }) =>
-    !isSuccess(outcome) && outcome.status !== "warning" && !minor.has(check)
+    !isAtMostWarning(outcome) && !minor.has(check)
   );
 }
 

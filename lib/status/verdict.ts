@@ -34,6 +34,8 @@ export interface BatchCounts {
   readonly accepted?: number;
   /** Likewise the checks of jobs that are due. */
   readonly due?: number;
+  /** Of the accepted findings, the failures that stay below `-fail-when`; absent if there is none. */
+  readonly tolerated?: number;
   /** Skipped checks that are no success, because the check file did not ask to skip them. */
   readonly undecided: number;
 }

@@ -29,6 +29,8 @@ Deno.test("with 100%, a check passes while one member passes, and the others are
   const { exit_status, summary, nodes, schedules } = await world.status();
   assertEquals([exit_status, summary.accepted, schedules[0].fail_when], [0, 2, "100%"]);
   assertEquals(nodes.map(({ standing }) => standing), ["ok", "ok", "ok"]);
+  assertEquals([summary.tolerated, nodes[0].results[0].tolerated], [2, true]);
+  assertMatch((await n0.gcheck("status")).stdout, /1 passed, 2 tolerated/);
   const reason = "fails on 2 of 3, below -fail-when 100% (/checks/backup does not exist)";
   assertStringIncludes((await n0.gcheck("status")).stdout, reason);
   const alone = await world.status("-nodes n1");
@@ -120,4 +122,37 @@ Deno.test("failures beyond the details of a summary are accepted too", async () 
   await world.pass(25_000);
   const { summary } = await world.status();
   assertEquals([summary.accepted, summary.failed, summary.passed], [398, 3, 199]);
+  assertEquals(summary.tolerated, 398);
+});
+
+for (const end of ["kill", "shutDown"]) {
+  Deno.test(`a member in maintenance counts with its last result after ${end}`, async () => {
+    using world = await backups("100%");
+    const [n0, , n2] = world.daemons;
+    await world.told();
+    await n0.gcheck("maintenance start -for 5m -nodes n2 -comment kernel");
+    await n2[end]();
+    assertEquals(await world.told(), []);
+    assertEquals((await world.status()).nodes[0].results[0].tolerated, true);
+    await world.pass(5 * MINUTE);
+    assertEquals(await world.told(), ["firing"]);
+  });
+}
+
+Deno.test("a tolerated failure whose repair has reached its brake pages nobody", async () => {
+  using world = await backups("100%", check("backup", { action: "false" }));
+  await world.pass(20 * MINUTE);
+  const kinds = world.web.notifications.flatMap(({ alerts }) => alerts).map(({ kind }) => kind);
+  assertEquals(kinds.filter((kind) => kind !== "repair"), []);
+  assertEquals((await world.status()).exit_status, 0);
+});
+
+Deno.test("a roll-out does not count a member that skips the check", async () => {
+  using world = await backups("100%");
+  const [n0] = world.daemons;
+  world.daemons[2].break("database");
+  const checks = check("backup", { only_if: check("database").database });
+  await n0.addSchedule("a", "-every 10s -batch-size 1 -fail-when 100%", checks).catch(() => {});
+  assertEquals((await n0.status()).schedules.map(({ name }) => name), ["base"]);
+  await n0.addSchedule("a", "-every 10s -fail-when 100%", checks);
 });

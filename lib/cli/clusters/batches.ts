@@ -4,7 +4,7 @@
  */
 import { addReply } from "../../api/batch_replies.ts";
 import { EXIT_STATUS, UnreachableError, UsageError } from "../../base/errors.ts";
-import { allPassed } from "../../model/check.ts";
+import { isAtMostWarning } from "../../model/check.ts";
 import { isPattern } from "../../model/node_patterns.ts";
 import { type BatchReport, mayChange, ReportBuilder } from "../../status/batch_report.ts";
 import { type ClusterPart, sharedLines } from "../../status/clusters/cluster_part.ts";
@@ -149,7 +149,7 @@ function hasFailed({ nodes, counts, state }: BatchReport): boolean {
   if (state.rollout?.stopped || unanswered + provisional + skippedNodes.expired > 0) return true;
   const failing = nodes.filter((node) =>
     node.state === "done" &&
-    !allPassed(node.results.filter(({ outcome }) => outcome.status !== "warning"))
+    !node.results.every(({ outcome }) => isAtMostWarning(outcome))
   );
   return failing.length + unreached + refused > (state.rollout?.maxFailures ?? 0);
 }

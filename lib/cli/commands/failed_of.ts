@@ -3,7 +3,7 @@
  * @module
  */
 import { addReply } from "../../api/batch_replies.ts";
-import { allPassed } from "../../model/check.ts";
+import { allPassed, isAtMostWarning } from "../../model/check.ts";
 import type { BatchId } from "../../model/id.ts";
 import { limitedPatterns } from "../../model/node_patterns.ts";
 import type { Target } from "../../model/target.ts";
@@ -85,7 +85,7 @@ export async function listFailed(context: CommandContext, batchId: BatchId): Pro
 
 function hasOnlyWarnings(progress: NodeResults): boolean {
   return progress.state === "done" &&
-    allPassed(progress.results.filter(({ outcome }) => outcome.status !== "warning"));
+    progress.results.every(({ outcome }) => isAtMostWarning(outcome));
 }
 
 function listed(names: readonly string[]): string {

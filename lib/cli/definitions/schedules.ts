@@ -115,7 +115,7 @@ export const SCHEDULE_FLAGS = {
     value: AMOUNT_FLAG,
     unset: "1",
     meaning: "The same for the status and the page too. With 100%, a check passes while it " +
-      "passes on one member; its other failures are listed as accepted.",
+      "passes on one member; its other failures are listed as tolerated.",
   },
   ...STAGES,
 } as const;

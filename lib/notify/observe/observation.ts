@@ -3,14 +3,13 @@
  * @module
  */
 import { findErrorLine } from "../../base/error_line.ts";
-import { resolveAmount } from "../../model/amount.ts";
-import { endText, isSuccess } from "../../model/check.ts";
+import { endText } from "../../model/check.ts";
 import { withoutContent, withoutDifference } from "../../model/file_contents.ts";
 import { findHold } from "../../silences/holds.ts";
 import { describeRetry } from "../../status/due.ts";
-import { failuresNeeded, type FailureTally, tallyFailures } from "../../status/fail_when.ts";
 import type { FleetStatus, MemberStatus, Repair } from "../../status/fleet_model.ts";
-import { type Finding, findingsOf } from "../../status/outcomes.ts";
+import type { CheckVerdict, FleetVerdict, MemberFinding } from "../../status/fleet_verdict.ts";
+import type { Finding } from "../../status/outcomes.ts";
 import {
   allChecks,
   type HoldReason,
@@ -73,7 +72,8 @@ interface Found {
 type ApplyHolds = (alert: Alert) => Alert;
 
 /** The alerts of a status, each with its held incidents apart. */
-export function findAlerts({ members, schedules }: FleetStatus, context: AlertContext): Alert[] {
+export function findAlerts(verdict: FleetVerdict, context: AlertContext): Alert[] {
+  const { members, schedules } = verdict.status;
   const { notBack } = context;
   const applyHolds = holdsIn(members, context);
   const failed = members.filter(({ state }) => state === "failed")
@@ -96,7 +96,7 @@ export function findAlerts({ members, schedules }: FleetStatus, context: AlertCo
       ...criticalAlert({ kind: "member_drained" }, drained),
     ].map(applyHolds),
     ...schedules.flatMap((info) => [
-      ...findScheduleAlerts(info, members, context, applyHolds),
+      ...findScheduleAlerts(info, verdict, context, applyHolds),
       ...findArbiterAlert(info, expected).map(applyHolds),
     ]),
   ];
@@ -144,21 +144,14 @@ function criticalAlert(subject: AlertSubject, incidents: readonly Incident[]): A
 
 function findScheduleAlerts(
   info: ScheduleInfo,
-  all: readonly MemberStatus[],
+  verdict: FleetVerdict,
   context: AlertContext,
   applyHolds: ApplyHolds,
 ): Alert[] {
   const { name: schedule } = info;
-  const members = all.filter(({ state, schedules }) =>
+  const members = verdict.status.members.filter(({ state, schedules }) =>
     state !== "left" && schedules.includes(schedule)
   );
-  const byCheck = findFailures(info, members);
-  const tallies = info.failWhen && tallyFailures(info, members);
-  const awaited =
-    members.filter(({ stale, waiting, runs }) =>
-      !stale && waiting.includes(schedule) && !runs.some((run) => run.schedule === schedule)
-    ).length;
-  const counts = { targeted: members.length, awaited };
   const isLate = new Set(listLate(context, schedule));
   const overdue = members
     .filter((each) =>
@@ -173,11 +166,12 @@ function findScheduleAlerts(
     reason === BRAKES.no_lease && context.repairing.includes(schedule);
   const alerts = [
     ...allChecks(info).flatMap((check) => {
-      const found = byCheck.get(check.name)!;
-      const tally = tallies?.get(check.name);
-      return found.length === 0 ? [] : [
+      const judged = verdict.checks(schedule).get(check.name);
+      if (!judged?.staysOpen) return [];
+      const found = judged.found.map((each) => withIncident(info, each));
+      return [
         ...findBrakeAlert(info, check, found).map((alert) => applyHolds(holding(alert, isQueued))),
-        ...findCheckAlert({ info, check, found, ...counts, tally }, applyHolds),
+        ...findCheckAlert({ info, check, found, judged }, applyHolds),
       ];
     }),
     ...criticalAlert({ kind: "member_overdue", schedule }, overdue).map(applyHolds),
@@ -189,28 +183,20 @@ function findScheduleAlerts(
   ];
 }
 
-/** By the name of each check of a schedule: the members on which it flaps or does not succeed. */
-function findFailures(info: ScheduleInfo, members: readonly MemberStatus[]): Map<string, Found[]> {
-  const byCheck = new Map(allChecks(info).map(({ name }) => [name, [] as Found[]]));
-  for (const { name: node, runs, stale, waiting } of members) {
-    const run = runs.find(({ schedule }) => schedule === info.name);
-    if (run === undefined) continue;
-    const isStale = stale || run.version.hash !== scheduleOn(info, node).version.hash ||
-      run.isRestored && waiting.includes(info.name);
-    for (const finding of findingsOf(run, info).findings) {
-      const { check, outcome, flapping, state } = finding;
-      if (!flapping && isSuccess(outcome)) continue;
-      const incident: Incident = {
-        node,
-        reason: flapping ? "it is flapping" : withoutContent(outcome.reason ?? outcome.status),
-        sinceMs: state?.sinceMs,
-        isWarning: outcome.status === "warning" || undefined,
-        isStale: isStale || undefined,
-      };
-      byCheck.get(check)?.push({ incident, finding });
-    }
-  }
-  return byCheck;
+function withIncident(info: ScheduleInfo, { member, finding }: MemberFinding): Found {
+  const { name: node, runs, stale, waiting } = member;
+  const run = runs.find(({ schedule }) => schedule === info.name)!;
+  const isStale = stale || run.version.hash !== scheduleOn(info, node).version.hash ||
+    run.isRestored && waiting.includes(info.name);
+  const { outcome, flapping, state } = finding;
+  const incident: Incident = {
+    node,
+    reason: flapping ? "it is flapping" : withoutContent(outcome.reason ?? outcome.status),
+    sinceMs: state?.sinceMs,
+    isWarning: outcome.status === "warning" || undefined,
+    isStale: isStale || undefined,
+  };
+  return { incident, finding };
 }
 
 /** The alert waits while the arbiters that are `expected` back would restore the majority. */
@@ -246,12 +232,7 @@ interface CheckFailures {
   readonly info: ScheduleInfo;
   readonly check: ScheduledCheck;
   readonly found: readonly Found[];
-  /** The number of members that run its schedule. */
-  readonly targeted: number;
-  /** How many of them wait for their first run. */
-  readonly awaited: number;
-  /** Present if its schedule has `-fail-when`. */
-  readonly tally: FailureTally | undefined;
+  readonly judged: CheckVerdict;
 }
 
 /**
@@ -261,14 +242,10 @@ interface CheckFailures {
  * delays the beginning of an alert, but does not end one.
  */
 function findCheckAlert(
-  { info, check: { name: check, title, severity }, found, targeted, awaited, tally }: CheckFailures,
+  { info, check: { name: check, title, severity }, found, judged }: CheckFailures,
   applyHolds: ApplyHolds,
 ): Alert[] {
-  const { name: schedule, timing, alertAfter, alertWhen } = info;
-  const reaches = (members: number, count: "failing" | "lasting", leftOut: number) =>
-    members >= (alertWhen === undefined ? 1 : resolveAmount(alertWhen, targeted - leftOut)) &&
-    (tally === undefined || tally[count] >= failuresNeeded(info, { total: tally.total - leftOut }));
-  if (!reaches(found.length, "failing", awaited)) return [];
+  const { name: schedule, timing, alertAfter } = info;
   const { failing = [], skipped = [] } = Object.groupBy(
     found,
     ({ finding: { outcome } }) =>
@@ -287,7 +264,7 @@ function findCheckAlert(
   });
   const held = new Set(alert.held);
   const sent = failing.filter(({ incident }) => !held.has(incident));
-  const isDue = reaches(sent.filter(({ finding }) => finding.isLasting).length, "lasting", 0);
+  const isDue = judged.mayBegin(sent.filter(({ finding }) => finding.isLasting).length);
   const isMinor = (isDue ? sent : failing).every(({ incident }) => incident.isWarning);
   return [{
     ...isDue ? alert : holding(alert, () => true),

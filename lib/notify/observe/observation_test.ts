@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { MEMBER_SAMPLE } from "../../../tests/support/samples/fleet_samples.ts";
+import { judgeFleet } from "../../status/fleet_verdict.ts";
 import { findAlerts } from "./observation.ts";
 
 Deno.test("the alert of a failed repair has its error line, and no difference of a file", () => {
@@ -10,7 +11,7 @@ Deno.test("the alert of a failed repair has its error line, and no difference of
     const result = { ...repair.result, action: { end: { type: "exited", code }, output } };
     const members = [{ ...MEMBER_SAMPLE, runs: [], repairs: [{ ...repair, result }] }];
     const context = { silences: [], repairing: [], late: {} };
-    return findAlerts({ members, schedules }, context)[0].incidents[0].reason;
+    return findAlerts(judgeFleet({ members, schedules }, []), context)[0].incidents[0].reason;
   };
   assertEquals(
     reasonFor(1, "go\nport 80: denied\nbye\n"),

@@ -7,6 +7,7 @@ import type { Clock } from "../../runtime/runtime.ts";
 import { findHold } from "../../silences/holds.ts";
 import { fingerprintOf } from "../../status/fingerprint.ts";
 import type { FleetStatus, FleetView, MemberStatus } from "../../status/fleet_model.ts";
+import { judgeFleet } from "../../status/fleet_verdict.ts";
 import { isUp } from "../../status/read_model.ts";
 import { checkOf } from "../../status/schedule_model.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
@@ -100,12 +101,13 @@ export class Observer {
       return last.observation;
     }
     for (const { name } of members) this.#listed.set(name, true);
-    const status = await fleet.detailed(brief);
+    const verdict = judgeFleet(await fleet.detailed(brief), context.silences);
+    const { status } = verdict;
     const down = members.filter(isUp).flatMap(({ receivers }) => receivers)
       .filter(({ error }) => error);
     const byName = new Map(members.map((member) => [member.name, member]));
     const observation: Observation = {
-      alerts: this.#explain(findAlerts(status, context), status, settings),
+      alerts: this.#explain(findAlerts(verdict, context), status, settings),
       proofs: new Proofs(status, {
         alertsOfLeft: context.notBack !== undefined,
         isForgotten: (node) => this.#isForgotten(node),

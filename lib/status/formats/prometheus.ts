@@ -4,7 +4,7 @@
  * each run: the output has none of them.
  * @module
  */
-import { isAccepted, isSuccess } from "../../model/check.ts";
+import { isAccepted, isSuccess, isTolerated } from "../../model/check.ts";
 import { measurementsOf } from "../../model/performance.ts";
 import { printable } from "../../base/printable.ts";
 import { clusterVerdict } from "../clusters/cluster_part.ts";
@@ -76,6 +76,11 @@ export const PROMETHEUS_FORMAT: ReportFormat = {
         "1 for a finding that is accepted, with the reason.",
         results.filter(({ outcome }) => isAccepted(outcome))
           .map(({ labels, outcome: { reason = "" } }) => [{ ...labels, reason }, 1]),
+      ),
+      gauge(
+        "check_tolerated",
+        "1 for a failure that stays below -fail-when. It is accepted too.",
+        results.filter(({ outcome }) => isTolerated(outcome)).map(({ labels }) => [labels, 1]),
       ),
       gauge(
         "check_duration_seconds",

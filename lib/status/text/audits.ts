@@ -2,7 +2,7 @@
  * Folds the many findings of an audit into one line, for a terminal.
  * @module
  */
-import { isAccepted } from "../../model/check.ts";
+import { isAccepted, isTolerated } from "../../model/check.ts";
 import { nameOrCount } from "../headline.ts";
 import { countIfAny } from "./counts.ts";
 import type { OutcomeGroup } from "./outcome_rows.ts";
@@ -34,6 +34,7 @@ export function countFindings(checks: readonly CheckGroups[]): string {
 }
 
 function nounOf({ result: { outcome } }: OutcomeGroup): string {
+  if (isTolerated(outcome)) return "tolerated failure";
   if (isAccepted(outcome)) return "accepted finding";
   const { status } = outcome;
   if (status === "warning" || status === "error") return status;

@@ -16,7 +16,7 @@ import type { RolloutStanding, SkipReason } from "../../model/progress.ts";
 import type { Target } from "../../model/target.ts";
 import { foldNames, sortNames } from "../name_list.ts";
 import { plural } from "./counts.ts";
-import { isoSeconds } from "./times.ts";
+import { ageText, isoSeconds } from "./times.ts";
 
 /** Maximum number of lines with reasons for refusals; one more line counts the rest. */
 const REFUSAL_LINES_MAX = 20;
@@ -194,7 +194,7 @@ export function stateText(batch: BatchInfo, { nowMs }: { nowMs: number }): strin
   }
   if (expired) return "expired";
   if (rollout !== undefined && isOpen(batch)) return `stage ${rollout.stage}/${rollout.stages}`;
-  const expiry = expiresAtMs === 0 ? "never expires" : `expires in ${ageText(leftMs)}`;
+  const expiry = expiresAtMs === 0 ? "never expires" : `expires in ${shortAgeText(leftMs)}`;
   const owed = counts?.owed ?? 0;
   return owed === 0 ? expiry : `${owed} still to run it, ${expiry}`;
 }
@@ -232,12 +232,8 @@ export function standingLines(
 }
 
 /** Formats an age in the largest unit of which it has at least one: `3d`, `50m`, `4s`. */
-export function ageText(ageMs: number): string {
-  const seconds = Math.max(0, Math.floor(ageMs / 1_000));
-  for (const [unit, length] of [["d", 86_400], ["h", 3_600], ["m", 60]] as const) {
-    if (seconds >= length) return `${Math.floor(seconds / length)}${unit}`;
-  }
-  return `${seconds}s`;
+export function shortAgeText(ageMs: number): string {
+  return /^\d+[a-z]/.exec(ageText(ageMs))![0];
 }
 
 /** The line that says that the daemon is not in its cluster; none if it is. */

@@ -2,9 +2,9 @@ import { assertEquals } from "@std/assert";
 import type { RolloutStanding } from "../../model/progress.ts";
 import { type BatchInfo, memberStateName } from "../read_model.ts";
 import {
-  ageText,
   missingLines,
   refusalLines,
+  shortAgeText,
   standingLines,
   stateText,
   targetText,
@@ -25,7 +25,7 @@ Deno.test("an age is given in its largest unit, rounded down", () => {
     [86_400_000, "1d"],
     [3 * 86_400_000 - 1, "2d"],
   ];
-  for (const [ageMs, text] of cases) assertEquals(ageText(ageMs), text, `${ageMs} ms`);
+  for (const [ageMs, text] of cases) assertEquals(shortAgeText(ageMs), text, `${ageMs} ms`);
 });
 
 Deno.test("a target reads as its flags do", () => {

@@ -5,7 +5,7 @@
 import { printable } from "../../base/printable.ts";
 import { summaryNames } from "../node_results.ts";
 import type { BatchInfo } from "../read_model.ts";
-import { ageText, isOpen, senderText, stateText, targetText } from "./batch_status.ts";
+import { isOpen, senderText, shortAgeText, stateText, targetText } from "./batch_status.ts";
 import { printableCell } from "./cell_text.ts";
 import type { Column } from "./columns.ts";
 import { type Cell, table, type TextOptions } from "./table.ts";
@@ -44,7 +44,7 @@ export function batchesText(
     const failing = (counts?.notPassing ?? 0) + (counts?.refused ?? 0);
     return [
       { text: printableCell(batch.batchId.slice(0, idLength)) },
-      { text: ageText(nowMs - batch.issuedAtMs) },
+      { text: shortAgeText(nowMs - batch.issuedAtMs) },
       { text: stateText(batch, { nowMs }) },
       { text: printableCell(senderText(batch) ?? "") },
       { text: printableCell(batch.origin) },

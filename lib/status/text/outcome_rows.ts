@@ -10,6 +10,7 @@ import {
   isAccepted,
   isDue,
   isSuccess,
+  isTolerated,
 } from "../../model/check.ts";
 import { printable } from "../../base/printable.ts";
 import { actionLine, printableCell } from "./cell_text.ts";
@@ -118,7 +119,8 @@ export function splitGroups(
 
 /** The outcome of a result in its colour. */
 export function outcomeCell({ outcome }: CheckResult): Cell {
-  const text = isAccepted(outcome) ? "accepted" : isDue(outcome) ? "due" : outcome.status;
+  const excuse = isTolerated(outcome) ? "tolerated" : "accepted";
+  const text = isAccepted(outcome) ? excuse : isDue(outcome) ? "due" : outcome.status;
   return { text, style: STYLES[outcome.status] };
 }
 

@@ -56,12 +56,12 @@ export function explainAction(result: CheckResult): string {
   const { action } = result;
   if (action === undefined) return "";
   return printable(
-    findHold(result) ?? [endText(action.end), actionLine(action)].filter(Boolean).join(": "),
+    explainHold(result) ?? [endText(action.end), actionLine(action)].filter(Boolean).join(": "),
   );
 }
 
 /** Why a brake or a silence has held the action of a result, if one has. */
-export function findHold({ action }: CheckResult): string | undefined {
+export function explainHold({ action }: CheckResult): string | undefined {
   const end = action?.end;
   return end?.type === "refused" && end.reason.startsWith("held: ") ? end.reason : undefined;
 }

@@ -13,7 +13,7 @@ import { type ScheduleRecord, scheduleRecord } from "../schedule_records.ts";
 import { type CheckGroups, countFindings, LISTED_MAX } from "./audits.ts";
 import { labelledText, type ScreenOptions, wrappedText } from "./blocks.ts";
 import { groupOutcomes } from "./outcome_rows.ts";
-import { explainAction, findHold, outcomesOnScreen } from "./screen_rows.ts";
+import { explainAction, explainHold, outcomesOnScreen } from "./screen_rows.ts";
 import { summaryText, verdictCell } from "./summary.ts";
 import { ageText } from "./times.ts";
 
@@ -100,7 +100,7 @@ function withFailedRepairs(member: MemberStatus): MemberStatus {
 }
 
 function withFailedRepair(result: CheckResult, repairs: readonly Repair[]): CheckResult {
-  const hold = findHold(result);
+  const hold = explainHold(result);
   if (hold === undefined) return result;
   const last = repairs.findLast((repair) => repair.result.check === result.check)?.result;
   if (last?.action === undefined || isSuccess(last.outcome)) return result;

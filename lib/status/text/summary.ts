@@ -115,7 +115,8 @@ export function summaryText(
     ...countIfAny(counts.errors, "could not be decided"),
     ...countIfAny(counts.skipped - (counts.accepted ?? 0) - (counts.due ?? 0), "skipped"),
     ...countIfAny(counts.due ?? 0, "due"),
-    ...countIfAny(counts.accepted ?? 0, "accepted"),
+    ...countIfAny((counts.accepted ?? 0) - (counts.tolerated ?? 0), "accepted"),
+    ...countIfAny(counts.tolerated ?? 0, "tolerated"),
   ].join(", ");
   const time = elapsedMs === undefined ? "" : ` in ${(elapsedMs / 1_000).toFixed(2)}s`;
   return `${(batchId ?? fleet) === undefined ? "" : `${nodes}: `}${outcomes}${time}`;

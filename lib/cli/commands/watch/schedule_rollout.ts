@@ -6,7 +6,6 @@
 import { UsageError } from "../../../base/errors.ts";
 import { firstReleaseWith, supports } from "../../../base/features.ts";
 import { rendezvous } from "../../../base/rendezvous.ts";
-import { resolveAmount } from "../../../model/amount.ts";
 import { resolveRollout, sizeOfStage } from "../../../model/stage_sizes.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import { DEFINITIONS } from "../../../schedules/definition.ts";
@@ -95,8 +94,6 @@ async function rollOut(
   const { context, name, versions: { present, previous, stage: earlier } } = plan;
   const definition = plan.next.present!;
   const rollout = resolveRollout(context.settings.rollout!, members.length);
-  const { failWhen } = definition;
-  const failuresNeeded = failWhen ? resolveAmount(failWhen, members.length) : 1;
   const failedBefore = await failuresBefore(plan);
   const changed = new Set(plan.change.differences?.map(({ check }) => check));
   const isKnownFailure = (node: string, check: string) =>
@@ -133,7 +130,7 @@ async function rollOut(
         definition,
         version: entry,
         nodes,
-        failuresNeeded,
+        members,
         isKnownFailure,
       });
     failures = receipts.filter(({ state }) => state === "refused")

@@ -4,11 +4,12 @@
  */
 import { formatDuration } from "../../../base/duration.ts";
 import { UnreachableError } from "../../../base/errors.ts";
-import { type CheckResult, endText, isSuccess } from "../../../model/check.ts";
+import { type CheckResult, endText, isAtMostWarning, isSuccess } from "../../../model/check.ts";
 import { pause } from "../../../runtime/on_abort.ts";
 import type { Definition } from "../../../schedules/definition.ts";
 import { runMs } from "../../../schedules/timing.ts";
-import type { MemberStatus, RunState } from "../../../status/fleet_model.ts";
+import type { FleetStatus, MemberStatus, RunState } from "../../../status/fleet_model.ts";
+import { type CheckVerdict, judgeFleet } from "../../../status/fleet_verdict.ts";
 import { isUp } from "../../../status/read_model.ts";
 import { type ScheduleVersion, stagedVersion } from "../../../status/schedule_model.ts";
 import type { StageFailureRecord } from "../../../status/schedule_records.ts";
@@ -29,8 +30,8 @@ export interface WrittenStage {
   /** Of the entry. */
   readonly version: ScheduleVersion;
   readonly nodes: readonly string[];
-  /** On how many members a check must fail before it counts against the version. */
-  readonly failuresNeeded: number;
+  /** The members of all stages, over which `-fail-when` counts. */
+  readonly members: readonly string[];
   /** Whether a check is unchanged, and did not pass on that member before. */
   isKnownFailure(node: string, check: string): boolean;
 }
@@ -49,7 +50,8 @@ export async function judgeStage(
   const open = new Set(stage.nodes);
   const failures: StageFailureRecord[] = [];
   for (let deadlineMs = clock.nowMs() + patienceMs;;) {
-    const { members, schedules } = await apiOf(context).status();
+    const status = await apiOf(context).status();
+    const { members, schedules } = status;
     const info = schedules.find(({ name }) => name === stage.name);
     if (info?.version.hash !== stage.version.hash) return [];
     const byName = new Map(members.map((member) => [member.name, member]));
@@ -60,10 +62,8 @@ export async function judgeStage(
       open.delete(node);
       deadlineMs = clock.nowMs() + patienceMs;
     }
-    const byCheck = Map.groupBy(failures, ({ check }) => check);
-    const counting = failures.filter(({ check }) =>
-      check === undefined || byCheck.get(check)!.length >= stage.failuresNeeded
-    );
+    const checks = judgeVersion(stage, { ...status, schedules: [info] }, open);
+    const counting = failures.filter(({ check = "" }) => !checks.get(check)?.tolerated);
     if (counting.length > 0 || open.size === 0) return counting;
     if (clock.nowMs() >= deadlineMs) {
       const reason = `no result of the new version within ${formatDuration(patienceMs)}`;
@@ -71,6 +71,23 @@ export async function judgeStage(
     }
     await pause(POLL_MS + POLL_MS_PER_MEMBER * members.length, timers, interrupted);
   }
+}
+
+/** The verdict on the new version alone. A member that is `open`, or in a later stage, has not run it. */
+function judgeVersion(
+  { name, definition: { failWhen }, version, members: names }: WrittenStage,
+  status: FleetStatus,
+  open: ReadonlySet<string>,
+): ReadonlyMap<string, CheckVerdict> {
+  if (failWhen === undefined) return new Map();
+  const [isTried, { hash }] = [new Set(names), stagedVersion(version)];
+  const members = status.members.filter((each) => isTried.has(each.name)).map((member) => ({
+    ...member,
+    schedules: [name],
+    runs: open.has(member.name) ? [] : member.runs.filter((run) => run.version.hash === hash),
+  }));
+  const schedules = status.schedules.map((info) => ({ ...info, failWhen }));
+  return judgeFleet({ ...status, members, schedules }, status.silences ?? []).checks(name);
 }
 
 /** Undefined while the member has not run the version after its repairs, or a repair may still help. */
@@ -121,7 +138,7 @@ function failureText({ outcome: { reason = "" }, action }: CheckResult): string 
 
 /** Whether a result counts against a new version. As for a batch, a warning does not. */
 export function stopsRollout({ outcome }: Pick<CheckResult, "outcome">): boolean {
-  return !isSuccess(outcome) && outcome.status !== "warning";
+  return !isAtMostWarning(outcome);
 }
 
 /** The first run of a cron schedule repairs nothing. */

@@ -28,6 +28,8 @@ export interface Section {
   readonly listed: readonly FailingCheck[];
   /** The number of checks that are accepted on some member. */
   readonly accepted: number;
+  /** The number of checks whose failures stay below `-fail-when`. */
+  readonly tolerated: number;
   /** The number of members whose next run is not due yet, and that have no current one. */
   readonly waiting: number;
   /** The checks that are not in `failing`. */
@@ -47,6 +49,7 @@ export function sectionsOf(status: StatusRecord, nowMs: number, text?: string): 
     const accepted = status.nodes.flatMap(({ results, stale }) =>
       stale ? [] : results.filter((result) => result.accepted && result.schedule === name)
     );
+    const countChecks = (some: typeof accepted) => new Set(some.map(({ check }) => check)).size;
     return {
       schedule,
       tone: [
@@ -56,7 +59,8 @@ export function sectionsOf(status: StatusRecord, nowMs: number, text?: string): 
       tones,
       failing,
       listed: failing.length > LISTED_MAX ? newOnes(failing, nowMs) : failing,
-      accepted: new Set(accepted.map(({ check }) => check)).size,
+      accepted: countChecks(accepted.filter(({ tolerated }) => !tolerated)),
+      tolerated: countChecks(accepted.filter(({ tolerated }) => tolerated)),
       waiting: status.nodes.filter(({ waiting }) => waiting?.includes(name)).length,
       others: checksOf(schedule).filter(({ name: check, title }) =>
         !names.has(check) && finds(text, { schedule: name, check, title })

@@ -17,6 +17,7 @@ export const TONES = {
   paused: "paused",
   skipped: "skipped",
   accepted: "accepted",
+  tolerated: "tolerated",
   edit: "changed",
   repaired: "repaired",
   pass: "passing",
@@ -40,11 +41,13 @@ export function countTones(tones: readonly Tone[]): [Tone, number][] {
 }
 
 /** What decides the tone of a result. */
-export type ToneInput = Partial<Pick<OutcomeRecord, "status" | "planned" | "accepted">>;
+export type ToneInput = Partial<
+  Pick<OutcomeRecord, "status" | "planned" | "accepted" | "tolerated">
+>;
 
 /** The tone of an outcome. One that this release does not know is `unknown`. */
-export function outcomeTone({ status, accepted }: ToneInput): Tone {
-  if (accepted) return "accepted";
+export function outcomeTone({ status, accepted, tolerated }: ToneInput): Tone {
+  if (accepted) return tolerated ? "tolerated" : "accepted";
   return (["pass", "repaired", "warning", "fail", "error", "skipped"] as const)
     .find((known) => known === status) ?? "unknown";
 }

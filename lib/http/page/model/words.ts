@@ -52,10 +52,7 @@ export function percentText(share: number): string {
   return `${Math.floor(share * 1e4 + 1e-7) / 100} %`;
 }
 
-/** `1 member`, `5,000 members`. */
-export function counted(count: number, one: string, many = `${one}s`): string {
-  return `${numberText(count)} ${count === 1 ? one : many}`;
-}
+export { counted } from "../../../status/headline.ts";
 
 /** A length of time in its largest unit, and in the next one from an hour on: `40 s`, `2 h 5 min`. */
 export function spanText(durationMs: number): string {

@@ -141,7 +141,7 @@ function Sections(
 function Schedule(
   { section, past, isFound }: { section: Section; past: Past; isFound: boolean },
 ): VNode {
-  const { schedule, tone, tones, failing, listed, accepted, others, waiting } = section;
+  const { schedule, tone, tones, failing, listed, accepted, tolerated, others, waiting } = section;
   const { name, checks } = schedule;
   const [isOpen, setOpen] = useState(false);
   const isAudit = listed.length < failing.length;
@@ -161,6 +161,7 @@ function Schedule(
                 {counted(checks.length, "check")} on {counted(tones.length, "member")},{" "}
                 {timingText(schedule)}
                 {accepted > 0 && `, ${numberText(accepted)} accepted`}
+                {tolerated > 0 && `, ${numberText(tolerated)} tolerated`}
               </span>
             </div>
             {failing.length === 0 && tone !== "pass" && <Counts tones={tones} />}

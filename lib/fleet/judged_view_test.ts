@@ -1,8 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { largeFleet } from "../../tests/support/samples/large_fleet.ts";
 import type { FleetView, MemberStatus } from "../status/fleet_model.ts";
-import type { ScheduleView } from "../status/schedule_model.ts";
-import { tolerantView } from "./tolerance.ts";
+import { judgedView } from "./judged_view.ts";
 
 const FLEET = largeFleet(100);
 const FAILING = { ...FLEET.members[99]!, repairing: [] };
@@ -16,7 +15,7 @@ function viewOf(members: readonly MemberStatus[]) {
     reads.push(target);
     return Promise.resolve({ ...FLEET, schedules, members });
   };
-  const view = tolerantView({ status } as FleetView, { list: () => schedules } as ScheduleView);
+  const view = judgedView({ status } as FleetView, { list: () => schedules }, { list: () => [] });
   return { view, reads };
 }
 

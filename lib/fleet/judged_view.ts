@@ -1,0 +1,62 @@
+/**
+ * The fleet as clients see it, with the verdict across members written into each member's runs.
+ * Members and their health routes keep the outcomes as they are.
+ * @module
+ */
+import type { FleetStatus, FleetView, MemberStatus, RunState } from "../status/fleet_model.ts";
+import { type FleetVerdict, isJudgedAcross, judgeFleet } from "../status/fleet_verdict.ts";
+import { excuseFailures, excuseResult } from "../status/outcomes.ts";
+import { isStagedVersion, scheduleOn, type ScheduleView } from "../status/schedule_model.ts";
+import type { SilenceInfo } from "../status/silence_model.ts";
+import { judgeStanding, withDrain } from "./standing.ts";
+
+/** A view that applies `judgeFleet`. It counts all members, whichever of them a client asks for. */
+export function judgedView(
+  fleet: FleetView,
+  schedules: Pick<ScheduleView, "list">,
+  silences: { list(): readonly SilenceInfo[] },
+): FleetView {
+  const judge = async (whole?: Promise<FleetStatus>) =>
+    schedules.list().some(isJudgedAcross)
+      ? judgeFleet(await (whole ?? fleet.status()), silences.list())
+      : undefined;
+  return {
+    own: () => fleet.own(),
+    detailed: (status) => fleet.detailed(status),
+    history: (query, signal) => fleet.history(query, signal),
+    availability: (query) => fleet.availability(query),
+    async status(target) {
+      const selected = fleet.status(target);
+      const whole = (target?.nodes ?? target?.where) === undefined ? selected : undefined;
+      const [status, verdict] = await Promise.all([selected, judge(whole)]);
+      if (verdict === undefined) return status;
+      return { ...status, members: status.members.map((each) => showMember(each, verdict)) };
+    },
+    async member(name) {
+      const [runs, verdict] = await Promise.all([fleet.member(name), judge()]);
+      return verdict ? runs?.map((run) => showRun(run, verdict)) : runs;
+    },
+  };
+}
+
+/** The client of a roll-out judges the runs of its stages, by the `-fail-when` that only it knows. */
+function showRun(run: RunState, verdict: FleetVerdict): RunState {
+  const info = verdict.status.schedules.find(({ name }) => name === run.schedule);
+  if (info?.failWhen === undefined || isStagedVersion(run.version)) return run;
+  const checks = verdict.checks(run.schedule);
+  return excuseFailures(run, { info, as: "tolerated" }, (check) => checks.get(check)?.tolerated);
+}
+
+function showMember(member: MemberStatus, verdict: FleetVerdict): MemberStatus {
+  const runs = member.runs.map((run) => showRun(run, verdict));
+  const repairing = member.repairing.map((repair) => {
+    const why = verdict.checks(repair.schedule).get(repair.result.check)?.tolerated;
+    if (why === undefined) return repair;
+    return { ...repair, result: excuseResult(repair.result, "tolerated", why) };
+  });
+  const shown = { ...member, runs, repairing };
+  if (member.stale || runs.every((run, index) => run === member.runs[index])) return shown;
+  const applied = verdict.status.schedules.filter(({ name }) => member.schedules.includes(name))
+    .map((info) => scheduleOn(info, member.name));
+  return withDrain({ ...shown, ...judgeStanding(shown, applied) }, member.drain);
+}
