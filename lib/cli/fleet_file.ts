@@ -11,7 +11,7 @@ import { parseDocument, settingsIn } from "../config/config_file.ts";
 import { resolveSettings, type ValueKind } from "../config/flag_table.ts";
 import { schemaOfTable } from "../config/schema.ts";
 import { SCHEDULES_MAX } from "../schedules/definition.ts";
-import { nameProblem } from "../status/schedule_codec.ts";
+import { nameProblem } from "../model/schedule_codec.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
 import { checkScheduleFlags, SCHEDULE_FLAGS } from "./definitions/schedules.ts";
 import { failureCount, rolloutOptions } from "./flag_values.ts";

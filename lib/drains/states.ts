@@ -23,7 +23,7 @@ import {
   text,
 } from "../base/msgpack_codec.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
-import { SCHEDULE_NAME } from "../status/schedule_codec.ts";
+import { SCHEDULE_NAME } from "../model/schedule_codec.ts";
 
 /** The schedule for whose repairs a member is drained. A roll-out sets no field. */
 export interface DrainOwner {

@@ -18,7 +18,7 @@ import {
 } from "../status/availability.ts";
 import type { FleetStatus } from "../status/fleet_model.ts";
 import { sortNames } from "../status/name_list.ts";
-import { SCHEDULE_NAME } from "../status/schedule_codec.ts";
+import { SCHEDULE_NAME } from "../model/schedule_codec.ts";
 import { BAR, TIME } from "./codec.ts";
 import { type EventLog, HISTORY_MAX_EVENTS } from "./event_log.ts";
 import {

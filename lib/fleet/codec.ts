@@ -22,7 +22,7 @@ import {
   taggedRow,
   text,
 } from "../base/msgpack_codec.ts";
-import { MEMBER, SCHEDULE_NAME, TOKEN } from "../status/schedule_codec.ts";
+import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 import {
   type CheckState,
   type HistoryEvent,

@@ -13,7 +13,7 @@ import {
   row,
   text,
 } from "../base/msgpack_codec.ts";
-import { MEMBER, SCHEDULE_NAME } from "../status/schedule_codec.ts";
+import { MEMBER, SCHEDULE_NAME } from "../model/schedule_codec.ts";
 import type { HistoryEvent, HistoryQuery, RunState } from "../status/fleet_model.ts";
 import { EVENT, QUERY, RUN_STATE, TIME } from "./codec.ts";
 

@@ -29,7 +29,7 @@ import {
   mergeLeaseTables,
 } from "./arbiter_calls.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
-import { MEMBER, SCHEDULE_NAME, TOKEN } from "../status/schedule_codec.ts";
+import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 import {
   countSlots,
   END,

@@ -15,7 +15,7 @@ import {
 } from "../base/msgpack_codec.ts";
 import type { Method, PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { Schedule } from "./catalog.ts";
-import { MEMBER, SCHEDULE_NAME, TOKEN } from "../status/schedule_codec.ts";
+import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 import { LEASE_MAX_MS, type LeaseRequest, LEASES_MAX, SLOTS_MAX } from "./lease_calls.ts";
 import { quorumSize, type Roster, type Seat, SEATS } from "./rosters.ts";
 

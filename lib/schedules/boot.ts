@@ -9,7 +9,7 @@ import type { Host } from "../runtime/host.ts";
 import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Log, Timers } from "../runtime/runtime.ts";
 import { formatDuration } from "../base/duration.ts";
-import { SCHEDULE_NAME, TOKEN } from "../status/schedule_codec.ts";
+import { SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 import type { RepairHold } from "./repair_log.ts";
 import { BOOT_WAIT_MS } from "./timing.ts";
 

@@ -14,7 +14,7 @@ import { GossipcheckError } from "../base/errors.ts";
 import type { Log } from "../runtime/runtime.ts";
 import { Controls } from "./controls.ts";
 import { type ScheduleVersion, stagedVersion } from "../status/schedule_model.ts";
-import { nameProblem } from "../status/schedule_codec.ts";
+import { nameProblem } from "../model/schedule_codec.ts";
 import {
   type Control,
   CONTROLS,

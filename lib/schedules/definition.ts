@@ -25,7 +25,7 @@ import {
   row,
   type ValueType,
 } from "../base/msgpack_codec.ts";
-import { exactRow, MEMBER, TOKEN } from "../status/schedule_codec.ts";
+import { exactRow, MEMBER, TOKEN } from "../model/schedule_codec.ts";
 import type { ScheduleSettings } from "../status/schedule_model.ts";
 import { storedFields } from "../status/schedule_settings.ts";
 

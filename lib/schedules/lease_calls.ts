@@ -15,7 +15,7 @@ import { REASON_MAX_BYTES, SCHEDULE_COUNT_MAX } from "../base/limits.ts";
 import type { Amount } from "../model/amount.ts";
 import type { Method } from "../cluster/transport/peer_calls.ts";
 import { boolean, type Codec, count, list, optional, row, text } from "../base/msgpack_codec.ts";
-import { MEMBER, SCHEDULE_NAME, TOKEN } from "../status/schedule_codec.ts";
+import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 
 /** Maximum slots of a schedule. */
 export const SLOTS_MAX = 10_000;

@@ -18,7 +18,7 @@ import {
 import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
-import { ARBITERS_MAX, MEMBER, SCHEDULE_NAME, TOKEN } from "../status/schedule_codec.ts";
+import { ARBITERS_MAX, MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 import {
   countSlots,
   END,

@@ -24,7 +24,7 @@ import type { Clock } from "../runtime/runtime.ts";
 import type { HeldRepair } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
 import { checkValues } from "./difference.ts";
-import { MEMBER, SCHEDULE_NAME, TOKEN } from "../status/schedule_codec.ts";
+import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 
 /** Longest back-off. */
 const BACK_OFF_MAX_MS = 3_600_000;

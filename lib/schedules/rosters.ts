@@ -23,7 +23,7 @@ import { encodeContent, type Entry, entryOf } from "../cluster/replication/entry
 import { KEYS_MAX, type ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
-import { ARBITERS_MAX, MEMBER, TOKEN } from "../status/schedule_codec.ts";
+import { ARBITERS_MAX, MEMBER, TOKEN } from "../model/schedule_codec.ts";
 
 const ROSTERS = "schedule_arbiters";
 

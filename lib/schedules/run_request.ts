@@ -5,7 +5,7 @@
  */
 import { boolean, count, decodeMessage, encodeMessage } from "../base/msgpack_codec.ts";
 import { TARGET, type Target } from "../model/target.ts";
-import { exactRow } from "../status/schedule_codec.ts";
+import { exactRow } from "../model/schedule_codec.ts";
 
 /** The collection of the requests. */
 export const RUN_REQUESTS = "schedule_runs";

@@ -8,7 +8,7 @@ import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Random } from "../runtime/runtime.ts";
 import { type CallScope, PROPOSAL, type Proposal, type SealRequest } from "./arbiter_calls.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
-import { TOKEN } from "../status/schedule_codec.ts";
+import { TOKEN } from "../model/schedule_codec.ts";
 import type { Roster, Rosters } from "./rosters.ts";
 
 const STATE_ID = "id";

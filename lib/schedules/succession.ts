@@ -39,7 +39,7 @@ import type { Runtime } from "../runtime/runtime.ts";
 import type { Arbiter } from "./arbiter.ts";
 import { ACCEPT, callAll, callScope, COPY, mergeLeaseTables, SEAL } from "./arbiter_calls.ts";
 import type { Catalog, Schedule } from "./catalog.ts";
-import { ARBITERS_MAX } from "../status/schedule_codec.ts";
+import { ARBITERS_MAX } from "../model/schedule_codec.ts";
 import { hasNamedArbiters } from "./definition.ts";
 import {
   type ArbiterCandidate,

@@ -18,7 +18,7 @@ import {
   optional,
   row,
 } from "../base/msgpack_codec.ts";
-import { MEMBER } from "../status/schedule_codec.ts";
+import { MEMBER } from "../model/schedule_codec.ts";
 import { withStagedSettings } from "../status/schedule_settings.ts";
 import {
   decodeDefinition,

@@ -5,26 +5,11 @@
 import type { Amount } from "../model/amount.ts";
 import { type CheckResult, isAtMostWarning, type Severity } from "../model/check.ts";
 import type { Guard } from "../model/guard.ts";
+import type { Brakes, Timing } from "../model/schedule_codec.ts";
 import type { Author } from "../model/sender.ts";
 import type { Target, TargetedMember } from "../model/target.ts";
 
-/** When a schedule runs. `zone` is a name of the IANA database. */
-export type Timing =
-  | { readonly type: "every"; readonly everyMs: number }
-  | { readonly type: "cron"; readonly cron: string; readonly zone: string };
-
-/** The limits on the repairs of a schedule. */
-export interface Brakes {
-  /** Members that may repair at once. Default: all. */
-  readonly maxRepairing?: Amount;
-  /** Repairs of one check on one member within `repairWindowMs`. */
-  readonly maxRepairs: number;
-  readonly repairWindowMs: number;
-  /** All repairs halt when repairs have failed on this many members. Default: they never halt. */
-  readonly maxFailures?: number;
-  /** The members that enforce `maxRepairing` and `maxFailures`; empty without both. */
-  readonly arbiters: readonly string[];
-}
+export type { Brakes, Timing };
 
 /** What an operator sets of a schedule, besides its checks. */
 export interface ScheduleSettings {

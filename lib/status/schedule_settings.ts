@@ -10,7 +10,7 @@ import { boolean, type Codec, type Fields, optional } from "../base/msgpack_code
 import { AMOUNT, type Amount } from "../model/amount.ts";
 import { GUARD, healthSchedules } from "../model/guard.ts";
 import { TARGET } from "../model/target.ts";
-import { between, BRAKES, TIMING } from "./schedule_codec.ts";
+import { between, BRAKES, TIMING } from "../model/schedule_codec.ts";
 import type { ScheduleSettings } from "./schedule_model.ts";
 
 /** One setting. Its functions are called only if it is set. */

@@ -5,7 +5,7 @@
  */
 import { STEP_DONE } from "../../../api/entry_changes.ts";
 import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
-import { nameProblem } from "../../../status/schedule_codec.ts";
+import { nameProblem } from "../../../model/schedule_codec.ts";
 import type { ControlStep } from "../../../schedules/definition.ts";
 import { pauseWarning } from "../../../status/schedule_records.ts";
 import { decodeVersions } from "../../../schedules/versions.ts";

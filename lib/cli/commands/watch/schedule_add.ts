@@ -7,7 +7,7 @@ import type { Check } from "../../../model/check.ts";
 import { HEALTHY_TIMEOUT_MS } from "../../../model/guard.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { inFlag } from "../../../base/flag_errors.ts";
-import { CRON_MAX_BYTES } from "../../../status/schedule_codec.ts";
+import { CRON_MAX_BYTES } from "../../../model/schedule_codec.ts";
 import { zoneOffsets } from "../../../schedules/cron.ts";
 import { defaultAlertAfter, makeTimetable } from "../../../schedules/timing.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";

@@ -4,7 +4,7 @@
  */
 import { UsageError } from "../../../base/errors.ts";
 import { supports } from "../../../base/features.ts";
-import { ARBITERS_MAX } from "../../../status/schedule_codec.ts";
+import { ARBITERS_MAX } from "../../../model/schedule_codec.ts";
 import {
   type ArbiterChoice,
   type Definition,

@@ -18,7 +18,7 @@ import {
   sharedDefinition,
 } from "../../../schedules/versions.ts";
 import type { MemberInfo } from "../../../status/read_model.ts";
-import { needsArbiters } from "../../../status/schedule_codec.ts";
+import { needsArbiters } from "../../../model/schedule_codec.ts";
 import type { ScheduleInfo, ScheduleSettings } from "../../../status/schedule_model.ts";
 import { readBatchSignature } from "../../../trust/batch_signature.ts";
 import { verifySignature } from "../../../trust/signing.ts";

@@ -17,8 +17,25 @@ import {
   taggedRow,
   text,
 } from "../base/msgpack_codec.ts";
-import { AMOUNT } from "../model/amount.ts";
-import type { Brakes, Timing } from "./schedule_model.ts";
+import { AMOUNT, type Amount } from "./amount.ts";
+
+/** When a schedule runs. `zone` is a name of the IANA database. */
+export type Timing =
+  | { readonly type: "every"; readonly everyMs: number }
+  | { readonly type: "cron"; readonly cron: string; readonly zone: string };
+
+/** The limits on the repairs of a schedule. */
+export interface Brakes {
+  /** Members that may repair at once. Default: all. */
+  readonly maxRepairing?: Amount;
+  /** Repairs of one check on one member within `repairWindowMs`. */
+  readonly maxRepairs: number;
+  readonly repairWindowMs: number;
+  /** All repairs halt when repairs have failed on this many members. Default: they never halt. */
+  readonly maxFailures?: number;
+  /** The members that enforce `maxRepairing` and `maxFailures`; empty without both. */
+  readonly arbiters: readonly string[];
+}
 
 /** Maximum arbiters of a schedule. */
 export const ARBITERS_MAX = 5;
