@@ -109,7 +109,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   },
   ActionEnd: {
     open: "type code signal survivors name",
-    admin: { reason: "content", command: "content" },
+    admin: { reason: "content", command: "content", words: "content" },
   },
 
   MemberInfo: {

@@ -1,59 +1,71 @@
 /**
- * The repair of `file_equals`: the script of `gcheck copy`, and then the check's action.
+ * The repair of `file_equals`: the script of `gcheck copy`.
  * @module
  */
 import { encodeUtf8 } from "../base/utf8.ts";
-import { type Check, type CheckResult, isFailure, type Probed } from "../model/check.ts";
-import { type BuiltInRepair, NO_COMMAND } from "./built_in_repair.ts";
+import { type CheckResult, isFailure, type Probed } from "../model/check.ts";
+import type { FieldValues } from "./check_type.ts";
 import { quoteWord } from "./command_line.ts";
 import { COPY_SCRIPT, NOT_VALID, VALIDATING_COPY_SCRIPT } from "./copy_script.ts";
-import { fieldProblems } from "./fields.ts";
 import { PATH } from "./kinds.ts";
 import { withShortReason } from "./outcomes.ts";
 import { INPUT, sha256Of } from "./probes/command_input.ts";
-import { checkType } from "./registry.ts";
+import type { RepairType } from "./repairs/repair.ts";
+
+const COPY = "/bin/sh /proc/self/fd/7";
 
 /** Whether a check writes its file if it fails. */
 export function writesFile({ type, fields }: Probed): boolean {
   return type === "file_equals" && fields.repair === true;
 }
 
-/**
- * The repair of a check, named as a `gcheck copy` from stdin; undefined if it writes no file, or is not
- * valid.
- */
-export function fileRepairOf(check: Check): BuiltInRepair | undefined {
-  const { fields, action } = check;
-  if (!writesFile(check) || action === undefined || fields.content === undefined) return undefined;
-  if (fieldProblems(checkType(check.type)!, fields).length > 0) return undefined;
-  const content = INPUT.read(fields.content);
-  if (!(content instanceof Uint8Array)) return undefined;
-  const path = quoteWord(PATH.read(fields.path!));
+/** The repair of `file_equals`. A policy names it as a `gcheck copy` from stdin. */
+export const FILE_REPAIR: RepairType = {
+  type: "file_equals",
+  countsAsCommand: true,
+  problems: (_, given) =>
+    given.has("mode") ? [] : [{ field: "repair", message: 'needs a mode, such as mode: "0644"' }],
+  lines(fields) {
+    const content = fields.content === undefined ? undefined : INPUT.read(fields.content);
+    if (!(content instanceof Uint8Array)) return undefined;
+    const words = copyArguments(fields).map(quoteWord).join(" ");
+    return [`script:${sha256Of(copyScript(fields))} stdin:${sha256Of(content)} copy ${words}`];
+  },
+  subject: ({ path }) => String(path),
+  owes: ({ content = "" }) => ({ wanted: JSON.stringify(content), done: "was written" }),
+  plan(fields) {
+    const path = PATH.read(fields.path!);
+    const script = { name: "copy", text: `exec ${COPY} "$@" <&6` };
+    return {
+      steps: [{ words: `write ${path}`, command: copyArguments(fields), script }],
+      inputs: { 6: INPUT.read(fields.content!) as Uint8Array, 7: encodeUtf8(copyScript(fields)) },
+      undo: undoWrite(quoteWord(path)),
+    };
+  },
+  explain: withRefusal,
+};
+
+function copyScript(fields: FieldValues): string {
+  return "validate" in fields ? VALIDATING_COPY_SCRIPT : COPY_SCRIPT;
+}
+
+function copyArguments(fields: FieldValues): string[] {
   const flags = ["mode", "owner", "group", "validate"].filter((name) => name in fields)
-    .map((name) => quoteWord(`-${name}=${fields[name]}`));
-  const validates = "validate" in fields;
-  const words = [...flags, ...(validates && fields.secret ? ["-secret"] : []), "-", path].join(" ");
-  const script = validates ? VALIDATING_COPY_SCRIPT : COPY_SCRIPT;
-  const after = action === NO_COMMAND ? undefined : action;
-  const copy = "/bin/sh /proc/self/fd/7";
-  // A file that the service refuses would keep it from starting after the next reboot.
-  const shell = after === undefined ? `${copy} ${words} <&6` : `old=
+    .map((name) => `-${name}=${fields[name]}`);
+  const secret = "validate" in fields && fields.secret ? ["-secret"] : [];
+  return [...flags, ...secret, "-", PATH.read(fields.path!)];
+}
+
+/** A file that the service refuses would keep it from starting after the next reboot. */
+function undoWrite(path: string): { readonly save: string; readonly restore: string } {
+  return {
+    save: `old=
 if [ -f ${path} ] && [ ! -L ${path} ]; then
   exec 8<${path}
   old=$(stat -L -c '-mode=%a -owner=%u -group=%g' /proc/self/fd/8) || exit
-fi
-${copy} ${words} <&6 || exit
-/bin/sh -c ${quoteWord(after)} 6<&- 7<&- 8<&- && exit
-status=$?
-if [ "$old" ]; then ${copy} $old - ${path} <&8 >/dev/null; else rm -f ${path}; fi &&
-  echo "the action has failed, so the write was undone"
-exit $status`;
-  return {
-    name: `script:${sha256Of(script)} stdin:${sha256Of(content)} copy ${words}`,
-    after,
-    shell,
-    inputs: { 6: content, 7: encodeUtf8(script) },
-    explain: withRefusal,
+fi`,
+    restore: `if [ "$old" ]; then ${COPY} $old - ${path} <&8 >/dev/null; else rm -f ${path}; fi &&
+  echo "the action has failed, so the write was undone"`,
   };
 }
 

@@ -16,9 +16,12 @@ export function refusedAction(reason: string): ActionResult {
 }
 
 /** The result of an action that a dry run does not start. */
-export function plannedAction(command: string): ActionResult {
+export function plannedAction(command: string, words?: string): ActionResult {
   const shortened = truncateUtf8(command, REASON_MAX_BYTES).text;
-  return { end: { type: "would_run", command: shortened }, ...NOT_STARTED };
+  return {
+    end: { type: "would_run", command: shortened, ...(words && { words }) },
+    ...NOT_STARTED,
+  };
 }
 
 /** The outcome of a check that could not be decided. */

@@ -3,9 +3,7 @@
  * @module
  */
 import { CheckFileError, type Problem, UsageError } from "../base/errors.ts";
-import { formatDuration } from "../base/duration.ts";
 import {
-  ACTION_TIMEOUT_MAX_MS,
   CHECK_NAME_MAX_BYTES,
   CHECK_PROBLEMS_MAX,
   CHECKS_MAX,
@@ -15,7 +13,6 @@ import { nearWord } from "../base/near_word.ts";
 import { quote } from "../base/quote.ts";
 import { utf8Length } from "../base/utf8.ts";
 import type { Check, Condition, FieldValue } from "../model/check.ts";
-import { NO_COMMAND } from "./built_in_repair.ts";
 import type { CheckType } from "./check_type.ts";
 import { commonOf, dependencyProblems } from "./common.ts";
 import { COMMON_FIELDS, type FieldProblem, fieldProblems, valueProblem } from "./fields.ts";
@@ -32,6 +29,8 @@ import {
 } from "./files/source.ts";
 import { NAME, TEXT } from "./kinds.ts";
 import { CHECK_TYPES, checkType } from "./registry.ts";
+import { findRepair } from "./repairs/registry.ts";
+import { NO_COMMAND } from "./repairs/repair.ts";
 import { Expansion, type Items } from "./variables/expansion.ts";
 import { fillFields } from "./variables/fields.ts";
 import { fillIn, hasBraces, type Names } from "./variables/fill.ts";
@@ -308,20 +307,27 @@ class CheckFileReader {
       }
       return found;
     }
-    const withDefaults = (defaults: Readonly<Record<string, FieldValue>>) => {
-      const added = Object.entries(defaults).filter(([field]) => !fields.has(field))
-        .map(([field, value]) => [field, { ...repair, value }] as const);
-      return { ...found, fields: new Map([...fields, ...added]) };
+    const definition = findRepair({ type: String(type), fields: { repair: true } });
+    if (definition === undefined) return found;
+    const own = checkType(definition.type)!.fields;
+    const given = [...fields].filter(([field]) => Object.hasOwn(own, field));
+    const known = given.filter(([field, { value, isOpen }]) =>
+      !isOpen && valueProblem(own[field]!.kind, value) === undefined
+    );
+    const values = Object.fromEntries(known.map(([field, { value }]) => [field, value]));
+    const problems = definition.problems?.(values, new Set(given.map(([field]) => field)));
+    for (const problem of problems ?? []) this.#addField(found, problem);
+    const [detach, isAlways] = [fields.get("detach")?.value, definition.detach === "always"];
+    if (detach === false && isAlways) refuse("detach", 'must be true with "repair"');
+    if (detach === true && !definition.detach) refuse("detach", 'cannot be given with "repair"');
+    const defaults = {
+      action: NO_COMMAND,
+      ...(isAlways && { detach: true }),
+      ...definition.defaults,
     };
-    if (type === "updates") {
-      if (fields.get("detach")?.value === false) refuse("detach", 'must be true with "repair"');
-      const action_timeout = formatDuration(ACTION_TIMEOUT_MAX_MS);
-      return withDefaults({ action: NO_COMMAND, detach: true, action_timeout });
-    }
-    if (type !== "file_equals") return found;
-    if (!fields.has("mode")) refuse("repair", 'needs a mode, such as mode: "0644"');
-    if (fields.get("detach")?.value === true) refuse("detach", 'cannot be given with "repair"');
-    return withDefaults({ action: NO_COMMAND });
+    const added = Object.entries(defaults).filter(([field]) => !fields.has(field))
+      .map(([field, value]) => [field, { ...repair, value }] as const);
+    return { ...found, fields: new Map([...fields, ...added]) };
   }
 
   #reviewCondition(condition: Condition, found: FoundCheck): Condition {

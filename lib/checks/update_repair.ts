@@ -1,33 +1,34 @@
 /**
- * The repair of `updates`: the script of `gcheck patch`, and then the check's action.
+ * The repair of `updates`: the script of `gcheck patch`.
  * @module
  */
-import { type Check, type CheckResult, installsUpdates } from "../model/check.ts";
-import { quoteWord } from "./command_line.ts";
-import { type BuiltInRepair, NO_COMMAND } from "./built_in_repair.ts";
+import { formatDuration } from "../base/duration.ts";
+import { ACTION_TIMEOUT_MAX_MS } from "../base/limits.ts";
+import type { CheckResult } from "../model/check.ts";
 import { PATCH_SCRIPT } from "./patch_script.ts";
+import type { RepairType } from "./repairs/repair.ts";
 
 /** Renews the lists of packages, as the audit log names that and as a shell command. */
-export const REFRESH = { name: "builtin:patch -refresh", shell: patchCommand("refresh") } as const;
+export const REFRESH = {
+  name: "builtin:patch -refresh",
+  shell: `(set -- refresh\n${PATCH_SCRIPT})`,
+} as const;
 
-/** The repair of a check; undefined if it installs no updates. */
-export function updateRepairOf(check: Check): BuiltInRepair | undefined {
-  const { fields, action } = check;
-  if (!installsUpdates(check) || action === undefined) return undefined;
-  const isAll = "pending" in fields;
-  const after = action === NO_COMMAND ? undefined : action;
-  const patch = patchCommand(isAll ? "all" : "security");
-  return {
-    name: isAll ? "builtin:patch" : "builtin:patch -security",
-    after,
-    shell: after === undefined ? patch : `${patch} && /bin/sh -c ${quoteWord(after)}`,
-    explain: withChangedPackages,
-  };
-}
-
-function patchCommand(step: "refresh" | "all" | "security"): string {
-  return `(set -- ${step}\n${PATCH_SCRIPT})`;
-}
+/** The repair of `updates`. */
+export const UPDATE_REPAIR: RepairType = {
+  type: "updates",
+  defaults: { action_timeout: formatDuration(ACTION_TIMEOUT_MAX_MS) },
+  detach: "always",
+  usesPackageManager: true,
+  lines: (fields) => ["pending" in fields ? "builtin:patch" : "builtin:patch -security"],
+  subject: () => "updates",
+  plan(fields) {
+    const kind = "pending" in fields ? "all" : "security";
+    const script = { name: "patch", text: PATCH_SCRIPT };
+    return { steps: [{ words: `install ${kind} updates`, command: [kind], script }] };
+  },
+  explain: withChangedPackages,
+};
 
 /** The packages that have changed take the place of those that were pending. */
 function withChangedPackages(result: CheckResult): CheckResult {

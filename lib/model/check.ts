@@ -196,7 +196,7 @@ export type Failure = Extract<Outcome, { readonly status: "fail" | "warning" }>;
  * `interrupted`: it ran when the node went down, and nothing says how it ended; what still ran was
  * ended when the node came back, and it is never started again. `survivors` names the processes that
  * could not be ended. `refused`: policy, permissions or a cancellation did not let it start.
- * `would_run`: in a dry run, the node would have started this command.
+ * `would_run`: in a dry run, the node would have started this command; `words` are the steps of a repair.
  * `unknown`: the node that reports has a later version, in which this end has that name.
  */
 export type ActionEnd =
@@ -204,7 +204,7 @@ export type ActionEnd =
   | { readonly type: "signaled"; readonly signal: string }
   | { readonly type: "timed_out" | "aborted" | "interrupted"; readonly survivors?: string }
   | { readonly type: "refused"; readonly reason: string }
-  | { readonly type: "would_run"; readonly command: string }
+  | { readonly type: "would_run"; readonly command: string; readonly words?: string }
   | { readonly type: "unknown"; readonly name: string };
 
 /** The result of a failing check's action. */
@@ -362,7 +362,7 @@ export function endText(end: ActionEnd): string {
     case "refused":
       return `refused: ${end.reason}`;
     case "would_run":
-      return `would run: ${end.command}`;
+      return `would ${end.words ?? `run: ${end.command}`}`;
     case "unknown":
       return `${end.name}, which this version does not know`;
     default:
@@ -496,7 +496,7 @@ const ACTION_END: Codec<ActionEnd> = tolerant(
     aborted: { survivors: optional(reason) },
     interrupted: { survivors: optional(reason) },
     refused: { reason },
-    would_run: { command: reason },
+    would_run: { command: reason, words: optional(reason) },
     unknown: { name: text({ max: REASON_MAX_BYTES }) },
   }),
   (name) => ({ type: "unknown", name }),

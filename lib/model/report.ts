@@ -167,6 +167,12 @@ function boundedAction(
 
 function boundedEnd(end: ActionEnd, maxBytes: number): ActionEnd {
   const short = (text: string) => truncateUtf8(text, maxBytes).text;
-  if (end.type === "would_run") return { ...end, command: short(end.command) };
+  if (end.type === "would_run") {
+    if (end.words === undefined) return { ...end, command: short(end.command) };
+    // In a large report, the two share the room of one reason.
+    const half = maxBytes < REASON_MAX_BYTES ? maxBytes >> 1 : maxBytes;
+    const [command, words] = [truncateUtf8(end.command, half), truncateUtf8(end.words, half)];
+    return { ...end, command: command.text, words: words.text };
+  }
   return end.type === "refused" ? { ...end, reason: short(end.reason) } : end;
 }

@@ -6,8 +6,7 @@ import type { Check } from "../model/check.ts";
 import { REASON_MAX_BYTES } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import { fieldProblems } from "../checks/fields.ts";
-import { fileRepairOf, writesFile } from "../checks/file_repair.ts";
-import { updateRepairOf } from "../checks/update_repair.ts";
+import { findRepair, followingAction, repairLines } from "../checks/repairs/registry.ts";
 import type { Revealed } from "../checks/secrets/secrets.ts";
 import { conditionCheck } from "./preconditions.ts";
 import { REBOOT_TYPE, typeOf } from "./reboots.ts";
@@ -36,14 +35,16 @@ export function checkProblem(
 
 /** Why the action of a valid check may not run on this node; `undefined` if it may. */
 export function actionRefusal(check: Check, policy: ActionPolicy | undefined): string | undefined {
-  const upgrade = updateRepairOf(check);
-  if (upgrade !== undefined) {
-    return policy?.refusal(upgrade.name) ?? (upgrade.after && policy?.refusal(upgrade.after));
+  const repair = findRepair(check);
+  if (repair === undefined) return policy?.refusal(check.action ?? "");
+  if (check.detach && !repair.detach) return `a repair of ${check.type} cannot be detached`;
+  const [lines, after] = [repairLines(check), followingAction(check)];
+  if (lines === undefined) return `a repair of ${check.type} needs its content`;
+  for (const line of lines) {
+    const refusal = repair.countsAsCommand ? policy?.commandRefusal(line) : policy?.refusal(line);
+    if (refusal !== undefined) return repair.lines ? refusal : `${refusal}; its line: ${line}`;
   }
-  if (!writesFile(check)) return policy?.refusal(check.action ?? "");
-  const repair = check.detach ? undefined : fileRepairOf(check);
-  if (repair === undefined) return "a repair of a file needs its content, and cannot be detached";
-  return policy?.commandRefusal(repair.name) ?? (repair.after && policy?.refusal(repair.after));
+  return after && policy?.refusal(after);
 }
 
 /** The policy gets the check with the placeholders of its secrets; `fields` have their values. */
@@ -62,7 +63,9 @@ function probeProblem(
   if (type.name !== REBOOT_TYPE && !(policy?.checkTypeAllowed(type.name) ?? true)) {
     return `the policy of this node does not allow checks of type ${type.name}`;
   }
-  const problems = fieldProblems(type, fields);
+  const invalid = fieldProblems(type, fields);
+  const repair = invalid.length === 0 ? findRepair(check) : undefined;
+  const problems = repair?.problems?.(fields, new Set(Object.keys(fields))) ?? invalid;
   if (problems.length === 0) {
     const command = type.commandOf?.(check.fields);
     return command === undefined

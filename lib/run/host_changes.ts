@@ -9,7 +9,8 @@
 import { formatDuration } from "../base/duration.ts";
 import { HostError } from "../base/errors.ts";
 import { packageLockHolder } from "../checks/probes/package_lock.ts";
-import { type Check, installsUpdates } from "../model/check.ts";
+import { findRepair } from "../checks/repairs/registry.ts";
+import type { Check } from "../model/check.ts";
 import type { Host } from "../runtime/host.ts";
 import { abortReason, onAbort } from "../runtime/on_abort.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
@@ -144,7 +145,9 @@ export class HostChanges {
   async #foreignObstacle(check: Check): Promise<string | undefined> {
     const { host } = this.#options;
     const reboot = rebootOptions(check);
-    if (reboot === undefined ? !installsUpdates(check) : reboot.force) return undefined;
+    if (reboot === undefined ? !findRepair(check)?.usesPackageManager : reboot.force) {
+      return undefined;
+    }
     try {
       const holder = await packageLockHolder(host);
       if (holder !== undefined) return `the package manager's lock, which ${holder} holds`;

@@ -1,20 +1,27 @@
 /**
- * The actions that are owed after a written file. From before the write until its action has exited
- * with 0, a durable record lets the check fail although the file is equal: the service may still run
- * on the earlier file. The next repair then runs the action.
+ * The actions that are owed after a repair. From before its steps until its action has exited with 0, a
+ * durable record lets the check fail although the host is as wanted: a service may still run on the
+ * earlier file. The next repair then runs the action.
  * @module
  */
 import { HostError } from "../base/errors.ts";
-import { NO_COMMAND } from "../checks/built_in_repair.ts";
 import type { CheckType } from "../checks/check_type.ts";
-import { writesFile } from "../checks/file_repair.ts";
 import { sha256Of } from "../checks/probes/command_input.ts";
-import type { ActionResult, Check } from "../model/check.ts";
+import { findRepair, followingAction } from "../checks/repairs/registry.ts";
+import type { Check } from "../model/check.ts";
 import type { Records } from "../runtime/records.ts";
 
+/** The record that a check would have. */
+interface Debt {
+  /** The start of the keys of all records about the same thing. */
+  readonly prefix: string;
+  readonly key: string;
+  readonly reason: string;
+}
+
 /**
- * The owed actions of one node. A record names a path and a content, so it has no effect on a file that
- * was put back. All records of a path end with its next successful action.
+ * The owed actions of one node. A record names a thing and its wanted state, so it has no effect on a
+ * file that was put back. All records of a thing end with its next successful action.
  */
 export class OwedActions {
   readonly #records: Records | undefined;
@@ -28,41 +35,46 @@ export class OwedActions {
 
   /** The type of a check, with a probe that does not pass while its action is owed. */
   guard(check: Check, type: CheckType): CheckType {
-    if (!writesFile(check)) return type;
+    if (findRepair(check)?.owes === undefined) return type;
     const probe: CheckType["probe"] = async (fields, context) => {
       const outcome = await type.probe(fields, context);
-      if (outcome.status !== "pass" || !this.#keys.has(keyOf(check))) return outcome;
-      const reason = `${fields.path} was written, but the action after that has not succeeded`;
-      return { status: "fail", reason };
+      if (outcome.status !== "pass" || !this.has(check)) return outcome;
+      return { status: "fail", reason: findDebt(check)!.reason };
     };
     return { ...type, probe };
   }
 
+  /** Whether the action of a check is owed. */
+  has(check: Check): boolean {
+    return this.#keys.size > 0 && this.#keys.has(findDebt(check)?.key ?? "");
+  }
+
   /** To be called before the action of any check. Rejects with `HostError`. */
   async starting(check: Check): Promise<void> {
-    if (!writesFile(check) || check.action === NO_COMMAND) return;
-    const error = await this.#records?.put(keyOf(check), Uint8Array.of(1));
+    const debt = followingAction(check) && findDebt(check);
+    if (!debt) return;
+    const error = await this.#records?.put(debt.key, Uint8Array.of(1));
     if (error !== undefined) {
       throw new HostError(`not started: this node could not record the start: ${error.message}`);
     }
-    this.#keys.add(keyOf(check));
+    this.#keys.add(debt.key);
   }
 
-  /** To be called after the action of any check. */
-  ended(check: Check, { end }: Pick<ActionResult, "end">): void {
-    if (!writesFile(check) || end.type !== "exited" || end.code !== 0) return;
-    for (const key of this.#keys) {
-      if (!key.startsWith(pathKeyOf(check))) continue;
-      this.#keys.delete(key);
-      void this.#records?.put(key, undefined);
-    }
+  /** To be called if the action of any check has done its work. Never rejects. */
+  async settle(check: Check): Promise<void> {
+    const debt = this.#keys.size > 0 && findDebt(check);
+    if (!debt) return;
+    const keys = [...this.#keys].filter((key) => key.startsWith(debt.prefix));
+    for (const key of keys) this.#keys.delete(key);
+    await Promise.all(keys.map((key) => this.#records?.put(key, undefined)));
   }
 }
 
-function pathKeyOf({ fields }: Check): string {
-  return `${sha256Of(String(fields.path))} `;
-}
-
-function keyOf(check: Check): string {
-  return pathKeyOf(check) + sha256Of(JSON.stringify(check.fields.content ?? ""));
+function findDebt(check: Check): Debt | undefined {
+  const repair = findRepair(check);
+  if (repair?.owes === undefined) return undefined;
+  const [subject, { wanted, done }] = [repair.subject(check.fields), repair.owes(check.fields)];
+  const prefix = `${sha256Of(subject)} `;
+  const reason = `${subject} ${done}, but the action after that has not succeeded`;
+  return { prefix, key: prefix + sha256Of(wanted), reason };
 }

@@ -5,6 +5,7 @@
 import { type Check, type Condition, isSuccess, type Outcome } from "../model/check.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import type { Probe, Prober } from "../checks/probe.ts";
+import { findRepair } from "../checks/repairs/registry.ts";
 import { checkType } from "../checks/registry.ts";
 
 /** How a dependency ended, in the reason of the check that depends on it. */
@@ -20,6 +21,8 @@ const ENDED: Readonly<Record<Outcome["status"], string>> = {
 /** The outcomes of the checks of one run, for `depends_on`. */
 export class Dependencies {
   readonly #decided: ReadonlyMap<string, PromiseWithResolvers<Outcome | undefined>>;
+  /** The checks that have failed in a dry run, and that their own repair would mend. */
+  readonly #repairable = new Set<string>();
 
   constructor(checks: readonly Check[]) {
     this.#decided = new Map(
@@ -28,16 +31,20 @@ export class Dependencies {
   }
 
   /** To be called with the final outcome of a check; without one if this session never has it. */
-  decided(name: string, outcome: Outcome | undefined): void {
+  decided(name: string, outcome: Outcome | undefined, { wouldRepair = false } = {}): void {
+    if (wouldRepair) this.#repairable.add(name);
     this.#decided.get(name)?.resolve(outcome);
   }
 
   /** Waits for all that a check depends on. Resolves with its outcome if it must not run. */
-  async unmet({ skip = false, dependsOn = [] }: Check): Promise<Outcome | undefined> {
+  async unmet(check: Check): Promise<Outcome | undefined> {
+    const { skip = false, dependsOn = [] } = check;
     if (skip) return { status: "skipped", reason: "the check file says skip", planned: true };
     for (const name of dependsOn) {
       const outcome = await this.#decided.get(name)?.promise;
       if (outcome !== undefined && outcome.status !== "skipped" && isSuccess(outcome)) continue;
+      // A dry run shows the whole role, and not only its first step.
+      if (this.#repairable.has(name) && findRepair(check) !== undefined) continue;
       const how = outcome === undefined ? "is not decided" : ENDED[outcome.status];
       const reason = `it depends on ${JSON.stringify(name)}, which ${how}`;
       const planned = outcome !== undefined && isSuccess(outcome);

@@ -1,8 +1,10 @@
 /**
  * Keeps a repair from running twice at once on a node. Two actions are the same repair if their
- * commands are equal and they are of different runs, or of equal checks of one run.
+ * commands are equal and they are of different runs, or of equal checks of one run. For a repair
+ * without a command, the thing that it changes takes the place of the command.
  * @module
  */
+import { findRepair, followingAction } from "../checks/repairs/registry.ts";
 import type { Check } from "../model/check.ts";
 import { onAbort } from "../runtime/on_abort.ts";
 
@@ -33,8 +35,9 @@ export class RepairLocks {
 
   /** Claims the repair of a check. `run` identifies its run. */
   claim(check: Check, run: object): RepairClaim {
-    const lock: Lock = this.#byCommand.get(check.action) ?? { claims: new Set(), queue: new Map() };
-    this.#byCommand.set(check.action, lock);
+    const key = followingAction(check) ?? findRepair(check)?.subject(check.fields) ?? check.action;
+    const lock: Lock = this.#byCommand.get(key) ?? { claims: new Set(), queue: new Map() };
+    this.#byCommand.set(key, lock);
     const { claims, queue } = lock;
     const claim: Claim = { run, check, isStale: false };
     claims.add(claim);
@@ -54,7 +57,7 @@ export class RepairLocks {
       },
       [Symbol.dispose]: () => {
         claims.delete(claim);
-        if (claims.size === 0) this.#byCommand.delete(check.action);
+        if (claims.size === 0) this.#byCommand.delete(key);
         if (!queue.delete(claim)) return;
         for (const other of claims) other.isStale ||= isSame(claim, other);
         grant(queue);

@@ -5,7 +5,8 @@
  * 2. check: after its dependencies and its `only_if`; one that installs updates, with new lists;
  * 3. audit and record: the start of its action is in the audit log and durable in the journal;
  * 4. act: the action starts, at most once, after those before it with the same `serial`, and never
- *    while the same repair runs; a reboot and another change wait for each other (`host_changes.ts`);
+ *    while the same repair runs; a reboot and another change wait for each other (`host_changes.ts`).
+ *    With `repair: true`, the steps of the type's plan come first (`repair_steps.ts`);
  * 5. recheck: the check runs again to see whether the action helped;
  * 6. report: the result goes to the journal and to the caller.
  *
@@ -34,19 +35,15 @@ import { dependencyOrder } from "../model/dependencies.ts";
 import type { TargetedMember } from "../model/target.ts";
 import { validateExpressions } from "../checks/comparison.ts";
 import { environmentOf } from "../checks/environment.ts";
-import {
-  errorOutcome,
-  messageOf,
-  plannedAction,
-  refusedAction,
-  withShortReason,
-} from "../checks/outcomes.ts";
+import { errorOutcome, messageOf, refusedAction, withShortReason } from "../checks/outcomes.ts";
 import { type Probe, Prober } from "../checks/probe.ts";
-import { actionText, builtInRepairOf } from "../checks/repairs.ts";
+import { planShell } from "../checks/repairs/plan_text.ts";
+import { actionText, findRepair, followingAction } from "../checks/repairs/registry.ts";
+import type { RepairPlan } from "../checks/repairs/repair.ts";
 import { type Revealed, Secrets } from "../checks/secrets/secrets.ts";
 import { Slots } from "../checks/slots.ts";
 import { HostError } from "../base/errors.ts";
-import type { DetachedActions, Host, ReadSecrets } from "../runtime/host.ts";
+import type { DetachedActions, Host, ReadSecrets, ShellResult } from "../runtime/host.ts";
 import { ACTION_OUTPUT_MAX_BYTES, CHECK_TIMEOUT_MS } from "../base/limits.ts";
 import { abortReason, LinkedAbort, onAbort, pause } from "../runtime/on_abort.ts";
 import type { Records } from "../runtime/records.ts";
@@ -61,7 +58,9 @@ import { Dependencies, unmetCondition } from "./preconditions.ts";
 import { type BootView, goesDownWithin, rebootOptions, typeOf } from "./reboots.ts";
 import { recheck } from "./recheck.ts";
 import { type RepairClaim, RepairLocks } from "./repair_locks.ts";
+import { auditedCommand, makePlan, type Planned, previewAction } from "./repair_steps.ts";
 import { type SerialPlace, SerialQueues } from "./serial.ts";
+import { type CallShare, SharedCalls } from "./shared_calls.ts";
 import type { Run, RunContext } from "./types.ts";
 
 /** Options of a `Runner`. */
@@ -73,7 +72,7 @@ export interface RunnerOptions {
   readonly maxParallel: number;
   /** Runs detached actions; without it they are refused. */
   readonly detached?: DetachedActions | undefined;
-  /** Keeps which actions are owed after written files; absent without a daemon. */
+  /** Keeps which actions are owed after repairs; absent without a daemon. */
   readonly owedActions?: Records;
   /** Absent without a daemon. */
   readonly memories?: CheckMemories;
@@ -103,6 +102,8 @@ interface Task {
   readonly stopping: AbortSignal;
   /** Whether its action was started in an earlier boot. */
   readonly hasRebooted?: boolean;
+  /** Its part in the calls that the repairs of its run share. */
+  share?: CallShare | undefined;
   /** Whether the check has started a command. */
   hasRunCommand?: boolean;
   /** Whether the check has found a service in the middle of its start. */
@@ -137,6 +138,8 @@ export class Runner {
   readonly #checkSlots: Slots;
   readonly #actionSlots: Slots;
   readonly #serial = new SerialQueues();
+  /** By the `queue` of a repair. */
+  readonly #repairQueues = new Map<string, Slots>();
   readonly #repairs = new RepairLocks();
   readonly #changes: HostChanges;
   readonly #owed: OwedActions;
@@ -173,6 +176,7 @@ export class Runner {
       return { index, acts, place: acts ? this.#enterQueue(check) : undefined };
     });
     const results: CheckResult[] = [];
+    const calls = new SharedCalls(this.#options.timers);
     await Promise.all(places.map(async ({ index, acts, place }) => {
       const revealed = await this.#secrets.reveal(run.checks[index]!, { acts });
       const task = {
@@ -184,10 +188,11 @@ export class Runner {
         stopping: stopping.signal,
       };
       const earlier = decided.get(task.check.name);
-      const found = earlier ?? await this.#decide(task, run.mode, dependencies);
+      const found = earlier ?? await this.#decide(task, run.mode, dependencies, calls);
       const result = earlier ?? (this.#isPostponed(task, run.checks, found) ? undefined : found);
       task.place?.leave();
-      dependencies.decided(task.check.name, result?.outcome);
+      const wouldRepair = result?.action?.end.type === "would_run" && !!findRepair(task.check);
+      dependencies.decided(task.check.name, result?.outcome, { wouldRepair });
       if (result !== undefined) results[task.index] = earlier ?? this.#report(task, result);
     }));
     return results.filter((result) => result !== undefined);
@@ -218,6 +223,7 @@ export class Runner {
     place?.leave();
     endChange();
     if (action === undefined) return undefined;
+    if (check.detach && hasSucceeded(action)) await this.#owed.settle(check);
     const acted = found.action ? found : this.#actionEnded(task, found, action);
     await this.#booted(stopping.signal);
     if (this.#isClosedFor(task)) return undefined;
@@ -271,6 +277,7 @@ export class Runner {
     task: Task,
     mode: Run["mode"],
     dependencies: Dependencies,
+    calls: SharedCalls,
   ): Promise<CheckResult | undefined> {
     const { check, revealed, stopping } = task;
     const notRun = (outcome: Outcome) => resultOf(check, { outcome, durationMs: 0 });
@@ -287,6 +294,10 @@ export class Runner {
     }
     const unmet = await dependencies.unmet(check);
     if (unmet !== undefined) return notRun(unmet);
+    const shares = mode === "repair" && findRepair(check)?.usesPackageManager && !check.detach &&
+      check.serial === undefined;
+    using share = shares ? calls.enter() : undefined;
+    task.share = share;
     const stopped = () => notRun({ status: "skipped", reason: abortReason(stopping) });
     using turn = mode === "repair" && isRunCommand(check) ? this.#turnOf(task) : undefined;
     const blocked = turn && await turn.take();
@@ -319,14 +330,14 @@ export class Runner {
     const refused = refusal();
     if (claim === undefined) { // A dry run.
       if (refused !== undefined) return { ...found, action: refusedAction(refused) };
-      return hasFailed(found)
-        ? { ...found, action: plannedAction(revealed.reason(command)) }
-        : found;
+      if (!hasFailed(found)) return found;
+      const { plan, result } = await this.#plan(probe, found);
+      return result ?? { ...found, action: previewAction(revealed, plan) };
     }
     if (!hasFailed(found)) return found;
     if (refused !== undefined) return this.#actionEnded(task, found, refusedAction(refused));
     task.run.onRepair?.(found);
-    return await this.#repair(task, claim, command, found);
+    return await this.#repair(task, claim, found);
   }
 
   #turnOf(task: Task, found?: CheckResult): HostTurn {
@@ -379,7 +390,6 @@ export class Runner {
   async #repair(
     task: Task,
     claim: RepairClaim,
-    command: string,
     first: FailedResult,
   ): Promise<CheckResult | undefined> {
     const { run, check, place, stopping } = task;
@@ -399,8 +409,11 @@ export class Runner {
     const reboot = rebootOptions(check);
     // An earlier reboot holds the claim for as long as it waits for the shutdown.
     if (!reboot?.force && !await claim.acquire(stopping)) return stopped();
+    const queue = this.#repairQueue(check);
+    using inQueue = queue?.slot();
+    if (await inQueue?.take(stopping) === false) return stopped();
     using slot = this.#actionSlots.slot();
-    const waits = queued || turn.hasWaited || claim.isStale || !this.#actionSlots.free;
+    const waits = queued || turn.hasWaited || claim.isStale || !this.#actionSlots.free || !!queue;
     if (!await slot.take(stopping)) return stopped();
     const probe = this.#probeOf(task, slot);
     const found = waits || task.isStarting ? await this.#lookAfterStart(task, probe) : first;
@@ -409,15 +422,54 @@ export class Runner {
     if (task.isStarting) {
       return { ...found, action: refusedAction("not started: the service is still starting") };
     }
+    let planned = await this.#plan(probe, found);
+    if (planned.result) return this.#notRepaired(task, planned.result);
     // A check releases its slot while a file system does not answer.
     await slot.take(stopping);
     const held = await turn.take(() => run.hold?.(check));
     if (held !== undefined) return { ...found, action: refusedAction(held) };
-    const action = await this.#act(task, probe, command, found);
+    if (planned.plan?.needsNewLists) {
+      planned = await this.#planWithNewLists(task, probe, found);
+      if (planned.result) return this.#notRepaired(task, planned.result);
+      // The lease must last from now on.
+      const heldNow = await run.hold?.(check);
+      if (heldNow !== undefined) return { ...found, action: refusedAction(heldNow) };
+    }
+    const action = await this.#act(task, probe, planned.plan, found);
+    task.share?.[Symbol.dispose]();
+    inQueue?.release();
     place?.leave();
     const { host } = this.#options;
     if (reboot && !await goesDownWithin(host, check.actionTimeoutMs)) turn.release();
     return action && await this.#judge(task, probe, this.#actionEnded(task, found, action));
+  }
+
+  #repairQueue(check: Check): Slots | undefined {
+    const name = findRepair(check)?.queue;
+    if (name === undefined) return undefined;
+    const queue = this.#repairQueues.get(name) ?? new Slots({ count: 1 });
+    this.#repairQueues.set(name, queue);
+    return queue;
+  }
+
+  #plan(probe: Probe, found: CheckResult, hasNewLists = false): Promise<Planned> {
+    const isOwed = this.#owed.has(probe.check);
+    return makePlan(probe, { prober: this.#prober, found, isOwed, hasNewLists });
+  }
+
+  /** A repository that does not answer need not be that of the package, so its failure only explains. */
+  async #planWithNewLists(task: Task, probe: Probe, found: FailedResult): Promise<Planned> {
+    const renew = () => renewLists(this.#options.host, probe);
+    probe.slot.release();
+    const failure = await (task.share?.renewOnce(renew) ?? renew());
+    await probe.slot.take(task.stopping);
+    const reason = task.revealed.reason(`${found.outcome.reason}; ${failure?.reason}`);
+    const explained = failure ? { ...found, outcome: { ...found.outcome, reason } } : found;
+    return await this.#plan(probe, explained, true);
+  }
+
+  #notRepaired(task: Task, result: CheckResult): CheckResult {
+    return result.action ? this.#actionEnded(task, result, result.action) : result;
   }
 
   /** Runs a check; again and again, up to its timeout, while it finds a service starting. */
@@ -436,43 +488,60 @@ export class Runner {
 
   /** Steps 3 and 4; `undefined` if a detached action outlives the runner. Never rejects. */
   async #act(
-    { run, check, revealed, index, stopping, variables }: Task,
-    { options }: Probe,
-    command: string,
+    task: Task,
+    probe: Probe,
+    plan: RepairPlan | undefined,
     found: FailedResult,
   ): Promise<ActionResult | undefined> {
+    const { run, check, revealed, index, stopping, variables, share } = task;
+    const { options } = probe;
     const { host, clock } = this.#options;
     const { signal } = run;
     if (stopping.aborted) return refusedAction(abortReason(stopping));
     try {
+      const command = auditedCommand(revealed, plan);
       run.audit?.before({ event: "action_started", check: check.name, command });
       await run.journal?.actionStarting(check, found);
       await this.#owed.starting(check);
       if (stopping.aborted) return refusedAction(abortReason(stopping));
       const message = found.outcome.reason;
       const environment = { ...environmentOf({ check, message, options }), ...variables };
-      const { action: real = command } = revealed.real;
-      const { shell = real, inputs } = builtInRepairOf(revealed.real) ?? {};
+      const after = followingAction(revealed.real);
+      const shell = plan ? planShell(plan, after) : revealed.real.action!;
       if (check.detach) {
         const detached = { check, index, found };
-        const start = {
-          command: real === check.action ? shell : WITHOUT_OUTPUT + shell,
-          environment,
-        };
+        const hasSecret = actionText(revealed.real) !== actionText(check);
+        const start = { command: hasSecret ? WITHOUT_OUTPUT + shell : shell, environment };
         await this.#detached.start(options.batchId, detached, start);
-        return await this.#detached.wait(options.batchId, detached, signal);
+        const action = await this.#detached.wait(options.batchId, detached, signal);
+        if (action && hasSucceeded(action)) await this.#owed.settle(check);
+        return action;
       }
       const startMs = clock.nowMs();
-      const result = await host.runShell(shell, {
-        ...(inputs && { inputs }),
-        id: actionId({ node: options.node, batchId: options.batchId, check: check.name }),
-        environment,
-        timeoutMs: check.actionTimeoutMs,
-        outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
-        signal,
-      });
-      this.#owed.ended(check, result);
-      return { ...result, durationMs: Math.round(clock.nowMs() - startMs) };
+      const runShell = (shell: string) =>
+        host.runShell(shell, {
+          ...(plan?.inputs && { inputs: plan.inputs }),
+          id: actionId({ node: options.node, batchId: options.batchId, check: check.name }),
+          environment,
+          timeoutMs: Math.max(1, check.actionTimeoutMs - Math.round(clock.nowMs() - startMs)),
+          outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
+          signal,
+        });
+      const [step, second] = plan?.steps ?? [];
+      let shared: ShellResult | undefined;
+      if (share && step?.operands && !second) {
+        probe.slot.release();
+        shared = await share.run(step, runShell);
+      }
+      share?.[Symbol.dispose]();
+      const hasRun = shared !== undefined;
+      const result = shared && !hasSucceeded(shared)
+        ? shared
+        : await runShell(hasRun ? planShell(plan!, after, { hasRun }) : shell);
+      const durationMs = Math.round(clock.nowMs() - startMs);
+      const output = (result === shared ? "" : shared?.output ?? "") + result.output;
+      if (hasSucceeded(result)) await this.#owed.settle(check);
+      return { ...result, output, durationMs };
     } catch (error) {
       return refusedAction(revealed.reason(messageOf(error)));
     }
@@ -493,7 +562,7 @@ export class Runner {
       outcome: end.type === "refused" ? end.reason : endText(end),
     });
     const result = { ...found, action };
-    return builtInRepairOf(check)?.explain(result) ?? result;
+    return findRepair(check)?.explain?.(result) ?? result;
   }
 
   /** Step 5; `undefined` if it is left to the next session. */
@@ -590,6 +659,10 @@ function changeOf(
 /** Whether a check is the command of `gcheck run` or `copy`. */
 function isRunCommand({ type, fields, isOutputUnasked }: Check): boolean {
   return type === "command" && fields.output === true && !isOutputUnasked;
+}
+
+function hasSucceeded({ end }: Pick<ActionResult, "end">): boolean {
+  return end.type === "exited" && end.code === 0;
 }
 
 function hasFailed(result: CheckResult): result is FailedResult {

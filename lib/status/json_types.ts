@@ -24,6 +24,8 @@ export interface ActionRecord {
   readonly reason?: string;
   /** The command of `would_run`, which a dry run does not start. */
   readonly command?: string;
+  /** What the repair of `would_run` would do, such as `install nginx 1.22`. */
+  readonly words?: string;
   /**
    * Names the processes of `timed_out`, `aborted` and `interrupted` that could not be ended and
    * still run.

@@ -45,7 +45,10 @@ containerTest("patch works with apt, and refuses pacman", async (container) => {
     printf 'deb [trusted=yes] file:%s ./\\n' /repository /security >/etc/apt/sources.list`);
   const patch = await startDaemon(container);
 
-  assertMatch(await patch("-dry-run", 1), /would run: builtin:patch\n[^]*app\n.*fixed\n.*kernel\n/);
+  assertMatch(
+    await patch("-dry-run", 1),
+    /would install all updates\n[^]*app\n.*fixed\n.*kernel\n/,
+  );
   assertEquals(await versions(), "app=1 fixed=1 held=1 kernel=1");
   assertMatch(await patch("-security"), /host:\n.* fixed 1 -> 2\n.* 1 package changed\n/);
   assertEquals(await sh("apt-mark showauto fixed"), "fixed");

@@ -4,7 +4,7 @@
  * @module
  */
 import { ACTION_TIMEOUT_MAX_MS, RECHECK_DEFAULT_MS } from "../../base/limits.ts";
-import { NO_COMMAND } from "../../checks/built_in_repair.ts";
+import { NO_COMMAND } from "../../checks/repairs/repair.ts";
 import type { Check } from "../../model/check.ts";
 import type { CommandContext } from "./context.ts";
 import { rebootCheck, sendToHosts } from "./reboot.ts";
