@@ -5,13 +5,13 @@
 import { formatDuration } from "../base/duration.ts";
 import { ACTION_TIMEOUT_MAX_MS } from "../base/limits.ts";
 import type { CheckResult } from "../model/check.ts";
-import { PATCH_SCRIPT } from "./patch_script.ts";
+import { PACKAGE_SCRIPT } from "./packages/script.ts";
 import type { RepairType } from "./repairs/repair.ts";
 
 /** Renews the lists of packages, as the audit log names that and as a shell command. */
 export const REFRESH = {
   name: "builtin:patch -refresh",
-  shell: `(set -- refresh\n${PATCH_SCRIPT})`,
+  shell: `(set -- refresh\n${PACKAGE_SCRIPT})`,
 } as const;
 
 /** The repair of `updates`. */
@@ -24,7 +24,7 @@ export const UPDATE_REPAIR: RepairType = {
   subject: () => "updates",
   plan(fields) {
     const kind = "pending" in fields ? "all" : "security";
-    const script = { name: "patch", text: PATCH_SCRIPT };
+    const script = { name: "patch", text: PACKAGE_SCRIPT };
     return { steps: [{ words: `install ${kind} updates`, command: [kind], script }] };
   },
   explain: withChangedPackages,

@@ -12,9 +12,10 @@ import {
 } from "../check_type.ts";
 import { BOOLEAN, quantity } from "../kinds.ts";
 import { type Attribute, judge, measured } from "../observed.ts";
-import { PACKAGES_VARIABLE } from "../patch_script.ts";
+import type { PackageManager } from "../packages/manager.ts";
+import { packageManager } from "../packages/registry.ts";
+import { PACKAGES_VARIABLE } from "../packages/script.ts";
 import { packageLockHolder } from "../probes/package_lock.ts";
-import { type UpdateManager, updateManager } from "../probes/pending_updates.ts";
 import { formatTimeSpan, type Quantity } from "../quantity.ts";
 
 /** Older lists do not show that nothing is pending. */
@@ -64,17 +65,18 @@ export const UPDATES: CheckType = defineCheckType({
   },
   example: { security: 0, pending: "<=20" },
   async probe({ pending, security, list_age, repair }, context) {
-    const manager = await updateManager(context);
+    const manager = await packageManager(context);
     const { name } = manager;
     const all = await manager.repositories(context);
     const listed = all.filter(({ ageMs }) => ageMs !== undefined);
+    const scope = { repositories: listed, unavailable: [], exclude: [] };
     const unmarked = `the repositories of ${name} do not say which updates are for security`;
     const due = new Set<string>();
     const noted = (names: readonly string[]) => (names.forEach((each) => due.add(each)), names);
     const lackingFixes = async () => {
       const isMarked = listed.some(({ hasSecurity }) => hasSecurity);
       if (!isMarked || !manager.security) throw new HostError(unmarked);
-      const names = await manager.security(listed, context);
+      const names = await manager.security(scope, context);
       if (repair) context.passToAction?.({ [PACKAGES_VARIABLE]: names.join(" ") });
       return noted(names);
     };
@@ -103,7 +105,7 @@ export const UPDATES: CheckType = defineCheckType({
       exists: true,
       attributes: [
         counted("security", security, lackingFixes),
-        counted("pending", pending, async () => noted(await manager.pending(listed, context))),
+        counted("pending", pending, async () => noted(await manager.pending(scope, context))),
         measured("list_age", {
           expected: list_age,
           read: () => ({ ms: ageMs }),
@@ -127,7 +129,7 @@ export const UPDATES: CheckType = defineCheckType({
 
 /** What is unfinished, unless the package manager is still working on it. */
 async function interruptedInstallation(
-  manager: UpdateManager,
+  manager: PackageManager,
   context: ProbeContext,
 ): Promise<readonly string[]> {
   if (!(await manager.unfinished?.(context))?.length) return [];

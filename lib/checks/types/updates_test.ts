@@ -25,7 +25,7 @@ function withApt(days: readonly [number, number], pending: Iterable<string>): Fa
         (100 - days[1]) * DAY_SECONDS
       } /lists/main-security_Release\n/lists/main-security_Release\n`,
     "dist-upgrade": Array.from(pending, (name) => `Inst ${name} [1] (2)\n`).join(""),
-    "apt-cache policy": "",
+    "apt-cache $scope policy": "",
     "Status-Status": "",
   };
   host.inspect = (script) => {

@@ -67,6 +67,8 @@ export interface ContainerOptions {
   readonly boot?: boolean;
   /** Further files and folders of this machine that it can read, at the same paths. */
   readonly shared?: readonly string[];
+  /** Gives the path of its root. Default: `debianRoot`. */
+  readonly root?: () => Promise<string>;
 }
 
 /** A running container, in which the command lines of `programs.ts` work. Disposing ends it. */
@@ -80,10 +82,12 @@ export class Container implements AsyncDisposable {
   }
 
   /** Starts a container and waits until it is ready. */
-  static async start({ boot = false, shared = [] }: ContainerOptions = {}): Promise<Container> {
+  static async start(
+    { boot = false, shared = [], root = debianRoot }: ContainerOptions = {},
+  ): Promise<Container> {
     const programs = [Deno.execPath(), commandOf("gcheck", []).program];
     const args = [
-      await debianRoot(),
+      await root(),
       ...[...new Set([PROJECT, ...programs, ...shared])].map((path) => `--bind-ro=${path}`),
       `--bind=${await denoCache()}:/var/cache/deno`,
       ...(boot ? ["--boot"] : ["--as-pid2", "sleep", "infinity"]),

@@ -40,18 +40,23 @@ chroot "$1" sh -euc '
 '`;
 
 /** The path of the root, which nobody may change. The first call takes about two minutes. */
-export async function debianRoot(): Promise<string> {
-  const digest = createHash("sha256").update(BUILD).digest("hex").slice(0, 12);
-  const root = join(testCache(), `debian-${digest}`);
+export function debianRoot(): Promise<string> {
+  return cachedRoot("debian", BUILD);
+}
+
+/** The path of the root that a script builds in `$1`. It is built again if the script changes. */
+export async function cachedRoot(name: string, build: string): Promise<string> {
+  const digest = createHash("sha256").update(build).digest("hex").slice(0, 12);
+  const root = join(testCache(), `${name}-${digest}`);
   // Test files run in parallel: one builds and the others wait.
-  using lock = await Deno.open(join(testCache(), "debian.lock"), { create: true, write: true });
+  using lock = await Deno.open(join(testCache(), `${name}.lock`), { create: true, write: true });
   await lock.lock(true);
   if (await Deno.stat(root).then(() => true, () => false)) return root;
   const unfinished = `${root}.part`;
   await mustRun({ program: "rm", args: ["-rf", "--one-file-system", unfinished] });
   await mustRun({
     program: "unshare",
-    args: ["--mount", "--pid", "--fork", "--kill-child", "sh", "-c", BUILD, "sh", unfinished],
+    args: ["--mount", "--pid", "--fork", "--kill-child", "sh", "-c", build, "sh", unfinished],
     // The temporary folder of the tests does not exist in the root.
     environment: { TMPDIR: "/tmp" },
   }, { timeoutMs: 1_500_000 });

@@ -1,0 +1,88 @@
+/**
+ * The shell functions that change packages with apt.
+ * @module
+ */
+
+/**
+ * Sets `$scope` to options with which apt sees no version of an excluded package, and no list of an
+ * unavailable repository. Unlike a hold, they leave nothing behind if the host goes down.
+ */
+export const APT_SCOPE = `
+  scope="-c $work/apt.conf"
+  : >"$work/apt.conf"
+  if [ -n "$exclude" ]; then
+    eval "$(apt-config shell preferences Dir::Etc::Preferences/f)"
+    for pattern in $exclude; do
+      printf 'Package: %s %s:any\\nPin: version *\\nPin-Priority: -1\\n\\n' "$pattern" "$pattern"
+    done >"$work/preferences"
+    [ ! -f "$preferences" ] || cat "$preferences" >>"$work/preferences"
+    echo "Dir::Etc::Preferences \\"$work/preferences\\";" >>"$work/apt.conf"
+  fi
+  if [ -n "$unavailable" ]; then
+    eval "$(apt-config shell lists Dir::State::Lists/d)"
+    mkdir -p "$work/lists/partial"
+    find "$lists" -maxdepth 1 ! -type d ! -name lock -exec ln -s -t "$work/lists" {} +
+    apt-get indextargets --format '$(FILENAME) $(SITE) $(RELEASE)' | while read -r file name; do
+      ! printf '%s\\n' "$unavailable" | grep -qxF "$name" || rm -f "$work/lists/\${file##*/}"
+    done
+    echo "Dir::State::Lists \\"$work/lists\\"; Dir::Cache { pkgcache \\"\\"; srcpkgcache \\"\\"; };" \\
+      >>"$work/apt.conf"
+  fi
+`;
+
+/**
+ * A shell function that adds to `$scope` what `autoremove` must keep, whatever the host's settings: the
+ * excluded packages, and those of the running and of the newest kernel.
+ */
+export const KEEP_NEEDED = `
+  keep_needed() {
+    newest=$(dpkg-query -W -f '\${db:Status-Status} \${Package}\\n' |
+      sed -n 's/^installed linux-image-\\(unsigned-\\)\\{0,1\\}\\([0-9]\\)/\\2/p' | sort -V | tail -n 1)
+    for pattern in $exclude "*-$(uname -r)*" \${newest:+"*-$newest"}; do
+      printf '%s\\n' "$pattern" | sed 's/[.+]/[&]/g; s/?/./g; s/[*]/.*/g; s/.*/APT::NeverAutoRemove:: "^&$";/'
+    done >>"$work/apt.conf"
+  }
+`;
+
+/** The `changes` of apt. */
+export const APT_CHANGES: string = `
+  ${APT_SCOPE}
+  ${KEEP_NEEDED}
+  apt_get() {
+    step apt-get $scope -q -y -o Dpkg::Use-Pty=0 -o APT::Cmd::Pattern-Only=true \\
+      -o APT::Get::AutomaticRemove=false -o Dpkg::Options::=--force-confdef \\
+      -o Dpkg::Options::=--force-confold "$@"
+  }
+  # Without Error-Mode, a repository that does not answer is only a warning.
+  refresh() { step apt-get -q -o APT::Update::Error-Mode=any update; }
+  find_unavailable() { awk '/^Err:/ { print $2, $3 }' "$work/step"; }
+  finish() {
+    step dpkg --force-confdef --force-confold --configure -a
+    apt_get --no-remove --fix-broken install
+  }
+  upgrade() {
+    apt_get --no-remove --with-new-pkgs upgrade || return
+    removed=$(apt-get $scope -o APT::Solver=internal -s dist-upgrade | awk '/^Remv/ { printf " %s", $2 }')
+    [ -z "$removed" ] || note "the other updates are left out, since they would remove$removed"
+  }
+  upgrade_security() {
+    # One fix that is held, or needs a held package, would make apt refuse all of them.
+    step apt-get $scope -s --with-new-pkgs upgrade || return
+    native=$(dpkg --print-architecture)
+    awk -v native=$native '/^Inst/ { print $2; print $2 ":" native }' "$work/step" >"$work/possible"
+    packages=$(printf '%s\\n' "$@" | grep -xFf "$work/possible") || return 0
+    # install marks its packages as wanted by the user, which would keep them from autoremove.
+    automatic=$(apt-mark showauto $packages)
+    apt_get --no-remove --only-upgrade install $packages
+    [ -z "$automatic" ] || apt-mark auto $automatic >/dev/null
+    return $status
+  }
+  install() { apt_get --no-remove install "$@"; }
+  # apt would also remove what depends on them.
+  remove() { step dpkg --no-act --remove "$@" && apt_get remove "$@"; }
+  autoremove() { keep_needed && apt_get -o APT::Get::AutomaticRemove=true autoremove; }
+  installed() {
+    dpkg-query -W -f '\${binary:Package} \${Version}(\${db:Status-Status})\\n' |
+      sed '/(config-files)$/d; /(not-installed)$/d; s/(installed)$//'
+  }
+`;

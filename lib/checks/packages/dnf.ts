@@ -1,0 +1,143 @@
+/**
+ * The package managers dnf 4, dnf 5 and yum.
+ * @module
+ */
+import type { ProbeContext } from "../check_type.ts";
+import { nonBlankLines } from "../probes/programs.ts";
+import { listFiles, repositoryOf } from "./lists.ts";
+import { ask, captures, inScope, type PackageManager, type Repository } from "./manager.ts";
+import { REMOVABLE, RPM_CHANGES, SYSTEM_PACKAGES } from "./rpm.ts";
+
+/** Where dnf 4, dnf 5 and yum keep their lists. */
+const DNF_CACHES = ["/var/cache/dnf", "/var/cache/libdnf5", "/var/cache/yum"];
+
+/** The directory of a repository: dnf's has a hash after the id. */
+const REPOSITORY_ID =
+  /^\/var\/cache\/(?:\w+\/+([^/]+)-[0-9a-f]{16}\/repodata|yum\/+(?:[^/]+\/){2}([^/]+))\//;
+
+/** Options that show the updates of excluded and locked packages too. */
+const WITH_HELD = ["--setopt=disable_excludes=all,*", "--disableplugin=versionlock"];
+
+const UNNEEDED = `
+  unneeded() { dnf -q -C --disablerepo='*' repoquery --unneeded --qf '%{name}\\n' >"$work/names" && sed '/^$/d' "$work/names"; }
+`;
+
+/**
+ * Prints the newer releases of Amazon Linux 2023, whose repositories never change: each update belongs
+ * to a new release. This is the one question that uses the network.
+ */
+const NEWER_RELEASES_SCRIPT = `
+  [ "$(. /etc/os-release 2>/dev/null; echo "$ID")" = amzn ] || exit 0
+  ! grep -qsx latest /etc/dnf/vars/releasever || exit 0
+  dnf check-release-update --version-only 2>&1
+  status=$?
+  [ $status = 100 ] || exit $status
+`;
+
+/** With `best`, the default of Red Hat, one update that needs a held package would stop all others. */
+const CHANGES = `
+  ${RPM_CHANGES}
+  ${UNNEEDED}
+  scope=
+  for pattern in $exclude; do scope="$scope --exclude=$pattern"; done
+  for name in $unavailable; do scope="$scope --disablerepo=$name"; done
+  refresh() { step dnf -y --refresh --setopt='*.skip_if_unavailable=0' "$@" makecache; }
+  find_unavailable() {
+    for name in $(dnf -q -C repolist | awk 'found { print $1 } /^repo id/ { found = 1 }'); do
+      refresh --repo="$name" || echo "$name"
+    done
+  }
+  finish() {
+    [ -z "$(dnf -q -C --disablerepo='*' repoquery --duplicates 2>/dev/null)" ] ||
+      step dnf -y $scope remove --duplicates
+  }
+  upgrade() { step dnf -y $scope --setopt=best=0 upgrade "$@"; }
+  upgrade_security() { upgrade --security; }
+  install() {
+    for each; do
+      shift
+      case $each in *=*) set -- "$@" "\${each%%=*}-\${each#*=}" ;; *) set -- "$@" "$each" ;; esac
+    done
+    step dnf -y install "$@"
+  }
+  remove() {
+    step rpm -e --test --allmatches "$@" &&
+      step dnf -y --disablerepo='*' --setopt=clean_requirements_on_remove=0 remove "$@"
+  }
+`;
+
+function dnfOrYum(name: "dnf" | "yum"): PackageManager {
+  const updates = async (args: readonly string[], context: ProbeContext) =>
+    captures(await query(name, ["check-update", ...args], context), /^([^\s:]+)\.\w+(?: |$)/gm);
+  return {
+    name,
+    async repositories(context) {
+      const [list, files] = await Promise.all([
+        query(name, ["repolist"], context),
+        listFiles(DNF_CACHES, context),
+      ]);
+      const idOf = (path: string) => REPOSITORY_ID.exec(path)?.slice(1).join("");
+      // Plugins print before the header. yum marks an id with ! or *, and appends the architecture.
+      const [, table = ""] = list.split(/^repo id .*/m);
+      return captures(table, /^(?!repolist:)[!*]?([^\s/]+)/gm)
+        .map((id) => repositoryOf(id, files.filter(({ path }) => idOf(path) === id)));
+    },
+    pending: ({ repositories }, context) => updates(only(repositories), context),
+    security: ({ repositories }, context) =>
+      updates(["--security", ...WITH_HELD, ...only(repositories)], context),
+  };
+}
+
+/** yum, the predecessor of dnf, which is only asked. It has no `repoquery`. */
+export const YUM: PackageManager = dnfOrYum("yum");
+
+/** dnf, of Red Hat and Fedora. */
+export const DNF: PackageManager = {
+  ...dnfOrYum("dnf"),
+  changes: CHANGES,
+
+  // rpm installs all new versions before it removes the old ones.
+  async unfinished(context) {
+    const list = await query("dnf", ["--disablerepo=*", "repoquery", "--duplicates"], context);
+    return captures(list, /^(\S+)-\d+:/gm).map((each) => `${each} is installed twice`);
+  },
+
+  async unneeded(scope, context) {
+    const script = `${UNNEEDED} ${REMOVABLE} unneeded >"$work/all" && removable <"$work/all"`;
+    return nonBlankLines(await ask("dnf", ...inScope(script, scope), context));
+  },
+
+  async offersSystem(repositories, context) {
+    const args = ["repoquery", "--available", `--whatprovides=${SYSTEM_PACKAGES.join()}`];
+    return /-\d+:/.test(await query("dnf", [...only(repositories), ...args], context));
+  },
+
+  async hiddenUpdates(context) {
+    const releases = captures(
+      await ask("dnf", NEWER_RELEASES_SCRIPT, [], context),
+      /\b(\d{4}\.\d+\.\d{8})\b/g,
+    );
+    const newest = releases.sort((a, b) => Number(a.slice(-8)) - Number(b.slice(-8))).at(-1);
+    return newest && `dnf does not show the updates of the newer release ${newest} of Amazon ` +
+        'Linux; write "latest" into /etc/dnf/vars/releasever';
+  },
+};
+
+/** Asks dnf or yum without the network. check-update exits with 100 if there are updates. */
+function query(name: string, args: readonly string[], context: ProbeContext): Promise<string> {
+  return ask(
+    name,
+    `${name} -q -C "$@"; status=$?; [ $status = 100 ] || exit $status`,
+    args,
+    context,
+  );
+}
+
+function only(repositories: readonly Repository[]): string[] {
+  return [
+    "--disablerepo=*",
+    ...repositories.map(({ name }) => `--enablerepo=${name}`),
+    // Otherwise a damaged list is skipped without a message.
+    "--setopt=*.skip_if_unavailable=0",
+  ];
+}

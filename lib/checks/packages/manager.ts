@@ -1,0 +1,101 @@
+/**
+ * The interface of a package manager, which `updates`, `package` and `gcheck patch` share.
+ *
+ * Its questions are methods, and are answered from the lists of packages that the host has. Its changes
+ * are shell functions, since they must outlive the daemon: `script.ts` makes one program of them.
+ * @module
+ */
+import type { ProbeContext } from "../check_type.ts";
+import { programError, runScript } from "../probes/programs.ts";
+
+/** An enabled repository of packages. */
+export interface Repository {
+  readonly name: string;
+  /** Time since its list of packages was refreshed; `undefined` if the host has no list of it. */
+  readonly ageMs: number | undefined;
+  /** Whether it marks updates as security updates, or might if the host had its list. */
+  readonly hasSecurity: boolean;
+}
+
+/** The updates that a question is about. */
+export interface UpdateScope {
+  /** The repositories to ask, which all have lists. */
+  readonly repositories: readonly Repository[];
+  /** The names of the repositories that did not answer the last refresh. */
+  readonly unavailable: readonly string[];
+  /** Patterns of the packages that must stay as they are. An answer may still name them. */
+  readonly exclude: readonly string[];
+}
+
+/** A program that installs packages. All methods reject with `HostError`. */
+export interface PackageManager {
+  readonly name: string;
+  /** The repositories that the manager uses. */
+  repositories(context: ProbeContext): Promise<readonly Repository[]>;
+  /** The packages that an upgrade would replace. */
+  pending(scope: UpdateScope, context: ProbeContext): Promise<readonly string[]>;
+  /** The packages that lack a security fix, even if they are held; absent if it cannot know. */
+  security?(scope: UpdateScope, context: ProbeContext): Promise<readonly string[]>;
+  /** What an installation has left unfinished, each in a few words; absent if it cannot know. */
+  unfinished?(context: ProbeContext): Promise<readonly string[]>;
+  /** The packages that the operation `autoremove` would remove; absent without `changes`. */
+  unneeded?(scope: UpdateScope, context: ProbeContext): Promise<readonly string[]>;
+  /** Whether one of these repositories is the distribution's own; absent if advisories do not show that. */
+  offersSystem?(repositories: readonly Repository[], context: ProbeContext): Promise<boolean>;
+  /** Why there are updates that the lists do not show, and what to do; `undefined` if there are none. */
+  hiddenUpdates?(context: ProbeContext): Promise<string | undefined>;
+  /**
+   * Defines a shell function for each of these; absent if gossipcheck changes nothing with this manager.
+   * They run programs by `step`, and read `$work`, `$exclude` and `$unavailable` (see `SCOPE`).
+   *
+   * - `refresh`: renews all lists.
+   * - `find_unavailable`: after a failed `refresh`, renews what it can and prints the other repositories.
+   * - `finish`: finishes an interrupted installation, as far as it can.
+   * - `upgrade`, and `upgrade_security NAME…` with the answer of `security`.
+   * - `install NAME[=VERSION]…`: one transaction, which removes nothing.
+   * - `remove NAME…`: fails if another package depends on one of them.
+   * - `autoremove`: removes the packages of `unneeded`.
+   * - `installed`: prints the name and version of each package.
+   */
+  readonly changes?: string;
+}
+
+/**
+ * Shell commands that make the folder `$work`, and turn off the expansion of patterns: `$exclude` has
+ * some, separated by blanks. `$unavailable` has a repository in each line.
+ */
+export const SCOPE = `
+  work=$(mktemp -d) || exit
+  trap 'rm -rf "$work"' EXIT
+  trap 'exit 143' HUP INT TERM
+  set -f
+`;
+
+/** A script that has the variables of `SCOPE`, and its first arguments. */
+export function inScope(
+  script: string,
+  { exclude, unavailable }: UpdateScope,
+): readonly [script: string, args: readonly string[]] {
+  // An argument must be one line that is not empty.
+  return [
+    `exclude=\${1#=} unavailable=$(printf %s "\${2#=}" | tr '\\t' '\\n'); shift 2; ${SCOPE} ${script}`,
+    [`=${exclude.join(" ")}`, `=${unavailable.join("\t")}`],
+  ];
+}
+
+/** Runs a script and returns its stdout. Rejects with `HostError` unless it exits with 0. */
+export async function ask(
+  manager: string,
+  script: string,
+  args: readonly string[],
+  context: ProbeContext,
+): Promise<string> {
+  const output = await runScript(script, args, context);
+  if (output.code === 0) return output.stdout;
+  throw programError(`${manager} cannot list the pending updates`, output);
+}
+
+/** The first group of each match of a global expression, without repetitions. */
+export function captures(text: string, expression: RegExp): string[] {
+  return [...new Set(Array.from(text.matchAll(expression), ([, first = ""]) => first))];
+}

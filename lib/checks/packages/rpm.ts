@@ -1,0 +1,42 @@
+/**
+ * The shell functions that dnf and zypper share.
+ * @module
+ */
+
+/** What only the repositories of the distribution itself provide. */
+export const SYSTEM_PACKAGES: readonly string[] = ["system-release", "glibc"];
+
+/**
+ * A shell function that reads the names of unneeded packages, and prints those that may be removed: no
+ * excluded one, no kernel, and nothing that these need. dnf and zypper limit the kernels by themselves.
+ */
+export const REMOVABLE = `
+  removable() {
+    sort -u | while read -r name; do
+      for pattern in 'kernel*' $exclude; do case $name in $pattern) continue 2 ;; esac; done
+      echo "$name"
+    done >"$work/removable"
+    while [ -s "$work/removable" ] && ! rpm -e --test $(cat "$work/removable") 2>"$work/needs"; do
+      sed -n 's/^[[:space:]]*\\(.*\\) is needed by .*/\\1/p' "$work/needs" | tr -s ' ' '\\n' |
+        sed 's/^(*//; /(/!s/)*$//' | while read -r needed; do
+        rpm -q --qf '%{NAME}\\n' --whatprovides "$needed"
+      done >"$work/needed" 2>/dev/null
+      grep -qxFf "$work/needed" "$work/removable" || { cat "$work/needs" >&2; return 1; }
+      grep -vxFf "$work/needed" "$work/removable" >"$work/rest"
+      mv "$work/rest" "$work/removable"
+    done
+    cat "$work/removable"
+  }
+`;
+
+/** The `changes` that only need rpm. A manager adds `unneeded`, which prints what `removable` reads. */
+export const RPM_CHANGES: string = `
+  ${REMOVABLE}
+  installed() { rpm -qa --qf '%{NAME} %{VERSION}-%{RELEASE}\\n'; }
+  autoremove() {
+    step unneeded_into "$work/unneeded" && step removable_from "$work/unneeded" || return
+    [ ! -s "$work/removable" ] || remove $(cat "$work/removable")
+  }
+  unneeded_into() { unneeded >"$1"; }
+  removable_from() { removable <"$1"; }
+`;

@@ -1,0 +1,128 @@
+/**
+ * The one program that changes the packages of a host, with whichever manager it has.
+ * @module
+ */
+import { LOCK_HOLDER } from "../probes/package_lock.ts";
+import { SCOPE } from "./manager.ts";
+import { FIND_UPDATE_MANAGER, MANAGERS } from "./registry.ts";
+
+/** The repositories that did not answer the last `refresh --skip-unavailable`, one in each line. */
+export const UNAVAILABLE_FILE = "/run/gossipcheck-unavailable-repositories";
+
+/** The variable with the packages that lack a security fix: apt cannot select them by itself. */
+export const PACKAGES_VARIABLE = "GOSSIPCHECK_PACKAGES";
+
+const CHANGING = MANAGERS.filter(({ changes }) => changes !== undefined);
+
+/**
+ * A script for `/bin/sh`. Its arguments are an operation, options, and operands:
+ *
+ * - `refresh` renews the lists of packages.
+ * - `all` and `security` install these updates. With `--autoremove`, unneeded packages go too.
+ * - `install NAME[=VERSION]…` installs or upgrades packages in one transaction, and removes none.
+ * - `remove NAME…` removes only these, and fails if another package depends on one.
+ *
+ * `--exclude=PATTERN` leaves packages as they are. `--skip-unavailable` goes on without the repositories
+ * that do not answer `refresh`.
+ *
+ * It waits for the package manager's lock, finishes an interrupted installation, asks no question, and
+ * keeps edited files. It prints the packages that have changed. After a failure it also prints the end
+ * of the package manager's output, and the cause in its last line.
+ */
+export const PACKAGE_SCRIPT: string = `
+${FIND_UPDATE_MANAGER}
+${LOCK_HOLDER}
+export LC_ALL=C PATH="$PATH:/usr/sbin:/usr/bin:/sbin:/bin" ZYPP_LOCK_TIMEOUT=-1
+export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none UCF_FORCE_CONFFOLD=1
+umask 022
+operation=$1 exclude= unavailable= skips= removes=
+shift
+while :; do
+  case \${1-} in
+  --exclude=*) exclude="$exclude \${1#*=}" ;;
+  --skip-unavailable) skips=1 ;;
+  --autoremove) removes=1 ;;
+  *) break ;;
+  esac
+  shift
+done
+[ -z "$skips" ] || [ $operation = refresh ] || unavailable=$(cat ${UNAVAILABLE_FILE} 2>/dev/null)
+manager=$(update_manager)
+${SCOPE}
+: >"$work/log"; : >"$work/notes"
+
+# Another program may take the lock between the wait and the command, which then runs again.
+step() {
+  while :; do
+    while (set +f; lock_holder >/dev/null); do sleep 1; done
+    "$@" </dev/null >"$work/step" 2>&1
+    status=$?
+    cat "$work/step" >>"$work/log"
+    [ $status != 0 ] && grep -qE '^(E: Could not get lock|dpkg: error: .* locked by)' "$work/step" ||
+      return $status
+    sleep 1
+  done
+}
+
+note() { echo "$1" >>"$work/notes"; }
+
+fail() {
+  tr -d '\\r' <"$work/step" | grep . >"$work/lines"
+  tail -n 20 "$work/lines"
+  # An error that ends with a colon has its cause in the next line.
+  awk '/^(dpkg: (error|dependency)|E:|[Ee]rror|Problem)/ { last = $0; if (/:$/ && getline) last = last $0; exit }
+    { last = $0 }
+    END { gsub(/[ \\t]+/, " ", last); print last }' "$work/lines"
+  exit "$1"
+}
+
+# rpm replaces an edited file unless its package says noreplace. dnf 5 puts [RPM] before its warnings.
+keep_edited_files() {
+  sed -n -E 's/^(.*\\[RPM\\]|warning:) (warning: )?\\//\\//p' "$work/log" >"$work/warnings"
+  sed -n 's/ saved as .*\\.rpmsave *$//p' "$work/warnings" | while read -r file; do
+    [ -f "$file" ] && [ -f "$file.rpmsave" ] && mv "$file" "$file.rpmnew" &&
+      mv "$file.rpmsave" "$file" && echo "$file"
+  done
+  sed -n 's/ created as .*\\.rpmnew *$//p' "$work/warnings"
+  sed -n "s/^Configuration file '\\(.*\\)'\\$/\\1/p" "$work/log"
+}
+
+case $manager in
+${CHANGING.map(({ name, changes }) => `${name}) ${changes} ;;`).join("\n")}
+*) echo "expected apt, dnf or zypper, but this host has \${manager:-no package manager}"; exit 1 ;;
+esac
+
+if [ $operation = refresh ]; then
+  refresh && { rm -f ${UNAVAILABLE_FILE} 2>/dev/null; exit 0; }
+  result=$?
+  [ -n "$skips" ] || fail $result
+  find_unavailable | sort -u >"$work/unavailable"
+  [ -s "$work/unavailable" ] || refresh || fail $?
+  step cp "$work/unavailable" ${UNAVAILABLE_FILE} || fail $?
+  exit 0
+fi
+installed | sort -u >"$work/before"
+# If this fails, a later version of the package may still help.
+finish
+# A full /boot would fail the upgrade, so old kernels go first.
+[ -z "$removes" ] || autoremove
+case $operation in
+all) upgrade ;;
+security) upgrade_security $${PACKAGES_VARIABLE} ;;
+install | remove) $operation "$@" ;;
+esac && { [ -z "$removes" ] || autoremove; }
+result=$?
+installed | sort -u >"$work/after"
+comm -3 "$work/before" "$work/after" | awk '
+  /^\\t/ { new[$1] = $2; next }
+  { old[$1] = $2 }
+  END {
+    for (name in new) print name, (name in old ? old[name] " -> " new[name] : new[name] " (new)")
+    for (name in old) if (!(name in new)) print name, old[name], "(removed)"
+  }' | sort | tee "$work/changed"
+keep_edited_files | sort -u | sed 's/^/kept the edited file /'
+[ $result = 0 ] || fail $result
+count=$(grep -c . "$work/changed")
+if [ "$count" = 1 ]; then echo "1 package changed"; else echo "$count packages changed"; fi
+cat "$work/notes"
+`;

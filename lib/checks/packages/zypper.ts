@@ -1,0 +1,157 @@
+/**
+ * The package manager zypper.
+ * @module
+ */
+import type { ProbeContext } from "../check_type.ts";
+import { nonBlankLines, programError, runScript } from "../probes/programs.ts";
+import { listFiles, repositoryOf } from "./lists.ts";
+import { ask, inScope, type PackageManager, type Repository, type UpdateScope } from "./manager.ts";
+import { REMOVABLE, RPM_CHANGES, SYSTEM_PACKAGES } from "./rpm.ts";
+
+const ZYPPER_SCRIPT = 'zypper --xmlout --non-interactive --no-refresh "$@"';
+const ZYPPER_CACHE = "/var/cache/zypp/raw";
+/** Exit statuses of zypper(8) that are no errors: done, no repository is defined, and nothing found. */
+const ZYPPER_SUCCESS = [0, 6, 104];
+/** States of a patch that is not applied; a locked one is unwanted. */
+const MISSING_PATCH = ["needed", "unwanted"];
+
+/** Locks the excluded packages, in a copy of the host's locks. */
+const LOCKS = `
+  if [ -n "$exclude" ]; then
+    {
+      cat /etc/zypp/locks 2>/dev/null
+      printf '\\ntype: package\\nmatch_type: glob\\ncase_sensitive: on\\nsolvable_name: %s\\n' $exclude
+    } >"$work/locks"
+    { cat /etc/zypp/zypp.conf 2>/dev/null; printf '\\n[main]\\nlocksfile.path = %s\\n' "$work/locks"; } >"$work/zypp.conf"
+    export ZYPP_CONF="$work/zypp.conf"
+  fi
+`;
+
+/** A locked package has an `l` in the first column. */
+const UNNEEDED = `
+  unneeded() {
+    zypper --quiet --non-interactive --disable-repositories packages --unneeded >"$work/table" &&
+      awk -F ' *[|] *' '$1 == "i" { print $3 }' "$work/table"
+  }
+`;
+
+const CHANGES = `
+  ${RPM_CHANGES}
+  ${UNNEEDED}
+  ${LOCKS}
+  enabled() {
+    zypper --xmlout --non-interactive repos | sed -n 's/^<repo alias="\\([^"]*\\)".* enabled="1".*/\\1/p'
+  }
+  refresh() { step zypper --non-interactive refresh "$@"; }
+  find_unavailable() { enabled | while read -r name; do refresh "$name" || echo "$name"; done; }
+  finish() { :; }
+  # zypper(8): 102 asks for a reboot, and 103 for a further run, since zypper has updated itself.
+  transaction() {
+    for _ in 1 2 3; do
+      step zypper --non-interactive --no-refresh "$@"
+      [ $status = 103 ] || break
+    done
+    [ $status = 102 ] || return $status
+  }
+  update() {
+    [ -z "$unavailable" ] || while read -r name; do set -- "$@" "--repo=$name"; done <<END
+$(enabled | grep -vxF "$unavailable")
+END
+    transaction "$@" --with-interactive --auto-agree-with-licenses
+  }
+  upgrade() { update update; }
+  upgrade_security() {
+    update patch --category security
+    # One patch that needs a locked package makes zypper cancel all of them.
+    [ $status = 4 ] || return $((status == 102 ? 0 : status))
+    update patch --category security --skip-not-applicable-patches
+  }
+  install() { transaction install --no-force-resolution --auto-agree-with-licenses --name "$@"; }
+  remove() { step rpm -e --test --allmatches "$@" && transaction remove --no-clean-deps --name "$@"; }
+`;
+
+/** zypper, of SUSE. Its security updates are patches, not packages. */
+export const ZYPPER: PackageManager = {
+  name: "zypper",
+
+  async repositories(context) {
+    const [all, files] = await Promise.all([
+      zypperElements("repo", ["repos"], context),
+      listFiles([ZYPPER_CACHE], context),
+    ]);
+    return all.filter(({ enabled }) => enabled === "1").map(({ alias = "" }) => {
+      const directory = `${ZYPPER_CACHE}/${alias.replaceAll("/", "_")}/`;
+      return repositoryOf(alias, files.filter(({ path }) => path.startsWith(directory)));
+    });
+  },
+
+  async pending({ repositories }, context) {
+    return namesOf(
+      await zypperElements("update", ["list-updates", ...zypperOnly(repositories)], context),
+    );
+  },
+
+  async security(scope, context) {
+    // With XML output, zypper ignores --category.
+    const args = ["list-patches", "--all", ...zypperOnly(scope.repositories)];
+    const patches = async (states: readonly string[], locked?: UpdateScope) =>
+      namesOf((await zypperElements("update", args, context, locked))
+        .filter(({ category, status = "" }) => category === "security" && states.includes(status)));
+    const missing = await patches(MISSING_PATCH);
+    if (scope.exclude.length === 0) return missing;
+    const [held, unwanted] = [await patches(["unwanted"]), await patches(["unwanted"], scope)];
+    return missing.filter((name) => held.includes(name) || !unwanted.includes(name));
+  },
+
+  async unneeded(scope, context) {
+    const script = `${UNNEEDED} ${REMOVABLE} unneeded >"$work/all" && removable <"$work/all"`;
+    return nonBlankLines(await ask("zypper", ...inScope(script, scope), context));
+  },
+
+  async offersSystem(repositories, context) {
+    const args = [
+      "search",
+      "--details",
+      "--provides",
+      "--match-exact",
+      ...zypperOnly(repositories),
+    ];
+    return (await zypperElements("solvable", [...args, ...SYSTEM_PACKAGES], context))
+      .some(({ repository = "" }) => !repository.startsWith("(System"));
+  },
+
+  changes: CHANGES,
+};
+
+type Attributes = Readonly<Record<string, string>>;
+
+/** Runs zypper and returns the attributes of the elements with this tag. */
+async function zypperElements(
+  tag: string,
+  args: readonly string[],
+  context: ProbeContext,
+  locked?: UpdateScope,
+): Promise<Attributes[]> {
+  const [script, first] = locked ? inScope(LOCKS + ZYPPER_SCRIPT, locked) : [ZYPPER_SCRIPT, []];
+  const output = await runScript(script, [...first, ...args], context);
+  if (!ZYPPER_SUCCESS.includes(output.code)) {
+    const stderr = /<message type="error">(.*?)(?:<|$)/m.exec(output.stdout)?.[1] ?? output.stderr;
+    throw programError("zypper cannot list the pending updates", { ...output, stderr });
+  }
+  return Array.from(
+    output.stdout.matchAll(new RegExp(`<${tag} [^>]*>`, "g")),
+    ([element]) =>
+      Object.fromEntries(
+        Array.from(element.matchAll(/([\w-]+)="([^"]*)"/g), (found) => found.slice(1)),
+      ),
+  );
+}
+
+/** Limits zypper to repositories with lists: it would download a missing list. */
+function zypperOnly(repositories: readonly Repository[]): string[] {
+  return repositories.map(({ name }) => `--repo=${name}`);
+}
+
+function namesOf(updates: readonly Attributes[]): string[] {
+  return [...new Set(updates.map(({ name = "" }) => name))];
+}
