@@ -99,7 +99,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   Result: {
     open: "check durationMs title description performance meta",
     parts: { outcome: "Outcome", action: "Action" },
-    admin: { output: "output" },
+    admin: { output: "output", validateOutput: "all" },
   },
   Outcome: { open: "status planned accepted due tolerated", admin: { reason: "content" } },
   Action: {

@@ -226,6 +226,8 @@ export const AWAY_MAX_MS: number = ACTION_TIMEOUT_MAX_MS + RETURN_GRACE_MS;
 export const ANNOUNCE_TIMEOUT_MS = 5_000;
 /** Reason of an outcome in UTF-8, and thereby `GOSSIPCHECK_MESSAGE`. */
 export const REASON_MAX_BYTES = 2 * 1024;
+/** What a result keeps of the words of a `validate` that has refused a file. */
+export const VALIDATE_OUTPUT_MAX_BYTES = 1_000;
 /** Reason of a refused batch in UTF-8. */
 export const REFUSAL_REASON_MAX_BYTES = 512;
 /** Maximum length of the text that says what a batch waits for on a member. */

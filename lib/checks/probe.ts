@@ -53,7 +53,7 @@ export interface Probe {
 }
 
 /** What one attempt found. */
-export type Found = Pick<CheckResult, "outcome" | "performance" | "output">;
+export type Found = Pick<CheckResult, "outcome" | "performance" | "output" | "validateOutput">;
 
 /** What a `Prober` is made of. */
 export interface ProberOptions {
@@ -147,7 +147,8 @@ export class Prober {
     };
     host.pace(look).then(answer.resolve, (error) => answer.resolve(errorOutcome(error)));
     try {
-      const { performance, output = readOutput?.(), ...outcome } = await answer.promise;
+      const { performance, output = readOutput?.(), validateOutput, ...outcome } = await answer
+        .promise;
       const weighed = check.severity === "warning" && outcome.status === "fail"
         ? { ...outcome, status: "warning" as const }
         : outcome;
@@ -155,6 +156,7 @@ export class Prober {
         outcome: revealed?.outcome(weighed) ?? withShortReason(weighed),
         ...(performance && { performance }),
         ...(output && { output }),
+        ...(validateOutput !== undefined && { validateOutput }),
       };
     } finally {
       disarm();

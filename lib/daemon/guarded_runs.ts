@@ -197,7 +197,7 @@ export class GuardedRuns {
     if (drain === undefined || guard.drainMs === undefined) return drain && STAYS_DRAINED;
     const at = results.findIndex(({ outcome }) => !isPassing(outcome));
     const { failure, storeError } = await change.end({
-      failure: results[at] && `roll-out ${id} failed: ${describeFailure(checks[at], results[at])}`,
+      failure: results[at] && `roll-out ${id} failed: ${describeFailure(results[at])}`,
       isChanged: checks.some((check, index) =>
         results[index] !== undefined && hasChangedHost(check, results[index])
       ),

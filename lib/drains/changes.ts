@@ -3,9 +3,7 @@
  * @module
  */
 import { findErrorLine } from "../base/error_line.ts";
-import { NOT_VALID, VALIDATING_COPY_SCRIPT } from "../checks/copy_script.ts";
-import { writesFile } from "../checks/file_repair.ts";
-import { type Check, type CheckResult, endText, isSuccess } from "../model/check.ts";
+import { type Check, type CheckResult, endText } from "../model/check.ts";
 import { withoutDifference } from "../model/file_contents.ts";
 import { mayChangeHost } from "../model/precedence.ts";
 
@@ -16,7 +14,7 @@ export function isRunCommand(check: Check): boolean {
 
 /** Whether the host may differ after a check with this result. */
 export function hasChangedHost(check: Check, result: CheckResult): boolean {
-  if (isRefusedFile(check, result)) return false;
+  if (isRefusedFile(result)) return false;
   const { action, outcome } = result;
   return action
     ? action.end.type !== "refused"
@@ -24,9 +22,9 @@ export function hasChangedHost(check: Check, result: CheckResult): boolean {
 }
 
 /** The reason of a failed check, with the end and the error line of its action if that has failed. */
-export function describeFailure(check: Check | undefined, result: CheckResult): string {
+export function describeFailure(result: CheckResult): string {
   const { outcome: { reason = "" }, action } = result;
-  if (action === undefined || check && isRefusedFile(check, result)) return reason;
+  if (action === undefined || isRefusedFile(result)) return reason;
   const { end, output } = action;
   if (end.type === "exited" && end.code === 0) return reason;
   const line = findErrorLine(withoutDifference(output));
@@ -35,9 +33,6 @@ export function describeFailure(check: Check | undefined, result: CheckResult): 
 }
 
 /** Whether `validate` has refused the file of a `copy` or a `file_equals`, so that nothing was written. */
-function isRefusedFile(check: Check, { outcome, action }: CheckResult): boolean {
-  if (isSuccess(outcome)) return false;
-  return check.fields.script === VALIDATING_COPY_SCRIPT
-    ? outcome.reason?.includes(NOT_VALID) === true
-    : writesFile(check) && action?.output.startsWith(NOT_VALID) === true;
+function isRefusedFile({ validateOutput }: CheckResult): boolean {
+  return validateOutput !== undefined;
 }

@@ -18,6 +18,7 @@ import {
   RETRY_ATTEMPTS_MAX,
   SERIAL_MAX_BYTES,
   TITLE_MAX_BYTES,
+  VALIDATE_OUTPUT_MAX_BYTES,
 } from "../base/limits.ts";
 import {
   boolean,
@@ -252,6 +253,8 @@ export interface CheckResult {
   readonly output?: CommandOutput;
   /** The `meta` of the check. */
   readonly meta?: Meta;
+  /** Present if `validate` has refused its file: what that command wrote, which may quote the file. */
+  readonly validateOutput?: string;
 }
 
 /** What the command of a check wrote. */
@@ -528,4 +531,5 @@ export const CHECK_RESULT: Codec<CheckResult> = row<CheckResult>({
     })),
   })),
   meta: optional(META),
+  validateOutput: optional(text({ max: VALIDATE_OUTPUT_MAX_BYTES })),
 });

@@ -9,6 +9,8 @@ import { HIDDEN } from "./passwords.ts";
 const QUOTED_CONTENT = /(?<=[:;] content is )"(?:[^"\\]|\\.)*?(?:"|\\?\u2026(?=, expected)|\\?$)/gs;
 /** What a matcher says of a content that it cannot read. */
 const MATCHER_ERROR = /(?<=: content cannot be compared: ).*/s;
+/** The words of `validate` in a result without `validateOutput`, from before that field. */
+const VALIDATE_WORDS = /(?<=not written: validate exited with \d+: ).*/s;
 /** The digest of an input or of a managed file, against which a short content could be guessed. */
 const DIGEST = /(?<=\b(?:stdin|script):)[0-9a-f]{16,64}/g;
 /** How the difference of `copy -dry-run` begins. */
@@ -16,13 +18,14 @@ const DIFFERENCE = /^--- old\n\+\+\+ new$/m;
 
 /** A reason, or a command in a result, without the content of a file and its digest. */
 export function withoutContent(reason: string): string {
-  if (!/content |stdin:|script:/.test(reason)) return reason;
+  if (!/content |stdin:|script:|validate /.test(reason)) return reason;
   return reason.replace(QUOTED_CONTENT, HIDDEN).replace(MATCHER_ERROR, HIDDEN)
-    .replace(DIGEST, HIDDEN);
+    .replace(VALIDATE_WORDS, HIDDEN).replace(DIGEST, HIDDEN);
 }
 
-/** An output up to the difference of a file; the same text if it has none. */
+/** An output up to the difference of a file, or the words of `validate`; the same text without them. */
 export function withoutDifference(output: string): string {
   const start = output.search(DIFFERENCE);
-  return start === -1 ? output : `${output.slice(0, start)}difference: ${HIDDEN}`;
+  const open = start === -1 ? output : `${output.slice(0, start)}difference: ${HIDDEN}`;
+  return open.includes("validate ") ? open.replace(VALIDATE_WORDS, HIDDEN) : open;
 }

@@ -123,8 +123,10 @@ function bounded(report: Report): Report {
     return { ...report, outcome: boundedOutcome(report.outcome, REASON_MAX_BYTES) };
   }
   const { results } = report;
-  const outputs = results.flatMap(({ action, performance, output }) =>
-    [action, performance, output, output?.binary].filter((each) => each !== undefined)
+  const outputs = results.flatMap(({ action, performance, output, validateOutput }) =>
+    [action, performance, output, output?.binary, validateOutput].filter((each) =>
+      each !== undefined
+    )
   );
   const reasons = results.flatMap(({ outcome, action }) =>
     [outcome.reason, action].filter((each) => each !== undefined)
@@ -140,7 +142,7 @@ function bounded(report: Report): Report {
 
 function boundedResult(result: CheckResult, shares: Shares): CheckResult {
   const { outputMaxBytes, reasonMaxBytes } = shares;
-  const { outcome, action, performance, output } = result;
+  const { outcome, action, performance, output, validateOutput } = result;
   const maxBytes = Math.min(outputMaxBytes, PERFORMANCE_MAX_BYTES);
   return {
     ...result,
@@ -148,6 +150,7 @@ function boundedResult(result: CheckResult, shares: Shares): CheckResult {
     ...(action === undefined ? {} : { action: boundedAction(action, shares) }),
     ...(output && { output: shortenOutput(output, outputMaxBytes) }),
     ...(performance && { performance: truncatePerformance(performance, maxBytes) }),
+    ...(validateOutput && { validateOutput: truncateUtf8(validateOutput, outputMaxBytes).text }),
   };
 }
 

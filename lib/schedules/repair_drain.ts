@@ -213,14 +213,14 @@ export class RepairDrain {
     const [guard, { checks = [] } = {}] = [this.#guard, active(this.#name)?.definition];
     if (guard === undefined) return `schedule ${this.#name} was changed or removed during a repair`;
     const open = results.filter(({ check }) => !isAccepted?.(this.#name, check));
-    const repaired = new Map(checks.filter(({ action }) => action).map((c) => [c.name, c]));
+    const repaired = new Set(checks.filter(({ action }) => action).map(({ name }) => name));
     const failed = open.filter(({ check }) => repaired.has(check))
       .sort((a, b) => Number(this.#acted.has(b.check)) - Number(this.#acted.has(a.check)));
     const unrepaired = findUnhealthy(failed, checks);
     if (unrepaired !== undefined) {
       const { check } = unrepaired;
-      const { action } = this.#acted.get(check) ?? unrepaired;
-      const why = describeFailure(repaired.get(check), { ...unrepaired, action });
+      const { action, validateOutput } = this.#acted.get(check) ?? unrepaired;
+      const why = describeFailure({ ...unrepaired, action, validateOutput });
       return `a repair of schedule ${this.#name} failed: ${check}: ${why}`;
     }
     const { schedule, timeoutMs } = guard;

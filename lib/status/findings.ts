@@ -88,11 +88,12 @@ export function reasonText({ title, outcome: { reason } }: CheckResult): string 
 }
 
 /** What the command and the action of a check wrote, and how the action ended; may be empty. */
-export function outputText({ output, action }: CheckResult): string {
+export function outputText({ output, action, validateOutput }: CheckResult): string {
   const parts = [
     output === undefined ? "" : keptText(output),
     action === undefined ? "" : `action: ${endText(action.end)}`,
     action?.output ?? "",
+    validateOutput ?? "",
   ];
   return parts.filter((part) => part !== "").map((part) => part.replace(/\n?$/, "\n")).join("");
 }

@@ -298,6 +298,7 @@ export function outcomeRecord(result: CheckResult): OutcomeRecord {
     ...outcome,
     performance: performance === undefined ? undefined : parsePerformance(performance),
     ...(output && outputRecord(output)),
+    validate_output: result.validateOutput,
     duration_ms: round(durationMs),
     action: action && actionRecord(action),
   };

@@ -95,6 +95,8 @@ export interface OutcomeRecord {
   readonly output_digest?: string;
   /** The exit status of the command; absent if it was killed. */
   readonly exit_status?: Integer;
+  /** What `validate` wrote, if it has refused the file; for the role `admin` only. */
+  readonly validate_output?: string;
   /** The member state of an `unreached` node: `failed`, `left`, `suspect` or `alive`. */
   readonly member_state?: string;
   /**

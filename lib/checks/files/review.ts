@@ -67,7 +67,7 @@ export function reviewFields(fields: FieldValues, options: ReviewOptions): Field
       return [field, withPatterns(value, { isPatterns: kind.name === "lines", review })] as const;
     }
     if (options.isTemplate(field)) return [field, value] as const;
-    warn((kind.isShell ? COMMAND : kind).warning?.(value, field));
+    warn((kind.isShell && !kind.warning ? COMMAND : kind).warning?.(value, field));
     return [field, kind.portable?.(value) ?? value] as const;
   });
   const isSame = entries.every(([field, value]) => value === fields[field]);

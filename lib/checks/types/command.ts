@@ -18,10 +18,12 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { COMMAND_LINE, type CommandEnd, runCommand, VARIABLES } from "../command_line.ts";
+import { VALIDATING_COPY_SCRIPT } from "../copy_script.ts";
 import { BOOLEAN, LINES_MATCHER, MATCHER, NAME, PATH } from "../kinds.ts";
 import { judge } from "../observed.ts";
 import { INPUT, SCRIPT, sha256Of } from "../probes/command_input.ts";
 import { OutputCapture, withoutLineEnds } from "../probes/output_capture.ts";
+import { readRefusal } from "../validation.ts";
 
 /** The definition of `command`. */
 export const COMMAND_TYPE: CheckType = defineCheckType({
@@ -118,6 +120,11 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
       const show = (text: string) => secret ? "" : redactor?.output(text) ?? text;
       return { ...end, stdout: show(end.stdout), stderr: show(end.stderr) };
     };
+    const refusal = fields.script === VALIDATING_COPY_SCRIPT && readRefusal(shown().stderr);
+    if (refusal) {
+      const output = { text: refusal.reason, droppedBytes: 0, status: end.status };
+      return { status: "fail", ...refusal, output };
+    }
     const verdict = plugin ? verdictOf(shown(), secret) : undefined;
     if (verdict !== undefined && verdict.status !== "pass") return { ...verdict, ...output };
     const { status = plugin ? undefined : SUCCESS } = fields;

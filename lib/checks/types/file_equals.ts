@@ -13,9 +13,10 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { contentOf } from "../content/file_content.ts";
-import { BOOLEAN, COMMAND, type Kind, PATH } from "../kinds.ts";
+import { BOOLEAN, type Kind, PATH } from "../kinds.ts";
 import { outcomeOf } from "../observed.ts";
 import { INPUT, readInputBytes } from "../probes/command_input.ts";
+import { VALIDATE_COMMAND } from "../validation.ts";
 
 const LINE_FEED = 0x0a;
 
@@ -58,7 +59,7 @@ export const FILE_EQUALS: CheckType = defineCheckType({
         "is put back. Until it has succeeded, the check does not pass.",
     }),
     validate: optional(
-      COMMAND,
+      VALIDATE_COMMAND,
       "With `repair`: a shell command that gets the new content at the path in " +
         "$GOSSIPCHECK_FILE, before it is in place. If it fails, nothing changes.",
     ),

@@ -4,10 +4,12 @@
  */
 import { COMMAND_LINE } from "../../checks/command_line.ts";
 import { COPY_SCRIPT, NEW_FILE_MODE, VALIDATING_COPY_SCRIPT } from "../../checks/copy_script.ts";
+import { validateWarning } from "../../checks/validation.ts";
 import { fillIn } from "../../checks/variables/fill.ts";
 import { clientNames, NO_VARIABLES } from "../../checks/variables/names.ts";
 import { UsageError } from "../../base/errors.ts";
 import { INPUT_MAX_BYTES } from "../../base/limits.ts";
+import { warn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
 import { nameOf, sendCommand } from "./run.ts";
 
@@ -16,6 +18,8 @@ export async function copy(context: CommandContext): Promise<number> {
   const { argument: source = "", secondArgument: destination = "", ...settings } = context.settings;
   const { mode, owner, group, validateCommand, dryRun } = settings;
   requireDestination(destination, source);
+  const warning = validateCommand && validateWarning(validateCommand);
+  if (warning) warn(context, `flag -validate ${warning}`);
   const { bytes, mode: sourceMode = NEW_FILE_MODE } = await context.readInput(
     source,
     INPUT_MAX_BYTES,

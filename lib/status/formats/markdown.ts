@@ -5,7 +5,7 @@
  */
 import { printable } from "../../base/printable.ts";
 import type { ReportFormat } from "../report_format.ts";
-import { actionOutputs, descriptions } from "../text/action_output.ts";
+import { actionOutputs, descriptions, validateOutputs } from "../text/action_output.ts";
 import { commandOutputs } from "../text/command_output.ts";
 import { outcomeTable } from "../text/outcome_rows.ts";
 import { batchLine, noteLines, senderLine, summaryText } from "../text/summary.ts";
@@ -19,7 +19,7 @@ export const MARKDOWN_FORMAT: ReportFormat = {
     const { nodes, verdict } = report;
     const { columns, rows } = outcomeTable(report, { showPassing, verbose });
     const notes = [...batchLine(report), ...senderLine(report), ...noteLines(report, { verbose })];
-    const outputs = commandOutputs(nodes, { verbose }) +
+    const outputs = commandOutputs(nodes, { verbose }) + validateOutputs(nodes) +
       (verbose ? descriptions(nodes) + actionOutputs(nodes) : "");
     return [
       `**${verdict.toUpperCase()}** ${summaryText(report)}\n`,

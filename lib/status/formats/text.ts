@@ -5,7 +5,7 @@
 import { printable } from "../../base/printable.ts";
 import type { BatchReport } from "../batch_report.ts";
 import type { ReportFormat, ReportOptions } from "../report_format.ts";
-import { actionOutputs, descriptions } from "../text/action_output.ts";
+import { actionOutputs, descriptions, validateOutputs } from "../text/action_output.ts";
 import { countFindings, findFoldedWarnings } from "../text/audits.ts";
 import { isForScreen, labelledText, type ScreenOptions, wrappedText } from "../text/blocks.ts";
 import { commandOutputs } from "../text/command_output.ts";
@@ -34,6 +34,7 @@ function reportText(report: BatchReport, options: ReportOptions): string {
     options.terminal || options.verbose ? linesText(senderLine(report)) : "",
     rows.length === 0 ? "" : table(columns, { ...options, rows }),
     commandOutputs(nodes, options),
+    validateOutputs(nodes),
     options.verbose === true ? descriptions(nodes) + actionOutputs(nodes) : "",
     linesText(noteLines(report, options)),
     `${paint(text, { style, color })}  ${summaryText(report, memberNoun(options))}\n`,
@@ -55,6 +56,7 @@ function reportOnScreen(report: BatchReport, options: ReportOptions & ScreenOpti
     outcomesOnScreen(checks.filter((check) => !folded.has(check)), { ...options, isLocal }),
     folded.size === 0 ? "" : wrappedText(printable(audit), options),
     commandOutputs(nodes, options),
+    validateOutputs(nodes),
     ...noteLines(report, options).map((line) => wrappedText(line, options)),
     labelledText(verdictCell(report), summaryText(report, "member"), options),
     laterLine(options),

@@ -10,6 +10,9 @@ import type { NodeResults } from "../node_results.ts";
 /** Put before each line of an output, so that no output can pass for a line of `gcheck`. */
 const INDENT = "  | ";
 
+/** What the copy that `validate` gets has before the name of its destination. */
+const TRIAL = /\.gcheck-copy\.\w{6}-/g;
+
 /** Nodes with the same end and output of the action of one check. */
 interface Group {
   readonly check: string;
@@ -35,6 +38,22 @@ export function actionOutputs(nodes: readonly NodeResults[]): string {
     }
   }
   return [...groups.values()].map(groupText).join("");
+}
+
+/** What `validate` has said of each file that it refused, under a heading with its check and nodes. */
+export function validateOutputs(nodes: readonly NodeResults[]): string {
+  const refusals = nodes.flatMap((progress) =>
+    progress.state !== "done" ? [] : progress.results.flatMap(({ check, validateOutput }) =>
+      // The name of the file that it has tested is random.
+      validateOutput ? { check, node: progress.node, text: validateOutput.replace(TRIAL, "") } : []
+    )
+  );
+  const groups = Map.groupBy(refusals, ({ check, text }) => JSON.stringify([check, text]));
+  return Array.from(groups.values(), (same) => {
+    const { check, text } = same[0]!;
+    const names = foldNames(same.map(({ node }) => printable(node))).join(", ");
+    return blockOf(`validate of ${printable(check)} on ${names}:`, linesOf(text));
+  }).join("");
 }
 
 /** The description of each check that did not succeed on some node, once. */

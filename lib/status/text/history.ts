@@ -194,7 +194,8 @@ function actionText({ action }: CheckResult): string {
 }
 
 function outputOf(event: TimelineEvent): string {
-  return event.type === "repair" ? event.result.action?.output ?? "" : "";
+  if (event.type !== "repair") return "";
+  return (event.result.action?.output ?? "") + (event.result.validateOutput ?? "");
 }
 
 function outputBlock({ first, nodes }: Row): string {

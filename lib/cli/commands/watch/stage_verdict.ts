@@ -125,7 +125,8 @@ async function judgeMember(
 }
 
 /** The reason of a failure, with the end of its action and what that said last. */
-function failureText({ outcome: { reason = "" }, action }: CheckResult): string {
+function failureText({ outcome: { reason = "" }, action, validateOutput }: CheckResult): string {
+  if (validateOutput) return `${reason}: ${printableCell(validateOutput)}`;
   if (action === undefined) return reason;
   if (action.end.type === "refused") return `${reason}; no repair: ${action.end.reason}`;
   const lines = action.output.split(/[\r\n]+/).map((line) => line.trim())

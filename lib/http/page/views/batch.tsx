@@ -223,6 +223,7 @@ function Results({ title, groups }: { title: string; groups: readonly ResultGrou
                   {action && <p class="muted">Action: {describeActionEnd(action)}</p>}
                   {outputOf(group) && <Compared group={group} usual={usual} />}
                   {output !== undefined && action?.output && <Output text={action.output} />}
+                  {result.validate_output && <Output text={result.validate_output} />}
                   {!!dropped_bytes && (
                     <p class="muted">{counted(dropped_bytes, "byte")} of output were not kept.</p>
                   )}
