@@ -66,6 +66,8 @@ const FEATURES = {
   jobs: { since: "0.5.0" },
   /** Takes several schedules in `-healthy`. */
   several_healthy: { since: "0.5.0" },
+  /** Runs the command of `gcheck run -detach`. An older member refuses it. */
+  detached_commands: { since: "0.5.0" },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

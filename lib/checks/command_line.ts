@@ -148,7 +148,7 @@ export async function runCommand(
 }
 
 /** The shell command that runs a script with the words of `command` after the first. */
-function scriptCommand(script: string, command: string): string {
+export function scriptCommand(script: string, command: string): string {
   const interpreter = interpreterOf(script).map(quoteWord).join(" ");
   return `set -- ${command}\nshift; exec ${interpreter} ${SCRIPT_PATH} "$@"`;
 }

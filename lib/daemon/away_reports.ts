@@ -8,7 +8,7 @@
 import { RETURN_GRACE_MS, WAIT_REASON_MAX_BYTES } from "../base/limits.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import type { LocalReport } from "../batches/types.ts";
-import { type Check, installsUpdates } from "../model/check.ts";
+import { type Check, installsUpdates, isDetached } from "../model/check.ts";
 import { REBOOT_TYPE } from "../run/reboots.ts";
 import type { Timers } from "../runtime/runtime.ts";
 
@@ -44,7 +44,7 @@ export class AwayReports {
     if (what === undefined) this.#waits.delete(check.name);
     else this.#waits.set(check.name, truncateUtf8(what, WAIT_REASON_MAX_BYTES).text);
     // The report on the end of the wait may arrive after the announcement of the action.
-    if (check.detach) this.#awayMs = Math.max(this.#awayMs, awayMsOf(check));
+    if (isDetached(check)) this.#awayMs = Math.max(this.#awayMs, awayMsOf(check));
     this.#report();
   }
 

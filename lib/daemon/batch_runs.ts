@@ -4,7 +4,13 @@
  */
 import type { Batch } from "../model/batch.ts";
 import { guardOf, type ReadBody, readBody } from "../model/body.ts";
-import { type Check, type CheckResult, type Outcome, resultOf } from "../model/check.ts";
+import {
+  type Check,
+  type CheckResult,
+  isDetached,
+  type Outcome,
+  resultOf,
+} from "../model/check.ts";
 import type { BatchId } from "../model/id.ts";
 import type { KeyOperation } from "../model/key_operation.ts";
 import { changesHost, compareRanks } from "../model/precedence.ts";
@@ -232,7 +238,7 @@ export class BatchRuns {
     if (found === undefined) {
       // An action that is not detached may take the host down, too.
       const check = this.#rechecked.get(batchId);
-      const detached = "checks" in body ? body.checks.filter(({ detach }) => detach) : [];
+      const detached = "checks" in body ? body.checks.filter(isDetached) : [];
       if (check) await this.#announceAbsence(batchId, [check, ...detached]);
       this.#endAwayReports(batchId);
       this.#runs.delete(batchId);
@@ -382,8 +388,9 @@ export class BatchRuns {
     const { enterPhase, isOwn, origins, store, trust } = this.#options;
     const actionStarting = async (check: Check, found: CheckResult) => {
       if (batch.held) enterPhase?.(batch, check.type === REBOOT_TYPE ? "rebooting" : "changing");
-      if (check.detach) await this.#announceAbsence(batch.id, [check]);
-      const detached = (check.detach || !!check.recheckMs) && { detached: found };
+      const outlives = isDetached(check) && this.#options.detached !== undefined;
+      if (outlives) await this.#announceAbsence(batch.id, [check]);
+      const detached = (outlives || !!check.recheckMs) && { detached: found };
       const why = await this.#record({
         type: "action_starting",
         batch,
@@ -443,8 +450,8 @@ export class BatchRuns {
 
   async #removeDetached(batchId: BatchId, body: ReadBody): Promise<void> {
     if (body.type !== "checks") return;
-    for (const [index, { detach }] of body.checks.entries()) {
-      if (detach) await this.#options.detached?.remove(detachedId(batchId, index));
+    for (const [index, check] of body.checks.entries()) {
+      if (isDetached(check)) await this.#options.detached?.remove(detachedId(batchId, index));
     }
   }
 }

@@ -8,6 +8,7 @@ import {
   type Check,
   type CheckResult,
   followsUpgrade,
+  isDetached,
   type Outcome,
   resultOf,
 } from "../model/check.ts";
@@ -60,7 +61,7 @@ export function detachedOf(
   return read.checks.flatMap((check, index) => {
     const found = detached.find((result) => result.check === check.name);
     const isOpen = found !== undefined && !ended.some((result) => result.check === check.name);
-    if (!isOpen || !(check.detach || found.action || hasRebooted)) return [];
+    if (!isOpen || !(isDetached(check) || found.action || hasRebooted)) return [];
     return [{ check, index, found, ...(hasRebooted && { hasRebooted }) }];
   });
 }

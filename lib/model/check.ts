@@ -96,7 +96,7 @@ export interface Check {
   readonly recheckMs?: number;
   /** Actions with the same name run one after another on a node, whatever batch they are of. */
   readonly serial?: string;
-  /** Whether the action outlives the daemon: the daemon's stop does not end it. */
+  /** Whether the action, or else the command, outlives the daemon. Nodes ask `isDetached`. */
   readonly detach?: boolean;
   /** How long one attempt may take. Default: `CHECK_TIMEOUT_MS`. */
   readonly timeoutMs?: number;
@@ -146,6 +146,24 @@ export function namesOf(
   const name = new RegExp(String.raw`(?:\{\{|\| *default) *${source}\.([^\s|{}"'\\]+)`, "g");
   const found = JSON.stringify([fields, action, onlyIf]).matchAll(name);
   return [...new Set(found.map(([, each]) => each!))];
+}
+
+/**
+ * Whether the action of a check outlives the daemon; without an action, its command. That after a kept
+ * file does so unasked: it may restart the daemon, and only its own end proves that it has done its
+ * work. But not if it names a secret, since its output would then be lost.
+ */
+export function isDetached(check: Check): boolean {
+  const { detach, type, fields, action = ":" } = check.source?.check ?? check;
+  if (detach || type !== "file_equals" || fields.repair !== true) return detach === true;
+  return action !== ":" && !hasSecretCommand(check);
+}
+
+/** Whether the action of a check, or its `validate`, names a secret. */
+export function hasSecretCommand(check: Check): boolean {
+  const sent = check.source?.check ?? check;
+  const fields = { validate: sent.fields.validate ?? null };
+  return namesOf({ ...sent, fields, onlyIf: undefined }, "secrets").length > 0;
 }
 
 /** Whether a check installs the pending updates if it fails. */
@@ -335,11 +353,11 @@ export function allPassed(results: readonly CheckResult[]): boolean {
  * the machine has rebooted since its start, or it was detached and ended as a shutdown would end it.
  */
 export function isRechecked(
-  { recheckMs = 0, detach = false }: Check,
+  check: Check,
   action: ActionResult | undefined,
   hasRebooted = false,
 ): boolean {
-  const end = action?.end;
+  const [{ recheckMs = 0 }, detach, end] = [check, isDetached(check), action?.end];
   if (recheckMs === 0 || end === undefined || end.type === "refused") return false;
   if (hasRebooted) return true;
   if (end.type === "exited") return end.code === 0 || detach && end.code === SIGTERM_STATUS;
@@ -412,6 +430,8 @@ const PROBED = {
 type SentCheck = Omit<Check, "problem" | "meta" | "source" | "isOutputUnasked"> & {
   /** Earlier releases refuse a check with this item. They would take a placeholder for the value. */
   readonly hasSecrets?: boolean;
+  /** Likewise: they would not detach a command. */
+  readonly detachesCommand?: boolean;
 };
 
 const CHECK_FIELDS: Fields<SentCheck> = {
@@ -439,6 +459,7 @@ const CHECK_FIELDS: Fields<SentCheck> = {
   templates: optional(list(text({ max: CHECK_TEMPLATE_MAX_BYTES }), CHECK_TEMPLATES_MAX)),
   hasSecrets: optional(boolean),
   confinedTo: optional(CONFINED_PATHS),
+  detachesCommand: optional(boolean),
 };
 
 /** The number of items that a check has in release 0.2.0. */
@@ -448,13 +469,21 @@ const RELEASED_ITEMS = Object.keys(CHECK_FIELDS).indexOf("templates") + 1;
 export const CHECK: Codec<Check> = {
   encode: (check) => {
     const hasSecrets = namesOf(check, "secrets").length > 0 || undefined;
-    const items = row(CHECK_FIELDS).encode({ ...check, hasSecrets }) as ValueType[];
+    const detachesCommand = check.detach && check.action === undefined || undefined;
+    const items = row(CHECK_FIELDS).encode({
+      ...check,
+      hasSecrets,
+      detachesCommand,
+    }) as ValueType[];
     // A check that needs no later item has the bytes that it had in earlier releases.
     while (items.length > RELEASED_ITEMS && items.at(-1) === null) items.pop();
     return items;
   },
   decode: (value, at) => {
-    const { hasSecrets: _, ...check } = row(CHECK_FIELDS).decode(value, at);
+    const { hasSecrets: _, detachesCommand: _detaches, ...check } = row(CHECK_FIELDS).decode(
+      value,
+      at,
+    );
     const further = Array.isArray(value) ? value.slice(Object.keys(CHECK_FIELDS).length) : [];
     if (further.every((item) => item === null)) return check;
     // It would not do what was asked.

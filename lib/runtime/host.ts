@@ -286,6 +286,7 @@ export interface DetachedStart {
   readonly command: string;
   /** Added to the environment that the host gives to all actions. */
   readonly environment: Readonly<Record<string, string>>;
+  readonly inputs?: ShellOptions["inputs"];
 }
 
 /** How to wait for a detached action. */

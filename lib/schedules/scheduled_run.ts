@@ -3,7 +3,14 @@
  * passes the brakes first.
  * @module
  */
-import { actionId, type Check, type CheckResult, isSuccess, resultOf } from "../model/check.ts";
+import {
+  actionId,
+  type Check,
+  type CheckResult,
+  isDetached,
+  isSuccess,
+  resultOf,
+} from "../model/check.ts";
 import { newBatchId } from "../model/id.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
 import { HostError } from "../base/errors.ts";
@@ -245,14 +252,14 @@ async function resultAfterRestart(
   repair: RunningRepair,
   signal: AbortSignal,
 ): Promise<CheckResult | undefined> {
-  const { runId, check: { name, detach }, found } = repair;
+  const { runId, check: { name }, found } = repair;
   const entry = catalog.get(repair.schedule)?.entry;
   const context = createContext({
     ...repair,
     entry: entry?.counter === repair.counter ? entry : undefined,
   });
   const [check = repair.check] = fill([repair.check]);
-  if (detach || found.action || repair.hasRebooted) {
+  if (isDetached(check) || found.action || repair.hasRebooted) {
     const journal = { actionStarting: async () => {}, actionEnded() {}, keep() {} };
     return await runner.resume({ ...repair, check }, {
       ...context,
@@ -284,7 +291,7 @@ function endRepair(
 ): void {
   if (hasFailed(check, found, result)) { for (const lease of leases) host.leases.fail(lease); }
   host.repairs.recordEnd(schedule, result);
-  if (check.detach) void host.detached?.remove(detachedId(runId, index));
+  if (isDetached(check)) void host.detached?.remove(detachedId(runId, index));
   host.publish({ type: "repair_ended", schedule, check: check.name, result });
 }
 

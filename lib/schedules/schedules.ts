@@ -3,7 +3,7 @@
  * some.
  * @module
  */
-import type { Check } from "../model/check.ts";
+import { type Check, isDetached } from "../model/check.ts";
 import { healthSchedules } from "../model/guard.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
@@ -184,7 +184,7 @@ export class Schedules implements ScheduleView {
 
   /** The ids of the detached actions that an earlier session has started. */
   get detachedIds(): string[] {
-    return this.#host.repairs.interrupted.filter(({ check }) => check.detach)
+    return this.#host.repairs.interrupted.filter(({ check }) => isDetached(check))
       .map(({ runId, index }) => detachedId(runId, index));
   }
 

@@ -167,8 +167,8 @@ function setupOf({ environment = {}, directory, user }: FieldValues): string | u
 
 const SUCCESS = MATCHER.read(0);
 
-/** With the line that says why. */
-function statusText({ status, stdout, stderr }: CommandEnd): string {
+/** The exit status of a command, with the line that says why. */
+export function statusText({ status, stdout, stderr }: Omit<CommandEnd, "droppedBytes">): string {
   const line = status === 0 ? "" : findErrorLine(stderr, stdout);
   return line === "" ? `${status}` : `${status} (${line})`;
 }

@@ -42,7 +42,7 @@ export async function sendToHosts(
   context: CommandContext,
   checks: readonly Check[],
 ): Promise<number> {
-  const { command, target, failedOf, limit, dryRun, healthy } = context.settings;
+  const { command, target, failedOf, limit, dryRun } = context.settings;
   const isForAll = (target.where ?? target.nodes ?? failedOf ?? limit) === undefined;
   if (context.isTyped && isForAll && !dryRun) {
     throw new UsageError(
@@ -50,9 +50,15 @@ export async function sendToHosts(
         "-nodes '*' for all; nothing was sent",
     );
   }
+  return await sendChecks(await overRestart(context), checks);
+}
+
+/** A context that follows a batch over a restart of its origin. */
+export async function overRestart(context: CommandContext): Promise<CommandContext> {
+  const { healthy } = context.settings;
   const ahead = sendAhead(context, (api) => [api.members(), healthy && api.schedules()]);
   const origin = (await apiOf(ahead).members()).find(({ self }) => self)!.name;
-  return await sendChecks({ ...ahead, client: overReboot(ahead, origin) }, checks);
+  return { ...ahead, client: overReboot(ahead, origin) };
 }
 
 /** A client that follows a batch again when its origin is back from its own reboot. */

@@ -56,7 +56,10 @@ export async function run(context: CommandContext): Promise<number> {
     );
   }
   const input = sendsStdin ? (await context.readInput("-", INPUT_MAX_BYTES)).bytes : undefined;
-  return await sendCommand(context, { fields, ...(dryRun && { skip: true }) }, input);
+  const check = { fields, ...(dryRun && { skip: true }) };
+  if (!settings.detaches) return await sendCommand(context, check, input);
+  const { overRestart } = await import("./reboot.ts");
+  return await sendCommand(await overRestart(context), { ...check, detach: true }, input);
 }
 
 async function readScript(context: CommandContext, path: string): Promise<string> {
@@ -71,7 +74,7 @@ async function readScript(context: CommandContext, path: string): Promise<string
 /** Sends the check, with `input` as the stdin of its command. Returns the exit status. */
 export async function sendCommand(
   context: CommandContext,
-  check: Pick<Check, "fields" | "skip" | "templates">,
+  check: Pick<Check, "fields" | "skip" | "templates" | "detach">,
   input: Uint8Array | undefined,
 ): Promise<number> {
   const fields: Record<string, FieldValue> = { ...check.fields, output: true };

@@ -60,6 +60,8 @@ function explainOldMembers({ printError, settings }: CommandContext, { nodes }: 
     ? [/^unsupported: this node cannot read the batch/, "tags needs", "tag_changes"] as const
     : settings.command === "reboot"
     ? [/^field force is unknown/, "leave out -force, which needs", "patching"] as const
+    : settings.detaches
+    ? [/^unsupported: the check has a setting/, "-detach needs", "detached_commands"] as const
     : [
       /^field \w+ is unknown for type command/,
       "copy, -script, -stdin and -follow need",

@@ -105,6 +105,13 @@ export const BATCH_COMMANDS = {
         on: true,
         meaning: "Show the lines of the command as they come, each with its node.",
       },
+      detach: {
+        field: "detaches",
+        on: true,
+        meaning:
+          "The command goes on if the daemon stops, so it may restart the daemon. The next " +
+          "daemon reports its end. Only the first 64 KiB of its output are kept.",
+      },
       ...shared("kill-after"),
       plugin: {
         field: "isPlugin",
@@ -113,6 +120,10 @@ export const BATCH_COMMANDS = {
         meaning: "The command is a plugin of Nagios: exit status 1 is a warning, 2 a failure.",
       },
       ...SENDING,
+    },
+    validate({ settings: { detaches, follows, isPlugin } }) {
+      if (!detaches || !(follows || isPlugin)) return;
+      throw new UsageError(`flag -detach cannot be given with ${follows ? "-follow" : "-plugin"}`);
     },
   }),
   copy: defineCommand({

@@ -122,12 +122,19 @@ export class DenoDetachedActions implements DetachedActions {
   }
 
   /** Starts an action, once for an id. Rejects with `HostError`. */
-  async start(id: string, { command, environment }: DetachedStart): Promise<void> {
+  async start(id: string, { command, environment, inputs = {} }: DetachedStart): Promise<void> {
     const folder = this.#folder(id);
+    let openInputs = "";
     try {
       await Deno.mkdir(this.#root, { recursive: true, mode: 0o700 });
       await mustBeOwnDirectory(this.#root);
       await Deno.mkdir(folder, { mode: 0o700 });
+      for (const [descriptor, bytes] of Object.entries(inputs)) {
+        const path = join(folder, `input${descriptor}`);
+        await Deno.writeFile(path, bytes, { mode: 0o600 });
+        const word = `'${path.replaceAll("'", "'\\''")}'`;
+        openInputs += `exec ${descriptor}<${word} && rm ${word} || exit; `;
+      }
     } catch (cause) {
       if (cause instanceof HostError) throw cause;
       if (cause instanceof Deno.errors.AlreadyExists) {
@@ -136,7 +143,7 @@ export class DenoDetachedActions implements DetachedActions {
       throw new HostError(`${folder} cannot be created: ${errorText(cause)}`, { cause });
     }
     const args = [SCRIPT, folder, RUN_COMMAND, markOf(crypto.randomUUID())];
-    const own = { GOSSIPCHECK_COMMAND: command, GOSSIPCHECK_PID: String(Deno.pid) };
+    const own = { GOSSIPCHECK_COMMAND: openInputs + command, GOSSIPCHECK_PID: String(Deno.pid) };
     const child = spawnSession(["-c", RUN_SCRIPT, SHELL_NAME, ...args], {
       env: { ...this.#environment, ...environment, ...own },
       stdin: "null",

@@ -10,6 +10,7 @@ import { type MemberStatusRecord, memberStatusRecord } from "../fleet_records.ts
 import { fleetReport } from "../fleet_report.ts";
 import { onlyWaits, statusHeadline } from "../headline.ts";
 import { type ScheduleRecord, scheduleRecord } from "../schedule_records.ts";
+import { validateOutputs } from "./action_output.ts";
 import { type CheckGroups, countFindings, LISTED_MAX } from "./audits.ts";
 import { labelledText, type ScreenOptions, wrappedText } from "./blocks.ts";
 import { groupOutcomes } from "./outcome_rows.ts";
@@ -82,6 +83,7 @@ export function screenText(
   const head = labelledText(verdictCell(report), printable(headline), options);
   const text = head +
     outcomesOnScreen(checks.filter((check) => !folded.has(check)), options) +
+    validateOutputs(shown) +
     lines.map((line) => wrappedText(line, options)).join("");
   return text.split("\n").length > (options.rows ?? Infinity) ? text + head : text;
 }

@@ -1,0 +1,88 @@
+/**
+ * The command of `gcheck run -detach`. It starts and is waited for as a detached action, and has the
+ * result of any other command, with stdout and stderr in one stream.
+ * @module
+ */
+import { HostError } from "../base/errors.ts";
+import { quote } from "../base/quote.ts";
+import { encodeUtf8 } from "../base/utf8.ts";
+import type { CheckType } from "../checks/check_type.ts";
+import { COMMAND_LINE, scriptCommand } from "../checks/command_line.ts";
+import { withShortReason } from "../checks/outcomes.ts";
+import type { Probe, Prober } from "../checks/probe.ts";
+import { INPUT, readInputBytes, SCRIPT } from "../checks/probes/command_input.ts";
+import { OutputCapture } from "../checks/probes/output_capture.ts";
+import type { Revealed } from "../checks/secrets/secrets.ts";
+import { statusText } from "../checks/types/command.ts";
+import {
+  type ActionResult,
+  type CheckResult,
+  endText,
+  type Outcome,
+  resultOf,
+} from "../model/check.ts";
+import type { DetachedStart } from "../runtime/host.ts";
+
+const FIELDS = ["command", "script", "stdin", "output"];
+
+/** Audits a command and fetches its input. Resolves with what to start, or with why nothing starts. */
+export async function prepareCommand(
+  probe: Probe,
+  prober: Pick<Prober, "outcome">,
+): Promise<DetachedStart | Outcome> {
+  let start: DetachedStart | undefined;
+  const prepare: CheckType["probe"] = async (fields, context) => {
+    const other = Object.keys(fields).find((field) => !FIELDS.includes(field));
+    if (other !== undefined) throw new HostError(`a detached command cannot have ${other}`);
+    const command = COMMAND_LINE.read(fields.command!);
+    const script = fields.script === undefined ? undefined : SCRIPT.read(fields.script);
+    const stdin = fields.stdin === undefined ? undefined : INPUT.read(fields.stdin);
+    start = {
+      command: (stdin === undefined ? "" : "exec <&6 6<&-; ") +
+        (script === undefined ? command : scriptCommand(script, command)),
+      environment: context.environment ?? {},
+      inputs: {
+        ...(stdin !== undefined && { 6: await readInputBytes(stdin, context) }),
+        ...(script !== undefined && { 7: encodeUtf8(script) }),
+      },
+    };
+    return { status: "pass" };
+  };
+  const outcome = await prober.outcome({ ...probe, type: { ...probe.type, probe: prepare } });
+  return outcome.status === "pass" ? start! : outcome;
+}
+
+/** The result of a command that has ended so. */
+export function commandResult(revealed: Revealed, ended: ActionResult): CheckResult {
+  const { check } = revealed;
+  const { end, durationMs } = ended;
+  if (end.type === "refused") {
+    return resultOf(check, { outcome: { status: "error", reason: end.reason }, durationMs });
+  }
+  const [text, capture] = [revealed.output(ended.output), new OutputCapture()];
+  capture.write(encodeUtf8(text), "stdout");
+  const { digest, ...kept } = capture.output();
+  const output = {
+    ...kept,
+    droppedBytes: kept.droppedBytes + ended.droppedBytes,
+    ...(ended.droppedBytes === 0 && { digest }),
+    ...(end.type === "exited" && { status: end.code }),
+  };
+  const command = quote(COMMAND_LINE.read(check.fields.command!));
+  const found = (): Outcome => {
+    if (end.type !== "exited") {
+      const reason = end.type === "interrupted"
+        ? "interrupted: the command is gone and has not recorded its end; it is not run again"
+        : endText(end);
+      return { status: "error", reason };
+    }
+    if (end.code === 0) return { status: "pass" };
+    const status = statusText({ status: end.code, stdout: text, stderr: "" });
+    return { status: "fail", reason: `${command}: status is ${status}, expected 0` };
+  };
+  return resultOf(check, {
+    outcome: revealed.outcome(withShortReason(found())),
+    durationMs,
+    output,
+  });
+}
