@@ -308,6 +308,7 @@ StartLimitIntervalSec=0'
       [service("once", { uptime: ">10m" }), "fail"],
       ...jobs,
     ]);
+    await container.sh("systemctl stop loop once");
     await container.reboot();
     await assertRows(container, jobs);
   },

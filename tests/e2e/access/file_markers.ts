@@ -16,6 +16,9 @@ import { eventually } from "../../support/process.ts";
 /** Where markers stand. The caller has written that of `configuration`. */
 export const PLACES = ["managed", "replaced", "copied", "stdin", "script", "configuration"];
 
+/** A `validate` that refuses a file, and quotes it otherwise than it is written. */
+const QUOTING = `sed 's/^/1:/' "$GOSSIPCHECK_FILE"; false`;
+
 /** The commands that ask no daemon, or act on the host's own service: no role applies to them. */
 const WITHOUT_ROLE = [
   ...["add", "validate", "local-check", "convert", "keygen", "completion", "help", "version"],
@@ -129,6 +132,7 @@ export async function assertFilesHidden(
   const files = {
     job,
     written: { ...written, source: "managed", action: "false", recheck: "0s" },
+    refused: { ...written, path: cluster.path("new"), source: "managed", validate: QUOTING },
     quoted: { type: "file_exists", path: config, content: "other" },
     unread: { type: "file_exists", path: cluster.path("replaced"), content: { gjson: { a: 1 } } },
     broken: { type: "toml", path: config, values: { a: 1 }, secret: true },
@@ -144,6 +148,7 @@ export async function assertFilesHidden(
     "copy -dry-run @/copied @/replaced",
     `copy -dry-run @/config ${config}`,
     "copy @/copied @/target",
+    `copy -validate=${QUOTING.replaceAll(" ", "\t")} @/copied @/refused`,
     "run -script=@/script",
     "run -stdin wc",
     "check -file=@/files.json -dry-run",

@@ -12,10 +12,10 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
     const send = async (checks: Record<string, unknown>, ...flags: string[]) => {
       const answer = await cluster.check(cluster.writeChecks("checks.json", checks), flags);
       return (name: string) => {
-        const { status, reason = "", action } = answer.result(node.name, name)!;
+        const { status, reason = "", action, validate_output } = answer.result(node.name, name)!;
         return `${status}: ${reason.replaceAll(`${cluster.directory}/`, "")} ${
           JSON.stringify(action) ?? ""
-        }`.trim();
+        } ${validate_output ?? ""}`.trim();
       };
     };
     const equals = (name: string, more: object = {}) => ({
@@ -87,12 +87,16 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
       });
       assertMatch(
         refused("a"),
-        /^fail: .*; not written: validate exited with 3: no in a b.conf \{/,
+        /^fail: .*; not written: validate exited with 3 \{.*3\\n".*\} no in a b.conf$/,
       );
-      assertMatch(refused("b"), /^fail: b does not exist; not written: validate exited with 3 \{/);
+      assertMatch(
+        refused("b"),
+        /^fail: b does not exist; not written: validate exited with 3 \{.*\}$/,
+      );
       Deno.writeTextFileSync(at("bad"), "bad");
       const copy = await node.gcheck(["copy", "-validate", validate, at("bad"), at("a b.conf")]);
-      assertMatch(copy.stdout, /not written: validate exited with 3: no in a b.conf/);
+      assertMatch(copy.stdout, /validate exited with 3\nvalidate of .*\n  \| no in a b.conf\n/);
+      assertEquals(copy.stderr, "");
       const left = [...Deno.readDirSync(at(""))].filter(({ name }) =>
         /^(\.gcheck|acted|b$)/.test(name)
       );
@@ -121,7 +125,12 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
         ["check", "-file", cluster.writeChecks("refused.json", { check })],
       ];
       for (const change of changes) {
-        const { code, stdout } = await node.gcheck(["-drain=0s", "-healthy=web", ...change]);
+        const { code, stdout, stderr } = await node.gcheck([
+          "-drain=0s",
+          "-healthy=web",
+          ...change,
+        ]);
+        assertMatch(stderr, /warning: .*validate does not name \$GOSSIPCHECK_FILE/);
         assertEquals(code, 1);
         assertStringIncludes(stdout, "not written");
         assertNotMatch(stdout, /stays drained/);

@@ -1,0 +1,10 @@
+import { assertEquals } from "@std/assert";
+import { withoutContent, withoutDifference } from "./file_contents.ts";
+
+Deno.test("the words of validate are hidden in the results of earlier releases", () => {
+  const refusal = "not written: validate exited with 1";
+  for (const hide of [withoutContent, withoutDifference]) {
+    assertEquals(hide(`${refusal}: KEY = "a\n`), `${refusal}: (hidden)`);
+    assertEquals(hide(`${refusal}; retry`), `${refusal}; retry`);
+  }
+});
