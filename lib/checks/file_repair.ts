@@ -6,11 +6,12 @@ import { encodeUtf8 } from "../base/utf8.ts";
 import { type CheckResult, isFailure, type Probed } from "../model/check.ts";
 import type { FieldValues } from "./check_type.ts";
 import { quoteWord } from "./command_line.ts";
-import { COPY_SCRIPT, NOT_VALID, VALIDATING_COPY_SCRIPT } from "./copy_script.ts";
+import { COPY_SCRIPT, VALIDATING_COPY_SCRIPT } from "./copy_script.ts";
 import { PATH } from "./kinds.ts";
 import { withShortReason } from "./outcomes.ts";
 import { INPUT, sha256Of } from "./probes/command_input.ts";
 import type { RepairType } from "./repairs/repair.ts";
+import { readRefusal } from "./validation.ts";
 
 const COPY = "/bin/sh /proc/self/fd/7";
 
@@ -23,6 +24,7 @@ export function writesFile({ type, fields }: Probed): boolean {
 export const FILE_REPAIR: RepairType = {
   type: "file_equals",
   countsAsCommand: true,
+  detach: "allowed",
   problems: (_, given) =>
     given.has("mode") ? [] : [{ field: "repair", message: 'needs a mode, such as mode: "0644"' }],
   lines(fields) {
@@ -69,11 +71,15 @@ fi`,
   };
 }
 
-/** The reason says why `validate` has refused the file. */
-function withRefusal(result: CheckResult): CheckResult {
+/** The reason says that `validate` has refused the file, and its words leave the output. */
+function withRefusal(result: CheckResult, written: string): CheckResult {
   const { outcome, action } = result;
-  const [line = ""] = action?.output.split("\n", 1) ?? [];
-  if (!isFailure(outcome) || !line.startsWith(NOT_VALID)) return result;
-  const reason = `${outcome.reason}; ${line}`;
-  return { ...result, outcome: withShortReason({ ...outcome, reason }) };
+  const refusal = action && isFailure(outcome) && readRefusal(written);
+  if (!refusal) return result;
+  return {
+    ...result,
+    outcome: withShortReason({ ...outcome, reason: `${outcome.reason}; ${refusal.reason}` }),
+    action: { ...action, output: `${refusal.reason}\n` },
+    validateOutput: refusal.validateOutput,
+  };
 }

@@ -9,10 +9,7 @@ import { NOT_VALID } from "./copy_script.ts";
 import { COMMAND, type Kind } from "./kinds.ts";
 
 /** The line with which `VALIDATING_COPY_SCRIPT` refuses a file, and the words that follow it. */
-const REFUSAL = new RegExp(
-  String.raw`^(${NOT_VALID}(?:0, but .*|\d+))(?:: ([^]*))?$`,
-  "m",
-);
+const REFUSAL = new RegExp(String.raw`^(${NOT_VALID}(?:0, but .*|\d+))(?:: ([^]*))?$`);
 
 /** A file that `validate` has refused. */
 export interface FileRefusal {
@@ -24,7 +21,7 @@ export interface FileRefusal {
 
 /** Reads the output of `VALIDATING_COPY_SCRIPT`; undefined if `validate` has not refused the file. */
 export function readRefusal(output: string): FileRefusal | undefined {
-  const [, reason, words = ""] = REFUSAL.exec(output) ?? [];
+  const [, reason, words = ""] = REFUSAL.exec(output.trimEnd()) ?? [];
   if (reason === undefined) return undefined;
   return { reason, validateOutput: truncateUtf8(words.trim(), VALIDATE_OUTPUT_MAX_BYTES).text };
 }

@@ -3,7 +3,7 @@
  * for its end.
  * @module
  */
-import type { ActionResult, Check, CheckResult } from "../model/check.ts";
+import { type ActionResult, type Check, type CheckResult, isDetached } from "../model/check.ts";
 import { refusedAction } from "../checks/outcomes.ts";
 import type { DetachedActions } from "../runtime/host.ts";
 import { ACTION_OUTPUT_MAX_BYTES } from "../base/limits.ts";
@@ -32,6 +32,11 @@ export class DetachedRunner {
   constructor(actions: DetachedActions | undefined, leave: AbortSignal) {
     this.#actions = actions;
     this.#leave = leave;
+  }
+
+  /** Whether the action of a check is detached here. One that does not ask for that runs anyway. */
+  runs(check: Check): boolean {
+    return check.detach === true || this.#actions !== undefined && isDetached(check);
   }
 
   /** Why the action of a check cannot run here; `undefined` if it can, or is not detached. */

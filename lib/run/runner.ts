@@ -24,6 +24,7 @@ import {
   endText,
   type Failure,
   followsUpgrade,
+  hasSecretCommand,
   installsUpdates,
   isFailure,
   isRechecked,
@@ -35,6 +36,7 @@ import { dependencyOrder } from "../model/dependencies.ts";
 import type { TargetedMember } from "../model/target.ts";
 import { validateExpressions } from "../checks/comparison.ts";
 import { environmentOf } from "../checks/environment.ts";
+import { writesFile } from "../checks/file_repair.ts";
 import { errorOutcome, messageOf, refusedAction, withShortReason } from "../checks/outcomes.ts";
 import { type Probe, Prober } from "../checks/probe.ts";
 import { planShell } from "../checks/repairs/plan_text.ts";
@@ -51,6 +53,7 @@ import type { Clock, Timers } from "../runtime/runtime.ts";
 import { type ActionPolicy, actionRefusal, checkProblem } from "./authorize.ts";
 import type { CheckMemories } from "./check_memories.ts";
 import { DetachedRunner, type ResumedCheck } from "./detached.ts";
+import { commandResult, prepareCommand } from "./detached_command.ts";
 import { type HostChange, HostChanges, type HostTurn } from "./host_changes.ts";
 import { OwedActions } from "./owed_actions.ts";
 import { renewLists } from "./package_lists.ts";
@@ -217,13 +220,15 @@ export class Runner {
     // The minifier would drop a `using claim` whose only use is in the next statement.
     using _claimed = claim;
     void claim.acquire(stopping.signal);
-    const action = check.detach
+    const waits = found.action === undefined && this.#detached.runs(check);
+    const action = waits
       ? await this.#detached.wait(run.id ?? "", resumed, run.signal)
       : found.action ?? INTERRUPTED;
     place?.leave();
     endChange();
     if (action === undefined) return undefined;
-    if (check.detach && hasSucceeded(action)) await this.#owed.settle(check);
+    if (check.action === undefined) return this.#report(task, commandResult(revealed, action));
+    if (waits && hasSucceeded(action)) await this.#owed.settle(check);
     const acted = found.action ? found : this.#actionEnded(task, found, action);
     await this.#booted(stopping.signal);
     if (this.#isClosedFor(task)) return undefined;
@@ -307,6 +312,9 @@ export class Runner {
     const probe = this.#probeOf(task, slot);
     const excluded = await unmetCondition(probe, this.#prober, this.#options.self);
     if (excluded !== undefined) return notRun(excluded);
+    if (turn && check.detach && check.action === undefined) {
+      return await this.#runDetached(task, probe);
+    }
     const command = actionText(check);
     const mayAct = command !== undefined && mode === "repair";
     using claim = mayAct ? this.#repairs.claim(check, task.run) : undefined;
@@ -508,10 +516,14 @@ export class Runner {
       const environment = { ...environmentOf({ check, message, options }), ...variables };
       const after = followingAction(revealed.real);
       const shell = plan ? planShell(plan, after) : revealed.real.action!;
-      if (check.detach) {
+      if (this.#detached.runs(check)) {
         const detached = { check, index, found };
-        const hasSecret = actionText(revealed.real) !== actionText(check);
-        const start = { command: hasSecret ? WITHOUT_OUTPUT + shell : shell, environment };
+        // A kept file is on the disk with its secrets anyway.
+        const hasSecret = writesFile(check)
+          ? hasSecretCommand(check)
+          : actionText(revealed.real) !== actionText(check);
+        const command = hasSecret ? WITHOUT_OUTPUT + shell : shell;
+        const start = { command, environment, inputs: plan?.inputs };
         await this.#detached.start(options.batchId, detached, start);
         const action = await this.#detached.wait(options.batchId, detached, signal);
         if (action && hasSucceeded(action)) await this.#owed.settle(check);
@@ -547,6 +559,27 @@ export class Runner {
     }
   }
 
+  /** Runs the command of `gcheck run -detach`; `undefined` if it outlives the runner. Never rejects. */
+  async #runDetached(task: Task, probe: Probe): Promise<CheckResult | undefined> {
+    const { run, check, revealed, index, stopping } = task;
+    const notRun = (outcome: Outcome) => resultOf(check, { outcome, durationMs: 0 });
+    const refusal = this.#detached.refusal(check);
+    if (refusal !== undefined) return notRun({ status: "error", reason: refusal });
+    const start = await prepareCommand(probe, this.#prober);
+    probe.slot.release();
+    if ("status" in start) return notRun(start);
+    const detached = { check, index, found: commandResult(revealed, INTERRUPTED) };
+    try {
+      await run.journal?.actionStarting(check, detached.found);
+      if (stopping.aborted) return notRun({ status: "skipped", reason: abortReason(stopping) });
+      await this.#detached.start(probe.options.batchId, detached, start);
+    } catch (error) {
+      return notRun(revealed.outcome({ status: "error", reason: messageOf(error) }));
+    }
+    const ended = await this.#detached.wait(probe.options.batchId, detached, run.signal);
+    return ended && commandResult(revealed, ended);
+  }
+
   /** Audits how an action ended, and returns the result with it. */
   #actionEnded(
     { run, check, revealed }: Task,
@@ -562,7 +595,7 @@ export class Runner {
       outcome: end.type === "refused" ? end.reason : endText(end),
     });
     const result = { ...found, action };
-    return findRepair(check)?.explain?.(result) ?? result;
+    return findRepair(check)?.explain?.(result, revealed.output(ended.output)) ?? result;
   }
 
   /** Step 5; `undefined` if it is left to the next session. */
@@ -570,11 +603,12 @@ export class Runner {
     const { run: { journal }, check, stopping, hasRebooted } = task;
     const { boot, host, timers } = this.#options;
     if (!check.recheckMs || acted.action?.end.type === "refused") return acted;
-    if (!check.detach) journal?.actionEnded?.(check, acted);
+    const isDetached = this.#detached.runs(check);
+    if (!isDetached) journal?.actionEnded?.(check, acted);
     const mayHaveHelped = isRechecked(check, acted.action, hasRebooted);
     const result = mayHaveHelped ? await this.#recheck(task, probe, acted) : acted;
     probe.slot.release();
-    if (!check.detach && !journal?.actionEnded) return result;
+    if (!isDetached && !journal?.actionEnded) return result;
     // A reboot command returns before the daemon is stopped, and the check may pass meanwhile.
     const goesDown = boot && !hasRebooted && !installsUpdates(check) &&
       await goesDownWithin(host, check.actionTimeoutMs);

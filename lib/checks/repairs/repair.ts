@@ -35,7 +35,7 @@ export interface RepairStep {
 export interface RepairPlan {
   /** In order; the first that fails ends the repair. Without any, the action runs only if it is owed. */
   readonly steps: readonly RepairStep[];
-  /** What the steps can read, by descriptor; not for a repair that can be detached. */
+  /** What the steps can read, by descriptor. */
   readonly inputs?: NonNullable<ShellOptions["inputs"]>;
   /** Shell text to undo the steps: `save` runs before them, and `restore` if the action has failed. */
   readonly undo?: { readonly save: string; readonly restore: string };
@@ -85,8 +85,8 @@ export interface RepairType {
    * just failed. Raises `RepairRefusal`, or `HostError` if the host cannot be read or is not supported.
    */
   plan(fields: FieldValues, context: PlanContext): RepairPlan | Promise<RepairPlan>;
-  /** Adds to a result what the output of its action says. */
-  explain?(result: CheckResult): CheckResult;
+  /** Adds to a result what the output of its action says. Of `written`, only secrets are redacted. */
+  explain?(result: CheckResult, written: string): CheckResult;
 }
 
 /** A repair would do harm, or cannot help: the check fails, and its action is refused. */
