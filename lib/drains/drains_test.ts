@@ -51,5 +51,5 @@ Deno.test("on a full disk a drain cannot begin, and its end gets out and is stor
   assertEquals([a.of("a"), b.of("a")], [failed, failed]);
   disks.a.isFull = false;
   await time.pass(MINUTE);
-  assertEquals(start("a").status("a"), failed);
+  assertEquals(start("a").of("a"), failed);
 });

@@ -29,7 +29,7 @@ Deno.test("a newer version may append to a body and to each check of it", () => 
     { path: "/x" },
     null,
     5,
-    ...Array<null>(14).fill(null),
+    ...Array<null>(30).fill(null),
     "more",
   ];
   const body = decodeBody(encode(["checks", [check], null, null, { more: 1 }]));

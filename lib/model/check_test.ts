@@ -62,7 +62,7 @@ Deno.test("a newer version may append to every record", () => {
     detach: true,
     problem: "unsupported: the check has a setting that this node's version does not know",
   });
-  const result = ["a", ["pass", null, "more"], 5, ...nils(6), { more: 1 }];
+  const result = ["a", ["pass", null, "more"], 5, ...nils(20), { more: 1 }];
   assertEquals(read(CHECK_RESULT, result), {
     check: "a",
     outcome: { status: "pass" },

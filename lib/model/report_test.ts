@@ -28,7 +28,7 @@ Deno.test("reports and results come out as they went in", () => {
 });
 
 Deno.test("a newer version may append to a report and to each result of it", () => {
-  const result = ["a", ["pass"], 5, ...Array<null>(6).fill(null), { more: 1 }];
+  const result = ["a", ["pass"], 5, ...Array<null>(20).fill(null), { more: 1 }];
   assertEquals(decodeReport(encode(["checks", [result], null, "more"])), {
     type: "checks",
     results: [{ check: "a", outcome: { status: "pass" }, durationMs: 5 }],

@@ -523,7 +523,7 @@ export class Runner {
           ? hasSecretCommand(check)
           : actionText(revealed.real) !== actionText(check);
         const command = hasSecret ? WITHOUT_OUTPUT + shell : shell;
-        const start = { command, environment, inputs: plan?.inputs };
+        const start = { command, environment, ...(plan?.inputs && { inputs: plan.inputs }) };
         await this.#detached.start(options.batchId, detached, start);
         const action = await this.#detached.wait(options.batchId, detached, signal);
         if (action && hasSucceeded(action)) await this.#owed.settle(check);

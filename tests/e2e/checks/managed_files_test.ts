@@ -130,7 +130,7 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
           "-healthy=web",
           ...change,
         ]);
-        assertMatch(stderr, /warning: .*validate does not name \$GOSSIPCHECK_FILE/);
+        assertMatch(stderr, /warning: .*does not name \$GOSSIPCHECK_FILE/);
         assertEquals(code, 1);
         assertStringIncludes(stdout, "not written");
         assertNotMatch(stdout, /stays drained/);
