@@ -3,6 +3,7 @@
  * @module
  */
 import { concat, indexOfNeedle } from "@std/bytes";
+import { findErrorLine } from "../base/error_line.ts";
 import { HostError, UsageError } from "../base/errors.ts";
 import { quote } from "../base/quote.ts";
 import type { ShellOptions } from "../runtime/host.ts";
@@ -145,6 +146,12 @@ export async function runCommand(
     stderr: allErrors.slice(start + started.length),
     droppedBytes: { stdout: written.droppedBytes, stderr: droppedBytes },
   };
+}
+
+/** The exit status of a command, with the line that says why. */
+export function statusText({ status, stdout, stderr }: Omit<CommandEnd, "droppedBytes">): string {
+  const line = status === 0 ? "" : findErrorLine(stderr, stdout);
+  return line === "" ? `${status}` : `${status} (${line})`;
 }
 
 /** The shell command that runs a script with the words of `command` after the first. */

@@ -306,6 +306,12 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     secondArgument: "base",
     skipsRepairs: true,
   }],
+  [["run", "-detach", "true"], {
+    command: "run",
+    detaches: true,
+    argument: "true",
+    words: ["true"],
+  }],
   [["-file=f", "check", "-expires=never"], { ...CHECK, expiresInMs: 0 }],
   [["-file=f", "check", "-expires=1m30s"], { ...CHECK, expiresInMs: 90_000 }],
   [["init", "-node-name=a", "-tags=b=c", "-advertise=h:1", "-label=d", "-ephemeral"], {

@@ -7,13 +7,12 @@ import { HostError } from "../base/errors.ts";
 import { quote } from "../base/quote.ts";
 import { encodeUtf8 } from "../base/utf8.ts";
 import type { CheckType } from "../checks/check_type.ts";
-import { COMMAND_LINE, scriptCommand } from "../checks/command_line.ts";
+import { COMMAND_LINE, scriptCommand, statusText } from "../checks/command_line.ts";
 import { withShortReason } from "../checks/outcomes.ts";
 import type { Probe, Prober } from "../checks/probe.ts";
 import { INPUT, readInputBytes, SCRIPT } from "../checks/probes/command_input.ts";
 import { OutputCapture } from "../checks/probes/output_capture.ts";
 import type { Revealed } from "../checks/secrets/secrets.ts";
-import { statusText } from "../checks/types/command.ts";
 import {
   type ActionResult,
   type CheckResult,

@@ -2,7 +2,6 @@
  * Check type `command`: runs a command, or a plugin of Nagios.
  * @module
  */
-import { findErrorLine } from "../../base/error_line.ts";
 import { quote } from "../../base/quote.ts";
 import { truncatePerformance } from "../../model/performance.ts";
 import { HostError } from "../../base/errors.ts";
@@ -17,7 +16,13 @@ import {
   required,
   withDefault,
 } from "../check_type.ts";
-import { COMMAND_LINE, type CommandEnd, runCommand, VARIABLES } from "../command_line.ts";
+import {
+  COMMAND_LINE,
+  type CommandEnd,
+  runCommand,
+  statusText,
+  VARIABLES,
+} from "../command_line.ts";
 import { VALIDATING_COPY_SCRIPT } from "../copy_script.ts";
 import { BOOLEAN, LINES_MATCHER, MATCHER, NAME, PATH } from "../kinds.ts";
 import { judge } from "../observed.ts";
@@ -166,12 +171,6 @@ function setupOf({ environment = {}, directory, user }: FieldValues): string | u
 }
 
 const SUCCESS = MATCHER.read(0);
-
-/** The exit status of a command, with the line that says why. */
-export function statusText({ status, stdout, stderr }: Omit<CommandEnd, "droppedBytes">): string {
-  const line = status === 0 ? "" : findErrorLine(stderr, stdout);
-  return line === "" ? `${status}` : `${status} (${line})`;
-}
 
 /** The statuses of plugins, by their exit status. */
 const PLUGIN_STATUSES = ["pass", "warning", "fail"] as const;
