@@ -309,7 +309,6 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
   [["run", "-detach", "true"], {
     command: "run",
     detaches: true,
-    argument: "true",
     words: ["true"],
   }],
   [["-file=f", "check", "-expires=never"], { ...CHECK, expiresInMs: 0 }],

@@ -95,7 +95,7 @@ Deno.test("files that must be equal or recent, and two thresholds", (t) =>
       );
       Deno.writeTextFileSync(at("bad"), "bad");
       const copy = await node.gcheck(["copy", "-validate", validate, at("bad"), at("a b.conf")]);
-      assertMatch(copy.stdout, /validate exited with 3\nvalidate of .*\n  \| no in a b.conf\n/);
+      assertMatch(copy.stdout, /validate exited with 3\nvalidate of .*\n +\| no in a b.conf\n/);
       assertEquals(copy.stderr, "");
       const left = [...Deno.readDirSync(at(""))].filter(({ name }) =>
         /^(\.gcheck|acted|b$)/.test(name)
