@@ -5,7 +5,9 @@
 
 const ERROR_WORDS =
   /(?<!\b(?:0|no) )(?:error|fail|fatal|emerg|crit|panic|denied|refused|invalid|cannot|can't|could not|unable|not found|no such|timed out)/i;
-const HARMLESS = /^\W*(?:\S+: )?\W*(?:warn|warning|notice|note|info|hint|debug)\b|^\s|^\+/i;
+/** The bounds keep a long line without letters from taking quadratic time. */
+const HARMLESS =
+  /^\W{0,16}(?:\S{1,255}: )?\W{0,16}(?:warn|warning|notice|note|info|hint|debug)\b|^\s|^\+/i;
 const PROGRESS = /^(?:check|connect|load|runn|start|test|wait)ing\b|\.\.\.$/i;
 
 /**

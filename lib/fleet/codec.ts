@@ -36,6 +36,7 @@ import {
 import { HOLD_REASONS, type ScheduleVersion } from "../status/schedule_model.ts";
 import { RECEIVER_KINDS, type ReceiverState } from "../status/receiver_model.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
+import { cutAction } from "../model/action_line.ts";
 
 /** Maximum length of the filter of a history query. */
 export const CHECK_FILTER_MAX_BYTES = 512;
@@ -187,7 +188,7 @@ export function cutResult(
   const { meta: _meta, description: _description, output, action, ...result } = whole;
   const { outcome } = result;
   const short = (reason: string) => truncateUtf8(reason, REASON_MAX_BYTES).text;
-  const cut = (text: string, before: number, bytes = maxBytes) => {
+  const cut = (text: string, before: number, bytes: number) => {
     const kept = truncateUtf8(text, bytes);
     return { text: kept.text, droppedBytes: before + kept.droppedBytes };
   };
@@ -196,11 +197,10 @@ export function cutResult(
   const kept = output && { ...cut(output.text, output.droppedBytes, checkBytes), ...exit };
   const checked = { ...result, ...(kept && checkBytes > 0 && { output: kept }) };
   if (action === undefined) return checked;
-  const { text, droppedBytes } = cut(action.output, action.droppedBytes);
   const end = action.end.type === "refused"
     ? { ...action.end, reason: short(action.end.reason) }
     : action.end;
-  return { ...checked, action: { ...action, end, output: text, droppedBytes } };
+  return { ...checked, action: { ...cutAction(action, maxBytes), end } };
 }
 
 /** The members that a brief status only counts. */

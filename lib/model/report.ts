@@ -37,6 +37,7 @@ import {
   type Outcome,
 } from "./check.ts";
 import { FINGERPRINT, type KeyListing, KEYS_LISTED_MAX } from "./key_operation.ts";
+import { cutAction } from "./action_line.ts";
 
 /**
  * What a node reports. `checks`: one result for each check, in the order of the batch. `keys`: the
@@ -163,9 +164,7 @@ function boundedAction(
   action: ActionResult,
   { outputMaxBytes, reasonMaxBytes }: Shares,
 ): ActionResult {
-  const { text: output, droppedBytes: cut } = truncateUtf8(action.output, outputMaxBytes);
-  const droppedBytes = action.droppedBytes + cut;
-  return { ...action, end: boundedEnd(action.end, reasonMaxBytes), output, droppedBytes };
+  return { ...cutAction(action, outputMaxBytes), end: boundedEnd(action.end, reasonMaxBytes) };
 }
 
 function boundedEnd(end: ActionEnd, maxBytes: number): ActionEnd {

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
-import { actionLine, lastLine, printableCell } from "./cell_text.ts";
+import { actionLine, lastLine } from "../../model/action_line.ts";
+import { printableCell } from "./cell_text.ts";
 
 Deno.test("a cell is cut by characters", () => {
   assertEquals(printableCell("x".repeat(200)), "x".repeat(200));

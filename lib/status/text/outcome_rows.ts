@@ -13,7 +13,8 @@ import {
   isTolerated,
 } from "../../model/check.ts";
 import { printable } from "../../base/printable.ts";
-import { actionLine, printableCell } from "./cell_text.ts";
+import { actionLine } from "../../model/action_line.ts";
+import { printableCell } from "./cell_text.ts";
 import { describeNames, foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
 import type { BatchReport } from "../batch_report.ts";

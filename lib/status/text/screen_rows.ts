@@ -7,7 +7,7 @@ import { type CheckResult, endText } from "../../model/check.ts";
 import { splitReason } from "../cause.ts";
 import { describeNames } from "../name_list.ts";
 import { type BlockRow, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
-import { actionLine } from "./cell_text.ts";
+import { actionLine } from "../../model/action_line.ts";
 import { plural } from "./counts.ts";
 import {
   describeAction,
