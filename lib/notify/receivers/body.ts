@@ -10,28 +10,58 @@ import type { AlertNews, Notification } from "../alert.ts";
 import { composeNotification, composeTest, withoutMentions } from "../text/notification.ts";
 import type { Receiver, Webhook } from "../receiver_settings.ts";
 
+/** A value for each optional field, so that the type checker finds one that is left out. */
+type Defaults<T> = { readonly [K in keyof T as undefined extends T[K] ? K : never]-?: unknown };
+
 /** A missing field is an error in a template, so those that a notification may lack are empty. */
-const NOTIFICATION = { shortened: false, omitted: 0, test: false };
-const ALERT = {
-  schedule: "",
-  check: "",
-  node: "",
-  title: "",
-  description: "",
-  started_at: "",
-  url: "",
-  ended: "",
-  unknown: 0,
-  recurring: false,
+export const OPTIONAL_FIELDS: {
+  readonly notification: Defaults<Notification>;
+  readonly alert: Defaults<AlertNews>;
+} = {
+  notification: { shortened: false, omitted: 0, test: false },
+  alert: {
+    schedule: "",
+    check: "",
+    node: "",
+    nodes: [],
+    title: "",
+    description: "",
+    started_at: "",
+    url: "",
+    ended: "",
+    unknown: 0,
+    recurring: false,
+  },
 };
+
+/**
+ * A text as a block of code, in which no service reads markup. The links to the page follow the block,
+ * where they can be clicked. It is at most 8 characters longer than the text.
+ */
+function toMarkdown(text: string, { alerts }: Notification): string {
+  const urls = new Set(alerts.map(({ url }) => url));
+  const { links = [], lines = [] } = Object.groupBy(
+    text.split("\n"),
+    (line) => urls.has(line.trim()) ? "links" : "lines",
+  );
+  const code = lines.join("\n").replaceAll(/`{2,}/g, (run) => "\u02cb".repeat(run.length));
+  return ["```", code, "```", ...links.map((link) => link.trim())].join("\n");
+}
 
 /** Renders the body. Raises `UsageError`, which quotes none of it: it may hold a key. */
 export function renderBody({ body = "", headers }: Webhook, notification: Notification): string {
-  const alerts = notification.alerts.map((alert) => ({ ...ALERT, ...alert }));
+  const alerts = notification.alerts.map((alert) => ({ ...OPTIONAL_FIELDS.alert, ...alert }));
   const text = withoutMentions(notification.text);
+  const markdown = toMarkdown(text, notification);
   let rendered: string;
   try {
-    rendered = renderValue(body, { ...NOTIFICATION, ...notification, text, alerts });
+    rendered = renderValue(body, {
+      ...OPTIONAL_FIELDS.notification,
+      ...notification,
+      text,
+      markdown,
+      alerts,
+    });
   } catch (error) {
     if (!(error instanceof CheckFileError)) throw error;
     const { line, column, message } = error.problems[0]!;

@@ -10,16 +10,26 @@ const bytes = (text: string) => new TextEncoder().encode(text).length;
 const isText = (value: unknown, max: number) =>
   typeof value === "string" && value.length > 0 && value.length <= max;
 
+/** The text of a service that reads markup: outside one block of code it has only links to the page. */
+function inCode(text: string): string {
+  const [before, , after, ...more] = text.split("```");
+  assertEquals([before, more], ["", []]);
+  assertMatch(after, /^(\nhttps:\/\/ops\.example\/\S*)*$/);
+  return text;
+}
+
 /** By the host of each service: throws if it would refuse a request, and else returns what people read. */
 const SERVICES: Record<string, (body: string, json: Json, request: Request) => string> = {
   "hooks.slack.com": (_, { text }) => {
     assert(isText(text, 4_000) && !/[<>]/.test(text));
-    return text.replaceAll("&lt;", "<").replaceAll("&gt;", ">").replaceAll("&amp;", "&");
+    return inCode(text).replaceAll("&lt;", "<").replaceAll("&gt;", ">").replaceAll("&amp;", "&");
   },
-  "discord.com": (_, { content, allowed_mentions }) => {
+  "MATTERMOST.example.com": (_, { text }) => inCode(text),
+  "discord.com": (_, { content, allowed_mentions }, { url }) => {
+    assertStringIncludes(url, "/api/v10/");
     assert(isText(content, 2_000));
     assertEquals(allowed_mentions, { parse: [] });
-    return content;
+    return inCode(content);
   },
   "WORKFLOW.example.com": (body, { type, attachments: [{ contentType, content }] }) => {
     assert(bytes(body) <= 28_000);
@@ -31,7 +41,7 @@ const SERVICES: Record<string, (body: string, json: Json, request: Request) => s
   "chat.googleapis.com": (body, json) => {
     assertEquals(Object.keys(json), ["text"]);
     assert(bytes(body) <= 32_000 && !json.text.includes("<users/"));
-    return json.text.replaceAll("‹", "<");
+    return inCode(json.text).replaceAll("‹", "<");
   },
   "api.telegram.org": (_, { chat_id, text, parse_mode }) => {
     assert(chat_id && isText(text, 4_096) && parse_mode === undefined);
@@ -103,7 +113,8 @@ Deno.test("each recipe brings cause, advice and link to its service", async (t) 
 
   const up = cluster.path("up");
   await t.step("a failure, whose words stay text", async () => {
-    const command = `test -e ${up} || { echo 'said "a" & <users/all> \\'; echo more; exit 1; }`;
+    const command =
+      `test -e ${up} || { echo 'said \`\`\` "a" & <users/all> \\'; echo more; exit 1; }`;
     await add("web", { "nginx (€)": { type: "command", command, description: "Read\nthe log." } });
     await allRead("& <users/all>");
     await allRead("Read");
