@@ -6,7 +6,7 @@
  * @module
  */
 import { formatDuration } from "../base/duration.ts";
-import { describeFailure, hasChangedHost, isRunCommand } from "../drains/changes.ts";
+import { hasChangedHost, isRunCommand } from "../drains/changes.ts";
 import type { Drains } from "../drains/drains.ts";
 import { GuardedChange } from "../drains/guarded_change.ts";
 import type { ServiceGuard } from "../drains/service_guard.ts";
@@ -23,6 +23,7 @@ import { abortReason, LinkedAbort } from "../runtime/on_abort.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import type { Schedules } from "../schedules/schedules.ts";
 import { changeMs } from "../schedules/timing.ts";
+import { describeFailure } from "../status/failure_text.ts";
 
 /** Shown in place of a check's name if a member has not passed the schedule. */
 const HEALTHY_LABEL = "(healthy)";

@@ -1,10 +1,8 @@
 /**
- * What the results of a guarded change say: whether the host was changed, and the error to quote.
+ * Whether a guarded change has changed its host, by its results.
  * @module
  */
-import { findErrorLine } from "../base/error_line.ts";
-import { type Check, type CheckResult, endText } from "../model/check.ts";
-import { withoutDifference } from "../model/file_contents.ts";
+import type { Check, CheckResult } from "../model/check.ts";
 import { mayChangeHost } from "../model/precedence.ts";
 
 /** Whether a check changes the host without an action, as those of `gcheck run` and `copy` do. */
@@ -19,17 +17,6 @@ export function hasChangedHost(check: Check, result: CheckResult): boolean {
   return action
     ? action.end.type !== "refused"
     : isRunCommand(check) && outcome.status !== "skipped";
-}
-
-/** The reason of a failed check, with the end and the error line of its action if that has failed. */
-export function describeFailure(result: CheckResult): string {
-  const { outcome: { reason = "" }, action } = result;
-  if (action === undefined || isRefusedFile(result)) return reason;
-  const { end, output } = action;
-  if (end.type === "exited" && end.code === 0) return reason;
-  const line = findErrorLine(withoutDifference(output));
-  // The error comes first, since the contents of a file are cut from the end of a reason.
-  return `${endText(end)}${line && `: ${line}`}; ${reason}`;
 }
 
 /** Whether `validate` has refused the file of a `copy` or a `file_equals`, so that nothing was written. */

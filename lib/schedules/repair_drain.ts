@@ -10,12 +10,13 @@
  * @module
  */
 import { formatDuration } from "../base/duration.ts";
-import { describeFailure, hasChangedHost } from "../drains/changes.ts";
+import { hasChangedHost } from "../drains/changes.ts";
 import { type ChangeHost, GuardedChange } from "../drains/guarded_change.ts";
 import type { HealthSource } from "../drains/service_guard.ts";
 import { isUnderWay, type StoredDrain } from "../drains/states.ts";
 import type { Check, CheckResult } from "../model/check.ts";
 import type { Guard } from "../model/guard.ts";
+import { describeFailure } from "../status/failure_text.ts";
 import { findUnhealthy, healthProblem } from "../status/schedule_model.ts";
 import type { Schedule } from "./catalog.ts";
 import type { RepairHold } from "./repair_log.ts";

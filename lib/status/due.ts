@@ -9,7 +9,9 @@ import { timeText } from "./text/times.ts";
 
 /** A failure as planned work: a planned skip, which readers of all releases count as a success. */
 export function dueResult(result: CheckResult): CheckResult {
-  const { reason = "" } = result.outcome;
+  const { status, reason: found = "" } = result.outcome;
+  // Only a check that depends on a due one is skipped, and that one has not failed.
+  const reason = status === "skipped" ? "it waits for a check that is due" : found;
   return { ...result, outcome: { status: "skipped", reason, planned: true, due: true } };
 }
 

@@ -66,6 +66,17 @@ Deno.test("a boot does not hide a failed repair, and -retry ends its back-off", 
   assertEquals([world.repairs.length, (await status(origin)).status], [4, 0]);
 });
 
+Deno.test("the alert of a job without a drain quotes the error of its repair", async () => {
+  using world = await jobWorld("");
+  const [origin, broken] = world.daemons;
+  const end = { type: "exited", code: 100 };
+  broken.machine.runShell = () =>
+    Promise.resolve({ end, output: "E: no space\n", droppedBytes: 0 });
+  await origin.gcheck("schedule run weekly");
+  await world.pass(MINUTE);
+  assertEquals(world.web.take().map((text) => /n1: exit 100: E: no space; /.test(text)), [true]);
+});
+
 Deno.test("after resume a failed member does not wait for its own lease", async () => {
   using world = await jobWorld();
   const [origin] = world.daemons;

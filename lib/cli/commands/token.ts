@@ -91,7 +91,7 @@ async function create(
 /** Members without `named_tokens` are not named here: their receipts say that they are too old. */
 async function warnOfOlderDaemons(context: CommandContext): Promise<void> {
   const older = (await apiOf(context).members())
-    .filter((member) => member.state !== "left" && !supports(member, "scoped_tokens"));
+    .filter((member) => !supports(member, "scoped_tokens"));
   if (older.length === 0) return;
   const others = older.length === 1 ? "" : ` and ${older.length - 1} more`;
   const names = printable(older[0]!.name) + others;

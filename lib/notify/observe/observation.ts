@@ -6,6 +6,7 @@ import { findErrorLine } from "../../base/error_line.ts";
 import { endText } from "../../model/check.ts";
 import { withoutContent, withoutDifference } from "../../model/file_contents.ts";
 import { findHold } from "../../silences/holds.ts";
+import { describeFailure } from "../../status/failure_text.ts";
 import { describeRetry } from "../../status/due.ts";
 import type { FleetStatus, MemberStatus, Repair } from "../../status/fleet_model.ts";
 import type { CheckVerdict, FleetVerdict, MemberFinding } from "../../status/fleet_verdict.ts";
@@ -189,9 +190,13 @@ function withIncident(info: ScheduleInfo, { member, finding }: MemberFinding): F
   const isStale = stale || run.version.hash !== scheduleOn(info, node).version.hash ||
     run.isRestored && waiting.includes(info.name);
   const { outcome, flapping, state } = finding;
+  // A job has no alert about its repairs, so this one has their error.
+  const reason = info.job && state?.result.action
+    ? describeFailure(state.result)
+    : outcome.reason ?? outcome.status;
   const incident: Incident = {
     node,
-    reason: flapping ? "it is flapping" : withoutContent(outcome.reason ?? outcome.status),
+    reason: flapping ? "it is flapping" : withoutContent(reason),
     sinceMs: state?.sinceMs,
     isWarning: outcome.status === "warning" || undefined,
     isStale: isStale || undefined,
