@@ -80,6 +80,7 @@ import type {
 } from "../status/schedule_model.ts";
 import { RECEIVER_KINDS, type ReceiverKind } from "../status/receiver_model.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";
+import type { Same } from "../model/same.ts";
 
 /** The name of a member or of the daemon's own node. */
 export const NODE_NAME: Codec<string> = text({ min: 1, max: NAME_MAX_BYTES });
@@ -252,6 +253,7 @@ const SCHEDULED_CHECKS = list(row<ScheduledCheck>({
   severity: oneOf(["warning", "critical"]),
   hasAction: boolean,
   description: optional(text({ max: DESCRIPTION_MAX_BYTES })),
+  same: optional(row<Same>({ tag: optional(text({ max: CHECK_NAME_MAX_BYTES })) })),
 }));
 
 /** A schedule's settings and state, and the names of its checks. */

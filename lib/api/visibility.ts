@@ -118,7 +118,8 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     parts: { address: "Address", conflict: "Address" },
   },
   MemberStatus: {
-    open: "name state tags version standing why stale heardAtMs schedules overdue waiting heldBy",
+    open: "name state tags version standing why stale heardAtMs schedules overdue waiting heldBy " +
+      "rollingOut",
     parts: {
       runs: "RunState",
       repairing: "Repair",
@@ -133,6 +134,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   RunState: {
     open: "schedule atMs durationMs omitted outcomes provisional isRestored awaitsTurn",
     parts: { version: "Version", counts: "RunCounts", checks: "CheckState" },
+    admin: { compared: "all" },
   },
   RunCounts: { open: "pass repaired warning fail error skipped" },
   CheckState: {
@@ -172,7 +174,11 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     parts: { maxRepairing: "Amount" },
   },
   Version: { open: "counter", admin: { hash: "digest" } },
-  ScheduledCheck: { open: "name type title severity hasAction description" },
+  Same: { open: "tag" },
+  ScheduledCheck: {
+    parts: { same: "Same" },
+    open: "name type title severity hasAction description",
+  },
   Stage: { open: "nodes", parts: { checks: "ScheduledCheck" } },
   FieldName: { open: "check name" },
   Receipt: { open: "node state reason" },

@@ -68,6 +68,8 @@ const FEATURES = {
   several_healthy: { since: "0.5.0" },
   /** Runs the command of `gcheck run -detach`. An older member refuses it. */
   detached_commands: { since: "0.5.0" },
+  /** Accepts `same` in a check, and compares the members when it reads the status. */
+  same_checks: { since: "0.5.0" },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

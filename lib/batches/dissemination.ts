@@ -301,6 +301,13 @@ export class Dissemination {
     return this.#results.newestFirst();
   }
 
+  /** Whether a roll-out that this node issued has members that run it or wait for their stage. */
+  isRollingOut(): boolean {
+    return this.#results.unsettled().some(({ rollout, expired }) =>
+      rollout !== undefined && !expired
+    );
+  }
+
   /** The results of one batch that this node issued. */
   collection(batchId: BatchId): RestoredCollection | undefined {
     return this.#results.get(batchId);

@@ -116,7 +116,9 @@ export interface Addition {
 }
 
 /** What a probe found, with what its command wrote and measured. */
-export type ProbeOutcome = Outcome & Pick<CheckResult, "performance" | "output" | "validateOutput">;
+export type ProbeOutcome =
+  & Outcome
+  & Pick<CheckResult, "performance" | "compared" | "output" | "validateOutput">;
 
 /** What the differential tests in tests/oracles/ cover of a check type, for the reference. */
 export interface Comparison {

@@ -117,9 +117,9 @@ function namedFields(type: AddedType, named: string): FieldValues {
   try {
     const fields = fieldsOf(named);
     const [problem] = fieldProblems(type, fields)
-      .filter(({ field = "" }) => !observed.includes(field));
+      .filter(({ field }) => field !== undefined && !observed.includes(field));
     if (problem === undefined) return fields;
-    throw refuse([problem.field, problem.message].filter((part) => part !== undefined).join(" "));
+    throw refuse(`${problem.field} ${problem.message}`);
   } catch (error) {
     throw error instanceof AddressError ? refuse(error.message) : error;
   }

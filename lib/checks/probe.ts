@@ -53,7 +53,10 @@ export interface Probe {
 }
 
 /** What one attempt found. */
-export type Found = Pick<CheckResult, "outcome" | "performance" | "output" | "validateOutput">;
+export type Found = Pick<
+  CheckResult,
+  "outcome" | "performance" | "compared" | "output" | "validateOutput"
+>;
 
 /** What a `Prober` is made of. */
 export interface ProberOptions {
@@ -147,8 +150,9 @@ export class Prober {
     };
     host.pace(look).then(answer.resolve, (error) => answer.resolve(errorOutcome(error)));
     try {
-      const { performance, output = readOutput?.(), validateOutput, ...outcome } = await answer
-        .promise;
+      const { performance, compared, output = readOutput?.(), validateOutput, ...outcome } =
+        await answer
+          .promise;
       const weighed = check.severity === "warning" && outcome.status === "fail"
         ? { ...outcome, status: "warning" as const }
         : outcome;
@@ -156,6 +160,7 @@ export class Prober {
         outcome: revealed?.outcome(weighed) ?? withShortReason(weighed),
         ...(performance && { performance }),
         ...(output && { output }),
+        ...(compared !== undefined && { compared }),
         ...(validateOutput !== undefined && { validateOutput }),
       };
     } finally {

@@ -151,6 +151,10 @@ function checkCombinations({ name, given, settings }: Line): void {
   if (given.has("strict") && given.has("no-wait")) {
     throw new UsageError("flag -strict needs results: leave out -no-wait, or give it to results");
   }
+  if (settings.comparesOutputs && (!settings.wait || settings.follows)) {
+    const other = settings.wait ? "-follow" : "-no-wait";
+    throw new UsageError(`flags -same and ${other} exclude each other: leave one out`);
+  }
   if (settings.follows && (!settings.wait || settings.quiet)) {
     const other = settings.wait ? "-quiet" : "-no-wait";
     throw new UsageError(`flags -follow and ${other} exclude each other: leave one out`);

@@ -72,6 +72,7 @@ export function startWatching(
     unjoinedPeers: () => node.unjoinedPeers().map(formatPeer),
     drainOf: (member) => drains.status(member),
     heldBy: () => rechecks.heldBy(),
+    isRollingOut: () => node.dissemination.isRollingOut(),
     accepted: () => silences.own("accept"),
     schedules,
   });
@@ -79,6 +80,7 @@ export function startWatching(
   events.on("member_changed", ({ name }) => fleet.memberChanged(name));
   events.on("edited", (edit) => fleet.edited(edit));
   events.on("holds_changed", () => fleet.holdsChanged());
+  events.on("batch_accepted", () => fleet.holdsChanged());
   events.on("tags_changed", () => schedules.refresh());
   events.on("holds_changed", () => schedules.holdsChanged());
   return { schedules, fleet };

@@ -25,6 +25,7 @@ import {
 import { MEMBER, SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
 import {
   type CheckState,
+  type ComparedValue,
   type HistoryEvent,
   type HistoryQuery,
   MEMBER_CHANGES,
@@ -37,6 +38,7 @@ import { HOLD_REASONS, type ScheduleVersion } from "../status/schedule_model.ts"
 import { RECEIVER_KINDS, type ReceiverState } from "../status/receiver_model.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import { cutAction } from "../model/action_line.ts";
+import { SAME_VALUE_MAX_BYTES } from "../model/same.ts";
 
 /** Maximum length of the filter of a history query. */
 export const CHECK_FILTER_MAX_BYTES = 512;
@@ -78,6 +80,16 @@ export const RUN_STATE: Codec<RunState> = row<RunState>({
   provisional: optional(boolean),
   isRestored: optional(boolean),
   awaitsTurn: optional(boolean),
+  compared: optional(list(
+    row<ComparedValue>({
+      key: count(),
+      value: text({ max: SAME_VALUE_MAX_BYTES }),
+      sinceS: count(),
+      runs: count(),
+      settling: count(),
+    }),
+    CHECKS_MAX,
+  )),
 });
 
 /** One repair. */
@@ -112,6 +124,7 @@ export const SUMMARY_FIELDS: Fields<OwnState> = {
   repairs: list(REPAIR),
   receivers: list(RECEIVER),
   heldBy: optional(list(TOKEN)),
+  rollingOut: optional(list(SCHEDULE_NAME)),
 };
 
 /** A summary. */
@@ -185,7 +198,8 @@ export function cutResult(
   maxBytes: number,
   checkBytes = maxBytes,
 ): CheckResult {
-  const { meta: _meta, description: _description, output, action, ...result } = whole;
+  const { meta: _meta, description: _description, compared: _value, output, action, ...result } =
+    whole;
   const { outcome } = result;
   const short = (reason: string) => truncateUtf8(reason, REASON_MAX_BYTES).text;
   const cut = (text: string, before: number, bytes: number) => {

@@ -33,9 +33,10 @@ import { TimerSet } from "../runtime/timer_set.ts";
 import type { Edited } from "../status/author.ts";
 import type { Availability, AvailabilityQuery } from "../status/availability.ts";
 import { BARS, gatherAvailability, ownBars } from "./availability.ts";
-import { withAccepted } from "../silences/accepted.ts";
+import { withAccepted } from "../status/accepted.ts";
 import { SUMMARY } from "./codec.ts";
 import { Collector } from "./collector.ts";
+import { OwnRollouts } from "./compared_values.ts";
 import { CrashLoops } from "./crash_loops.ts";
 import { checksPage, Details, fetchChecks } from "./details.ts";
 import { Detour } from "./detour.ts";
@@ -82,6 +83,8 @@ export interface FleetOptions extends Runtime {
   readonly accepted: () => readonly SilenceInfo[];
   /** The ids of the holds under which the results of this node may have been found. Default: none. */
   readonly heldBy?: () => readonly string[];
+  /** Whether a roll-out of which this node is the origin is under way. Default: none is. */
+  readonly isRollingOut?: () => boolean;
   /** The drain of a member by a roll-out. Default: none. */
   readonly drainOf?: (member: string) => Drain | undefined;
   readonly schedules: ScheduleView;
@@ -103,6 +106,7 @@ export class Fleet implements FleetView {
   readonly #reader: Reader;
   readonly #table: MemberTable;
   readonly #details: Details;
+  readonly #rollouts: OwnRollouts;
   readonly #startMs: number;
   /** When this session has seen members fail or leave, by the monotonic clock. */
   readonly #down = new Map<string, number>();
@@ -153,6 +157,7 @@ export class Fleet implements FleetView {
       own: () => this.#summary(),
       ownStamp: () => this.#publisher.stamp,
     });
+    this.#rollouts = new OwnRollouts(options.isRollingOut ?? (() => false), clock);
     this.#details = new Details(calls, timers);
     calls.serve(PUBLISH, (publication, from) => {
       this.#collector.receive(from, publication);
@@ -226,10 +231,17 @@ export class Fleet implements FleetView {
     const hasFindings = state.overdue.length > 0 ||
       runs.some(({ checks }) => checks.some(isFinding));
     const heldBy = hasFindings && this.#options.heldBy?.() || [];
-    return { ...state, runs, receivers: this.#receivers, ...(heldBy.length > 0 && { heldBy }) };
+    const rollingOut = this.#rollouts.listAffected(this.#schedules.values());
+    return {
+      ...state,
+      runs,
+      receivers: this.#receivers,
+      ...(heldBy.length > 0 && { heldBy }),
+      ...(rollingOut.length > 0 && { rollingOut }),
+    };
   }
 
-  /** To be called when `accepted` or `heldBy` may answer differently. */
+  /** To be called when `accepted`, `heldBy` or `isRollingOut` may answer differently. */
   holdsChanged(): void {
     if (!this.#timers.closed) this.#publishChanges();
   }

@@ -34,29 +34,38 @@ export function judgedView(
     },
     async member(name) {
       const [runs, verdict] = await Promise.all([fleet.member(name), judge()]);
-      return verdict ? runs?.map((run) => showRun(run, verdict)) : runs;
+      return verdict ? runs?.map((run) => withoutCompared(showRun(name, run, verdict))) : runs;
     },
   };
 }
 
 /** The client of a roll-out judges the runs of its stages, by the `-fail-when` that only it knows. */
-function showRun(run: RunState, verdict: FleetVerdict): RunState {
+function showRun(node: string, own: RunState, verdict: FleetVerdict): RunState {
+  if (isStagedVersion(own.version)) return own;
+  const run = verdict.withDifferences(node, own);
   const info = verdict.status.schedules.find(({ name }) => name === run.schedule);
-  if (info?.failWhen === undefined || isStagedVersion(run.version)) return run;
+  if (info?.failWhen === undefined) return run;
   const checks = verdict.checks(run.schedule);
   return excuseFailures(run, { info, as: "tolerated" }, (check) => checks.get(check)?.tolerated);
 }
 
 function showMember(member: MemberStatus, verdict: FleetVerdict): MemberStatus {
-  const runs = member.runs.map((run) => showRun(run, verdict));
+  const runs = member.runs.map((run) => showRun(member.name, run, verdict));
   const repairing = member.repairing.map((repair) => {
     const why = verdict.checks(repair.schedule).get(repair.result.check)?.tolerated;
     if (why === undefined) return repair;
     return { ...repair, result: excuseResult(repair.result, "tolerated", why) };
   });
-  const shown = { ...member, runs, repairing };
+  const shown = { ...member, runs: runs.map(withoutCompared), repairing };
   if (member.stale || runs.every((run, index) => run === member.runs[index])) return shown;
   const applied = verdict.status.schedules.filter(({ name }) => member.schedules.includes(name))
     .map((info) => scheduleOn(info, member.name));
   return withDrain({ ...shown, ...judgeStanding(shown, applied) }, member.drain);
+}
+
+/** A digest would let a client guess the content of a file. */
+function withoutCompared(run: RunState): RunState {
+  if (run.compared === undefined) return run;
+  const { compared: _, ...rest } = run;
+  return rest;
 }

@@ -22,6 +22,7 @@ import type {
 } from "../status/schedule_model.ts";
 import { dueResult } from "../status/due.ts";
 import { cutResult, REPAIRS, RUN_STATE } from "./codec.ts";
+import { nextCompared } from "./compared_values.ts";
 import type { CrashLoops } from "./crash_loops.ts";
 import type { Past, Spans } from "./own_availability.ts";
 import { isWithdrawn } from "./withdrawn.ts";
@@ -238,6 +239,9 @@ export class OwnChecks {
     }
     this.#endFailures(schedule, [...earlier.values()], "the check was removed");
     this.#uncounted.set(schedule, [...pending ?? []].flatMap((check) => repairs.get(check) ?? []));
+    const alertAfter = this.#applied.get(schedule)?.info.alertAfter;
+    const compared = nextCompared(last?.compared, event, alertAfter);
+    isChanged ||= compared.some(({ value }, index) => value !== last?.compared?.[index]?.value);
     const run = {
       schedule,
       version,
@@ -247,6 +251,7 @@ export class OwnChecks {
       checks,
       ...(event.provisional && { provisional: true }),
       ...(due?.size && { awaitsTurn: true }),
+      ...(compared.length > 0 && { compared }),
       isRestored: false,
     };
     this.#options.crashes.retain((name) => name !== schedule);

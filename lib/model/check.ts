@@ -271,6 +271,8 @@ export interface CheckResult {
   readonly output?: CommandOutput;
   /** The `meta` of the check. */
   readonly meta?: Meta;
+  /** The value that `same` compares. It is not sent: a summary has it apart. */
+  readonly compared?: string;
   /** Present if `validate` has refused its file: what that command wrote, which may quote the file. */
   readonly validateOutput?: string;
 }
@@ -535,7 +537,7 @@ const ACTION_END: Codec<ActionEnd> = tolerant(
 );
 
 /** One check's result as it travels in a report. */
-export const CHECK_RESULT: Codec<CheckResult> = row<CheckResult>({
+export const CHECK_RESULT: Codec<CheckResult> = row<Omit<CheckResult, "compared">>({
   check: checkName,
   outcome: OUTCOME,
   durationMs: count(),

@@ -46,6 +46,7 @@ import { runMs } from "./timing.ts";
 import { definitionForMember, sharedDefinition } from "./versions.ts";
 import { isRunDueSince, Planner, type PlannerHost } from "./planner.ts";
 import { within } from "../runtime/on_abort.ts";
+import { sameOf } from "../model/same.ts";
 
 /** After its start, a node that hears from no peer holds the repairs of stored schedules this long. */
 export const SYNC_WAIT_MS: number = 10 * 60_000;
@@ -489,15 +490,16 @@ export class Schedules implements ScheduleView {
   }
 }
 
-function scheduledCheck(
-  { name, type, title, description, severity = "critical", action }: Check,
-): ScheduledCheck {
+function scheduledCheck(check: Check): ScheduledCheck {
+  const { name, type, title, description, severity = "critical", action } = check;
+  const same = sameOf(check);
   return {
     name,
     type,
     ...(title !== undefined && { title }),
     severity,
     hasAction: action !== undefined,
+    ...(same && { same }),
     ...(description !== undefined && { description }),
   };
 }

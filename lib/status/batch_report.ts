@@ -28,6 +28,8 @@ export interface BatchReport {
   readonly exitStatus: number;
   /** Time from sending to the end of the wait, in milliseconds; absent for `results`. */
   readonly elapsedMs?: number;
+  /** True if the outputs were compared, so that a text shows only those that differ. */
+  readonly isCompared?: boolean;
   /** True for a dry run, which starts no action. */
   readonly dryRun?: boolean;
   /** Present if it is the report of `gcheck status`, which has no batch. */

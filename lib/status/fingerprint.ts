@@ -17,6 +17,7 @@ export function fingerprintOf(
     version.hash,
     run.provisional,
     run.isRestored,
+    run.compared?.map(({ key, value, settling }) => [key, value, settling > 0]),
     counts,
     outcomes?.toBase64(),
     checks.map(({ result: { check, outcome }, runs, flapping, held }) => [

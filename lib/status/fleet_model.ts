@@ -34,6 +34,20 @@ export interface CheckState {
   readonly lastRepairAtMs?: number;
 }
 
+/** What one check with `same` has found on one member. */
+export interface ComparedValue {
+  /** Stands for the name of the check; see `comparedKey`. */
+  readonly key: number;
+  /** A short text, or a digest. */
+  readonly value: string;
+  /** Since when it has had this value, in Unix seconds. */
+  readonly sinceS: number;
+  /** The runs with this value, up to the number from which it is steady. */
+  readonly runs: number;
+  /** The further runs after which a difference may alert. */
+  readonly settling: number;
+}
+
 /** The last run of a schedule on one member. */
 export interface RunState {
   readonly schedule: string;
@@ -58,6 +72,8 @@ export interface RunState {
   readonly isRestored?: boolean;
   /** Of a job: whether a check is due. */
   readonly awaitsTurn?: boolean;
+  /** The values of its passing checks with `same`. Clients do not get them. */
+  readonly compared?: readonly ComparedValue[];
 }
 
 /** A repair that runs or has ended. */
@@ -83,6 +99,8 @@ export interface OwnState {
   readonly receivers: readonly ReceiverState[];
   /** The ids of the holds under which its findings may have been made; see `lib/silences/holds.ts`. */
   readonly heldBy?: readonly string[];
+  /** The schedules with `same` whose runs may show a roll-out of which it is the origin. */
+  readonly rollingOut?: readonly string[];
 }
 
 /** The standings of a member. Only `ok` is good. */

@@ -6,7 +6,8 @@
 import { supports } from "../base/features.ts";
 import { type Amount, resolveAmount } from "../model/amount.ts";
 import { isSuccess } from "../model/check.ts";
-import type { FleetStatus, MemberStatus } from "./fleet_model.ts";
+import { findDifferences, withDifferences } from "./differences.ts";
+import type { FleetStatus, MemberStatus, RunState } from "./fleet_model.ts";
 import { withRepairs } from "./fleet_report.ts";
 import { type Finding, findingsOf } from "./outcomes.ts";
 import { isUp } from "./read_model.ts";
@@ -37,8 +38,10 @@ export interface CheckVerdict {
 
 /** The verdict on a status. */
 export interface FleetVerdict {
-  /** The status that was judged. A tolerated failure keeps its outcome here. */
+  /** The status in which the checks that differ from the majority fail. A tolerated failure keeps its outcome. */
   readonly status: FleetStatus;
+  /** Any run of a member, with the failures of the checks that differ. */
+  withDifferences(node: string, run: RunState): RunState;
   /** The checks of a schedule that flap or do not succeed on some member, by their names. */
   checks(schedule: string): ReadonlyMap<string, CheckVerdict>;
 }
@@ -58,15 +61,27 @@ type IsInMaintenance = (member: MemberStatus) => boolean;
 
 /** Judges the status of all members. A pure function; each schedule is counted when it is asked for. */
 export function judgeFleet(
-  status: FleetStatus,
+  collected: FleetStatus,
   silences: readonly (SilenceInfo & { readonly hasEnded?: true })[],
 ): FleetVerdict {
   const maintenance = withEffect(silences.filter(({ hasEnded }) => !hasEnded), "drain");
   const isInMaintenance: IsInMaintenance = ({ name, drain }) =>
     drain?.isChanging === true || maintenance.some((each) => coversMember(each, name));
+  const differences = findDifferences(collected, isInMaintenance);
+  const differing = (node: string, run: RunState) =>
+    withDifferences(run, node, differences, silences);
+  const members = differences.size === 0
+    ? collected.members
+    : collected.members.map((member) =>
+      differences.has(member.name)
+        ? { ...member, runs: member.runs.map((run) => differing(member.name, run)) }
+        : member
+    );
+  const status = { ...collected, members };
   const judged = new Map<string, ReadonlyMap<string, CheckVerdict>>();
   return {
     status,
+    withDifferences: differing,
     checks(schedule) {
       const info = status.schedules.find(({ name }) => name === schedule);
       const checks = judged.get(schedule) ??
@@ -78,8 +93,8 @@ export function judgeFleet(
 }
 
 /** Whether the status of one member depends on the others for a schedule. */
-export function isJudgedAcross({ failWhen }: ScheduleInfo): boolean {
-  return failWhen !== undefined;
+export function isJudgedAcross(info: ScheduleInfo): boolean {
+  return info.failWhen !== undefined || allChecks(info).some(({ same }) => same);
 }
 
 /** Whether a member is up, and has not run a schedule yet. */

@@ -6,6 +6,7 @@ import type { Amount } from "../model/amount.ts";
 import { type CheckResult, isAtMostWarning, type Severity } from "../model/check.ts";
 import type { Guard } from "../model/guard.ts";
 import type { Brakes, Timing } from "../model/schedule_codec.ts";
+import type { Same } from "../model/same.ts";
 import type { Author } from "../model/sender.ts";
 import type { Target, TargetedMember } from "../model/target.ts";
 
@@ -35,6 +36,8 @@ export interface ScheduledCheck {
   readonly title?: string;
   readonly severity: Severity;
   readonly hasAction: boolean;
+  /** Present if it is compared across members. */
+  readonly same?: Same;
   readonly description?: string;
 }
 

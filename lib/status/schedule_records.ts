@@ -90,6 +90,10 @@ export interface ScheduledCheckRecord {
   readonly description?: string;
   readonly severity: Severity;
   readonly has_action: boolean;
+  /** True if it is compared across members. */
+  readonly same?: boolean;
+  /** The tag within whose values it is compared. */
+  readonly same_tag?: string;
   /** Its fields, as `gcheck schedule show` prints them; absent in lists. */
   readonly values?: Readonly<Record<string, string>>;
 }
@@ -191,7 +195,16 @@ export function scheduleRecord(schedule: ScheduleInfo): ScheduleRecord {
 
 function checkRecord(check: ScheduledCheck): ScheduledCheckRecord {
   const { name, type, title, description, severity, hasAction: has_action } = check;
-  return withOldNames("ScheduledCheck", { name, type, title, description, severity, has_action });
+  const same = check.same && { same: true, ...(check.same.tag && { same_tag: check.same.tag }) };
+  return withOldNames("ScheduledCheck", {
+    name,
+    type,
+    title,
+    description,
+    severity,
+    has_action,
+    ...same,
+  });
 }
 
 function stateOf(schedule: ScheduleInfo): ScheduleRecord["state"] {

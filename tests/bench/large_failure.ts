@@ -84,7 +84,8 @@ async function measure(size: number, failing: number) {
   return { bytes, logBytes, changedMs: median(changesMs), restMs: median(timesMs.slice(ROUNDS)) };
 }
 
-function scheduleOf(length: number) {
+/** A schedule with so many checks. */
+export function scheduleOf(length: number) {
   const checks = Array.from({ length }, (_, index) => ({
     name: `control_${index}`,
     type: "file_exists",
@@ -111,7 +112,7 @@ function failingRun({ name: schedule, version, checks }, time) {
 }
 
 /** The first member. It answers its own calls, whomever they are for. */
-function startFleet([self, ...others], schedule, time, onCall = () => {}) {
+export function startFleet([self, ...others], schedule, time, onCall = () => {}) {
   const byName = new Map([self, ...others].map((each) => [each.name, each]));
   const handlers = new Map();
   const fleet = new Fleet({

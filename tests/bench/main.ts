@@ -21,6 +21,7 @@ import { lineOf } from "./figure.ts";
 import { FILES } from "./files.ts";
 import { HTTP } from "./http.ts";
 import { LARGE_FAILURE } from "./large_failure.ts";
+import { SAME } from "./same.ts";
 import { NETWORKS } from "./networks.ts";
 import { PAGE } from "./page.ts";
 import { PEER_TOOLS, peers } from "./peers.ts";
@@ -79,6 +80,7 @@ const SECTIONS = [
   SCHEDULES,
   STATUS,
   LARGE_FAILURE,
+  SAME,
   scale(Number(members)),
   SITES,
   HTTP,

@@ -29,6 +29,7 @@ import { judge } from "../observed.ts";
 import { INPUT, SCRIPT, sha256Of } from "../probes/command_input.ts";
 import { OutputCapture, withoutLineEnds } from "../probes/output_capture.ts";
 import { readRefusal } from "../validation.ts";
+import { hiddenValue, sameField, shownValue, withCompared } from "../same.ts";
 
 /** The definition of `command`. */
 export const COMMAND_TYPE: CheckType = defineCheckType({
@@ -51,6 +52,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     status: optional(MATCHER, "Exit status. Default: 0, without `plugin`."),
     stdout: optional(LINES_MATCHER, "What it writes to stdout; over 1 MiB cannot be compared."),
     stderr: optional(LINES_MATCHER, "What it writes to stderr; over 1 MiB cannot be compared."),
+    same: sameField("stdout"),
     trim: withDefault(BOOLEAN, {
       default: true,
       summary: "Whether stdout and stderr are compared without the line ends at their end.",
@@ -147,7 +149,11 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
         { name: "stderr", expected: fields.stderr, read: () => read("stderr"), secret },
       ],
     });
-    return { ...(judged.status === "pass" ? verdict ?? judged : judged), ...output };
+    const outcome = { ...(judged.status === "pass" ? verdict ?? judged : judged), ...output };
+    return await withCompared(outcome, fields.same, () => {
+      const text = read("stdout");
+      return secret || shown().stdout !== end.stdout ? hiddenValue(text) : shownValue(text);
+    });
   },
 });
 

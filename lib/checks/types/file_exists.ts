@@ -20,6 +20,7 @@ import { BOOLEAN, type Kind, MATCHER, PATH, quantity } from "../kinds.ts";
 import type { Matcher } from "../matcher.ts";
 import { type Attribute, judge, measured, sized } from "../observed.ts";
 import { formatTimeSpan, type Quantity } from "../quantity.ts";
+import { hiddenValue, sameField, withCompared } from "../same.ts";
 
 /** Matchers whose values are compared with the mode itself. */
 const COMPARED_AS_MODE = ["equal", "not", "and", "or"];
@@ -118,6 +119,7 @@ export const FILE_EXISTS: CheckType = defineCheckType({
     md5: optional(MATCHER, "MD5 checksum of the content."),
     sha256: optional(MATCHER, "SHA-256 checksum of the content."),
     sha512: optional(MATCHER, "SHA-512 checksum of the content."),
+    same: sameField("content"),
     follow: withDefault(BOOLEAN, {
       summary: "If false, the attributes are those of a symbolic link itself, and one that leads " +
         "nowhere exists.",
@@ -159,7 +161,7 @@ export const FILE_EXISTS: CheckType = defineCheckType({
     if (own === undefined || file === undefined) {
       return await judge({ subject: path, exists: false, absent });
     }
-    return await judge({
+    const outcome = await judge({
       subject: path,
       exists: true,
       absent,
@@ -180,6 +182,12 @@ export const FILE_EXISTS: CheckType = defineCheckType({
         })),
       ],
     });
+    return await withCompared(outcome, fields.same, async () =>
+      hiddenValue(
+        file.type === "symlink"
+          ? `link to ${file.linkTarget}`
+          : await checksum(path, { algorithm: "sha256", context }),
+      ));
   },
 });
 

@@ -4,11 +4,12 @@
  */
 import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
-import { type CheckType, defineCheckType, required } from "../check_type.ts";
+import { type CheckType, defineCheckType, optional, required } from "../check_type.ts";
 import { kernelText } from "../probes/kernel_text.ts";
 import { type Kind, MATCHER, NAME } from "../kinds.ts";
 import type { Matcher } from "../matcher.ts";
 import { judge } from "../observed.ts";
+import { sameField, shownValue, withCompared } from "../same.ts";
 
 /** Parts with dots or slashes in between. */
 const NAME_PATTERN = "^[\\w-]+([./][\\w:@-]+)+$";
@@ -40,22 +41,25 @@ export const KERNEL_PARAM: CheckType = defineCheckType({
       "Name of the parameter. If a part of it has a dot, as in net/ipv4/conf/eth0.100/forwarding, " +
         "write slashes between all parts.",
     ),
-    value: required(VALUE, "Its value; several numbers have one space in between."),
+    value: optional(VALUE, "Its value; several numbers have one space in between."),
+    same: sameField("value"),
   },
+  atLeastOneOf: ["value", "same"],
   needsProcesses: true,
   addition: { fieldsOf: (name) => ({ name }), observed: ["value"] },
   comparedWith: { tools: ["sysctl of procps 4.0"] },
   example: { name: "net.ipv4.ip_forward", value: 1 },
-  async probe({ name, value }, context) {
+  async probe({ name, value, same }, context) {
     const text = await context.host.kernelText(`/proc/sys/${name}`, context);
     // Without /proc/sys, every parameter would seem to be missing.
     if (text === undefined) await kernelText("/proc/sys/kernel/ostype", context);
     const found = withSpaces(text ?? "");
-    return await judge({
+    const outcome = await judge({
       subject: `kernel parameter ${name.replaceAll("/", ".")}`,
       exists: text !== undefined,
       attributes: [{ name: "value", expected: value, read: () => found }],
     });
+    return await withCompared(outcome, same, () => shownValue(found));
   },
 });
 

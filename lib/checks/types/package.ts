@@ -24,6 +24,7 @@ import {
 } from "../probes/package_managers.ts";
 import { hasWildcards, PACKAGE_NAME } from "../probes/package_names.ts";
 import { MATCH_VERSIONS, versionMatcher } from "../probes/package_versions.ts";
+import { sameField, shownValue, withCompared } from "../same.ts";
 
 /** A comparison with a version. */
 interface Comparison {
@@ -86,6 +87,7 @@ export const PACKAGE: CheckType = defineCheckType({
         "text; `semver-constraint` compares the upstream version: 2.4.57 of 1:2.4.57+dfsg-2.",
     ),
     versions: optional(MATCHER, "All its installed versions, as a list."),
+    same: sameField("installed version"),
     absent: withDefault(BOOLEAN, {
       summary: "If true, the check passes if the package is not installed; with `version` or " +
         "`versions`, if it is not installed in such a version.",
@@ -108,7 +110,7 @@ export const PACKAGE: CheckType = defineCheckType({
   example: { name: "openssl", version: ">=3.0.11" },
   // With `absent`, a version says which one must not be installed.
   whyIgnored: () => undefined,
-  async probe({ name, version, versions, absent }, context) {
+  async probe({ name, version, versions, same, absent }, context) {
     const { manager, packages } = await installedPackages(context);
     const named = packages.filter((each) => name.matches(each, manager));
     const wanted = version === undefined
@@ -133,7 +135,11 @@ export const PACKAGE: CheckType = defineCheckType({
     const outcome = await judge({ subject, exists: named.length > 0, attributes });
     const passed = new Set(wanted.map((each) => each.name));
     const wrong = named.filter((each) => !passed.has(each.name));
-    if (outcome.status !== "pass" || wrong.length === 0) return outcome;
+    if (outcome.status !== "pass" || wrong.length === 0) {
+      const order = (each: InstalledPackage) => `${each.name} ${each.version}`;
+      const sorted = named.toSorted((a, b) => order(a) < order(b) ? -1 : 1);
+      return await withCompared(outcome, same, () => shownValue(describe(sorted)));
+    }
     return fail(`: version is ${describe(wrong)}, expected ${version?.expected}`);
   },
 });

@@ -15,6 +15,8 @@ import { plural } from "../../status/text/counts.ts";
 import { paint } from "../../status/text/table.ts";
 import { type Output, printFailure, printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";
+import { sameOf } from "../../model/same.ts";
+import { warn } from "../slips.ts";
 
 /**
  * Reads the checks of the files; if they have errors, prints all and returns undefined. Raises
@@ -49,7 +51,21 @@ export function printProblems(
 export async function check(context: CommandContext): Promise<number> {
   const checks = await readChecks(context);
   if (checks === undefined) return invalidChecks(context);
+  warnOfSame(context, checks);
   return await (await import("./send_batch.ts")).sendChecks(context, checks);
+}
+
+/** Warns that a batch and `local-check` compare no members. */
+export function warnOfSame(context: CommandContext, checks: readonly Check[]): void {
+  const first = checks.find(sameOf);
+  if (first === undefined) return;
+  warn(
+    context,
+    `check ${
+      printable(JSON.stringify(first.name))
+    }: only a schedule compares members by the field same; ` +
+      'to compare them once, use "gcheck run -same"',
+  );
 }
 
 /** The command `validate`: shows every error in the file. Returns the exit status. */

@@ -21,6 +21,7 @@ import type { ScheduleInfo, ScheduleSettings } from "../../status/schedule_model
 import { describeSettings } from "../../status/schedule_settings.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
+import { SAME_CHECKS_MAX, sameOf } from "../../model/same.ts";
 
 /** A member adds up to two results of its own to its report. */
 const GUARDED_CHECKS_MAX = CHECKS_MAX - 2;
@@ -48,7 +49,7 @@ export async function guardFor(
 
 /** Raises `UsageError` if a member could never drain for a schedule, or is too old for its flags. */
 export function checkScheduleGuard(
-  draft: ScheduleSettings & Pick<ScheduleInfo, "name">,
+  draft: ScheduleSettings & Pick<ScheduleInfo, "name"> & { readonly checks: readonly Check[] },
   schedules: readonly HealthSchedule[],
   members: readonly MemberInfo[],
 ): void {
@@ -62,6 +63,13 @@ export function checkScheduleGuard(
   for (const [flag, feature] of Object.entries(describeSettings(draft, "needs"))) {
     requireOfAll(members, feature, `-${flag}`);
   }
+  const compared = draft.checks.filter(sameOf).length;
+  if (compared > 0) requireOfAll(members, "same_checks", "same");
+  if (compared <= SAME_CHECKS_MAX) return;
+  throw new UsageError(
+    `${compared} checks have the field same; maximum ${SAME_CHECKS_MAX}: split the schedule, or ` +
+      "compare the output of one command such as sha256sum",
+  );
 }
 
 /**
@@ -78,8 +86,9 @@ export function requireOfAll(members: readonly MemberInfo[], feature: Feature, f
   const gone = tooOld.some((member) => !isUp(member))
     ? '; "gcheck forget" removes a member that is gone for good'
     : "";
+  const what = flag.startsWith("-") ? "flag" : "field";
   throw new UsageError(
-    `flag ${flag}: a schedule needs gossipcheckd ${needed} or later for it: upgrade ${names}${gone}`,
+    `${what} ${flag}: a schedule needs gossipcheckd ${needed} or later for it: upgrade ${names}${gone}`,
   );
 }
 

@@ -8,7 +8,7 @@ import { pause } from "../../runtime/on_abort.ts";
 import { printable } from "../../base/printable.ts";
 import { type BatchReport, ReportBuilder } from "../../status/batch_report.ts";
 import { printReport, printResults } from "../output.ts";
-import { invalidChecks, readChecks } from "./check_file.ts";
+import { invalidChecks, readChecks, warnOfSame } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 import { Interrupted } from "./interrupted.ts";
 
@@ -19,6 +19,7 @@ const NODE = "localhost";
 export async function localCheck(context: CommandContext): Promise<number> {
   const checks = await readChecks(context);
   if (checks === undefined) return invalidChecks(context);
+  warnOfSame(context, checks);
   const { clock, interrupted, runner, settings } = context;
   const show = (results: readonly CheckResult[]) =>
     printResults(context, [{ node: NODE, results }]);

@@ -26,6 +26,7 @@ import { Interrupted } from "./interrupted.ts";
 import type { LinesReply } from "../../api/followed_lines.ts";
 import { linesOf } from "../../status/text/action_output.ts";
 import { plural } from "../../status/text/counts.ts";
+import { withComparedOutputs } from "../../status/compared_outputs.ts";
 
 /**
  * Sends a `check` or `results` request and shows the batch. `sentChecks` are its checks if
@@ -51,6 +52,15 @@ export async function showBatch(
   if (command === "results") requireParts(report, target.nodes, "flag -nodes");
   if (sends && context.settings.command !== "check") explainOldMembers(context, report);
   const later = mayChange(report) ? { seeLater: see } : {};
+  if (context.settings.comparesOutputs) {
+    const compared = withComparedOutputs(report);
+    const { batchId, nodes } = compared;
+    printResults(
+      context,
+      nodes.flatMap((node) => node.state === "done" ? { ...node, batchId } : []),
+    );
+    return printReport(context, compared, { ...later, batchShown });
+  }
   return printReport(context, withoutShownOutput(report, followed), { ...later, batchShown });
 }
 
@@ -123,7 +133,9 @@ async function streamResults(
   });
   try {
     await follow(context, request, (reply) => {
-      const arrived = addReply(builder, nodes ? replyAbout(nodes, reply) : reply);
+      const added = addReply(builder, nodes ? replyAbout(nodes, reply) : reply);
+      // With `-same`, an outcome is known only when all have answered.
+      const arrived = context.settings.comparesOutputs ? [] : added;
       if (isText || arrived.length === 0) printResults(context, arrived);
       else line.above(() => printResults(context, arrived));
       if (reply.type === "accepted") reply.warnings?.forEach((each) => warn(context, each));

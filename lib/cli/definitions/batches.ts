@@ -112,6 +112,12 @@ export const BATCH_COMMANDS = {
           "The command goes on if the daemon stops, so it may restart the daemon. The next " +
           "daemon reports its end. Only the first 64 KiB of its output are kept.",
       },
+      same: {
+        field: "comparesOutputs",
+        on: true,
+        meaning: "Fail on the members whose output differs from that of the majority, and show " +
+          "only their differences. Without a majority all fail.",
+      },
       ...shared("kill-after"),
       plugin: {
         field: "isPlugin",

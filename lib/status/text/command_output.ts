@@ -8,9 +8,10 @@ import { blockOf, linesOf } from "./action_output.ts";
 import { foldNames } from "../name_list.ts";
 import type { NodeResults } from "../node_results.ts";
 import { printable } from "../../base/printable.ts";
+import { findMajority } from "../../model/same.ts";
 
 /** Nodes on which the command of a check wrote the same. */
-interface Group {
+export interface OutputGroup {
   readonly check: string;
   readonly output: CommandOutput;
   readonly nodes: string[];
@@ -19,12 +20,18 @@ interface Group {
 /** The outputs by check, the most common one first; empty if no check asks for them. */
 export function commandOutputs(
   nodes: readonly NodeResults[],
-  { verbose = false }: { readonly verbose?: boolean },
+  { verbose = false, isCompared }: {
+    readonly verbose?: boolean;
+    readonly isCompared?: boolean | undefined;
+  },
 ): string {
-  const byCheck = Map.groupBy(groupsOf(nodes), ({ check }) => check);
+  const byCheck = Map.groupBy(groupOutputs(nodes), ({ check }) => check);
   return Array.from(byCheck.values(), (same) => {
     const [most, ...others] = same.toSorted((a, b) => b.nodes.length - a.nodes.length);
     if (most === undefined) return "";
+    if (isCompared && !verbose && findMajority(same.map(({ nodes }) => nodes))) {
+      return others.map((group) => differences(group, most, true) ?? wholeText(group)).join("");
+    }
     return wholeText(most) +
       others.map((group) => (verbose ? undefined : differences(group, most)) ?? wholeText(group))
         .join("");
@@ -38,7 +45,8 @@ export function keptText({ text, droppedBytes, end }: CommandOutput): string {
   return end === undefined ? text + gap : `${text}${gap}\n${end}`;
 }
 
-function groupsOf(nodes: readonly NodeResults[]): Iterable<Group> {
+/** The nodes with equal outputs and exit statuses, by their printable names. */
+export function groupOutputs(nodes: readonly NodeResults[]): Iterable<OutputGroup> {
   const outputs = nodes.flatMap((progress) =>
     progress.state !== "done"
       ? []
@@ -51,7 +59,7 @@ function groupsOf(nodes: readonly NodeResults[]): Iterable<Group> {
   for (const { output: { text, droppedBytes, digest, status, binary } } of outputs) {
     if (droppedBytes === 0 && status === 0 && !binary) digests.set(text, digest);
   }
-  const groups = new Map<string, Group>();
+  const groups = new Map<string, OutputGroup>();
   for (const { check, output, node } of outputs) {
     const { text, droppedBytes, status = 0, digest = digests.get(text) ?? text } = output;
     const key = JSON.stringify([check, digest, status, output.digest ? 0 : droppedBytes]);
@@ -63,19 +71,19 @@ function groupsOf(nodes: readonly NodeResults[]): Iterable<Group> {
 }
 
 /** The nodes, and the exit status unless it is 0. */
-function headOf({ output: { status = 0 }, nodes }: Group): string {
+function headOf({ output: { status = 0 }, nodes }: OutputGroup): string {
   return `${foldNames(nodes).join(", ")}${status === 0 ? "" : ` (exit ${status})`}:`;
 }
 
-function wholeText(group: Group): string {
+function wholeText(group: OutputGroup): string {
   const text = keptText(group.output);
   const lines = text === "" ? ["(no output)"] : linesOf(text);
   const note = group.output.binary ? ["(binary output: -output json has its bytes)"] : [];
   return blockOf(headOf(group), [...lines, ...note]);
 }
 
-/** The output by its differences; `undefined` if that is not much shorter, or would hide some. */
-function differences(group: Group, most: Group): string | undefined {
+/** The output by its differences; `undefined` if that would hide some, or is not much shorter than an output beside the whole usual one. */
+function differences(group: OutputGroup, most: OutputGroup, isAlone = false): string | undefined {
   const like = `${headOf(group)} as ${foldNames(most.nodes).join(", ")}`;
   const [text, usualText] = [keptText(group.output), keptText(most.output)];
   const isPartial = [group, most].some(({ output }) => output.droppedBytes > 0 || output.binary);
@@ -93,6 +101,6 @@ function differences(group: Group, most: Group): string | undefined {
     ...Array.from(usual.difference(lines), (line) => `- ${line}`),
     ...Array.from(lines.difference(usual), (line) => `+ ${line}`),
   ];
-  if (changes.length === 0 || 2 * changes.length > lines.size) return undefined;
+  if (changes.length === 0 || !isAlone && 2 * changes.length > lines.size) return undefined;
   return blockOf(`${like}, but`, changes);
 }

@@ -4,10 +4,10 @@
  * @module
  */
 import { printable } from "../base/printable.ts";
-import type { RunState } from "../status/fleet_model.ts";
-import { excuseFailures } from "../status/outcomes.ts";
-import { covers, type SilenceInfo } from "../status/silence_model.ts";
-import { isoTime } from "../status/text/times.ts";
+import type { RunState } from "./fleet_model.ts";
+import { excuseFailures } from "./outcomes.ts";
+import { covers, type SilenceInfo } from "./silence_model.ts";
+import { isoTime } from "./text/times.ts";
 
 /** The runs of a member, with the failures that some silences cover as accepted. */
 export function withAccepted(

@@ -1,0 +1,30 @@
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { ReportBuilder } from "./batch_report.ts";
+import { withComparedOutputs } from "./compared_outputs.ts";
+import { TEXT_FORMAT } from "./formats/text.ts";
+
+function compare(...texts) {
+  const builder = new ReportBuilder();
+  texts.forEach((text, index) => {
+    const output = { text, droppedBytes: 0, digest: text, status: 0 };
+    const results = [{ check: "command", outcome: { status: "pass" }, durationMs: 1, output }];
+    builder.update({ node: `n${index}`, state: "done", about: "checks", results });
+  });
+  const report = withComparedOutputs(builder.report());
+  return { ...report, text: TEXT_FORMAT.write(report, { color: false }) };
+}
+
+Deno.test("equal outputs pass and are not shown; of the minority only the difference is", () => {
+  const equal = compare("usual", "usual");
+  assertEquals([equal.exitStatus, equal.text.includes("usual")], [0, false]);
+  const { exitStatus, counts, text } = compare("usual\nold", "usual\nnew", "usual\nnew");
+  assertEquals([exitStatus, counts.failed, text.includes("usual")], [1, 1, false]);
+  assertStringIncludes(text, "- new");
+  assertStringIncludes(text, "+ old");
+});
+
+Deno.test("without a majority all fail, and each output is shown", () => {
+  const { exitStatus, counts, text } = compare("left", "right");
+  assertEquals([exitStatus, counts.failed], [1, 2]);
+  for (const output of ["left", "right"]) assertStringIncludes(text, output);
+});

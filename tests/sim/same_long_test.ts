@@ -1,0 +1,141 @@
+/** `same`: a check fails on the members that differ from the majority. */
+import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
+import { DaemonWorld, notifying } from "./simulator/daemons.ts";
+
+const MINUTE = 60_000;
+const PATH = "/etc/app.conf";
+
+/** A member for each letter, which is the content of its file. */
+async function fleet(letters, fields = {}, flags = "-every 10s") {
+  const world = await DaemonWorld.of(letters.length, { settings: notifying() });
+  const [n0] = world.daemons;
+  const write = (index, text) => world.daemons[index].machine.files.set(PATH, text);
+  [...letters].forEach((text, index) => write(index, text));
+  const checks = { conf: { type: "file_exists", path: PATH, same: true, ...fields } };
+  await n0.addSchedule("drift", flags, checks);
+  const told = async (ms = MINUTE) => {
+    await world.pass(ms);
+    return world.web.notifications.splice(0).flatMap(({ alerts }) => alerts)
+      .filter(({ kind }) => kind === "check")
+      .map(({ state, reasons }) => [state, ...reasons.flatMap(({ nodes }) => nodes)].join(" "));
+  };
+  const failing = async (flags = "") => {
+    const { nodes } = JSON.parse((await n0.gcheck(`status -output json ${flags}`.trim())).stdout);
+    return Object.fromEntries(
+      nodes.flatMap(({ node, results }) =>
+        results.filter(({ status }) => status === "fail").map(({ reason }) => [node, reason])
+      ),
+    );
+  };
+  return Object.assign(world, { n0, write, told, failing });
+}
+
+Deno.test("the odd member fails and alerts, without a repair, until it is like the others", async () => {
+  using world = await fleet("aaa", { action: "repair conf" });
+  assertEquals([await world.told(), await world.failing()], [[], {}]);
+  world.write(2, "b");
+  assertEquals(await world.told(), ["firing n2"]);
+  const odd = { n2: "content differs from that on 2 of 3 members, such as n0" };
+  assertEquals([await world.failing(), await world.failing("-nodes n2")], [odd, odd]);
+  const { status, stdout } = await world.n0.gcheck("status -nodes n2 -v");
+  assertEquals(status, 1);
+  assertStringIncludes(stdout, odd.n2);
+  assertEquals(world.repairs, []);
+  assertEquals(world.daemons[2].daemon.fleet.own().runs[0].counts.pass, 1);
+  const { members } = await world.n0.status();
+  assertEquals(members.flatMap(({ runs }) => runs.flatMap((run) => run.compared ?? [])), []);
+  await world.n0.addSchedule("drift", "-every 11s", {
+    conf: { type: "file_exists", path: PATH, same: true },
+  });
+  assertEquals(await world.told(), []);
+  world.write(2, "a");
+  assertEquals([await world.told(), await world.failing()], [["resolved"], {}]);
+});
+
+Deno.test("a difference ends when the others follow", async () => {
+  using world = await fleet("aab");
+  assertEquals(await world.told(), ["firing n2"]);
+  world.write(0, "b");
+  world.write(1, "b");
+  assertEquals(await world.told(), ["resolved"]);
+});
+
+Deno.test("without a majority all fail, and a tag divides the members", async () => {
+  using world = await fleet("aabb", { same: "zone" });
+  assertEquals(await world.told(), ["firing n0 n1 n2 n3"]);
+  assertEquals(
+    (await world.failing()).n0,
+    "no content has a majority of the members without the tag zone: n0, n1 | n2, n3",
+  );
+  await world.n0.gcheck("tags set zone=b -nodes n2,n3");
+  assertEquals([await world.told(), await world.failing()], [["resolved"], {}]);
+});
+
+Deno.test("a member that is down or in maintenance does not vote, and has not recovered", async () => {
+  using world = await fleet("aabbb");
+  await world.told();
+  assertEquals(Object.keys(await world.failing()), ["n0", "n1"]);
+  await world.n0.gcheck("maintenance start -for 1h -nodes n3 -comment disk");
+  world.daemons[4].kill();
+  await world.told();
+  assertMatch((await world.failing()).n2, /on 2 of 3 members/);
+  assertEquals((await world.failing()).n0, undefined);
+  world.daemons[2].kill();
+  assertEquals((await world.told()).filter((text) => text === "resolved"), []);
+});
+
+Deno.test("one odd run raises no alert, and a value that never rests does", async () => {
+  using world = await fleet("aaa", {}, "-every 10s -alert-after 3");
+  await world.told();
+  world.write(1, "b");
+  await world.pass(10_000);
+  world.write(1, "a");
+  assertEquals(await world.told(), []);
+  for (let step = 0; step < 12; step++) {
+    world.write(1, `${step}`);
+    await world.pass(5_000);
+  }
+  assertEquals((await world.told(0))[0], "firing n1");
+});
+
+Deno.test("a change that reaches all within one interval raises no alert", async () => {
+  using world = await fleet("aaaaa", {}, "-every 1m -alert-after 1");
+  await world.told(3 * MINUTE);
+  for (const index of world.daemons.keys()) world.write(index, "b");
+  assertEquals(await world.told(5 * MINUTE), []);
+});
+
+for (const stages of [4, 3]) {
+  Deno.test(`a slow roll-out to ${stages} of 4 members alerts only of what it leaves`, async () => {
+    using world = await fleet("aaaa");
+    await world.told();
+    for (const [index, daemon] of world.daemons.entries()) {
+      daemon.break("new");
+      daemon.machine.repairMs = () => 2 * MINUTE;
+      daemon.machine.onRepaired = () => index < stages && world.write(index, "b");
+    }
+    const file = { new: { type: "file_exists", path: "/checks/new", action: "repair new" } };
+    await world.n0.gcheck("check -file c.json -batch-size 1 -no-wait", { file });
+    assertEquals(await world.told(8 * MINUTE), []);
+    assertEquals(await world.told(3 * MINUTE), stages === 4 ? [] : ["firing n3"]);
+  });
+}
+
+Deno.test("a difference can be accepted, and stops no stage of its schedule", async () => {
+  using world = await fleet("aab", {}, "-every 10s -batch-size 1");
+  assertEquals(await world.told(), ["firing n2"]);
+  await world.n0.gcheck("accept drift/conf -for 1h -nodes n2 -comment canary");
+  assertEquals([await world.told(), await world.failing()], [["resolved"], {}]);
+  assertEquals((await world.n0.gcheck("status")).status, 0);
+});
+
+Deno.test("a bad value and too many checks are refused, and a batch says that it compares nothing", async () => {
+  using world = await fleet("a");
+  const conf = { type: "file_exists", path: PATH, same: true };
+  const add = (checks) => world.n0.addSchedule("bad", "-every 10s", checks);
+  await assertRejects(() => add({ conf: { ...conf, same: "zone=a" } }), Error, "the name of a tag");
+  const many = Object.fromEntries(Array.from({ length: 101 }, (_, n) => [`c${n}`, conf]));
+  await assertRejects(() => add(many), Error, "maximum 100");
+  const { stderr } = await world.n0.gcheck("check -file c.json", { file: { conf } });
+  assertStringIncludes(stderr, "only a schedule compares members");
+});
