@@ -64,6 +64,8 @@ const FEATURES = {
   ack_reviews: { since: "0.4.0", isAssumed: true },
   /** Accepts a schedule with `-job`, and `schedule run` with flags. */
   jobs: { since: "0.5.0" },
+  /** Repairs packages, services, users, groups, paths and kernel parameters, and checks `ssh_keys`. */
+  host_repairs: { since: "0.5.0" },
   /** Takes several schedules in `-healthy`. */
   several_healthy: { since: "0.5.0" },
   /** Runs the command of `gcheck run -detach`. An older member refuses it. */

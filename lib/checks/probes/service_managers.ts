@@ -75,7 +75,14 @@ const FIND_MANAGER = `
 const BOOT_TARGETS = "sysinit basic multi-user graphical default sockets timers paths local-fs " +
   "remote-fs swap cryptsetup getty";
 
-const SHOWN = ["Id", "LoadState", "ActiveState", "SubState", ...HISTORY_PROPERTIES];
+const SHOWN = [
+  "Id",
+  "LoadState",
+  "ActiveState",
+  "SubState",
+  "NeedDaemonReload",
+  ...HISTORY_PROPERTIES,
+];
 
 /**
  * Prints `KEY=VALUE` lines about the service $1, whose unit is $2; with $3, also the exit status of
@@ -182,6 +189,22 @@ const SPECIAL_RUNLEVELS = "0 1 6 shutdown reboot off single recovery nonetwork".
 
 const UNIT_TYPE = /\.(?:service|socket|device|(?:auto)?mount|swap|target|path|timer|slice|scope)$/;
 
+/** The unit of systemd that a name stands for. */
+export function unitName(name: string): string {
+  return UNIT_TYPE.test(name) ? name : `${name}.service`;
+}
+
+/** The service manager of the host, in words, and whether it runs. Rejects with `HostError`. */
+export async function serviceManager(
+  context: ProbeContext,
+): Promise<{ readonly manager: string; readonly isBooted: boolean }> {
+  const { code, stdout } = await runScript(`${FIND_MANAGER} echo $manager $booted`, [], context);
+  if (code === NO_MANAGER) throw new HostError(NO_MANAGER_MESSAGE);
+  const [name = "", booted] = stdout.trim().split(" ");
+  const manager = { openrc: "OpenRC", scripts: "init scripts" }[name] ?? name;
+  return { manager, isBooted: booted !== undefined };
+}
+
 /**
  * The status of a service; `undefined` if there is none of this name. Rejects with `HostError`.
  *
@@ -192,7 +215,7 @@ export async function serviceStatus(
   context: ProbeContext,
   enabledAs: "boot" | "systemctl" = "boot",
 ): Promise<ServiceStatus | undefined> {
-  const args = [name.replace(/\.service$/, ""), UNIT_TYPE.test(name) ? name : `${name}.service`];
+  const args = [name.replace(/\.service$/, ""), unitName(name)];
   if (enabledAs === "systemctl") args.push(enabledAs);
   const output = await runScript(SCRIPT, args, context);
   if (output.code === MISSING) return undefined;
@@ -275,4 +298,10 @@ export async function failedUnits(context: ProbeContext): Promise<readonly strin
   }
   // Some versions of systemctl mark each with a dot.
   return Array.from(stdout.matchAll(/^(?:[\u25cf*] )?(\S+)/gm), ([, name = ""]) => name);
+}
+
+/** A part of a `ServiceStatus`. Raises its `HostError` if it is not known. */
+export function known<T>(value: T | HostError): T {
+  if (value instanceof HostError) throw value;
+  return value;
 }

@@ -10,10 +10,21 @@ import { FILE_REPAIR } from "../file_repair.ts";
 import { sha256Of } from "../probes/command_input.ts";
 import { checkType } from "../registry.ts";
 import { UPDATE_REPAIR } from "../update_repair.ts";
+import { GROUP_REPAIR, USER_REPAIR } from "./accounts.ts";
+import { FILE_EXISTS_REPAIR } from "./file_exists.ts";
+import { KERNEL_PARAM_REPAIR } from "./kernel_param.ts";
+import { PACKAGE_REPAIR } from "./package.ts";
 import { NO_COMMAND, type RepairType } from "./repair.ts";
+import { SERVICE_REPAIR } from "./service.ts";
 
 const REPAIRS: readonly RepairType[] = [
+  FILE_EXISTS_REPAIR,
   FILE_REPAIR,
+  GROUP_REPAIR,
+  KERNEL_PARAM_REPAIR,
+  PACKAGE_REPAIR,
+  SERVICE_REPAIR,
+  USER_REPAIR,
   UPDATE_REPAIR,
 ];
 

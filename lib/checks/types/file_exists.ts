@@ -19,6 +19,7 @@ import { contentOf } from "../content/file_content.ts";
 import { BOOLEAN, type Kind, MATCHER, PATH, quantity } from "../kinds.ts";
 import type { Matcher } from "../matcher.ts";
 import { type Attribute, judge, measured, sized } from "../observed.ts";
+import { belowHome } from "../probes/users.ts";
 import { formatTimeSpan, type Quantity } from "../quantity.ts";
 import { hiddenValue, sameField, withCompared } from "../same.ts";
 
@@ -129,6 +130,12 @@ export const FILE_EXISTS: CheckType = defineCheckType({
       summary: "If true, the check passes if nothing is at the path, not even a symbolic link.",
       default: false,
     }),
+    repair: withDefault(BOOLEAN, {
+      default: false,
+      summary:
+        "If true, a failure makes the directory or the link, sets mode, owner and group, or " +
+        "with `absent` removes a file, a link or an empty directory. Then the `action` runs.",
+    }),
   },
   addition: {
     word: "file",
@@ -212,15 +219,6 @@ function ageOf(path: string, { modifiedMs }: FileStatus, { host }: ProbeContext)
   const ageMs = host.services.clock.wallMs() - modifiedMs;
   if (ageMs >= -AHEAD_MAX_MS) return Math.max(0, ageMs);
   throw new HostError(`${path} is dated ${formatTimeSpan(-ageMs)} in the future; check the clocks`);
-}
-
-async function belowHome(path: string, name: string, context: ProbeContext): Promise<string> {
-  const { host } = context;
-  const ownId = async () =>
-    Number(/^Uid:\s*(\d+)/m.exec(await host.kernelText("/proc/self/status", context) ?? "")?.[1]);
-  const user = await host.accounts.user(name || await ownId(), context);
-  if (user === undefined) throw new HostError(`there is no user for the home directory ~${name}`);
-  return `${user.home}${path}`.replace(/^\/\/|(.)\/$/, (_all, last = "/") => last);
 }
 
 function statusAttributes(

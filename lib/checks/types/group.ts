@@ -25,6 +25,11 @@ export const GROUP: CheckType = defineCheckType({
       summary: "If true, the check passes if there is no such group.",
       default: false,
     }),
+    repair: withDefault(BOOLEAN, {
+      default: false,
+      summary: "If true, a failure creates, changes or removes the group. A list of `members` " +
+        "only adds; `consist-of` also removes the others. Then the `action` runs.",
+    }),
   },
   needsProcesses: true,
   addition: {

@@ -4,9 +4,10 @@
  */
 import { UsageError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
-import { type CheckType, defineCheckType, optional, required } from "../check_type.ts";
+import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
+import { bootSetting, parameterPath, withSpaces } from "../probes/boot_parameters.ts";
 import { kernelText } from "../probes/kernel_text.ts";
-import { type Kind, MATCHER, NAME } from "../kinds.ts";
+import { BOOLEAN, type Kind, MATCHER, NAME } from "../kinds.ts";
 import type { Matcher } from "../matcher.ts";
 import { judge } from "../observed.ts";
 import { sameField, shownValue, withCompared } from "../same.ts";
@@ -20,7 +21,7 @@ const PARAMETER: Kind<string> = {
   schema: { type: "string", pattern: NAME_PATTERN },
   read(value) {
     const name = NAME.read(value);
-    if (new RegExp(NAME_PATTERN).test(name)) return pathOf(name);
+    if (new RegExp(NAME_PATTERN).test(name)) return parameterPath(name);
     throw new UsageError(`is ${quote(name)}; expected a name such as "net.ipv4.ip_forward"`);
   },
 };
@@ -43,33 +44,35 @@ export const KERNEL_PARAM: CheckType = defineCheckType({
     ),
     value: optional(VALUE, "Its value; several numbers have one space in between."),
     same: sameField("value"),
+    repair: withDefault(BOOLEAN, {
+      default: false,
+      summary: "If true, the files of sysctl.d must also give it this value at the next boot. A " +
+        "failure sets it now, and writes a file for it to /etc/sysctl.d. Then the `action` runs.",
+    }),
   },
   atLeastOneOf: ["value", "same"],
   needsProcesses: true,
   addition: { fieldsOf: (name) => ({ name }), observed: ["value"] },
   comparedWith: { tools: ["sysctl of procps 4.0"] },
   example: { name: "net.ipv4.ip_forward", value: 1 },
-  async probe({ name, value, same }, context) {
+  async probe({ name, value, same, repair }, context) {
     const text = await context.host.kernelText(`/proc/sys/${name}`, context);
     // Without /proc/sys, every parameter would seem to be missing.
     if (text === undefined) await kernelText("/proc/sys/kernel/ostype", context);
     const found = withSpaces(text ?? "");
+    const subject = `kernel parameter ${name.replaceAll("/", ".")}`;
     const outcome = await judge({
-      subject: `kernel parameter ${name.replaceAll("/", ".")}`,
+      subject,
       exists: text !== undefined,
       attributes: [{ name: "value", expected: value, read: () => found }],
     });
+    if (repair && outcome.status === "pass") {
+      const boot = await bootSetting(name, context);
+      const why = boot ? `${boot.file} sets it to ${quote(boot.value)}` : "no file sets it";
+      if (boot?.value !== found) {
+        return { status: "fail", reason: `${subject}: ${why} at the next boot` };
+      }
+    }
     return await withCompared(outcome, same, () => shownValue(found));
   },
 });
-
-/** As sysctl(8): the first separator says which one stands between the parts. */
-function pathOf(name: string): string {
-  const [separator] = name.match(/[./]/) ?? [];
-  if (separator !== ".") return name;
-  return name.replaceAll(/[./]/g, (each) => each === "." ? "/" : ".");
-}
-
-function withSpaces(text: string): string {
-  return text.trimEnd().replaceAll(/[ \t]+/g, " ");
-}

@@ -3,69 +3,16 @@
  * @module
  */
 import { quote } from "../../base/quote.ts";
-import type { FieldValue, Outcome } from "../../model/check.ts";
-import { AddressError, UsageError } from "../../base/errors.ts";
-import {
-  type CheckType,
-  defineCheckType,
-  optional,
-  type ProbeContext,
-  required,
-  withDefault,
-} from "../check_type.ts";
-import { compare, comparisonSteps } from "../comparison.ts";
-import { BOOLEAN, type Kind, MATCHER } from "../kinds.ts";
+import type { Outcome } from "../../model/check.ts";
+import { AddressError } from "../../base/errors.ts";
+import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
+import { compare } from "../comparison.ts";
+import { BOOLEAN, MATCHER } from "../kinds.ts";
 import { judge } from "../observed.ts";
-import {
-  compareVersions,
-  type InstalledPackage,
-  installedPackages,
-  VERSION_PATTERN,
-} from "../probes/package_managers.ts";
+import { type InstalledPackage, installedPackages } from "../probes/package_managers.ts";
 import { hasWildcards, PACKAGE_NAME } from "../probes/package_names.ts";
-import { MATCH_VERSIONS, versionMatcher } from "../probes/package_versions.ts";
+import { VERSION, withVersion } from "../probes/wanted_version.ts";
 import { sameField, shownValue, withCompared } from "../same.ts";
-
-/** A comparison with a version. */
-interface Comparison {
-  readonly version: string;
-  /** Whether it holds for the sign of the installed version minus this one. */
-  readonly holds: (order: number) => boolean;
-}
-
-const HOLDS: Readonly<Record<string, (order: number) => boolean>> = {
-  "=": (order) => order === 0,
-  "!=": (order) => order !== 0,
-  ">": (order) => order > 0,
-  ">=": (order) => order >= 0,
-  "<": (order) => order < 0,
-  "<=": (order) => order <= 0,
-};
-
-/** Comparisons that the package manager decides, or a matcher of the text. */
-type WantedVersion =
-  & { readonly expected: string }
-  & ({ readonly comparisons: readonly Comparison[] } | { readonly notation: FieldValue });
-
-const VERSION: Kind<WantedVersion> = {
-  name: "version",
-  schema: MATCHER.schema,
-  read(value: FieldValue) {
-    if (value !== null && typeof value === "object") {
-      return { expected: versionMatcher(value).expected, notation: value };
-    }
-    if (typeof value !== "string") {
-      throw new UsageError(`must be a text such as ">=1.2", not ${JSON.stringify(value)}`);
-    }
-    const comparisons = value.split(",").map((part) => {
-      const [, operator = "=", version] =
-        part.trim().match(new RegExp(`^(>=|<=|!=|[=<>])?\\s*(${VERSION_PATTERN})$`)) ?? [];
-      if (version !== undefined) return { version, holds: HOLDS[operator]! };
-      throw new UsageError(`is ${quote(value)}; expected a version such as "1.2-3" or ">=1.2,<2"`);
-    });
-    return { expected: value, comparisons };
-  },
-};
 
 /** The definition of `package`. */
 export const PACKAGE: CheckType = defineCheckType({
@@ -92,6 +39,12 @@ export const PACKAGE: CheckType = defineCheckType({
       summary: "If true, the check passes if the package is not installed; with `version` or " +
         "`versions`, if it is not installed in such a version.",
       default: false,
+    }),
+    repair: withDefault(BOOLEAN, {
+      default: false,
+      summary:
+        "If true, a failure installs it, upgrades it to `version`, or removes it, with apt, " +
+        "dnf or zypper. Then the `action` runs. `action_timeout` is 1h by default.",
     }),
   },
   needsProcesses: true,
@@ -143,36 +96,6 @@ export const PACKAGE: CheckType = defineCheckType({
     return fail(`: version is ${describe(wrong)}, expected ${version?.expected}`);
   },
 });
-
-/** Those of the packages that have the version. */
-async function withVersion(
-  packages: readonly InstalledPackage[],
-  version: WantedVersion,
-  manager: string,
-  context: ProbeContext,
-): Promise<readonly InstalledPackage[]> {
-  if ("notation" in version) {
-    const { notation } = version;
-    const versions = [...new Set(packages.map((each) => each.version))];
-    const steps = comparisonSteps(notation, versions.join(" ").length);
-    const input = { notation, versions };
-    const matching = new Set(await context.host.compute(MATCH_VERSIONS, input, steps, context));
-    return packages.filter((each) => matching.has(each.version));
-  }
-  return await filtered(packages, async ({ version: installed }) => {
-    const results = await Promise.all(
-      version.comparisons.map(async ({ version: wanted, holds }) =>
-        holds(await compareVersions({ manager, installed, wanted }, context))
-      ),
-    );
-    return !results.includes(false);
-  });
-}
-
-async function filtered<T>(all: readonly T[], keep: (each: T) => Promise<boolean>): Promise<T[]> {
-  const results = await Promise.all(all.map(keep));
-  return all.filter((_, index) => results[index]);
-}
 
 /** The versions of packages for a message; with their names if the check has wildcards. */
 function described(packages: readonly InstalledPackage[], pattern: string): string {

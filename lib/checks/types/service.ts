@@ -15,6 +15,7 @@ import { BOOLEAN, BOOLEAN_MATCHER, choice, LIST_MATCHER, quantity } from "../kin
 import { type Attribute, judge, measured } from "../observed.ts";
 import {
   FAILED_STATES,
+  known,
   RUNNING_STATES,
   SERVICE_NAME,
   type ServiceStatus,
@@ -85,6 +86,11 @@ export const SERVICE: CheckType = defineCheckType({
     absent: withDefault(BOOLEAN, {
       summary: "If true, the check passes if there is no such service.",
       default: false,
+    }),
+    repair: withDefault(BOOLEAN, {
+      default: false,
+      summary: "If true, a failure starts, stops, enables or disables it, after a reload of " +
+        "systemd's units if they have changed. Then the `action` runs. Needs systemd.",
     }),
   },
   needsProcesses: true,
@@ -185,9 +191,4 @@ async function successOf(
     text: () =>
       `false (${run ? `its last run ended with ${run.result} ${ago}` : "no run is recorded"})`,
   }];
-}
-
-function known<T>(value: T | HostError): T {
-  if (value instanceof HostError) throw value;
-  return value;
 }

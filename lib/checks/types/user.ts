@@ -2,18 +2,13 @@
  * Check type `user`: a user account.
  * @module
  */
+import { HostError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
-import type { User } from "../../runtime/accounts.ts";
-import {
-  type CheckType,
-  defineCheckType,
-  optional,
-  type ProbeContext,
-  required,
-  withDefault,
-} from "../check_type.ts";
+import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
 import { BOOLEAN, LIST_MATCHER, MATCHER, NAME } from "../kinds.ts";
 import { judge } from "../observed.ts";
+import { compareKeys, describeKeys, SSH_KEYS } from "../probes/authorized_keys.ts";
+import { groupsOf } from "../probes/users.ts";
 
 /** The definition of `user`. */
 export const USER: CheckType = defineCheckType({
@@ -32,9 +27,24 @@ export const USER: CheckType = defineCheckType({
     ),
     home: optional(MATCHER, "Home directory."),
     shell: optional(MATCHER, "Login shell."),
+    ssh_keys: optional(
+      SSH_KEYS,
+      "Public keys that must be in ~/.ssh/authorized_keys, each a line of that file. Their options " +
+        "must be equal, their comments need not. A link in place of the folder or the file is an error.",
+    ),
+    only_these_keys: withDefault(BOOLEAN, {
+      summary: "If true, no key but the `ssh_keys` may be there, or in authorized_keys2.",
+      default: false,
+    }),
     absent: withDefault(BOOLEAN, {
       summary: "If true, the check passes if there is no such user.",
       default: false,
+    }),
+    repair: withDefault(BOOLEAN, {
+      default: false,
+      summary:
+        "If true, a failure creates, changes or removes the user. `groups` only adds, and a " +
+        "home directory is never moved or removed. Then the `action` runs.",
     }),
   },
   needsProcesses: true,
@@ -48,10 +58,13 @@ export const USER: CheckType = defineCheckType({
     notTried: ["SSSD, LDAP and NIS", "musl"],
   },
   example: { name: "deploy", groups: ["docker"], shell: "/bin/bash" },
-  async probe({ name, uid, gid, groups, home, shell, absent }, context) {
+  async probe({ name, uid, gid, groups, home, shell, absent, ...fields }, context) {
+    const { ssh_keys: keys, only_these_keys: only } = fields;
+    if (only && keys === undefined) throw new HostError("only_these_keys needs ssh_keys");
     const user = await context.host.accounts.user(name, context);
-    return await judge({
-      subject: `user ${quote(name)}`,
+    const subject = `user ${quote(name)}`;
+    const outcome = await judge({
+      subject,
       exists: user !== undefined,
       absent,
       attributes: user && [
@@ -62,14 +75,10 @@ export const USER: CheckType = defineCheckType({
         { name: "shell", expected: shell, read: () => user.shell },
       ],
     });
+    if (user === undefined || keys === undefined || absent) return outcome;
+    const difference = describeKeys(await compareKeys(user, { keys, only }, context));
+    if (difference === undefined) return outcome;
+    const start = outcome.status === "pass" ? `${subject}:` : `${outcome.reason};`;
+    return { status: "fail", reason: `${start} ${difference}` };
   },
 });
-
-/** The names of a user's groups, the primary one first; an id if there is no name. */
-async function groupsOf(user: User, context: ProbeContext): Promise<string[]> {
-  const { accounts } = context.host;
-  const ids = await accounts.groupIds(user, context);
-  return await Promise.all(
-    ids.map(async (id) => (await accounts.group(id, context))?.name ?? String(id)),
-  );
-}

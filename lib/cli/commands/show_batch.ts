@@ -50,7 +50,8 @@ export async function showBatch(
   const report = builder.report(sends ? { elapsedMs: clock.nowMs() - startMs, dryRun } : {});
   const { command, target } = context.settings;
   if (command === "results") requireParts(report, target.nodes, "flag -nodes");
-  if (sends && context.settings.command !== "check") explainOldMembers(context, report);
+  if (sends && command === "check") explainUnknownRepairs(context, report);
+  else if (sends) explainOldMembers(context, report);
   const later = mayChange(report) ? { seeLater: see } : {};
   if (context.settings.comparesOutputs) {
     const compared = withComparedOutputs(report);
@@ -86,6 +87,22 @@ function explainOldMembers({ printError, settings }: CommandContext, { nodes }: 
     `gcheck: nothing ran on ${names}: ${needs} gossipcheckd ${
       firstReleaseWith(feature)
     } or later; upgrade it there\n`,
+  );
+}
+
+/** Names the members whose release has refused `repair` or `ssh_keys` in a check. */
+function explainUnknownRepairs({ printError }: CommandContext, { nodes }: BatchReport): void {
+  const refusal =
+    /field (?:repair|ssh_keys) is unknown for type (?:package|service|user|group|file_exists|kernel_param)\b/;
+  const old = nodes.filter((node) =>
+    node.state === "done" && node.results.some(({ outcome }) => refusal.test(outcome.reason ?? ""))
+  );
+  if (old.length === 0) return;
+  const names = foldNames(old.map(({ node }) => printable(node))).join(", ");
+  const release = firstReleaseWith("host_repairs");
+  printError(
+    `gcheck: ${names} refused checks whose repair or ssh_keys needs gossipcheckd ${release} or ` +
+      "later; upgrade it there\n",
   );
 }
 

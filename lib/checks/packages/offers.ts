@@ -1,0 +1,83 @@
+/**
+ * The versions of one package that the lists of apt, dnf and zypper offer.
+ * @module
+ */
+import type { ProbeContext } from "../check_type.ts";
+import type { InstalledPackage } from "../probes/package_managers.ts";
+import { nonBlankLines, runScript } from "../probes/programs.ts";
+import { ask } from "./manager.ts";
+
+/** A version that can be installed, spelled as it would be once it is. */
+export interface PackageOffer extends InstalledPackage {
+  /** Set if the manager says that it would take this one. */
+  readonly isCandidate?: boolean;
+}
+
+/** How to find a package with one manager, and how to name it to `PACKAGE_SCRIPT`. */
+export interface PackageCatalog {
+  /** The offers for a name, and perhaps others; none without lists. Rejects with `HostError`. */
+  offers(name: string, context: ProbeContext): Promise<readonly PackageOffer[]>;
+  /** The operand for a package, in a version and an architecture if these are given. */
+  operand(name: string, only: { version?: string; architecture?: string }): string;
+}
+
+const APT_SCRIPT = 'apt-cache -o APT::Cmd::Pattern-Only=true policy -- "$1"';
+const DNF_SCRIPT = `dnf -q -C --setopt='*.skip_if_unavailable=1' repoquery --available \\
+  --qf '%{name} %{epoch}:%{version}-%{release} %{arch}\\n' "$1"`;
+const ZYPPER_SCRIPT =
+  'zypper --xmlout --non-interactive --no-refresh search --details --match-exact -t package "$@"';
+
+const joined = (separator: string, ...parts: (string | undefined)[]) =>
+  parts.filter((part) => part !== undefined).join(separator);
+
+/** By the name of the manager. */
+export const CATALOGS: Readonly<Record<string, PackageCatalog>> = {
+  apt: {
+    async offers(text, context) {
+      const [name = "", architecture = ""] = text.split(":");
+      const policy = await ask("apt", APT_SCRIPT, [text], context);
+      if (!policy.startsWith(`${name}:`)) return [];
+      const candidate = /^ {2}Candidate: (\S+)/m.exec(policy)?.[1];
+      // A negative priority forbids a version, and one without a repository is only in dpkg's status.
+      const entries = policy.matchAll(/^ (?:\*\*\*| {3}) (\S+) \d+\n((?: {6,}.*\n)*)/gm);
+      return [...entries].filter(([, , sources]) => / Packages$/m.test(sources!))
+        .map(([, version = ""]) => ({
+          name,
+          version,
+          architecture,
+          isCandidate: version === candidate,
+        }));
+    },
+    operand: (name, { version, architecture }) =>
+      joined("=", joined(":", name, architecture), version),
+  },
+  dnf: {
+    async offers(text, context) {
+      // Without lists, dnf fails.
+      const { stdout } = await runScript(DNF_SCRIPT, [text.replace(":", ".")], context);
+      return nonBlankLines(stdout).flatMap((line) => {
+        const [, name, version = "", architecture = ""] = /^(\S+) (?:0:)?(\S+) (\S+)$/.exec(line) ??
+          [];
+        return name === undefined || architecture === "src" ? [] : { name, version, architecture };
+      });
+    },
+    operand: (name, { version, architecture }) =>
+      joined(".", joined("=", name, version), architecture),
+  },
+  zypper: {
+    async offers(text, context) {
+      const names = [...new Set([text, text.replace(/[.:]\w+$/, "")])];
+      const { stdout } = await runScript(ZYPPER_SCRIPT, names, context);
+      const entries = stdout.matchAll(
+        /<solvable .*?name="([^"]+)".*? edition="([^"]+)" arch="([^"]+)" repository="(?!\(System)/g,
+      );
+      return Array.from(entries, ([, name = "", version = "", architecture = ""]) => ({
+        name,
+        version,
+        architecture,
+      }));
+    },
+    operand: (name, { version, architecture }) =>
+      joined("=", joined(".", name, architecture), version),
+  },
+};

@@ -1,0 +1,89 @@
+/**
+ * The repair of `service`, with systemd.
+ * @module
+ */
+import { HostError } from "../../base/errors.ts";
+import type { ProbeContext } from "../check_type.ts";
+import {
+  known,
+  RUNNING_STATES,
+  serviceManager,
+  serviceStatus,
+  unitName,
+} from "../probes/service_managers.ts";
+import { TOOL_ENVIRONMENT } from "./plan_text.ts";
+import { RepairRefusal, type RepairStep, type RepairType } from "./repair.ts";
+import { wording } from "./steps.ts";
+import { OWES_AFTER_CHANGE, unrepairable } from "./wanted.ts";
+
+/** A unit that has failed too often refuses a start until it is reset. The journal says why it fails. */
+const START = {
+  name: "start-unit",
+  text: `${TOOL_ENVIRONMENT}
+! systemctl -q is-failed -- "$1" || systemctl reset-failed -- "$1"
+since=$(date +%s)
+problem=$(systemctl --no-ask-password start -- "$1" 2>&1) && exit
+journalctl -q -o cat -n 10 --since "@$since" --unit="$1" 2>/dev/null
+printf '%s\\n' "$problem" | head -n 1
+exit 1`,
+};
+
+/** The repair of `service`. */
+export const SERVICE_REPAIR: RepairType = {
+  type: "service",
+  detach: "allowed",
+  problems: (fields, given) => [
+    ...unrepairable(given, ["uptime", "succeeded", "failed", "runlevels"]),
+    ...fields.absent === true
+      ? [{ field: "absent", message: "cannot be repaired; remove the package or the unit's file" }]
+      : [],
+  ],
+  subject: ({ name }) => `service ${String(name).replace(/\.service$/, "")}`,
+  owes: OWES_AFTER_CHANGE,
+  async plan(fields, context) {
+    const name = String(fields.name);
+    const { manager, isBooted } = await serviceManager(context);
+    if (manager !== "systemd") {
+      throw new HostError(`a repair needs systemd, and this host has ${manager}`);
+    }
+    const enabledAs = fields.enabled_as === "systemctl" ? "systemctl" : "boot";
+    // In a dry run, the package of a missing service may be about to be installed.
+    const status = await serviceStatus(name, context, enabledAs);
+    const unit = status?.unit?.Id ?? unitName(name);
+    const { enabled, running = enabled === undefined ? true : undefined } = fields;
+    const verbs: ("enable" | "disable" | "start" | "stop")[] = [];
+    if (enabled !== undefined && enabled !== known(status?.isEnabled ?? false)) {
+      verbs.push(enabled ? "enable" : "disable");
+    }
+    if (running !== undefined && running !== RUNNING_STATES.includes(known(status?.state ?? ""))) {
+      if (!isBooted) throw new HostError("systemd is installed but not running");
+      verbs.push(running ? "start" : "stop");
+    }
+
+    const state = status?.unitFileState ?? "";
+    if (state.startsWith("masked") && (verbs.includes("enable") || verbs.includes("start"))) {
+      throw new RepairRefusal(`${unit} is masked; if it may run, use systemctl unmask`);
+    }
+    if (state === "static" && (verbs.includes("enable") || verbs.includes("disable"))) {
+      throw new RepairRefusal(`${unit} is static: its file has no [Install] section`);
+    }
+    if ((verbs.includes("stop") || verbs.includes("disable")) && await isOwnUnit(unit, context)) {
+      throw new RepairRefusal("a repair never stops or disables gossipcheck");
+    }
+    const steps = verbs.map((verb): RepairStep => ({
+      ...wording(verb, name),
+      ...verb === "start"
+        ? { script: START, command: [unit] }
+        : { command: ["systemctl", "--no-ask-password", "--quiet", verb, "--", unit] },
+    }));
+    if (steps.length === 0 || status?.unit?.NeedDaemonReload !== "yes") return { steps };
+    const command = ["systemctl", "--no-ask-password", "daemon-reload"];
+    return { steps: [{ ...wording("reload", "the units of systemd"), command }, ...steps] };
+  },
+};
+
+async function isOwnUnit(unit: string, context: ProbeContext): Promise<boolean> {
+  if (/^gossipcheckd?\.service$/.test(unit)) return true;
+  const groups = await context.host.kernelText("/proc/self/cgroup", context);
+  return groups?.split(/[/\n]/).includes(unit) ?? false;
+}

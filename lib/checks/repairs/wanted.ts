@@ -1,0 +1,75 @@
+/**
+ * What the fields of a check must be for a repair: single values, where a check alone takes matchers.
+ * @module
+ */
+import type { FieldValue } from "../../model/check.ts";
+import type { FieldValues } from "../check_type.ts";
+import type { FieldProblem } from "../fields.ts";
+import { shown } from "../matcher.ts";
+import type { RepairType } from "./repair.ts";
+
+/** The values of a field that a repair can set. */
+export interface ValueRule {
+  /** Follows the word "needs": `one name`. */
+  readonly expected: string;
+  accepts(value: FieldValue): boolean;
+}
+
+/** A rule for texts. */
+export function textRule(expected: string, pattern: RegExp): ValueRule {
+  return { expected, accepts: (value) => typeof value === "string" && pattern.test(value) };
+}
+
+/** A name that the tools for accounts take for neither an option nor an id. */
+export const ACCOUNT_NAME: ValueRule = textRule(
+  'one name of letters, digits, ".", "_", "@" and "-" that is no number and does not begin with "-"',
+  /^(?!\d+$)\w[\w.@-]*\$?$/,
+);
+
+/** One such name, or a list of them. */
+export const ACCOUNT_NAMES: ValueRule = {
+  expected: 'a list of names, such as ["adm"]',
+  accepts: (value) => [value].flat().every(ACCOUNT_NAME.accepts),
+};
+
+/** The id of a user or group; 2^32 - 1 means none. */
+export const ACCOUNT_ID: ValueRule = {
+  expected: "one id, such as 1500",
+  accepts: (value) =>
+    typeof value !== "object" && /^(?:0|[1-9]\d*)$/.test(String(value)) &&
+    Number(value) < 2 ** 32 - 1,
+};
+
+/** The fields whose values a repair cannot set. */
+export function valueProblems(
+  fields: FieldValues,
+  rules: Readonly<Record<string, ValueRule>>,
+): FieldProblem[] {
+  return Object.entries(rules).flatMap(([field, { expected, accepts }]) => {
+    const value = fields[field];
+    if (value === undefined || accepts(value)) return [];
+    return [{ field, message: `is ${shown(value)}; "repair" needs ${expected}` }];
+  });
+}
+
+/** Those of some fields that are given, although no repair can bring them about. */
+export function unrepairable(given: ReadonlySet<string>, names: readonly string[]): FieldProblem[] {
+  const message = "cannot be repaired; move it to a second check that depends on this one";
+  return names.filter((name) => given.has(name)).map((field) => ({ field, message }));
+}
+
+/** The value of a field that has passed its rule, as text. */
+export function wantedText(value: FieldValue | undefined): string | undefined {
+  return value === undefined ? undefined : String(value);
+}
+
+/** The values of a field that has passed `ACCOUNT_NAMES`. */
+export function wantedNames(value: FieldValue | undefined): string[] {
+  return [...new Set([value ?? []].flat().map(String))];
+}
+
+/** The `owes` of a repair whose action belongs to all its fields. */
+export const OWES_AFTER_CHANGE: NonNullable<RepairType["owes"]> = (fields) => ({
+  wanted: JSON.stringify(Object.keys(fields).sort().map((name) => [name, fields[name]])),
+  done: "was repaired",
+});

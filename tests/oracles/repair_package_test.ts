@@ -1,0 +1,98 @@
+/** `repair: true` of `package`, with the real apt, dnf and zypper. */
+import { assertEquals } from "@std/assert";
+import { containerTest, USE_PACMAN, USE_RPM } from "../support/hosts/container_checks.ts";
+import { MAKE_DEBS } from "../support/hosts/packages.ts";
+import { assertRole, startDaemon } from "../support/hosts/roles.ts";
+
+/** Kills the package manager and the repair, the first time. */
+const KILL = "[ -e /killed ] || { : >/killed; kill -s KILL 0; }";
+
+const RPMS = `${USE_RPM} mkdir -p /repos /etc/yum.repos.d /etc/zypp/repos.d /etc/dnf/vars; cd /repos
+  make() {
+    printf '%s\\n' "Name: $1" "Version: $2" 'Release: 1' 'Summary: x' 'License: MIT' \${3:+"Requires: $3"} \\
+      %description x %files >/tmp/spec
+    rpmbuild -bb --quiet --target noarch --define '_rpmdir /repos' /tmp/spec
+  }
+  install_now() { rpm -i /repos/noarch/$1-1-1.noarch.rpm; }
+  finish() {
+    createrepo_c -q /repos; echo 1 >/etc/dnf/vars/releasever
+    printf '%s\\n' '[local]' name=local baseurl=file:///repos gpgcheck=0 enabled=1 |
+      tee /etc/yum.repos.d/local.repo >/etc/zypp/repos.d/local.repo
+  }
+`;
+
+const MANAGERS = {
+  "apt-get": `${MAKE_DEBS}
+    make() {
+      postinst=$([ $1 != slow ] || echo '${KILL}') make_deb $1 $2-1 \${3:+"Depends: $3"}
+      mv /repository/$name.deb /repository/$name-$2.deb
+    }
+    install_now() { dpkg -i /repository/$1-1.deb; }
+    finish() { publish; echo 'deb [trusted=yes] file:/repository ./' >/etc/apt/sources.list; }`,
+  dnf: `${RPMS} rm /usr/bin/zypper`,
+  zypper: RPMS,
+};
+
+for (const [tool, setup] of Object.entries(MANAGERS)) {
+  containerTest(`package is repaired with ${tool}`, async (host) => {
+    await startDaemon(host);
+    await host.sh(`${setup}
+      for name in lib old gone gossipcheck one two.0 slow pinned; do make $name 1; done
+      make app 1 lib; make old 2; make old 10; make pinned 2
+      for name in lib app old gone gossipcheck; do install_now $name; done; finish
+      printf '%s\\n' '#!/bin/sh' 'echo "$*" >>/calls' 'exec /usr/bin/${tool} "$@"' | install /dev/stdin /usr/local/bin/${tool}`);
+    const named = (name: string, fields = {}) => ({ type: "package", name, ...fields });
+    const role = {
+      one: named("one"),
+      two: named("two.0"),
+      old: named("old", { version: ">=2" }),
+      pinned: named("pinned", { version: "1" }),
+      gone: named("gone", { absent: true }),
+    };
+    await assertRole(host, role, {
+      one: "repaired: installed one" + (tool === "apt-get" ? " 1-1" : ""),
+      two: /^repaired: installed two.0/,
+      old: "repaired: upgraded old from 1-1 to 10-1",
+      pinned: "repaired: installed pinned 1-1",
+      gone: "repaired: removed gone 1-1",
+    });
+    assertEquals(await host.sh("grep -c ' install .*\\(one\\|two\\|old\\|pinned\\)' /calls"), "1");
+    await assertRole(host, role, "pass");
+    await assertRole(host, { slow: named("slow") }, "would install slow 1-1", ["-dry-run"]);
+
+    await assertRole(host, {
+      needed: named("lib", { absent: true }),
+      unneeded: named("one", { absent: true }),
+      own: named("gossipcheck", { absent: true }),
+      unknown: named("unknown"),
+      future: named("app", { version: ">=5" }),
+      older: named("old", { version: "2" }),
+    }, {
+      needed: /^fail: .*(dependenc|needed by)/i,
+      unneeded: "repaired: removed one 1-1",
+      own: "refused: a repair never removes gossipcheck",
+      unknown: "refused: no repository offers unknown",
+      future: "refused: no repository offers app >=5, only 1-1",
+      older: /^refused: 2-1 would be a downgrade/,
+    });
+
+    if (tool !== "apt-get") {
+      // It is killed when rpm has taken its lock.
+      await host.sh(`printf '%s\\n' '#!/bin/bash' 'case "$*" in *install*) [ -e /killed ] || {' \\
+        '  (for _ in {1..20000}; do ! grep -q ":$(stat -c %i /var/lib/rpm/.rpm.lock) " /proc/locks || break; done; ${KILL}) &' \\
+        '  /usr/bin/${tool} "$@"; ${KILL}; } ;; esac' 'exec /usr/bin/${tool} "$@"' >/usr/local/bin/${tool}`);
+    }
+    await assertRole(host, { slow: named("slow") }, "fail: signaled");
+    await assertRole(host, { slow: named("slow"), app: named("app"), lib: named("lib") }, {
+      slow: tool === "apt-get"
+        ? "repaired: finished the installation of slow 1-1"
+        : /^(repaired|pass)/,
+      app: "pass",
+      lib: "pass",
+    });
+    if (tool !== "apt-get") return;
+    await host.sh(`${USE_PACMAN} mkdir -p /var/lib/pacman/local/a-1-1
+      printf '%s\\n' %NAME% a %VERSION% 1-1 %ARCH% any >/var/lib/pacman/local/a-1-1/desc`);
+    await assertRole(host, { one: named("one") }, /^error: .* but this host has pacman$/);
+  });
+}
