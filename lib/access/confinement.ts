@@ -28,6 +28,6 @@ function needsMark(check: Check): boolean {
 
 function readsFiles({ type, fields }: Probed): boolean {
   const known = checkType(type)?.fields ?? {};
-  return type === "process_running" ||
+  return type === "process_running" || type === "log" ||
     Object.keys(fields).some((name) => known[name]?.kind?.name.startsWith("path") ?? true);
 }

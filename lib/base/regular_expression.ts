@@ -236,8 +236,79 @@ export function prefilterOf(pattern: string): RegExp | undefined {
   const ignoresCase = /\(\?[\w-]*i/.test(pattern);
   const escaped = (character: string) =>
     (ignoresCase ? FOLDED[character.toLowerCase()] : undefined) ??
-      `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`;
+      hexEscape(character);
   const sources = requiredTexts(pattern)
     .map((text) => Array.from(text.slice(0, PREFILTER_TEXT_LENGTH), escaped).join(""));
-  return sources.length === 0 ? undefined : new RegExp(sources.join("|"), ignoresCase ? "gi" : "g");
+  const isWeak = shortest(requiredTexts(pattern)) < SELECTIVE_TEXT_LENGTH;
+  const rows = isWeak && !ignoresCase ? requiredRows(pattern) : [];
+  const best = rows.length > 0 ? rows : sources;
+  return best.length === 0 ? undefined : new RegExp(best.join("|"), ignoresCase ? "gi" : "g");
+}
+
+/** Whether an expression is only short texts between bars, so that its prefilter decides alone. */
+export function isPlainAlternation(pattern: string): boolean {
+  return pattern.split("|").every((text) =>
+    /^[\w :=/-]+$/.test(text) && text.length <= PREFILTER_TEXT_LENGTH
+  );
+}
+
+/** A shorter text occurs in most lines, so a row of classes around it rules out more. */
+const SELECTIVE_TEXT_LENGTH = 3;
+/** A class of ASCII characters that means the same to both engines, or more to the native one. */
+const ASCII_CLASS = /^(?:\\[dws]|\[(?!\^)(?:\\[dws]|\w-\w|[\w .,:;=@/+])+-?\])$/;
+
+/**
+ * For each alternative of a valid expression without the flag `i`: the longest row of ASCII classes and
+ * characters that each of its matches contains, as a native expression. Counts are written out, so it
+ * cannot backtrack. Empty if an alternative has no row, or if no row is longer than the required texts.
+ */
+function requiredRows(pattern: string): string[] {
+  if (pattern.includes("\\Q") || pattern.includes("[:")) return [];
+  const tokens = Array.from(pattern.matchAll(TOKEN), ([token]) => token)
+    .filter((token) => !FLAGS.test(token));
+  const least = (rows: readonly string[][]) =>
+    rows.length === 0 ? 0 : Math.min(...rows.map(({ length }) => length));
+  let at = 0;
+
+  function ofAlternatives(): string[][] {
+    const branches = [ofSequence()];
+    while (tokens[at++] === "|") branches.push(ofSequence());
+    return branches.some((rows) => rows.length === 0) ? [] : branches.flat();
+  }
+
+  function ofSequence(): string[][] {
+    let best: string[][] = [];
+    let row: string[] = [];
+    const consider = (rows: string[][]) => {
+      if (least(rows) > least(best)) best = rows;
+    };
+    while (at < tokens.length && tokens[at] !== "|" && tokens[at] !== ")") {
+      const token = tokens[at++]!;
+      const inner = opensGroup(token) ? ofAlternatives() : [];
+      const repetitions: string[] = [];
+      while (REPETITION.test(tokens[at] ?? "")) repetitions.push(tokens[at++]!);
+      const isOptional = repetitions.some((each) => OPTIONAL.test(each));
+      if (!isOptional) consider(inner);
+      const source = LITERAL.test(token) ? hexEscape(token.at(-1)!) : token;
+      if (isOptional || !LITERAL.test(token) && !ASCII_CLASS.test(token)) {
+        row = [];
+        continue;
+      }
+      const count = Number(/^\{(\d+)/.exec(repetitions[0] ?? "")?.[1] ?? 1);
+      const repeated = new Array<string>(Math.min(count, PREFILTER_TEXT_LENGTH)).fill(source);
+      row = [...row, ...repeated];
+      consider([row.slice(0, PREFILTER_TEXT_LENGTH)]);
+      // What follows comes after the last repetitions, which need not be the first ones.
+      const isFixed = count <= PREFILTER_TEXT_LENGTH && /^(?:\{\d+\})?$/.test(repetitions.join(""));
+      if (!isFixed) row = repeated;
+    }
+    return best;
+  }
+
+  const rows = ofAlternatives();
+  return least(rows) > shortest(requiredTexts(pattern)) ? rows.map((row) => row.join("")) : [];
+}
+
+function hexEscape(character: string): string {
+  return `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`;
 }

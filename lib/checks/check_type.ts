@@ -97,6 +97,8 @@ export interface ProbeContext {
   readonly origin?: OriginView | undefined;
   /** Absent without a daemon. */
   readonly memory?: CheckMemory | undefined;
+  /** Whether the check is of the role `check`: `host` then refuses some paths. */
+  readonly isConfined?: boolean;
   /** Whether this is the first look after the check's action. */
   readonly followsAction?: boolean | undefined;
   /** By field: matchers that take the place of the check's own, to see what is there. */
@@ -138,6 +140,10 @@ export interface CheckType {
   readonly fields: Readonly<Record<string, FieldDefinition>>;
   /** Names of fields of which at least one is required. */
   readonly atLeastOneOf?: readonly string[];
+  /** A field that the others exclude or need, with a message that follows its name. */
+  conflictIn?(
+    fields: FieldValues,
+  ): { readonly field: string; readonly message: string } | undefined;
   /**
    * Why a field has no effect beside the others, such as `with "open: false"`; `undefined` if it has
    * one. Default: no attribute has an effect with `absent`.

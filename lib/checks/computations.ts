@@ -6,6 +6,7 @@ import type { Computation } from "../runtime/host.ts";
 import { MATCH, VALIDATE_EXPRESSION } from "./comparison.ts";
 import { JUDGE_DATA } from "./content/data_values.ts";
 import { FIND_LINES } from "./content/text_search.ts";
+import { COUNT_LINES } from "./logs/matching_lines.ts";
 import { MATCH_VERSIONS } from "./probes/package_versions.ts";
 
 /** All computations that are passed to `Host.compute`. */
@@ -14,5 +15,6 @@ export const COMPUTATIONS: readonly Computation<never, unknown>[] = [
   MATCH_VERSIONS,
   VALIDATE_EXPRESSION,
   FIND_LINES,
+  COUNT_LINES,
   JUDGE_DATA,
 ];

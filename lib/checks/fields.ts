@@ -184,6 +184,8 @@ function problemsIn(type: CheckType, fields: FieldValues): FieldProblem[] {
     if (Object.hasOwn(type.fields, name)) continue;
     problems.push({ field: name, message: `is unknown for type ${type.name}` });
   }
+  const conflict = type.conflictIn?.(fields);
+  if (conflict !== undefined) problems.push(conflict);
   const group = type.atLeastOneOf;
   if (group !== undefined && !group.some((name) => Object.hasOwn(fields, name))) {
     problems.push({ message: `${type.name} requires at least one of ${group.join(", ")}` });

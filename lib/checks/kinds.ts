@@ -124,6 +124,16 @@ export const EXPRESSION: Kind<Matcher> = {
   syntax: "line expression",
 };
 
+/** Such an expression as its text, for a search of the lines of a file. */
+export const LINE_EXPRESSION: Kind<{ readonly expression: string }> = {
+  ...EXPRESSION,
+  isLineExpression: true,
+  read(value) {
+    EXPRESSION.read(value);
+    return { expression: String(value) };
+  },
+};
+
 /** An absolute path, in which a backslash makes a special character an ordinary one. */
 export const PATH: Kind<string> = {
   ...textual("path", {

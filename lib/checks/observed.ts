@@ -127,7 +127,8 @@ export async function judge(
       if (reported !== undefined) values.push(...performanceOf(name, actual as Measured));
       if (expected === undefined || await compare(expected, actual)) {
         if (warn === undefined || await compare(warn, actual)) continue;
-        warnings.push(`${name} is ${text(actual)}, expected ${warn.expected}`);
+        const missed = secret ? "not as expected" : `${text(actual)}, expected ${warn.expected}`;
+        warnings.push(`${name} is ${missed}`);
         continue;
       }
       const difference = secret

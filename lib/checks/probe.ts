@@ -127,6 +127,7 @@ export class Prober {
     let readOutput: (() => CommandOutput) | undefined;
     const context = {
       host: check.confinedTo ? this.#confinement.hostFor(check.confinedTo) : host,
+      isConfined: check.confinedTo !== undefined,
       signal: ended.signal,
       stalled: () => slot.release(),
       isStarting: () => options.onStarting?.(),

@@ -39,8 +39,9 @@ const DAY_MS = 86_400_000;
 
 /** How an amount is read in each unit; `undefined` if it is none of it. */
 const AMOUNTS: Readonly<Record<Unit, (text: string) => number | undefined>> = {
-  number: (text) => /^(?:\d+(?:\.\d+)?|\.\d+)$/.test(text) ? Number(text) : undefined,
-  percent: (text) => text.endsWith("%") ? AMOUNTS.number(text.slice(0, -1).trimEnd()) : undefined,
+  number: (text) => /^-?(?:\d+(?:\.\d+)?|\.\d+)$/.test(text) ? Number(text) : undefined,
+  percent: (text) =>
+    /^[^-].*%$/.test(text) ? AMOUNTS.number(text.slice(0, -1).trimEnd()) : undefined,
   bytes: parseSize,
   ms: parseExactDuration,
 };
@@ -76,7 +77,9 @@ const AT_LEAST = /free$|^available$|^days_left$|^uptime$/;
 const AT_MOST = /used$|^load\d+$|^(?:latency|offset|list_age|age|pending|security|succeeded)$/;
 
 /** Fields whose plain number need not be whole. */
-const FRACTIONAL = /^load\d+$/;
+const FRACTIONAL = /^(?:load\d+|value)$/;
+/** The field whose number may be negative. */
+const SIGNED = "value";
 
 /**
  * Reads comparisons, separated by commas. A number without a unit must have one meaning: `5` is no
@@ -112,7 +115,7 @@ export function quantityWarning(
   { units, field }: { readonly units: readonly Unit[]; readonly field: string },
 ): string | undefined {
   const comparisons = comparisonsOf(text, units);
-  if (!units.every((unit) => canHold(comparisons.filter((each) => each.unit === unit)))) {
+  if (!units.every((unit) => canHold(comparisons.filter((each) => each.unit === unit), field))) {
     return `is ${quote(text)}, which no value meets: all comparisons between commas must hold`;
   }
   const [{ operator, amount, unit, bound }, second] = comparisons as [Comparison, Comparison?];
@@ -137,7 +140,7 @@ export function canWarn(field: string, warn: Quantity, limit: Quantity | undefin
     return [bound, ...limits.map((each) => each.bound)]
       .map((each) => isWhole ? Math.round(each) : each)
       .flatMap((each) => [each - step, each, each + step])
-      .filter((value) => value >= 0 && (unit !== "percent" || value <= 100))
+      .filter((value) => (value >= 0 || field === SIGNED) && (unit !== "percent" || value <= 100))
       .some((value) =>
         !HOLDS[operator]!(value, bound) &&
         limits.every((each) => HOLDS[each.operator]!(value, each.bound))
@@ -169,10 +172,13 @@ function comparisonsOf(text: string, units: readonly Unit[]): Comparison[] {
 }
 
 /** Whether some number meets all comparisons; `!=` is left out. */
-function canHold(comparisons: readonly Comparison[]): boolean {
+function canHold(comparisons: readonly Comparison[], field: string): boolean {
   const bounds = (operators: RegExp) =>
     comparisons.filter(({ operator }) => operators.test(operator)).map(({ bound }) => bound);
-  const least = bounds(/^(?:>|=|$)/).reduce((a, b) => Math.max(a, b), 0);
+  const least = bounds(/^(?:>|=|$)/).reduce(
+    (a, b) => Math.max(a, b),
+    field === SIGNED ? -Infinity : 0,
+  );
   const most = bounds(/^(?:<|=|$)/).reduce((a, b) => Math.min(a, b), Infinity);
   return least < most || comparisons.every(({ operator, bound }) => HOLDS[operator]!(least, bound));
 }

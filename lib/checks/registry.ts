@@ -20,6 +20,7 @@ import { INVALID } from "./types/invalid.ts";
 import { KERNEL_PARAM } from "./types/kernel_param.ts";
 import { LISTENING } from "./types/network/listening.ts";
 import { LOAD } from "./types/load.ts";
+import { LOG } from "./types/log.ts";
 import { MATCHING } from "./types/matching.ts";
 import { MEMORY } from "./types/memory.ts";
 import { MOUNT } from "./types/mount.ts";
@@ -41,6 +42,7 @@ export const CHECK_TYPES: readonly CheckType[] = [
   FILE_CONTAINS,
   FILE_EQUALS,
   ...DATA_FILES,
+  LOG,
   PROCESS_RUNNING,
   DISK,
   MEMORY,

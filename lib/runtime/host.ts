@@ -164,7 +164,14 @@ export interface FileStatusCall extends HostCall {
 export interface OpenCall extends HostCall {
   /** If true, the call rejects if a symbolic link is on the path when the file is opened. */
   readonly isReal?: boolean;
+  /** The offset at which reading begins. Default 0. */
+  readonly fromByte?: number;
+  /** The program whose output is read in place of the file. It excludes `fromByte`. */
+  readonly decompressor?: Decompressor | undefined;
 }
+
+/** A program that decompresses its input with `-dc`. */
+export type Decompressor = "gzip" | "zstd" | "xz" | "bzip2";
 
 /** How a check runs a script that looks at the host. */
 export interface InspectionCall extends HostCall {

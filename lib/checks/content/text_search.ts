@@ -3,7 +3,12 @@
  * @module
  */
 import { BoundedMap } from "../../base/bounded_map.ts";
-import { expressionOf, prefilterOf, searchSteps } from "../../base/regular_expression.ts";
+import {
+  expressionOf,
+  isPlainAlternation,
+  prefilterOf,
+  searchSteps,
+} from "../../base/regular_expression.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
 import type { Computation } from "../../runtime/host.ts";
 import type { ProbeContext } from "../check_type.ts";
@@ -90,11 +95,14 @@ export const FIND_LINES: Computation<
   name: "find_lines",
   prepare: ({ lines, block }) => () => {
     const text = decodeUtf8OrLatin1(block);
-    return [...lines.keys()].filter((index) => hasLine(text, lineFinder(lines[index]!)));
+    return [...lines.keys()].filter((index) =>
+      !linesIn(text, lineFinder(lines[index]!)).next().done
+    );
   },
 };
 
-interface LineFinder {
+/** Finds the lines of a text that are sought. */
+export interface LineFinder {
   /** An offset in the first line from `start` on that may match; -1 if there is none. */
   candidate(text: string, start: number): number;
   matches(line: string): boolean;
@@ -103,7 +111,8 @@ interface LineFinder {
 /** The finders of the last expressions: the next block of a file needs them again. */
 const FINDERS = new BoundedMap<string, LineFinder>({ max: 16 });
 
-function lineFinder(sought: SoughtLine): LineFinder {
+/** The finder of a line. */
+export function lineFinder(sought: SoughtLine): LineFinder {
   if ("part" in sought) {
     const { part } = sought;
     return {
@@ -124,11 +133,15 @@ function expressionFinder(pattern: string): LineFinder {
     prefilter.lastIndex = start;
     return prefilter.exec(text)?.index ?? -1;
   };
-  return { candidate, matches };
+  const isExact = prefilter !== undefined && isPlainAlternation(pattern);
+  return { candidate, matches: isExact ? (line) => candidate(line, 0) !== -1 : matches };
 }
 
-/** Whether a line matches, without its line end and without a byte order mark. */
-function hasLine(text: string, { candidate, matches }: LineFinder): boolean {
+/** The lines that match, each with its offset, without its line end and without a byte order mark. */
+export function* linesIn(
+  text: string,
+  { candidate, matches }: LineFinder,
+): Generator<[number, string], void> {
   for (let next = 0; next < text.length;) {
     const at = candidate(text, next);
     if (at === -1) break;
@@ -139,10 +152,9 @@ function hasLine(text: string, { candidate, matches }: LineFinder): boolean {
       text[start] === "\ufeff" ? start + 1 : start,
       text[end - 1] === "\r" ? end - 1 : end,
     );
-    if (matches(line)) return true;
+    if (matches(line)) yield [start, line];
     next = end + 1;
   }
-  return false;
 }
 
 /** Longest skip: it is stored in a byte. */

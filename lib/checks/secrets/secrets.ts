@@ -96,7 +96,7 @@ export class SecretValues {
     const { files, problem, directories } = this.#files;
     // The role `check` could guess secrets by what is redacted, so it must be one of an admin.
     const readsAll = check.type === "command" ||
-      ("path" in check.fields && !("confinedTo" in check));
+      (("path" in check.fields || check.type === "log") && !("confinedTo" in check));
     const others = acts || readsAll ? [...this.#redacted.values()] : [];
     const redacted = others.map((each) => each.redacted);
     const names = secretNames(check);

@@ -24,9 +24,10 @@ import {
   VARIABLES,
 } from "../command_line.ts";
 import { VALIDATING_COPY_SCRIPT } from "../copy_script.ts";
-import { BOOLEAN, LINES_MATCHER, MATCHER, NAME, PATH } from "../kinds.ts";
-import { judge } from "../observed.ts";
+import { BOOLEAN, LINES_MATCHER, MATCHER, NAME, PATH, quantity } from "../kinds.ts";
+import { type Attribute, judge, measured } from "../observed.ts";
 import { INPUT, SCRIPT, sha256Of } from "../probes/command_input.ts";
+import type { Quantity } from "../quantity.ts";
 import { OutputCapture, withoutLineEnds } from "../probes/output_capture.ts";
 import { readRefusal } from "../validation.ts";
 import { hiddenValue, sameField, shownValue, withCompared } from "../same.ts";
@@ -53,6 +54,10 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     stdout: optional(LINES_MATCHER, "What it writes to stdout; over 1 MiB cannot be compared."),
     stderr: optional(LINES_MATCHER, "What it writes to stderr; over 1 MiB cannot be compared."),
     same: sameField("stdout"),
+    value: optional(
+      quantity("number"),
+      'The number that it writes to stdout: "<60". Any other output is an error.',
+    ),
     trim: withDefault(BOOLEAN, {
       default: true,
       summary: "Whether stdout and stderr are compared without the line ends at their end.",
@@ -82,6 +87,11 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
     stdin: optional(INPUT, "Its standard input. Default: none."),
     directory: optional(PATH, "Its working directory."),
     user: optional(NAME, "Name of the user that it runs as; the daemon must run as root."),
+  },
+  conflictIn({ value, warn, plugin }) {
+    const field = value === undefined ? "warn" : "value";
+    const message = "excludes plugin, which has its own thresholds; give one of them";
+    return plugin === true && (value ?? warn) !== undefined ? { field, message } : undefined;
   },
   needsProcesses: true,
   commandOf,
@@ -147,6 +157,7 @@ export const COMMAND_TYPE: CheckType = defineCheckType({
         },
         { name: "stdout", expected: fields.stdout, read: () => read("stdout"), secret },
         { name: "stderr", expected: fields.stderr, read: () => read("stderr"), secret },
+        valueOf(fields.value, { read: () => read("stdout"), shown: () => shown().stdout, secret }),
       ],
     });
     const outcome = { ...(judged.status === "pass" ? verdict ?? judged : judged), ...output };
@@ -174,6 +185,28 @@ function setupOf({ environment = {}, directory, user }: FieldValues): string | u
   const variables = Object.entries(VARIABLES.read(environment)).sort(([a], [b]) => a < b ? -1 : 1);
   if (variables.length === 0 && directory === undefined && user === undefined) return undefined;
   return sha256Of(JSON.stringify([variables, directory, user]));
+}
+
+/** A decimal number, as programs print it in the C locale. */
+const NUMBER = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/;
+
+/** The number in the output of a command. `shown` is that output without secrets. */
+function valueOf(
+  expected: Quantity | undefined,
+  { read, shown, secret }: { read(): string; shown(): string; readonly secret: boolean },
+): Attribute {
+  const attribute = measured("value", {
+    expected,
+    read() {
+      const text = read().trim();
+      if (NUMBER.test(text) && Number.isFinite(Number(text))) return { number: Number(text) };
+      const written = text === "" ? "nothing" : quote(shown().trim());
+      throw new HostError(`the command wrote ${written} to stdout; expected one number`);
+    },
+    text: ({ number }) => String(number),
+  });
+  const { reported: _reported, ...unreported } = attribute;
+  return secret ? { ...unreported, secret } : attribute;
 }
 
 const SUCCESS = MATCHER.read(0);

@@ -4,21 +4,8 @@
  */
 import type { Outcome } from "../../model/check.ts";
 import { type CheckType, defineCheckType, optional, required, withDefault } from "../check_type.ts";
-import { BOOLEAN, EXPRESSION, type Kind, listOf, PART, PATH } from "../kinds.ts";
+import { BOOLEAN, LINE_EXPRESSION, listOf, PART, PATH } from "../kinds.ts";
 import { searchFile, type Sought } from "../content/text_search.ts";
-
-interface Expression {
-  readonly expression: string;
-}
-
-const LINE_EXPRESSION: Kind<Expression> = {
-  ...EXPRESSION,
-  isLineExpression: true,
-  read(value) {
-    EXPRESSION.read(value);
-    return { expression: String(value) };
-  },
-};
 
 /** The definition of `file_contains`. */
 export const FILE_CONTAINS: CheckType = defineCheckType({
@@ -63,7 +50,10 @@ export const FILE_CONTAINS: CheckType = defineCheckType({
   },
 });
 
-function failure(what: string, sought: readonly ({ text: string } | Expression)[]): Outcome {
+function failure(
+  what: string,
+  sought: readonly ({ text: string } | { expression: string })[],
+): Outcome {
   const wanted = sought.map((each) =>
     "text" in each ? JSON.stringify(each.text) : `a line that matches /${each.expression}/`
   );

@@ -5,7 +5,7 @@
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
 import { HostError } from "../../base/errors.ts";
-import type { OpenFile } from "../../runtime/host.ts";
+import type { OpenCall, OpenFile } from "../../runtime/host.ts";
 import { killQuietly, missingProgram, spawnHelper } from "./helper.ts";
 import { KeyedLimiter } from "./keyed_limiter.ts";
 
@@ -13,13 +13,16 @@ import { KeyedLimiter } from "./keyed_limiter.ts";
 const READERS_MAX = 64;
 
 /** The first byte that `READ_SCRIPT` prints. */
-const [OPENED, NO_CAT] = [".", "!"];
-/** Prints one byte when the file is open, then its content. The kernel knows what was opened. */
+const [OPENED, NO_PROGRAM] = [".", "!"];
+/**
+ * Prints one byte when the file is open, then passes it to the command in its arguments. The kernel
+ * knows what was opened.
+ */
 const READ_SCRIPT = `
-  command -v cat >/dev/null || { printf ${NO_CAT}; exit; }
+  command -v "$1" >/dev/null || { printf ${NO_PROGRAM}; exit; }
   exec <"$GOSSIPCHECK_PATH" || exit
   [ -z "$GOSSIPCHECK_REAL" ] || [ "$(readlink /proc/self/fd/0)" = "$GOSSIPCHECK_PATH" ] || exit
-  printf ${OPENED} && exec cat
+  printf ${OPENED} && exec "$@"
 `;
 
 /** A file that has been read whole. */
@@ -35,14 +38,18 @@ export class PipedFiles {
 
   /**
    * Opens the file at an absolute path. Rejects with `HostError`; if the signal aborts, only after the
-   * process has ended. `isReal`: as in `OpenCall`.
+   * process has ended.
    */
-  async open(path: string, signal: AbortSignal, isReal = false): Promise<OpenFile> {
-    const child = await this.#spawn(path, signal, isReal);
+  async open(path: string, signal: AbortSignal, call: OpenCall = {}): Promise<OpenFile> {
+    const { isReal = false, fromByte = 0, decompressor } = call;
+    const plain = fromByte > 0 ? ["tail", "-c", `+${fromByte + 1}`] : ["cat"];
+    const args = decompressor ? [decompressor, "-dc"] : plain;
+    const child = await this.#spawn(path, signal, { isReal, args });
     const reader = child.stdout.getReader();
     const read = chunkReader(async () => {
       const { done, value } = await reader.read();
       if (!done || (await child.status).success) return value;
+      if (decompressor) throw new HostError(`${path} cannot be decompressed by ${decompressor}`);
       throw new HostError(`${path} cannot be read: permission denied or an I/O error`);
     });
     const close = () => {
@@ -56,7 +63,9 @@ export class PipedFiles {
       await read(first);
       const state = String.fromCharCode(first[0]!);
       if (state === OPENED) return { read, close };
-      throw state === NO_CAT ? missingProgram("cat") : new HostError(`${path} cannot be opened`);
+      throw state === NO_PROGRAM
+        ? missingProgram(args[0]!)
+        : new HostError(`${path} cannot be opened`);
     } catch (error) {
       close();
       await child.status;
@@ -66,7 +75,11 @@ export class PipedFiles {
     }
   }
 
-  async #spawn(path: string, signal: AbortSignal, isReal: boolean): Promise<Deno.ChildProcess> {
+  async #spawn(
+    path: string,
+    signal: AbortSignal,
+    { isReal, args }: { readonly isReal: boolean; readonly args: readonly string[] },
+  ): Promise<Deno.ChildProcess> {
     const key = String(this.#opened++);
     if (!await this.#processes.acquire(key, { signal })) {
       throw new HostError(`${path} cannot be read: the check has ended`);
@@ -74,7 +87,7 @@ export class PipedFiles {
     const release = () => this.#processes.release(key);
     try {
       const variables = { GOSSIPCHECK_PATH: path, GOSSIPCHECK_REAL: isReal ? "1" : "" };
-      const child = spawnHelper(READ_SCRIPT, { variables });
+      const child = spawnHelper(READ_SCRIPT, { variables, args });
       child.status.then(release, release);
       return child;
     } catch (error) {
@@ -85,20 +98,23 @@ export class PipedFiles {
 }
 
 /** Opens a file in this process; Deno's threads read it. Rejects with the errors of Deno too. */
-export async function openDirectly(path: string): Promise<OpenFile> {
+export async function openDirectly(path: string, fromByte = 0): Promise<OpenFile> {
   // Without O_NONBLOCK, opening a FIFO that has replaced the file would wait for its writer.
   const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
   if (!(await file.stat()).isFile()) {
     await file.close();
     throw new HostError(`${path} was replaced while it was opened`);
   }
+  let position = fromByte;
   let reading: Promise<unknown> = Promise.resolve();
   const close = () => file.close().catch(() => {});
   return {
     async read(buffer) {
-      const result = file.read(buffer, 0, buffer.length, null);
+      const result = file.read(buffer, 0, buffer.length, position);
       reading = result;
-      return (await result).bytesRead || undefined;
+      const { bytesRead } = await result;
+      position += bytesRead;
+      return bytesRead || undefined;
     },
     // While a read hangs, closing may block too.
     close: () => void reading.then(close, close),

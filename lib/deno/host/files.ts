@@ -113,7 +113,7 @@ export class HostFiles {
   async open(path: string, call: OpenCall): Promise<OpenFile | undefined> {
     const real = await this.realPath(path, call);
     if (real === undefined) return undefined;
-    const { isReal = false } = call;
+    const { isReal = false, fromByte = 0, decompressor } = call;
     if (isReal && real !== path) throw new HostError(`${path} was replaced while it was opened`);
     if (isNoText(real)) {
       throw new HostError(`${path} is memory or a stream of the kernel; expected a regular file`);
@@ -127,15 +127,15 @@ export class HostFiles {
       throw new HostError(`${path} is a ${status.type}; expected a regular file`);
     }
     // Only the helper that prints one file verifies what it has opened.
-    const content = isGuarded || isReal || !this.#sharesHelpers
+    const content = isGuarded || isReal || decompressor || !this.#sharesHelpers
       ? undefined
       : await this.#readSmall(target, status.sizeBytes, call);
-    if (content !== undefined) return fileInMemory(content);
-    const isDirect = !isGuarded && !(isReal && mayStart(SHELL_PATH)) &&
+    if (content !== undefined) return fileInMemory(content.subarray(fromByte));
+    const isDirect = !isGuarded && !decompressor && !(isReal && mayStart(SHELL_PATH)) &&
       await this.#mayOpenDirectly(target, status.sizeBytes, call);
     const file = await this.#look<OpenFile>(target, call, {
-      ...(isDirect && { direct: () => openDirectly(target) }),
-      helper: (signal) => this.#piped.open(resolve(target), signal, isReal),
+      ...(isDirect && { direct: () => openDirectly(target, fromByte) }),
+      helper: (signal) => this.#piped.open(resolve(target), signal, call),
       discard: (late) => late?.close(),
     });
     return file && {

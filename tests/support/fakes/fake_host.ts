@@ -131,7 +131,7 @@ export class FakeHost implements Host {
   }
 
   /** Reads `readBytes` at a time. */
-  openFile(path: string): Promise<OpenFile | undefined> {
+  openFile(path: string, { fromByte = 0 } = {}): Promise<OpenFile | undefined> {
     const file = this.files.get(path);
     if (file === undefined) return Promise.resolve(undefined);
     if (typeof file !== "string" && !(file instanceof Uint8Array)) {
@@ -144,6 +144,7 @@ export class FakeHost implements Host {
       );
     }
     let rest = typeof file === "string" ? new TextEncoder().encode(file) : file;
+    rest = rest.subarray(fromByte);
     this.openFiles++;
     return Promise.resolve({
       read: (buffer) => {

@@ -152,9 +152,8 @@ function Group(
   const own = failures.filter(({ node }) => names.has(node));
   const since = own.flatMap(({ result }) => result.since ?? []).sort()[0];
   const reason = reasonOf(places[0]);
-  const detailed = places.filter(({ result }) =>
-    result?.output || result?.action?.output || result?.performance?.length
-  );
+  const detailed = places.filter(({ result }) => result?.output || result?.action?.output);
+  const measured = places.filter(({ result }) => result?.performance?.length);
   return (
     <div class="item">
       <Mark tone={tone} />
@@ -168,6 +167,14 @@ function Group(
           {since && <ChangesBefore since={since} />}
         </div>
         <Remedies failures={own} />
+        <Some of={measured} first={10}>
+          {({ member: { node }, result }) => (
+            <div class="inline" key={node}>
+              {places.length > 1 && <span>{node}</span>}
+              <Values values={result!.performance} />
+            </div>
+          )}
+        </Some>
         <Some of={detailed} first={own.length > 0 ? 3 : 1}>
           {({ member: { node }, result }) => (
             <details key={node} open={own.length > 0 && node === detailed[0]!.member.node}>
@@ -176,7 +183,6 @@ function Group(
                 {result!.exit_status !== undefined && ` (exit ${result!.exit_status})`}
               </summary>
               <div class="lines">
-                <Values values={result!.performance} />
                 {result!.output && <Output text={result!.output} />}
                 {result!.action?.output && (
                   <>

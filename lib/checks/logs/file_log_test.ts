@@ -1,0 +1,218 @@
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { HostError } from "../../base/errors.ts";
+import { findNews } from "../../model/log_reason.ts";
+import { LOG } from "../types/log.ts";
+
+const PATH = "/log/app.log";
+
+/** A disk in memory that reuses inodes, and a schedule's check of it. `between` runs at each call. */
+function bench(fields = {}) {
+  const files = new Map();
+  const disk = { files, wallMs: 1e12, nowMs: 0, callMs: 0, opened: 0, between() {} };
+  const call = () => (disk.nowMs += disk.callMs, disk.between());
+  const create = (path, text = "", more = {}) => {
+    const used = new Set([...files.values()].map(({ inode }) => inode));
+    let inode = 1;
+    while (used.has(inode)) inode++;
+    files.set(path, { inode, text, modifiedMs: ++disk.wallMs, ...more });
+    return files.get(path);
+  };
+  const write = (text, file = files.get(PATH)) =>
+    Object.assign(file, { text: file.text + text, modifiedMs: ++disk.wallMs });
+  const rename = (from, to) => files.has(from) && files.set(to, files.get(from)).delete(from);
+  const host = {
+    services: { clock: { wallMs: () => disk.wallMs, nowMs: () => disk.nowMs } },
+    realPath: (path) => Promise.resolve(files.has(path) ? path : undefined),
+    list: () => (call(), Promise.resolve([...files.keys()].map((path) => path.slice(5)))),
+    fileStatus(path) {
+      call();
+      const { inode, text, modifiedMs } = files.get(path) ?? {};
+      return Promise.resolve(
+        inode && { type: "file", identity: `${inode}`, sizeBytes: text.length, modifiedMs },
+      );
+    },
+    openFile(path, { fromByte }) {
+      call();
+      disk.opened++;
+      const file = files.get(path);
+      const read = (buffer) => {
+        call();
+        if (file.isDamaged) return Promise.reject(new HostError(`${path} cannot be decompressed`));
+        const { written } = new TextEncoder().encodeInto(file.text.slice(fromByte), buffer);
+        fromByte += written;
+        return Promise.resolve(written || undefined);
+      };
+      return Promise.resolve(file && { read, close() {} });
+    },
+    compute: (computation, input) => Promise.resolve(computation.prepare(input)()),
+  };
+  let stored;
+  const run = (more = {}, { isKilled = false, ...context } = {}) => {
+    const own = () => ({
+      read: () => stored && JSON.parse(stored),
+      write: (value) => void (isKilled || (stored = JSON.stringify(value))),
+    });
+    const signal = new AbortController().signal;
+    const all = { path: PATH, regex: "ERROR", ...fields, ...more };
+    return LOG.probe(all, { host, signal, memory: { own }, ...context });
+  };
+  create(PATH);
+  return Object.assign(disk, { create, write, rename, run });
+}
+
+const countOf = ({ performance }) => Number(performance?.split("=")[1]);
+
+/** The steps of one rotation as logrotate takes them. */
+function* rotation(disk, { isCopied, compression, kept }, reopen) {
+  const { files } = disk;
+  function* compress(path) {
+    const source = files.get(path);
+    if (source === undefined) return;
+    const target = disk.create(`${path}.gz`, "", { isDamaged: true });
+    yield;
+    Object.assign(target, { text: source.text, modifiedMs: source.modifiedMs, isDamaged: false });
+    yield;
+    files.delete(path);
+  }
+  if (compression === "delayed") yield* compress(`${PATH}.1`);
+  const extension = compression === "none" ? "" : ".gz";
+  for (let number = kept; number >= 1; number--) {
+    if (disk.rename(`${PATH}.${number}${extension}`, `${PATH}.${number + 1}${extension}`)) yield;
+  }
+  if (isCopied) {
+    const [original, copy] = [files.get(PATH), disk.create(`${PATH}.1`)];
+    yield;
+    disk.write(original.text.slice(0, original.text.length >> 1), copy);
+    yield;
+    disk.write(original.text.slice(copy.text.length), copy);
+    // logrotate itself loses what is written between the copy and the truncation.
+    yield "pause";
+    disk.write("", Object.assign(original, { text: "" }));
+  } else {
+    disk.rename(PATH, `${PATH}.1`);
+    yield;
+    disk.create(PATH);
+    yield;
+    reopen();
+  }
+  yield;
+  if (compression === "at once") yield* compress(`${PATH}.1`);
+  files.delete(`${PATH}.${kept + 1}${extension}`);
+}
+
+async function story(seed) {
+  let state = Math.imul(seed, 0x9e3779b1) | 1;
+  const below = (bound) => {
+    state ^= state << 13, state ^= state >>> 17, state ^= state << 5;
+    return (state >>> 0) % bound;
+  };
+  const disk = bench({ within: "24h" });
+  const compression = ["none", "delayed", "at once"][below(3)];
+  const options = { isCopied: below(2) === 0, compression, kept: below(4) === 0 ? 2 : 30 };
+  disk.write("ERROR of last year\n".repeat(below(2) * 90));
+  await disk.run();
+  let [open, written, rest, steps, isPaused] = [disk.files.get(PATH), 0, "", undefined, false];
+  const finish = () => (rest && disk.write(rest, open), rest = "");
+  const reopen = () => (finish(), open = disk.files.get(PATH));
+  let rotations = 0;
+  const act = () => {
+    const choice = below(10);
+    if (choice < 4 && steps) {
+      const { done, value } = steps.next();
+      isPaused = value === "pause";
+      if (done) steps = undefined;
+    } else if (choice === 4 && rotations++ < 25) steps ??= rotation(disk, options, reopen);
+    else if (choice === 5) disk.wallMs += below(3) * 1_500;
+    else if (choice > 5 && !isPaused) {
+      const line = `${rest}ERROR ${++written} ${"x".repeat(below(4) === 0 ? 900 : 3)}\n`;
+      const cut = below(3) === 0 ? rest.length + below(12) : line.length;
+      disk.write(line.slice(0, cut), open);
+      rest = line.slice(cut);
+    }
+  };
+  disk.between = () => below(12) === 0 && act();
+  for (let round = 0; round < 20; round++) {
+    for (let count = below(below(5) === 0 ? 80 : 10); count > 0; count--) act();
+    const outcome = await disk.run({}, { isKilled: below(5) === 0 }).catch((error) => {
+      if (!/is being/.test(error.message)) throw error;
+    });
+    assert(!outcome || !(countOf(outcome) > written), `seed ${seed} repeats a line`);
+  }
+  disk.between = () => {};
+  while (steps && !steps.next().done);
+  finish();
+  const outcome = await disk.run();
+  const isReported = /may be lost/.test(outcome.reason);
+  const about = `seed ${seed}, ${JSON.stringify(options)}, ${written} lines: ${outcome.reason}`;
+  assert(countOf(outcome) === written || isReported && countOf(outcome) < written, about);
+  assert(!isReported || options.kept === 2, about);
+}
+
+Deno.test("log counts each line once amid rotations and kills, or reports the loss", async () => {
+  const seeds = Number(Deno.env.get("LOG_SEEDS") ?? 40);
+  for (let seed = 1; seed <= seeds; seed++) await story(seed);
+});
+
+Deno.test("log begins at the end, shows the newest words first, and forgets", async () => {
+  const disk = bench({ except: "favicon" });
+  disk.write("ERROR old\n");
+  assertEquals((await disk.run()).status, "pass");
+  disk.write('12:00 ERROR disk\nERROR favicon\nfine\n12:01 ERROR "\x1b[2J" card\n');
+  const { reason } = await disk.run();
+  assertEquals(
+    reason,
+    String.raw`2 lines within 15m in ${PATH}: "12:01 ERROR \"\u001b[2J\" card", "12:00 ERROR disk"`,
+  );
+  disk.write("12:02 ERROR disk\n");
+  assertEquals(findNews((await disk.run()).reason), findNews(reason));
+  disk.write("12:03 ERROR queue\n");
+  assertEquals(findNews((await disk.run()).reason), "ERROR queue");
+  assertEquals((await disk.run({ count: 4 })).status, "pass");
+  assertEquals((await disk.run({ secret: true })).reason, `4 lines within 15m in ${PATH}`);
+  disk.wallMs += 15 * 60_000;
+  disk.opened = 0;
+  assertEquals([(await disk.run()).status, disk.opened], ["pass", 0]);
+});
+
+Deno.test("log ends its failure after an action, and with a filter that rejects the lines", async () => {
+  const disk = bench();
+  await disk.run();
+  disk.write("ERROR a\n");
+  assertEquals((await disk.run({ regex: "ERROR|FATAL" })).status, "fail");
+  assertEquals((await disk.run({ except: " a" })).status, "pass");
+  disk.write("ERROR b\n");
+  assertEquals((await disk.run({}, { followsAction: true })).status, "pass");
+  assertEquals((await disk.run()).status, "pass");
+});
+
+Deno.test("log does not pass after a truncation without a copy, or while it is behind", async () => {
+  const disk = bench();
+  disk.write("fine\n");
+  await disk.run();
+  disk.files.get(PATH).text = "";
+  assertMatch((await disk.run()).reason, /^lines may be lost: .* was truncated/);
+  assertEquals((await disk.run()).status, "error");
+  disk.wallMs += 15 * 60_000;
+  disk.callMs = 20_000;
+  disk.write(`${"x".repeat(99)}\n`.repeat(15_000) + "ERROR late\n");
+  assertMatch((await disk.run()).reason, /more new lines than one run can read/);
+  assertMatch((await disk.run()).reason, /^1 line .*"ERROR late"$/);
+});
+
+Deno.test("log counts a last line without its end after a minute, once", async () => {
+  const disk = bench();
+  await disk.run();
+  disk.write("ERROR crash");
+  assertEquals((await disk.run()).status, "pass");
+  disk.wallMs += 60_000;
+  assertEquals([countOf(await disk.run()), countOf(await disk.run())], [1, 1]);
+});
+
+Deno.test("log searches old lines outside a schedule, and replaces secrets before it cuts", async () => {
+  const disk = bench();
+  disk.write(`ERROR ${"x".repeat(290)}hunter2-hunter2`);
+  const redactor = { output: (text) => text.replace("hunter2-hunter2", "{{s}}") };
+  const { reason } = await disk.run({}, { memory: undefined, redactor });
+  assertMatch(reason, /^1 line in the last 10M of .*x\{\{s\}"$/);
+  assertEquals((await disk.run({ path: "/log/typo" })).reason, "/log/typo does not exist");
+});

@@ -1,0 +1,86 @@
+/**
+ * Counts the lines of a log that match, and keeps the newest of them.
+ * @module
+ */
+import { searchSteps } from "../../base/regular_expression.ts";
+import { extractWords } from "../../model/log_reason.ts";
+import type { Computation } from "../../runtime/host.ts";
+import type { ProbeContext } from "../check_type.ts";
+import { lineFinder, linesIn } from "../content/text_search.ts";
+import { decodeUtf8OrLatin1 } from "../content/text_stream.ts";
+
+/** Number of lines with different words that are kept. */
+export const KEPT_LINES_MAX = 20;
+/** Of each block, only the words of this many last lines are compared. */
+const COMPARED_LINES_MAX = 200;
+/** Characters of a line in which secrets are replaced, before it is cut for the reason. */
+const LINE_MAX_LENGTH = 4_096;
+
+/** A line counts if one of `regex` matches it, and none of `except`. */
+export interface LineFilter {
+  /** If it is empty, every line matches. */
+  readonly regex: readonly string[];
+  readonly except: readonly string[];
+}
+
+/** The lines of a text that count. */
+export interface LineMatches {
+  readonly count: number;
+  /** The newest line for each of the last different words, in the order in which these appeared. */
+  readonly lines: readonly string[];
+}
+
+/** The matches in a block of whole lines. */
+export const COUNT_LINES: Computation<LineFilter & { readonly block: Uint8Array }, LineMatches> = {
+  name: "count_lines",
+  prepare: ({ regex, except, block }) => () => {
+    const text = decodeUtf8OrLatin1(block);
+    const exceptions = except.map((expression) => lineFinder({ expression }));
+    const found = new Map<number, string>();
+    for (const expression of regex.length === 0 ? ["."] : regex) {
+      for (const [start, line] of linesIn(text, lineFinder({ expression }))) {
+        const isExcepted = exceptions.some(({ candidate, matches }) =>
+          candidate(line, 0) !== -1 && matches(line)
+        );
+        if (!isExcepted) found.set(start, line);
+      }
+    }
+    const last = Uint32Array.from(found.keys()).sort().slice(-COMPARED_LINES_MAX);
+    // A writer that does not append leaves null bytes before its first line after a truncation.
+    const shown = (start: number) =>
+      found.get(start)!.replace(/^\0+/, "").slice(0, LINE_MAX_LENGTH).toWellFormed();
+    return { count: found.size, lines: distinct(Array.from(last, shown)) };
+  },
+};
+
+function distinct(lines: readonly string[]): string[] {
+  const byWords = new Map(lines.map((line) => [extractWords(line), line]));
+  return [...byWords.values()].slice(-KEPT_LINES_MAX);
+}
+
+/** Adds up the matches of several blocks. */
+export class MatchCounter implements LineMatches {
+  count = 0;
+  lines: readonly string[] = [];
+  readonly #filter: LineFilter;
+  readonly #context: ProbeContext;
+
+  constructor(filter: LineFilter, context: ProbeContext) {
+    this.#filter = filter;
+    this.#context = context;
+  }
+
+  /** Searches whole lines, and resolves with whether one counts. Rejects with `HostError`. */
+  async add(block: Uint8Array): Promise<boolean> {
+    if (block.length === 0) return false;
+    const { regex, except } = this.#filter;
+    const steps = [".", ...regex, ...except]
+      .reduce((sum, each) => sum + searchSteps(each, block.length), 0);
+    const context = this.#context;
+    const found = await context.host.compute(COUNT_LINES, { regex, except, block }, steps, context);
+    if (found.count === 0) return false;
+    this.count += found.count;
+    this.lines = distinct([...this.lines, ...found.lines]);
+    return true;
+  }
+}

@@ -1,0 +1,36 @@
+/**
+ * Selects the mounts of `disk` with `all`: the file systems on the disks of this host.
+ * @module
+ */
+import { type Mount, mountHolding } from "../../base/mount_table.ts";
+import { isWithin } from "../../base/paths.ts";
+
+/** Types that are always full. */
+const IMAGES = /^(?:squashfs|erofs|iso9660|udf|cramfs|romfs|fuse\.(?:snapfuse|squashfuse))$/;
+/** Types on disks whose source is not the path of a device. */
+const POOLED = /^(?:zfs|btrfs|bcachefs|ubifs|jffs2|ext[234]|xfs|f2fs)$/;
+
+/**
+ * One visible mount of each file system on a disk, but for those at or below a path of `except`. The
+ * root counts whatever its type, as in a container.
+ */
+export function listDisks(mounts: readonly Mount[], except: readonly string[]): Mount[] {
+  const isExcepted = ({ mountPoint }: Mount) =>
+    except.map((path) => path.replace(/\/+$/, ""))
+      .some((path) => path === "" ? mountPoint === "/" : isWithin(mountPoint, path));
+  const disks = mounts
+    .filter((mount) => isDisk(mount) && mountHolding(mounts, mount.mountPoint) === mount)
+    .sort((a, b) => a.mountPoint.length - b.mountPoint.length);
+  // Bind mounts and subvolumes share the space of their device, which has the shortest name.
+  return Array.from(Map.groupBy(disks, ({ source }) => source).values(), ([first]) => first!)
+    .filter((mount) => !isExcepted(mount))
+    .sort((a, b) => a.mountPoint < b.mountPoint ? -1 : 1);
+}
+
+function isDisk({ mountPoint, filesystem, source, own, shared }: Mount): boolean {
+  // After an error only the file system is read-only, and in the sandbox of a unit only the mount.
+  const isMountedReadOnly = own.includes("ro") && shared.includes("ro");
+  if (IMAGES.test(filesystem)) return false;
+  if (mountPoint === "/") return !isMountedReadOnly || filesystem !== "overlay";
+  return !isMountedReadOnly && (source.startsWith("/dev/") || POOLED.test(filesystem));
+}

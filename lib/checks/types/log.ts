@@ -1,0 +1,194 @@
+/**
+ * Check type `log`: new lines in a log file, or in the journal of a unit.
+ *
+ * The place in the log and the lines that still count are one record. So after a crash a run repeats
+ * both or neither, and no line counts twice.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { bytesText } from "../../base/byte_size.ts";
+import { formatDuration } from "../../base/duration.ts";
+import { encodeUtf8, truncateUtf8 } from "../../base/utf8.ts";
+import { describeLines } from "../../model/log_reason.ts";
+import { formatPerformance } from "../../model/performance.ts";
+import {
+  type CheckType,
+  defineCheckType,
+  optional,
+  type ProbeContext,
+  type ProbeOutcome,
+  type ReadFields,
+  withDefault,
+} from "../check_type.ts";
+import {
+  BOOLEAN,
+  choice,
+  duration,
+  integer,
+  LINE_EXPRESSION,
+  listOf,
+  NAME,
+  PATH,
+} from "../kinds.ts";
+import { type FilePlace, readFileLog, TRIAL_BYTES } from "../logs/file_log.ts";
+import { type JournalPlace, readJournalLog } from "../logs/journal_log.ts";
+import { type LineFilter, MatchCounter } from "../logs/matching_lines.ts";
+import type { LogReading, Loss } from "../logs/reading.ts";
+import { addLines, countLines, NO_LINES, type RecentLines } from "../logs/recent_lines.ts";
+
+/** Lines in a reason. */
+const SHOWN_LINES = 3;
+/** A line in a reason is cut to this length. */
+const SHOWN_LINE_BYTES = 300;
+
+const FIELDS = {
+  path: optional(PATH, "Absolute path of the log file; symbolic links are followed."),
+  unit: optional(NAME, "A unit of systemd, whose messages are read from the journal instead."),
+  regex: optional(
+    listOf(LINE_EXPRESSION),
+    "A line counts if one of these regular expressions (RE2) matches it. Default: every line.",
+  ),
+  except: optional(listOf(LINE_EXPRESSION), "A line that one of these matches does not count."),
+  priority: optional(
+    choice("emerg", "alert", "crit", "err", "warning", "notice", "info", "debug"),
+    "With `unit`: only messages of this priority or a more important one count.",
+  ),
+  within: withDefault(duration({ leastMs: 1_000 }), {
+    default: "15m",
+    summary: "How long a line counts after it was read; at most 24h.",
+  }),
+  count: withDefault(integer({ least: 0, most: 1_000_000_000 }), {
+    default: 0,
+    summary: "The number of lines that still passes.",
+  }),
+  olddir: optional(PATH, "With `path`: the directory of the rotated files, if it is another one."),
+  secret: withDefault(BOOLEAN, {
+    default: false,
+    summary: "Whether results have only the number of lines, and not their text.",
+  }),
+};
+
+type LogFields = ReadFields<typeof FIELDS>;
+
+/** What a check of a schedule remembers. */
+interface LogState {
+  /** The path or the unit. Another one begins anew. */
+  readonly source: string;
+  /** A digest of the filter that has selected `recent`. */
+  readonly filter: string;
+  readonly place: FilePlace | JournalPlace;
+  readonly recent: RecentLines;
+  readonly loss?: Loss & { readonly atMs: number } | undefined;
+}
+
+/** The definition of `log`. */
+export const LOG: CheckType = defineCheckType({
+  name: "log",
+  summary:
+    "Fails while more than `count` matching lines have come within a time. In a schedule it " +
+    "begins at the end of the log, and keeps its place over restarts and rotations. If it falls " +
+    "behind or has lost its place, the outcome is error. Outside a schedule it has no place: it " +
+    "searches the last 10 MiB of the file, whatever their age, or the journal of that time.",
+  fields: FIELDS,
+  atLeastOneOf: ["path", "unit"],
+  conflictIn({ path, unit, priority, olddir }) {
+    if (path === undefined) {
+      return olddir === undefined ? undefined : { field: "olddir", message: "needs path" };
+    }
+    if (unit !== undefined) return { field: "unit", message: "excludes path; give one of them" };
+    const message = "needs unit: the lines of a file have no priority; use regex";
+    return priority === undefined ? undefined : { field: "priority", message };
+  },
+  needsProcesses: true,
+  comparedWith: { tools: ["logrotate 3.21", "journalctl of systemd 252"], notTried: ["NFS"] },
+  example: { path: "/var/log/app.log", regex: "ERROR|FATAL", except: "favicon", within: "15m" },
+  async probe(fields, context) {
+    const { path, unit, within: withinMs, secret } = fields;
+    const source = path ?? `the journal of ${unit}`;
+    const expressions = (list: LogFields["regex"] = []) => list.map((each) => each.expression);
+    const filter = { regex: expressions(fields.regex), except: expressions(fields.except) };
+    const memory = context.memory?.own<LogState>("log");
+    const stored = memory?.read();
+    const before = stored?.source === source ? stored : undefined;
+    const from = memory === undefined ? "trial" : before?.place ?? "end";
+    const reading = await readLog(fields, { filter, from }, context);
+
+    const nowMs = context.host.services.clock.wallMs();
+    const shown = (line: string) =>
+      truncateUtf8(context.redactor?.output(line) ?? line, SHOWN_LINE_BYTES).text;
+    const { count, lines } = reading.matches;
+    const added = { count, lines: secret ? [] : lines.map(shown) };
+    // What an action has answered must not start it again.
+    const recent = memory && context.followsAction
+      ? NO_LINES
+      : addLines(await keptLines(before, filter, context), added, { nowMs, withinMs });
+    const last = reading.loss ? { ...reading.loss, atMs: nowMs } : before?.loss;
+    const loss = last && Math.abs(nowMs - last.atMs) < withinMs ? last : undefined;
+    // A run that has timed out must not move the place under the next one.
+    context.signal.throwIfAborted();
+    await memory?.write({ source, filter: digestOf(filter), place: reading.place, recent, loss });
+
+    const period = memory === undefined && path !== undefined
+      ? `in the last ${bytesText(TRIAL_BYTES)} of`
+      : `within ${formatDuration(withinMs)} in`;
+    return judgeLog(fields, { ...reading, loss, recent, source, period });
+  },
+});
+
+function readLog(
+  { path, olddir, unit, priority, within }: LogFields,
+  { filter, from }: { filter: LineFilter; from: LogState["place"] | "end" | "trial" },
+  context: ProbeContext,
+): Promise<LogReading<LogState["place"]>> {
+  if (path !== undefined) {
+    return readFileLog(
+      { path, olddir, filter, from: from as FilePlace | "end" | "trial" },
+      context,
+    );
+  }
+  const start = from === "trial" ? { lastMs: within } : from as JournalPlace | "end";
+  return readJournalLog({ unit: unit!, priority, filter, from: start }, context);
+}
+
+/** The lines of earlier runs. After a change of the filter, none if it rejects all that were kept. */
+async function keptLines(
+  before: LogState | undefined,
+  filter: LineFilter,
+  context: ProbeContext,
+): Promise<RecentLines> {
+  if (before === undefined) return NO_LINES;
+  const { counts, lines } = before.recent;
+  if (before.filter === digestOf(filter) || lines.length === 0) return before.recent;
+  const counter = new MatchCounter(filter, context);
+  const kept = [];
+  for (const line of lines) if (await counter.add(encodeUtf8(line.text))) kept.push(line);
+  return kept.length === 0 ? NO_LINES : { counts, lines: kept };
+}
+
+/** The filter may hold secrets. */
+function digestOf(filter: LineFilter): string {
+  return createHash("sha256").update(JSON.stringify(filter)).digest("base64").slice(0, 8);
+}
+
+function judgeLog(
+  { count: allowed, secret }: LogFields,
+  found: LogReading<unknown> & { recent: RecentLines; source: string; period: string },
+): ProbeOutcome {
+  const { recent, source, period, loss, isBehind, isMissing } = found;
+  const count = countLines(recent);
+  const performance = formatPerformance([{ label: "lines", value: count }]);
+  const gaps = [
+    ...isBehind ? [`${source} has more new lines than one run can read; raise timeout`] : [],
+    ...loss ? [`lines may be lost: ${loss.reason}`] : [],
+  ];
+  if (count > allowed) {
+    const where = `${period} ${source}${allowed > 0 ? `, expected at most ${allowed}` : ""}`;
+    const lines = secret ? [] : recent.lines.slice(-SHOWN_LINES).map(({ text }) => text).reverse();
+    const reason = [describeLines(count, where, lines), ...gaps].join("; ");
+    return { status: "fail", reason, performance };
+  }
+  if (isMissing) return { status: "fail", reason: `${source} does not exist` };
+  if (gaps.length === 0) return { status: "pass", performance };
+  const status = loss?.isExpected && !isBehind ? "warning" : "error";
+  return { status, reason: gaps.join("; "), performance };
+}
