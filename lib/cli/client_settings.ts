@@ -120,7 +120,11 @@ function checkLine(line: Line): void {
   checkStdin(settings);
   validate?.(line);
   if (takesFlag(name, "output") && !takesFlag(name, "quiet")) {
-    refuseReportFlags(settings, `${name} has the formats text, json and jsonl`);
+    const { hasRows } = COMMANDS[name]!;
+    const formats = hasRows ? "text, json, jsonl and csv" : "text, json and jsonl";
+    if (!hasRows || settings.output !== "csv") {
+      refuseReportFlags(settings, `${name} has the formats ${formats}`);
+    }
   }
   if (!settings.wait) refuseReportFlags(settings, "leave out -no-wait, or give it to results");
   if (argument?.startsWith("[") === false && !args[0] && !given.has("script")) {

@@ -3,6 +3,7 @@
  * @module
  */
 import type { BatchReport } from "../status/batch_report.ts";
+import { csvText } from "../status/formats/csv.ts";
 import { reportFormat } from "../status/formats/registry.ts";
 import { jsonDocument, jsonLines } from "../status/json_records.ts";
 import {
@@ -20,6 +21,7 @@ export type { Output };
 export function formatOutput(format: string, output: Output, options: TextOptions): string {
   if (format === "json") return jsonDocument(output.document);
   if (format === "jsonl") return jsonLines(output.lines ?? [output.document]);
+  if (format === "csv" && output.rows) return csvText(output.rows());
   return output.text(options);
 }
 

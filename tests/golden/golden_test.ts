@@ -71,8 +71,9 @@ for (const [file, actual] of EXPECTED) {
 Deno.test("what comes from nodes reaches no terminal raw, in any format", () => {
   for (const [file, text] of EXPECTED) {
     if (file.endsWith("-color")) continue;
+    const shown = file.endsWith(".csv") ? text.replaceAll("\r\n", "\n") : text;
     // deno-lint-ignore no-control-regex -- control characters are what it looks for
-    assertEquals(/[\x00-\x09\x0b-\x1f\x7f-\x9f\u202a-\u202e]/.exec(text), null, file);
+    assertEquals(/[\x00-\x09\x0b-\x1f\x7f-\x9f\u202a-\u202e]/.exec(shown), null, file);
   }
 });
 

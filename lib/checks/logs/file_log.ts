@@ -139,7 +139,7 @@ class FileRun {
 
   async skipToEnd(): Promise<LogReading<FilePlace>> {
     for (const file of this.#all) {
-      const isCopy = file.decompressor === undefined && await this.#isCopy(file, false);
+      const isCopy = await this.#isCopy(file, false);
       this.#marks.set(file, { ...await this.#markEnd(file), ...isCopy && { isCopy } });
     }
     return this.#result([], 0);
@@ -189,10 +189,10 @@ class FileRun {
         }
         mark ??= await this.#takeMark(file, left);
         const isOld = mark === undefined && file !== current && file.modifiedMs < place.sinceMs;
-        if (!mark && !isOld && file !== current) fresh.push(file);
-        // No writer continues a line in a file that was copied or compressed.
-        const isClosed = file !== current &&
-          (file.decompressor !== undefined || current?.identity === place.identity);
+        if (!mark?.offset && !isOld && file !== current) fresh.push(file);
+        // No writer continues a line in a file that is compressed, or after it has begun the next.
+        const isClosed = file !== current && (file.decompressor !== undefined ||
+          this.#all.slice(this.#all.indexOf(file) + 1).some(({ sizeBytes }) => sizeBytes > 0));
         const next = isOld ? await this.#markEnd(file) : await this.#read(file, mark, isClosed);
         this.#marks.set(file, next);
       } catch (error) {
@@ -211,7 +211,7 @@ class FileRun {
     return this.#result([], place.sinceMs);
   }
 
-  /** `left` are the marks that no file continues; `fresh` the rotated files that had none. */
+  /** `left` are the marks that no file continues; `fresh` the rotated files that were read from their start. */
   #findLoss(
     place: FilePlace,
     { left, fresh }: { readonly left: readonly Mark[]; readonly fresh: readonly LogFile[] },
@@ -227,8 +227,11 @@ class FileRun {
       };
     }
     // An empty file has no digest. It can only be gone if all older files are.
-    const isOverrun = place.marks.some(({ isNeeded, offset }) => isNeeded && offset === 0) &&
-      fresh.length > 1 && fresh.length === this.#options.files.rotated.length;
+    const wasEmpty = !place.marks.some(({ identity, offset }) =>
+      identity === place.identity && offset > 0
+    );
+    const isOverrun = wasEmpty && fresh.length > 1 &&
+      fresh.length === this.#options.files.rotated.length;
     return isOverrun ? { reason: `${path} was rotated more often than files are kept` } : undefined;
   }
 
@@ -246,7 +249,11 @@ class FileRun {
     const marks = [...left].filter((mark) =>
       mark.offset > 0 && (file !== this.#current || mark.isNeeded)
     );
-    for (const mark of marks.sort((a, b) => b.offset - a.offset)) {
+    for (
+      const mark of marks.sort((a, b) =>
+        b.offset - a.offset || Number(b.isNeeded) - Number(a.isNeeded)
+      )
+    ) {
       if (await this.#continues(file, mark) && left.delete(mark)) return mark;
     }
     return undefined;
@@ -264,7 +271,9 @@ class FileRun {
   async #isCopy(file: LogFile, isUncut: boolean): Promise<boolean> {
     const current = this.#current;
     if (current === undefined || file === current) return false;
-    if (file.decompressor !== undefined && !isUncut) return false;
+    const mayBeCopied = file.decompressor === undefined &&
+      file === this.#options.files.rotated.at(-1);
+    if (!isUncut && !mayBeCopied) return false;
     if (file.sizeBytes === 0) return true;
     const [original, head] = [await this.#head(current), await this.#head(file)];
     const common = Math.min(original.length, head.length);
@@ -288,6 +297,11 @@ class FileRun {
     }
     const head = await this.#head(file);
     const start = mark?.offset ?? 0;
+    if (start > 0 && file === this.#current) {
+      // The rest of that line has not come.
+      await this.#matches.add(this.#carry);
+      this.#carry = new Uint8Array();
+    }
     const { rest, last, end } = await this.#readLines(file, start);
     let offset = end;
     let isDone = !this.#isBehind;
@@ -364,7 +378,11 @@ class FileRun {
   #describe(file: LogFile): Omit<Mark, "offset" | "isDone"> {
     const { identity, sizeBytes, modifiedMs } = file;
     const isSettled = this.#nowMs - modifiedMs > FILE_TIME_STEP_MS;
-    return { identity, sizeBytes, modifiedMs, isSettled, isNeeded: file === this.#current };
+    // Until the new file has a line, the writer may still have the last one open.
+    const mayGrow = !this.#current?.sizeBytes && file === this.#options.files.rotated.at(-1) &&
+      this.#nowMs - modifiedMs < UNFINISHED_MS;
+    const isNeeded = file === this.#current || mayGrow;
+    return { identity, sizeBytes, modifiedMs, isSettled, isNeeded };
   }
 
   async #head(file: LogFile): Promise<Uint8Array> {

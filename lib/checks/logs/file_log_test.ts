@@ -143,9 +143,12 @@ async function story(seed) {
   finish();
   const outcome = await disk.run();
   const isReported = /may be lost/.test(outcome.reason);
-  const about = `seed ${seed}, ${JSON.stringify(options)}, ${written} lines: ${outcome.reason}`;
+  const about = `seed ${seed}, ${JSON.stringify(options)}, ${written} lines: ${
+    outcome.reason?.replace(/: ".*"/, "")
+  }`;
   assert(countOf(outcome) === written || isReported && countOf(outcome) < written, about);
-  assert(!isReported || options.kept === 2, about);
+  // Two rotations of an empty log without older files look like any greater number.
+  assert(!isReported || options.kept === 2 || /more often/.test(outcome.reason), about);
 }
 
 Deno.test("log counts each line once amid rotations and kills, or reports the loss", async () => {

@@ -3,10 +3,12 @@
  * @module
  */
 import { printable } from "../../base/printable.ts";
-import { qualifyName } from "../../status/clusters/cluster_part.ts";
-import { clustersLines } from "../../status/clusters/cluster_records.ts";
+import { gapLines, qualifyName } from "../../status/clusters/cluster_part.ts";
+import { clustersLines, clustersRecord } from "../../status/clusters/cluster_records.ts";
 import type { TimelineEvent } from "../../status/fleet_model.ts";
 import { historyRecord } from "../../status/fleet_records.ts";
+import { csvText } from "../../status/formats/csv.ts";
+import { memberRows } from "../../status/inventory.ts";
 import { memberRecord } from "../../status/json_records.ts";
 import { isTargeted } from "../../status/member_selection.ts";
 import { compareNames, foldNames } from "../../status/name_list.ts";
@@ -48,6 +50,11 @@ export async function listClustersMembers(context: CommandContext): Promise<numb
   const members = parts.flatMap(({ cluster, members = [] }) =>
     members.map((member) => ({ ...member, name: qualifyName(cluster, member.name) }))
   );
+  if (context.settings.output === "csv") {
+    context.print(csvText(memberRows(members)));
+    for (const line of gapLines(parts)) warn(context, line);
+    return clustersRecord(parts).exit_status;
+  }
   return printClusters(context, parts, (options) => membersText(members, options));
 }
 

@@ -53,6 +53,8 @@ export interface Output {
   readonly document: unknown;
   /** For `-output jsonl`. Default: the document on one line. */
   readonly lines?: readonly unknown[];
+  /** For `-output csv`, in a command that `hasRows`: the heads, and then the rows. */
+  rows?(): readonly (readonly string[])[];
 }
 
 /** What each of several clusters has of its own. `settings.cluster` is its name. */

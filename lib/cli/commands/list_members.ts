@@ -6,6 +6,7 @@ import { isTargeted, unknownName } from "../../status/member_selection.ts";
 import type { Target } from "../../model/target.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
 import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { memberRows } from "../../status/inventory.ts";
 import { memberRecord } from "../../status/json_records.ts";
 import { compareNames } from "../../status/name_list.ts";
 import { factsText } from "../../status/text/facts.ts";
@@ -19,19 +20,31 @@ import { apiOf } from "./daemon_replies.ts";
  * Shows the members that `-target` and `-nodes` select, sorted by name. Returns the exit status;
  * raises `UsageError` if a name without wildcards is not that of a member.
  */
-export function listMembers(context: CommandContext): Promise<number> {
-  return showMembers(context, membersOutput);
+export async function listMembers(context: CommandContext): Promise<number> {
+  printOutput(context, membersOutput(await selectMembers(context)));
+  return EXIT_STATUS.ok;
 }
 
 /** Shows the facts of the members that `listMembers` selects. */
-export function facts(context: CommandContext): Promise<number> {
-  return showMembers(context, factsOutput);
+export async function facts(context: CommandContext): Promise<number> {
+  const members = await selectMembers(context);
+  const { inventoryColumns, output } = context.settings;
+  if (inventoryColumns !== undefined || output === "csv") {
+    return await (await import("./inventory.ts")).showInventory(context, members);
+  }
+  printOutput(context, factsOutput(members));
+  return EXIT_STATUS.ok;
 }
 
 /** The output of `list-members`. */
 export function membersOutput(members: readonly MemberInfo[]): Output {
   const lines = members.map(memberRecord);
-  return { text: (options) => membersText(members, options), document: { members: lines }, lines };
+  return {
+    text: (options) => membersText(members, options),
+    document: { members: lines },
+    lines,
+    rows: () => memberRows(members),
+  };
 }
 
 /** The output of `facts`, without members that left or have published no facts. */
@@ -40,20 +53,15 @@ export function factsOutput(all: readonly MemberInfo[]): Output {
   return { ...membersOutput(members), text: (options) => factsText(members, options) };
 }
 
-async function showMembers(
-  context: CommandContext,
-  outputOf: (members: readonly MemberInfo[]) => Output,
-): Promise<number> {
+async function selectMembers(context: CommandContext): Promise<MemberInfo[]> {
   const all = await apiOf(context).members();
   const { target } = context.settings;
   requireKnownNames(target, all);
   const mistyped = target.where && mistypedCondition(target.where, all);
   if (mistyped) warn(context, mistyped);
-  const members = all
+  return all
     .filter((member) => isTargeted(member, target))
     .toSorted((a, b) => compareNames(a.name, b.name));
-  printOutput(context, outputOf(members));
-  return EXIT_STATUS.ok;
 }
 
 /** Raises `UsageError` for a name that no member has: it must not look like an empty list. */

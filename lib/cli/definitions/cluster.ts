@@ -3,6 +3,7 @@
  * @module
  */
 import { LABEL, NODE_NAME_SETTING, REMOTE_ADDRESS, TAGS } from "../../config/value_kinds.ts";
+import { COLUMNS } from "../inventory_columns.ts";
 import { defineCommand } from "./command.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
@@ -45,6 +46,7 @@ export const CLUSTER_COMMANDS = {
       "daemon.",
     examples: ["list-members -target role=web"],
     aliases: ["members", "ls"],
+    hasRows: true,
     flags: { ...shared("target", "nodes", "v"), ...ASKING },
   }),
   facts: defineCommand({
@@ -52,9 +54,26 @@ export const CLUSTER_COMMANDS = {
     summary: "show what the members say of their machines, each value once",
     details: "For the members that -target and -nodes select: operating system, architecture, " +
       "kernel, processors, memory and more, under the names that -target takes. Of members that " +
-      "are not alive, the last known facts are shown. Exit status: as for list-members.",
-    examples: ["facts -nodes 'web-*'"],
-    flags: { ...shared("target", "nodes", "v"), ...ASKING },
+      "are not alive, the last known facts are shown. With -columns or -output csv it is an inventory, with a row for each member. " +
+      "Exit status: as for list-members, and 3 if a member has not answered for a column.",
+    examples: [
+      "facts -nodes 'web-*'",
+      "facts -columns os,uptime,tags.role,package:nginx -output csv",
+    ],
+    hasRows: true,
+    flags: {
+      columns: {
+        field: "inventoryColumns",
+        value: COLUMNS,
+        unset: "all facts",
+        meaning:
+          "For facts: the columns of an inventory. Each is a fact, address, version, tags, " +
+          "tags.KEY, uptime or package:NAME. The last two are asked of the members in a batch, " +
+          "which needs the role check.",
+      },
+      ...shared("target", "nodes", "sign", "v"),
+      ...ASKING,
+    },
   }),
   tags: defineCommand({
     brief: "change tags of members",

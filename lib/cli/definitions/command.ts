@@ -86,6 +86,8 @@ export interface Command extends CommandText {
   readonly steps?: Readonly<Record<string, Step>>;
   /** In the order of its help. Commands that have a flag of the same name must parse it alike. */
   readonly flags: ClientFlagTable;
+  /** Set if it has `-output csv`, although it has no report on checks. */
+  readonly hasRows?: true;
   /** Whether it starts processes and writes files; otherwise it gives up these permissions. */
   readonly permissions?: { readonly processes?: true; readonly files?: true };
   /** Raises `UsageError` if the flags and arguments do not go together. The step is valid. */

@@ -3,6 +3,7 @@
  * @module
  */
 import type { ReportFormat } from "../report_format.ts";
+import { CSV_FORMAT } from "./csv.ts";
 import { JSON_FORMAT, JSONL_FORMAT } from "./json.ts";
 import { JUNIT_FORMAT } from "./junit.ts";
 import { MARKDOWN_FORMAT } from "./markdown.ts";
@@ -21,6 +22,7 @@ export const REPORT_FORMATS: readonly ReportFormat[] = [
   NAGIOS_FORMAT,
   PROMETHEUS_FORMAT,
   MARKDOWN_FORMAT,
+  CSV_FORMAT,
 ];
 
 /** The format of that name; the default one for an unknown name. */
