@@ -185,7 +185,7 @@ function problemsIn(type: CheckType, fields: FieldValues): FieldProblem[] {
     problems.push({ field: name, message: `is unknown for type ${type.name}` });
   }
   const conflict = type.conflictIn?.(fields);
-  if (conflict !== undefined) problems.push(conflict);
+  if (conflict && !problems.some(({ field }) => field === conflict.field)) problems.push(conflict);
   const group = type.atLeastOneOf;
   if (group !== undefined && !group.some((name) => Object.hasOwn(fields, name))) {
     problems.push({ message: `${type.name} requires at least one of ${group.join(", ")}` });

@@ -108,6 +108,11 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     namesServer: true,
   }],
   [["list-members", "--output=jsonl"], { output: "jsonl" }],
+  [["facts", "-columns=name,os,package:nginx", "-o=csv"], {
+    command: "facts",
+    inventoryColumns: ["os", "package:nginx"],
+    output: "csv",
+  }],
   [["-file=f.json", "check"], { command: "check", files: ["f.json"] }],
   [["check", "-file=f", "-alive-only"], { ...CHECK, aliveOnly: true }],
   [["check", "-file=f", "-dry-run", "-batch-size=1"], { ...CHECK, dryRun: true }],

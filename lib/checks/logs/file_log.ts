@@ -33,6 +33,8 @@ import { type LogReading, type Loss, startBudget } from "./reading.ts";
 const LINE_FEED = 0x0a;
 /** Bytes in each of the two digests of a mark. */
 const DIGEST_BYTES = 1_024;
+/** Fewer bytes may as well begin another file that has got the inode of a rotated one. */
+const DISTINCT_BYTES = 16;
 /** Bytes that are searched at a time. A longer line is searched as several. */
 const BLOCK_BYTES = 1024 * 1024;
 /** A last line without a line end counts when its file has not changed for this time. */
@@ -263,6 +265,8 @@ class FileRun {
     const { offset, head, tail } = mark;
     if (head === undefined) return false;
     if (offset === 0) return true;
+    const isVague = offset < DISTINCT_BYTES && !mark.isNeeded;
+    if (isVague && file.modifiedMs !== mark.modifiedMs) return false;
     if (digest((await this.#head(file)).subarray(0, offset)) !== head) return false;
     return isOnlyCompressed(file, mark) || digest(await this.#before(file, offset)) === tail;
   }
