@@ -101,7 +101,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     parts: { outcome: "Outcome", action: "Action" },
     admin: { output: "output", validateOutput: "all" },
   },
-  Outcome: { open: "status planned accepted due tolerated", admin: { reason: "content" } },
+  Outcome: { open: "status planned accepted due tolerated noAction", admin: { reason: "content" } },
   Action: {
     open: "droppedBytes durationMs",
     parts: { end: "ActionEnd" },

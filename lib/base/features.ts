@@ -72,6 +72,8 @@ const FEATURES = {
   detached_commands: { since: "0.5.0" },
   /** Accepts `same` in a check, and compares the members when it reads the status. */
   same_checks: { since: "0.5.0" },
+  /** Has `restart_required`, and runs `gcheck patch` with `-restart`, `-autoremove`, `-exclude` and `-skip-unavailable`. */
+  patch_options: { since: "0.5.0" },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

@@ -232,6 +232,8 @@ export const VALIDATE_OUTPUT_MAX_BYTES = 1_000;
 export const REFUSAL_REASON_MAX_BYTES = 512;
 /** Maximum length of the text that says what a batch waits for on a member. */
 export const WAIT_REASON_MAX_BYTES = 512;
+/** Default time for the restart of all services that run replaced code. */
+export const RESTART_TIMEOUT_MS: number = 15 * 60_000;
 /**
  * Total output of all actions, and performance data of all checks, in one report; if they exceed it,
  * each is cut to an equal share. All reasons, and the names, titles and descriptions of a maximum

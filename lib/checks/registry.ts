@@ -29,6 +29,7 @@ import { PING } from "./types/network/ping.ts";
 import { PORT } from "./types/network/port.ts";
 import { PROCESS_RUNNING } from "./types/process_running.ts";
 import { REBOOT_REQUIRED } from "./types/reboot_required.ts";
+import { RESTART_REQUIRED } from "./types/restart_required.ts";
 import { SERVICE } from "./types/service.ts";
 import { SWAP } from "./types/swap.ts";
 import { TLS } from "./types/network/tls.ts";
@@ -60,6 +61,7 @@ export const CHECK_TYPES: readonly CheckType[] = [
   INTERFACE,
   UPDATES,
   REBOOT_REQUIRED,
+  RESTART_REQUIRED,
   PORT,
   HTTP,
   TLS,

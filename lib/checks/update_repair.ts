@@ -5,13 +5,15 @@
 import { formatDuration } from "../base/duration.ts";
 import { ACTION_TIMEOUT_MAX_MS } from "../base/limits.ts";
 import type { CheckResult } from "../model/check.ts";
+import type { FieldValues } from "./check_type.ts";
 import { PACKAGE_SCRIPT } from "./packages/script.ts";
 import type { RepairType } from "./repairs/repair.ts";
 
 /** Renews the lists of packages, as the audit log names that and as a shell command. */
 export const REFRESH = {
   name: "builtin:patch -refresh",
-  shell: `(set -- refresh\n${PACKAGE_SCRIPT})`,
+  shell: ({ skip_unavailable }: FieldValues): string =>
+    `(set -- refresh${skip_unavailable === true ? " --skip-unavailable" : ""}\n${PACKAGE_SCRIPT})`,
 } as const;
 
 /** The repair of `updates`. */
@@ -20,14 +22,27 @@ export const UPDATE_REPAIR: RepairType = {
   defaults: { action_timeout: formatDuration(ACTION_TIMEOUT_MAX_MS) },
   detach: "always",
   usesPackageManager: true,
-  lines: (fields) => ["pending" in fields ? "builtin:patch" : "builtin:patch -security"],
+  // To leave something out needs no further right.
+  lines: (fields) => [
+    "pending" in fields ? "builtin:patch" : "builtin:patch -security",
+    ...fields.autoremove === true ? ["builtin:autoremove"] : [],
+  ],
   subject: () => "updates",
   plan(fields) {
     const kind = "pending" in fields ? "all" : "security";
     const script = { name: "patch", text: PACKAGE_SCRIPT };
-    return { steps: [{ words: `install ${kind} updates`, command: [kind], script }] };
+    const removes = fields.autoremove === true;
+    const command = [
+      kind,
+      ...[fields.exclude ?? []].flat().map((pattern) => `--exclude=${pattern}`),
+      ...fields.skip_unavailable === true ? ["--skip-unavailable"] : [],
+      ...removes ? ["--autoremove"] : [],
+    ];
+    const words = `install ${kind} updates${removes ? " and remove unneeded packages" : ""}`;
+    return { steps: [{ words, command, script }] };
   },
   explain: withChangedPackages,
+  addsNotes: true,
 };
 
 /** The packages that have changed take the place of those that were pending. */

@@ -171,13 +171,20 @@ export function installsUpdates({ type, fields }: Probed): boolean {
   return type === "updates" && fields.repair === true;
 }
 
+/** Whether a check installs updates or restarts the services after them: both may restart the daemon. */
+export function isUpgradeStep(check: Probed): boolean {
+  return installsUpdates(check) ||
+    check.type === "restart_required" && check.fields.repair === true;
+}
+
 /**
- * Whether a check depends on one that installs updates, and is no command. An upgrade may restart the
- * daemon, so the next session runs such a check if its action has not started.
+ * Whether a check is no command, and it or one that it depends on is a step of an upgrade. That may
+ * restart the daemon, so the next session runs such a check if its action has not started.
  */
-export function followsUpgrade({ type, dependsOn }: Check, checks: readonly Check[]): boolean {
+export function followsUpgrade(check: Check, checks: readonly Check[]): boolean {
+  const { type, dependsOn } = check;
   return type !== "command" && dependsOn !== undefined &&
-    checks.some((other) => installsUpdates(other) && dependsOn.includes(other.name));
+    checks.some((other) => dependsOn.includes(other.name) && [check, other].some(isUpgradeStep));
 }
 
 /**
@@ -188,7 +195,12 @@ export function followsUpgrade({ type, dependsOn }: Check, checks: readonly Chec
  */
 export type Outcome =
   | { readonly status: "pass"; readonly reason?: string }
-  | { readonly status: "warning"; readonly reason: string }
+  | {
+    readonly status: "warning";
+    readonly reason: string;
+    /** Set if no action can help: none runs, and the checks that depend on this one go on. */
+    readonly noAction?: boolean;
+  }
   | { readonly status: "fail"; readonly reason: string }
   | { readonly status: "error"; readonly reason: string }
   | {
@@ -338,6 +350,11 @@ export function isSuccess(outcome: Outcome): boolean {
 /** Whether an outcome is a success or a warning: neither stops a roll-out, or makes a member unhealthy. */
 export function isAtMostWarning(outcome: Outcome): boolean {
   return isSuccess(outcome) || outcome.status === "warning";
+}
+
+/** Whether an outcome leaves nothing for an action to do: a success, or a warning with `noAction`. */
+export function isSettled(outcome: Outcome): boolean {
+  return isSuccess(outcome) || outcome.status === "warning" && outcome.noAction === true;
 }
 
 /** Whether an outcome is `fail` or `warning`. */
@@ -507,7 +524,7 @@ export const FIELD_NAME: Codec<FieldName> = row<FieldName>({ check: checkName, n
 export const OUTCOME: Codec<Outcome> = tolerant(
   taggedRow<Outcome, "status">("status", {
     pass: { reason: optional(reason) },
-    warning: { reason },
+    warning: { reason, noAction: optional(boolean) },
     fail: { reason },
     error: { reason },
     skipped: {

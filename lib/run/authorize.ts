@@ -42,7 +42,9 @@ export function actionRefusal(check: Check, policy: ActionPolicy | undefined): s
   if (lines === undefined) return `a repair of ${check.type} needs its content`;
   for (const line of lines) {
     const refusal = repair.countsAsCommand ? policy?.commandRefusal(line) : policy?.refusal(line);
-    if (refusal !== undefined) return repair.lines ? refusal : `${refusal}; its line: ${line}`;
+    if (refusal === undefined) continue;
+    // The result shows a single line of a repair's own as its command.
+    return repair.lines && lines.length === 1 ? refusal : `${refusal}; its line: ${line}`;
   }
   return after && policy?.refusal(after);
 }

@@ -22,7 +22,7 @@ export async function renewLists(
 ): Promise<Outcome | undefined> {
   try {
     options.beforeCommand?.(REFRESH.name);
-    const { end, output } = await host.runShell(REFRESH.shell, {
+    const { end, output } = await host.runShell(REFRESH.shell(check.fields), {
       id: actionId({ ...options, check: check.name }),
       environment: environmentOf({ check, options }),
       timeoutMs: Math.min(check.actionTimeoutMs, REFRESH_TIMEOUT_MS),

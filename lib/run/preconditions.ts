@@ -2,7 +2,7 @@
  * What decides whether a check of a run executes at all: `skip`, `depends_on` and `only_if`.
  * @module
  */
-import { type Check, type Condition, isSuccess, type Outcome } from "../model/check.ts";
+import { type Check, type Condition, isSettled, isSuccess, type Outcome } from "../model/check.ts";
 import { matchesTarget, type TargetedMember } from "../model/target.ts";
 import type { Probe, Prober } from "../checks/probe.ts";
 import { findRepair } from "../checks/repairs/registry.ts";
@@ -42,7 +42,7 @@ export class Dependencies {
     if (skip) return { status: "skipped", reason: "the check file says skip", planned: true };
     for (const name of dependsOn) {
       const outcome = await this.#decided.get(name)?.promise;
-      if (outcome !== undefined && outcome.status !== "skipped" && isSuccess(outcome)) continue;
+      if (outcome !== undefined && outcome.status !== "skipped" && isSettled(outcome)) continue;
       // A dry run shows the whole role, and not only its first step.
       if (this.#repairable.has(name) && findRepair(check) !== undefined) continue;
       const how = outcome === undefined ? "is not decided" : ENDED[outcome.status];

@@ -59,6 +59,16 @@ export function typeOf(
   };
 }
 
+/**
+ * The shell command for the action of a check. From systemd 257, a blocking inhibitor makes `reboot` fail
+ * also for root, so a forced one goes on without logind.
+ */
+export function withForcedReboot(check: Check, action: string): string {
+  if (!rebootOptions(check)?.force || action !== "reboot") return action;
+  return "reboot || { [ -d /run/systemd/system ] && " +
+    "systemctl start --no-block --job-mode=replace-irreversibly reboot.target; }";
+}
+
 /** The service, object and interface of logind, for busctl. */
 const LOGIND = "org.freedesktop.login1 /org/freedesktop/login1 org.freedesktop.login1.Manager";
 

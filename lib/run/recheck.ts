@@ -2,7 +2,7 @@
  * Runs a check again after its action, until it passes or its time is over.
  * @module
  */
-import type { Failure, Outcome } from "../model/check.ts";
+import { type Failure, isSettled, type Outcome } from "../model/check.ts";
 import { formatDuration } from "../base/duration.ts";
 import { RECHECK_FIRST_PAUSE_MS, RECHECK_PAUSE_MAX_MS } from "../base/limits.ts";
 import { abortReason, pause } from "../runtime/on_abort.ts";
@@ -36,7 +36,7 @@ export async function recheck(options: RecheckOptions): Promise<Outcome> {
   const { clock, timers, sinceMs, periodMs, look, stopping } = options;
   let found = options.found;
   let pauseMs = RECHECK_FIRST_PAUSE_MS;
-  while (found !== undefined && found.status !== "pass") {
+  while (found !== undefined && !isSettled(found)) {
     const leftMs = sinceMs + periodMs - clock.nowMs();
     if (leftMs <= 0 || stopping.aborted) break;
     await pause(Math.min(pauseMs, leftMs), timers, stopping);
@@ -56,6 +56,7 @@ function outcomeOf(found: Outcome | undefined, options: RecheckOptions): Outcome
       return { status: "repaired", reason };
     case "warning":
     case "fail": {
+      if (isSettled(found)) return found;
       const when = stopping.aborted
         ? `after the action, and ${abortReason(stopping)}`
         : `${formatDuration(periodMs)} after the action`;

@@ -28,6 +28,7 @@ import {
   installsUpdates,
   isFailure,
   isRechecked,
+  isSettled,
   isSuccess,
   type Outcome,
   resultOf,
@@ -58,7 +59,13 @@ import { type HostChange, HostChanges, type HostTurn } from "./host_changes.ts";
 import { OwedActions } from "./owed_actions.ts";
 import { renewLists } from "./package_lists.ts";
 import { Dependencies, unmetCondition } from "./preconditions.ts";
-import { type BootView, goesDownWithin, rebootOptions, typeOf } from "./reboots.ts";
+import {
+  type BootView,
+  goesDownWithin,
+  rebootOptions,
+  typeOf,
+  withForcedReboot,
+} from "./reboots.ts";
 import { recheck } from "./recheck.ts";
 import { type RepairClaim, RepairLocks } from "./repair_locks.ts";
 import { auditedCommand, makePlan, type Planned, previewAction } from "./repair_steps.ts";
@@ -515,7 +522,7 @@ export class Runner {
       const message = found.outcome.reason;
       const environment = { ...environmentOf({ check, message, options }), ...variables };
       const after = followingAction(revealed.real);
-      const shell = plan ? planShell(plan, after) : revealed.real.action!;
+      const shell = plan ? planShell(plan, after) : withForcedReboot(check, revealed.real.action!);
       if (this.#detached.runs(check)) {
         const detached = { check, index, found };
         // A kept file is on the disk with its secrets anyway.
@@ -625,14 +632,16 @@ export class Runner {
     // A node that stops waits for running actions, so only a cancellation ends these checks.
     const cancelled = run.signal ?? NEVER;
     let measured: Pick<CheckResult, "performance"> = {};
+    let notes: string | undefined;
     const lookOnce = async (slot: Probe["slot"], followsAction = false) => {
-      const { outcome, performance } = await this.#prober.find({
+      const { outcome, performance, output } = await this.#prober.find({
         ...probe,
         options: { ...probe.options, followsAction },
         slot,
         stopping: cancelled,
       });
       if (performance !== undefined) measured = { performance };
+      if (findRepair(check)?.addsNotes && isSettled(outcome)) notes = output?.text;
       return outcome.status === "skipped" ? undefined : outcome;
     };
     const { clock, timers } = this.#options;
@@ -654,7 +663,9 @@ export class Runner {
       look,
       stopping,
     });
-    return { ...acted, ...measured, outcome: withShortReason(outcome) };
+    const text = [acted.output?.text, notes].filter(Boolean).join("\n");
+    const noted = notes && { output: { droppedBytes: 0, ...acted.output, text } };
+    return { ...acted, ...measured, ...noted, outcome: withShortReason(outcome) };
   }
 
   /** Step 6. Returns the result. */
@@ -700,5 +711,5 @@ function hasSucceeded({ end }: Pick<ActionResult, "end">): boolean {
 }
 
 function hasFailed(result: CheckResult): result is FailedResult {
-  return isFailure(result.outcome);
+  return isFailure(result.outcome) && !isSettled(result.outcome);
 }

@@ -9,7 +9,7 @@
  */
 import { count, encodeMessage, optional, row, text, tryDecode } from "../base/msgpack_codec.ts";
 import { weightOf } from "../base/rendezvous.ts";
-import { type Check, type CheckResult, isFailure } from "../model/check.ts";
+import { type Check, type CheckResult, isFailure, isSettled } from "../model/check.ts";
 import { dependencyOrder } from "../model/dependencies.ts";
 import type { OpenRecords, Records } from "../runtime/records.ts";
 import type { Clock } from "../runtime/runtime.ts";
@@ -134,7 +134,7 @@ export function findDue(
     const [{ name, action, dependsOn }, { outcome }] = [checks[index]!, results[index]!];
     const isDue = outcome.status === "skipped"
       ? !outcome.planned && dependsOn?.some((other) => due.has(other))
-      : isFailure(outcome) && action !== undefined && awaitsRepair(name);
+      : isFailure(outcome) && !isSettled(outcome) && action !== undefined && awaitsRepair(name);
     if (isDue) due.add(name);
   }
   return due;

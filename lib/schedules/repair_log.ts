@@ -5,7 +5,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { CHECK, type Check, CHECK_RESULT, type CheckResult, isSuccess } from "../model/check.ts";
+import { CHECK, type Check, CHECK_RESULT, type CheckResult, isSettled } from "../model/check.ts";
 import { formatDuration } from "../base/duration.ts";
 import { CHECK_NAME_MAX_BYTES } from "../base/limits.ts";
 import {
@@ -213,7 +213,7 @@ export class RepairLog {
         tries: tries - 1,
         endMs: nowMs - BACK_OFF_MAX_MS,
       }
-      : { tries: isSuccess(outcome) ? 0 : tries, endMs: nowMs };
+      : { tries: isSettled(outcome) ? 0 : tries, endMs: nowMs };
     void this.#store({ ...history, ...counted, running: undefined });
   }
 
@@ -226,7 +226,7 @@ export class RepairLog {
       if (of !== name || running !== undefined) continue;
       const history = schedule && this.#current(schedule, check);
       const outcome = results.find((result) => result.check === check)?.outcome;
-      const tries = outcome === undefined || isSuccess(outcome) ? 0 : history?.tries ?? 0;
+      const tries = outcome === undefined || isSettled(outcome) ? 0 : history?.tries ?? 0;
       if (history !== undefined && (tries > 0 || history.startsMs.length > 0)) {
         void this.#store({ ...history, tries }, { lazy: true });
       } else {

@@ -17,8 +17,9 @@
 import {
   type Check,
   type CheckResult,
-  installsUpdates,
+  isSettled,
   isSuccess,
+  isUpgradeStep,
   resultOf,
 } from "../model/check.ts";
 import { dependencyOrder } from "../model/dependencies.ts";
@@ -129,7 +130,7 @@ export class Runs {
           this.reviewLease();
           for (const { check } of interrupted) this.#acting.delete(check.name);
           // An upgrade may have restarted the daemon before the checks that depend on it have run.
-          const hasUpgraded = interrupted.some(({ check }) => installsUpdates(check));
+          const hasUpgraded = interrupted.some(({ check }) => isUpgradeStep(check));
           if (this.#kept || hasUpgraded || interrupted.length > 0 && this.#last) {
             listener.undecided();
           } else if (this.#drain.isChanging) listener.undecided(true);
@@ -249,7 +250,7 @@ export class Runs {
       lease,
       drain: this.#drain,
       isBooting,
-      hasSucceeded: (name) => isSuccess(latest.get(name)!.result.outcome),
+      hasSucceeded: (name) => isSettled(latest.get(name)!.result.outcome),
       onRepair,
       onWait: (found) => {
         this.#waiting.set(found.check, found);

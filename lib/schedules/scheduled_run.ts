@@ -8,7 +8,7 @@ import {
   type Check,
   type CheckResult,
   isDetached,
-  isSuccess,
+  isSettled,
   resultOf,
 } from "../model/check.ts";
 import { newBatchId } from "../model/id.ts";
@@ -304,7 +304,7 @@ function hasFailed(
   found: CheckResult,
   { outcome, action }: CheckResult,
 ): boolean {
-  if (isSuccess(outcome) || action === undefined || action.end.type === "refused") return false;
+  if (isSettled(outcome) || action === undefined || action.end.type === "refused") return false;
   const isWarning = severity !== "warning" &&
     [found.outcome, outcome].every(({ status }) => status === "warning");
   return recheckMs > 0 && !isWarning || action.end.type !== "exited" || action.end.code !== 0;

@@ -1,6 +1,5 @@
 /** `gcheck patch` with the real apt, dnf and zypper, each on repositories in its own container. */
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
-import type { Container } from "../support/hosts/container.ts";
 import {
   assertRows,
   containerTest,
@@ -8,25 +7,7 @@ import {
   USE_RPM,
 } from "../support/hosts/container_checks.ts";
 import { MAKE_DEBS } from "../support/hosts/packages.ts";
-import { eventually } from "../support/process.ts";
-import { commandOf } from "../support/programs.ts";
-
-/** Starts a daemon. The result runs `patch`, asserts its exit status, and returns what it printed. */
-async function startDaemon(container: Container) {
-  const flags = ["-insecure", "-name", "host", "-state-dir", "/var/lib/node"];
-  const { program, args, ...rest } = commandOf("gossipcheckd", flags);
-  const inBackground = ["-c", '"$@" </dev/null >/daemon.log 2>&1 &', "sh", program, ...args];
-  await container.run({ ...rest, program: "sh", args: inBackground });
-  const gcheck = (line: string) => container.run(commandOf("gcheck", line.split(" ")));
-  await eventually(async () => {
-    assertEquals((await gcheck("list-members")).code, 0, await container.sh("cat /daemon.log"));
-  }, { timeoutMs: 60_000, intervalMs: 500 });
-  return async (flags: string, expected = 0) => {
-    const { code, stdout, stderr } = await gcheck(`patch ${flags}`.trim());
-    assertEquals(code, expected, stdout + stderr);
-    return stdout + stderr;
-  };
-}
+import { startDaemon } from "../support/hosts/patching.ts";
 
 const PENDING = { type: "updates", pending: 0 };
 

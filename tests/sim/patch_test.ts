@@ -154,3 +154,38 @@ Deno.test("a finding that is accepted after a reboot keeps no lease", async () =
   await origin.gcheck("accept patch/site -for 1d -comment known");
   await world.passUntil(() => world.repairs.length === 2, MINUTE, 500);
 });
+
+Deno.test("patch -restart restarts in the same drain, unless a reboot has made that needless", async () => {
+  for (const [published, restarts] of [[["libssl"], 1], [["kernel", "libssl"], 0]]) {
+    const { world, origin, member, packages, reboot } = await patchedWorld();
+    using _ = world;
+    packages.published = published;
+    await origin.addSchedule("web", "-every 1h", check("nginx"));
+    const batch = await send(origin, "patch -restart -reboot -drain 2s -healthy web");
+    await world.passUntil(() => packages.isUpgrading, MINUTE);
+    await member.start();
+    await (restarts === 0 ? reboot() : world.pass(2 * MINUTE));
+    assertMatch(await results(origin, batch), /PASS {2}2 nodes/);
+    const drains = member.logged.filter(({ event }) => event === "drain_started").length;
+    assertEquals([packages.restarts, reboots(member).length, drains], [restarts, 1 - restarts, 1]);
+  }
+});
+
+Deno.test("a job with a dead repository patches and restarts once, and ends its drain", async () => {
+  const { world, origin, member, packages } = await patchedWorld();
+  using _ = world;
+  Object.assign(packages, { published: ["libssl"], unavailable: "http://x vendor" });
+  await origin.addSchedule("web", "-every 1h", check("nginx"));
+  await origin.addSchedule("weekly", "-job -cron @weekly -drain 1s -healthy web", {
+    updates: { type: "updates", pending: 0, skip_unavailable: true, repair: true },
+    services: { type: "restart_required", repair: true, depends_on: ["updates"] },
+  });
+  for (const _ of [1, 2]) {
+    await origin.gcheck("schedule run weekly");
+    await world.pass(3 * MINUTE);
+    const { stdout } = await origin.gcheck("status");
+    assertMatch(stdout, /n1 +weekly\/updates +warning .* unavailable repository http:\/\/x vendor/);
+    assertEquals([packages.upgrades.length, packages.restarts], [1, 1], stdout);
+    assertEquals(member.daemon.drains.of("n1"), undefined);
+  }
+});

@@ -7,9 +7,11 @@ const WEEK = 7 * 24 * 60 * MINUTE;
 /** The first Sunday of the world, at 03:00. */
 const FIRST_RUN = Date.UTC(2025, 0, 5, 3);
 const BAD_WEEK = 5;
+/** weekly.yaml of docs/patch.md. */
 const RECIPE = {
-  updates: { type: "updates", pending: 0, repair: true },
-  kernel: { type: "reboot_required", action: "reboot", depends_on: ["updates"] },
+  updates: { type: "updates", pending: 0, autoremove: true, repair: true },
+  reboot: { type: "reboot_required", services: true, action: "reboot", depends_on: ["updates"] },
+  services: { type: "restart_required", repair: true, depends_on: ["updates", "reboot"] },
 };
 
 /** A machine whose reboot command reboots it, and whose upgrades can fail. */
@@ -45,7 +47,7 @@ Deno.test("the weekly job pages nobody in eleven good weeks, and once in the bad
   const clock = { nowMs: () => operator.nowMs(), wallMs: () => operator.wallMs() + offsetMs };
   const gcheck = (line) => origin.gcheck(line, { clock });
   const patched = () => hosts.filter(({ packages }) => packages.published.length === 0).length;
-  const drained = () => hosts.filter(({ member }) => origin.daemon.drains.of(member.name)).length;
+  const drained = () => hosts.filter(({ member }) => member.daemon.drains.of(member.name)).length;
   /** Lets time pass and reboots the members that ask for it, until `isOver` and a little longer. */
   const work = async (isOver) => {
     for (let step = 0; !isOver() && step < 600; step++) {
@@ -94,6 +96,7 @@ Deno.test("the weekly job pages nobody in eleven good weeks, and once in the bad
   }
   assertEquals(hosts.map(({ packages }) => packages.upgrades.length), Array(10).fill(12));
   assertEquals(hosts.map(({ member }) => member.machine.boots), Array(10).fill(4));
+  assertEquals(hosts.map(({ packages }) => packages.restarts), Array(10).fill(9));
 });
 
 Deno.test("a job waits for hours while turns advance, and is overdue after an hour without", async () => {

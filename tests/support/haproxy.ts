@@ -22,6 +22,12 @@ export interface HaproxyOptions {
   readonly isolated?: boolean;
 }
 
+/** Options of `Haproxy.start` with a given configuration. */
+export interface ConfiguredHaproxy extends Pick<HaproxyOptions, "isolated"> {
+  /** It has the section `listen web`, with `bind :80`. */
+  readonly configuration: string;
+}
+
 /** A running HAProxy. Disposing ends it. */
 export class Haproxy implements AsyncDisposable {
   readonly #process: TestProcess;
@@ -34,35 +40,15 @@ export class Haproxy implements AsyncDisposable {
   }
 
   /** Starts it, and waits until it answers. */
-  static async start(options: HaproxyOptions): Promise<Haproxy> {
-    const { servers, healthPath, checking = "inter 250ms fall 1 rise 1", isolated } = options;
+  static async start(options: HaproxyOptions | ConfiguredHaproxy): Promise<Haproxy> {
+    const { isolated } = options;
     const folder = await Deno.makeTempDir();
-    const all = Object.entries(servers);
-    const checked = all.map(([name, { address, healthPort }]) =>
-      `server ${name} ${address} check port ${healthPort} ${checking}`
-    );
-    const tracked = all.map(([name, { address }]) => `server ${name} ${address} track web/${name}`);
+    const sections = "configuration" in options
+      ? options.configuration.replace("bind :80", `bind unix@${folder}/web\nretries 0`)
+      : configure(options, folder);
     await Deno.writeTextFile(
       `${folder}/config`,
-      `global
-        stats socket ${folder}/stats
-        maxconn 100
-      defaults
-        mode http
-        timeout connect 10s
-        timeout check 10s
-        timeout client 30s
-        timeout server 30s
-      listen web
-        bind unix@${folder}/web
-        retries 0
-        option httpchk GET ${healthPath}
-        ${checked.join("\n")}
-      listen retrying
-        bind unix@${folder}/retrying
-        retry-on conn-failure empty-response
-        option redispatch 1
-        ${tracked.join("\n")}\n`,
+      `global\nstats socket ${folder}/stats\nmaxconn 100\n${sections}\n`,
     );
     const args = [...(isolated ? ["unshare", "--net"] : []), "haproxy", "-f", `${folder}/config`];
     const proxy = new Haproxy(new TestProcess({ program: "env", args }), folder);
@@ -105,4 +91,29 @@ export class Haproxy implements AsyncDisposable {
     await this.#process[Symbol.asyncDispose]();
     await Deno.remove(this.#folder, { recursive: true });
   }
+}
+
+function configure(options: HaproxyOptions, folder: string): string {
+  const { servers, healthPath, checking = "inter 250ms fall 1 rise 1" } = options;
+  const all = Object.entries(servers);
+  const checked = all.map(([name, { address, healthPort }]) =>
+    `server ${name} ${address} check port ${healthPort} ${checking}`
+  );
+  const tracked = all.map(([name, { address }]) => `server ${name} ${address} track web/${name}`);
+  return `defaults
+        mode http
+        timeout connect 10s
+        timeout check 10s
+        timeout client 30s
+        timeout server 30s
+      listen web
+        bind unix@${folder}/web
+        retries 0
+        option httpchk GET ${healthPath}
+        ${checked.join("\n")}
+      listen retrying
+        bind unix@${folder}/retrying
+        retry-on conn-failure empty-response
+        option redispatch 1
+        ${tracked.join("\n")}`;
 }

@@ -4,7 +4,7 @@
  */
 import type { ProbeContext } from "../check_type.ts";
 import { nonBlankLines } from "../probes/programs.ts";
-import { APT_CHANGES, APT_SCOPE, KEEP_NEEDED } from "./apt_changes.ts";
+import { APT_CHANGES, APT_SCOPE, KEEP_NEEDED, KERNELS } from "./apt_changes.ts";
 import { listFiles, repositoryOf } from "./lists.ts";
 import { ask, captures, inScope, type PackageManager, type UpdateScope } from "./manager.ts";
 
@@ -79,6 +79,12 @@ export const APT: PackageManager = {
   async unneeded(scope, context) {
     const script = `${APT_SCOPE} ${KEEP_NEEDED} keep_needed && apt-get $scope -s autoremove`;
     return captures(await ask("apt", ...inScope(script, scope), context), /^Remv (\S+)/gm);
+  },
+
+  kernels: {
+    list: async (context) =>
+      captures(await ask("apt", `${KERNELS} kernels`, [], context), /^(.+)/gm),
+    advice: "-autoremove removes those that were not installed by name",
   },
 
   changes: APT_CHANGES,

@@ -30,15 +30,23 @@ export const APT_SCOPE = `
   fi
 `;
 
+/** A shell function that prints the releases of the installed kernels, the newest last. */
+export const KERNELS = `
+  kernels() {
+    dpkg-query -W -f '\${db:Status-Status} \${Package}\\n' | sed '/-dbg\\(sym\\)\\{0,1\\}$/d; s/-unsigned//' |
+      sed -n 's/^installed linux-image-\\([0-9]\\)/\\1/p' | sort -uV
+  }
+`;
+
 /**
  * A shell function that adds to `$scope` what `autoremove` must keep, whatever the host's settings: the
  * excluded packages, and those of the running and of the newest kernel.
  */
 export const KEEP_NEEDED = `
+  ${KERNELS}
   keep_needed() {
-    newest=$(dpkg-query -W -f '\${db:Status-Status} \${Package}\\n' |
-      sed -n 's/^installed linux-image-\\(unsigned-\\)\\{0,1\\}\\([0-9]\\)/\\2/p' | sort -V | tail -n 1)
-    for pattern in $exclude "*-$(uname -r)*" \${newest:+"*-$newest"}; do
+    newest=$(kernels | tail -n 1)
+    for pattern in $exclude "*-$(uname -r)*" \${newest:+"*-$newest" "*-$newest-unsigned"}; do
       printf '%s\\n' "$pattern" | sed 's/[.+]/[&]/g; s/?/./g; s/[*]/.*/g; s/.*/APT::NeverAutoRemove:: "^&$";/'
     done >>"$work/apt.conf"
   }
@@ -55,7 +63,15 @@ export const APT_CHANGES: string = `
   }
   # Without Error-Mode, a repository that does not answer is only a warning.
   refresh() { step apt-get -q -o APT::Update::Error-Mode=any update; }
-  find_unavailable() { awk '/^Err:/ { print $2, $3 }' "$work/step"; }
+  proxy_setting='Acquire::http::Proxy in /etc/apt/apt.conf'
+  find_unavailable() {
+    sed -n 's/^Err:[0-9]* //p' "$work/step" >"$work/errors"
+    apt-get indextargets --no-release-info --format '$(SITE) $(RELEASE)' | while read -r name; do
+      while read -r error; do
+        case $error in "$name" | "$name"[\\ /]*) echo "$name" ;; esac
+      done <"$work/errors"
+    done
+  }
   finish() {
     step dpkg --force-confdef --force-confold --configure -a
     apt_get --no-remove --fix-broken install

@@ -6,7 +6,7 @@ import type { ProbeContext } from "../check_type.ts";
 import { nonBlankLines } from "../probes/programs.ts";
 import { listFiles, repositoryOf } from "./lists.ts";
 import { ask, captures, inScope, type PackageManager, type Repository } from "./manager.ts";
-import { REMOVABLE, RPM_CHANGES, SYSTEM_PACKAGES } from "./rpm.ts";
+import { listKernels, REMOVABLE, RPM_CHANGES, SYSTEM_PACKAGES } from "./rpm.ts";
 
 /** Where dnf 4, dnf 5 and yum keep their lists. */
 const DNF_CACHES = ["/var/cache/dnf", "/var/cache/libdnf5", "/var/cache/yum"];
@@ -38,7 +38,7 @@ const NEWER_RELEASES_SCRIPT = `
 const CHANGES = `
   ${RPM_CHANGES}
   ${UNNEEDED}
-  scope=
+  scope= proxy_setting='proxy in /etc/dnf/dnf.conf'
   for pattern in $exclude; do scope="$scope --exclude=$pattern"; done
   for name in $unavailable; do scope="$scope --disablerepo=$name"; done
   refresh() { step dnf -y --refresh --setopt='*.skip_if_unavailable=0' "$@" makecache; }
@@ -82,7 +82,8 @@ function dnfOrYum(name: "dnf" | "yum"): PackageManager {
       return captures(table, /^(?!repolist:)[!*]?([^\s/]+)/gm)
         .map((id) => repositoryOf(id, files.filter(({ path }) => idOf(path) === id)));
     },
-    pending: ({ repositories }, context) => updates(only(repositories), context),
+    pending: ({ repositories, exclude }, context) =>
+      updates([...exclude.map((each) => `--exclude=${each}`), ...only(repositories)], context),
     security: ({ repositories }, context) =>
       updates(["--security", ...WITH_HELD, ...only(repositories)], context),
   };
@@ -95,6 +96,7 @@ export const YUM: PackageManager = dnfOrYum("yum");
 export const DNF: PackageManager = {
   ...dnfOrYum("dnf"),
   changes: CHANGES,
+  kernels: { list: listKernels, advice: "installonly_limit in /etc/dnf/dnf.conf limits them" },
 
   // rpm installs all new versions before it removes the old ones.
   async unfinished(context) {

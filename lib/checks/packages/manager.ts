@@ -40,6 +40,11 @@ export interface PackageManager {
   unfinished?(context: ProbeContext): Promise<readonly string[]>;
   /** The packages that the operation `autoremove` would remove; absent without `changes`. */
   unneeded?(scope: UpdateScope, context: ProbeContext): Promise<readonly string[]>;
+  /** Lists the installed kernels, and says how to remove the old ones; absent without `changes`. */
+  readonly kernels?: {
+    list(context: ProbeContext): Promise<readonly string[]>;
+    readonly advice: string;
+  };
   /** Whether one of these repositories is the distribution's own; absent if advisories do not show that. */
   offersSystem?(repositories: readonly Repository[], context: ProbeContext): Promise<boolean>;
   /** Why there are updates that the lists do not show, and what to do; `undefined` if there are none. */
@@ -47,6 +52,7 @@ export interface PackageManager {
   /**
    * Defines a shell function for each of these; absent if gossipcheck changes nothing with this manager.
    * They run programs by `step`, and read `$work`, `$exclude` and `$unavailable` (see `SCOPE`).
+   * It also sets `$proxy_setting` to the place where the manager is given a proxy.
    *
    * - `refresh`: renews all lists.
    * - `find_unavailable`: after a failed `refresh`, renews what it can and prints the other repositories.

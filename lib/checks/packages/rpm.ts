@@ -1,7 +1,20 @@
 /**
- * The shell functions that dnf and zypper share.
+ * What dnf and zypper share.
  * @module
  */
+
+import type { ProbeContext } from "../check_type.ts";
+import { ask, captures } from "./manager.ts";
+
+/** rpm also fails if only one of the names is provided. */
+const KERNELS_SCRIPT = `
+  rpm -q --qf 'kernel %{VERSION}-%{RELEASE}\\n' --whatprovides kernel-uname-r kernel; exit 0
+`;
+
+/** The versions of the installed kernels. Rejects with `HostError`. */
+export async function listKernels(context: ProbeContext): Promise<string[]> {
+  return captures(await ask("rpm", KERNELS_SCRIPT, [], context), /^kernel (\S+)$/gm);
+}
 
 /** What only the repositories of the distribution itself provide. */
 export const SYSTEM_PACKAGES: readonly string[] = ["system-release", "glibc"];

@@ -12,6 +12,13 @@ export const UNAVAILABLE_FILE = "/run/gossipcheck-unavailable-repositories";
 /** The variable with the packages that lack a security fix: apt cannot select them by itself. */
 export const PACKAGES_VARIABLE = "GOSSIPCHECK_PACKAGES";
 
+/** How apt, curl and zypper report a host that cannot be found or reached. */
+const NETWORK_ERRORS = [
+  ...["(could ?n.?t|unable to|failed to|cannot) (resolve|connect|initiate)", "failure resolving"],
+  ...["(connection|operation) (timed out|failed)", "timeout was reached", "network is unreachable"],
+  ...["proxy authentication required"],
+];
+
 const CHANGING = MANAGERS.filter(({ changes }) => changes !== undefined);
 
 /**
@@ -69,10 +76,13 @@ note() { echo "$1" >>"$work/notes"; }
 fail() {
   tr -d '\\r' <"$work/step" | grep . >"$work/lines"
   tail -n 20 "$work/lines"
+  advice=
+  ! grep -qiE '${NETWORK_ERRORS.join("|")}' "$work/lines" ||
+    advice="; if this host needs a proxy, set $proxy_setting"
   # An error that ends with a colon has its cause in the next line.
-  awk '/^(dpkg: (error|dependency)|E:|[Ee]rror|Problem)/ { last = $0; if (/:$/ && getline) last = last $0; exit }
+  awk -v advice="$advice" '/^(dpkg: (error|dependency)|E:|[Ee]rror|Problem)/ { last = $0; if (/:$/ && getline) last = last $0; exit }
     { last = $0 }
-    END { gsub(/[ \\t]+/, " ", last); print last }' "$work/lines"
+    END { gsub(/[ \\t]+/, " ", last); print last advice }' "$work/lines"
   exit "$1"
 }
 

@@ -5,10 +5,13 @@
 import type { ProbeContext } from "../check_type.ts";
 import { nonBlankLines, programError, runScript } from "../probes/programs.ts";
 import { listFiles, repositoryOf } from "./lists.ts";
-import { ask, inScope, type PackageManager, type Repository, type UpdateScope } from "./manager.ts";
-import { REMOVABLE, RPM_CHANGES, SYSTEM_PACKAGES } from "./rpm.ts";
+import { ask, captures, inScope, type PackageManager, type Repository } from "./manager.ts";
+import { listKernels, REMOVABLE, RPM_CHANGES, SYSTEM_PACKAGES } from "./rpm.ts";
+import { isExcluded } from "./exclusion.ts";
 
 const ZYPPER_SCRIPT = 'zypper --xmlout --non-interactive --no-refresh "$@"';
+/** A patch conflicts with the old versions of its packages: `openssl.x86_64 < 3.1-2`. */
+const PATCHES_SCRIPT = 'zypper --non-interactive --no-refresh info --conflicts --type patch "$@"';
 const ZYPPER_CACHE = "/var/cache/zypp/raw";
 /** Exit statuses of zypper(8) that are no errors: done, no repository is defined, and nothing found. */
 const ZYPPER_SUCCESS = [0, 6, 104];
@@ -39,6 +42,7 @@ const CHANGES = `
   ${RPM_CHANGES}
   ${UNNEEDED}
   ${LOCKS}
+  proxy_setting='HTTP_PROXY in /etc/sysconfig/proxy'
   enabled() {
     zypper --xmlout --non-interactive repos | sed -n 's/^<repo alias="\\([^"]*\\)".* enabled="1".*/\\1/p'
   }
@@ -54,17 +58,20 @@ const CHANGES = `
     [ $status = 102 ] || return $status
   }
   update() {
-    [ -z "$unavailable" ] || while read -r name; do set -- "$@" "--repo=$name"; done <<END
+    command=$1 && shift
+    [ -z "$unavailable" ] || while read -r name; do set -- "--repo=$name" "$@"; done <<END
 $(enabled | grep -vxF "$unavailable")
 END
-    transaction "$@" --with-interactive --auto-agree-with-licenses
+    transaction $command --auto-agree-with-licenses "$@"
   }
-  upgrade() { update update; }
+  upgrade() { update update --with-interactive; }
   upgrade_security() {
-    update patch --category security
+    update patch --with-interactive --category security
     # One patch that needs a locked package makes zypper cancel all of them.
     [ $status = 4 ] || return $((status == 102 ? 0 : status))
-    update patch --category security --skip-not-applicable-patches
+    for patch; do
+      update install --no-force-resolution --type patch "$patch" || [ $status = 4 ] || return $status
+    done
   }
   install() { transaction install --no-force-resolution --auto-agree-with-licenses --name "$@"; }
   remove() { step rpm -e --test --allmatches "$@" && transaction remove --no-clean-deps --name "$@"; }
@@ -94,13 +101,22 @@ export const ZYPPER: PackageManager = {
   async security(scope, context) {
     // With XML output, zypper ignores --category.
     const args = ["list-patches", "--all", ...zypperOnly(scope.repositories)];
-    const patches = async (states: readonly string[], locked?: UpdateScope) =>
-      namesOf((await zypperElements("update", args, context, locked))
-        .filter(({ category, status = "" }) => category === "security" && states.includes(status)));
-    const missing = await patches(MISSING_PATCH);
-    if (scope.exclude.length === 0) return missing;
-    const [held, unwanted] = [await patches(["unwanted"]), await patches(["unwanted"], scope)];
-    return missing.filter((name) => held.includes(name) || !unwanted.includes(name));
+    const missing = namesOf((await zypperElements("update", args, context))
+      .filter(({ category, status = "" }) =>
+        category === "security" && MISSING_PATCH.includes(status)
+      ));
+    if (scope.exclude.length === 0 || missing.length === 0) return missing;
+    const updates = ["list-updates", "--all", ...zypperOnly(scope.repositories)];
+    const excluded = namesOf(await zypperElements("update", updates, context))
+      .filter((name) => isExcluded(name, scope.exclude));
+    const infos = await ask("zypper", PATCHES_SCRIPT, [
+      ...zypperOnly(scope.repositories),
+      ...missing,
+    ], context);
+    const blocked = infos.split(/^(?=Name *:)/m).filter((info) =>
+      captures(info, /\s(\S+?)(?:\.\w+)? < \S+$/gm).some((name) => excluded.includes(name))
+    ).flatMap((info) => captures(info, /^Name *: (\S+)/g));
+    return missing.filter((name) => !blocked.includes(name));
   },
 
   async unneeded(scope, context) {
@@ -120,6 +136,7 @@ export const ZYPPER: PackageManager = {
       .some(({ repository = "" }) => !repository.startsWith("(System"));
   },
 
+  kernels: { list: listKernels, advice: '"zypper purge-kernels" removes the old ones' },
   changes: CHANGES,
 };
 
@@ -130,10 +147,8 @@ async function zypperElements(
   tag: string,
   args: readonly string[],
   context: ProbeContext,
-  locked?: UpdateScope,
 ): Promise<Attributes[]> {
-  const [script, first] = locked ? inScope(LOCKS + ZYPPER_SCRIPT, locked) : [ZYPPER_SCRIPT, []];
-  const output = await runScript(script, [...first, ...args], context);
+  const output = await runScript(ZYPPER_SCRIPT, args, context);
   if (!ZYPPER_SUCCESS.includes(output.code)) {
     const stderr = /<message type="error">(.*?)(?:<|$)/m.exec(output.stdout)?.[1] ?? output.stderr;
     throw programError("zypper cannot list the pending updates", { ...output, stderr });

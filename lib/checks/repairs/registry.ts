@@ -16,6 +16,7 @@ import { KERNEL_PARAM_REPAIR } from "./kernel_param.ts";
 import { PACKAGE_REPAIR } from "./package.ts";
 import { NO_COMMAND, type RepairType } from "./repair.ts";
 import { SERVICE_REPAIR } from "./service.ts";
+import { RESTART_REPAIR } from "./restart.ts";
 
 const REPAIRS: readonly RepairType[] = [
   FILE_EXISTS_REPAIR,
@@ -26,6 +27,7 @@ const REPAIRS: readonly RepairType[] = [
   SERVICE_REPAIR,
   USER_REPAIR,
   UPDATE_REPAIR,
+  RESTART_REPAIR,
 ];
 
 /** A longer value stands in a line as its digest. */

@@ -87,6 +87,8 @@ export interface RepairType {
   plan(fields: FieldValues, context: PlanContext): RepairPlan | Promise<RepairPlan>;
   /** Adds to a result what the output of its action says. Of `written`, only secrets are redacted. */
   explain?(result: CheckResult, written: string): CheckResult;
+  /** Whether the output of a recheck that leaves nothing to repair is appended to that of the result. */
+  readonly addsNotes?: boolean;
 }
 
 /** A repair would do harm, or cannot help: the check fails, and its action is refused. */

@@ -7,6 +7,7 @@ import { BOOLEAN } from "../kinds.ts";
 import { FIND_MANAGER } from "../probes/package_managers.ts";
 import { pendingKernel } from "../probes/kernels.ts";
 import { nonBlankLines, programError, runScript } from "../probes/programs.ts";
+import { describeStale, findStaleUnits } from "../probes/stale_code.ts";
 
 /** Exit statuses of the script, beside 0 if no reboot is required. */
 const REQUIRED = 3;
@@ -16,6 +17,7 @@ const ASK_KERNELS = 4;
  * Asks the distribution, and prints the updates that require a reboot. Debian and SUSE leave a file;
  * NixOS links the booted and the current system. Red Hat's `needs-restarting` exits with 1 also if it
  * crashes, and knows only the packages of rpm. A container does not boot the kernels that it has.
+ * dnf 5 asks for lists of files, which no refresh downloads, and answers without them.
  */
 const SCRIPT = `
   ${FIND_MANAGER}
@@ -32,10 +34,11 @@ const SCRIPT = `
   fi
   manager=$(manager) ask=
   if command -v needs-restarting >/dev/null; then ask=needs-restarting
-  elif [ "$manager" = rpm ] && command -v dnf >/dev/null; then ask='dnf -C needs-restarting'
+  elif [ "$manager" = rpm ] && command -v dnf >/dev/null; then 
+    ask='dnf -C --setopt=*.skip_if_unavailable=1 needs-restarting'
   fi
   if [ -n "$ask" ]; then
-    answer=$($ask -r 2>&1)
+    answer=$(set -f; $ask -r 2>&1)
     case $?:$answer in
     0:*) [ "$manager" != rpm ] || exit 0 ;;
     1:*'Reboot is required'* | 1:*'Reboot is suggested'*)
@@ -63,20 +66,32 @@ export const REBOOT_REQUIRED: CheckType = defineCheckType({
       summary: "If true, the check passes if a reboot is required; for only_if.",
       default: false,
     }),
+    services: withDefault(BOOLEAN, {
+      summary: "If true, a reboot is also required if replaced code runs in what " +
+        "`restart_required` never restarts, such as dbus or a container runtime.",
+      default: false,
+    }),
   },
   needsProcesses: true,
   comparedWith: {
-    tools: ["needs-restarting of dnf 4.14 and of zypper 1.14", "needrestart 3.6"],
-    notTried: ["real reboots (the kernels are mock images)", "NixOS itself", "dnf 5"],
+    tools: ["needs-restarting of dnf 4.14 and 5.4, and of zypper 1.14", "needrestart 3.6"],
+    notTried: ["real reboots (the kernels are mock images)", "NixOS itself"],
   },
   example: {},
-  async probe({ required }, context) {
-    const causes = await causesOfReboot(context);
+  async probe({ required, services }, context) {
+    const causes = await causesOfReboot(context) ??
+      (services ? await servicesToReboot(context) : undefined);
     if (required === (causes !== undefined)) return { status: "pass" };
     if (causes === undefined) return { status: "fail", reason: "no reboot is required" };
     return { status: "fail", reason: `a reboot is required${causes && ` by ${causes}`}` };
   },
 });
+
+/** The units with replaced code that are never restarted; `undefined` if there are none. */
+async function servicesToReboot(context: ProbeContext): Promise<string | undefined> {
+  const units = (await findStaleUnits(context)).filter(({ needsReboot }) => needsReboot);
+  return units.length === 0 ? undefined : describeStale(units);
+}
 
 /** What requires a reboot, as far as it is known; `undefined` if nothing does. */
 async function causesOfReboot(context: ProbeContext): Promise<string | undefined> {

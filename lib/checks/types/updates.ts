@@ -8,13 +8,16 @@ import {
   defineCheckType,
   optional,
   type ProbeContext,
+  type ProbeOutcome,
   withDefault,
 } from "../check_type.ts";
-import { BOOLEAN, quantity } from "../kinds.ts";
+import { BOOLEAN, listOf, quantity } from "../kinds.ts";
 import { type Attribute, judge, measured } from "../observed.ts";
 import type { PackageManager } from "../packages/manager.ts";
+import { findNotes } from "../packages/notes.ts";
 import { packageManager } from "../packages/registry.ts";
-import { PACKAGES_VARIABLE } from "../packages/script.ts";
+import { findUnavailable, PACKAGE_PATTERN } from "../packages/scope.ts";
+import { Updates } from "../packages/updates.ts";
 import { packageLockHolder } from "../probes/package_lock.ts";
 import { formatTimeSpan, type Quantity } from "../quantity.ts";
 
@@ -24,6 +27,7 @@ const LIST_MAX_AGE_MS = 7 * 86_400_000;
 const NAMES_MAX = 10;
 /** Names of packages that the output lists; they fit its limit. */
 const LISTED_MAX = 1_000;
+const NONE: Quantity = { expected: "0", matches: ({ number }) => number === 0 };
 
 /** The definition of `updates`. */
 export const UPDATES: CheckType = defineCheckType({
@@ -42,7 +46,8 @@ export const UPDATES: CheckType = defineCheckType({
       quantity("number"),
       "How many packages lack a security fix, even if they are held or a later update has " +
         "superseded the fix; with zypper, how many security patches are missing. The outcome is " +
-        "error if no repository marks security updates, as with apk and pacman.",
+        "error if no repository marks security updates, as with apk and pacman, or if the " +
+        "distribution's own repositories have updates and mark none, as on CentOS Stream.",
     ),
     list_age: optional(
       quantity("ms"),
@@ -50,6 +55,21 @@ export const UPDATES: CheckType = defineCheckType({
         "Without it, a list of over 7 days does not let the check pass: the outcome is error. " +
         "An unsigned repository of apt counts as refreshed with the others, unless it is for security.",
     ),
+    exclude: optional(
+      listOf(PACKAGE_PATTERN),
+      "Packages that do not count and stay as they are: `postgresql-*`. The output lists their updates.",
+    ),
+    skip_unavailable: withDefault(BOOLEAN, {
+      default: false,
+      summary: "If true, a repository that did not answer, or whose list is missing or too old, " +
+        "turns a pass into a warning that names it. No action runs for that warning, and the " +
+        "checks that depend on this one go on.",
+    }),
+    autoremove: withDefault(BOOLEAN, {
+      default: false,
+      summary: "If true, the check also fails while apt, dnf or zypper calls a package unneeded, " +
+        "and `repair` removes these. The running kernel and the newest one always stay.",
+    }),
     repair: withDefault(BOOLEAN, {
       default: false,
       summary: "If true, each run renews the lists first, and a failure installs the updates as " +
@@ -60,72 +80,90 @@ export const UPDATES: CheckType = defineCheckType({
   atLeastOneOf: ["pending", "security"],
   needsProcesses: true,
   comparedWith: {
-    tools: ["apt 2.6", "dnf 4.14", "zypper 1.14", "pacman 6.0"],
-    notTried: ["dnf 5", "yum 3", "apk, other than by recorded answers"],
+    tools: ["apt 2.6 to 3.3", "dnf 4.14 and 5.4", "zypper 1.14", "pacman 6.0"],
+    notTried: ["yum 3", "apk and Amazon Linux, other than by recorded answers"],
   },
   example: { security: 0, pending: "<=20" },
-  async probe({ pending, security, list_age, repair }, context) {
+  async probe(fields, context) {
+    const { pending, repair, exclude = [], skip_unavailable } = fields;
     const manager = await packageManager(context);
     const { name } = manager;
     const all = await manager.repositories(context);
-    const listed = all.filter(({ ageMs }) => ageMs !== undefined);
-    const scope = { repositories: listed, unavailable: [], exclude: [] };
-    const unmarked = `the repositories of ${name} do not say which updates are for security`;
-    const due = new Set<string>();
-    const noted = (names: readonly string[]) => (names.forEach((each) => due.add(each)), names);
-    const lackingFixes = async () => {
-      const isMarked = listed.some(({ hasSecurity }) => hasSecurity);
-      if (!isMarked || !manager.security) throw new HostError(unmarked);
-      const names = await manager.security(scope, context);
-      if (repair) context.passToAction?.({ [PACKAGES_VARIABLE]: names.join(" ") });
-      return noted(names);
-    };
+    const unavailable = skip_unavailable && repair ? await findUnavailable(all, context) : [];
+    const answering = all.filter((each) => !unavailable.includes(each.name));
+    const listed = answering.filter(({ ageMs }) => ageMs !== undefined);
+    const scope = { repositories: listed, unavailable, exclude };
+    const updates = new Updates(manager, scope, context);
     const unfinished = await interruptedInstallation(manager, context);
     if (unfinished.length > 0) {
-      if (repair && pending === undefined) await lackingFixes();
+      if (repair && pending === undefined) await updates.security();
       const reason = `updates (${name}): an installation was interrupted: ${firstOf(unfinished)}`;
       return { status: "fail", reason };
     }
-    if (listed.length === 0) throw new HostError(`${name} has no lists of packages; refresh them`);
+    if (listed.length === 0) {
+      throw new HostError(
+        unavailable.length > 0
+          ? `no repository answers: ${firstOf(unavailable)}`
+          : `${name} has no lists of packages; refresh them`,
+      );
+    }
 
-    const needed = pending === undefined ? all.filter(({ hasSecurity }) => hasSecurity) : all;
-    const missing = needed.find(({ ageMs }) => ageMs === undefined);
-    const noList = missing && new HostError(
-      `${name} has no list of the repository ${missing.name}; refresh it or remove it`,
+    const needed = answering.filter(({ hasSecurity }) => hasSecurity || pending !== undefined);
+    const missing = needed.filter(({ ageMs }) => ageMs === undefined).map((each) => each.name);
+    const noList = missing.length === 0 ? undefined : new HostError(
+      `${name} has no list of the repository ${missing[0]}; refresh it or remove it`,
     );
-    const [oldest] = listed.filter((each) => needed.includes(each))
+    const [oldest, ...newer] = listed.filter((each) => needed.includes(each))
       .sort((a, b) => b.ageMs! - a.ageMs!);
-    if (oldest === undefined) throw noList ?? new HostError(unmarked);
-    const ageMs = oldest.ageMs!;
-    const age = formatTimeSpan(ageMs);
+    if (oldest === undefined) throw noList ?? updates.unmarked();
+    const age = formatTimeSpan(oldest.ageMs!);
 
     const outcome = await judge({
       // Without the age, members with the same updates have the same reason.
       subject: repair ? `updates (${name})` : `updates (${name}, by lists of ${age} ago)`,
       exists: true,
       attributes: [
-        counted("security", security, lackingFixes),
-        counted("pending", pending, async () => noted(await manager.pending(scope, context))),
+        counted("security", fields.security, () => updates.security()),
+        counted("pending", pending, () => updates.pending()),
+        counted("unneeded", fields.autoremove ? NONE : undefined, () => updates.unneeded()),
         measured("list_age", {
-          expected: list_age,
-          read: () => ({ ms: ageMs }),
+          expected: fields.list_age,
+          read: () => ({ ms: oldest.ageMs! }),
           text: () => `${age} (${oldest.name})`,
         }),
       ],
     });
+    const { leftOut } = updates;
+    const notes = leftOut.length === 0 ? [] : [`left out: ${firstOf(leftOut, LISTED_MAX)}`];
     if (outcome.status === "fail") {
-      if (!repair || due.size === 0) return outcome;
-      const text = firstOf([...due].sort(), LISTED_MAX, "\n");
-      return { ...outcome, output: { text, droppedBytes: 0 } };
+      const due = repair ? updates.due : [];
+      return withLines(outcome, [firstOf(due, LISTED_MAX, "\n"), ...notes]);
     }
-    if (noList !== undefined) throw noList;
-    if (list_age?.expected || ageMs <= LIST_MAX_AGE_MS) return outcome;
-    throw new HostError(
-      `${name} last refreshed the repository ${oldest.name} ${age} ago; refresh it, or allow ` +
-        "that age with list_age",
-    );
+    const outdated = [oldest, ...newer]
+      .filter(({ ageMs }) => !fields.list_age?.expected && ageMs! > LIST_MAX_AGE_MS);
+    // Without a repair, nothing but its list shows that a repository does not answer.
+    const mayBeSkipped = skip_unavailable && outdated.length <= newer.length;
+    if (noList !== undefined && !mayBeSkipped) throw noList;
+    if (outdated.length > 0 && !mayBeSkipped) {
+      throw new HostError(
+        `${name} last refreshed the repository ${oldest.name} ${age} ago; refresh it, or allow ` +
+          "that age with list_age",
+      );
+    }
+    await updates.refuseUnseen({ onlySecurity: pending === undefined });
+    if (repair) notes.push(...await findNotes(manager, context));
+    const skipped = [...unavailable, ...missing, ...outdated.map((each) => each.name)];
+    if (skipped.length === 0 || outcome.status !== "pass") return withLines(outcome, notes);
+    const reason = `updates (${name}): skipped the unavailable repository ${firstOf(skipped)}`;
+    return withLines({ ...outcome, status: "warning", reason, noAction: true }, notes);
   },
 });
+
+/** An outcome with those of some lines as its output that are not empty. */
+function withLines(outcome: ProbeOutcome, lines: readonly string[]): ProbeOutcome {
+  const text = lines.filter((line) => line !== "").join("\n");
+  return text === "" ? outcome : { ...outcome, output: { text, droppedBytes: 0 } };
+}
 
 /** What is unfinished, unless the package manager is still working on it. */
 async function interruptedInstallation(

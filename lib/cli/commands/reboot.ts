@@ -8,6 +8,7 @@ import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import type { Check } from "../../model/check.ts";
 import { pause } from "../../runtime/on_abort.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
 import type { CommandContext, Requester } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { seeLater } from "./find_batch.ts";
@@ -37,10 +38,14 @@ export function rebootCheck(settings: CommandContext["settings"]): Check {
   };
 }
 
-/** Sends checks that may take their hosts down, the origin's too. Returns the exit status. */
+/**
+ * Sends checks that may take their hosts down, the origin's too, unless `vet` raises an error for the
+ * members. Returns the exit status.
+ */
 export async function sendToHosts(
   context: CommandContext,
   checks: readonly Check[],
+  vet?: (members: readonly MemberInfo[]) => void,
 ): Promise<number> {
   const { command, target, failedOf, limit, dryRun } = context.settings;
   const isForAll = (target.where ?? target.nodes ?? failedOf ?? limit) === undefined;
@@ -50,14 +55,19 @@ export async function sendToHosts(
         "-nodes '*' for all; nothing was sent",
     );
   }
-  return await sendChecks(await overRestart(context), checks);
+  return await sendChecks(await overRestart(context, vet), checks);
 }
 
 /** A context that follows a batch over a restart of its origin. */
-export async function overRestart(context: CommandContext): Promise<CommandContext> {
+export async function overRestart(
+  context: CommandContext,
+  vet?: (members: readonly MemberInfo[]) => void,
+): Promise<CommandContext> {
   const { healthy } = context.settings;
   const ahead = sendAhead(context, (api) => [api.members(), healthy && api.schedules()]);
-  const origin = (await apiOf(ahead).members()).find(({ self }) => self)!.name;
+  const members = await apiOf(ahead).members();
+  vet?.(members);
+  const origin = members.find(({ self }) => self)!.name;
   return { ...ahead, client: overReboot(ahead, origin) };
 }
 

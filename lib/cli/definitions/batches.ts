@@ -5,7 +5,8 @@
 import { UsageError } from "../../base/errors.ts";
 import { ACTION_TIMEOUT_MAX_MS } from "../../base/limits.ts";
 import { formatDuration } from "../../base/duration.ts";
-import { durationBetween, INPUT_FILE } from "../../config/value_kinds.ts";
+import { PACKAGE_PATTERN_SYNTAX } from "../../checks/packages/pattern.ts";
+import { durationBetween, INPUT_FILE, wordList } from "../../config/value_kinds.ts";
 import { AMOUNT_FLAG, anyText, matching, SIZE } from "../flag_values.ts";
 import { defineCommand, refuseReportFlags, requireChecks } from "./command.ts";
 import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
@@ -41,6 +42,20 @@ const SENDING = {
       "given, gcheck waits on while members run the batch, as long as its own limits allow.",
   },
 } as const;
+
+const PATTERNS = wordList({ placeholder: "PATTERN,…" });
+
+const PACKAGE_PATTERNS: typeof PATTERNS = {
+  ...PATTERNS,
+  parse(text, earlier) {
+    const patterns = PATTERNS.parse(text, earlier);
+    const bad = patterns.find((pattern) => !PACKAGE_PATTERN_SYNTAX.test(pattern));
+    if (bad === undefined) return patterns;
+    throw new UsageError(
+      `${JSON.stringify(bad)} is no pattern: expected the name of a package, with * or ?`,
+    );
+  },
+};
 
 /** The flags of the commands that reboot. */
 const REBOOTING = {
@@ -259,7 +274,7 @@ export const BATCH_COMMANDS = {
       "upgrade outlives a restart of the daemon. Exit status as for check.",
     examples: [
       "patch -target role=web -dry-run",
-      "patch -target role=web -drain 10s -healthy web -reboot",
+      "patch -target role=web -drain 10s -healthy web -restart -reboot -autoremove",
     ],
     flags: {
       security: { field: "onlySecurity", on: true, meaning: "Install only security updates." },
@@ -268,6 +283,29 @@ export const BATCH_COMMANDS = {
         on: true,
         meaning: "Then reboot the member if that is required, within the same drain. The reboot " +
           "waits for a blocking inhibitor of systemd.",
+      },
+      restart: {
+        field: "restartsServices",
+        on: true,
+        meaning: "Then restart the services that run replaced code, within the same drain. With " +
+          "-reboot, reboot instead if one of them is never restarted, such as dbus.",
+      },
+      autoremove: {
+        field: "autoremoves",
+        on: true,
+        meaning: "Remove the packages that the package manager calls unneeded, such as old " +
+          "kernels, but never the running kernel or the newest.",
+      },
+      exclude: {
+        field: "excludedPackages",
+        value: PACKAGE_PATTERNS,
+        unset: "none",
+        meaning: "Leave these packages as they are, and list their updates; * and ? are wildcards.",
+      },
+      "skip-unavailable": {
+        field: "skipsUnavailable",
+        on: true,
+        meaning: "Go on without a repository that does not answer; the outcome is then a warning.",
       },
       ...REBOOTING,
       "kill-after": {

@@ -1,0 +1,36 @@
+/**
+ * What the fields `exclude` and `skip_unavailable` take out of a question about updates.
+ * @module
+ */
+import { UsageError } from "../../base/errors.ts";
+import { quote } from "../../base/quote.ts";
+import type { ProbeContext } from "../check_type.ts";
+import { type Kind, NAME } from "../kinds.ts";
+import { nonBlankLines, runScript } from "../probes/programs.ts";
+import type { Repository } from "./manager.ts";
+import { PACKAGE_PATTERN_SYNTAX } from "./pattern.ts";
+import { UNAVAILABLE_FILE } from "./script.ts";
+
+/** The name of a package, with the wildcards `*` and `?`. */
+export const PACKAGE_PATTERN: Kind<string> = {
+  name: "pattern",
+  syntax: "wildcards",
+  schema: { type: "string", pattern: PACKAGE_PATTERN_SYNTAX.source },
+  read(value) {
+    const text = NAME.read(value);
+    if (PACKAGE_PATTERN_SYNTAX.test(text)) return text;
+    throw new UsageError(
+      `is ${quote(text)}; expected the name of a package, with * or ?, such as "postgresql-*"`,
+    );
+  },
+};
+
+/** The repositories that did not answer the last refresh of a check with `repair`. */
+export async function findUnavailable(
+  repositories: readonly Repository[],
+  context: ProbeContext,
+): Promise<string[]> {
+  const { stdout } = await runScript(`cat ${UNAVAILABLE_FILE} 2>/dev/null`, [], context);
+  const names = nonBlankLines(stdout);
+  return repositories.map(({ name }) => name).filter((name) => names.includes(name));
+}

@@ -1,0 +1,107 @@
+/**
+ * The questions of one look of the check `updates`, and what follows from their answers.
+ * @module
+ */
+import { HostError } from "../../base/errors.ts";
+import type { ProbeContext } from "../check_type.ts";
+import type { PackageManager, UpdateScope } from "./manager.ts";
+import { isExcluded } from "./exclusion.ts";
+import { PACKAGES_VARIABLE } from "./script.ts";
+
+/** The updates of a host within a scope. All methods reject with `HostError`. */
+export class Updates {
+  readonly #manager: PackageManager;
+  readonly #scope: UpdateScope;
+  readonly #context: ProbeContext;
+  readonly #due = new Set<string>();
+  readonly #leftOut = new Set<string>();
+
+  constructor(manager: PackageManager, scope: UpdateScope, context: ProbeContext) {
+    this.#manager = manager;
+    this.#scope = scope;
+    this.#context = context;
+  }
+
+  /** What a repair would change, by the answers so far. */
+  get due(): string[] {
+    return [...this.#due].sort();
+  }
+
+  /** The updates that the answers so far lack because of `exclude`. */
+  get leftOut(): string[] {
+    return [...this.#leftOut].sort();
+  }
+
+  /** The packages that an upgrade would replace. */
+  async pending(): Promise<readonly string[]> {
+    const { wanted, leftOut } = await this.#split();
+    for (const name of leftOut) this.#leftOut.add(name);
+    for (const name of wanted) this.#due.add(name);
+    return wanted;
+  }
+
+  /** The packages that lack a security fix. The action gets their names. */
+  async security(): Promise<readonly string[]> {
+    const [manager, scope, context] = [this.#manager, this.#scope, this.#context];
+    if (!manager.security || !scope.repositories.some(({ hasSecurity }) => hasSecurity)) {
+      throw this.unmarked();
+    }
+    const all = await manager.security({ ...scope, exclude: [] }, context);
+    let wanted = all;
+    if (scope.exclude.length > 0) {
+      const { leftOut } = await this.#split();
+      wanted = (await manager.security(scope, context))
+        .filter((name) => !leftOut.includes(name) && !isExcluded(name, scope.exclude));
+    }
+    for (const name of all) (wanted.includes(name) ? this.#due : this.#leftOut).add(name);
+    context.passToAction?.({ [PACKAGES_VARIABLE]: wanted.join(" ") });
+    return wanted;
+  }
+
+  /** The packages that `autoremove` would remove. */
+  async unneeded(): Promise<readonly string[]> {
+    const { name, unneeded } = this.#manager;
+    if (unneeded === undefined) throw new HostError(`autoremove does not work with ${name}`);
+    const names = await unneeded(this.#scope, this.#context);
+    for (const each of names) this.#due.add(`${each} (unneeded)`);
+    return names;
+  }
+
+  /** The error for a host without advisories. */
+  unmarked(): HostError {
+    const { unavailable } = this.#scope;
+    return new HostError(
+      `the repositories of ${this.#manager.name} do not say which updates are for security` +
+        (unavailable.length === 0 ? "" : `; these did not answer: ${unavailable.join(", ")}`),
+    );
+  }
+
+  /** Rejects if updates may be pending that the answers cannot show. */
+  async refuseUnseen({ onlySecurity }: { readonly onlySecurity: boolean }): Promise<void> {
+    const [manager, scope, context] = [this.#manager, this.#scope, this.#context];
+    const hidden = await manager.hiddenUpdates?.(context);
+    if (hidden !== undefined) throw new HostError(hidden);
+    const marked = scope.repositories.filter(({ hasSecurity }) => hasSecurity);
+    const unmarked = scope.repositories.filter(({ hasSecurity }) => !hasSecurity);
+    if (!onlySecurity || unmarked.length === 0 || manager.offersSystem === undefined) return;
+    if (await manager.offersSystem(marked, context)) return;
+    const unseen = (await manager.pending({ ...scope, repositories: unmarked }, context))
+      .filter((name) => !isExcluded(name, scope.exclude));
+    if (unseen.length === 0) return;
+    throw new HostError(
+      `no repository of the distribution says which updates are for security, and ${
+        unmarked.map(({ name }) => name).join(", ")
+      } may have some; install all updates`,
+    );
+  }
+
+  /** An update that needs an excluded one is left out with it, if the manager can tell. */
+  async #split(): Promise<Record<"wanted" | "leftOut", readonly string[]>> {
+    const [manager, scope, context] = [this.#manager, this.#scope, this.#context];
+    const all = await manager.pending({ ...scope, exclude: [] }, context);
+    if (scope.exclude.length === 0) return { wanted: all, leftOut: [] };
+    const wanted = (await manager.pending(scope, context))
+      .filter((name) => !isExcluded(name, scope.exclude));
+    return { wanted, leftOut: all.filter((name) => !wanted.includes(name)) };
+  }
+}

@@ -1,0 +1,136 @@
+/**
+ * Finds the units of systemd whose processes have mapped a program or library that an update has since
+ * replaced, and decides which of them may be restarted.
+ * @module
+ */
+import { HostError } from "../../base/errors.ts";
+import type { ProbeContext } from "../check_type.ts";
+import { nonBlankLines, programError, runScript } from "./programs.ts";
+
+/** A unit that runs replaced code. */
+export interface StaleUnit {
+  /** Such as `nginx.service`; `SYSTEMD_UNIT` for systemd itself. */
+  readonly unit: string;
+  /** The name of one replaced file, without its folder. */
+  readonly file: string;
+  /** Whether only a reboot may replace its code. */
+  readonly needsReboot: boolean;
+  /** Whether the process that asks runs in it. */
+  readonly isOwn: boolean;
+}
+
+/** The unit of the first process, which is not restarted but executed again. */
+export const SYSTEMD_UNIT = "init.scope";
+
+const NO_SYSTEMD = 3;
+const NO_ACCESS = 4;
+
+/**
+ * Prints `own UNIT`, then `process UNIT START FILE` for each process with replaced code, and then the
+ * properties of these units, with the START of the main process. Programs such as Java load code from
+ * temporary files that they delete at once. A process in a container has that container's files.
+ */
+const SCRIPT = `
+  [ -d /run/systemd/system ] || exit ${NO_SYSTEMD}
+  head -c 1 /proc/1/maps >/dev/null 2>&1 || exit ${NO_ACCESS}
+  unit_of() {
+    sed -n -E 's,^(0:|[0-9]+:name=systemd):(/[^/]+\\.slice)*/([^/]+\\.(service|scope))(/.*)?$,\\3,p' \\
+      "/proc/$1/cgroup" 2>/dev/null | head -n 1
+  }
+  start_of() { sed 's/.*) //' "/proc/$1/stat" 2>/dev/null | cut -d ' ' -f 20; }
+  printf 'own %s\\n' "$(unit_of $$)"
+  found=$(printf '%s\\n' /proc/[0-9]*/maps |
+    xargs grep -sHE '^[^ ]+ ..x. [^/]+/(usr|opt|s?bin|lib[^/]*)/.* \\(deleted\\)$' |
+    grep -vE '/(te?mp|\\.?cache)/' | sed -E 's,^/proc/([0-9]+)/.*/(.*) \\(deleted\\)$,\\1 \\2,' |
+    sort -u -k 1,1n | while read -r pid file; do
+      [ /proc/$pid/root -ef /proc/1/root ] || [ /proc/$pid/ns/pid -ef /proc/1/ns/pid ] || continue
+      unit=$(unit_of $pid) start=$(start_of $pid)
+      [ -z "$unit" ] || [ -z "$start" ] || printf 'process %s %s %s\\n' "$unit" "$start" "$file"
+    done)
+  printf '%s\\n' "$found"
+  printf '%s\\n' "$found" | cut -d ' ' -f 2 | sort -u | while read -r unit; do
+    [ -n "$unit" ] || continue
+    shown=$(systemctl show -p MainPID,Type,ActiveState,Transient,TriggeredBy,RequiredBy,BoundBy \\
+      -p ConsistsOf,RefuseManualStart,RefuseManualStop -- "$unit") || exit
+    main=$(printf '%s\\n' "$shown" | sed -n 's/^MainPID=//p')
+    printf '\\nUnit=%s\\nStart=%s\\n%s\\n' "$unit" "$(start_of "$main")" "$shown"
+  done
+`;
+
+/** Services whose restart would end sessions, containers or virtual machines, or cut off the host. */
+const PROTECTED = new RegExp(`^(?:${
+  [
+    ...["dbus(?:-broker)?", "(?:systemd-|e)logind"],
+    ...["user@.*", "(?:.*-)?getty(?:@.*)?", "autovt@.*", "sshd?@.*", "rescue", "emergency"],
+    ...["display-manager", "[gklsx]dm3?", "lightdm", "lxdm", "sddm", "greetd", "xrdp.*"],
+    ...[
+      "docker",
+      "containerd",
+      "cri-?o",
+      "cri-docker",
+      "podman(?:-restart)?",
+      "k[03]s.*",
+      "rke2.*",
+    ],
+    ...["lx[cd].*", "incus.*", "snap\\.(?:docker|lxd|microk8s)\\..*", "systemd-nspawn@.*"],
+    ...["libvirt.*", "virt\\w+d", "xen.*"],
+    ...["network(?:ing)?", "ifup@.*", "NetworkManager", "wicked.*", "wpa_supplicant.*"],
+  ].join("|")
+})\\.service$`);
+
+/** The units that run replaced code, by name. Rejects with `HostError`. */
+export async function findStaleUnits(context: ProbeContext): Promise<StaleUnit[]> {
+  const output = await runScript(SCRIPT, [], context);
+  if (output.code === NO_SYSTEMD) {
+    throw new HostError("the services that run replaced code are known only with systemd");
+  }
+  if (output.code === NO_ACCESS) {
+    throw new HostError("cannot read /proc/1/maps; run as root, with the capability SYS_PTRACE");
+  }
+  if (output.code !== 0) throw programError("the running code cannot be listed", output);
+  const [head = "", ...blocks] = output.stdout.split(/^(?=Unit=)/m);
+  const own = /^own (.*)/m.exec(head)?.[1];
+  const processes = Array.from(head.matchAll(/^process (\S+) (\d+) (.*)/gm));
+  return blocks.flatMap((block) => {
+    const properties: Properties = Object.fromEntries(
+      nonBlankLines(block).map((line) => line.split(/=(.*)/, 2)),
+    );
+    const { Unit: unit = "" } = properties;
+    if (endsByItself(properties)) return [];
+    const found = processes.filter(([, name]) => name === unit);
+    const isOwn = unit === own;
+    // A process that is older than the main one has outlived a restart, and would do so again.
+    const areLeftOver = found.every(([, , start]) => Number(start) < Number(properties.Start));
+    // dpkg and rpm unpack a file under another name.
+    const file = (found[0]?.[3] ?? "").replace(/\.dpkg-(?:new|tmp)$|;[0-9a-f]{8}$/, "");
+    const needsReboot = unit !== SYSTEMD_UNIT && (areLeftOver || isProtected(properties, isOwn));
+    return [{ unit, file, needsReboot, isOwn }];
+  });
+}
+
+/** What `systemctl show` says of a unit. */
+type Properties = Readonly<Partial<Record<string, string>>>;
+
+/** A restart would run a backup or a similar task twice. */
+function endsByItself({ Type, ActiveState, TriggeredBy = "" }: Properties): boolean {
+  return Type === "oneshot" && ActiveState === "activating" || /\.timer\b/.test(TriggeredBy);
+}
+
+/** A restart of a unit also restarts those that require it. A transient one may be a single command. */
+function isProtected(properties: Properties, isOwn: boolean): boolean {
+  const { Unit = "", RequiredBy, BoundBy, ConsistsOf, Transient, Type } = properties;
+  const restarted = [Unit, RequiredBy, BoundBy, ConsistsOf].join(" ").split(" ");
+  return !Unit.endsWith(".service") || restarted.some((unit) => PROTECTED.test(unit)) ||
+    Type === "oneshot" || Transient === "yes" && !isOwn ||
+    [properties.RefuseManualStart, properties.RefuseManualStop].includes("yes");
+}
+
+/** How results name a unit: `nginx`, `systemd`, `session-3.scope`. */
+export function nameUnit({ unit }: Pick<StaleUnit, "unit">): string {
+  return unit === SYSTEMD_UNIT ? "systemd" : unit.replace(/\.service$/, "");
+}
+
+/** Units with a replaced file each: `nginx (libssl.so.3), ssh (libc.so.6)`. */
+export function describeStale(units: readonly StaleUnit[]): string {
+  return units.map((each) => `${nameUnit(each)} (${each.file})`).join(", ");
+}
