@@ -11,30 +11,36 @@ import { VirtualTime } from "../support/fakes/virtual_time.ts";
 import { median, type Section } from "./figure.ts";
 import { scheduleOf, startFleet } from "./large_failure.ts";
 
-const [MEMBERS, CHECKS, COMPARED, RUNS, ROUNDS] = [10_000, 20, 3, 60, 5];
+const [MEMBERS, CHECKS, ROUNDS] = [10_000, 20, 5];
+/** Each member refreshes its summary once in this many runs. */
+const RUNS = 210;
 
 /** The section `same`. */
 export const SAME: Section = {
   name: "same",
   measure: async (tell) => {
-    const [plain, compared] = [[], []];
+    const rounds = new Map([0, 1, 5].map((compared) => [compared, []]));
     for (let round = 0; round < ROUNDS; round++) {
-      plain.push(await measure(0));
-      compared.push(await measure(COMPARED));
+      for (const [compared, all] of rounds) all.push(await measure(compared));
     }
     const figures = [
-      ["megabytes", "into a collector in the first hour", "MB"],
+      ["megabytes", "a summary of each, into a collector", "MB"],
       ["receiveMs", "a collector's time for those", "ms"],
       ["readMs", "to read and judge the status", "ms"],
+      ["startMegabytes", "into a collector after schedule add", "MB"],
     ] as const;
-    for (const [key, what, unit] of figures) {
-      const [floor, value] = [plain, compared].map((all) => median(all.map((each) => each[key])));
-      tell({
-        what: `${MEMBERS} members, ${COMPARED} of ${CHECKS} checks with same, ${what}`,
-        value,
-        unit,
-        floor: { what: "without same", value: floor },
-      });
+    for (const compared of [1, 5]) {
+      for (const [key, what, unit] of figures) {
+        const [floor, value] = [0, compared].map((each) =>
+          median(rounds.get(each).map((round) => round[key]))
+        );
+        tell({
+          what: `${MEMBERS} members, same in ${compared} of ${CHECKS} checks, ${what}`,
+          value,
+          unit,
+          floor: { what: "without same", value: floor },
+        });
+      }
     }
   },
 };
@@ -66,17 +72,16 @@ async function measure(compared: number) {
   }
   const [bodies] = sent.values();
   const call = { type: "call", nonce: new Uint8Array(8), method: PUBLISH.name, datagram: false };
-  const bytes = bodies.reduce((sum, body) => sum + encodeCall({ ...call, body }).length, 0);
+  const sizes = bodies.map((body) => MEMBERS * encodeCall({ ...call, body }).length / 1e6);
   const startMs = performance.now();
-  for (const body of bodies) {
-    for (const { name } of members) {
-      const request = decodeMessage(body, { codec: PUBLISH.request, what: "a summary" });
-      collector.handlers.get(PUBLISH.name)(request, name);
-    }
+  for (const { name } of members) {
+    const request = decodeMessage(bodies.at(-1), { codec: PUBLISH.request, what: "a summary" });
+    collector.handlers.get(PUBLISH.name)(request, name);
   }
   const receivedMs = performance.now();
   judgeFleet(await collector.fleet.status(), []).checks(schedule.name);
   const readMs = performance.now() - receivedMs;
   for (const { fleet } of [member, collector]) fleet.close();
-  return { megabytes: MEMBERS * bytes / 1e6, receiveMs: receivedMs - startMs, readMs };
+  const startMegabytes = sizes.slice(0, -1).reduce((sum, size) => sum + size, 0);
+  return { megabytes: sizes.at(-1), startMegabytes, receiveMs: receivedMs - startMs, readMs };
 }
