@@ -146,6 +146,7 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     killAfterMs: 60_000,
     words: [],
   }],
+  [["run", "-same", "id"], { command: "run", comparesOutputs: true, words: ["id"] }],
   [["copy", "a", "/b", "-mode=0640", "-owner=app", "-group=4"], {
     command: "copy",
     argument: "a",
@@ -357,6 +358,7 @@ Deno.test("flags of gcheck are accepted before and after the command", () => {
 const REFUSED: readonly [string[], string][] = [
   [[], 'no command given: "gcheck help" lists the commands'],
   [["patch", "-command=kexec"], "flag -command needs -reboot"],
+  [["run", "-same", "-no-wait", "id"], "flags -same and -no-wait exclude each other"],
   [["chek"], 'unknown command "chek": the nearest known one is check'],
   [["toString"], 'unknown command "toString": "gcheck help" lists the commands'],
   [["convert", "a.yaml"], "after convert: a check file needs the flag -file"],
