@@ -1,6 +1,6 @@
 /** The flags of `gcheck patch` with dnf 4, dnf 5 and two releases of zypper. */
 import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
-import { containerTest, USE_RPM } from "../support/hosts/container_checks.ts";
+import { assertRows, containerTest, USE_RPM } from "../support/hosts/container_checks.ts";
 import { debianRoot, unpack } from "../support/hosts/debian_root.ts";
 import { unstableRoot } from "../support/hosts/distribution_roots.ts";
 import { startDaemon } from "../support/hosts/patching.ts";
@@ -92,3 +92,15 @@ for (const [name, { root, setup, hold, install }] of Object.entries(MANAGERS)) {
     assertMatch(rebooted, /reboot +fail .*a reboot is due +exit 0/);
   }, { root });
 }
+
+containerTest("updates does not pass while Amazon Linux has a newer release", async (container) => {
+  await container.sh(`${FUNCTIONS} ${SETUP} ${DNF.setup}
+    make_rpm base glibc 1; publish base; ${DNF.install} glibc; dnf makecache
+    echo ID=amzn >/etc/os-release; mv /usr/bin/dnf /usr/bin/real-dnf
+    printf '%s\\n' '#!/bin/sh' '[ "$1" = check-release-update ] || exec real-dnf "$@"' \\
+      'echo 2023.9.20251110; echo 2023.10.20260105; exit 100' | install /dev/stdin /usr/bin/dnf`);
+  const check = { type: "updates", pending: 0 };
+  await assertRows(container, [[check, /^error: .* newer release 2023.10.20260105 of Amazon/]]);
+  await container.sh("echo latest >/etc/dnf/vars/releasever; dnf makecache");
+  await assertRows(container, [[check, "pass"]]);
+}, { root: unstableRoot });

@@ -9,7 +9,7 @@ const FIRST_RUN = Date.UTC(2025, 0, 5, 3);
 const BAD_WEEK = 5;
 /** weekly.yaml of docs/patch.md. */
 const RECIPE = {
-  updates: { type: "updates", pending: 0, autoremove: true, repair: true },
+  updates: { type: "updates", pending: 0, autoremove: true, repair: true, timeout: "2m" },
   reboot: { type: "reboot_required", services: true, action: "reboot", depends_on: ["updates"] },
   services: { type: "restart_required", repair: true, depends_on: ["updates", "reboot"] },
 };

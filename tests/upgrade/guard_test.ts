@@ -31,6 +31,8 @@ testRelease(
 
     const patch = await fleet.gcheck("new", [...fleet.signing, "patch", "-nodes=old"], CURRENT);
     assertMatch(patch.stdout, /old: not changed: patch needs gossipcheckd 0\.4\.0 or later/);
+    const restart = await fleet.gcheck("new", ["patch", "-restart", "-nodes=old"], CURRENT);
+    assertMatch(restart.stderr, /need gossipcheckd 0\.5\.0 or later: upgrade old first/);
 
     const throughOld = await fleet.gcheck("old", line, CURRENT);
     assertMatch(throughOld.stderr, /0\.3\.0/);

@@ -134,3 +134,12 @@ export function nameUnit({ unit }: Pick<StaleUnit, "unit">): string {
 export function describeStale(units: readonly StaleUnit[]): string {
   return units.map((each) => `${nameUnit(each)} (${each.file})`).join(", ");
 }
+
+/** The units that run replaced code, other than those of `except`. Rejects with `HostError`. */
+export async function findStaleServices(
+  except: readonly string[] | undefined,
+  context: ProbeContext,
+): Promise<StaleUnit[]> {
+  return (await findStaleUnits(context))
+    .filter((each) => !except?.some((name) => name === each.unit || name === nameUnit(each)));
+}

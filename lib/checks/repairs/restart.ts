@@ -4,9 +4,7 @@
  */
 import { formatDuration } from "../../base/duration.ts";
 import { RESTART_TIMEOUT_MS } from "../../base/limits.ts";
-import { readFields } from "../check_type.ts";
-import { nameUnit, SYSTEMD_UNIT } from "../probes/stale_code.ts";
-import { findStaleServices, RESTART_FIELDS } from "../types/restart_required.ts";
+import { findStaleServices, nameUnit, SYSTEMD_UNIT } from "../probes/stale_code.ts";
 import type { RepairStep, RepairType } from "./repair.ts";
 
 /** Restarts the services that run replaced code. */
@@ -19,7 +17,7 @@ export const RESTART_REPAIR: RepairType = {
   lines: () => ["builtin:restart"],
   subject: () => "services",
   async plan(fields, context) {
-    const { except } = readFields(RESTART_FIELDS, fields);
+    const except = [fields.except ?? []].flat().map(String);
     const stale = (await findStaleServices(except, context)).filter((each) => !each.needsReboot);
     const systemd = stale.filter(({ unit }) => unit === SYSTEMD_UNIT);
     const services = stale.filter((each) => !systemd.includes(each));

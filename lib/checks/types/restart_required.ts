@@ -2,26 +2,10 @@
  * Check type `restart_required`: the services that still run code which an update has replaced.
  * @module
  */
-import {
-  type CheckType,
-  defineCheckType,
-  optional,
-  type ProbeContext,
-  withDefault,
-} from "../check_type.ts";
+import { type CheckType, defineCheckType, optional, withDefault } from "../check_type.ts";
 import { BOOLEAN, listOf } from "../kinds.ts";
 import { SERVICE_NAME } from "../probes/service_managers.ts";
-import { describeStale, findStaleUnits, nameUnit, type StaleUnit } from "../probes/stale_code.ts";
-
-/** The fields of `restart_required`. */
-export const RESTART_FIELDS = {
-  except: optional(listOf(SERVICE_NAME), "Services that may run replaced code: postgresql."),
-  repair: withDefault(BOOLEAN, {
-    default: false,
-    summary: "If true, a failure restarts the services, the daemon itself last. Then the " +
-      "`action` runs, if there is one. `detach` is true, and `action_timeout` is 15m by default.",
-  }),
-};
+import { describeStale, findStaleServices } from "../probes/stale_code.ts";
 
 /** The definition of `restart_required`. */
 export const RESTART_REQUIRED: CheckType = defineCheckType({
@@ -29,7 +13,14 @@ export const RESTART_REQUIRED: CheckType = defineCheckType({
   summary: "Passes if no service of systemd runs a program or library that has been replaced or " +
     "removed. If only those remain that are never restarted, such as dbus, logind, sessions and " +
     "container runtimes, the outcome is a warning, and no action runs. It needs root.",
-  fields: RESTART_FIELDS,
+  fields: {
+    except: optional(listOf(SERVICE_NAME), "Services that may run replaced code: postgresql."),
+    repair: withDefault(BOOLEAN, {
+      default: false,
+      summary: "If true, a failure restarts the services, the daemon itself last. Then the " +
+        "`action` runs, if there is one. `detach` is true, and `action_timeout` is 15m by default.",
+    }),
+  },
   needsProcesses: true,
   comparedWith: {
     tools: ["systemd 252 and 257"],
@@ -48,12 +39,3 @@ export const RESTART_REQUIRED: CheckType = defineCheckType({
     return { status: "fail", reason: rest.length === 0 ? restart : `${restart}; ${reboot}` };
   },
 });
-
-/** The units that run replaced code, other than those of `except`. Rejects with `HostError`. */
-export async function findStaleServices(
-  except: readonly string[] | undefined,
-  context: ProbeContext,
-): Promise<StaleUnit[]> {
-  return (await findStaleUnits(context))
-    .filter((each) => !except?.some((name) => name === each.unit || name === nameUnit(each)));
-}

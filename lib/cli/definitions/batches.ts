@@ -274,7 +274,7 @@ export const BATCH_COMMANDS = {
       "upgrade outlives a restart of the daemon. Exit status as for check.",
     examples: [
       "patch -target role=web -dry-run",
-      "patch -target role=web -drain 10s -healthy web -restart -reboot -autoremove",
+      "patch -target role=web -drain 10s -healthy web -restart -reboot",
     ],
     flags: {
       security: { field: "onlySecurity", on: true, meaning: "Install only security updates." },
