@@ -25,9 +25,9 @@ for (const sender of [["check", "-no-wait"], ["schedule", "add", "self", "-every
       assertEquals(cluster.pids().length, 1);
       const { stdout } = await cluster.origin.gcheck(["-output=json", "check", "-dry-run", file]);
       assertEquals(JSON.parse(stdout).verdict, "pass");
+      assertEquals([...Deno.readDirSync(cluster.path("state/n0/detached"))], []);
     }, { timeoutMs: PATIENCE_MS });
     assertEquals(cluster.stamps(), ["n0"]);
-    assertEquals([...Deno.readDirSync(cluster.path("state/n0/detached"))], []);
   });
 }
 
