@@ -21,10 +21,11 @@ Deno.test("an expression finds what it matches anywhere in a text", () => {
 Deno.test("a prefilter finds every text that its expression matches", () => {
   const parts = String
     .raw`a b ab k S - , } ] . | | ( ( ) ) (?: (?i) (?i: (?-i) (?P<n> * + ? {0,2} {2} {01} {
-    ^ $ \b \. \x61 \141 \pL \p{^Greek} \d \Qa|\E [ab] [^a] []a] [[:alpha:]] [(] \( \| é`.split(
-    /\s+/,
-  );
-  const letters = [..."aaabbABkKsS\u212a\u017f-,{}].(|1é"];
+    ^ $ \b \. \x61 \141 \pL \p{^Greek} \d \Qa|\E [ab] [^a] []a] [[:alpha:]] [(] \( \| é \w \s [a-b] {1,2} {17}`
+    .split(
+      /\s+/,
+    );
+  const letters = [..."aaabbABkKsS\u212a\u017f-,{}].(|11 é"];
   let state = 1;
   const next = (below: number) => (state = state * 48_271 % 0x7fff_ffff) % below;
   const draw = (from: string[], most: number) =>
@@ -39,4 +40,16 @@ Deno.test("a prefilter finds every text that its expression matches", () => {
     matched += texts.length;
   }
   assert(matched > 1_000, `only ${matched} texts matched`);
+});
+
+Deno.test("a pattern without fixed text has a prefilter from its classes", () => {
+  const cases = {
+    "\\d{3}\\s": "\\d\\d\\d\\s",
+    "[A-F]{2,}-\\d|\\w\\d": "[A-F][A-F]\\x2d\\d|\\w\\d",
+    "\\s\\d+\\w\\w": "\\d\\w\\w",
+    "\\d*": undefined,
+  };
+  for (const [pattern, row] of Object.entries(cases)) {
+    assertEquals(prefilterOf(pattern)?.source, row);
+  }
 });

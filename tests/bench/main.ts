@@ -19,6 +19,7 @@ import { bursts, CLUSTERS } from "./bursts.ts";
 import { CHECKS } from "./checks.ts";
 import { lineOf } from "./figure.ts";
 import { FILES } from "./files.ts";
+import { LOGS } from "./logs.ts";
 import { HTTP } from "./http.ts";
 import { LARGE_FAILURE } from "./large_failure.ts";
 import { SAME } from "./same.ts";
@@ -75,6 +76,7 @@ const SECTIONS = [
   NETWORKS,
   REPAIR,
   FILES,
+  LOGS,
   CHECKS,
   ANSWERS,
   SCHEDULES,
