@@ -83,7 +83,7 @@ Deno.test({
 });
 
 containerTest("log reads the journal, and it and succeeded outlast a reboot", async (container) => {
-  const { gcheck, start, run } = logDaemon("/var/lib/node", (line) => container.inside(line));
+  const { gcheck, startUnit, run } = logDaemon("/var/lib/node", (line) => container.inside(line));
   const say = (text) =>
     container.sh(`printf '${text}\\n' >/said; systemctl start app; journalctl --sync`);
   const checks = {
@@ -98,20 +98,19 @@ containerTest("log reads the journal, and it and succeeded outlast a reboot", as
     echo '${JSON.stringify(checks)}' >/checks.json
   `);
   await say("<3>ERROR old");
-  {
-    await using _daemon = await start();
-    await gcheck("schedule", "add", "logs", "-every=1h", "-file=/checks.json");
-    const pass = "pass";
-    const typo = "fail: the journal of ap does not exist";
-    assertEquals((await run()).outcomes, { words: pass, priority: pass, typo, job: pass });
-    await say("ERROR first\\n<2>on fire");
-    const { words, priority } = (await run()).outcomes;
-    assertMatch(words, /^fail: 1 line within 15m in the journal of app: "ERROR first"$/);
-    assertMatch(priority, /^fail: 1 line .*: "on fire"$/);
-  }
+  await startUnit();
+  await gcheck("schedule", "add", "logs", "-every=1h", "-file=/checks.json");
+  const pass = "pass";
+  const typo = "fail: the journal of ap does not exist";
+  assertEquals((await run()).outcomes, { words: pass, priority: pass, typo, job: pass });
+  await say("ERROR first\\n<2>on fire");
+  const before = (await run()).outcomes;
+  assertMatch(before.words, /^fail: 1 line within 15m in the journal of app: "ERROR first"$/);
+  assertMatch(before.priority, /^fail: 1 line .*: "on fire"$/);
+  await container.sh("systemctl kill -s KILL node");
   await say("ERROR second");
   await container.reboot();
-  await using _daemon = await start();
+  await startUnit();
   const { words, priority, job } = (await run()).outcomes;
   assertMatch(words, /^fail: 2 lines .*: "ERROR second", "ERROR first"$/);
   assertMatch(priority, /^fail: 1 line .*: "on fire"$/);

@@ -4,7 +4,7 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { freePort } from "./free_port.ts";
-import { type CommandLine, eventually, runCommand, TestProcess } from "./process.ts";
+import { type CommandLine, eventually, mustRun, runCommand, TestProcess } from "./process.ts";
 import { commandOf } from "./programs.ts";
 
 /** A daemon that can be killed and started again. `wrap` changes where the programs run. */
@@ -13,14 +13,23 @@ export function logDaemon(stateDirectory: string, wrap = (line: CommandLine) => 
   const flags = [`-bind=${bind}`, `-cli-bind=${server}`, `-state-dir=${stateDirectory}`];
   const gcheck = (...args: string[]) =>
     runCommand(wrap(commandOf("gcheck", [`-server=${server}`, ...args])));
+  const line = commandOf("gossipcheckd", ["-insecure", "-name=n0", ...flags]);
+  const ready = () => eventually(async () => assertEquals((await gcheck("list-members")).code, 0));
   return {
     gcheck,
+    /** Starts it as the unit `node` of systemd. */
+    async startUnit(): Promise<void> {
+      const variables = Object.entries({ DENO_DIR: "/var/cache/deno", ...line.environment })
+        .map(([name, value]) => `--setenv=${name}=${value}`);
+      const args = ["--unit=node", ...variables, line.program, ...line.args];
+      await mustRun(wrap({ program: "systemd-run", args }));
+      await ready();
+    },
     /** Disposing kills it. */
     async start(): Promise<TestProcess> {
-      const line = commandOf("gossipcheckd", ["-insecure", "-name=n0", ...flags]);
-      const daemon = new TestProcess(wrap(line));
+      const daemon = new TestProcess(line);
       try {
-        await eventually(async () => assertEquals((await gcheck("list-members")).code, 0));
+        await ready();
       } catch (error) {
         await daemon[Symbol.asyncDispose]();
         throw error;

@@ -217,5 +217,7 @@ Deno.test("log searches old lines outside a schedule, and replaces secrets befor
   const redactor = { output: (text) => text.replace("hunter2-hunter2", "{{s}}") };
   const { reason } = await disk.run({}, { memory: undefined, redactor });
   assertMatch(reason, /^1 line in the last 10M of .*x\{\{s\}"$/);
+  const confined = await disk.run({}, { memory: undefined, isConfined: true });
+  assertEquals(confined.reason, `1 line in the last 10M of ${PATH}`);
   assertEquals((await disk.run({ path: "/log/typo" })).reason, "/log/typo does not exist");
 });

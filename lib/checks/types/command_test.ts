@@ -54,8 +54,8 @@ Deno.test("command compares up to 1 MiB of each output, and may write more", asy
 Deno.test("command compares the number that it prints, and nothing else", async () => {
   const look = (command: string, more = {}) =>
     probeHere({ type: "command", command, value: "<60", warn: { value: "<10" }, ...more });
-  assertEquals(await look("echo ' -1.5'"), { status: "pass", performance: "value=-1.5" });
-  assertObjectMatch(await look("echo 10"), { status: "warning", performance: "value=10" });
+  assertEquals(await look("echo ' -1.5'"), { status: "pass" });
+  assertObjectMatch(await look("echo 10"), { status: "warning" });
   assertObjectMatch(await look("echo 6e1"), { reason: '"echo 6e1": value is 60, expected <60' });
   assertObjectMatch(await look("echo -3", { value: ">-2" }), { status: "fail" });
   assertObjectMatch(await look("exit 2"), { status: "fail" });

@@ -103,7 +103,9 @@ export const LOG: CheckType = defineCheckType({
   comparedWith: { tools: ["logrotate 3.21", "journalctl of systemd 252"], notTried: ["NFS"] },
   example: { path: "/var/log/app.log", regex: "ERROR|FATAL", except: "favicon", within: "15m" },
   async probe(fields, context) {
-    const { path, unit, within: withinMs, secret } = fields;
+    const { path, unit, within: withinMs } = fields;
+    // No secrets are replaced for the role `check`, which could guess them by that.
+    const secret = fields.secret || context.isConfined === true;
     const source = path ?? `the journal of ${unit}`;
     const expressions = (list: LogFields["regex"] = []) => list.map((each) => each.expression);
     const filter = { regex: expressions(fields.regex), except: expressions(fields.except) };
@@ -131,7 +133,7 @@ export const LOG: CheckType = defineCheckType({
     const period = memory === undefined && path !== undefined
       ? `in the last ${bytesText(TRIAL_BYTES)} of`
       : `within ${formatDuration(withinMs)} in`;
-    return judgeLog(fields, { ...reading, loss, recent, source, period });
+    return judgeLog({ ...fields, secret }, { ...reading, loss, recent, source, period });
   },
 });
 

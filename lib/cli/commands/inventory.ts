@@ -21,6 +21,8 @@ import { deriveContext } from "./derived_context.ts";
 import { sendChecks } from "./send_batch.ts";
 
 const PACKAGE = "package:";
+/** A member that gets the batch later would answer nobody. */
+const EXPIRES_MS = 60_000;
 const SECONDS_OF_DAY = 86_400;
 /** What the condition of a package's check says if the package is installed, or half installed. */
 const INSTALLED = /package "[^"]*"(?: exists)?: (.*?)(?:; see dpkg --audit)?$/;
@@ -68,7 +70,13 @@ async function ask(
     output() {},
     report: (own: BatchReport) => void (report = own),
   };
-  const settings = { ...context.settings, command: "check", aliveOnly: true, quiet: true } as const;
+  const settings = {
+    ...context.settings,
+    command: "check",
+    aliveOnly: true,
+    quiet: true,
+    expiresInMs: EXPIRES_MS,
+  } as const;
   await sendChecks(deriveContext(context, { settings, collector }), checks);
   return report?.nodes ?? [];
 }
