@@ -39,7 +39,7 @@ const SETUP = `${USE_RPM}
 `;
 
 const DNF = {
-  setup: "rm /usr/bin/zypper",
+  setup: "rm /usr/bin/zypper /usr/bin/needs-restarting",
   hold: "echo excludepkgs=held >>/etc/dnf/dnf.conf",
   install: "dnf -y install",
 };
