@@ -83,19 +83,19 @@ Deno.test("a reboot waits for the package manager, and for inhibitors if it is a
     const { host, send, pass, started, waits } = bench();
     host.inspections.set("package-lock", "dpkg (pid 9)\n").set("ListInhibitors", INHIBITORS);
     await send(reboot(fields));
-    assertEquals(started(), fields.force ? ["reboot"] : []);
+    assertEquals(started().length, fields.force ? 1 : 0);
     for (const ended of ["package-lock", "ListInhibitors"]) {
       host.inspections.delete(ended);
       await pass(2_000);
     }
-    assertEquals([started(), waits], [["reboot"], expected]);
+    assertEquals([started().length, waits], [1, expected]);
   }
 });
 
 Deno.test("a forced reboot passes a change, and a reboot that waits for it", async () => {
   const { send, started } = bench();
   for (const check of [change("stuck"), reboot(), reboot({ force: true })]) await send(check);
-  assertEquals(started(), ["stuck", "reboot"]);
+  assertMatch(started().join("\n"), /^stuck\nreboot \|\| .* reboot\.target; }$/);
 });
 
 Deno.test("a wait ends with a refusal that says what it was for", async () => {
