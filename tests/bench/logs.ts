@@ -16,6 +16,12 @@ const LINE = "2026-01-01T00:00:00.438Z web-1 app[1234]: INFO GET /orders/5123 fr
 const LINES = `${LINE.repeat(999)}${LINE.replace("INFO", "ERROR").trim()}`;
 const PATTERN = "ERROR|FATAL";
 
+/** The processor time of a process and of its ended children, from the text of /proc/PID/stat. */
+function processorMs(stat: string): number {
+  const ticks = stat.slice(stat.lastIndexOf(")") + 2).split(" ").slice(11, 15);
+  return 10 * ticks.reduce((sum, each) => sum + Number(each), 0);
+}
+
 /** The section `logs`. */
 export const LOGS: Section = {
   name: "logs",
@@ -42,13 +48,21 @@ export const LOGS: Section = {
 
       Deno.writeTextFileSync(part, LINES);
       await sh('yes "$(cat "$0")" | head -c "$1" >"$0.all"', part, `${BYTES}`);
-      const [grepMs, logMs, megabytes]: number[][] = [[], [], []];
+      const [grepMs, logMs, megabytes, grepCpuMs, logCpuMs]: number[][] = [[], [], [], [], []];
       for (let round = 0; round < ROUNDS; round++) {
         await sh('cat "$0.all" >>"$1" && sync "$1"', part, `${path}0`);
         const startedAtMs = performance.now();
-        await sh('LC_ALL=C grep -cE "$1" "$0.all"', part, PATTERN);
+        const stat = await sh(
+          'LC_ALL=C grep -cE "$1" "$0.all" && cat /proc/$$/stat',
+          part,
+          PATTERN,
+        );
+        grepCpuMs.push(processorMs(stat));
         grepMs.push(performance.now() - startedAtMs);
+        const daemonMs = () => processorMs(Deno.readTextFileSync(`/proc/${daemon.pid}/stat`));
+        const beforeMs = daemonMs();
         const { outcomes, durationMs } = await node.run();
+        logCpuMs.push(daemonMs() - beforeMs);
         assertMatch(outcomes.errors, /^fail: \d+ lines [^;]*$/);
         logMs.push(durationMs);
         const status = Deno.readTextFileSync(`/proc/${daemon.pid}/status`);
@@ -59,6 +73,12 @@ export const LOGS: Section = {
         value: median(logMs),
         unit: "ms",
         floor: { what: "grep -E", value: median(grepMs) },
+      });
+      tell({
+        what: "the same in processor time",
+        value: median(logCpuMs),
+        unit: "ms",
+        floor: { what: "grep -E", value: median(grepCpuMs) },
       });
       tell({
         what: "peak memory of the daemon after 1.5 GB of new lines",

@@ -7,8 +7,9 @@ Deno.test("an inventory has a row for each member, also for one that does not an
   const [n0, n1, n2] = world.daemons;
   for (const [{ machine }, version] of [[n0, "1.22.1-9"], [n1, undefined]]) {
     machine.kernelText = () => Promise.resolve("129600.5 0\n");
-    const line = version ? `nginx\tamd64\t${version}\tinstall ok installed\n` : "";
-    machine.inspect = () => Promise.resolve({ code: 0, output: `dpkg\n${line}\x1e` });
+    const line = version ? `nginx ${version} amd64 install ok installed\n` : "";
+    machine.inspect = () =>
+      Promise.resolve({ code: 0, output: `dpkg\nbash 5 amd64 install ok installed\n${line}\x1e` });
   }
   await n0.gcheck("tags set role=db -nodes n2");
   await world.pass(5_000);

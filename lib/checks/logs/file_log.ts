@@ -36,7 +36,7 @@ const DIGEST_BYTES = 1_024;
 /** Fewer bytes may as well begin another file that has got the inode of a rotated one. */
 const DISTINCT_BYTES = 16;
 /** Bytes that are searched at a time. A longer line is searched as several. */
-const BLOCK_BYTES = 1024 * 1024;
+const BLOCK_BYTES = 2 * 1024 * 1024;
 /** A last line without a line end counts when its file has not changed for this time. */
 const UNFINISHED_MS = 60_000;
 /** Maximum length of the start of a line that is joined to its rest in the next file. */

@@ -197,7 +197,7 @@ Deno.test("log does not pass after a truncation without a copy, or while it is b
   assertEquals((await disk.run()).status, "error");
   disk.wallMs += 15 * 60_000;
   disk.callMs = 20_000;
-  disk.write(`${"x".repeat(99)}\n`.repeat(15_000) + "ERROR late\n");
+  disk.write(`${"x".repeat(99)}\n`.repeat(25_000) + "ERROR late\n");
   assertMatch((await disk.run()).reason, /more new lines than one run can read/);
   assertMatch((await disk.run()).reason, /^1 line .*"ERROR late"$/);
 });
