@@ -9,6 +9,7 @@ import type { CommandContext, Requester } from "../../../lib/cli/commands/contex
 // Commands load these after their first request, while virtual time would pass.
 import "../../../lib/cli/commands/failed_of.ts";
 import "../../../lib/cli/commands/guard.ts";
+import "../../../lib/cli/commands/inventory.ts";
 import { dispatchCommand } from "../../../lib/cli/command_table.ts";
 import type { DownloadFolder } from "../../../lib/runtime/downloads.ts";
 
