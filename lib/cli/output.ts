@@ -3,7 +3,7 @@
  * @module
  */
 import type { BatchReport } from "../status/batch_report.ts";
-import { csvText } from "../status/formats/csv.ts";
+import { csvText } from "../status/csv_text.ts";
 import { reportFormat } from "../status/formats/registry.ts";
 import { jsonDocument, jsonLines } from "../status/json_records.ts";
 import {

@@ -7,7 +7,7 @@ import { gapLines, qualifyName } from "../../status/clusters/cluster_part.ts";
 import { clustersLines, clustersRecord } from "../../status/clusters/cluster_records.ts";
 import type { TimelineEvent } from "../../status/fleet_model.ts";
 import { historyRecord } from "../../status/fleet_records.ts";
-import { csvText } from "../../status/formats/csv.ts";
+import { csvText } from "../../status/csv_text.ts";
 import { memberRows } from "../../status/inventory.ts";
 import { memberRecord } from "../../status/json_records.ts";
 import { isTargeted } from "../../status/member_selection.ts";

@@ -1,18 +1,10 @@
 /**
- * `-output csv`: comma-separated values (RFC 4180) for a spreadsheet.
+ * `-output csv`: a report for a spreadsheet.
  * @module
  */
-import { printable } from "../../base/printable.ts";
+import { csvText } from "../csv_text.ts";
 import { listReportCases, outputText } from "../findings.ts";
 import type { ReportFormat } from "../report_format.ts";
-
-/** A spreadsheet takes a cell for a formula if it begins so, also in the full-width forms. */
-const FORMULA = /^[\s"]*[=+\-@\uff1d\uff0b\uff0d\uff20]/;
-const NEGATIVE_NUMBER = /^-\d+(?:\.\d+)?$/;
-/** Where the comma is the decimal mark, a spreadsheet divides at semicolons, also within quotes. */
-const FORMULA_AFTER_SEPARATOR = /(?<=[;\n])(?=[ "]*[=+\-@])/g;
-/** The longest cell of Excel has 32,767 characters; it spills a longer one into the next row. */
-const CELL_MAX_LENGTH = 32_000;
 
 /** The format `csv`: a row for each result, and for each member without one. */
 export const CSV_FORMAT: ReportFormat = {
@@ -32,22 +24,3 @@ export const CSV_FORMAT: ReportFormat = {
       ]),
     ]),
 };
-
-/**
- * Formats rows. A cell that could be taken for a formula gets an apostrophe before it. A text beyond
- * ASCII begins with a byte order mark, without which Excel does not read it as UTF-8.
- */
-export function csvText(rows: readonly (readonly string[])[]): string {
-  const text = rows.map((row) => `${row.map(formatCell).join(",")}\r\n`).join("");
-  return /[\x80-\uffff]/.test(text) ? `\ufeff${text}` : text;
-}
-
-function formatCell(cell: string): string {
-  const lines = cell.split(/\r?\n/).map(printable).join("\n");
-  const guarded = lines.replace(FORMULA_AFTER_SEPARATOR, "'");
-  const whole = FORMULA.test(guarded) && !NEGATIVE_NUMBER.test(guarded) ? `'${guarded}` : guarded;
-  const text = whole.length > CELL_MAX_LENGTH
-    ? `${whole.slice(0, CELL_MAX_LENGTH).toWellFormed()}…`
-    : whole;
-  return /[",;\n]|^ | $/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
-}

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { csvText } from "./csv.ts";
+import { csvText } from "./csv_text.ts";
 
 Deno.test("a cell of CSV is quoted, and is no formula", () => {
   const cells = {
