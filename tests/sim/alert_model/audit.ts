@@ -77,6 +77,8 @@ const isOver = (verdict: Verdict) => verdict.is === "over";
 const isDeliberate = (it: Verdict) => it.is === "over" && ["removed", "accepted"].includes(it.how);
 const levelIn = (verdict: Verdict): Level => verdict.is === "due" ? verdict.level : 0;
 
+const lastKnown = (it: Verdict): Level => it.is === "undecided" && it.lastKnown || 0;
+
 /** One alert of one receiver, from the start of the story to its end. */
 class AlertAudit {
   readonly #course: Course;
@@ -103,7 +105,8 @@ class AlertAudit {
       } else if (message.state === "resolved") yield* this.#checkEnd(message, before);
       else {
         yield* this.#checkMembers(message, before);
-        yield* isBeginning ? this.#checkLabel(message) : this.#checkCause(message, before);
+        if (isBeginning) yield* [...this.#checkWait(message, index), ...this.#checkLabel(message)];
+        else yield* this.#checkCause(message, before);
       }
       if (message.state === "resolved") continue;
       const nextMs = this.#messages[index + 1]?.atMs ?? this.#trace.endMs;
@@ -158,10 +161,11 @@ class AlertAudit {
       }
       if (nodes.includes(node)) {
         const isEnding = recent.some(isDue) && recent.some(isOver);
-        if (!isEnding && !line.during(seenMs, atMs).some(isDue)) {
+        const isShown = line.during(seenMs, atMs).some((it) => isDue(it) || lastKnown(it));
+        if (!isEnding && !isShown) {
           yield [atMs, "names a member that does not have it", node];
         }
-        most = Math.max(most, ...recent.map(levelIn));
+        most = Math.max(most, ...recent.map(levelIn), ...recent.map(lastKnown));
       } else if (past.includes(node)) {
         const toldMs = this.#messages.findLast((it) => it.atMs < atMs && names(it, node))?.atMs;
         const untold = line.during(toldMs ?? 0, atMs);
@@ -175,6 +179,19 @@ class AlertAudit {
     }
     if (level < least) yield [atMs, "is a warning, though a member is critical"];
     if (level > most && most > 0) yield [atMs, "is critical, though no member is"];
+  }
+
+  /** An alert waits for `notify-wait`, unless it goes with another message that has. */
+  *#checkWait(message: Message, index: number): Iterable<Finding> {
+    const { atMs, receiver } = message;
+    const sinceMs = this.#seenFrom((this.#messages[index - 1]?.atMs ?? 0) - this.#story.waitMs);
+    const hasWaited = this.#members.some(([, line]) =>
+      line.during(sinceMs, atMs - this.#story.waitMs).some(isDue)
+    );
+    const hasCompany = this.#trace.messages.some((each) =>
+      each !== message && each.receiver === receiver && Math.abs(each.atMs - atMs) < ROUNDS_MS / 2
+    );
+    if (!hasWaited && !hasCompany) yield [atMs, "begins before notify-wait is over"];
   }
 
   /** An alert begins as flapping if its check flaps on all its members, or if it keeps returning. */
@@ -215,7 +232,9 @@ class AlertAudit {
     if (state === "reminder") {
       if (atMs - last.atMs < repeatMs - ROUNDS_MS) yield [atMs, "reminds too early"];
       const isWanted = this.#members.some(([, line]) =>
-        line.during(this.#seenFrom(atMs), atMs).some((it) => it.is === "due" && !it.isAcknowledged)
+        line.during(this.#seenFrom(atMs), atMs).some((it) =>
+          it.is === "due" && !it.isAcknowledged || lastKnown(it)
+        )
       );
       if (!isWanted) yield [atMs, "reminds of what is acknowledged or held"];
       return;

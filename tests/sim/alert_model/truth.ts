@@ -13,8 +13,9 @@ const FLAPPING = { runs: 20, begins: 6, ends: 1 };
 export type Verdict =
   /** It has the problem. */
   | { is: "due"; level: Level; flaps?: boolean; isAcknowledged?: boolean }
-  /** No news: it is held, not known, or has not lasted. An incident neither begins nor ends. */
-  | { is: "undecided" }
+  /** No news: it is held, not known, or has not lasted. An incident neither begins nor ends. While its member has crashed, messages go on naming it, with the `lastKnown` level.
+   */
+  | { is: "undecided"; lastKnown?: Level }
   /** `passed` is a recovery. After `removed`, an alert cannot return. */
   | { is: "over"; how: "passed" | "ended" | "removed" | "accepted" };
 
@@ -130,7 +131,10 @@ export class Truth {
     const flaps = ([1, 2] as const).some((it) => it >= receiver.level && series[it].flaps);
     if (kind === "brake" && (last.level === 0 || state.isRepaired)) return PASSED;
     if (last.level === 0 && !flaps) return PASSED;
-    if (!isUp) return UNDECIDED;
+    if (!isUp) {
+      const isShown = member.state === "failed" && !isPaused && !this.#isHeld(node, check);
+      return isShown ? { is: "undecided", lastKnown: findLevel(state, alertAfter) } : UNDECIDED;
+    }
     if (last.level < receiver.level && !flaps) return ENDED;
     const { staysOpen, mayBegin } = this.#count(check);
     if (!staysOpen) return ENDED;
