@@ -344,7 +344,8 @@ class AlertAudit {
         const mayKnowLevel = level === 1 || before.at(-1)?.level === 2 &&
             (!named ||
               line.during(this.#seenFrom(named.atMs), fromMs - 1).some((it) => levelIn(it) === 2));
-        const isKnown = named !== undefined && before[0]!.state === "flapping" ||
+        const isKnown =
+          before[0]?.state === "flapping" && this.#mayKnow(node, line, before, fromMs - 1) ||
           this.#mayBeOpen(line, fromMs - 1) && this.#mayKnow(node, line, before, fromMs - 1) ||
           this.#mayJoin(span, told) && (level === 1 || told.at(-1)!.level === 2);
         if (isKnown && mayKnowLevel && told[0] === (before[0] ?? told[0])) continue;

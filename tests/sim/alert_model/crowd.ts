@@ -3,11 +3,12 @@
  * The steps from the status to the messages then run at that size, and must say the same.
  * @module
  */
-import type { FleetView, MemberStatus } from "../../../lib/status/fleet_model.ts";
+import type { Fleet } from "../../../lib/fleet/fleet.ts";
+import type { MemberStatus } from "../../../lib/status/fleet_model.ts";
 import { CROWD } from "./story.ts";
 
 /** Makes the status show `CROWD` so many times: as itself, and as `n1-1`, `n1-2`, …. */
-export function multiplyMember(fleet: Pick<FleetView, "status">, crowd: number): void {
+export function multiplyMember(fleet: Fleet, crowd: number): void {
   const status = fleet.status.bind(fleet);
   const names = Array.from({ length: crowd - 1 }, (_, index) => `${CROWD}-${index + 1}`).sort();
   let last: readonly MemberStatus[] = [];
@@ -18,6 +19,8 @@ export function multiplyMember(fleet: Pick<FleetView, "status">, crowd: number):
     original = text;
     return last;
   };
+  const downForMs = fleet.downForMs.bind(fleet);
+  fleet.downForMs = (name) => downForMs(name.split("-")[0]!);
   fleet.status = async (target) => {
     const real = await status(target);
     const members = real.members.flatMap((it) => it.name === CROWD ? [it, ...copies(it)] : it);

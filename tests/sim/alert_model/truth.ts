@@ -122,7 +122,12 @@ export class Truth {
     }
     const { alertAfter, isPaused } = this.#schedules.get(scheduleOf(check))!;
     const state = member.checks.get(check);
-    if (state === undefined || !member.current.has(scheduleOf(check))) return UNDECIDED;
+    if (state === undefined) return UNDECIDED;
+    const isShown = member.state === "failed" && !isPaused && !this.#isHeld(node, check);
+    const unknown: Verdict = isShown
+      ? { is: "undecided", lastKnown: findLevel(state, alertAfter) }
+      : UNDECIDED;
+    if (!member.current.has(scheduleOf(check))) return unknown;
     const { last, series } = state;
     const isUp = member.state === "alive";
     if (this.#isAccepted(node, check) && last.level > 0) {
@@ -131,10 +136,7 @@ export class Truth {
     const flaps = ([1, 2] as const).some((it) => it >= receiver.level && series[it].flaps);
     if (kind === "brake" && (last.level === 0 || state.isRepaired)) return PASSED;
     if (last.level === 0 && !flaps) return PASSED;
-    if (!isUp) {
-      const isShown = member.state === "failed" && !isPaused && !this.#isHeld(node, check);
-      return isShown ? { is: "undecided", lastKnown: findLevel(state, alertAfter) } : UNDECIDED;
-    }
+    if (!isUp) return unknown;
     if (last.level < receiver.level && !flaps) return ENDED;
     const { staysOpen, mayBegin } = this.#count(check);
     if (!staysOpen) return ENDED;
