@@ -1,0 +1,83 @@
+import { assert, assertEquals } from "@std/assert";
+import { seeds } from "../../support/seeds.ts";
+import { audit } from "./audit.ts";
+import { describe, shrink, tell, tryStory } from "./main.ts";
+import { drawStory, type Step, type Story } from "./story.ts";
+
+/** Two members that run `base/disk` every 20 s, and the outcomes of each. */
+function twoMembers(alertAfter: number, ...outcomes: [number, string, string][]): Story {
+  const steps = outcomes.map(([afterMs, node, runs]): Step => (
+    { type: "outcomes", afterMs, node, check: "base/disk", runs }
+  ));
+  return {
+    ...drawStory(1),
+    members: ["n0", "n1"],
+    senders: ["n0"],
+    schedules: { base: { checks: ["disk"], everyMs: 20_000, alertAfter } },
+    steps,
+    restMs: 110_000,
+  };
+}
+
+async function assertAgrees(story: Story) {
+  const trial = await tryStory(story);
+  assertEquals(trial.disagreements.map(describe), [], tell(trial));
+  return trial.trace;
+}
+
+const pages = ({ messages }) =>
+  messages.filter(({ receiver }) => receiver === "pager").map(({ state }) => state);
+
+Deno.test("a value that hovers around its warning pages only when it fails", async () => {
+  const trace = await assertAgrees(twoMembers(2, [0, "n1", "wp*"], [200_000, "n1", "f"]));
+  assertEquals(pages(trace), ["firing"]);
+});
+
+Deno.test("one bad run beside a lasting warning pages nobody", async () => {
+  const trace = await assertAgrees(twoMembers(3, [0, "n0", "w"], [100_000, "n1", "fp"]));
+  assertEquals(pages(trace), []);
+});
+
+Deno.test("the model finds each message that is lost, repeated, late or changed", async () => {
+  const story = twoMembers(2, [0, "n0", "w"], [70_000, "n1", "ffffp"], [150_000, "n0", "p"]);
+  const trace = await assertAgrees(story);
+  assert(trace.messages.length >= 12);
+  for (const [index, message] of trace.messages.entries()) {
+    const changes = {
+      lost: [],
+      repeated: [message, { ...message, atMs: message.atMs + 3_000 }],
+      late: [{ ...message, atMs: message.atMs + 10_000 }],
+      early: [{ ...message, atMs: message.atMs - 10_000 }],
+      changed: [
+        message.state === "resolved"
+          ? { ...message, isEnded: !message.isEnded }
+          : { ...message, level: 3 - message.level },
+      ],
+    };
+    for (const [how, replacement] of Object.entries(changes)) {
+      const messages = trace.messages.toSpliced(index, 1, ...replacement);
+      assert(audit(story, { ...trace, messages }).length > 0, `${how}: ${JSON.stringify(message)}`);
+    }
+  }
+});
+
+Deno.test("a failing story shrinks to the steps that its disagreement needs", async () => {
+  const story = drawStory(1);
+  const needed = [story.steps[3], story.steps[11]].map((step) => ({ ...step, afterMs: 0 }));
+  const actions = ({ steps }) => steps.map((step) => JSON.stringify({ ...step, afterMs: 0 }));
+  const run = (story) => {
+    const fails = actions({ steps: needed }).every((each) => actions(story).includes(each));
+    const disagreements = fails ? [{ atMs: 0, rule: "wrong" }] : [];
+    return Promise.resolve({ story, trace: { endMs: 0 }, disagreements });
+  };
+  assertEquals(actions((await shrink(await run(story), run)).story), actions({ steps: needed }));
+});
+
+Deno.test("the receivers get what the model says, and nothing else", async (t) => {
+  for (const seed of seeds(3)) {
+    await t.step(`seed ${seed}`, async () => void await assertAgrees(drawStory(seed)));
+  }
+  for (const size of [1, 101, 1_000]) {
+    await t.step(`${size} members`, async () => void await assertAgrees(drawStory(2, { size })));
+  }
+});
