@@ -130,17 +130,18 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   },
   PassingMembers: { open: "members passed skipped" },
   Drain: { open: "isChanging schedule isJob", admin: { failure: "content" } },
-  Receiver: { open: "name kind queued sent failed error refused refusal idle" },
+  Receiver: { open: "name kind queued sent failed error refused refusal idle differs" },
   RunState: {
-    open: "schedule atMs durationMs omitted outcomes provisional isRestored awaitsTurn",
+    open: "schedule atMs durationMs omitted outcomes provisional isRestored awaitsTurn criticals",
     parts: { version: "Version", counts: "RunCounts", checks: "CheckState" },
     admin: { compared: "all" },
   },
   RunCounts: { open: "pass repaired warning fail error skipped" },
   CheckState: {
     open: "sinceMs runs recent flapping held repairs failedRepairs lastRepairAtMs",
-    parts: { result: "Result" },
+    parts: { result: "Result", critical: "Series" },
   },
+  Series: { open: "runs recent flapping" },
   Repair: { open: "schedule atMs", parts: { result: "Result" } },
   Event: {
     open:

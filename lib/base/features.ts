@@ -62,6 +62,10 @@ const FEATURES = {
   seat_handover: { since: "0.4.0" },
   /** Keeps the severities of acknowledged problems, and narrows acknowledgements without being asked. */
   ack_reviews: { since: "0.4.0", isAssumed: true },
+  /** Keeps a log of each receiver, and needs no ledger. */
+  notify_log: { since: "0.4.0" },
+  /** Follows the version of a receiver that its senders have agreed on. */
+  agreed_receivers: { since: "0.5.0" },
   /** Accepts a schedule with `-job`, and `schedule run` with flags. */
   jobs: { since: "0.5.0" },
   /** Repairs packages, services, users, groups, paths and kernel parameters, and checks `ssh_keys`. */

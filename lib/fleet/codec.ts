@@ -6,7 +6,7 @@ import { CHECK_RESULT, type CheckResult } from "../model/check.ts";
 import { AUTHOR } from "../model/sender.ts";
 import type { AvailabilityRow, Bar, Period } from "../status/availability.ts";
 import { NODE_PATTERNS } from "../model/target.ts";
-import { CHECKS_MAX, REASON_MAX_BYTES } from "../base/limits.ts";
+import { CHECK_NAME_MAX_BYTES, CHECKS_MAX, REASON_MAX_BYTES } from "../base/limits.ts";
 import {
   boolean,
   bytes,
@@ -32,7 +32,9 @@ import {
   type OwnState,
   type PassingMembers,
   type Repair,
+  type RepairNote,
   type RunState,
+  type Series,
 } from "../status/fleet_model.ts";
 import { HOLD_REASONS, type ScheduleVersion } from "../status/schedule_model.ts";
 import { RECEIVER_KINDS, type ReceiverState } from "../status/receiver_model.ts";
@@ -58,6 +60,7 @@ export const CHECK_STATE: Codec<CheckState> = row<CheckState>({
   repairs: count(),
   failedRepairs: count(),
   lastRepairAtMs: optional(TIME),
+  critical: optional(row<Series>({ runs: count(), recent: count(), flapping: boolean })),
 });
 
 /** The last run of one schedule. */
@@ -90,6 +93,7 @@ export const RUN_STATE: Codec<RunState> = row<RunState>({
     }),
     CHECKS_MAX,
   )),
+  criticals: optional(bytes({ max: CHECKS_MAX })),
 });
 
 /** One repair. */
@@ -102,6 +106,14 @@ export const REPAIR: Codec<Repair> = row<Repair>({
 /** Several repairs. */
 export const REPAIRS: Codec<readonly Repair[]> = list(REPAIR);
 
+/** One repair without its details. */
+export const REPAIR_NOTE: Codec<RepairNote> = row<RepairNote>({
+  schedule: SCHEDULE_NAME,
+  check: text({ max: CHECK_NAME_MAX_BYTES }),
+  atMs: TIME,
+  hasHelped: boolean,
+});
+
 /** One receiver. */
 export const RECEIVER: Codec<ReceiverState> = record<ReceiverState>({
   name: line,
@@ -113,10 +125,11 @@ export const RECEIVER: Codec<ReceiverState> = record<ReceiverState>({
   refused: optional(count()),
   refusal: optional(line),
   idle: optional(line),
+  differs: optional(line),
 });
 
-/** The fields of a summary. */
-export const SUMMARY_FIELDS: Fields<OwnState> = {
+/** The fields of a summary that clients get too. */
+export const SUMMARY_FIELDS: Fields<Omit<OwnState, "repairNotes">> = {
   runs: list(RUN_STATE),
   overdue: list(SCHEDULE_NAME),
   waiting: list(SCHEDULE_NAME),
@@ -128,7 +141,10 @@ export const SUMMARY_FIELDS: Fields<OwnState> = {
 };
 
 /** A summary. */
-export const SUMMARY: Codec<OwnState> = row<OwnState>(SUMMARY_FIELDS);
+export const SUMMARY: Codec<OwnState> = row<OwnState>({
+  ...SUMMARY_FIELDS,
+  repairNotes: optional(list(REPAIR_NOTE)),
+});
 
 const CHECK_EVENT = { atMs: TIME, node: MEMBER, schedule: SCHEDULE_NAME, result: CHECK_RESULT };
 

@@ -143,7 +143,7 @@ function detailed(
   fetched: readonly RunState[],
   info: ScheduleInfo | undefined,
 ): RunState {
-  const { omitted = 0, outcomes: _, ...whole } = run;
+  const { omitted = 0, outcomes: _outcomes, criticals: _criticals, ...whole } = run;
   const source = fetched.find(({ schedule, version }) =>
     schedule === run.schedule && version.hash === run.version.hash
   );
@@ -154,7 +154,9 @@ function detailed(
   const byName = new Map(findings.map((finding) => [finding.check, finding]));
   const checks = findingsOf(source, info).findings.flatMap(({ check, outcome, ...later }) => {
     const known = byName.get(check);
-    const isSame = known?.outcome.status === outcome.status && known.isLasting === later.isLasting;
+    const isSame = known?.outcome.status === outcome.status &&
+      known.isLasting === later.isLasting &&
+      known.isCriticalLasting === later.isCriticalLasting;
     return known?.state ?? (isSame ? later.state! : []);
   });
   const listed = new Set(checks);

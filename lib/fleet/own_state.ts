@@ -12,6 +12,7 @@ import type {
   OwnState,
   Repair,
   RunState,
+  Series,
 } from "../status/fleet_model.ts";
 import type {
   EditLost,
@@ -21,10 +22,12 @@ import type {
   ScheduleRan,
 } from "../status/schedule_model.ts";
 import { dueResult } from "../status/due.ts";
+import { criticalSeries, isCritical } from "../status/outcomes.ts";
 import { cutResult, REPAIRS, RUN_STATE } from "./codec.ts";
 import { nextCompared } from "./compared_values.ts";
 import type { CrashLoops } from "./crash_loops.ts";
 import type { Past, Spans } from "./own_availability.ts";
+import { RepairNotes } from "./repair_notes.ts";
 import { isWithdrawn } from "./withdrawn.ts";
 
 /** The runs that decide whether a check flaps. */
@@ -74,7 +77,7 @@ interface AppliedSchedule {
   readonly outdated: RunState | undefined;
 }
 
-/** The state of this node's checks. It survives restarts, except for the repairs of finished runs. */
+/** The state of this node's checks. It survives restarts, except for the details of finished runs' repairs. */
 export class OwnChecks {
   readonly #options: OwnChecksOptions;
   readonly #runs = new Map<string, RunState>();
@@ -88,10 +91,12 @@ export class OwnChecks {
   readonly #uncounted = new Map<string, Repair[]>();
   /** By schedule: the record under `REPAIRS_SUFFIX`. */
   readonly #storedRepairs = new Map<string, readonly Repair[]>();
+  readonly #notes: RepairNotes;
 
   /** Raises `StoreError`. */
   constructor(options: OwnChecksOptions) {
     this.#options = options;
+    this.#notes = new RepairNotes(options.records, options.clock);
     for (const [name, bytes] of options.records.list()) {
       if (name.endsWith(REPAIRS_SUFFIX)) {
         const repairs = tryDecode(REPAIRS, bytes) ?? [];
@@ -159,7 +164,9 @@ export class OwnChecks {
       late[clock.nowMs() - sinceMs > limitMs ? "overdue" : "waiting"].push(name);
     }
     const runs = [...this.#applied.keys()].flatMap((name) => this.#runOf(name) ?? []);
-    return { runs, ...late, repairing: this.#repairing, repairs: this.#repairs };
+    const repairNotes = this.#notes.list().filter(({ schedule }) => this.#applied.has(schedule));
+    const noted = repairNotes.length > 0 && { repairNotes };
+    return { runs, ...late, repairing: this.#repairing, repairs: this.#repairs, ...noted };
   }
 
   /** What availability needs of a schedule, besides the events. */
@@ -187,6 +194,7 @@ export class OwnChecks {
     this.#repairs = [...this.#repairs, repair].slice(-REPAIRS_KEPT);
     this.#uncounted.set(schedule, [...this.#uncounted.get(schedule) ?? [], repair]);
     this.#storeRepair(repair);
+    this.#notes.add(repair);
     record({ type: "repair", atMs, node, schedule, result });
   }
 
@@ -223,14 +231,13 @@ export class OwnChecks {
       if (pending?.has(check)) return pendingState(before, result, atMs);
       if (before !== undefined && repeated?.has(check)) return before;
       const run = { atMs, held: holds.get(check), repairs: repairs.get(check) ?? [] };
-      const next = nextState(before, result, run);
-      const { runs, recent, flapping } = countsAnew ? nextState(undefined, result, run) : next;
-      const state = { ...next, runs, recent, flapping };
+      const counted = countRun(countsAnew ? undefined : before, result);
+      const state = { ...nextState(before, result, run), ...counted };
       const type = eventType(before, state);
       if (type !== undefined) {
         record({ type, atMs, node, schedule, result: withoutRepair(result) });
       }
-      isChanged ||= type !== undefined || state.runs === 1;
+      isChanged ||= type !== undefined || state.runs === 1 || state.critical?.runs === 1;
       return state;
     });
     for (const { result } of checks) {
@@ -352,7 +359,8 @@ function pendingState(
   const result = cutResult(whole, OUTPUT_MAX_BYTES, CHECK_OUTPUT_MAX_BYTES);
   if (before === undefined || isSuccess(before.result.outcome)) {
     const none = { recent: 0, flapping: false, repairs: 0, failedRepairs: 0 };
-    return { ...before ?? none, result, sinceMs: atMs, runs: 0 };
+    const critical = before?.critical && { critical: { ...before.critical, runs: 0 } };
+    return { ...before ?? none, result, sinceMs: atMs, runs: 0, ...critical };
   }
   const isSame = before.runs === 0 || before.result.outcome.status === result.outcome.status;
   return isSame ? { ...before, result } : before;
@@ -362,28 +370,47 @@ function nextState(
   before: CheckState | undefined,
   result: CheckResult,
   { atMs, held, repairs }: { atMs: number; held: HoldReason | undefined; repairs: Repair[] },
-): CheckState {
-  const verdict = verdictOf(result.outcome);
-  const failing = verdict === "failure";
-  const lasts = before !== undefined && verdict === verdictOf(before.result.outcome);
-  // The first run counts as if all earlier ones had had its outcome.
-  const earlier = before?.recent ?? (failing ? -1 : 0);
-  const shifted = verdict === "unknown" ? earlier : earlier << 1 | Number(failing);
-  const recent = shifted & (2 ** RECENT_RUNS - 1);
-  const changes = changesIn(recent);
+): Omit<CheckState, keyof Series> {
   const helped = repairs.filter(({ result }) => isSuccess(result.outcome)).length;
   const lastRepairAtMs = repairs.at(-1)?.atMs ?? before?.lastRepairAtMs;
   return {
     result: cutResult(result, OUTPUT_MAX_BYTES, CHECK_OUTPUT_MAX_BYTES),
-    sinceMs: lasts ? before.sinceMs : atMs,
-    runs: lasts ? before.runs + 1 : 1,
-    recent,
-    flapping: before?.flapping ? changes > STEADY_CHANGES : changes >= FLAPPING_CHANGES,
+    sinceMs: before && hasSameVerdict(before, result) ? before.sinceMs : atMs,
     ...(held && { held }),
     repairs: (before?.repairs ?? 0) + helped,
     failedRepairs: (before?.failedRepairs ?? 0) + repairs.length - helped,
     ...(lastRepairAtMs !== undefined && { lastRepairAtMs }),
   };
+}
+
+function hasSameVerdict(before: CheckState, { outcome }: CheckResult): boolean {
+  return verdictOf(outcome) === verdictOf(before.result.outcome);
+}
+
+/** The counts of a check after a further run: with its warnings, and without them. */
+function countRun(
+  before: CheckState | undefined,
+  result: CheckResult,
+): Series & Pick<CheckState, "critical"> {
+  const verdict = verdictOf(result.outcome);
+  const advance = (series: Series | undefined, isBad: boolean) => {
+    // The first run counts as if all earlier ones had had its outcome.
+    const earlier = series?.recent ?? (isBad ? -1 : 0);
+    const shifted = verdict === "unknown" ? earlier : earlier << 1 | Number(isBad);
+    const recent = shifted & (2 ** RECENT_RUNS - 1);
+    const changes = changesIn(recent);
+    const flapping = series?.flapping ? changes > STEADY_CHANGES : changes >= FLAPPING_CHANGES;
+    return { recent, flapping };
+  };
+  const [last, fails] = [before && criticalSeries(before), isCritical(result.outcome)];
+  const critical = { runs: fails ? (last?.runs ?? 0) + 1 : 0, ...advance(last, fails) };
+  const { recent, flapping } = advance(before, verdict === "failure");
+  const runs = before && hasSameVerdict(before, result) ? before.runs + 1 : 1;
+  const all = { runs, recent, flapping: flapping || critical.flapping };
+  const usual = criticalSeries({ ...all, result });
+  const isUsual = usual.runs === critical.runs && usual.recent === critical.recent &&
+    usual.flapping === critical.flapping;
+  return isUsual ? all : { ...all, critical };
 }
 
 function changesIn(recent: number): number {

@@ -4,15 +4,16 @@
  */
 import { isSuccess } from "../model/check.ts";
 import type { CheckState, OwnState, RunState } from "../status/fleet_model.ts";
-import { encodeOutcomes, isFinding } from "../status/outcomes.ts";
+import { encodeCriticals, encodeOutcomes, isFinding } from "../status/outcomes.ts";
 import type { ScheduleInfo } from "../status/schedule_model.ts";
-import { CHECK_STATE, fitting, RECEIVER, REPAIR } from "./codec.ts";
+import { CHECK_STATE, fitting, RECEIVER, REPAIR, REPAIR_NOTE } from "./codec.ts";
 
 /** Maximum size of the details of checks in one summary. */
 export const DETAILS_MAX_BYTES: number = 20 * 1024;
 /** The size of the details that all members together send to a collector. */
 const FLEET_DETAILS_BYTES = 512 * 1024;
 const LIST_MAX_BYTES = 6 * 1024;
+const NOTES_MAX_BYTES = 96 * 1024;
 
 /** The room for details in each summary of a cluster. */
 export function detailsBytes(members: number): number {
@@ -40,14 +41,23 @@ export function summaryOf(
     const checks = listed[index]!.filter((check) => kept.has(check) || isRepairing(check));
     const omitted = listed[index]!.length - checks.length;
     if (omitted === 0) return { ...run, checks };
-    const outcomes = encodeOutcomes(run.checks, schedules.get(run.schedule)?.alertAfter ?? 1);
-    return { ...run, checks, omitted, outcomes };
+    const alertAfter = schedules.get(run.schedule)?.alertAfter ?? 1;
+    const outcomes = encodeOutcomes(run.checks, alertAfter);
+    const criticals = encodeCriticals(run.checks, alertAfter);
+    return { ...run, checks, omitted, outcomes, ...(criticals && { criticals }) };
   };
+  const repairs = fitting(state.repairs.toReversed(), REPAIR, LIST_MAX_BYTES).reverse();
+  const { repairNotes = [], ...rest } = state;
+  const notes = repairNotes.filter(({ schedule, check }) =>
+    !repairs.some((each) => each.schedule === schedule && each.result.check === check)
+  );
   return {
-    ...state,
+    ...rest,
     runs: state.runs.map(summarize),
     repairing,
-    repairs: fitting(state.repairs.toReversed(), REPAIR, LIST_MAX_BYTES).reverse(),
+    repairs,
+    ...(notes.length > 0 &&
+      { repairNotes: fitting(notes.reverse(), REPAIR_NOTE, NOTES_MAX_BYTES) }),
     receivers: fitting(state.receivers, RECEIVER, LIST_MAX_BYTES),
   };
 }

@@ -2,27 +2,16 @@
  * Incidents, the alerts that group them, and the notifications about alerts.
  * @module
  */
+import { weightOf } from "../base/rendezvous.ts";
 import type { Severity } from "../model/check.ts";
+import type { AlertKind } from "./kinds.ts";
 
 /** The time for which a flapping alert must have no incident before it is resolved. */
 export const FLAP_WINDOW_MS: number = 10 * 60_000;
 
-/** The kinds of alerts. `overflow` stands for the alerts of a schedule that a log has no place for. */
-export const ALERT_KINDS = [
-  "check",
-  "repair",
-  "brake",
-  "member_failed",
-  "member_overdue",
-  "overflow",
-  "member_left",
-  "no_majority",
-  "member_drained",
-] as const;
-
 /** What an alert is about. The same problem on any number of members is one alert. */
 export interface AlertSubject {
-  readonly kind: typeof ALERT_KINDS[number];
+  readonly kind: AlertKind;
   readonly schedule?: string;
   readonly check?: string;
   /** The member, if the receiver has `per_member` and this alert is about one member alone. */
@@ -31,39 +20,55 @@ export interface AlertSubject {
 
 /** One problem on one member, as the status shows it. */
 export interface Incident {
+  /** Its `hashIncident`. */
+  readonly id: number;
   readonly node: string;
   readonly reason: string;
+  /** The worst that has lasted for long enough; if none has, that of its last run. */
+  readonly severity: Severity;
   /** The end of a repair, which distinguishes the repairs on one member. */
   readonly atMs?: number;
-  /** Since when its check has failed, by the member's clock; absent if that is not known. */
+  /** Since when it has lasted; for a check by the member's clock. Absent if that is not known. */
   readonly sinceMs?: number | undefined;
-  /** Set if it is only a warning on this member, whatever the severity of the alert. */
-  readonly isWarning?: true;
+  /** The severity of its last run, if that has not lasted for long enough. */
+  readonly rising?: Severity | undefined;
+  /** Set if its check flaps at its severity. */
+  readonly isFlapping?: true | undefined;
   /** Set if it is only the last known state of the member. That begins no incident. */
-  readonly isStale?: true;
+  readonly isStale?: true | undefined;
   /** Set if it is acknowledged, so that it causes no reminder. */
   readonly isAcknowledged?: true;
+  /** A hash of the words of its log line. Other words are news. */
+  readonly news?: number | undefined;
+  /** In an `overflow` alert: set if it stands for one of the unlisted alerts, and for no member. */
+  readonly part?: Alert;
 }
 
 /** The incidents of one subject that the status shows. */
 export interface Alert extends AlertSubject {
-  readonly severity: Severity;
   /** The incidents that a receiver should know of. */
   readonly incidents: readonly Incident[];
   /** The others: they are silenced or paused, or have not lasted long enough. */
-  readonly held?: readonly Incident[];
-  readonly title?: string;
+  readonly held: readonly Incident[];
+  readonly title?: string | undefined;
   /** The description of its check. */
   readonly description?: string | undefined;
   /** When this node first saw it, in Unix milliseconds. */
-  readonly seenAtMs?: number;
+  readonly seenAtMs?: number | undefined;
   /** The setting `http-url`. */
   readonly pageUrl?: string | undefined;
-  readonly flapping?: boolean;
-  /** For how long further members may find the same failure in their first run after it. */
+  /** The time within which all members find a failure that they share. */
   readonly spreadMs?: number;
-  /** For the kind `overflow`: the alerts that it stands for, the critical ones first. */
-  readonly parts?: readonly Alert[];
+  /** Set if its first failing run is an incident, so that members join it within `spreadMs`. */
+  readonly isInstant?: boolean;
+}
+
+/** The members of a message that have one reason. */
+export interface ReasonGroup {
+  readonly reason: string;
+  readonly count: number;
+  /** Folded, as `-nodes` takes them: `web-[1-500]`. */
+  readonly nodes: readonly string[];
 }
 
 /** One alert in a notification. `update`: it has further members, or has become critical. */
@@ -88,12 +93,16 @@ export interface AlertNews extends AlertSubject {
   /** Set if it is `flapping` because the alert has begun again and again, on whichever members. */
   readonly recurring?: true;
   /** The members by their reason, the most frequent first. Long lists are cut. */
-  readonly reasons: readonly {
-    readonly reason: string;
-    readonly count: number;
-    /** Folded, as `-nodes` takes them: `web-[1-500]`. */
-    readonly nodes: readonly string[];
-  }[];
+  readonly reasons: readonly ReasonGroup[];
+  /**
+   * The members whose problem was over before it could be sent, with its longest duration. If no member
+   * has the problem now, `count` and `reasons` are those of these members.
+   */
+  readonly past?: readonly (ReasonGroup & { readonly duration_ms: number })[];
+  /** Set if no member has the problem now, although the alert is not resolved yet. */
+  readonly over?: true;
+  /** For `resolved`: when the problem was over, in ISO 8601. */
+  readonly ended_at?: string;
 }
 
 /** One message to a receiver. A webhook and a command get it as JSON. */
@@ -124,9 +133,13 @@ export function alertKey({ kind, schedule = "", check = "", node }: AlertSubject
   return `${kind}/${schedule}/${check}${node === undefined ? "" : `\0${node}`}`;
 }
 
-/** Identifies an incident within its alert. */
-export function incidentKey({ node, atMs }: Pick<Incident, "node" | "atMs">): string {
-  return atMs === undefined ? node : `${node}\0${atMs}`;
+/**
+ * Identifies an incident within its alert, in 48 bits. Logs store it, so it is part of the protocol
+ * between nodes. It is never 0.
+ */
+export function hashIncident(node: string, atMs?: number): number {
+  const text = atMs === undefined ? node : `${node}\0${atMs}`;
+  return weightOf("", text) * 2 ** 48 + Math.floor(weightOf(text, "low") * 2 ** 16) || 1;
 }
 
 /** The subject of an alert, without its other fields. */
@@ -134,30 +147,26 @@ export function pickSubject({ kind, schedule, check, node }: AlertSubject): Aler
   return { kind, ...(schedule && { schedule }), ...(check && { check }), ...(node && { node }) };
 }
 
-/** Whether a sender concludes the incidents of an alert from not hearing of their members. */
-export function isAboutAbsence({ kind }: AlertSubject): boolean {
-  return ["member_failed", "member_left", "member_overdue", "no_majority"].includes(kind);
-}
-
-/** When the first incident of an alert began, or else when this node first saw the alert. */
+/** The earliest of some times; undefined if none is known. */
 export function findStartMs(
-  { incidents, seenAtMs }: Pick<Alert, "incidents" | "seenAtMs">,
+  incidents: readonly { readonly sinceMs?: number | undefined }[],
 ): number | undefined {
-  const firstMs = incidents.reduce(
-    (ms, each) => Math.min(ms, each.sinceMs ?? each.atMs ?? ms),
-    Infinity,
-  );
-  return firstMs === Infinity ? seenAtMs : firstMs;
+  const firstMs = incidents.reduce((ms, each) => Math.min(ms, each.sinceMs ?? ms), Infinity);
+  return firstMs === Infinity ? undefined : firstMs;
 }
 
-/** The alert with only some of its incidents. It is a warning if all of those are. */
-export function narrowAlert(alert: Alert, isKept: (incident: Incident) => boolean): Alert {
-  const [incidents, held] = [alert.incidents.filter(isKept), alert.held?.filter(isKept)];
-  const isMinor = incidents.length > 0 && incidents.every(({ isWarning }) => isWarning);
-  return { ...alert, severity: isMinor ? "warning" : alert.severity, incidents, held };
+/** The worst severity of some incidents. */
+export function findWorst(incidents: readonly { readonly severity: Severity }[]): Severity {
+  return incidents.some(({ severity }) => severity === "critical") ? "critical" : "warning";
 }
 
-/** Whether an alert has no incident, held or not. */
-export function isEmptyAlert({ incidents, held = [] }: Alert): boolean {
-  return incidents.length + held.length === 0;
+/** Whether the check of an alert flaps on all its members. */
+export function isFlapping(alert: Alert | undefined): boolean {
+  return Boolean(alert?.incidents.length) && alert!.incidents.every((each) => each.isFlapping);
+}
+
+/** The alert with only some of its incidents; none if that leaves none, held or not. */
+export function narrowAlert(alert: Alert, isKept: (incident: Incident) => boolean): Alert[] {
+  const [incidents, held] = [alert.incidents.filter(isKept), alert.held.filter(isKept)];
+  return incidents.length + held.length > 0 ? [{ ...alert, incidents, held }] : [];
 }

@@ -3,9 +3,8 @@
  * heartbeat. A node without receivers sets no timer.
  * @module
  */
-import { encodeMessage } from "../base/msgpack_codec.ts";
+import { supports } from "../base/features.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
-import type { ReplicatedMap } from "../cluster/replication/replicated_map.ts";
 import type { Replication } from "../cluster/replication/replication.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { TargetedMember } from "../model/target.ts";
@@ -20,13 +19,13 @@ import type { Host } from "../runtime/host.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { TimerSet } from "../runtime/timer_set.ts";
 import type { OpenRecords } from "../runtime/records.ts";
-import { AlertPoster } from "./send/alert_poster.ts";
-import type { Channel, ChannelHost } from "./send/channel.ts";
+import type { ChannelHost } from "./send/channel.ts";
 import { explainIdleMatch, findUnmatched } from "./select/coverage.ts";
 import { Dispatcher } from "./send/dispatcher.ts";
 import { Isolation } from "./observe/isolation.ts";
 import { decodeLog } from "./log/log_codec.ts";
-import { decodeMatch, MATCH, type Match, selectByMatch, withoutWarnings } from "./select/match.ts";
+import { selectIncidents } from "./select/match.ts";
+import { decodeVersion, ReceiverVersions } from "./select/versions.ts";
 import { EMPTY_LOG } from "./log/notification_log.ts";
 import type { Observation } from "./observe/observation.ts";
 import { decodeLedger } from "./log/old_ledger.ts";
@@ -96,8 +95,7 @@ export class Notifier {
   readonly #options: NotifierOptions;
   readonly #host: ChannelHost;
   readonly #senders: Senders;
-  /** The matches of the cluster's receivers, by their names. */
-  readonly #matches: ReplicatedMap;
+  readonly #versions: ReceiverVersions;
   /** By receiver: the last observation, and the part of it that the receiver gets. */
   readonly #selected = new WeakMap<Receiver, readonly [Observation, Observation]>();
   readonly #observer: Observer;
@@ -105,7 +103,9 @@ export class Notifier {
   readonly #timers: TimerSet;
   readonly #startMs: number;
   #settings: NotifySettings = { notifyWaitMs: 0, alertLeftAfterMs: 0 };
-  #channels = new Map<string, Channel>();
+  #channels = new Map<string, Dispatcher>();
+  /** By receiver: as `differs` in its state. */
+  readonly #differences = new Map<string, string | undefined>();
   /** By receiver: why its match selects nothing. */
   #idle = new Map<string, string>();
   /** The observation for which `#idle` was found. */
@@ -122,7 +122,13 @@ export class Notifier {
     const ledgers = openMap(replication, "notify_ledgers", decodeLedger);
     const turns = new Turns({ calls, ledgers, clock, first: (key) => this.#senders.first(key) });
     this.#senders = new Senders(replication, members, clock);
-    this.#matches = openMap(replication, "notify_matches", decodeMatch);
+    const stored = records("notify.logs");
+    this.#versions = new ReceiverVersions({
+      self: members.self,
+      published: openMap(replication, "notify_matches", decodeVersion),
+      stored,
+      isMember: (name) => members.member(name) !== undefined,
+    });
     this.#timers = new TimerSet(timers);
     const client = receiverClient(host, timers, this.#stopping.signal);
     const isolation = new Isolation({ ...members, calls, client, clock });
@@ -130,7 +136,7 @@ export class Notifier {
     this.#host = {
       ...options,
       self: members.self,
-      stored: records("notify.logs"),
+      stored,
       published: openMap(replication, "notify_logs", decodeLog),
       otherSenders: (receiver) => this.#senders.others(receiver),
       ledgers,
@@ -138,13 +144,15 @@ export class Notifier {
       isolation,
       timers: this.#timers,
       client,
+      sharesServer: ({ name, url }) =>
+        this.#settings.receivers!.some((it) => it.name !== name && "url" in it && it.url === url),
       onChange: () => fleet.setReceivers(this.#withProblems()),
     };
     this.#startMs = clock.nowMs();
-    calls.serve(EXCHANGE_LOG, ({ receiver, log }) => {
-      const channel = this.#channels.get(receiver);
-      return channel instanceof Dispatcher ? channel.exchangeLog(log) : EMPTY_LOG;
-    });
+    calls.serve(
+      EXCHANGE_LOG,
+      ({ receiver, log }) => this.#channels.get(receiver)?.exchangeLog(log) ?? EMPTY_LOG,
+    );
   }
 
   /** Starts with settings, or changes them. A receiver that keeps its name keeps its log. */
@@ -153,6 +161,7 @@ export class Notifier {
     const hadProblem = this.#withProblems().length > 0;
     this.#reviewMatches(undefined);
     this.#channels = new Map(settings.receivers?.map((each) => [each.name, this.#channel(each)]));
+    this.#differences.clear();
     if (hadProblem) this.#host.onChange();
     if (!this.#isRunning) this.#scheduleRound();
   }
@@ -160,8 +169,8 @@ export class Notifier {
   /** The receivers of this node. */
   receivers(): ReceiverState[] {
     return Array.from(this.#channels, ([name, { state }]) => {
-      const idle = this.#idle.get(name);
-      return idle === undefined ? state : { ...state, idle };
+      const [idle, differs] = [this.#idle.get(name), this.#differences.get(name)];
+      return { ...state, ...(idle && { idle }), ...(differs && { differs }) };
     });
   }
 
@@ -169,8 +178,8 @@ export class Notifier {
   findUnmatched(info: ScheduleInfo): UnmatchedAlerts {
     const names = new Set([...this.#senders.all(), ...this.#channels.keys()]);
     const matches = [...names].filter((name) => name !== HEARTBEAT).map((name) => {
-      const [own, value] = [this.#channels.get(name), this.#matches.get(name)?.value];
-      return own ? own.receiver.match ?? {} : value ? decodeMatch(value) : {};
+      const own = this.#channels.get(name);
+      return (own ? own.receiver.match : this.#versions.read(name)) ?? {};
     });
     return findUnmatched(info, matches, (name) => this.#listMembers(name));
   }
@@ -218,7 +227,7 @@ export class Notifier {
   }
 
   #withProblems(): ReceiverState[] {
-    return this.receivers().filter(({ error, refusal, idle }) => error ?? refusal ?? idle);
+    return this.receivers().filter((each) => receiverProblems(each).length > 0);
   }
 
   #listMembers(schedule: string): TargetedMember[] {
@@ -245,12 +254,10 @@ export class Notifier {
     if (JSON.stringify([...this.#idle]) !== before) this.#host.onChange();
   }
 
-  #channel(receiver: Receiver): Channel {
+  #channel(receiver: Receiver): Dispatcher {
     const known = this.#channels.get(receiver.name);
-    if (known?.configure(receiver)) return known;
-    return receiver.kind === "alertmanager"
-      ? new AlertPoster(receiver, this.#host)
-      : new Dispatcher(receiver, this.#host);
+    known?.configure(receiver);
+    return known ?? new Dispatcher(receiver, this.#host);
   }
 
   #keys(): string[] {
@@ -269,45 +276,50 @@ export class Notifier {
 
   async #round(): Promise<void> {
     const keys = this.#keys();
-    for (const key of this.#senders.own()) if (!keys.includes(key)) this.#senders.release(key);
+    for (const key of this.#senders.own().filter((key) => !keys.includes(key))) {
+      this.#senders.release(key);
+      this.#versions.withdraw(key);
+    }
     const ranks = new Map(keys.map((key) => [key, this.#senders.claim(key)]));
     const beats = ranks.get(HEARTBEAT) === 0 && this.#host.clock.nowMs() >= this.#nextBeatMs;
-    const sends = [...this.#channels].some(([name, { needsStatus }]) =>
-      ranks.get(name) !== undefined || needsStatus
-    );
+    const sends = this.#channels.keys().some((name) => ranks.get(name) !== undefined);
     const observed = sends || beats ? await this.#observer.observe(this.#settings) : undefined;
     if (this.#timers.closed) return;
     this.#reviewMatches(sends ? observed : undefined);
     const isCurrent = this.#options.replication.synced || this.#options.members.isAlone();
-    for (const [name, channel] of this.#channels) {
+    for (const own of this.#settings.receivers ?? []) {
+      const [channel, rank] = [this.#channels.get(own.name)!, ranks.get(own.name)];
+      const receiver = this.#agree(own, rank, observed);
+      channel.configure(receiver);
       channel.health.expire();
-      const [{ receiver }, rank] = [channel, ranks.get(name)];
-      if (rank === 0) this.#publish(name, receiver.match);
       const observation = observed && this.#select(observed, receiver);
       channel.round({ observation, rank, waitMs: this.#settings.notifyWaitMs, isCurrent });
     }
     if (beats) void this.#beat(observed);
   }
 
-  /** A write that fails is repeated in the next round. */
-  #publish(name: string, match: Match | undefined): void {
-    const value = match && encodeMessage(MATCH, match);
-    if (value?.toBase64() === this.#matches.get(name)?.value?.toBase64()) return;
-    this.#matches.write(name, value).catch(() => {});
+  /** A receiver with the settings that its senders have agreed on. */
+  #agree(own: Receiver, rank: number | undefined, observed: Observation | undefined): Receiver {
+    const firstName = this.#senders.first(own.name);
+    const first = observed?.status.members.find(({ name }) => name === firstName);
+    const followsOlder = first?.version !== undefined && !supports(first, "agreed_receivers");
+    this.#versions.offer(own, { rank, followsOlder });
+    const agreed = rank === undefined
+      ? undefined
+      : this.#versions.agree(own, { rank, followsOlder });
+    if (agreed?.differs !== this.#differences.get(own.name)) {
+      this.#differences.set(own.name, agreed?.differs);
+      this.#host.onChange();
+    }
+    return agreed?.receiver ?? own;
   }
 
   /** What a receiver gets. It is the same object while the observation is the same. */
   #select(observed: Observation, receiver: Receiver): Observation {
     const [of, known] = this.#selected.get(receiver) ?? [];
     if (of === observed) return known!;
-    const { match, severity } = receiver;
     const { members } = this.#options;
-    const matched = match
-      ? selectByMatch(observed, match, (name) => members.member(name))
-      : observed;
-    const selected = severity === "warning"
-      ? matched
-      : { ...matched, alerts: withoutWarnings(matched.alerts) };
+    const selected = selectIncidents(observed, receiver, (name) => members.member(name));
     this.#selected.set(receiver, [observed, selected]);
     return selected;
   }

@@ -39,16 +39,15 @@ Deno.test("a check alerts at its second failing run, once, and recovers once", a
 });
 
 for (const alertAfter of [2, 1]) {
-  Deno.test(`a failure that all find within an interval is one message at run ${alertAfter}`, async () => {
+  Deno.test(`a failure that all find within an interval has at most one update at run ${alertAfter}`, async () => {
     using world = await started({ size: 12, flags: `-every 30s -alert-after ${alertAfter}` });
     const dueAtMs = world.nowMs + (alertAfter - 1) * 30_000;
     for (const daemon of world.daemons) daemon.break("c0");
     await world.passUntil(() => world.web.notifications.length > 0, 2 * MINUTE);
     assert(world.nowMs - dueAtMs < 30_000);
-    const [text, ...further] = await world.after(90_000);
-    assertEquals(further, []);
-    if (alertAfter === 1) return;
-    assertEquals(text, `[CRITICAL] base/c0 fails on 12 members: n[0-11]: ${MISSING}`);
+    const [, ...further] = await world.after(90_000);
+    const update = `[CRITICAL, UPDATE] base/c0 fails on 12 members: n[0-11]: ${MISSING}`;
+    assertEquals(further, alertAfter === 1 ? [] : [update]);
   });
 }
 
@@ -218,7 +217,8 @@ Deno.test("a receiver that was down gets all in order, and stops the heartbeat m
   assertEquals([queued, web.beats], [1, []]);
   assertMatch(error, /503/);
   web.respond = () => ({ status: 200 });
-  assertEquals(await world.after(3 * MINUTE), [FIRING, RESOLVED]);
+  const past = `[CRITICAL] base/c0 failed on n0 for 2m: ${MISSING}`;
+  assertEquals(await world.after(3 * MINUTE), [past, RESOLVED]);
   assert(web.beats.length > 0);
 });
 

@@ -24,6 +24,7 @@ export const RECEIVER_NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
 export const DOMAIN_NAME = /^(?:[a-z\d](?:[a-z\d-]*[a-z\d])?\.)+[a-z](?:[a-z\d-]*[a-z\d])?$/i;
 const REPEAT_DEFAULT_MS = 4 * 3_600_000;
 const REPEAT_MIN_MS = 1_000;
+const TIMEOUT_MS = { min: 1_000, max: 120_000 };
 const PER_MEMBER_MAX = 100;
 /** The size of the shortest text of a notification. */
 export const TEXT_MIN_BYTES = 500;
@@ -40,6 +41,8 @@ export interface Endpoint {
   readonly caFile?: string;
   /** Sent as `Authorization: Bearer`. */
   readonly token?: string;
+  /** How long a request may take. */
+  readonly timeoutMs?: number;
 }
 
 /** A server that gets a POST for each notification. */
@@ -66,7 +69,7 @@ export type Destination =
     readonly helo?: string;
     readonly caFile?: string;
   }
-  | { readonly kind: "command"; readonly command: string };
+  | { readonly kind: "command"; readonly command: string; readonly timeoutMs?: number };
 
 /** One item of `notify`. Nodes that give a receiver the same name share it. */
 export type Receiver = Destination & {
@@ -97,10 +100,11 @@ const KEYS: Readonly<Record<ReceiverKind, readonly string[]>> = {
     "split",
     "per_member",
     "text_limit",
+    "timeout",
   ],
-  alertmanager: ["token", "proxy", "ca_file"],
+  alertmanager: ["token", "proxy", "ca_file", "timeout"],
   email: ["repeat", "smtp", "from", "helo", "ca_file", "per_member"],
-  command: ["repeat", "per_member"],
+  command: ["repeat", "per_member", "timeout"],
 };
 
 type Item = Readonly<Record<string, unknown>>;
@@ -161,6 +165,7 @@ function parseReceiver(item: Item): Receiver {
     ...("split" in item && { split: parseSplit(item.split) }),
     ...("per_member" in item && { perMember: parsePerMember(item), split: true }),
     ...("text_limit" in item && { textBytes: parseTextLimit(item.text_limit) }),
+    ...("timeout" in item && { timeoutMs: field(item, "timeout", parseTimeout) }),
     name: field(item, "name", parseName),
     severity: "severity" in item ? field(item, "severity", parseSeverity) : "warning",
     repeatMs: "repeat" in item ? field(item, "repeat", parseRepeat) : REPEAT_DEFAULT_MS,
@@ -293,6 +298,12 @@ function parseRepeat(text: string): number {
   const repeatMs = parseDuration(text) ?? 0;
   if (repeatMs >= REPEAT_MIN_MS) return repeatMs;
   throw new UsageError(`bad value ${JSON.stringify(text)}: expected 1s or more, or never`);
+}
+
+function parseTimeout(text: string): number {
+  const timeoutMs = parseDuration(text) ?? 0;
+  if (timeoutMs >= TIMEOUT_MS.min && timeoutMs <= TIMEOUT_MS.max) return timeoutMs;
+  throw new UsageError(`bad value ${JSON.stringify(text)}: expected a duration from 1s to 2m`);
 }
 
 function parseMailbox(text: string): string {

@@ -21,6 +21,7 @@ Deno.test("a bad receiver is refused without its secrets", () => {
     [[HOOK, HOOK], "two receivers have the name ops"],
     [[{ ...HOOK, webhook: "example.com/hidden" }], "webhook: expected a URL"],
     [[{ ...HOOK, severty: "critical" }], 'no key "severty": expected severity'],
+    [[{ ...HOOK, timeout: "3m" }], "expected a duration from 1s to 2m"],
     [[{ ...HOOK, repeat: "often" }], "expected 1s or more, or never"],
     [[{ ...HOOK, token: "hidden\r\n" }], "token: expected ASCII"],
     [[{ ...HOOK, match: {} }], "match: expected a map with any of schedule, check, target"],

@@ -3,6 +3,7 @@
  * @module
  */
 import type { MemberStatus, OwnState } from "./fleet_model.ts";
+import { criticalSeries } from "./outcomes.ts";
 
 /**
  * A text that differs if two summaries differ in more than times and durations. Runs in a row count up
@@ -20,12 +21,13 @@ export function fingerprintOf(
     run.compared?.map(({ key, value, settling }) => [key, value, settling > 0]),
     counts,
     outcomes?.toBase64(),
-    checks.map(({ result: { check, outcome }, runs, flapping, held }) => [
-      check,
-      outcome,
-      Math.min(runs, alertAfter(schedule)),
-      flapping,
-      held,
+    run.criticals?.toBase64(),
+    checks.map((state) => [
+      state.result.check,
+      state.result.outcome,
+      state.held,
+      ...[state, criticalSeries(state)]
+        .map(({ runs, flapping }) => [Math.min(runs, alertAfter(schedule)), flapping]),
     ]),
   ]);
   return JSON.stringify({ ...state, runs, heardAtMs: undefined, stamp: undefined });

@@ -22,7 +22,7 @@ export interface CheckState {
   readonly runs: number;
   /** Bit `n` is set if it did not succeed `n` runs ago. */
   readonly recent: number;
-  /** Whether it changes between success and failure again and again. */
+  /** Whether it changes again and again between success and failure, or between warning and failure. */
   readonly flapping: boolean;
   /** Why the last run did not repair it. */
   readonly held?: HoldReason;
@@ -32,6 +32,8 @@ export interface CheckState {
   readonly failedRepairs: number;
   /** When the last repair ended. */
   readonly lastRepairAtMs?: number;
+  /** Absent if `criticalSeries` finds the same without it. */
+  readonly critical?: Series;
 }
 
 /** What one check with `same` has found on one member. */
@@ -47,6 +49,8 @@ export interface ComparedValue {
   /** The further runs after which a difference may alert. */
   readonly settling: number;
 }
+/** The counts of a check as in `CheckState`, but for its runs that were worse than a warning. */
+export type Series = Pick<CheckState, "runs" | "recent" | "flapping">;
 
 /** The last run of a schedule on one member. */
 export interface RunState {
@@ -74,6 +78,8 @@ export interface RunState {
   readonly awaitsTurn?: boolean;
   /** The values of its passing checks with `same`. Clients do not get them. */
   readonly compared?: readonly ComparedValue[];
+  /** Beside `outcomes`, if warnings and failures of a check alternate; see `findingsOf`. */
+  readonly criticals?: Uint8Array;
 }
 
 /** A repair that runs or has ended. */
@@ -82,6 +88,17 @@ export interface Repair {
   readonly atMs: number;
   /** While it runs, what the check found. */
   readonly result: CheckResult;
+}
+
+/** Older repairs are no news, for example to a new receiver. */
+export const REPAIR_NEWS_MS = 3_600_000;
+
+/** A repair that has ended, without its details. */
+export interface RepairNote {
+  readonly schedule: string;
+  readonly check: string;
+  readonly atMs: number;
+  readonly hasHelped: boolean;
 }
 
 /** What a member knows of itself. */
@@ -101,6 +118,8 @@ export interface OwnState {
   readonly heldBy?: readonly string[];
   /** The schedules with `same` whose runs may show a roll-out of which it is the origin. */
   readonly rollingOut?: readonly string[];
+  /** The last repair of each check, if it is news. A summary leaves out those in `repairs`. */
+  readonly repairNotes?: readonly RepairNote[] | undefined;
 }
 
 /** The standings of a member. Only `ok` is good. */

@@ -4,6 +4,9 @@
  *
  * A byte below 128 is one check: its outcome in bits 0 to 2, then `isLasting`, `flapping`, and two bits
  * for its brake. A byte of 127 + n repeats the check before it n times.
+ *
+ * `criticals` has the same form. Its bits 0 and 1 say that `isCriticalLasting` and `isCriticalFlapping`
+ * are not as usual: they are false after a warning, and otherwise as `isLasting` and `flapping`.
  * @module
  */
 import { REASON_MAX_BYTES } from "../base/limits.ts";
@@ -15,7 +18,7 @@ import {
   isTolerated,
   type Outcome,
 } from "../model/check.ts";
-import type { CheckState, RunState } from "./fleet_model.ts";
+import type { CheckState, RunState, Series } from "./fleet_model.ts";
 import { type HoldReason, type ScheduleInfo, scheduleOfVersion } from "./schedule_model.ts";
 
 const reason = 'no details here; "gcheck status -nodes NAME" has them';
@@ -47,6 +50,9 @@ export interface Finding {
   /** Whether it flaps, or has had this outcome in as many runs as its schedule alerts after. */
   readonly isLasting: boolean;
   readonly flapping: boolean;
+  /** As `isLasting` and `flapping`, if its warnings count as successes. */
+  readonly isCriticalLasting: boolean;
+  readonly isCriticalFlapping: boolean;
   readonly held: HoldReason | undefined;
   /** Absent if the summary had no room for its details. */
   readonly state?: CheckState;
@@ -64,11 +70,41 @@ export function isFinding({ result, flapping }: CheckState): boolean {
   return flapping || result.outcome.status !== "pass";
 }
 
+/** Whether an outcome is worse than a warning. */
+export function isCritical({ status }: Outcome): boolean {
+  return status === "fail" || status === "error";
+}
+
+/** The counts of the runs of a check that were worse than a warning. */
+export function criticalSeries(
+  { critical, result: { outcome }, runs, recent, flapping }:
+    & Series
+    & Pick<CheckState, "critical" | "result">,
+): Series {
+  if (critical !== undefined) return critical;
+  if (outcome.status === "warning") return { runs: 0, recent: 0, flapping: false };
+  return { runs: isCritical(outcome) ? runs : 0, recent, flapping };
+}
+
 /** Encodes the outcomes of all checks of a run. */
 export function encodeOutcomes(checks: readonly CheckState[], alertAfter: number): Uint8Array {
   return encodeCodes(
     checks.map((state) => isFinding(state) ? codeOf(findingOf(state, alertAfter)) : 0),
   );
+}
+
+/** Encodes what `encodeOutcomes` leaves open about critical runs; undefined if that is nothing. */
+export function encodeCriticals(
+  checks: readonly CheckState[],
+  alertAfter: number,
+): Uint8Array | undefined {
+  const codes = checks.map((state) => {
+    if (state.critical === undefined) return 0;
+    const { outcome, isLasting, flapping, ...finding } = findingOf(state, alertAfter);
+    const bits = Number(finding.isCriticalLasting) | Number(finding.isCriticalFlapping) << 1;
+    return bits ^ usualCriticalBits(outcome, isLasting, flapping);
+  });
+  return codes.some(Boolean) ? encodeCodes(codes) : undefined;
 }
 
 function encodeCodes(codes: readonly number[]): Uint8Array {
@@ -94,14 +130,22 @@ export function findingsOf(run: RunState, info: ScheduleInfo | undefined): Findi
     return { findings, isComplete: false };
   }
   const detailed = new Set(findings.map(({ check }) => check));
+  const unusual = decodeOutcomes(run.criticals ?? [], checks.length);
   codes.forEach((code, index) => {
     const { name: check } = checks[index]!;
     if (code === 0 || detailed.has(check)) return;
+    const outcome = code === TOLERATED
+      ? TOLERATED_OUTCOME
+      : OUTCOMES[code & 0b111] ?? OUTCOMES[ERROR]!;
+    const [isLasting, flapping] = [(code & LASTING) !== 0, (code & FLAPPING) !== 0];
+    const critical = usualCriticalBits(outcome, isLasting, flapping) ^ (unusual[index] ?? 0);
     findings.push({
       check,
-      outcome: code === TOLERATED ? TOLERATED_OUTCOME : OUTCOMES[code & 0b111] ?? OUTCOMES[ERROR]!,
-      isLasting: (code & LASTING) !== 0,
-      flapping: (code & FLAPPING) !== 0,
+      outcome,
+      isLasting,
+      flapping,
+      isCriticalLasting: (critical & 1) !== 0,
+      isCriticalFlapping: (critical & 2) !== 0,
       held: BRAKES[code >> BRAKE_SHIFT],
     });
   });
@@ -110,7 +154,7 @@ export function findingsOf(run: RunState, info: ScheduleInfo | undefined): Findi
 
 /** A run as if its schedule had only one check. */
 export function runOfCheck(run: RunState, info: ScheduleInfo, check: string): RunState {
-  const { omitted: _omitted, outcomes: _outcomes, ...head } = run;
+  const { omitted: _omitted, outcomes: _outcomes, criticals: _criticals, ...head } = run;
   const { findings, isComplete } = findingsOf(run, info);
   const finding = findings.find((each) => each.check === check);
   const checks = run.checks.filter(({ result }) => result.check === check);
@@ -152,7 +196,7 @@ export function excuseFailures(
   const checks = run.checks.map((state) => {
     const why = reasons.get(state.result.check);
     if (why === undefined) return state;
-    const { held: _held, result, ...rest } = state;
+    const { held: _held, critical: _critical, result, ...rest } = state;
     return { ...rest, flapping: false, result: excuseResult(result, as, why) };
   });
   const all = scheduleOfVersion(info, run.version)?.checks;
@@ -180,7 +224,22 @@ function excusedOutcome(as: Excuse, reason: string): Outcome {
 
 function findingOf(state: CheckState, alertAfter: number): Finding {
   const { result: { check, outcome }, runs, flapping, held } = state;
-  return { check, outcome, isLasting: flapping || runs >= alertAfter, flapping, held, state };
+  const critical = criticalSeries(state);
+  return {
+    check,
+    outcome,
+    isLasting: flapping || runs >= alertAfter,
+    flapping,
+    isCriticalLasting: critical.flapping || critical.runs >= alertAfter,
+    isCriticalFlapping: critical.flapping,
+    held,
+    state,
+  };
+}
+
+function usualCriticalBits(outcome: Outcome, isLasting: boolean, flapping: boolean): number {
+  if (outcome.status === "warning") return 0;
+  return flapping ? 0b11 : Number(isLasting && isCritical(outcome));
 }
 
 function codeOf({ outcome, isLasting, flapping, held }: Finding): number {

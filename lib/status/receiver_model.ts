@@ -30,14 +30,19 @@ export interface ReceiverState {
   readonly refusal?: string;
   /** Why it can get no alert: its `match` selects nothing. */
   readonly idle?: string;
+  /** Which of its settings differ from the version that all its senders use. */
+  readonly differs?: string;
 }
 
 /** What is wrong with a receiver, as sentences that begin with `receiver NAME`. */
-export function receiverProblems({ name, error, refusal, idle }: Partial<ReceiverState>): string[] {
+export function receiverProblems(
+  { name, error, refusal, idle, differs }: Partial<ReceiverState>,
+): string[] {
   return [
     ...error === undefined ? [] : [`receiver ${name} is down: ${error}`],
     ...refusal === undefined ? [] : [`receiver ${name} refused a notification ${refusal}`],
     ...idle === undefined ? [] : [`receiver ${name} gets no alert, since ${idle}`],
+    ...differs === undefined ? [] : [`receiver ${name} has ${differs}`],
   ];
 }
 

@@ -6,8 +6,9 @@ import { WEBHOOK } from "./simulator/web_server.ts";
 
 const MINUTE = 60_000;
 const FAILS = "[CRITICAL] base/disk fails on n1: /checks/disk does not exist";
+const FAILED = FAILS.replace("fails", "failed");
 const FULL = ({ sql }) => /INSERT/.test(sql) && /record/.test(sql) ? "disk is full" : undefined;
-const NOTES = /, \w+ after it began|(?<=again) after \w+| \(cluster \w+\)/g;
+const NOTES = / for \d+[sm](?=:)|, \w+ after it began|(?<=again) after \w+| \(cluster \w+\)/g;
 const RESOLVED = "[RESOLVED] base/disk no longer fails on n1";
 
 async function watched(size, { flags = "-every 10s", settings = notifying() } = {}) {
@@ -84,7 +85,7 @@ Deno.test("a failure in an outage of the receiver outlives a restart of all send
   for (const daemon of world.daemons) daemon.kill();
   world.web.reachable = () => true;
   for (const daemon of world.daemons) await daemon.start();
-  assertEquals(aboutDisk(await world.after(2 * MINUTE)), [FAILS, RESOLVED]);
+  assertEquals(aboutDisk(await world.after(2 * MINUTE)), [FAILED, RESOLVED]);
 });
 
 Deno.test("an alert whose sender loses its disk as it sends gets its end", async () => {
@@ -184,7 +185,7 @@ Deno.test("a sender that has not caught up since its start sends no failure that
   n2.kill();
   world.web.reachable = () => true;
   n1.mend("disk");
-  assertEquals(aboutDisk(await world.after(2 * MINUTE)), [FAILS, RESOLVED]);
+  assertEquals(aboutDisk(await world.after(2 * MINUTE)), [FAILED, RESOLVED]);
   world.partition([n2]);
   await n2.start(notifying());
   assertEquals(aboutDisk(await world.after(3 * MINUTE)), []);

@@ -1,19 +1,21 @@
 /**
- * Sets the records of a notification log beside the status. Both `incident_changes.ts` and
- * `due_messages.ts` work on the result. A pure function.
+ * Sets the records of a notification log beside the status, and divides the members of each record by
+ * what the status says of them. All later steps work on the result. A pure function.
  * @module
  */
-import { weightOf } from "../../base/rendezvous.ts";
-import { type Alert, alertKey, type AlertSubject, type Incident, incidentKey } from "../alert.ts";
-import type { LoggedAlert } from "./logged_alerts.ts";
-import {
-  type IncidentRecord,
-  type MessageRecord,
-  OTHERS,
-  type RecordVersion,
-} from "./notification_log.ts";
+import type { Severity } from "../../model/check.ts";
+import type { Alert, AlertSubject, Incident } from "../alert.ts";
 import type { Observation } from "../observe/observation.ts";
 import type { Resolution } from "../observe/proofs.ts";
+import type { LoggedAlert } from "./logged_alerts.ts";
+import {
+  COUNTED,
+  type IncidentRecord,
+  listIds,
+  type MessageRecord,
+  narrowRecord,
+  type RecordVersion,
+} from "./notification_log.ts";
 
 /** What one sender knows of the versions in its log, by its own monotonic clock. */
 export interface VersionAges {
@@ -28,22 +30,28 @@ export interface VersionAges {
 /** A record from another sender is settled after this time: replication has had two rounds. */
 const SETTLE_MS = 20_000;
 
-/** An incident's record, and what the status says of it. */
-export interface ComparedIncident {
-  readonly key: string;
+/** The incidents of one record of which the status says the same. */
+export interface IncidentGroup {
+  /** The record, with only these members. */
   readonly record: IncidentRecord;
   /**
-   * - `shown`: the status has it, and nothing holds it.
-   * - `held`: a hold covers it.
-   * - `ending`: it is over, and its record is still open.
-   * - `unknown`: the status neither has it nor proves its end.
-   * - `closed`: its record is closed.
+   * - `shown`: the status has them, and nothing holds them.
+   * - `held`: a hold covers them, or they have not lasted.
+   * - `ending`: they are over, and their record is still open.
+   * - `unknown`: the status neither has them nor proves their end.
+   * - `closed`: their record is closed.
    */
   readonly state: "shown" | "held" | "ending" | "unknown" | "closed";
-  /** The incident in the status, if it is `shown`. */
-  readonly incident?: Incident;
-  /** Why it is `ending`. */
-  readonly resolution?: Resolution;
+  /** The incidents in the status, if they are `shown`, or `closed` and back. */
+  readonly incidents: readonly Incident[];
+  /** That in the status if they are `shown`, and else that of the record. */
+  readonly severity: Severity;
+  /** Why they are `ending`. */
+  readonly resolution?: Resolution | undefined;
+  /** Set if they are `ending` under a hold. */
+  readonly isHeld?: boolean;
+  /** For how long this session has had the record. */
+  readonly ageMs: number;
   /** As in `OpenIncident`. */
   readonly isSettled: boolean;
 }
@@ -55,112 +63,119 @@ export interface ComparedAlert {
   readonly alert: Alert | undefined;
   readonly message: MessageRecord | undefined;
   readonly messageVersions: LoggedAlert["messageVersions"];
-  /** All records of the alert, that of `OTHERS` included. */
-  readonly incidents: readonly ComparedIncident[];
-  /** The numbers of the alert's incidents that have no open record of their own. */
-  readonly unrecorded: { readonly shown: number; readonly stale: number };
+  /** Each incident that has a record is in one of these. */
+  readonly groups: readonly IncidentGroup[];
+  /** The incidents that a receiver should know of, and that have no record. */
+  readonly unrecorded: readonly Incident[];
 }
 
-/** The incidents of an alert that have a record, and the numbers of all. */
-interface IncidentIndex {
-  /** The records that it was made for. */
-  readonly versions: LoggedAlert["incidents"];
-  readonly shown: ReadonlyMap<string, Incident>;
-  readonly held: ReadonlySet<string>;
-  readonly staleCount: number;
+/** The members of one record, by where the status has them. */
+interface Division {
+  readonly present: readonly Pick<IncidentGroup, "record" | "state" | "incidents" | "severity">[];
+  readonly absent: readonly number[];
+}
+
+/** The divisions of the records of one alert. */
+interface Divided {
+  readonly logged: LoggedAlert | undefined;
+  readonly divisions: readonly Division[];
+  readonly unrecorded: readonly Incident[];
 }
 
 /** An alert and its records stay the same objects while nothing changes. */
-const INDEXES = new WeakMap<Alert, IncidentIndex>();
-const NO_RECORDS: LoggedAlert["incidents"] = new Map();
+const DIVIDED = new WeakMap<Alert, Divided>();
 
 /** Compares each alert, in the order of the keys. */
 export function compareAlerts(
   alerts: ReadonlyMap<string, Alert>,
-  logged: ReadonlyMap<string, LoggedAlert>,
+  log: ReadonlyMap<string, LoggedAlert>,
   observation: Observation,
   ages: VersionAges,
 ): ComparedAlert[] {
-  return [...new Set([...alerts.keys(), ...logged.keys()])].sort().map((key) => {
-    const [alert, known] = [alerts.get(key), logged.get(key)];
-    const { subject = alert!, message, messageVersions = [], incidents = NO_RECORDS } = known ?? {};
-    const compared = compareIncidents({ subject, alert, versions: incidents }, observation, ages);
-    return { key, subject, alert, message, messageVersions, ...compared };
+  return [...new Set([...alerts.keys(), ...log.keys()])].sort().map((key) => {
+    const [alert, logged] = [alerts.get(key), log.get(key)];
+    const { subject = alert!, message, messageVersions = [], incidents = [] } = logged ?? {};
+    const { divisions, unrecorded } = divide(alert, logged);
+    const groups = incidents.flatMap((version, index) => {
+      const ageMs = ages.ageMs(version);
+      const age = { ageMs, isSettled: ages.isOwn(version) || ageMs >= SETTLE_MS };
+      const { present, absent } = divisions[index]!;
+      const gone = absent.length === 0 ? [] : judgeAbsent(
+        { subject, record: narrowRecord(version.value, absent), ...age },
+        observation,
+      );
+      return [...present, ...gone].map((group) => ({ ...group, ...age }));
+    });
+    return { key, subject, alert, message, messageVersions, groups, unrecorded };
   });
 }
 
-/** Identifies one of the alerts that an `overflow` alert stands for. */
-export function hashPart(part: Alert): number {
-  return weightOf("", alertKey(part) + part.severity) * 2 ** 32;
+/** The names of the members of a record, as far as this node knows them. */
+export function listNames(record: IncidentRecord, { proofs }: Observation): string[] {
+  return record.node
+    ? [record.node]
+    : record.members?.flatMap((id) => proofs.findName(id) ?? []) ?? [];
 }
 
-/** The records of one alert. */
-interface AlertVersions {
-  readonly subject: AlertSubject;
-  readonly alert: Alert | undefined;
-  readonly versions: LoggedAlert["incidents"];
+/** The number of members of a record. */
+export function countMembers({ members, count = 1 }: IncidentRecord): number {
+  return members?.length ?? count;
 }
 
-function compareIncidents(
-  { subject, alert, versions }: AlertVersions,
+function divide(alert: Alert | undefined, logged: LoggedAlert | undefined): Divided {
+  const known = alert && DIVIDED.get(alert);
+  if (known !== undefined && known.logged === logged) return known;
+  const records = logged?.incidents.map(({ value }) => value) ?? [];
+  const parts = records.map(() => (
+    { critical: [] as Incident[], warning: [] as Incident[], held: [] as Incident[] }
+  ));
+  const partOf = ({ id }: Incident) => parts[logged?.indexes.get(id) ?? -1];
+  const unrecorded = alert?.incidents.filter((each) => !partOf(each)?.[each.severity].push(each));
+  for (const each of alert?.held ?? []) partOf(each)?.held.push(each);
+  const divisions = records.map((whole, index): Division => {
+    const [ids, lists] = [listIds(whole), Object.entries(parts[index]!)];
+    const present = lists.filter(([, some]) => some.length > 0).map(([part, some]) => {
+      const record = some.length === ids.length
+        ? whole
+        : narrowRecord(whole, some.map(({ id }) => id));
+      const state = whole.resolution ? "closed" : part === "held" ? "held" : "shown";
+      const { severity } = state === "shown" ? some[0]! : whole;
+      return { record, state, severity, incidents: part === "held" ? [] : some } as const;
+    });
+    const found = lists.reduce((sum, [, some]) => sum + some.length, 0);
+    if (found === 0 || found === ids.length) return { present, absent: found === 0 ? ids : [] };
+    const isPresent = new Set(present.flatMap(({ record }) => listIds(record)));
+    return { present, absent: ids.filter((id) => !isPresent.has(id)) };
+  });
+  const divided = { logged, divisions, unrecorded: unrecorded ?? [] };
+  if (alert) DIVIDED.set(alert, divided);
+  return divided;
+}
+
+/** Divides the members of a record that the status does not show. */
+function judgeAbsent(
+  { subject, record, isSettled }: {
+    subject: AlertSubject;
+    record: IncidentRecord;
+    isSettled: boolean;
+  },
   { proofs, isHeld }: Observation,
-  ages: VersionAges,
-): Pick<ComparedAlert, "incidents" | "unrecorded"> {
-  const index = indexIncidents(alert, versions);
-  const start = ([key, version]: [string, RecordVersion<IncidentRecord>]) => ({
-    key,
-    record: version.value,
-    isSettled: ages.isOwn(version) || ages.ageMs(version) >= SETTLE_MS,
+): Omit<IncidentGroup, "ageMs" | "isSettled">[] {
+  const { severity, stamp } = record;
+  if (record.resolution !== undefined) {
+    return [{ record, state: "closed", severity, incidents: [] }];
+  }
+  const byVerdict = Map.groupBy(listIds(record), (id) => {
+    if (id === COUNTED) return "";
+    const node = record.node || proofs.findName(id);
+    const resolution = proofs.resolve(subject, { node, stamp, isSettled }) ?? "";
+    return node !== undefined && isHeld(subject, node) ? `${resolution} held` : resolution;
   });
-  const { own = [], others: [others] = [] } = Object.groupBy(
-    Array.from(versions, start),
-    ({ key }) => key === OTHERS ? "others" : "own",
-  );
-  const incidents = own.map((known): ComparedIncident => {
-    const { key, record: { node, stamp, resolution: closed }, isSettled } = known;
-    if (closed !== undefined) return { ...known, state: "closed" };
-    const incident = index.shown.get(key);
-    if (incident !== undefined) return { ...known, state: "shown", incident };
-    if (index.held.has(key)) return { ...known, state: "held" };
-    const resolution = proofs.resolve(subject, { node, stamp, isSettled });
-    if (resolution !== undefined) return { ...known, state: "ending", resolution };
-    return { ...known, state: isHeld(subject, node) ? "held" : "unknown" };
-  });
-  const shown = incidents.flatMap(({ incident }) => incident ?? []);
-  const unrecorded = {
-    shown: (alert?.incidents.length ?? 0) - shown.length,
-    stale: index.staleCount - shown.filter(({ isStale }) => isStale).length,
-  };
-  if (others === undefined) return { incidents, unrecorded };
-
-  const open = new Set(incidents.filter(({ state }) => state !== "closed").map(({ key }) => key));
-  const compareOthers = (): ComparedIncident => {
-    if (others.record.resolution !== undefined) return { ...others, state: "closed" };
-    if (unrecorded.shown > 0 || alert?.parts?.length) return { ...others, state: "shown" };
-    const hasHeld = (alert?.held?.length ?? 0) > index.held.intersection(open).size;
-    if (alert?.parts || hasHeld) return { ...others, state: "held" };
-    const resolution = others.isSettled && proofs.resolveOthers(subject, (node) => open.has(node));
+  return Array.from(byVerdict, ([verdict, ids]) => {
+    const [resolution, held] = verdict.split(" ") as [Resolution | "", string?];
+    const group = { record: narrowRecord(record, ids), severity, incidents: [] };
     return resolution
-      ? { ...others, state: "ending", resolution }
-      : { ...others, state: "unknown" };
-  };
-  return { incidents: [...incidents, compareOthers()], unrecorded };
-}
-
-function indexIncidents(
-  alert: Alert | undefined,
-  versions: LoggedAlert["incidents"],
-): IncidentIndex {
-  const known = alert && INDEXES.get(alert);
-  if (known?.versions === versions) return known;
-  const { incidents = [], held = [] } = alert ?? {};
-  const recorded = incidents.filter((each) => versions.has(incidentKey(each)));
-  const index = {
-    versions,
-    shown: new Map(recorded.map((each) => [incidentKey(each), each])),
-    held: new Set(held.map(incidentKey).filter((key) => versions.has(key))),
-    staleCount: incidents.filter(({ isStale }) => isStale).length,
-  };
-  if (alert) INDEXES.set(alert, index);
-  return index;
+      ? { ...group, state: "ending", resolution, isHeld: held !== undefined }
+      : { ...group, state: held ? "held" : "unknown" };
+  });
 }

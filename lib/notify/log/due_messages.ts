@@ -4,28 +4,20 @@
  * which a crash could lose.
  * @module
  */
-import type { Severity } from "../../model/check.ts";
-import {
-  type AlertNews,
-  findStartMs,
-  FLAP_WINDOW_MS,
-  type Incident,
-  incidentKey,
-  pickSubject,
-} from "../alert.ts";
-import {
-  type ComparedAlert,
-  type ComparedIncident,
-  hashPart,
-  type VersionAges,
-} from "./comparison.ts";
-import { isFiring, isQuiet } from "./logged_alerts.ts";
-import { type MessageRecord, OTHERS } from "./notification_log.ts";
+import { type AlertNews, findStartMs, findWorst, FLAP_WINDOW_MS, isFlapping } from "../alert.ts";
+import { isEvent } from "../kinds.ts";
 import { isFinal, type Resolution } from "../observe/proofs.ts";
-import { END_TEXTS, groupReasons, listOverflowIncidents, makeLink } from "../text/wording.ts";
+import type { ComparedAlert, IncidentGroup, VersionAges } from "./comparison.ts";
+import { isOwed } from "./deliveries.ts";
+import { isFiring, isQuiet } from "./logged_alerts.ts";
+import type { MessageRecord } from "./notification_log.ts";
 
 /** An alert that begins for this time, each within `FLAP_WINDOW_MS` of its end, is flapping. */
 const FLAP_STARTS = 3;
+/** The least time between notifications about one alert, as a multiple of the wait. */
+const UPDATE_WAITS = 6;
+/** How long an incident that was sent late stays open: twice the default of Alertmanager's `group_wait`. */
+const LATE_INCIDENT_MS = 60_000;
 
 /** One alert of a notification that is due. */
 export interface DueMessage {
@@ -36,7 +28,11 @@ export interface DueMessage {
   /** The record of the message, but for its serial and whether it was accepted. */
   readonly record: Omit<MessageRecord, "serial" | "isAccepted" | "count">;
   /** The incidents that it reports for the first time, or again. */
-  readonly reported: readonly ComparedIncident[];
+  readonly reported: readonly IncidentGroup[];
+  /** The open incidents that it reports as warnings, after they were critical. */
+  readonly lowered: readonly IncidentGroup[];
+  /** The incidents whose end it reports. */
+  readonly ended: readonly IncidentGroup[];
 }
 
 /** What decides which messages are due, beside the alerts. */
@@ -47,10 +43,12 @@ export interface MessageContext {
    * now: the others may have sent and ended the rest, and it could not end that again.
    */
   readonly isCurrent: boolean;
+  /** Whether the receiver gets the beginning and the end of each incident, and groups them itself. */
+  readonly tellsEach: boolean;
   /** Between reminders; 0 if there are none. */
   readonly repeatMs: number;
-  /** Least time between a message about an alert and one about further members. */
-  readonly updateMs: number;
+  /** The setting `notify-wait`. */
+  readonly waitMs: number;
   /** Identifies an end that this sender would send now. */
   readonly endId: number;
 }
@@ -61,8 +59,9 @@ export function findDueMessages(
   context: MessageContext,
 ): DueMessage[] {
   return compared.flatMap((each) => {
-    if (!context.isCurrent && !each.incidents.some(isPresent)) return [];
-    const unsent = each.incidents.filter(isUnsent);
+    if (!context.isCurrent && !each.groups.some(isPresent)) return [];
+    const unsent = each.groups.filter(isUnsent);
+    if (context.tellsEach) return findChanges(each, unsent, context) ?? [];
     const due = isFiring(each.message)
       ? findUpdate(each, unsent, context)
       : findBeginning(each, unsent, context);
@@ -70,42 +69,73 @@ export function findDueMessages(
   });
 }
 
-function isPresent({ state, incident }: ComparedIncident): boolean {
-  return state === "shown" && !incident?.isStale;
+/** The incidents that a message names as open. */
+export function listOpen(
+  { compared, reported }: Pick<DueMessage, "compared" | "reported">,
+): IncidentGroup[] {
+  return compared.groups.filter((each) =>
+    each.state === "shown" || each.state === "unknown" && reported.includes(each)
+  );
 }
 
-/** An incident that is over is still sent, so that a failure during an outage of the receiver is not lost. */
-function isUnsent({ record, state }: ComparedIncident): boolean {
-  if (record.delivery === "accepted") return false;
+function isPresent({ state, incidents }: IncidentGroup): boolean {
+  return state === "shown" && incidents.some(({ isStale }) => !isStale);
+}
+
+/** An incident that is over is still sent, so that no pause and no outage of the receiver loses it. */
+function isUnsent({ record, state }: IncidentGroup): boolean {
+  if (!isOwed(record.delivery)) return false;
   return state === "shown" || !record.isTentative && (state === "closed" || state === "unknown");
+}
+
+function isLowered({ state, severity, record }: IncidentGroup): boolean {
+  return state === "shown" && severity === "warning" && record.severity === "critical";
+}
+
+/** A message has the worst severity of its open incidents; if all are over, of those. */
+function makeMessage(
+  compared: ComparedAlert,
+  state: AlertNews["state"],
+  reported: readonly IncidentGroup[],
+  record: Omit<DueMessage["record"], "severity">,
+): DueMessage {
+  const open = listOpen({ compared, reported });
+  const severity = findWorst(open.length > 0 ? open : reported);
+  const lowered = compared.groups.filter(isLowered);
+  return {
+    compared,
+    state,
+    delayMs: 0,
+    record: { ...record, severity },
+    reported,
+    lowered,
+    ended: [],
+  };
 }
 
 /** For an alert that the receiver may not know as firing. */
 function findBeginning(
   compared: ComparedAlert,
-  unsent: readonly ComparedIncident[],
+  unsent: readonly IncidentGroup[],
   { ages }: MessageContext,
 ): DueMessage | undefined {
-  const { subject, alert, message, messageVersions, incidents } = compared;
+  const { subject, alert, message, messageVersions, groups } = compared;
   // The other side of a partition may have sent an end although these lasted.
-  const lasting = incidents.filter(({ record, state, isSettled }) =>
-    record.delivery === "accepted" && (state === "shown" || state === "unknown" && isSettled)
+  const lasting = groups.filter(({ record, state, isSettled }) =>
+    !isOwed(record.delivery) && (state === "shown" || state === "unknown" && isSettled)
   );
   const reported = [...unsent, ...lasting];
   if (reported.length === 0) return undefined;
-  const severity = findSeverity(compared, reported);
   if (message !== undefined && message.state !== "resolved") {
-    const { state } = message;
-    return { compared, state, delayMs: 0, record: { ...message, severity }, reported };
+    return makeMessage(compared, message.state, reported, message);
   }
-  const hasEndedLately = subject.kind !== "repair" && !isDeliberate(message?.resolution) &&
+  const hasEndedLately = !isEvent(subject) && !isDeliberate(message?.resolution) &&
     messageVersions.some((each) => !ages.isInherited(each) && ages.ageMs(each) < FLAP_WINDOW_MS);
   const starts = hasEndedLately ? message!.starts + 1 : 1;
-  const flaps = alert?.flapping && alert.incidents.length > 0;
-  const state = flaps || starts >= FLAP_STARTS ? "flapping" : "firing";
-  const startedAtMs = findStartMs({ incidents: reported.map(({ record }) => record) });
-  const record = { state, severity, starts, startedAtMs, lastEnd: message?.lastEnd ?? 0 } as const;
-  return { compared, state, delayMs: 0, record, reported };
+  const state = isFlapping(alert) || starts >= FLAP_STARTS ? "flapping" : "firing";
+  const startedAtMs = findStartMs(reported.map(({ record }) => record));
+  const lastEnd = message?.lastEnd ?? 0;
+  return makeMessage(compared, state, reported, { state, starts, startedAtMs, lastEnd });
 }
 
 /** Whether an operator has ended an alert. If it begins again then, its check does not flap. */
@@ -116,116 +146,75 @@ function isDeliberate(resolution: Resolution | undefined): boolean {
 /** For an alert that the receiver knows as firing. */
 function findUpdate(
   compared: ComparedAlert,
-  unsent: readonly ComparedIncident[],
-  { ages, updateMs, repeatMs }: MessageContext,
+  unsent: readonly IncidentGroup[],
+  { ages, waitMs, repeatMs }: MessageContext,
 ): DueMessage | undefined {
-  const { subject, alert, messageVersions, incidents } = compared;
+  const { subject, alert, messageVersions, groups } = compared;
   const message = compared.message!;
-  const shown = incidents.filter(({ state }) => state === "shown");
-  const hasRisen = message.severity === "warning" &&
-    findSeverity(compared, [...shown, ...unsent]) === "critical";
-  const record = hasRisen ? { ...message, severity: "critical" as const } : message;
-  const due = (state: AlertNews["state"]) => (
-    { compared, state, delayMs: 0, record, reported: unsent }
-  );
+  const update = makeMessage(compared, "update", unsent, message);
+  if (message.severity === "warning" && update.record.severity === "critical") return update;
   const ageMs = Math.min(...messageVersions.map((each) => ages.ageMs(each)));
-  const holdsUpEnd = !incidents.some(needsEnd) && message.state === "firing";
-  if (hasRisen || unsent.length > 0 && (ageMs >= updateMs || holdsUpEnd)) return due("update");
-  const isReminded = subject.kind !== "repair" && repeatMs > 0 && ageMs >= repeatMs &&
-    shown.length > 0 && (alert!.parts ?? [alert!])
-    .some((each) => each.incidents.some(({ isAcknowledged }) => !isAcknowledged));
-  return isReminded ? due("reminder") : undefined;
+  if (unsent.length > 0) {
+    const holdsUpEnd = !groups.some(needsEnd) && message.state === "firing";
+    // While a failure spreads, its members share one update.
+    const spreadMs = alert?.held.some(({ rising }) => rising) && alert.spreadMs || 0;
+    if (holdsUpEnd || ageMs >= Math.max(UPDATE_WAITS * waitMs, spreadMs)) return update;
+  }
+  const isReminded = !isEvent(subject) && repeatMs > 0 && ageMs >= repeatMs &&
+    groups.some(({ state, incidents }) =>
+      state === "shown" && incidents.some(({ isAcknowledged }) => !isAcknowledged)
+    );
+  return isReminded ? { ...update, state: "reminder" } : undefined;
 }
 
 /** An alert is over when every incident that the receiver may know of is closed. */
 function findEnd(compared: ComparedAlert, { endId }: MessageContext): DueMessage | undefined {
-  const { subject, message, incidents } = compared;
-  if (subject.kind === "repair" || isQuiet(message) || incidents.some(needsEnd)) return undefined;
+  const { subject, message, groups } = compared;
+  if (isEvent(subject) || isQuiet(message) || groups.some(needsEnd)) return undefined;
   const mayReturn = message!.state === "flapping" &&
-    !incidents.every(({ record: { resolution } }) => resolution && isFinal(resolution));
+    !groups.every(({ record: { resolution } }) => resolution && isFinal(resolution));
   const lastEnd = message!.state === "resolved" ? message!.lastEnd : endId;
-  const resolutions = incidents.flatMap(({ record }) => record.resolution ?? []);
+  const resolutions = groups.flatMap(({ record }) => record.resolution ?? []);
   // That a member still fails matters more than why the others are over.
   const resolution = resolutions.length === 0
     ? message!.resolution
     : resolutions.find((each) => each === "below_threshold") ??
-      resolutions.find((each) => END_TEXTS[each]);
+      resolutions.find((each) => each !== "passed");
   return {
     compared,
     state: "resolved",
     delayMs: mayReturn ? FLAP_WINDOW_MS : 0,
     record: { ...message!, state: "resolved", lastEnd, resolution },
     reported: [],
+    lowered: [],
+    ended: groups.filter(({ state }) => state === "closed"),
   };
 }
 
-function needsEnd({ record, state }: ComparedIncident): boolean {
+function needsEnd({ record, state }: IncidentGroup): boolean {
   return state !== "closed" && record.delivery !== "waiting";
 }
 
-function findSeverity({ alert }: ComparedAlert, incidents: readonly ComparedIncident[]): Severity {
-  const isCritical = incidents.some(({ state, record }) =>
-    (state === "shown" ? alert! : record).severity === "critical"
+/** For a receiver that gets each incident: all that begin, change their severity, or end. */
+function findChanges(
+  compared: ComparedAlert,
+  reported: readonly IncidentGroup[],
+  { waitMs }: MessageContext,
+): DueMessage | undefined {
+  const { groups } = compared;
+  const lowered = groups.filter((each) => isLowered(each) && !reported.includes(each));
+  const ended = groups.filter(({ state, record, ageMs }) =>
+    state === "closed" && !isOwed(record.delivery) && (!record.isLate || ageMs >= LATE_INCIDENT_MS)
   );
-  return isCritical ? "critical" : "warning";
-}
-
-/** A due message as a receiver gets it. */
-export function describeMessage(due: DueMessage): AlertNews {
-  const { compared: { subject, alert, message, incidents }, state, record, reported } = due;
-  const { severity, startedAtMs } = record;
-  const start = startedAtMs !== undefined && { started_at: new Date(startedAtMs).toISOString() };
-  const countMembers = (some: readonly ComparedIncident[]) =>
-    some.reduce((sum, { record }) => sum + (record.count ?? 1), 0);
-  if (state === "resolved") {
-    const closed = incidents.filter((each) => each.state === "closed");
-    const ended = record.resolution && END_TEXTS[record.resolution];
-    const count = countMembers(closed) || message!.count;
-    const why = ended && { ended };
-    return { ...pickSubject(subject), state, ...why, severity, count, reasons: [], ...start };
-  }
-  const past = reported.filter((each) => each.state !== "shown");
-  const listed = [
-    ...listShown(due),
-    ...past.filter(({ key }) => key !== OTHERS).map(({ record }) => record),
-  ];
-  const counted = past.find(({ key }) => key === OTHERS)?.record;
-  const isUnknown = (each: ComparedIncident) =>
-    each.state === "unknown" && each.record.delivery === "accepted" && !reported.includes(each);
-  const unknown = subject.kind === "repair" ? 0 : countMembers(incidents.filter(isUnknown));
-  const { title, description, pageUrl, flapping } = alert ?? {};
+  if (reported.length + lowered.length + ended.length === 0) return undefined;
+  const state = ended.length === groups.length ? "resolved" : "firing";
   return {
-    ...pickSubject(subject),
-    ...(title && { title }),
-    ...(description && { description }),
-    ...(pageUrl && { url: makeLink(alert!, listed) }),
-    state,
-    severity,
-    count: new Set(listed.map(({ node }) => node)).size + (counted?.count ?? 0),
-    ...(unknown > 0 && { unknown }),
-    ...(state === "flapping" && !flapping && { recurring: true as const }),
-    reasons: listed.length > 0 || counted === undefined
-      ? groupReasons(listed)
-      : [{ reason: counted.reason, count: counted.count!, nodes: [] }],
-    ...start,
+    compared,
+    state: "update",
+    delayMs: reported.length + ended.length > 0 ? 0 : waitMs,
+    record: { state, severity: findWorst(groups), starts: 1, lastEnd: 0 },
+    reported,
+    lowered,
+    ended,
   };
-}
-
-/** The incidents in the status that a message names. Each of them has a record, or is counted. */
-function listShown(
-  { compared: { subject, alert, incidents }, state, reported }: DueMessage,
-): readonly Incident[] {
-  // An update about repairs or unlisted alerts names only the new ones.
-  const isAddition = state === "update" && reported.length > 0 &&
-    (subject.kind === "repair" || subject.kind === "overflow");
-  const shown = (isAddition ? reported : incidents).filter((each) => each.state === "shown");
-  const others = shown.find(({ key }) => key === OTHERS);
-  if (alert === undefined || shown.length === 0) return [];
-  if (alert.parts !== undefined) {
-    const known = new Set(isAddition ? others?.record.parts : []);
-    const added = alert.parts.filter((part) => !known.has(hashPart(part)));
-    return listOverflowIncidents(added.length > 0 ? added : alert.parts);
-  }
-  const keys = new Set(shown.map(({ key }) => key));
-  return others ? alert.incidents : alert.incidents.filter((each) => keys.has(incidentKey(each)));
 }

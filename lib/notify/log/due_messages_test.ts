@@ -5,21 +5,30 @@ import { encodeMessage } from "../../base/msgpack_codec.ts";
 import { VALUE_MAX_BYTES } from "../../cluster/replication/entry.ts";
 import { compareAlerts } from "./comparison.ts";
 import { recordAcceptance, recordAttempt } from "./delivery_edits.ts";
-import { describeMessage, findDueMessages } from "./due_messages.ts";
+import { hashIncident } from "../alert.ts";
+import { describeMessage } from "../text/news.ts";
+import { findDueMessages } from "./due_messages.ts";
 import { findIncidentChanges } from "./incident_changes.ts";
-import { NOTIFICATION_LOG } from "./log_codec.ts";
+import { decodeLog, NOTIFICATION_LOG } from "./log_codec.ts";
 import { lastSerial, readLog } from "./logged_alerts.ts";
 import { editLog, EMPTY_LOG, mergeLogs } from "./notification_log.ts";
 import { placeAlerts } from "./places.ts";
 
 const AGES = { ageMs: () => 3_600_000, isOwn: () => true, isInherited: () => true };
 
+const NAMES = new Map();
+
+function idOf(node) {
+  NAMES.set(hashIncident(node), node);
+  return hashIncident(node);
+}
+
 /** `states` has `fail`, `warn`, `held` or `unknown` for each member that does not pass. */
 function observe(states, checks = ["disk"]) {
   const having = (state) =>
     Object.keys(states).filter((node) => states[node] === state)
-      .map((node) => ({ node, reason: "it is full" }));
-  const warnings = having("warn").map((each) => ({ ...each, isWarning: true }));
+      .map((node) => ({ id: idOf(node), node, reason: "it is full", severity: "critical" }));
+  const warnings = having("warn").map((each) => ({ ...each, severity: "warning" }));
   const [incidents, held] = [[...having("fail"), ...warnings], having("held")];
   const alert = { kind: "check", schedule: "base", severity: "critical", incidents, held };
   return {
@@ -27,7 +36,8 @@ function observe(states, checks = ["disk"]) {
     proofs: {
       stamp() {},
       resolve: (_, { node }) => states[node] === undefined ? "passed" : undefined,
-      resolveOthers: (_, except) => Object.keys(states).every(except) ? "passed" : undefined,
+      stampAll() {},
+      findName: (id) => NAMES.get(id),
     },
     isHeld: () => false,
   };
@@ -39,12 +49,20 @@ function sender(writer = 1, perMember = 0) {
     log: EMPTY_LOG,
     round(observation, outcome = "arrives") {
       const edit = (edits) => this.log = editLog(this.log, writer, edits);
+      this.log = decodeLog(encodeMessage(NOTIFICATION_LOG, this.log));
       const compare = () => {
         const logged = readLog(this.log);
-        const alerts = placeAlerts(observation.alerts, logged, perMember);
+        const alerts = placeAlerts(observation.alerts, logged, { perMember });
         return compareAlerts(alerts, logged, observation, AGES);
       };
-      const context = { observation, ages: AGES, isCurrent: true, repeatMs: 0, updateMs: 0 };
+      const context = {
+        observation,
+        ages: AGES,
+        isCurrent: true,
+        repeatMs: 0,
+        waitMs: 0,
+        endingSinceMs: () => 0,
+      };
       for (let pass = 0; pass < 2; pass++) edit(findIncidentChanges(compare(), context));
       const serial = lastSerial(this.log) + 1;
       const due = findDueMessages(compare(), { ...context, endId: 10 * serial + writer });
@@ -55,7 +73,7 @@ function sender(writer = 1, perMember = 0) {
           return recordAcceptance(each, { serial, count: 1, before: logged, now: logged });
         }));
       }
-      return outcome === "lost" ? [] : due.map(describeMessage);
+      return outcome === "lost" ? [] : due.map((each) => describeMessage(each, observation));
     },
   };
 }
@@ -106,7 +124,15 @@ const STORIES = {
     [many(299), "firing 299"],
     [many(300), "update 300"],
   ],
-  "a large alert counts its members, and ends with the last one": [
+  "a member outside a large alert does not delay its end": [
+    [{ ...many(300), other: "held" }, "firing 300"],
+    [{ other: "held" }, "resolved 300"],
+  ],
+  "a member of a large alert is news also if another one passes at that time": [
+    [many(300), "firing 300"],
+    [{ ...many(299), other: "fail" }, "update 300"],
+  ],
+  "a large alert knows its members, and ends with the last one": [
     [many(300), "firing 300"],
     [many(301), "update 301"],
     [many(200), ""],
@@ -148,6 +174,33 @@ Deno.test("the log of a failure of everything fits a replicated map, and loses n
   }
 });
 
+Deno.test("the same 10,000 members in 20 alerts are stored once, and each is known", () => {
+  const one = sender();
+  const checks = Array.from({ length: 20 }, (_, index) => `control_${index}`);
+  one.round(observe(many(10_000), checks));
+  const bytes = encodeMessage(NOTIFICATION_LOG, one.log);
+  assert(bytes.length < 70_000);
+  const [{ incidents: [{ value }] }] = decodeLog(bytes).alerts.values();
+  assertEquals(new Set(value.members), new Set(Object.keys(many(10_000)).map(idOf)));
+});
+
+Deno.test("the members that an older sender has only counted are no news, and get their end", () => {
+  const one = sender();
+  one.round(observe(many(300)));
+  const [[key, records]] = one.log.alerts;
+  const incidents = records.incidents.map((it) => ({
+    ...it,
+    value: { ...it.value, members: undefined },
+  }));
+  one.log = { ...one.log, alerts: new Map([[key, { ...records, incidents }]]) };
+  const status = { members: Object.keys(many(400)).map((name) => ({ name })) };
+  const steps = [{ ...many(299), n299: "unknown" }, { n299: "unknown", n399: "held" }, {
+    n399: "held",
+  }];
+  const sent = steps.map((states) => brief(one.round({ ...observe(states), status })));
+  assertEquals(sent, ["", "", "resolved 1"]);
+});
+
 Deno.test("whatever senders lose or miss of each other, the receiver ends up knowing the truth", () => {
   for (let seed = 1; seed <= 300; seed++) {
     const random = new SeededRandom(seed);
@@ -181,9 +234,9 @@ Deno.test("an end that is sent again after a merge still says that it is no reco
   const [{ ended }] = one.round(removed);
   other.round(observe({ a: "fail", b: "fail" }));
   // Only the message of the other sender is concurrent with the end.
-  const incidents = new Map([["b", undefined]]);
+  const drop = [{ node: "b" }];
   const [{ subject }] = other.log.alerts.values();
-  one.log = mergeLogs(one.log, editLog(other.log, 2, [{ subject, incidents }]));
+  one.log = mergeLogs(one.log, editLog(other.log, 2, [{ subject, drop }]));
   assert(ended);
   assertEquals(one.round(removed).map((each) => [each.state, each.ended]), [["resolved", ended]]);
 });
@@ -194,9 +247,10 @@ Deno.test("an isolated sender does not report members that are back by its next 
     kind: "member_failed",
     severity: "critical",
     incidents: isolated.alerts[0].incidents,
+    held: [],
   }];
   const observation = { ...isolated, alerts, isIsolated: true };
-  const compared = compareAlerts(placeAlerts(alerts, new Map(), 0), new Map(), observation, AGES);
+  const compared = compareAlerts(placeAlerts(alerts, new Map()), new Map(), observation, AGES);
   const changes = findIncidentChanges(compared, { observation, ages: AGES, isCurrent: true });
   const one = sender();
   one.log = editLog(EMPTY_LOG, 1, changes);

@@ -6,25 +6,26 @@
  * @module
  */
 import { truncateUtf8 } from "../../base/utf8.ts";
-import { type Alert, type Incident, incidentKey, isAboutAbsence } from "../alert.ts";
 import {
-  type ComparedAlert,
-  type ComparedIncident,
-  hashPart,
-  type VersionAges,
-} from "./comparison.ts";
+  type Alert,
+  findStartMs,
+  findWorst,
+  hashIncident,
+  type Incident,
+  isFlapping,
+} from "../alert.ts";
+import { findRules, isEvent } from "../kinds.ts";
+import type { Observation } from "../observe/observation.ts";
+import type { ComparedAlert, IncidentGroup, VersionAges } from "./comparison.ts";
+import { advance, type Delivery, isOwed } from "./deliveries.ts";
 import { RECORD_REASON_BYTES } from "./log_codec.ts";
 import { isFiring, isQuiet } from "./logged_alerts.ts";
-import { type IncidentRecord, type LogEdit, OTHERS } from "./notification_log.ts";
-import type { Observation } from "../observe/observation.ts";
+import type { IncidentRecord, LogEdit } from "./notification_log.ts";
 import { Shares } from "./shares.ts";
-import { listOverflowIncidents } from "../text/wording.ts";
 
-/** Maximum records of one alert's incidents; the record of `OTHERS` counts the further ones. */
+/** In an alert of up to so many incidents, each has a record with its own reason and times. */
 export const ALERT_RECORDS_MAX = 100;
-/** An alert with more incidents than that gets only this many records, as examples. */
-const SAMPLE_RECORDS = 8;
-/** The records of incidents that the alerts share, beside `GUARANTEED_RECORDS` and `OTHERS` for each. */
+/** The records of single incidents that the alerts share, beside `GUARANTEED_RECORDS` for each. */
 const SHARED_RECORDS_MAX = 1_250;
 const GUARANTEED_RECORDS = 2;
 /** The alerts whose end a log remembers, for a copy that was cut off and still has them as firing. */
@@ -42,9 +43,13 @@ export interface ChangeContext {
   readonly ages: VersionAges;
   /** Whether this node has caught up with the others since its start. If not, it closes nothing. */
   readonly isCurrent: boolean;
+  /** Whether the receiver gets the beginning and the end of each incident. */
+  readonly tellsEach: boolean;
+  /** Since when the incidents of an alert have been `ending`, in Unix milliseconds. */
+  readonly endingSinceMs: (key: string) => number;
 }
 
-type RecordEdits = Map<string, IncidentRecord | undefined>;
+type RecordEdits = Pick<LogEdit, "put" | "drop">;
 
 /** The changes that bring the incidents of a log up to date. */
 export function findIncidentChanges(
@@ -52,24 +57,25 @@ export function findIncidentChanges(
   context: ChangeContext,
 ): IncidentChange[] {
   const shares = new Shares(SHARED_RECORDS_MAX);
-  for (const { subject: { schedule }, alert, incidents } of compared) {
-    const { severity } = alert ?? incidents[0]?.record ?? {};
-    if (severity) shares.take({ schedule, severity }, countShared(incidents.map(({ key }) => key)));
+  for (const { subject: { schedule }, groups } of compared) {
+    const amount = Math.max(0, countSingles(groups) - GUARANTEED_RECORDS);
+    shares.take({ schedule, severity: findWorst(groups) }, amount);
   }
   const changes = compared.flatMap((each): IncidentChange[] => {
-    const { key, subject, alert } = each;
-    const isJoining = joinsQuietly(each, context.ages);
-    const opened = alert?.parts
-      ? openOverflow(each, alert)
-      : alert && openIncidents(each, { alert, shares, isJoining }, context.observation);
-    const closed = context.isCurrent ? closeIncidents(each, context.observation) : undefined;
-    const change = (type: IncidentChange["type"], incidents: RecordEdits | undefined) =>
-      incidents?.size ? [{ key, subject, type, incidents }] : [];
-    // If two change one record, the later one holds.
+    const { key, subject } = each;
+    const change = (type: IncidentChange["type"], { put = [], drop = [] }: RecordEdits) =>
+      put.length + drop.length > 0 ? [{ key, subject, type, put, drop }] : [];
+    const named = change("immediate", nameCounted(each, context));
+    if (named.length > 0) return named;
+    const isJoining = joinsQuietly(each, context);
+    // If two change one incident, the later one holds.
     return [
-      ...change("immediate", tidyIncidents(each, context.observation)),
-      ...change("closes", closed),
-      ...change(isJoining ? "immediate" : "opens", opened),
+      ...change("immediate", tidyIncidents(each, context)),
+      ...change("closes", context.isCurrent ? closeIncidents(each, context) : {}),
+      ...change(
+        isJoining ? "immediate" : "opens",
+        openIncidents(each, { shares, isJoining }, context.observation),
+      ),
     ];
   });
   return [...changes, ...tidyMessages(compared)];
@@ -78,169 +84,166 @@ export function findIncidentChanges(
 /** Whether further members that fail now are the same failure, which each finds in its next run. */
 function joinsQuietly(
   { alert, message, messageVersions }: ComparedAlert,
-  ages: VersionAges,
+  { ages, tellsEach }: ChangeContext,
 ): boolean {
-  return isFiring(message) &&
-    messageVersions.every((each) => ages.isOwn(each) && ages.ageMs(each) < (alert?.spreadMs ?? 0));
+  return !tellsEach && alert?.isInstant === true && alert.node === undefined && isFiring(message) &&
+    messageVersions.every((each) => ages.isOwn(each) && ages.ageMs(each) < alert.spreadMs!);
 }
 
-/** How many of the records of one alert, given by their keys, are not guaranteed. */
-function countShared(keys: readonly string[]): number {
-  return Math.max(0, keys.filter((key) => key !== OTHERS).length - GUARANTEED_RECORDS);
-}
-
-/** The alert in the status, the shared records of the log, and the result of `joinsQuietly`. */
-interface Opening {
-  readonly alert: Alert;
-  readonly shares: Shares;
-  readonly isJoining: boolean;
+function countSingles(groups: readonly IncidentGroup[]): number {
+  return groups.filter(({ record }) => record.node !== "").length;
 }
 
 function openIncidents(
-  compared: ComparedAlert,
-  { alert, shares, isJoining }: Opening,
-  { proofs, isIsolated }: Observation,
+  { subject, alert, message, groups, unrecorded }: ComparedAlert,
+  { shares, isJoining }: { readonly shares: Shares; readonly isJoining: boolean },
+  observation: Observation,
 ): RecordEdits {
-  const { subject, message, incidents, unrecorded } = compared;
-  const edits: RecordEdits = new Map();
-  if (unrecorded.shown === unrecorded.stale) return edits;
-  const known = new Map(incidents.map(({ key, record }) => [key, record]));
-  const others = known.get(OTHERS)?.resolution === undefined ? known.get(OTHERS) : undefined;
-  const isCounted = others !== undefined && unrecorded.shown <= others.count!;
-  const deliveryAfter = (before: IncidentRecord | undefined): IncidentRecord["delivery"] => {
-    if (isCounted) return others.delivery;
-    if (isJoining) return "accepted";
-    // A receiver that has not been sent the end of an incident need not learn that it is back.
-    const isKnown = before !== undefined && (before.delivery !== "accepted" || isFiring(message));
-    return isKnown ? before.delivery : "waiting";
-  };
-
+  if (alert === undefined) return {};
+  const isFresh = ({ isStale }: Incident) => !isStale;
   // The network may be back before the next round could mark them.
-  const doubt = isIsolated && isAboutAbsence(subject) && { isTentative: true };
-  const most = alert.incidents.length > ALERT_RECORDS_MAX ? SAMPLE_RECORDS : ALERT_RECORDS_MAX;
-  const taken = known.size - Number(known.has(OTHERS));
-  let room = Math.min(
-    most - taken,
-    Math.max(0, GUARANTEED_RECORDS - taken) + shares.roomFor(alert),
-  );
-  let example: Incident | undefined;
-  for (const incident of alert.incidents) {
-    const key = incidentKey(incident);
-    const before = known.get(key);
-    if (incident.isStale || before !== undefined && before.resolution === undefined) continue;
-    if (before === undefined && room-- <= 0) {
-      example = incident;
-      break;
-    }
-    const stamp = proofs.stamp(subject, incident.node);
-    const delivery = deliveryAfter(before);
-    const record = { ...makeRecord(alert, incident), delivery, stamp };
-    edits.set(key, delivery === "accepted" ? record : { ...record, ...doubt });
-  }
-  const keys = [...new Set([...known.keys(), ...edits.keys()])];
-  shares.take(alert, countShared(keys) - countShared([...known.keys()]));
+  const isTentative = observation.isIsolated && findRules(subject).isAbsence || undefined;
+  const open = (incidents: readonly Incident[], isSet: boolean, before?: IncidentRecord) =>
+    makeRecords(alert, incidents, isSet, observation).map((record) => {
+      // A receiver that has not been sent the end of an incident need not learn that it is back.
+      const isKnown = before !== undefined && (isOwed(before.delivery) ||
+        isFiring(message) && (!before.isLate || message.state === "flapping"));
+      const joins = isJoining && !before?.isLate && record.news === undefined;
+      const delivery: Delivery = isKnown ? before.delivery : joins ? "joined" : "waiting";
+      if (isOwed(delivery)) return { ...record, delivery, isTentative };
+      const { severity, news } = isKnown ? before : { ...record, severity: message!.severity };
+      // `tidyIncidents` finds what is news to the receiver.
+      return { ...record, delivery, severity: findLeast(severity, record.severity), news };
+    });
+  const again = groups.filter(({ state }) => state === "closed")
+    .flatMap(({ record, incidents }) => open(incidents.filter(isFresh), !record.node, record));
 
-  const count = unrecorded.shown - edits.size;
-  if (isCounted) return edits.size === 0 ? edits : edits.set(OTHERS, { ...others, count });
-  if (example === undefined) return others ? edits.set(OTHERS, { ...others, count }) : edits;
-  const record = { ...makeRecord(alert, example), ...doubt, node: OTHERS, atMs: undefined, count };
-  return edits.set(OTHERS, { ...record, delivery: isJoining ? "accepted" : afterGrowth(others) });
-}
-
-/** An `overflow` alert has one record, which knows the parts that the receiver has got. */
-function openOverflow({ incidents }: ComparedAlert, alert: Alert): RecordEdits {
-  const others = incidents.find(({ state }) => state !== "closed")?.record;
-  const known = new Set(others?.parts);
-  const added = alert.parts!.filter((part) => !known.has(hashPart(part)));
-  if (added.length === 0 || others !== undefined && others.delivery !== "accepted") {
-    return new Map();
-  }
-  const members = listOverflowIncidents(added);
-  const record = { ...makeRecord(alert, members[0]!), node: OTHERS, count: members.length };
-  return new Map([[OTHERS, { ...record, delivery: afterGrowth(others), parts: others?.parts }]]);
-}
-
-/** A record that has grown must be sent again. If it was sent before, it still needs its end. */
-function afterGrowth(before: IncidentRecord | undefined): IncidentRecord["delivery"] {
-  return before === undefined || before.delivery === "waiting" ? "waiting" : "attempted";
-}
-
-function makeRecord(alert: Alert, incident: Incident): Omit<IncidentRecord, "delivery"> {
-  const { node, atMs, reason, sinceMs = atMs ?? alert.seenAtMs, isWarning } = incident;
+  const fresh = unrecorded.filter(isFresh);
+  if (fresh.length === 0) return { put: again };
+  const holder = { schedule: subject.schedule, severity: findWorst(fresh) };
+  const taken = countSingles(groups);
+  const guaranteed = Math.max(0, GUARANTEED_RECORDS - taken);
+  const isLarge = alert.incidents.length > ALERT_RECORDS_MAX ||
+    alert.incidents.some(({ part }) => part);
+  const room = isLarge
+    ? 0
+    : Math.max(0, Math.min(ALERT_RECORDS_MAX - taken, guaranteed + shares.roomFor(holder)));
+  shares.take(holder, Math.max(0, Math.min(room, fresh.length) - guaranteed));
   return {
-    node,
-    atMs,
-    severity: isWarning ? "warning" : alert.severity,
-    reason: truncateUtf8(reason, RECORD_REASON_BYTES).text,
-    sinceMs,
+    put: [...again, ...open(fresh.slice(0, room), false), ...open(fresh.slice(room), true)],
   };
 }
 
-function closeIncidents(compared: ComparedAlert, { isHeld }: Observation): RecordEdits {
-  const { subject, incidents } = compared;
-  const edits: RecordEdits = new Map();
-  // A member whose state is not known may still bring the alert up to its threshold.
-  const hasUnknown = incidents.some(({ state }) => state === "unknown");
-  for (const each of incidents) {
-    const { key, record, resolution } = each;
-    if (resolution === undefined || resolution === "below_threshold" && hasUnknown) {
-      const smaller = key === OTHERS ? shrinkOthers(compared, each) : undefined;
-      if (smaller !== undefined) edits.set(key, smaller);
-    } else if (record.isTentative || isHeld(subject, record.node)) {
-      // It is not sent any more. Only if it may have arrived, the receiver needs its end.
-      const end = { ...record, resolution, delivery: "accepted" } as const;
-      edits.set(key, record.delivery === "waiting" ? undefined : end);
-    } else edits.set(key, { ...record, resolution });
-  }
-  return edits;
+function findLeast(one: Incident["severity"], other: Incident["severity"]): Incident["severity"] {
+  return one === "warning" ? one : other;
 }
 
-/** The record of `OTHERS` without what has recovered, so that it is news if that fails again. */
-function shrinkOthers(
-  { alert, unrecorded }: ComparedAlert,
-  { record, state }: ComparedIncident,
-): IncidentRecord | undefined {
-  if (state === "closed" || record.delivery !== "accepted") return undefined;
-  if (record.parts === undefined) {
-    return unrecorded.shown < record.count! ? { ...record, count: unrecorded.shown } : undefined;
+/** A record for each incident, or else a set for each severity. */
+function makeRecords(
+  alert: Alert,
+  incidents: readonly Incident[],
+  isSet: boolean,
+  { proofs }: Observation,
+): Omit<IncidentRecord, "delivery">[] {
+  const lists = isSet
+    ? [...Map.groupBy(incidents, ({ severity }) => severity).values()]
+    : incidents.map((each) => [each]);
+  return lists.map((some) => {
+    const { node, atMs, severity, reason: whole, news } = some[0]!;
+    const reason = truncateUtf8(whole, RECORD_REASON_BYTES).text;
+    const common = { severity, reason, sinceMs: findStartMs(some) ?? alert.seenAtMs };
+    if (!isSet) return { ...common, node, atMs, news, stamp: proofs.stamp(alert, node) };
+    const members = some.map(({ id }) => id);
+    const stamp = proofs.stampAll(alert, some);
+    return { ...common, node: "", members, count: members.length, stamp };
+  });
+}
+
+/**
+ * Gives its members to a record in which an older sender has only counted them: all that have no other
+ * record, and have the incident or may have it.
+ */
+function nameCounted(
+  { subject, alert, groups, unrecorded }: ComparedAlert,
+  { observation: { proofs, status }, isCurrent }: ChangeContext,
+): RecordEdits {
+  const counted = groups.find(({ record }) =>
+    !record.node && !record.members && !record.resolution
+  );
+  if (counted === undefined) return {};
+  const stamp = { session: 0, sequence: 0, runAtMs: 0 };
+  const resolve = (node: string) => proofs.resolve(subject, { node, stamp, isSettled: true });
+  const recorded = new Set(
+    groups.flatMap(({ record }) => record.members ?? hashIncident(record.node, record.atMs)),
+  );
+  const unproven = isEvent(subject) ? [] : status.members.filter(({ name }) => !resolve(name));
+  const members = [
+    ...new Set([
+      ...[...unrecorded, ...alert?.held ?? []].map(({ id }) => id),
+      ...unproven.map(({ name }) => hashIncident(name)),
+    ]).difference(recorded),
+  ];
+  const { record } = counted;
+  if (members.length === 0) {
+    const resolution = status.members.map(({ name }) => resolve(name))
+      .find((each) => each !== "not_targeted" && each !== undefined) ?? "passed";
+    return isCurrent && counted.isSettled ? { put: [{ ...record, resolution }] } : {};
   }
-  const present = new Set(alert?.parts?.map(hashPart));
-  const parts = record.parts.filter((hash) => present.has(hash));
-  return parts.length < record.parts.length ? { ...record, parts } : undefined;
+  const hasGrown = record.parts === undefined && unrecorded.length > record.count!;
+  const delivery = hasGrown ? advance(record.delivery, "grow") : record.delivery;
+  const count = hasGrown ? unrecorded.length : record.count;
+  return { drop: [record], put: [{ ...record, members, count, delivery, stamp }] };
+}
+
+function closeIncidents({ key, groups }: ComparedAlert, context: ChangeContext): RecordEdits {
+  // A member whose state is not known may still bring the alert up to its threshold.
+  const hasUnknown = groups.some(({ state }) => state === "unknown");
+  const [put, drop] = [[] as IncidentRecord[], [] as IncidentRecord[]];
+  for (const { record, resolution, isHeld } of groups) {
+    if (resolution === undefined || resolution === "below_threshold" && hasUnknown) continue;
+    const isWithdrawn = record.isTentative || isHeld;
+    const delivery = isWithdrawn ? advance(record.delivery, "withdraw") : record.delivery;
+    if (isWithdrawn && delivery === "waiting") drop.push(record);
+    else put.push({ ...record, resolution, delivery, untilMs: context.endingSinceMs(key) });
+  }
+  return { put, drop };
 }
 
 /** Deletes the closed incidents that no message needs, and updates the open ones. */
-function tidyIncidents(compared: ComparedAlert, { isIsolated }: Observation): RecordEdits {
-  const { subject, alert, message, incidents } = compared;
-  const isSteady = message?.state === "firing" && !alert?.flapping;
-  const needsNoEnd = subject.kind === "repair" || isQuiet(message) ||
-    isSteady &&
-      incidents.some(({ state, record }) =>
-        (state === "shown" || state === "held" || state === "unknown") &&
-        record.delivery === "accepted"
-      );
-  const isDoubtful = isIsolated && isAboutAbsence(subject);
-  const edits: RecordEdits = new Map();
-  for (const { key, record, state, incident } of incidents) {
-    const isSent = record.delivery === "accepted";
-    if (state === "closed" && isSent && needsNoEnd) edits.set(key, undefined);
-    if (state === "shown" && !isSent && isDoubtful && !record.isTentative) {
-      edits.set(key, { ...record, isTentative: true });
-    }
+function tidyIncidents(
+  { subject, alert, message, groups }: ComparedAlert,
+  { observation: { isIsolated }, tellsEach }: ChangeContext,
+): RecordEdits {
+  const isKnownOpen = ({ state, record }: IncidentGroup) =>
+    state !== "closed" && state !== "ending" && !isOwed(record.delivery);
+  const needsNoEnd = !tellsEach && (isEvent(subject) || isQuiet(message) ||
+    message!.state === "firing" && !isFlapping(alert) && groups.some(isKnownOpen));
+  const isDoubtful = isIsolated && findRules(subject).isAbsence;
+  const [put, drop] = [[] as IncidentRecord[], [] as IncidentRecord[]];
+  for (const { record, state, severity, incidents: [first] } of groups) {
+    if (state === "closed" && !isOwed(record.delivery) && needsNoEnd) drop.push(record);
+    if (state !== "shown") continue;
+    const news = record.node === "" ? undefined : first!.news ?? record.news;
     // A member is news when its warning becomes critical, also in an alert that is critical already.
-    const isCritical = incident !== undefined && !incident.isWarning &&
-      alert!.severity === "critical";
-    if (isCritical && record.severity === "warning") {
-      edits.set(key, { ...record, severity: "critical", delivery: afterGrowth(record) });
+    if (severity === "critical" && record.severity === "warning" || news !== record.news) {
+      put.push({
+        ...record,
+        severity: findWorst([record, first!]),
+        reason: truncateUtf8(first!.reason, RECORD_REASON_BYTES).text,
+        news,
+        delivery: advance(record.delivery, "grow"),
+      });
+    } else if (isDoubtful && isOwed(record.delivery) && record.isTentative === undefined) {
+      put.push({ ...record, isTentative: true });
     }
   }
-  return edits;
+  return { put, drop };
 }
 
-/** Ends the alerts of repairs, which get no message for that, and evicts the oldest ended alerts. */
+/** Ends the alerts of events, which get no message for that, and evicts the oldest ended alerts. */
 function tidyMessages(compared: readonly ComparedAlert[]): IncidentChange[] {
   const { ended = [], open = [] } = Object.groupBy(
-    compared.filter(({ message, incidents }) => message && incidents.length === 0),
+    compared.filter(({ message, groups }) => message && groups.length === 0),
     ({ message }) => isQuiet(message) ? "ended" : "open",
   );
   const change = (each: ComparedAlert, value: ComparedAlert["message"]): IncidentChange => {
@@ -248,7 +251,7 @@ function tidyMessages(compared: readonly ComparedAlert[]): IncidentChange[] {
     return { key, subject, type: "immediate", message: { value, replaces } };
   };
   return [
-    ...open.filter(({ subject }) => subject.kind === "repair")
+    ...open.filter(({ subject }) => isEvent(subject))
       .map((each) => change(each, { ...each.message!, state: "resolved", isAccepted: true })),
     ...ended.sort((a, b) => b.message!.serial - a.message!.serial).slice(ENDED_ALERTS_MAX)
       .map((each) => change(each, undefined)),

@@ -3,6 +3,7 @@
  * @module
  */
 import { CHECK_NAME_MAX_BYTES, CHECKS_MAX, NAME_MAX_BYTES } from "../../base/limits.ts";
+import { WireError } from "../../base/errors.ts";
 import {
   boolean,
   type Codec,
@@ -15,10 +16,11 @@ import {
   row,
   text,
 } from "../../base/msgpack_codec.ts";
-import { ALERT_KINDS, alertKey, type AlertSubject } from "../alert.ts";
+import { alertKey, type AlertSubject } from "../alert.ts";
+import { ALERT_KINDS } from "../kinds.ts";
+import { type Delivery, isOwed } from "./deliveries.ts";
+import { MEMBER_SETS, packSets, unpackSets } from "./member_sets.ts";
 import {
-  type AlertRecords,
-  DELIVERIES,
   type IncidentRecord,
   type MessageRecord,
   type NotificationLog,
@@ -35,10 +37,16 @@ const HASH = count(2 ** 32);
 const TIME = count(8.64e15);
 const SEVERITY = oneOf(["warning", "critical"]);
 
-const INCIDENT = row<IncidentRecord>({
+/** An incident's record, with the index of its members among the sets of the log. */
+type PackedRecord = Omit<IncidentRecord, "members"> & { readonly set?: number | undefined };
+
+const INCIDENT = row<PackedRecord>({
   node: text({ max: NAME_MAX_BYTES }),
   atMs: optional(TIME),
-  delivery: oneOf(DELIVERIES),
+  delivery: mapped(oneOf(["waiting", "attempted", "accepted"]), {
+    write: (delivery: Delivery) => isOwed(delivery) ? delivery : "accepted",
+    read: (delivery): Delivery => delivery,
+  }),
   resolution: optional(oneOf(RESOLUTIONS)),
   severity: SEVERITY,
   reason: text({ max: RECORD_REASON_BYTES }),
@@ -47,6 +55,10 @@ const INCIDENT = row<IncidentRecord>({
   isTentative: optional(boolean),
   count: optional(count()),
   parts: optional(list(HASH, PARTS_MAX)),
+  set: optional(count()),
+  untilMs: optional(TIME),
+  isLate: optional(boolean),
+  news: optional(HASH),
 });
 
 const MESSAGE = row<MessageRecord>({
@@ -65,7 +77,7 @@ function versions<Value>(value: Codec<Value>): Codec<readonly RecordVersion<Valu
   return list(row<RecordVersion<Value>>({ writer: count(), counter: count(), value }));
 }
 
-const ALERT = row<AlertRecords>({
+const ALERT = row({
   subject: row<AlertSubject>({
     kind: oneOf(ALERT_KINDS),
     schedule: optional(text({ min: 1, max: 64 })),
@@ -82,18 +94,48 @@ const WRITERS_MAX = 20_000;
 
 /** A notification log. */
 export const NOTIFICATION_LOG: Codec<NotificationLog> = mapped(
-  row({ seen: list(WRITER, WRITERS_MAX), alerts: list(ALERT) }),
+  row({ seen: list(WRITER, WRITERS_MAX), alerts: list(ALERT), sets: optional(MEMBER_SETS) }),
   {
-    write: ({ seen, alerts }) => ({
-      seen: Array.from(seen, ([writer, counter]) => ({ writer, counter })),
-      alerts: [...alerts.values()],
-    }),
-    read: ({ seen, alerts }) => ({
-      seen: new Map(seen.map(({ writer, counter }) => [writer, counter])),
-      alerts: new Map(alerts.map((records) => [alertKey(records.subject), records])),
-    }),
+    write({ seen, alerts }: NotificationLog) {
+      const all = [...alerts.values()];
+      const { packed, indexes } = packSets(
+        all.flatMap(({ incidents }) =>
+          incidents.flatMap(({ value }) => value.members ? [value.members] : [])
+        ),
+      );
+      const pack = ({ members, ...rest }: IncidentRecord) => (
+        { ...rest, set: members && indexes.get(members) }
+      );
+      return {
+        seen: Array.from(seen, ([writer, counter]) => ({ writer, counter })),
+        alerts: all.map((each) => ({ ...each, incidents: mapValues(each.incidents, pack) })),
+        sets: indexes.size > 0 ? packed : undefined,
+      };
+    },
+    read({ seen, alerts, sets: packed }): NotificationLog {
+      const sets = packed ? unpackSets(packed) : [];
+      const unpack = ({ set, ...rest }: PackedRecord): IncidentRecord => {
+        if (set === undefined) return rest;
+        if (sets[set]?.length) return { ...rest, members: sets[set] };
+        throw new WireError("malformed", `the log of a receiver has no set ${set}`);
+      };
+      return {
+        seen: new Map(seen.map(({ writer, counter }) => [writer, counter])),
+        alerts: new Map(alerts.map((each) => [
+          alertKey(each.subject),
+          { ...each, incidents: mapValues(each.incidents, unpack) },
+        ])),
+      };
+    },
   },
 );
+
+function mapValues<From, To>(
+  versions: readonly RecordVersion<From>[],
+  convert: (value: From) => To,
+): readonly RecordVersion<To>[] {
+  return versions.map((each) => ({ ...each, value: convert(each.value) }));
+}
 
 /** Decodes a notification log. Raises `WireError`. */
 export function decodeLog(bytes: Uint8Array): NotificationLog {

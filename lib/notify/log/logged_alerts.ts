@@ -3,12 +3,14 @@
  * incident is open and a message has not arrived, so that a conflict costs a duplicate and never a loss.
  * @module
  */
-import { type AlertSubject, incidentKey } from "../alert.ts";
+import type { AlertSubject } from "../alert.ts";
+import { rankDelivery } from "./deliveries.ts";
 import {
   type AlertRecords,
-  DELIVERIES,
   type IncidentRecord,
+  listIds,
   type MessageRecord,
+  narrowRecord,
   type NotificationLog,
   type RecordVersion,
 } from "./notification_log.ts";
@@ -20,8 +22,10 @@ export interface LoggedAlert {
   readonly message: MessageRecord | undefined;
   /** The versions that `message` was read from. */
   readonly messageVersions: AlertRecords["messages"];
-  /** By the key of the incident. */
-  readonly incidents: ReadonlyMap<string, RecordVersion<IncidentRecord>>;
+  /** Each incident is in one of these. */
+  readonly incidents: readonly RecordVersion<IncidentRecord>[];
+  /** By the id of each incident: the index of its record. */
+  readonly indexes: ReadonlyMap<number, number>;
 }
 
 /** A log is read in each round, and the records of most alerts stay the same objects. */
@@ -52,19 +56,30 @@ function readAlert(records: AlertRecords): LoggedAlert {
   const known = READ.get(records);
   if (known !== undefined) return known;
   const { subject, messages } = records;
-  const incidents = new Map(
-    records.incidents.toSorted(byPrecedence).map((each) => [incidentKey(each.value), each]),
-  );
-  const read = { subject, message: combine(messages), messageVersions: messages, incidents };
+  const [incidents, indexes] = [[] as RecordVersion<IncidentRecord>[], new Map<number, number>()];
+  for (const version of records.incidents.toSorted(byPrecedence)) {
+    const all = listIds(version.value);
+    const ids = incidents.length === 0 ? all : all.filter((id) => !indexes.has(id));
+    if (ids.length === 0) continue;
+    for (const id of ids) indexes.set(id, incidents.length);
+    incidents.push({ ...version, value: narrowRecord(version.value, ids) });
+  }
+  const read = {
+    subject,
+    message: combine(messages),
+    messageVersions: messages,
+    incidents,
+    indexes,
+  };
   READ.set(records, read);
   return read;
 }
 
-/** The last one wins: an open incident can be closed again by its proof, but a closed one is forgotten. */
+/** The first one wins: an open incident can be closed again by its proof, but a closed one is forgotten. */
 function byPrecedence(a: RecordVersion<IncidentRecord>, b: RecordVersion<IncidentRecord>): number {
   const rank = ({ resolution, delivery }: IncidentRecord) =>
-    (resolution === undefined ? DELIVERIES.length : 0) + DELIVERIES.indexOf(delivery);
-  return rank(a.value) - rank(b.value) || a.writer - b.writer || a.counter - b.counter;
+    (resolution === undefined ? 10 : 0) + rankDelivery(delivery);
+  return rank(b.value) - rank(a.value) || b.writer - a.writer || b.counter - a.counter;
 }
 
 /**

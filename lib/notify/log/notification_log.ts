@@ -10,39 +10,48 @@
  * @module
  */
 import type { Severity } from "../../model/check.ts";
-import { alertKey, type AlertSubject, incidentKey, pickSubject } from "../alert.ts";
+import { alertKey, type AlertSubject, findStartMs, hashIncident, pickSubject } from "../alert.ts";
 import type { IncidentStamp, Resolution } from "../observe/proofs.ts";
+import { type Delivery, isOwed } from "./deliveries.ts";
 
 /** The writers without a record that a log remembers. An older copy can bring back what they deleted. */
 const FORMER_WRITERS_MAX = 200;
 /** A writer's id is a generation, which orders the writers, and this many random values. */
 const WRITER_RANDOM = 2 ** 24;
 
-/** How far an incident has got: not sent, in a message that may have arrived, or in an accepted one. */
-export const DELIVERIES = ["waiting", "attempted", "accepted"] as const;
+/** The id under which a log has the members that an older sender has only counted. */
+export const COUNTED = 0;
 
-/** The `node` of the record that stands for all members of an alert that have no record of their own. */
-export const OTHERS = "";
-
-/** One incident. */
+/** One incident, or several that are in the same state. */
 export interface IncidentRecord {
+  /** The member; empty if the record has `members`, or only a `count`. */
   readonly node: string;
   /** As in `Incident`. */
   readonly atMs?: number | undefined;
-  readonly delivery: typeof DELIVERIES[number];
+  /** The ids of its incidents, in any order. */
+  readonly members?: readonly number[] | undefined;
+  readonly delivery: Delivery;
   /** Absent while the incident is open. */
   readonly resolution?: Resolution | undefined;
+  /** What the receiver was told last, or is owed. */
   readonly severity: Severity;
   /** For a message that is sent when the status no longer shows the incident. */
   readonly reason: string;
-  /** When it began, in Unix milliseconds, for people. */
+  /** When it began and when it was over, in Unix milliseconds, for people. */
   readonly sinceMs?: number | undefined;
+  readonly untilMs?: number | undefined;
   readonly stamp?: IncidentStamp | undefined;
-  /** Set if an isolated sender has found it. It is not sent once it is over. */
+  /**
+   * True if an isolated sender has found it, so that it is not sent once it is over. False once that
+   * sender has reached the receiver, and still none of the members.
+   */
   readonly isTentative?: boolean | undefined;
-  /** For `OTHERS`: the number of members. */
+  /** Set if it was over when the receiver got it. */
+  readonly isLate?: boolean | undefined;
+  /** As in `Incident`. */
+  readonly news?: number | undefined;
+  /** For older senders, which do not read `members`: their number, and the parts of an `overflow`. */
   readonly count?: number | undefined;
-  /** For an alert of the kind `overflow`: the hashes of the alerts that the receiver knows of. */
   readonly parts?: readonly number[] | undefined;
 }
 
@@ -96,8 +105,10 @@ export interface LogEdit {
     readonly value: MessageRecord | undefined;
     readonly replaces: AlertRecords["messages"];
   };
-  /** By the key of an incident: its next record, or undefined to delete it. */
-  readonly incidents?: ReadonlyMap<string, IncidentRecord | undefined>;
+  /** The next records of some incidents. These leave the records that they were in. */
+  readonly put?: readonly IncidentRecord[];
+  /** The incidents of these records are deleted. */
+  readonly drop?: readonly IncidentRecord[];
 }
 
 /** The log of a receiver that has been sent nothing. */
@@ -120,23 +131,76 @@ export function editLog(
   let counter = log.seen.get(writer) ?? 0;
   const versions = <Value>(value: Value | undefined) =>
     value === undefined ? [] : [{ writer, counter: ++counter, value }];
-  for (const { subject, message, incidents = new Map() } of edits) {
+  for (const { subject, message, put = [], drop = [] } of edits) {
     const key = alertKey(subject);
     const { messages = [], incidents: before = [] } = alerts.get(key) ?? {};
     const replaced = new Set(message?.replaces.map(versionId));
-    put(alerts, key, {
+    const { kept, written } = replaceIncidents(before, put, drop);
+    setRecords(alerts, key, {
       subject: pickSubject(subject),
       messages: [
         ...messages.filter((each) => !replaced.has(versionId(each))),
         ...versions(message?.value),
       ],
-      incidents: [
-        ...before.filter(({ value }) => !incidents.has(incidentKey(value))),
-        ...incidents.values().flatMap(versions<IncidentRecord>),
-      ],
+      incidents: [...kept, ...written.flatMap(versions<IncidentRecord>)],
     });
   }
   return { seen: new Map(log.seen).set(writer, counter), alerts };
+}
+
+/** The ids of the incidents of a record. */
+export function listIds({ members, node, atMs }: IncidentRecord): readonly number[] {
+  return members ?? [node === "" ? COUNTED : hashIncident(node, atMs)];
+}
+
+/** The record of some of the incidents of a record. */
+export function narrowRecord(record: IncidentRecord, members: readonly number[]): IncidentRecord {
+  if (members.length === (record.members?.length ?? 1)) return record;
+  return { ...record, members, count: members.length };
+}
+
+/** The versions that an edit leaves as they are, and the records that it writes. */
+function replaceIncidents(
+  before: AlertRecords["incidents"],
+  put: readonly IncidentRecord[],
+  drop: readonly IncidentRecord[],
+): { kept: AlertRecords["incidents"]; written: IncidentRecord[] } {
+  if (put.length + drop.length === 0) return { kept: before, written: [] };
+  const replaced = new Set<number>();
+  for (const record of before.length > 0 ? [...put, ...drop] : []) {
+    for (const id of listIds(record)) replaced.add(id);
+  }
+  const changed = [...put];
+  const untouched = before.filter(({ value }) => {
+    const ids = listIds(value);
+    const rest = ids.filter((id) => !replaced.has(id));
+    if (rest.length > 0 && rest.length < ids.length) changed.push(narrowRecord(value, rest));
+    return rest.length === ids.length;
+  });
+  // Sets in one state become one, so their number stays small.
+  const stateOf = (
+    { members, delivery, resolution, severity, isTentative, isLate }: IncidentRecord,
+  ) => members && [isOwed(delivery) && delivery, resolution, severity, isTentative, isLate].join();
+  const sets = Map.groupBy(changed, stateOf);
+  const kept = untouched.filter(({ value }) =>
+    !value.members || !sets.get(stateOf(value))?.push(value)
+  );
+  return { kept, written: [...sets].flatMap(([state, all]) => state ? uniteRecords(all) : all) };
+}
+
+function uniteRecords(records: readonly IncidentRecord[]): IncidentRecord {
+  if (records.length === 1) return records[0]!;
+  const members = [...new Set(records.flatMap(listIds))];
+  const latest = (times: (number | undefined)[]) => Math.max(...times.map((ms) => ms ?? 0));
+  const runAtMs = latest(records.map(({ stamp }) => stamp?.runAtMs));
+  return {
+    ...records[0]!,
+    members,
+    count: members.length,
+    sinceMs: findStartMs(records),
+    untilMs: latest(records.map(({ untilMs }) => untilMs)) || undefined,
+    stamp: { session: 0, sequence: 0, runAtMs },
+  };
 }
 
 /** Merges two copies. The merge is commutative, associative and idempotent. */
@@ -146,15 +210,19 @@ export function mergeLogs(one: NotificationLog, other: NotificationLog): Notific
     ones: readonly Version[] = [],
     others: readonly Version[] = [],
   ) => {
-    const shared = new Set(others.map(versionId));
+    const shared = new Map(others.map((each) => [versionId(each), each]));
+    // An older sender passes a version on without its members.
+    const fuller = (each: Version) =>
+      (each.value as IncidentRecord).node === "" && !(each.value as IncidentRecord).members &&
+        shared.get(versionId(each)) || each;
     return [
-      ...ones.filter((each) => shared.has(versionId(each)) || !hasSeen(other, each)),
+      ...ones.filter((each) => shared.has(versionId(each)) || !hasSeen(other, each)).map(fuller),
       ...others.filter((each) => !hasSeen(one, each)),
     ];
   };
   for (const [key, { subject }] of new Map([...other.alerts, ...one.alerts])) {
     const [ones, others] = [one.alerts.get(key), other.alerts.get(key)];
-    put(alerts, key, {
+    setRecords(alerts, key, {
       subject,
       messages: merge(ones?.messages, others?.messages),
       incidents: merge(ones?.incidents, others?.incidents),
@@ -189,7 +257,7 @@ function hasSeen({ seen }: NotificationLog, { writer, counter }: RecordVersion<u
   return counter <= (seen.get(writer) ?? 0);
 }
 
-function put(alerts: Map<string, AlertRecords>, key: string, records: AlertRecords): void {
+function setRecords(alerts: Map<string, AlertRecords>, key: string, records: AlertRecords): void {
   if (records.messages.length + records.incidents.length > 0) alerts.set(key, records);
   else alerts.delete(key);
 }

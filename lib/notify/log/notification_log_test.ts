@@ -28,8 +28,11 @@ const incident = (node, fields = {}) => (
 );
 
 function withIncident(log, writer, node, record) {
-  return editLog(log, writer, [{ subject: SUBJECT, incidents: new Map([[node, record]]) }]);
+  const edit = record ? { put: [record] } : { drop: [incident(node)] };
+  return editLog(log, writer, [{ subject: SUBJECT, ...edit }]);
 }
+
+const listNodes = (log) => readLog(log).get(KEY).incidents.map(({ value }) => value.node).sort();
 
 function withMessage(log, writer, fields) {
   const replaces = log.alerts.get(KEY)?.messages ?? [];
@@ -79,7 +82,7 @@ Deno.test("a merge keeps the records of both sides, and an old copy brings none 
   const one = withIncident(withIncident(old, 1, "a", undefined), 1, "b", incident("b"));
   const other = withIncident(old, 2, "c", incident("c"));
   const merged = mergeLogs(mergeLogs(one, other), old);
-  assertEquals([...readLog(merged).get(KEY).incidents.keys()].sort(), ["b", "c"]);
+  assertEquals(listNodes(merged), ["b", "c"]);
 });
 
 Deno.test("of concurrent versions of an incident, an open one wins, and then a sent one", () => {
@@ -90,7 +93,7 @@ Deno.test("of concurrent versions of an incident, an open one wins, and then a s
         withIncident(EMPTY_LOG, first, "a", incident("a", winner)),
         withIncident(EMPTY_LOG, second, "a", incident("a", loser)),
       );
-      assertEquals(readLog(merged).get(KEY).incidents.get("a").value, incident("a", winner));
+      assertEquals(readLog(merged).get(KEY).incidents[0].value, incident("a", winner));
     }
   }
 });
@@ -118,5 +121,5 @@ Deno.test("a log does not grow with the sessions that have written it", () => {
     log = mergeLogs(log, withIncident(log, newWriter(log, 0.5), "a", incident("a")));
   }
   assert(log.seen.size <= 202, `${log.seen.size} writers`);
-  assertEquals([...readLog(log).get(KEY).incidents.keys()].sort(), ["a", "old"]);
+  assertEquals(listNodes(log), ["a", "old"]);
 });

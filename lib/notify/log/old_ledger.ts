@@ -2,8 +2,10 @@
  * The ledger, in which senders up to release 0.3.0 record what a receiver was sent. A newer sender
  * copies what they have sent into its notification log, and derives a ledger from its log. So senders of
  * both kinds can share a receiver, and an upgrade loses no open alert. No other file knows this format.
+ * Release 0.7.0 drops this file, and the ledger in `turns.ts`.
  * @module
  */
+import { supports } from "../../base/features.ts";
 import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
 import {
   boolean,
@@ -19,15 +21,12 @@ import {
 import { weightOf } from "../../base/rendezvous.ts";
 import type { ReplicatedMap } from "../../cluster/replication/replicated_map.ts";
 import type { Severity } from "../../model/check.ts";
-import { ALERT_KINDS, alertKey, type AlertSubject, type Incident, incidentKey } from "../alert.ts";
+import { alertKey, type AlertSubject, type Incident } from "../alert.ts";
+import { ALERT_KINDS, isEvent } from "../kinds.ts";
+import { isOwed } from "./deliveries.ts";
 import { PARTS_MAX } from "./log_codec.ts";
 import { isQuiet, lastSerial, type LoggedAlert, readLog } from "./logged_alerts.ts";
-import {
-  type IncidentRecord,
-  type LogEdit,
-  type NotificationLog,
-  OTHERS,
-} from "./notification_log.ts";
+import { type IncidentRecord, type LogEdit, type NotificationLog } from "./notification_log.ts";
 import type { Observation } from "../observe/observation.ts";
 
 /** Maximum records of a ledger, and of its first list. */
@@ -107,6 +106,7 @@ export class LedgerBridge {
   readonly #receiver: string;
   readonly #ledgers: Pick<ReplicatedMap, "get" | "write">;
   #readHash: string | undefined;
+  #hasOlderMember = false;
   #ledger: OldLedger = { serial: 0, told: [] };
 
   constructor(receiver: string, ledgers: Pick<ReplicatedMap, "get" | "write">) {
@@ -121,32 +121,36 @@ export class LedgerBridge {
 
   /** The edits that add to a log what older senders have sent since the last call. */
   read(log: NotificationLog, observation: Observation): LogEdit[] {
+    this.#hasOlderMember = observation.status.members.some((each) => !supports(each, "notify_log"));
     const entry = this.#ledgers.get(this.#receiver);
     if (entry?.value === undefined || entry.hash === this.#readHash) return [];
     this.#readHash = entry.hash;
     this.#ledger = decodeLedger(entry.value);
     if (this.#ledger.isDerived) return [];
     const logged = readLog(log);
-    const members = observation.status.members.map(({ name }) => ({ node: name, reason: "" }));
-    const byHash = new Map(members.map((each) => [hashIncident(each), each]));
+    const members = observation.status.members.map(({ name }) => ({ node: name }));
+    const byHash = new Map(members.map((each) => [hashMark(each), each]));
     const alerts = new Map(observation.alerts.map((alert) => [alertKey(alert), alert]));
     return this.#ledger.told
       .filter((told) => told.serial > (logged.get(alertKey(told))?.message?.serial ?? 0))
       .map((told) => {
         const { incidents = [], held = [] } = alerts.get(alertKey(told)) ?? {};
-        const shown = new Map([...incidents, ...held].map((each) => [hashIncident(each), each]));
+        const shown = new Map([...incidents, ...held].map((each) => [hashMark(each), each]));
         const named = told.marks.flatMap((hash) => shown.get(hash) ?? byHash.get(hash) ?? []);
         return importAlert(told, named, logged.get(alertKey(told)));
       });
   }
 
   /**
-   * Derives the ledger from a log, unless an older sender has written one that `read` has not seen.
+   * Derives the ledger from a log, while an older member may need it, and unless that has written one
+   * that `read` has not seen.
    * Rejects with `StoreError` and `UsageError`.
    */
   async write(log: NotificationLog): Promise<void> {
     const entry = this.#ledgers.get(this.#receiver);
-    if (entry?.value !== undefined && entry.hash !== this.#readHash) return;
+    const isUnread = entry?.value !== undefined && entry.hash !== this.#readHash;
+    // A ledger that nobody needs is still brought up to date, so that it holds nothing outdated.
+    if (isUnread || !this.#hasOlderMember && entry?.value === undefined) return;
     const listed = new Set(this.#ledger.told.map(alertKey));
     const told = [...readLog(log)]
       .filter(([key, { message }]) => !isQuiet(message) || listed.has(key))
@@ -161,7 +165,7 @@ export class LedgerBridge {
 
 function importAlert(
   told: LedgerAlert,
-  named: readonly Incident[],
+  named: readonly Pick<Incident, "node" | "atMs">[],
   logged: LoggedAlert | undefined,
 ): LogEdit {
   const { kind, state, severity, serial, starts, recovery: lastEnd, count, marks, startedAtMs } =
@@ -169,17 +173,21 @@ function importAlert(
   const value = { state, isAccepted: true, severity, serial, starts, lastEnd, count, startedAtMs };
   const message = { value, replaces: logged?.messageVersions ?? [] };
   if (state === "resolved") return { subject: told, message };
-  const accepted = { delivery: "accepted", severity, sinceMs: startedAtMs } as const;
-  const incidents = new Map<string, IncidentRecord>(named.map(({ node, atMs }) => {
-    const key = incidentKey({ node, atMs });
-    const known = logged?.incidents.get(key)?.value ?? { node, atMs, reason: "it failed before" };
-    return [key, { ...accepted, ...known, delivery: "accepted" }];
-  }));
-  if (count > named.length && (kind !== "repair" || count > marks.length)) {
-    const extent = { count: count - named.length, parts: kind === "overflow" ? marks : undefined };
-    incidents.set(OTHERS, { ...accepted, ...extent, node: OTHERS, reason: "it failed before" });
+  const accepted = {
+    delivery: "accepted",
+    severity,
+    reason: "it failed before",
+    sinceMs: startedAtMs,
+  } as const;
+  const put = named.map(({ node, atMs }): IncidentRecord => {
+    const known = logged?.incidents.find(({ value }) => value.node === node && value.atMs === atMs);
+    return { ...accepted, node, atMs, ...known?.value, delivery: "accepted" };
+  });
+  if (count > named.length && (!isEvent(told) || count > marks.length)) {
+    const parts = kind === "overflow" ? marks : undefined;
+    put.push({ ...accepted, node: "", count: count - named.length, parts });
   }
-  return { subject: told, message, incidents };
+  return { subject: told, message, put };
 }
 
 /** An older sender must repeat what may not have arrived, so the ledger has only accepted messages. */
@@ -187,15 +195,12 @@ function exportAlert({ subject, message, incidents }: LoggedAlert): LedgerAlert 
   if (message === undefined || subject.node !== undefined) return undefined;
   const { isAccepted, state, lastEnd: recovery, ...rest } = message;
   if (!isAccepted && state !== "resolved") return undefined;
-  const sent = incidents.values().map(({ value }) => value)
-    .filter(({ delivery }) => delivery === "accepted").toArray();
-  const marks = sent.flatMap((each) =>
-    each.node === OTHERS ? each.parts ?? [] : hashIncident(each)
-  );
+  const sent = incidents.map(({ value }) => value).filter(({ delivery }) => !isOwed(delivery));
+  const marks = sent.flatMap((each) => each.node === "" ? each.parts ?? [] : hashMark(each));
   const count = sent.reduce((sum, each) => sum + (each.parts?.length ?? each.count ?? 1), 0);
   return { ...subject, ...rest, state: isAccepted ? state : "firing", recovery, count, marks };
 }
 
-function hashIncident({ node, atMs }: Pick<Incident, "node" | "atMs">): number {
+function hashMark({ node, atMs }: Pick<Incident, "node" | "atMs">): number {
   return weightOf(String(atMs ?? ""), node) * 2 ** 32;
 }

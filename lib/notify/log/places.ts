@@ -4,7 +4,16 @@
  * @module
  */
 import type { Severity } from "../../model/check.ts";
-import { type Alert, alertKey, type AlertSubject, isEmptyAlert, narrowAlert } from "../alert.ts";
+import {
+  type Alert,
+  alertKey,
+  type AlertSubject,
+  findWorst,
+  hashIncident,
+  type Incident,
+  narrowAlert,
+} from "../alert.ts";
+import { findRules } from "../kinds.ts";
 import { isQuiet, type LoggedAlert } from "./logged_alerts.ts";
 import { Shares } from "./shares.ts";
 
@@ -13,15 +22,15 @@ export const CHECK_ALERTS_MAX = 500;
 /** Maximum open alerts of single members, for a receiver with `per_member`. */
 export const SINGLE_ALERTS_MAX = 200;
 
-/** The alerts as a receiver gets them, by their keys. */
+/** The alerts as a receiver gets them, by their keys. One that `listsAll` gets no `overflow`. */
 export function placeAlerts(
   alerts: readonly Alert[],
   logged: ReadonlyMap<string, LoggedAlert>,
-  perMember = 0,
+  { perMember = 0, listsAll = false } = {},
 ): Map<string, Alert> {
   const open = [...logged.values()]
-    .filter(({ message, incidents }) => incidents.size > 0 || !isQuiet(message));
-  const placed = splitByMember(withOverflow(alerts, open), open, perMember);
+    .filter(({ message, incidents }) => incidents.length > 0 || !isQuiet(message));
+  const placed = splitByMember(listsAll ? alerts : withOverflow(alerts, open), open, perMember);
   return new Map(placed.map((alert) => [alertKey(alert), alert]));
 }
 
@@ -35,62 +44,80 @@ function withOverflow(alerts: readonly Alert[], open: readonly LoggedAlert[]): A
     shares.take({ ...subject, severity }, 1);
   };
   for (const { subject, message, incidents: [first] } of open) {
-    take(subject, (message ?? first![1].value).severity);
+    take(subject, (message ?? first!.value).severity);
   }
-  const { listed = [], fresh = [] } = Object.groupBy(
+  const { listed = [], critical = [], warning = [] } = Object.groupBy(
     alerts,
-    (alert) => alert.check === undefined || known.has(alertKey(alert)) ? "listed" : "fresh",
+    (alert) =>
+      alert.check === undefined || known.has(alertKey(alert))
+        ? "listed"
+        : findWorst(alert.incidents),
   );
-  fresh.sort((a, b) => Number(a.severity === "warning") - Number(b.severity === "warning"));
-  const rest = fresh.filter((alert) => {
-    if (alert.incidents.length === 0 || shares.roomFor(alert) === 0) return true;
-    take(alert, alert.severity);
+  const rest = [...critical, ...warning].filter((alert) => {
+    const holder = { schedule: alert.schedule, severity: findWorst(alert.incidents) };
+    if (alert.incidents.length === 0 || shares.roomFor(holder) === 0) return true;
+    take(alert, holder.severity);
     listed.push(alert);
     return false;
   });
-  const overflows = Array.from(
-    Map.groupBy(rest, ({ schedule }) => schedule!),
-    ([schedule, all]) => {
-      const parts = all.filter(({ incidents }) => incidents.length > 0);
-      const { severity = "warning", seenAtMs, pageUrl } = parts[0] ?? {};
-      return {
-        kind: "overflow",
-        schedule,
-        severity,
-        incidents: [],
-        parts,
-        seenAtMs,
-        pageUrl,
-      } as const;
-    },
-  );
-  return [...listed, ...overflows];
+  return [...listed, ...Map.groupBy(rest, ({ schedule }) => schedule).values().map(makeOverflow)];
+}
+
+/** Its incidents are the alerts, each of which is news, and their members, which prove its end. */
+function makeOverflow(alerts: readonly Alert[]): Alert {
+  const { schedule, seenAtMs, pageUrl } = alerts[0]!;
+  const [incidents, held] = [new Map<string, Incident>(), new Map<string, Incident>()];
+  const reason = "further alerts, which the status no longer shows";
+  for (const part of alerts) {
+    for (const { node, severity, isStale, isAcknowledged } of part.incidents) {
+      if (incidents.has(node)) continue;
+      const marks = { isStale, ...(isAcknowledged && { isAcknowledged }) };
+      incidents.set(node, { id: hashIncident(node), node, reason, severity, ...marks });
+    }
+    const key = `\0${alertKey(part)}`;
+    const whole = { id: hashIncident(key), node: "", reason, severity: findWorst(part.incidents) };
+    const isAcknowledged = part.incidents.every((each) => each.isAcknowledged);
+    (part.incidents.length > 0 ? incidents : held)
+      .set(key, { ...whole, part, ...(isAcknowledged && { isAcknowledged }) });
+  }
+  for (const { node, severity } of alerts.values().flatMap((part) => part.held)) {
+    if (incidents.has(node) || held.has(node)) continue;
+    held.set(node, { id: hashIncident(node), node, reason, severity });
+  }
+  const lists = { incidents: [...incidents.values()], held: [...held.values()] };
+  return { kind: "overflow", schedule, seenAtMs, pageUrl, ...lists };
 }
 
 /** An incident stays in the alert in which it began, also if `per_member` changes. */
-function splitByMember(alerts: Alert[], open: readonly LoggedAlert[], perMember: number): Alert[] {
+function splitByMember(
+  alerts: readonly Alert[],
+  open: readonly LoggedAlert[],
+  perMember: number,
+): readonly Alert[] {
   const singles = open.map(({ subject }) => subject).filter(({ node }) => node !== undefined);
   if (perMember === 0 && singles.length === 0) return alerts;
   const bySubject = Map.groupBy(singles, sharedKey);
-  const shared = new Map(open.map(({ subject, incidents }) => [alertKey(subject), incidents]));
+  const shared = new Map(open.map(({ subject, indexes }) => [alertKey(subject), indexes]));
   let free = SINGLE_ALERTS_MAX - singles.length;
   // A failure of few members gets its places before one of many.
   return alerts.toSorted((a, b) => a.incidents.length - b.incidents.length).flatMap((alert) => {
-    if (alert.kind === "overflow" || alert.kind === "no_majority") return [alert];
+    if (findRules(alert).isUndivided) return [alert];
     const nodes = new Set(bySubject.get(alertKey(alert))?.map(({ node }) => node!));
     const inShared = shared.get(alertKey(alert));
-    for (const { node, isStale } of alert.incidents) {
+    for (const { id, node, isStale } of alert.incidents) {
       if (nodes.size >= perMember || free <= 0) break;
-      if (isStale || nodes.has(node) || inShared?.has(node)) continue;
+      if (isStale || nodes.has(node) || inShared?.has(id)) continue;
       nodes.add(node);
       free--;
     }
     if (nodes.size === 0) return [alert];
     const few = narrowAlert(alert, ({ node }) => nodes.has(node));
     return [
-      ...Array.from(nodes, (node) => ({ ...narrowAlert(few, (each) => each.node === node), node })),
-      narrowAlert(alert, ({ node }) => !nodes.has(node)),
-    ].filter((each) => !isEmptyAlert(each));
+      ...[...nodes].flatMap((node) =>
+        few.flatMap((some) => narrowAlert({ ...some, node }, (each) => each.node === node))
+      ),
+      ...narrowAlert(alert, ({ node }) => !nodes.has(node)),
+    ];
   });
 }
 

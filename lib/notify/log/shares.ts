@@ -3,13 +3,16 @@
  * of it to the others, and its warnings some to its critical alerts.
  * @module
  */
-import type { Alert } from "../alert.ts";
+import type { Severity } from "../../model/check.ts";
 
 /** One schedule and severity takes at most this many times the room that stays free. */
 const SHARE = 4;
 
 /** The alerts that have one share. */
-export type ShareHolder = Pick<Alert, "schedule" | "severity">;
+export interface ShareHolder {
+  readonly schedule?: string | undefined;
+  readonly severity: Severity;
+}
 
 /** How much of a room each schedule and severity has taken. */
 export class Shares {

@@ -35,7 +35,7 @@ export interface IsolationOptions {
 /** Whether one node is isolated, or returns from that. */
 export class Isolation {
   readonly #options: IsolationOptions;
-  /** Some of the members that this node has lost; empty unless it is isolated. */
+  /** The members that this node has lost last; empty unless it is isolated. */
   #lost: readonly string[] = [];
   /** Whether a lost member has answered in this isolation. That delays the alert only once. */
   #hasAnswer = false;
@@ -58,21 +58,22 @@ export class Isolation {
   }
 
   /** To be called with each status. */
-  update(members: readonly MemberStatus[]): void {
+  update(members: readonly MemberStatus[], downForMs: (name: string) => number): void {
     const { self, healthScore, clock } = this.#options;
     const nowMs = clock.nowMs();
     if (healthScore() >= CUT_OFF.score) this.#cutOffUntilMs = nowMs + CUT_OFF.ms;
     const hasOther = members.some(({ name, state }) => state === "alive" && name !== self);
     if (hasOther && this.#hasLostAll) this.#returningUntilMs = nowMs + HEALING_MS.back;
     const isTrusted = hasOther && nowMs >= this.#cutOffUntilMs;
-    this.#lost = isTrusted ? [] : members.values().filter(({ state }) => state === "failed")
-      .take(PROBES.count).map(({ name }) => name).toArray();
+    this.#lost = isTrusted ? [] : members.filter(({ state }) => state === "failed")
+      .map(({ name }) => ({ name, ms: downForMs(name) })).sort((a, b) => a.ms - b.ms)
+      .slice(0, PROBES.count).map(({ name }) => name);
     this.#hasLostAll = !hasOther && this.isIsolated;
     this.#hasAnswer &&= this.isIsolated;
   }
 
   /**
-   * To be called just before an isolated node reports absent members. Resolves with `isolated` if it
+   * To be called before an isolated node believes that members are absent. Resolves with `isolated` if it
    * may do so, and with the failure if the receiver cannot be reached. The receiver comes first: if it
    * is reached because the network is back, the members answer too.
    */

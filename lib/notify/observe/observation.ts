@@ -2,15 +2,22 @@
  * Finds the incidents in the status of the fleet, and groups them into alerts. A pure function.
  * @module
  */
-import { findErrorLine } from "../../base/error_line.ts";
-import { endText } from "../../model/check.ts";
+import { weightOf } from "../../base/rendezvous.ts";
+import { actionLine } from "../../model/action_line.ts";
+import { endText, type Severity } from "../../model/check.ts";
 import { withoutContent, withoutDifference } from "../../model/file_contents.ts";
+import { findNews } from "../../model/log_reason.ts";
 import { findHold } from "../../silences/holds.ts";
 import { describeFailure } from "../../status/failure_text.ts";
 import { describeRetry } from "../../status/due.ts";
-import type { FleetStatus, MemberStatus, Repair } from "../../status/fleet_model.ts";
+import {
+  type FleetStatus,
+  type MemberStatus,
+  type Repair,
+  REPAIR_NEWS_MS,
+} from "../../status/fleet_model.ts";
 import type { CheckVerdict, FleetVerdict, MemberFinding } from "../../status/fleet_verdict.ts";
-import type { Finding } from "../../status/outcomes.ts";
+import { isCritical } from "../../status/outcomes.ts";
 import {
   allChecks,
   type HoldReason,
@@ -21,14 +28,13 @@ import {
 } from "../../status/schedule_model.ts";
 import { blockedText } from "../../status/schedule_records.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
-import { type Alert, type AlertSubject, type Incident, isAboutAbsence } from "../alert.ts";
+import { type Alert, type AlertSubject, hashIncident, type Incident } from "../alert.ts";
+import { findRules } from "../kinds.ts";
 import type { Proofs } from "./proofs.ts";
 
-/** Older repairs are no news, for example to a new receiver. */
-const REPAIR_NEWS_MS = 3_600_000;
 /** The time over which members spread the runs of a cron schedule. */
 const CRON_SPREAD_MS = 30_000;
-/** Longest time in which further members join an alert without a notification. */
+/** Longest time in which further members count as having the same failure. */
 const SPREAD_MAX_MS = 5 * 60_000;
 
 const BRAKES: Readonly<Partial<Record<HoldReason, string>>> = {
@@ -63,246 +69,241 @@ export interface AlertContext {
   readonly isReturning: boolean;
 }
 
-/** One check on one member. */
-interface Found {
-  readonly incident: Incident;
-  readonly finding: Finding;
-}
-
-/** Sorts the incidents of an alert into those that are sent and those that are held. */
-type ApplyHolds = (alert: Alert) => Alert;
-
 /** The alerts of a status, each with its held incidents apart. */
 export function findAlerts(verdict: FleetVerdict, context: AlertContext): Alert[] {
-  const { members, schedules } = verdict.status;
-  const { notBack } = context;
-  const applyHolds = holdsIn(members, context);
-  const failed = members.filter(({ state }) => state === "failed")
-    .map(({ name }) => ({ node: name, reason: "failed" }));
-  const isLate = new Set(notBack);
-  const left = members.filter(({ state }) => state === "left");
-  const missed = left.filter(({ name, schedules }) => isLate.has(name) && schedules.length > 0)
-    .map(({ name }) => ({ node: name, reason: "it was shut down, and its checks do not run" }));
-  const expected = new Set(notBack && left.map(({ name }) => name)).difference(isLate);
-  const drained = members.filter(({ drain }) => drain?.failure).map((member) => ({
-    node: member.name,
-    reason: `${withoutContent(member.drain!.failure!)}; ${
-      describeRetry(member, { members, schedules })
-    }`,
-  }));
+  const finder = new AlertFinder(verdict, context);
   return [
-    ...[
-      ...criticalAlert({ kind: "member_failed" }, failed),
-      ...criticalAlert({ kind: "member_left" }, missed),
-      ...criticalAlert({ kind: "member_drained" }, drained),
-    ].map(applyHolds),
-    ...schedules.flatMap((info) => [
-      ...findScheduleAlerts(info, verdict, context, applyHolds),
-      ...findArbiterAlert(info, expected).map(applyHolds),
-    ]),
-  ];
+    ...finder.findOfMembers(),
+    ...verdict.status.schedules.flatMap((info) => finder.findOfSchedule(info)),
+  ].filter(({ incidents, held }) => incidents.length + held.length > 0);
 }
 
-function holdsIn(members: readonly MemberStatus[], context: AlertContext): ApplyHolds {
-  const byName = new Map(members.map((member) => [member.name, member]));
-  return (alert) => {
-    if (context.isReturning && isAboutAbsence(alert)) return holding(alert, () => true);
-    const { schedule, check } = alert;
-    // No change explains that a member is up and stays unheard, so its drain does not hold that.
-    const late = new Set(alert.kind === "member_overdue" ? listLate(context, schedule!) : []);
-    const [incidents, held] = [[] as Incident[], [...alert.held ?? []]];
-    for (const incident of alert.incidents) {
-      const { node, isWarning } = incident;
-      const problem = { node, schedule, check, severity: isWarning ? "warning" : alert.severity };
-      const hold = findHold(
-        context.silences,
-        late.has(node) ? undefined : byName.get(node),
-        problem,
+class AlertFinder {
+  readonly #verdict: FleetVerdict;
+  readonly #context: AlertContext;
+  readonly #byName: ReadonlyMap<string, MemberStatus>;
+  /** By member: the id of its incidents. */
+  readonly #ids = new Map<string, number>();
+
+  constructor(verdict: FleetVerdict, context: AlertContext) {
+    this.#verdict = verdict;
+    this.#context = context;
+    this.#byName = new Map(verdict.status.members.map((member) => [member.name, member]));
+  }
+
+  findOfMembers(): Alert[] {
+    const { status } = this.#verdict;
+    const isLate = new Set(this.#context.notBack);
+    const find = (kind: Alert["kind"], explain: (member: MemberStatus) => string | false) =>
+      this.#group(
+        { kind },
+        status.members.flatMap((member) => {
+          const reason = explain(member);
+          return reason ? this.#critical(member.name, reason) : [];
+        }),
       );
-      if (hold === "alerts") held.push(incident);
+    return [
+      find("member_failed", ({ state }) => state === "failed" && "failed"),
+      find("member_left", ({ name, schedules }) =>
+        isLate.has(name) && schedules.length > 0 &&
+        "it was shut down, and its checks do not run"),
+      find("member_drained", (member) =>
+        Boolean(member.drain?.failure) &&
+        `${withoutContent(member.drain!.failure!)}; ${describeRetry(member, status)}`),
+    ];
+  }
+
+  findOfSchedule(info: ScheduleInfo): Alert[] {
+    const { name: schedule, haltedBy = [], paused } = info;
+    const members = this.#verdict.status.members
+      .filter(({ state, schedules }) => state !== "left" && schedules.includes(schedule));
+    const isLate = new Set(this.#listLate(schedule));
+    const overdue = members
+      .filter((each) =>
+        each.state !== "failed" && (isOverdue(each, schedule) || isLate.has(each.name))
+      )
+      .map(({ name, why }) => this.#critical(name, why ?? "it has not run"));
+    const halt =
+      `its repair failed; all repairs are halted until "gcheck schedule resume ${schedule}"`;
+    const alerts = [
+      ...allChecks(info).flatMap((check) => {
+        const judged = this.#verdict.checks(schedule).get(check.name);
+        return judged?.staysOpen ? this.#findOfCheck(info, check, judged) : [];
+      }),
+      this.#group({ kind: "member_overdue", schedule }, overdue),
+      this.#group({ kind: "brake", schedule }, haltedBy.map((node) => this.#critical(node, halt))),
+      ...lacksMajority(info) ? [this.#findOfArbiters(info)] : [],
+    ];
+    const repairs = info.job ? [] : members.flatMap((member) => listRepairs(schedule, member));
+    return [
+      ...paused ? alerts.map(holdAll) : alerts,
+      ...Array.from(
+        Map.groupBy(repairs, ({ check }) => check),
+        ([check, incidents]) => this.#group({ kind: "repair", schedule, check }, incidents),
+      ),
+    ];
+  }
+
+  /**
+   * The alerts of a check and of its brake, which is a property of the same incidents. They begin when
+   * enough members that are not held have failed for long enough. A check that was skipped for its
+   * dependency neither alerts nor has recovered.
+   */
+  #findOfCheck(info: ScheduleInfo, check: ScheduledCheck, judged: CheckVerdict): Alert[] {
+    const { name: schedule, timing, alertAfter } = info;
+    const subject = { schedule, check: check.name };
+    const [lasting, early] = [[] as Incident[], [] as Incident[]];
+    const [braked, queued] = [[] as Incident[], [] as Incident[]];
+    for (const found of judged.found) {
+      const { outcome, isLasting, held } = found.finding;
+      const incident = makeIncident(this.#idOf(found.member.name), info, check, found);
+      const isDue = isLasting && (outcome.status !== "skipped" || outcome.planned);
+      (isDue ? lasting : early).push(incident);
+      const reason = held && BRAKES[held];
+      if (reason === undefined) continue;
+      const hasTurn = held === "no_lease" && this.#context.repairing.includes(schedule);
+      const brake = { ...incident, reason, isFlapping: undefined, sinceMs: undefined };
+      (isDue && !hasTurn ? braked : queued).push({ ...brake, news: undefined });
+    }
+    const failure = {
+      ...this.#group({ kind: "check", ...subject }, lasting, early),
+      title: check.title,
+      spreadMs: Math.min(timing.type === "every" ? timing.everyMs : CRON_SPREAD_MS, SPREAD_MAX_MS),
+      isInstant: alertAfter === 1,
+    };
+    const alerts = [this.#group({ kind: "brake", ...subject }, braked, queued), failure];
+    return judged.mayBegin(failure.incidents.length) ? alerts : alerts.map(holdAll);
+  }
+
+  /** The alert waits while the arbiters that are expected back would restore the majority. */
+  #findOfArbiters(info: ScheduleInfo): Alert {
+    const { name: schedule, missingArbiters = [] } = info;
+    const { notBack } = this.#context;
+    const lost = missingArbiters.filter((name) =>
+      this.#byName.get(name)?.state !== "left" || (notBack?.includes(name) ?? true)
+    );
+    const incidents = missingArbiters.map((node) => this.#critical(node, blockedText(info)));
+    const alert = this.#group({ kind: "no_majority", schedule }, incidents);
+    return lacksMajority({ ...info, missingArbiters: lost }) ? alert : holdAll(alert);
+  }
+
+  /** The alert of some incidents. Those that a hold covers join `held`. */
+  #group(subject: AlertSubject, found: readonly Incident[], held: Incident[] = []): Alert {
+    const { kind, schedule, check } = subject;
+    const { isReturning, silences } = this.#context;
+    const isDoubtful = isReturning && findRules(subject).isAbsence;
+    // No change explains that a member is up and stays unheard, so its drain does not hold that.
+    const late = new Set(kind === "member_overdue" ? this.#listLate(schedule!) : []);
+    const incidents: Incident[] = [];
+    for (const incident of found) {
+      const { node, severity } = incident;
+      const member = late.has(node) ? undefined : this.#byName.get(node);
+      const hold = findHold(silences, member, { node, schedule, check, severity });
+      if (isDoubtful || hold === "alerts") held.push(incident);
       else incidents.push(hold === "reminders" ? { ...incident, isAcknowledged: true } : incident);
     }
-    return { ...alert, incidents, held };
-  };
+    return { ...subject, incidents, held };
+  }
+
+  #critical(node: string, reason: string): Incident {
+    return { id: this.#idOf(node), node, reason, severity: "critical" };
+  }
+
+  #idOf(node: string): number {
+    let id = this.#ids.get(node);
+    if (id === undefined) this.#ids.set(node, id = hashIncident(node));
+    return id;
+  }
+
+  #listLate(schedule: string): readonly string[] {
+    const { late } = this.#context;
+    return Object.hasOwn(late, schedule) ? late[schedule]! : [];
+  }
 }
 
-function listLate({ late }: AlertContext, schedule: string): readonly string[] {
-  return Object.hasOwn(late, schedule) ? late[schedule]! : [];
+function holdAll(alert: Alert): Alert {
+  return { ...alert, incidents: [], held: [...alert.held, ...alert.incidents] };
 }
 
-/** The alert with some of its incidents held. */
-function holding(alert: Alert, isHeld: (each: Incident) => boolean): Alert {
-  const { incidents = [], held } = Object.groupBy(
-    alert.incidents,
-    (each) => isHeld(each) ? "held" : "incidents",
-  );
-  return held ? { ...alert, incidents, held: [...alert.held ?? [], ...held] } : alert;
-}
-
-function criticalAlert(subject: AlertSubject, incidents: readonly Incident[]): Alert[] {
-  return incidents.length === 0 ? [] : [{ ...subject, severity: "critical", incidents }];
-}
-
-function findScheduleAlerts(
+/** An incident has the worst severity that has lasted on its own member. */
+function makeIncident(
+  id: number,
   info: ScheduleInfo,
-  verdict: FleetVerdict,
-  context: AlertContext,
-  applyHolds: ApplyHolds,
-): Alert[] {
-  const { name: schedule } = info;
-  const members = verdict.status.members.filter(({ state, schedules }) =>
-    state !== "left" && schedules.includes(schedule)
-  );
-  const isLate = new Set(listLate(context, schedule));
-  const overdue = members
-    .filter((each) =>
-      each.state !== "failed" && (isOverdue(each, schedule) || isLate.has(each.name))
-    )
-    .map(({ name, why }) => ({ node: name, reason: why ?? "it has not run" }));
-  const halted = (info.haltedBy ?? []).map((node) => ({
-    node,
-    reason: `its repair failed; all repairs are halted until "gcheck schedule resume ${schedule}"`,
-  }));
-  const isQueued = ({ reason }: Incident) =>
-    reason === BRAKES.no_lease && context.repairing.includes(schedule);
-  const alerts = [
-    ...allChecks(info).flatMap((check) => {
-      const judged = verdict.checks(schedule).get(check.name);
-      if (!judged?.staysOpen) return [];
-      const found = judged.found.map((each) => withIncident(info, each));
-      return [
-        ...findBrakeAlert(info, check, found).map((alert) => applyHolds(holding(alert, isQueued))),
-        ...findCheckAlert({ info, check, found, judged }, applyHolds),
-      ];
-    }),
-    ...criticalAlert({ kind: "member_overdue", schedule }, overdue).map(applyHolds),
-    ...criticalAlert({ kind: "brake", schedule }, halted).map(applyHolds),
-  ];
-  return [
-    ...info.paused ? alerts.map((alert) => holding(alert, () => true)) : alerts,
-    ...info.job ? [] : findRepairAlerts(schedule, members).map(applyHolds),
-  ];
-}
-
-function withIncident(info: ScheduleInfo, { member, finding }: MemberFinding): Found {
-  const { name: node, runs, stale, waiting } = member;
+  check: ScheduledCheck,
+  { member: { name: node, runs, stale, waiting }, finding }: MemberFinding,
+): Incident {
+  const { outcome, state, isLasting, isCriticalLasting } = finding;
   const run = runs.find(({ schedule }) => schedule === info.name)!;
   const isStale = stale || run.version.hash !== scheduleOn(info, node).version.hash ||
     run.isRestored && waiting.includes(info.name);
-  const { outcome, flapping, state } = finding;
+  // A check that was skipped for its dependency may be as bad as it can be.
+  const last: Severity = isCritical(outcome) || outcome.status === "skipped" && !outcome.planned
+    ? check.severity
+    : "warning";
+  const isGrave = isCriticalLasting && check.severity === "critical";
+  const severity = isGrave
+    ? "critical"
+    : isLasting && outcome.status !== "skipped"
+    ? "warning"
+    : last;
+  const isFlapping = isGrave ? finding.isCriticalFlapping : finding.flapping;
   // A job has no alert about its repairs, so this one has their error.
-  const reason = info.job && state?.result.action
+  const cause = info.job && state?.result.action
     ? describeFailure(state.result)
     : outcome.reason ?? outcome.status;
-  const incident: Incident = {
+  const reason = isFlapping ? "it is flapping" : withoutContent(cause);
+  const words = check.type === "log" ? findNews(cause) : "";
+  const isRising = outcome.status !== "skipped" &&
+    (!isLasting || last === "critical" && !isGrave);
+  return {
+    id,
     node,
-    reason: flapping ? "it is flapping" : withoutContent(reason),
+    reason,
+    severity,
     sinceMs: state?.sinceMs,
-    isWarning: outcome.status === "warning" || undefined,
+    rising: isRising ? last : undefined,
+    isFlapping: isFlapping || undefined,
     isStale: isStale || undefined,
+    news: words === "" ? undefined : weightOf("", words) * 2 ** 32,
   };
-  return { incident, finding };
-}
-
-/** The alert waits while the arbiters that are `expected` back would restore the majority. */
-function findArbiterAlert(info: ScheduleInfo, expected: ReadonlySet<string>): Alert[] {
-  if (!lacksMajority(info)) return [];
-  const { name: schedule, missingArbiters = [], paused } = info;
-  const incidents = missingArbiters.map((node) => ({ node, reason: blockedText(info) }));
-  const lost = missingArbiters.filter((name) => !expected.has(name));
-  const isHeld = paused || !lacksMajority({ ...info, missingArbiters: lost });
-  return criticalAlert({ kind: "no_majority", schedule }, incidents)
-    .map((alert) => holding(alert, () => isHeld));
 }
 
 function isOverdue({ overdue, stale, standing }: MemberStatus, schedule: string): boolean {
   return overdue.includes(schedule) || stale && standing === "overdue";
 }
 
-function findBrakeAlert(
-  { name: schedule }: ScheduleInfo,
-  { name: check, severity }: ScheduledCheck,
-  found: readonly Found[],
-): Alert[] {
-  const incidents = found
-    .filter(({ finding }) => finding.held && BRAKES[finding.held] && finding.isLasting)
-    .map(({ incident: { node, isStale }, finding }) => (
-      { node, reason: BRAKES[finding.held!]!, isStale }
-    ));
-  return incidents.length === 0 ? [] : [{ kind: "brake", schedule, check, severity, incidents }];
-}
-
-/** The failures of one check. */
-interface CheckFailures {
-  readonly info: ScheduleInfo;
-  readonly check: ScheduledCheck;
-  readonly found: readonly Found[];
-  readonly judged: CheckVerdict;
-}
-
-/**
- * An alert begins when enough members that are not held have failed for long enough. It then names all
- * that fail: by its second run, a failure has been found by every member that has it. A check that was
- * skipped for its dependency neither alerts nor has recovered. A member that waits for its first run
- * delays the beginning of an alert, but does not end one.
- */
-function findCheckAlert(
-  { info, check: { name: check, title, severity }, found, judged }: CheckFailures,
-  applyHolds: ApplyHolds,
-): Alert[] {
-  const { name: schedule, timing, alertAfter } = info;
-  const { failing = [], skipped = [] } = Object.groupBy(
-    found,
-    ({ finding: { outcome } }) =>
-      outcome.status === "skipped" && !outcome.planned ? "skipped" : "failing",
-  );
-  const everyMs = timing.type === "every" ? timing.everyMs : CRON_SPREAD_MS;
-  const alert = applyHolds({
-    kind: "check",
-    schedule,
-    check,
-    severity,
-    incidents: failing.map(({ incident }) => incident),
-    held: skipped.map(({ incident }) => incident),
-    spreadMs: alertAfter > 1 ? 0 : Math.min(everyMs, SPREAD_MAX_MS),
-    ...(title && { title }),
-  });
-  const held = new Set(alert.held);
-  const sent = failing.filter(({ incident }) => !held.has(incident));
-  const isDue = judged.mayBegin(sent.filter(({ finding }) => finding.isLasting).length);
-  const isMinor = (isDue ? sent : failing).every(({ incident }) => incident.isWarning);
-  return [{
-    ...isDue ? alert : holding(alert, () => true),
-    severity: isMinor && failing.length > 0 ? "warning" : severity,
-    flapping: sent.every(({ finding }) => finding.flapping),
-  }];
-}
-
-function findRepairAlerts(schedule: string, members: readonly MemberStatus[]): Alert[] {
-  const repairs = members.flatMap(({ name: node, runs, repairs }) => {
-    const latestMs = Math.max(...runs.map(({ atMs }) => atMs));
-    return repairs.filter((each) =>
-      each.schedule === schedule && latestMs - each.atMs < REPAIR_NEWS_MS
-    )
-      .map((repair) => ({ ...repair, node }));
-  });
-  return Array.from(Map.groupBy(repairs, ({ result }) => result.check), ([check, group]) => ({
-    kind: "repair",
-    severity: "warning",
-    schedule,
-    check,
-    incidents: group.map((each) => ({
-      node: each.node,
-      atMs: each.atMs,
-      reason: withoutContent(repairText(each)),
+/** The recent repairs of a schedule on a member, with and without details. */
+function listRepairs(
+  schedule: string,
+  { name: node, runs, repairs, repairNotes = [] }: MemberStatus,
+): (Incident & { readonly check: string })[] {
+  if (repairs.length + repairNotes.length === 0) return [];
+  const latestMs = Math.max(...runs.map(({ atMs }) => atMs));
+  return [
+    ...repairNotes.map((it) => ({ ...it, reason: it.hasHelped ? "repaired" : "not repaired" })),
+    ...repairs.map((it) => ({
+      ...it,
+      check: it.result.check,
+      reason: withoutContent(repairText(it)),
     })),
-  }));
+  ].filter((each) => each.schedule === schedule && latestMs - each.atMs < REPAIR_NEWS_MS)
+    .map(({ check, atMs, reason }) => (
+      {
+        id: hashIncident(node, atMs),
+        node,
+        check,
+        atMs,
+        sinceMs: atMs,
+        reason,
+        severity: "warning",
+      }
+    ));
 }
 
 function repairText({ result: { outcome, action } }: Repair): string {
   if (outcome.status === "repaired") return `repaired (${outcome.reason})`;
   if (action === undefined) return `not repaired (${outcome.status})`;
   const hasRun = action.end.type === "exited" && action.end.code === 0;
-  const line = hasRun ? "" : findErrorLine(withoutDifference(action.output));
+  const line = hasRun ? "" : actionLine({ ...action, output: withoutDifference(action.output) });
   return `not repaired (${endText(action.end)}${line && `: ${line}`})`;
 }

@@ -11,7 +11,7 @@ import { judgeFleet } from "../../status/fleet_verdict.ts";
 import { isUp } from "../../status/read_model.ts";
 import { checkOf } from "../../status/schedule_model.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
-import { type Alert, alertKey } from "../alert.ts";
+import { type Alert, alertKey, type Incident } from "../alert.ts";
 import type { Isolation } from "./isolation.ts";
 import { type AlertContext, findAlerts, type Observation } from "./observation.ts";
 import { Proofs } from "./proofs.ts";
@@ -72,7 +72,7 @@ export class Observer {
   /** The names of the members that any observation has had. */
   readonly #listed = new BoundedMap<string, true>({ max: LISTED_MAX });
   #last: Last | undefined;
-  /** By the key of each alert: when it was first observed. */
+  /** By the key of each alert, and of each incident that is about no check: when it was first observed. */
   #seenAtMs = new Map<string, number>();
   /** By schedule: a sum that changes when a repair ends, and when a repair was last noticed. */
   #repairs = new Map<string, { readonly sum: number; readonly atMs: number }>();
@@ -88,7 +88,7 @@ export class Observer {
     const { clock, fleet } = this.#options;
     const brief = await fleet.status();
     const { members, schedules, collectors, unjoinedPeers } = brief;
-    this.#isolation.update(members);
+    this.#isolation.update(members, (name) => fleet.downForMs(name));
     if (collectors.length === 0) return undefined;
     const context = this.#readContext(brief, settings);
     const { isIsolated } = this.#isolation;
@@ -108,9 +108,10 @@ export class Observer {
     const byName = new Map(members.map((member) => [member.name, member]));
     const observation: Observation = {
       alerts: this.#explain(findAlerts(verdict, context), status, settings),
-      proofs: new Proofs(status, {
+      proofs: new Proofs(verdict, {
         alertsOfLeft: context.notBack !== undefined,
         isForgotten: (node) => this.#isForgotten(node),
+        former: () => [...this.#listed.keys(), ...this.#options.forgotten()],
         latest: () => made.members,
       }),
       status,
@@ -146,12 +147,19 @@ export class Observer {
   /** The alerts with their start, the description of their check, and their link. */
   #explain(alerts: Alert[], { schedules }: FleetStatus, { httpUrl }: ObserverSettings): Alert[] {
     const nowMs = Math.floor(this.#options.clock.wallMs());
-    this.#seenAtMs = new Map(
-      alerts.map(alertKey).map((key) => [key, this.#seenAtMs.get(key) ?? nowMs]),
-    );
+    const before = this.#seenAtMs;
+    this.#seenAtMs = new Map();
+    const see = (key: string) => {
+      this.#seenAtMs.set(key, before.get(key) ?? nowMs);
+      return before.get(key) ?? nowMs;
+    };
+    const dated = (alert: Alert, incidents: readonly Incident[]) =>
+      incidents.map((each) => ({ ...each, sinceMs: see(alertKey({ ...alert, node: each.node })) }));
     return alerts.map((alert) => ({
       ...alert,
-      seenAtMs: this.#seenAtMs.get(alertKey(alert))!,
+      ...alert.check === undefined &&
+        { incidents: dated(alert, alert.incidents), held: dated(alert, alert.held) },
+      seenAtMs: see(alertKey(alert)),
       description: checkOf(schedules, alert.schedule, alert.check)?.description,
       pageUrl: httpUrl,
     }));
@@ -180,10 +188,10 @@ export class Observer {
   }
 
   /** A new node may not learn of a member that was shut down, so to lack one proves nothing. */
-  #isForgotten(node: string): boolean {
+  #isForgotten(node: string | undefined): boolean {
     const { clock, forgotten, forgetAfterMs } = this.#options;
     return clock.nowMs() - this.#startMs > forgetAfterMs ||
-      this.#listed.get(node) !== undefined || forgotten().includes(node);
+      node !== undefined && (this.#listed.get(node) !== undefined || forgotten().includes(node));
   }
 }
 

@@ -4,11 +4,13 @@
  * @module
  */
 import { weightOf } from "../../base/rendezvous.ts";
-import { isSuccess } from "../../model/check.ts";
+import { isSuccess, type Severity } from "../../model/check.ts";
 import type { FleetStatus, MemberStatus, RunState } from "../../status/fleet_model.ts";
-import { type Finding, findingsOf } from "../../status/outcomes.ts";
+import type { FleetVerdict } from "../../status/fleet_verdict.ts";
+import { type Finding, findingsOf, isCritical } from "../../status/outcomes.ts";
 import { checkOf, type ScheduleInfo, scheduleOn } from "../../status/schedule_model.ts";
-import type { AlertSubject } from "../alert.ts";
+import { type AlertSubject, hashIncident } from "../alert.ts";
+import { findRules } from "../kinds.ts";
 
 /** Why an incident is over. The names are stored, and sent between nodes. */
 export const RESOLUTIONS = [
@@ -28,7 +30,10 @@ export const RESOLUTIONS = [
 /** One of `RESOLUTIONS`. Only `passed` is a recovery. */
 export type Resolution = typeof RESOLUTIONS[number];
 
-/** The summary in which a sender has seen an incident. */
+/**
+ * The summary in which a sender has seen an incident. For a set of members, `session` is 0 and `runAtMs`
+ * the latest of all.
+ */
 export interface IncidentStamp {
   /** A hash of the member's session. */
   readonly session: number;
@@ -39,7 +44,8 @@ export interface IncidentStamp {
 
 /** What a sender knows of an open incident. */
 export interface OpenIncident {
-  readonly node: string;
+  /** Undefined if this node knows of no member with the hash that the log has. */
+  readonly node: string | undefined;
   /** Absent if the incident was taken over from a source that has no stamps. */
   readonly stamp?: IncidentStamp | undefined;
   /**
@@ -57,35 +63,62 @@ export interface ProofsOptions {
   /** Whether a member that was shut down alerts after some time. */
   readonly alertsOfLeft: boolean;
   /** Whether a member that the status lacks is known to be forgotten. */
-  readonly isForgotten: (node: string) => boolean;
+  readonly isForgotten: (node: string | undefined) => boolean;
+  /** The names of former members. */
+  readonly former: () => Iterable<string>;
   /** The members of the status in their order, with stamps and times that may be newer. */
   readonly latest: () => readonly MemberStatus[];
   /** Default: all problems. */
   readonly selects?: AlertSelector;
+  /** The least severity that the receiver gets. Default: `warning`. */
+  readonly severity?: Severity;
 }
 
 /** The proofs in one status. */
 export class Proofs {
+  readonly #verdict: FleetVerdict;
   readonly #status: FleetStatus;
   readonly #options: ProofsOptions;
   readonly #schedules: ReadonlyMap<string, ScheduleInfo>;
   #indexes: ReadonlyMap<string, number> | undefined;
+  #names: ReadonlyMap<number, string> | undefined;
   /** By run, and then by check; undefined if some are not known. */
   readonly #findings = new WeakMap<RunState, ReadonlyMap<string, Finding> | undefined>();
 
-  constructor(status: FleetStatus, options: ProofsOptions) {
-    this.#status = status;
+  constructor(verdict: FleetVerdict, options: ProofsOptions) {
+    this.#verdict = verdict;
+    const status = this.#status = verdict.status;
     this.#options = options;
     this.#schedules = new Map(status.schedules.map((info) => [info.name, info]));
   }
 
   /** The proofs for a receiver that gets only some problems. */
-  within(selects: AlertSelector): Proofs {
-    return new Proofs(this.#status, { ...this.#options, selects });
+  within(selection: Pick<ProofsOptions, "selects" | "severity">): Proofs {
+    return new Proofs(this.#verdict, { ...this.#options, ...selection });
+  }
+
+  /** The name of a present or former member, by the id of its incidents. */
+  findName(id: number): string | undefined {
+    this.#names ??= new Map(
+      [...this.#options.former(), ...this.#status.members.map(({ name }) => name)]
+        .map((name) => [hashIncident(name), name]),
+    );
+    return this.#names.get(id);
+  }
+
+  /** One stamp for the incidents of several members. */
+  stampAll({ schedule }: AlertSubject, nodes: Iterable<{ readonly node: string }>): IncidentStamp {
+    const members = this.#options.latest();
+    let runAtMs = 0;
+    for (const { node } of nodes) {
+      const run = members[this.#indexOf(node)]?.runs.find((each) => each.schedule === schedule);
+      runAtMs = Math.max(runAtMs, run?.atMs ?? 0);
+    }
+    return { session: 0, sequence: 0, runAtMs };
   }
 
   /** The stamp for an incident that the status shows. */
-  stamp({ schedule }: AlertSubject, node: string): IncidentStamp | undefined {
+  stamp({ schedule }: AlertSubject, node: string | undefined): IncidentStamp | undefined {
     const { stamp, runs = [] } = this.#options.latest()[this.#indexOf(node)] ?? {};
     return stamp && {
       session: weightOf("", stamp.session) * 2 ** 32,
@@ -99,45 +132,31 @@ export class Proofs {
     const member = this.#status.members[this.#indexOf(incident.node)];
     const known = this.#resolveSubject(subject) ?? this.#resolveMember(subject, incident, member);
     if (known !== undefined) return incident.isSettled ? known : undefined;
-    if (member === undefined || !isOfRuns(subject)) return undefined;
+    if (member === undefined || !["result", "repair", "run"].includes(findRules(subject).endedBy)) {
+      return undefined;
+    }
     const resolution = this.#resolveRun(subject, member);
-    // It is the other members that have changed then, so this one sends no new summary.
-    const maySame = resolution === "below_threshold" && incident.isSettled;
+    // The other members or the receiver may have changed, so that this one sends no new summary.
+    const isOfOthers = resolution !== "passed" ||
+      checkOf(this.#status.schedules, subject.schedule, subject.check)?.same !== undefined;
+    const maySame = incident.isSettled && isOfOthers;
     return resolution && this.#isLater(subject, incident, maySame) ? resolution : undefined;
   }
 
-  /**
-   * Why the incidents of an alert are over on the members that a log only counts, which are all but
-   * `except`; undefined if one of them may still have it.
-   */
-  resolveOthers(subject: AlertSubject, except: (node: string) => boolean): Resolution | undefined {
-    const whole = this.#resolveSubject(subject);
-    if (whole !== undefined) return whole;
-    let resolution: Resolution = "passed";
-    for (const member of this.#status.members) {
-      if (except(member.name) || !this.#mayHave(subject, member)) continue;
-      const each = this.resolve(subject, { node: member.name, isSettled: true });
-      if (each === undefined) return undefined;
-      if (resolution === "passed" && each !== "not_matched") resolution = each;
-    }
-    return resolution;
-  }
-
-  #indexOf(node: string): number {
+  #indexOf(node = ""): number {
     this.#indexes ??= new Map(this.#status.members.map(({ name }, index) => [name, index]));
     return this.#indexes.get(node) ?? -1;
   }
 
   /** What ends an alert on all members. */
   #resolveSubject(subject: AlertSubject): Resolution | undefined {
-    const { kind, schedule, check } = subject;
+    const { schedule, check } = subject;
     if (schedule !== undefined && !this.#schedules.has(schedule)) return "schedule_removed";
     if (check !== undefined && !checkOf(this.#status.schedules, schedule, check)) {
       return "check_removed";
     }
     if (this.#options.selects?.(subject) === false) return "not_matched";
-    // These are states of the schedule, which every node holds.
-    return kind === "no_majority" || kind === "brake" && check === undefined ? "passed" : undefined;
+    return findRules(subject).affectsAll && "passed";
   }
 
   /** What ends an incident without a run. */
@@ -148,14 +167,17 @@ export class Proofs {
   ): Resolution | undefined {
     const { selects, isForgotten, alertsOfLeft } = this.#options;
     const { kind, schedule, check } = subject;
+    const { endedBy, listsNews } = findRules(subject);
+    // The id of a repair or of an unlisted alert is that of no member.
+    if (node === undefined && listsNews) return "passed";
     if (member === undefined) {
       return this.#status.unjoinedPeers === undefined && isForgotten(node)
         ? "forgotten"
         : undefined;
     }
     if (selects?.(subject, member) === false) return "not_matched";
-    if (kind === "member_drained") return "passed";
-    if (kind === "repair") return member.stale ? undefined : "passed";
+    if (endedBy === "state") return "passed";
+    if (endedBy === "age") return member.stale ? undefined : "passed";
     if (schedule === undefined) {
       if (member.state === "alive") return "passed";
       const willAlert = kind === "member_left" && alertsOfLeft && member.schedules.length > 0;
@@ -166,7 +188,7 @@ export class Proofs {
     }
     const info = this.#schedules.get(schedule)!;
     const isInOtherStage = check !== undefined && info.stage !== undefined &&
-      !scheduleOn(info, node).checks.some(({ name }) => name === check);
+      !scheduleOn(info, member.name).checks.some(({ name }) => name === check);
     return isInOtherStage ? "check_removed" : undefined;
   }
 
@@ -194,38 +216,35 @@ export class Proofs {
 
   /** What the member's last run proves. */
   #resolveRun(
-    { kind, schedule, check }: AlertSubject,
+    subject: AlertSubject,
     member: MemberStatus,
   ): Resolution | undefined {
+    const [{ schedule, check = "" }, { endedBy }] = [subject, findRules(subject)];
     const info = scheduleOn(this.#schedules.get(schedule!)!, member.name);
     const run = member.runs.find((each) => each.schedule === schedule);
     if (run === undefined || run.isRestored) return undefined;
     if (run.version.hash !== info.version.hash) return undefined;
-    if (kind === "member_overdue") {
+    if (endedBy === "run") {
       const isBack = !member.stale && !info.paused && !member.waiting.includes(info.name);
       return isBack ? "passed" : undefined;
     }
     const findings = this.#findingsByCheck(run);
     if (findings === undefined) return undefined;
-    const finding = findings.get(check ?? "");
+    const finding = findings.get(check);
     const outcome = finding?.outcome;
     if (outcome?.status === "skipped") {
       return outcome.accepted ? "accepted" : outcome.planned ? "skipped" : undefined;
     }
-    if (outcome === undefined || isSuccess(outcome)) return "passed";
-    if (kind === "brake") return hasHadRepair(finding!) ? "passed" : undefined;
+    if (finding === undefined) return "passed";
+    const isPaged = this.#options.severity === "critical";
+    const flaps = endedBy === "result" && (isPaged ? finding.isCriticalFlapping : finding.flapping);
+    if (isSuccess(finding.outcome) && !flaps) return "passed";
+    if (endedBy === "repair" && hasHadRepair(finding)) return "passed";
     if (member.stale) return undefined;
-    return outcome.status === "warning" ? "still_warning" : "below_threshold";
-  }
-
-  /** False for a member outside the schedule, and for one that was fine until it went down. */
-  #mayHave({ kind, schedule, check }: AlertSubject, member: MemberStatus): boolean {
-    if (schedule === undefined) return kind === "member_left" && member.state === "left";
-    if (!member.schedules.includes(schedule)) return false;
-    if (member.state === "alive" || member.state === "suspect") return true;
-    const run = member.runs.find((each) => each.schedule === schedule);
-    const findings = run && this.#findingsByCheck(run);
-    return findings === undefined || check !== undefined && findings.has(check);
+    const isGrave = checkOf([info], schedule, check)?.severity !== "warning" &&
+      (finding.isCriticalFlapping || isCritical(finding.outcome));
+    if (isPaged && !isGrave) return "still_warning";
+    return this.#verdict.checks(info.name).get(check)?.staysOpen ? undefined : "below_threshold";
   }
 
   #findingsByCheck(run: RunState): ReadonlyMap<string, Finding> | undefined {
@@ -248,9 +267,4 @@ export function isFinal(resolution: Resolution): boolean {
 function hasHadRepair({ held, state }: Finding): boolean {
   const action = state?.result.action;
   return held === "back_off" || action !== undefined && action.end.type !== "refused";
-}
-
-/** Whether only a run can end the incidents of an alert. */
-function isOfRuns({ kind, schedule }: AlertSubject): boolean {
-  return schedule !== undefined && kind !== "repair";
 }

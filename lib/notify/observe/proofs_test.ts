@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { judgeFleet } from "../../status/fleet_verdict.ts";
 import { Proofs } from "./proofs.ts";
 
 const VERSION = { counter: 1, hash: "v1" };
@@ -23,7 +24,7 @@ function member({ run = {}, outcome, ...fields } = {}) {
 function proofsOf(members, { schedule = {}, schedules, isForgotten = false } = {}) {
   const status = { members, schedules: schedules ?? [{ ...SCHEDULE, ...schedule }] };
   const options = { alertsOfLeft: true, isForgotten: () => isForgotten, latest: () => members };
-  return new Proofs(status, options);
+  return new Proofs(judgeFleet(status, []), { ...options, severity: "critical" });
 }
 
 /** The incident was seen in the summary 10 of the session s1, after a run at 1,000. */

@@ -3,9 +3,10 @@
  * their labels alone, so each member has its own.
  * @module
  */
+import { CHECK_NAME_MAX_BYTES } from "../../base/limits.ts";
+import { utf8Length } from "../../base/utf8.ts";
 import {
   type Alert,
-  ALERT_KINDS,
   type AlertNews,
   type AlertSubject,
   findStartMs,
@@ -14,13 +15,16 @@ import {
 } from "../alert.ts";
 import type { Severity } from "../../model/check.ts";
 import { type ClusterName, withoutMentions } from "../text/notification.ts";
-import type { IncidentStamp } from "../observe/proofs.ts";
+import { ALERT_KINDS } from "../kinds.ts";
 import type { Endpoint } from "../receiver_settings.ts";
 import { describeMembers, groupReasons, makeLink, summarizeAlert } from "../text/wording.ts";
 
 const PREFIX = "gossipcheck_";
 /** The members that the description of a shared alert names. */
 const NAMED_MAX = 50;
+
+/** An alert of the status, or only its subject if the status no longer has it. */
+type About = AlertSubject & Partial<Alert>;
 
 type Labels = Readonly<Record<string, string | undefined>>;
 
@@ -29,8 +33,6 @@ export interface LabelSet {
   readonly labels: Labels;
   readonly annotations: Labels;
   readonly generatorURL?: string | undefined;
-  /** The summary in which this node has seen it. It is not posted. */
-  readonly stamp?: IncidentStamp | undefined;
 }
 
 /** Identifies an alert of Alertmanager, which drops empty labels. */
@@ -42,6 +44,8 @@ export function labelKey({ labels }: LabelSet): string {
 /** The subject that some labels stand for; undefined for a test, or the alert of another program. */
 export function readSubject({ alertname, schedule, check }: Labels): AlertSubject | undefined {
   const kind = ALERT_KINDS.find((each) => PREFIX + each === alertname);
+  const fits = (text = "", maxBytes: number) => utf8Length(text) <= maxBytes;
+  if (!fits(schedule, 64) || !fits(check, CHECK_NAME_MAX_BYTES)) return undefined;
   return kind && { kind, ...(schedule && { schedule }), ...(check && { check }) };
 }
 
@@ -50,13 +54,12 @@ export function readSubject({ alertname, schedule, check }: Labels): AlertSubjec
  * are only compared, so their annotations are made when they are read.
  */
 export function memberAlert(
-  alert: Alert,
+  alert: About,
   member: Incident,
   tags: Labels,
   cluster: ClusterName,
 ): LabelSet {
-  const { node, atMs } = member;
-  const severity = findSeverity(alert, member);
+  const { node, atMs, severity } = member;
   const at = atMs === undefined ? undefined : new Date(atMs).toISOString();
   return {
     labels: Object.assign(makeLabels(alert, severity, cluster), { node, at }, tags),
@@ -67,17 +70,18 @@ export function memberAlert(
   };
 }
 
-/** One alert for several members, which only its description names. */
+/** One alert for several members of one severity, which only its description names. */
 export function groupAlert(
-  alert: Alert,
+  alert: About,
   incidents: readonly Incident[],
   cluster: ClusterName,
 ): LabelSet {
+  const { severity } = incidents[0]!;
   return {
-    labels: makeLabels(alert, alert.severity, cluster),
+    labels: makeLabels(alert, severity, cluster),
     generatorURL: makeLink(alert, incidents),
     get annotations() {
-      const news = makeNews(alert, alert.severity, incidents.slice(0, NAMED_MAX));
+      const news = makeNews(alert, severity, incidents.slice(0, NAMED_MAX));
       const more = incidents.length > NAMED_MAX ? '; "gcheck status" shows all' : "";
       const { summary } = makeAnnotations({ ...news, count: incidents.length });
       const annotations = makeAnnotations(news);
@@ -94,11 +98,6 @@ export function testAlert({ alerts: [news], sender, cluster, cluster_id }: Notif
     annotations: makeAnnotations(news!, sender),
     generatorURL: news!.url,
   };
-}
-
-/** The severity of an alert on one member. */
-export function findSeverity({ severity }: Alert, { isWarning }: Incident): Severity {
-  return isWarning ? "warning" : severity;
 }
 
 /** Where alerts are posted. */
@@ -131,10 +130,10 @@ export function decodeFiring(json: string): LabelSet[] {
   }
 }
 
-function makeNews(alert: Alert, severity: Severity, incidents: readonly Incident[]): AlertNews {
-  const state = alert.flapping ? "flapping" : "firing";
+function makeNews(alert: About, severity: Severity, incidents: readonly Incident[]): AlertNews {
+  const state = incidents.every(({ isFlapping }) => isFlapping) ? "flapping" : "firing";
   const count = new Set(incidents.map(({ node }) => node)).size;
-  const startedAtMs = findStartMs({ ...alert, incidents });
+  const startedAtMs = findStartMs(incidents) ?? alert.seenAtMs;
   const start = startedAtMs !== undefined && { started_at: new Date(startedAtMs).toISOString() };
   return { ...alert, ...start, state, severity, count, reasons: groupReasons(incidents) };
 }

@@ -9,8 +9,8 @@ import { truncateUtf8 } from "../../base/utf8.ts";
 import type { TlsTrust } from "../../checks/probes/tls/tls_trust.ts";
 import type { ServiceCall } from "../../runtime/services.ts";
 
-/** How long a request, or the dialogue before the text of a mail, may take. */
-export const SEND_TIMEOUT_MS = 10_000;
+/** How long a request or a command may take, unless its receiver has a `timeout`. */
+export const SEND_TIMEOUT_MS = 30_000;
 /** Maximum length of the reason of a failed attempt. */
 export const ERROR_MAX_BYTES = 300;
 

@@ -31,6 +31,9 @@ export const OPTIONAL_FIELDS: {
     ended: "",
     unknown: 0,
     recurring: false,
+    past: [],
+    over: false,
+    ended_at: "",
   },
 };
 

@@ -22,6 +22,7 @@ import { type HttpDelivery, postWebhook, request, type Response } from "./http.t
 
 /** `EX_DATAERR` of sysexits.h: the exit status by which a command refuses a notification. */
 const REFUSED_STATUS = 65;
+const CONNECT_TIMEOUT_MS = 10_000;
 
 /** The way out of a node. Each method makes one attempt, and never rejects. */
 export interface ReceiverClient {
@@ -35,10 +36,12 @@ export interface ReceiverClient {
 
 /** Sends from a host; `signal` ends the attempts. */
 export function receiverClient(host: Host, timers: Timers, signal: AbortSignal): ReceiverClient {
-  const attempt = async ({ caFile }: { readonly caFile?: string }): Promise<Attempt> => ({
+  const attempt = async (
+    { caFile, timeoutMs = SEND_TIMEOUT_MS }: Pick<Endpoint, "caFile" | "timeoutMs">,
+  ): Promise<Attempt> => ({
     services: host.services,
     further: caFile === undefined ? [] : await requiredCertificates(caFile, { host, signal }),
-    timeoutMs: SEND_TIMEOUT_MS,
+    timeoutMs,
     signal,
   });
   const send = async (receiver: Receiver, notification: Notification): Promise<unknown> => {
@@ -54,7 +57,7 @@ export function receiverClient(host: Host, timers: Timers, signal: AbortSignal):
         return sendMail(receiver, notification, { ...await attempt(receiver), timers });
       }
       case "command":
-        return pipe(receiver.command, notification, host, signal);
+        return pipe(receiver, notification, host, signal);
     }
   };
   return {
@@ -65,7 +68,7 @@ export function receiverClient(host: Host, timers: Timers, signal: AbortSignal):
       const to = findServer(
         receiver.kind === "email" ? receiver.smtp : receiver.proxy ?? receiver.url,
       );
-      return await host.services.connect(to, { timeoutMs: SEND_TIMEOUT_MS, signal })
+      return await host.services.connect(to, { timeoutMs: CONNECT_TIMEOUT_MS, signal })
         .then((stream) => void stream.close(), toFailure);
     },
     request: (to, content = {}) =>
@@ -75,7 +78,7 @@ export function receiverClient(host: Host, timers: Timers, signal: AbortSignal):
 
 /** Runs a command with the notification as one line of JSON on its stdin. */
 async function pipe(
-  command: string,
+  { command, timeoutMs = SEND_TIMEOUT_MS }: Receiver & { readonly kind: "command" },
   notification: Notification,
   host: Host,
   signal: AbortSignal,
@@ -84,7 +87,7 @@ async function pipe(
   const { end, output } = await host.runShell(`printf '%s\\n' ${quoted} | (\n${command}\n)`, {
     id: `notify-${crypto.randomUUID()}`,
     environment: {},
-    timeoutMs: SEND_TIMEOUT_MS,
+    timeoutMs,
     outputLimitBytes: ERROR_MAX_BYTES,
     signal,
   });

@@ -1,22 +1,17 @@
 /**
- * The `match` of a receiver: which alerts it gets.
+ * The `match` and the `severity` of a receiver: which incidents it gets.
  * @module
  */
 import { NAME_MAX_BYTES } from "../../base/limits.ts";
-import {
-  type Codec,
-  decodeMessage,
-  list,
-  optional,
-  record,
-  text,
-} from "../../base/msgpack_codec.ts";
+import { type Fields, list, optional, text } from "../../base/msgpack_codec.ts";
+import type { Severity } from "../../model/check.ts";
 import { matchesPattern } from "../../model/node_patterns.ts";
 import { matchesTarget, TARGET, type Target, type TargetedMember } from "../../model/target.ts";
 import { parseExpression, type TargetExpression } from "../../model/target_expression.ts";
 import type { MemberStatus } from "../../status/fleet_model.ts";
 import { allChecks, type ScheduleInfo } from "../../status/schedule_model.ts";
-import { type Alert, type AlertSubject, isEmptyAlert, narrowAlert } from "../alert.ts";
+import { type Alert, type AlertSubject, type Incident, narrowAlert } from "../alert.ts";
+import { findRules } from "../kinds.ts";
 import type { Observation } from "../observe/observation.ts";
 
 /** Maximum patterns of one key. */
@@ -31,17 +26,12 @@ export interface Match {
 
 const PATTERNS = optional(list(text({ min: 1, max: NAME_MAX_BYTES }), PATTERNS_MAX));
 
-/** A match, as the first sender of its receiver publishes it. */
-export const MATCH: Codec<Match> = record<Match>({
+/** The fields of a match, as the senders of its receiver publish them. */
+export const MATCH_FIELDS: Fields<Match> = {
   schedule: PATTERNS,
   check: PATTERNS,
   target: optional(TARGET),
-});
-
-/** Decodes a match. Raises `WireError`. */
-export function decodeMatch(value: Uint8Array): Match {
-  return decodeMessage(value, { codec: MATCH, what: "the match of a receiver" });
-}
+};
 
 /** Warnings about the conditions of a receiver's match that take a wildcard for a character. */
 export function describeDoubtfulMatch(receiver: string, match: Match | undefined): string[] {
@@ -71,14 +61,20 @@ export function matchesSchedule(match: Match, info: ScheduleInfo, check?: string
 }
 
 /**
- * What a receiver with a match gets of an observation. An alert about a member itself, such as its
- * failure, is selected if one of the member's schedules is: its checks no longer run.
+ * What a receiver gets of an observation. An alert about a member itself, such as its failure, is
+ * selected if one of the member's schedules is: its checks no longer run.
  */
-export function selectByMatch(
+export function selectIncidents(
   observed: Observation,
-  match: Match,
+  { match, severity }: { readonly match?: Match | undefined; readonly severity: Severity },
   targeted: (name: string) => TargetedMember | undefined,
 ): Observation {
+  const graded = severity === "warning" ? observed : {
+    ...observed,
+    alerts: observed.alerts.flatMap(withoutWarnings),
+    proofs: observed.proofs.within({ severity }),
+  };
+  if (match === undefined) return graded;
   const { members, schedules } = observed.status;
   const { target } = match;
   const infos = new Map(
@@ -98,26 +94,29 @@ export function selectByMatch(
     (schedule !== undefined || !match.schedule && !match.check ||
       member.schedules.some((name) => infos.has(name)));
   const narrowed = (alert: Alert): Alert[] => {
-    const { kind, schedule = "", check } = alert;
-    // The incidents of these are the arbiters or the failed repairs, and all members are affected.
-    if (kind === "no_majority" || kind === "brake" && check === undefined) {
-      return chosen.values().some(({ schedules }) => schedules.includes(schedule)) ? [alert] : [];
+    if (!findRules(alert).affectsAll) {
+      return narrowAlert(alert, ({ node }) => hasMember(alert, chosen.get(node)));
     }
-    const part = narrowAlert(alert, ({ node }) => hasMember(alert, chosen.get(node)));
-    return isEmptyAlert(part) ? [] : [part];
+    const isRun = chosen.values().some(({ schedules }) => schedules.includes(alert.schedule!));
+    return isRun ? [alert] : [];
   };
   return {
     ...observed,
-    alerts: observed.alerts.filter(hasSubject).flatMap(narrowed),
-    proofs: observed.proofs.within((subject, member) =>
-      hasSubject(subject) && (member === undefined || hasMember(subject, member))
-    ),
+    alerts: graded.alerts.filter(hasSubject).flatMap(narrowed),
+    proofs: graded.proofs.within({
+      selects: (subject, member) =>
+        hasSubject(subject) && (member === undefined || hasMember(subject, member)),
+    }),
   };
 }
 
-/** The alerts without their warnings, for a receiver that gets only critical incidents. */
-export function withoutWarnings(alerts: readonly Alert[]): Alert[] {
-  return alerts.filter(({ severity }) => severity === "critical")
-    .map((alert) => narrowAlert(alert, ({ isWarning }) => !isWarning))
-    .filter((alert) => !isEmptyAlert(alert));
+/** A warning whose last run has failed is held: it is neither critical yet, nor a mere warning. */
+function withoutWarnings(alert: Alert): Alert[] {
+  const isGrave = ({ severity }: Incident) => severity === "critical";
+  const incidents = alert.incidents.filter(isGrave);
+  const held = [
+    ...alert.held.filter((each) => isGrave(each) || each.rising === "critical"),
+    ...alert.incidents.filter(({ rising }) => rising === "critical"),
+  ];
+  return incidents.length + held.length > 0 ? [{ ...alert, incidents, held }] : [];
 }

@@ -1,18 +1,16 @@
 /**
- * The alerts of one node in one Alertmanager. As with replicas of Prometheus, every sender posts all
- * that fires, again and again, and Alertmanager merges them: there are no turns and no log. A sender
- * asks Alertmanager what fires when it is new, and when members come or go. So it keeps or ends what
- * others have posted. What Alertmanager has not accepted yet is stored, and is posted even if it is
- * over by then.
+ * Words a notification log as the alerts of Alertmanager. The log decides what begins and ends, and who
+ * sends that. Alertmanager forgets what it is not told again, so each sender also repeats what its log
+ * has as open.
  * @module
  */
-import type { ReceiverState } from "../../status/receiver_model.ts";
-import { alertKey, isAboutAbsence } from "../alert.ts";
-import type { Channel, ChannelHost, ChannelRound } from "./channel.ts";
-import { diffLabelSets, type LabelSets } from "./label_changes.ts";
+import { readRecord } from "../../runtime/records.ts";
+import { alertKey, hashIncident } from "../alert.ts";
+import type { ComparedAlert } from "../log/comparison.ts";
+import type { DueMessage } from "../log/due_messages.ts";
+import type { LoggedAlert } from "../log/logged_alerts.ts";
+import type { LogEdit } from "../log/notification_log.ts";
 import type { Observation } from "../observe/observation.ts";
-import { decodeLedger } from "../log/old_ledger.ts";
-import { ReceiverHealth } from "./receiver_health.ts";
 import type { Receiver } from "../receiver_settings.ts";
 import {
   alertsEndpoint,
@@ -22,8 +20,17 @@ import {
   type LabelSet,
   readSubject,
 } from "../receivers/alertmanager.ts";
-import { UnpostedAlerts } from "./unposted_alerts.ts";
-import { END_TEXTS } from "../text/wording.ts";
+import {
+  findSetId,
+  type FiringSet,
+  type FiringSets,
+  listFiringSets,
+  readRecordOfSet,
+  withEnd,
+} from "../text/label_sets.ts";
+import type { ChannelHost } from "./channel.ts";
+import type { ReceiverHealth } from "./receiver_health.ts";
+import type { FailedTransmission } from "./transmitter.ts";
 
 /** Time between two posts of an alert. The default of `resolve_timeout` is five times as long. */
 const REPOST_MS = 60_000;
@@ -33,277 +40,211 @@ const ENDED_MS = 5 * 60_000;
 const BATCH = { usual: 250, small: 10 };
 const FIRING_MAX_BYTES = 32 * 1024 * 1024;
 
-/** A set of labels that has ended, at a time of this node's wall clock and monotonic clock. */
-interface Ended extends LabelSet {
-  readonly wallMs: number;
-  readonly atMs: number;
+/** A receiver of the kind `alertmanager`. */
+export type AlertmanagerReceiver = Receiver & { readonly kind: "alertmanager" };
+
+/** A log beside the status. */
+export interface LogView {
+  readonly compared: readonly ComparedAlert[];
+  readonly observation: Observation;
 }
 
-/** A beginning or an end that waits for `notify-wait`. */
-interface Change {
+/** A set of labels that has ended, at a time of this node's wall clock and monotonic clock. */
+interface Ended {
   readonly set: LabelSet;
-  readonly isEnd: boolean;
-  readonly sinceMs: number;
+  readonly wallMs: number;
+  readonly atMs: number;
+  isPosted: boolean;
 }
 
 /** Posts to one Alertmanager. */
-export class AlertPoster implements Channel {
+export class AlertPoster {
   readonly #host: ChannelHost;
-  readonly #firing: LabelSets = new Map();
+  readonly #health: ReceiverHealth;
+  #firing: FiringSets = new Map();
+  /** By their `labelKey`. */
   readonly #ended = new Map<string, Ended>();
-  #changes = new Map<string, Change>();
-  /** The keys of the sets to post: those that have changed, and after them those that are repeated. */
-  readonly #unsent = { news: new Set<string>(), repeats: new Set<string>() };
-  /** What `#changes` were computed from. */
-  #inputs: readonly unknown[] = [];
+  /** The ids of the sets that were about to end at the last repetition. */
+  #waning = new Set<string>();
   #repostAtMs = 0;
-  /** When to ask what fires; undefined if this node knows it, or is no sender. */
-  #askAtMs: number | undefined;
-  /** The number of members that were not alive in the last observation. */
-  #absent = 0;
-  #isSender = false;
-  /** Until when a former sender ends what it has posted. */
-  #leaveAtMs = 0;
+  /** When to ask what fires; never once this node knows it. */
+  #askAtMs = 0;
+  #hasFailed = false;
   /** How far this node's clock is ahead of Alertmanager's: an end must not lie in its future. */
   #aheadMs = 0;
-  #isSending = false;
-  #isIsolated = false;
-  /** The sets that this node has found while it was isolated, and has not posted. */
-  readonly #tentative = new Set<string>();
-  readonly #unposted: UnpostedAlerts;
-  #receiver: Receiver & { readonly kind: "alertmanager" };
 
-  readonly health: ReceiverHealth;
-
-  /** Reads the stored alerts. Raises `StoreError`. */
-  constructor(receiver: Receiver & { readonly kind: "alertmanager" }, host: ChannelHost) {
-    this.#receiver = receiver;
+  constructor(host: ChannelHost, health: ReceiverHealth) {
     this.#host = host;
-    this.health = new ReceiverHealth(receiver.name, host);
-    this.#unposted = new UnpostedAlerts(receiver.name, host);
-    for (const [key, set] of this.#unposted.sets) {
-      this.#firing.set(key, set);
-      this.#unsent.news.add(key);
-    }
-    this.#leaveAtMs = host.clock.nowMs() + ENDED_MS;
+    this.#health = health;
   }
 
-  get receiver(): Receiver & { readonly kind: "alertmanager" } {
-    return this.#receiver;
+  /** Whether a repetition has failed, and waits for its retry. */
+  get isRetrying(): boolean {
+    return this.#hasFailed && this.#firing.size + this.#ended.size > 0;
   }
 
-  get state(): ReceiverState {
-    const { name, kind } = this.receiver;
-    const queued = Math.ceil(this.#unsent.news.size / BATCH.usual);
-    return { name, kind, queued, ...this.health.state };
-  }
-
-  get needsStatus(): boolean {
-    return this.#firing.size > 0;
-  }
-
-  configure(receiver: Receiver): boolean {
-    if (receiver.kind !== "alertmanager") return false;
-    this.#receiver = receiver;
-    return true;
-  }
-
-  tested(): void {
-    this.health.expire({ isTested: true });
-  }
-
-  round({ observation: observed, rank, waitMs, isCurrent }: ChannelRound): void {
-    const nowMs = this.#host.clock.nowMs();
-    if (this.#isSender !== (rank !== undefined)) {
-      this.#isSender = !this.#isSender;
-      this.#askAtMs = this.#isSender ? nowMs : undefined;
-      this.#leaveAtMs = nowMs + ENDED_MS;
-    }
-    if (!this.#isSender && nowMs >= this.#leaveAtMs) {
-      this.#firing.clear();
-      this.#changes.clear();
-      this.#unposted.drop([...this.#unposted.sets.keys()]);
-    } else if (observed) {
-      this.#compare(observed);
-      this.#apply(waitMs, isCurrent);
-      // The network may be back before the next attempt is due.
-      for (const key of this.#listDoubtful()) this.#tentative.add(key);
-    }
-    this.#repeat();
-    void this.#flush();
-  }
-
-  /** Finds the changes, unless nothing that they depend on has changed. */
-  #compare(observed: Observation): void {
-    const { clock, cluster: { id, name } } = this.#host;
-    const inputs = [observed, id, name, this.#isSender];
-    if (inputs.every((each, index) => each === this.#inputs[index])) return;
-    this.#inputs = inputs;
-    // A node that was cut off, or has gone down, may have posted what no other sender knows of.
-    const absent = observed.status.members.filter(({ state }) => state !== "alive").length;
-    if (this.#isSender && absent !== this.#absent) this.#askAtMs = clock.nowMs();
-    this.#absent = absent;
-    const { wanted, over } = diffLabelSets(observed, this.#firing, { id, name });
-    const before = this.#changes;
-    this.#changes = new Map();
-    const change = (key: string, set: LabelSet, isEnd: boolean) =>
-      this.#changes.set(key, { set, isEnd, sinceMs: before.get(key)?.sinceMs ?? clock.nowMs() });
-    for (const [key, set] of wanted) {
-      if (this.#firing.has(key)) this.#firing.set(key, set);
-      else if (this.#isSender) change(key, set, false);
-    }
-    // An isolated node does not report the members that it has found again.
-    this.#isIsolated = observed.isIsolated;
-    for (const key of this.#tentative) {
-      if (wanted.has(key)) continue;
-      for (const each of [this.#tentative, this.#firing, over]) each.delete(key);
-      this.#unposted.drop([key]);
-    }
-    for (const [key, set] of over) {
-      // Another receiver may post it to the same Alertmanager.
-      if (set.annotations.ended === END_TEXTS.not_matched) this.#firing.delete(key);
-      else change(key, set, true);
+  /** Follows a change of the log or of the status. What another sender has ended is dropped. */
+  track({ compared, observation }: LogView): void {
+    const before = this.#firing;
+    this.#firing = listFiringSets(compared, { observation, before, cluster: this.#host.cluster });
+    for (const [id, { set }] of this.#firing) {
+      const old = before.get(id)?.set;
+      if (old !== set && this.#ended.size > 0) this.#ended.delete(labelKey(set));
+      if (old === undefined || old === set || labelKey(old) === labelKey(set)) continue;
+      this.#ended.set(labelKey(old), this.#end(withEnd(old, undefined)));
+      this.#repostAtMs = 0;
     }
   }
 
-  /** A set whose end waits is not repeated, so that wait is limited. */
-  #apply(waitMs: number, isCurrent: boolean): void {
-    const { clock } = this.#host;
-    const atMs = clock.nowMs();
-    for (const [key, { set, isEnd, sinceMs }] of this.#changes) {
-      if (atMs - sinceMs < (isEnd ? Math.min(waitMs, REPOST_MS) : waitMs)) continue;
-      if (isEnd && (!isCurrent || !this.#unposted.mayEnd(key))) continue;
-      this.#changes.delete(key);
-      this.#unsent.news.add(key);
-      if (isEnd) {
-        this.#firing.delete(key);
-        this.#ended.set(key, { ...set, atMs, wallMs: clock.wallMs() });
-      } else {
-        this.#ended.delete(key);
-        this.#firing.set(key, set);
-      }
-    }
-  }
-
-  /** Leaves out what is about to change: another sender may have posted that change already. */
-  #repeat(): void {
-    const nowMs = this.#host.clock.nowMs();
-    if (this.#firing.size + this.#ended.size === 0) this.#repostAtMs = nowMs + REPOST_MS;
-    if (nowMs < this.#repostAtMs) return;
-    this.#repostAtMs = nowMs + REPOST_MS;
-    for (const [key, { atMs }] of this.#ended) {
-      if (nowMs - atMs <= ENDED_MS) continue;
-      for (const each of [this.#ended, this.#unsent.news, this.#unsent.repeats]) each.delete(key);
-    }
-    if (!this.#isSender) return;
-    for (const key of [...this.#firing.keys(), ...this.#ended.keys()]) {
-      if (!this.#changes.has(key) || !this.#unposted.mayEnd(key)) this.#unsent.repeats.add(key);
-    }
-  }
-
-  /** Never rejects. */
-  async #flush(): Promise<void> {
-    if (this.#isSending || !this.health.isDue) return;
-    this.#isSending = true;
-    const { news, repeats } = this.#unsent;
-    const askAtMs = this.#askAtMs;
-    if (askAtMs !== undefined && (news.size > 0 || this.#host.clock.nowMs() >= askAtMs)) {
-      await this.#adopt();
-    }
-    while (news.size + repeats.size > 0 && await this.#confirmAbsence()) {
-      const unsent = news.size > 0 ? news : repeats;
-      const keys = unsent.values().take(BATCH.usual).toArray();
-      for (const key of keys) for (const each of [news, repeats]) each.delete(key);
-      if (await this.#post(keys, unsent === news)) continue;
-      for (const key of keys) unsent.add(key);
-      break;
-    }
-    if (news.size + repeats.size === 0 && this.health.isRetrying) this.health.reset();
-    this.#isSending = false;
-  }
-
-  /** The keys of the new sets about absent members, while this node is isolated. */
-  #listDoubtful(): string[] {
-    return [...this.#isIsolated ? this.#unsent.news : []].filter((key) => {
-      const set = this.#firing.get(key);
-      return set && isAboutAbsence(readSubject(set.labels)!);
+  /** Posts some messages. Resolves with undefined if Alertmanager has accepted them. */
+  async send(
+    receiver: AlertmanagerReceiver,
+    messages: readonly DueMessage[],
+    view: LogView,
+  ): Promise<FailedTransmission | undefined> {
+    this.track(view);
+    const [before, { cluster }] = [this.#firing, this.#host];
+    const due = new Map(messages.map((each) => [each.compared.key, each]));
+    const { compared, observation } = view;
+    const after = listFiringSets(compared, { observation, before, cluster, due });
+    const ends = [...before].flatMap(([id, { key, set, group }]) => {
+      const next = after.get(id)?.set;
+      if (!due.has(key) || next && (next === set || labelKey(next) === labelKey(set))) return [];
+      const { resolution } = next ? {} : (group ?? due.get(key)!.ended[0])?.record ?? {};
+      const mayMove = resolution === "not_matched" && this.#host.sharesServer(receiver);
+      return mayMove ? [] : this.#end(withEnd(set, resolution));
     });
+    const news = [...after.values()].filter(({ isNews }) => isNews).map(({ set }) => set);
+    const failed = await this.#post(receiver, news, ends, "info");
+    if (failed !== undefined) return failed;
+    for (const set of news) this.#ended.delete(labelKey(set));
+    for (const end of ends) this.#ended.set(labelKey(end.set), end);
+    this.#firing = after;
+    return undefined;
   }
 
-  /** Whether the next request may go, if this node is isolated and reports absent members in it. */
-  async #confirmAbsence(): Promise<boolean> {
-    if (this.#listDoubtful().length === 0) return true;
-    const result = await this.#host.isolation.confirm(this.receiver);
-    if (typeof result !== "string") this.health.failed(result, {});
-    return result === "isolated";
-  }
-
-  /** Resolves with false if Alertmanager is down. What it refuses is posted again with the repeats. */
-  async #post(keys: readonly string[], isNews: boolean): Promise<boolean> {
-    const { client, clock } = this.#host;
-    const alerts = keys.flatMap((key) => this.#postable(key) ?? []);
-    if (alerts.length === 0) return true;
-    const body = JSON.stringify(alerts);
-    const result = await client.request(alertsEndpoint(this.receiver), { body });
-    const fields = { alerts: alerts.length };
-    if ("reason" in result) {
-      const news = isNews ? keys.filter((key) => this.#firing.has(key)) : [];
-      this.#unposted.add(news.map((key) => [key, this.#firing.get(key)!]));
+  /** Repeats what fires and what has ended, if that is due. Never rejects. */
+  async repeat(receiver: AlertmanagerReceiver, view: () => LogView | undefined): Promise<void> {
+    const { clock } = this.#host;
+    for (const [key, { atMs, isPosted }] of this.#ended) {
+      if (isPosted && clock.nowMs() - atMs > ENDED_MS) this.#ended.delete(key);
     }
-    if (!("reason" in result)) {
-      this.#unposted.posted(keys);
-      for (const key of keys) this.#tentative.delete(key);
-      this.#askAtMs = undefined;
-      // The header has whole seconds.
-      this.#aheadMs = Math.max(0, clock.wallMs() - (result.dateMs ?? Infinity) - 1_000);
-      this.health.accepted(fields, isNews ? "info" : "debug");
-    } else if (result.type !== "refusal") {
-      this.health.failed(result, fields);
-      return false;
-    } else if (keys.length <= BATCH.small) this.health.rejected(result, fields);
-    else {
-      this.health.shortened(result, fields);
-      for (let start = 0; start < keys.length; start += BATCH.small) {
-        if (!await this.#post(keys.slice(start, start + BATCH.small), isNews)) return false;
-      }
-    }
-    return true;
+    if (this.#firing.size + this.#ended.size === 0) this.#repostAtMs = clock.nowMs() + REPOST_MS;
+    if (clock.nowMs() < this.#repostAtMs || !this.#health.isDue) return;
+    // Another sender may know better, as on the other side of a partition. What it has posted stays.
+    const isInDoubt = this.#ended.size > 0 || this.#firing.values().some((it) => it.isInDoubt);
+    const listed = isInDoubt ? await this.#ask(receiver, this.#host.cluster.id) : undefined;
+    const fires = listed && new Set(listed.map(labelKey));
+    const present = view();
+    if (present) this.track(present);
+    const isMissing = ({ set }: FiringSet) => fires?.has(labelKey(set)) === false;
+    const hasForgotten = this.#hasFailed ||
+      this.#firing.values().some((each) => !each.isInDoubt && isMissing(each));
+    const before = this.#waning;
+    this.#waning = new Set();
+    const sets = [...this.#firing].filter(([id, each]) => {
+      const isWaning = each.group?.state === "ending" || each.group?.state === "closed";
+      if (isWaning) this.#waning.add(id);
+      return isWaning ? before.has(id) && !isMissing(each) : hasForgotten || !isMissing(each);
+    }).map(([, { set }]) => set);
+    const ends = [...this.#ended].filter(([key, { isPosted }]) => !isPosted || !fires?.has(key));
+    const failed = await this.#post(receiver, sets, ends.map(([, end]) => end), "debug");
+    if (failed?.isRefused) this.#health.rejected(failed.failure, { alerts: sets.length });
+    this.#hasFailed = failed?.isRefused === false;
+    if (!this.#hasFailed) this.#repostAtMs = clock.nowMs() + REPOST_MS;
   }
 
-  #postable(key: string): object | undefined {
-    const ended = this.#ended.get(key);
-    const set = ended ?? this.#firing.get(key);
-    if (set === undefined) return undefined;
-    const { labels, annotations, generatorURL } = set;
-    const endsAt = ended && new Date(ended.wallMs - this.#aheadMs).toISOString();
-    return { labels, annotations, generatorURL, endsAt };
-  }
-
-  /** Learns what fires. The oldest senders name no cluster in their alerts, but have them in a ledger. */
-  async #adopt(): Promise<void> {
-    const { client, clock, ledgers, cluster } = this.#host;
-    const ledger = ledgers.get(this.receiver.name)?.value;
-    const sent = (ledger ? decodeLedger(ledger).told : []).filter(({ state, kind }) =>
-      state !== "resolved" && kind !== "repair"
-    );
-    const sentKeys = new Set(sent.map(alertKey));
+  /**
+   * Asks once what fires, and returns a function that adds it to a log: older senders have no log for
+   * Alertmanager. The oldest name no cluster in their alerts, but have them in a ledger.
+   */
+  async adopt(
+    receiver: AlertmanagerReceiver,
+    hasLedger: boolean,
+  ): Promise<((log: ReadonlyMap<string, LoggedAlert>) => LogEdit[]) | undefined> {
+    const { clock, cluster, stored } = this.#host;
+    if (clock.nowMs() < this.#askAtMs) return undefined;
     this.#askAtMs = clock.nowMs() + REPOST_MS;
-    for (const id of sent.length > 0 ? [cluster.id, ""] : [cluster.id]) {
-      const endpoint = firingEndpoint(this.receiver, id);
-      const result = await client.request(endpoint, { responseMaxBytes: FIRING_MAX_BYTES });
-      if ("reason" in result) return;
-      for (const set of decodeFiring(result.body)) {
-        const { cluster_id = "", severity } = set.labels;
-        const [subject, key] = [readSubject(set.labels), labelKey(set)];
-        const isOwn = subject && cluster_id === id &&
-          (id !== "" || sentKeys.has(alertKey(subject))) &&
-          (severity === "critical" || this.receiver.severity === "warning");
-        if (!isOwn || this.#firing.has(key) || this.#ended.has(key)) continue;
-        this.#firing.set(key, set);
-        this.#changes.delete(key);
-        this.#inputs = [];
-      }
+    const own = await this.#ask(receiver, cluster.id);
+    const unnamed = own && hasLedger ? await this.#ask(receiver, "") : [];
+    if (own && unnamed) this.#askAtMs = Infinity;
+    // What an older sender could not post.
+    const storedKey = `${receiver.name}/unposted`;
+    const unposted = decodeFiring(new TextDecoder().decode(readRecord(stored, storedKey)));
+    if (unposted.length > 0) void stored.put(storedKey, undefined);
+    return (log) => {
+      const sets = [...own ?? [], ...unnamed ?? [], ...unposted].flatMap((set) => {
+        const subject = readSubject(set.labels);
+        const isOwn = subject && (set.labels.cluster_id ? true : log.has(alertKey(subject))) &&
+          (set.labels.severity === "critical" || receiver.severity === "warning");
+        return isOwn ? [{ subject, set, key: alertKey(subject) }] : [];
+      });
+      return [...Map.groupBy(sets, ({ key }) => key)].map(([key, all]) => {
+        const logged = log.get(key);
+        const put = all.flatMap(({ set }) => {
+          const record = readRecordOfSet(set, unposted.includes(set) ? "attempted" : "accepted");
+          const id = findSetId(key, set);
+          if (!this.#firing.has(id) && !unposted.includes(set)) this.#firing.set(id, { key, set });
+          const isKnown = record.node
+            ? logged?.indexes.has(hashIncident(record.node, record.atMs))
+            : logged?.incidents.some(({ value }) => !value.node);
+          return isKnown ? [] : record;
+        });
+        return { subject: all[0]!.subject, put };
+      }).filter(({ put }) => put.length > 0);
+    };
+  }
+
+  #end(set: LabelSet): Ended {
+    const { clock } = this.#host;
+    return { set, atMs: clock.nowMs(), wallMs: clock.wallMs(), isPosted: false };
+  }
+
+  /** The alerts of a cluster that fire; undefined if Alertmanager does not say. */
+  async #ask(receiver: AlertmanagerReceiver, clusterId: string): Promise<LabelSet[] | undefined> {
+    const options = { responseMaxBytes: FIRING_MAX_BYTES };
+    const result = await this.#host.client.request(firingEndpoint(receiver, clusterId), options);
+    if ("reason" in result) return undefined;
+    return decodeFiring(result.body).filter(({ labels }) =>
+      (labels.cluster_id ?? "") === clusterId
+    );
+  }
+
+  /** A request that is refused is divided, and its other parts are still posted. */
+  async #post(
+    receiver: AlertmanagerReceiver,
+    sets: readonly LabelSet[],
+    ends: readonly Ended[],
+    level: "info" | "debug",
+  ): Promise<FailedTransmission | undefined> {
+    const { client, clock } = this.#host;
+    const toJson = ({ labels, annotations, generatorURL }: LabelSet, endMs?: number) => {
+      const endsAt = endMs && new Date(endMs - this.#aheadMs).toISOString();
+      return { labels, annotations, generatorURL, endsAt };
+    };
+    const divide = <Item>(items: readonly Item[], size: number) =>
+      Object.values(Object.groupBy(items, (_, index) => Math.floor(index / size))) as Item[][];
+    const all = [...sets.map((set) => ({ set, wallMs: undefined })), ...ends];
+    const batches = divide(all, BATCH.usual);
+    let refused: FailedTransmission | undefined;
+    for (const batch of batches) {
+      const body = JSON.stringify(batch.map(({ set, wallMs }) => toJson(set, wallMs)));
+      const result = await client.request(alertsEndpoint(receiver), { body });
+      const fields = { alerts: batch.length };
+      if (!("reason" in result)) {
+        // The header has whole seconds.
+        this.#aheadMs = Math.max(0, clock.wallMs() - (result.dateMs ?? Infinity) - 1_000);
+        this.#health.accepted(fields, level);
+      } else if (result.type !== "refusal") {
+        this.#health.failed(result, fields);
+        const isUnsent = result.isUnsent && batch === batches[0];
+        return { failure: { ...result, isUnsent }, isRefused: false };
+      } else if (batch.length > BATCH.small) {
+        this.#health.shortened(result, fields);
+        batches.push(...divide(batch, BATCH.small));
+      } else refused = { failure: result, isRefused: true, isPartial: batches.length > 1 };
     }
-    this.#askAtMs = undefined;
+    for (const end of ends) end.isPosted = true;
+    return refused;
   }
 }

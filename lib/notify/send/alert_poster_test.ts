@@ -1,6 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { check, DaemonWorld } from "../../../tests/sim/simulator/daemons.ts";
-import { diffLabelSets, MEMBER_ALERTS_MAX } from "./label_changes.ts";
+import { listFiringSets, MEMBER_ALERTS_MAX } from "../text/label_sets.ts";
 import { encodeLedger } from "../log/old_ledger.ts";
 import { parseReceivers } from "../receiver_settings.ts";
 import { labelKey } from "../receivers/alertmanager.ts";
@@ -95,7 +95,7 @@ Deno.test("an alert of version 0.2.0 is kept while it holds, and then ended", as
     encodeLedger({ serial: 1, told }),
   );
   n1.break("a");
-  await world.after(30_000);
+  await world.after(90_000);
   const alert = { labels: { alertname: "gossipcheck_check", ...old }, atMs: world.nowMs };
   world.alerts.set(labelKey(alert), alert);
   await n0.start();
@@ -112,38 +112,33 @@ Deno.test("after a partition, the former senders end what only they have posted"
   await world.passUntil(() => world.firing().length === 0, 120_000, 5_000);
 });
 
-Deno.test("an alert that only a member which has died had posted is ended by the others", async () => {
-  using world = await started(3, 2);
-  const labels = { alertname: "gossipcheck_check", severity: "critical", schedule: "base" };
-  await world.after(30_000);
-  const { id } = world.daemons[0].daemon.cluster;
-  const alert = {
-    labels: { ...labels, check: "a", node: "n0", cluster_id: id },
-    atMs: world.nowMs,
-  };
-  world.alerts.set(labelKey(alert), alert);
-  world.daemons[1].kill();
-  assert((await world.after(60_000)).includes("resolved: a n0"));
+Deno.test("a sender that cannot know does not post again what another one has ended", async () => {
+  using world = await started(3);
+  const [n0, , n2] = world.daemons;
+  n0.break("a");
+  assertEquals(await world.after(30_000), ["firing: a n0"]);
+  world.partition([n2]);
+  n0.mend("a");
+  const events = await world.after(200_000);
+  assertEquals(events.filter((each) => each.includes(" a ")), ["resolved: a n0"]);
 });
 
 Deno.test("members beyond the limit share an alert, and leave room for another schedule", () => {
-  const failure = (schedule, length) => ({
-    kind: "check",
-    schedule,
-    check: "a",
-    severity: "critical",
-    incidents: Array.from({ length }, (_, index) => ({ node: `n${index}`, reason: "no" })),
+  const failure = (schedule, length) => {
+    const severity = "critical";
+    const incidents = Array.from(
+      { length },
+      (_, id) => ({ id, node: `n${id}`, reason: "no", severity }),
+    );
+    const groups = [{ state: "shown", incidents, record: { delivery: "accepted", severity } }];
+    return { key: schedule, subject: { kind: "check", schedule, check: "a" }, groups };
+  };
+  const firing = listFiringSets([failure("audit", MEMBER_ALERTS_MAX + 2), failure("web", 1)], {
+    observation: { status: { members: [] } },
+    before: new Map(),
+    cluster: { id: "1", name: "prod" },
   });
-  const { wanted } = diffLabelSets(
-    {
-      alerts: [failure("audit", MEMBER_ALERTS_MAX + 2), failure("web", 1)],
-      status: { members: [] },
-      proofs: { stamp() {} },
-    },
-    new Map(),
-    { id: "1", name: "prod" },
-  );
-  const sets = [...wanted.values()];
+  const sets = Array.from(firing.values(), ({ set }) => set);
   assert(sets.some(({ labels }) => labels.schedule === "web" && labels.node === "n0"));
   assertEquals(sets.filter(({ labels }) => !labels.node).map(({ annotations }) => annotations), [
     { summary: "audit/a fails on n5000, n5001", description: "n5000, n5001: no" },

@@ -1,14 +1,13 @@
 /**
- * What the notifier expects of the part that serves one receiver, and what it gives that part.
+ * What the notifier gives the part that serves one receiver, its channel.
  * @module
  */
 import type { ReplicatedMap } from "../../cluster/replication/replicated_map.ts";
-import type { ReceiverState } from "../../status/receiver_model.ts";
 import type { Isolation } from "../observe/isolation.ts";
 import type { ClusterName } from "../text/notification.ts";
 import type { Observation } from "../observe/observation.ts";
-import type { HealthHost, ReceiverHealth } from "./receiver_health.ts";
-import type { Receiver } from "../receiver_settings.ts";
+import type { HealthHost } from "./receiver_health.ts";
+import type { Endpoint, Receiver } from "../receiver_settings.ts";
 import type { ReceiverClient } from "../receivers/deliver.ts";
 import type { LogHost } from "../log/shared_log.ts";
 import type { Turns } from "./turns.ts";
@@ -20,6 +19,8 @@ export interface ChannelHost extends LogHost, Pick<HealthHost, "onChange"> {
   /** The ledgers of older senders, by the names of receivers. */
   readonly ledgers: Pick<ReplicatedMap, "get" | "write">;
   readonly turns: Pick<Turns, "take" | "leave">;
+  /** Whether another receiver of this node has the same URL, and so may post the same alerts. */
+  readonly sharesServer: (receiver: Receiver & Endpoint) => boolean;
   readonly client: ReceiverClient;
   readonly isolation: Pick<Isolation, "confirm">;
 }
@@ -34,20 +35,4 @@ export interface ChannelRound {
   readonly waitMs: number;
   /** Whether this node has caught up with the others since its start. If not, it ends no alert. */
   readonly isCurrent: boolean;
-}
-
-/** The part of one node in notifying one receiver. */
-export interface Channel {
-  readonly receiver: Receiver;
-  readonly health: ReceiverHealth;
-  /** For the status. */
-  readonly state: ReceiverState;
-  /** Whether it needs the status also if the node is no sender. */
-  readonly needsStatus: boolean;
-  /** Takes new settings of its receiver. Returns false if they need another kind of channel. */
-  configure(receiver: Receiver): boolean;
-  /** To be called when the receiver has accepted a test. */
-  tested(): void;
-  /** Starts to send what is due. */
-  round(input: ChannelRound): void;
 }

@@ -5,33 +5,35 @@
  * @module
  */
 import { weightOf } from "../../base/rendezvous.ts";
+import type { LogFields } from "../../runtime/runtime.ts";
 import type { ReceiverState } from "../../status/receiver_model.ts";
-import { type Alert, isAboutAbsence } from "../alert.ts";
-import type { Channel, ChannelHost, ChannelRound } from "./channel.ts";
-import { compareAlerts, type ComparedAlert, type ComparedIncident } from "../log/comparison.ts";
+import type { Alert } from "../alert.ts";
+import { findRules } from "../kinds.ts";
+import { compareAlerts, type ComparedAlert, type IncidentGroup } from "../log/comparison.ts";
+import { isOwed } from "../log/deliveries.ts";
 import { recordAcceptance, recordAttempt, recordUnsent } from "../log/delivery_edits.ts";
-import { withRecoveredMembers } from "../text/recovered_members.ts";
-import { describeMessage, type DueMessage, findDueMessages } from "../log/due_messages.ts";
+import { type DueMessage, findDueMessages } from "../log/due_messages.ts";
 import { findIncidentChanges, type IncidentChange } from "../log/incident_changes.ts";
 import { lastSerial, type LoggedAlert, readLog } from "../log/logged_alerts.ts";
-import { composeNotification } from "../text/notification.ts";
 import type { NotificationLog } from "../log/notification_log.ts";
-import type { Observation } from "../observe/observation.ts";
 import { LedgerBridge } from "../log/old_ledger.ts";
 import { placeAlerts } from "../log/places.ts";
-import { ReceiverHealth } from "./receiver_health.ts";
+import type { Observation } from "../observe/observation.ts";
 import type { Receiver } from "../receiver_settings.ts";
-import { SEND_TIMEOUT_MS } from "../receivers/attempt.ts";
+import { describeMessage } from "../text/news.ts";
+import { composeNotification } from "../text/notification.ts";
+import { AlertPoster, type LogView } from "./alert_poster.ts";
+import type { ChannelHost, ChannelRound } from "./channel.ts";
+import { ReceiverHealth } from "./receiver_health.ts";
 import { Refusals } from "./refusals.ts";
 import { SENDERS_MAX } from "./senders.ts";
 import { SharedLog } from "../log/shared_log.ts";
 import { Stopwatches } from "./stopwatches.ts";
-import { Transmitter } from "./transmitter.ts";
+import { type FailedTransmission, Transmitter } from "./transmitter.ts";
+import { RENEW_MS } from "./turns.ts";
 
-/** How much longer each rank waits than the one before: more than an attempt and its record take. */
-export const TAKEOVER_MS: number = 2 * SEND_TIMEOUT_MS;
-/** The least time between notifications about one alert, as a multiple of the wait. */
-const UPDATE_WAITS = 6;
+/** How much longer each rank waits than the one before. A slower attempt keeps its turn. */
+const TAKEOVER_MS = 20_000;
 
 /** Each retry edits the log, so during an outage it goes to all nodes only this often. */
 const OUTAGE_PUBLISH_MS = 5 * 60_000;
@@ -47,17 +49,21 @@ interface Placed {
 }
 
 /** Sends notifications to one receiver. */
-export class Dispatcher implements Channel {
+export class Dispatcher {
   readonly #host: ChannelHost;
   readonly #log: SharedLog;
   readonly #ledger: LedgerBridge;
   readonly #transmitter: Transmitter;
+  readonly #poster: AlertPoster;
   /** For how long each change of an incident, and each message, has been due. */
   readonly #waits: Record<"changes" | "messages", Stopwatches>;
   #receiver: Receiver;
   #refusals: Refusals;
   #round: SenderRound | undefined;
+  #rank: number | undefined;
   #placed: Placed | undefined;
+  /** What the poster has last followed. */
+  #tracked: Placed | undefined;
   #compared: { round: SenderRound; log: NotificationLog; alerts: ComparedAlert[] } | undefined;
   /** The messages that this node should send now. */
   #due: readonly DueMessage[] = [];
@@ -69,7 +75,6 @@ export class Dispatcher implements Channel {
   #publishRetryAtMs = 0;
 
   readonly health: ReceiverHealth;
-  readonly needsStatus = false;
 
   /** Reads the stored log. Raises `StoreError`. */
   constructor(receiver: Receiver, host: ChannelHost) {
@@ -79,6 +84,7 @@ export class Dispatcher implements Channel {
     this.#log = new SharedLog(receiver.name, host);
     this.#ledger = new LedgerBridge(receiver.name, host.ledgers);
     this.#transmitter = new Transmitter(receiver.name, host, this.health);
+    this.#poster = new AlertPoster(host, this.health);
     this.#refusals = new Refusals(host.clock);
     this.#waits = { changes: new Stopwatches(host.clock), messages: new Stopwatches(host.clock) };
   }
@@ -87,22 +93,24 @@ export class Dispatcher implements Channel {
     return this.#receiver;
   }
 
+  /** For the status. */
   get state(): ReceiverState {
     const { name, kind, split } = this.#receiver;
     const waiting = split ? this.#due.length : Math.min(1, this.#due.length);
     return { name, kind, queued: waiting + this.#transmitter.deferred.size, ...this.health.state };
   }
 
-  configure(receiver: Receiver): boolean {
-    if (receiver.kind === "alertmanager") return false;
+  /** Takes new settings of its receiver. */
+  configure(receiver: Receiver): void {
+    if (receiver === this.#receiver) return;
     if (JSON.stringify(receiver) !== JSON.stringify(this.#receiver)) {
       this.#refusals = new Refusals(this.#host.clock);
       this.health.retryNow();
     }
     this.#receiver = receiver;
-    return true;
   }
 
+  /** To be called when the receiver has accepted a test. */
   tested(): void {
     this.health.expire({ isTested: true });
     this.#refusals.retrySoon();
@@ -114,8 +122,10 @@ export class Dispatcher implements Channel {
     return this.#log.log;
   }
 
+  /** Starts to send what is due. */
   round(input: ChannelRound): void {
     const { observation, rank } = input;
+    this.#rank = rank;
     // A former sender may hold what the other side of a partition lacks.
     if (rank !== undefined || this.#log.log.seen.size > 0) this.#log.readPublished();
     this.#round = observation && rank !== undefined ? { ...input, observation, rank } : undefined;
@@ -131,13 +141,22 @@ export class Dispatcher implements Channel {
   #recordIncidents(round: SenderRound): void {
     const { observation, isCurrent, waitMs } = round;
     this.#log.edit(this.#ledger.read(this.#log.log, observation));
+    const name = ({ key, type }: Pick<IncidentChange, "key" | "type">) => `${type} ${key}`;
     const findChanges = () =>
-      findIncidentChanges(this.#compare(round), { observation, isCurrent, ages: this.#log });
+      findIncidentChanges(this.#compare(round), {
+        observation,
+        isCurrent,
+        ages: this.#log,
+        tellsEach: this.#tellsEach,
+        endingSinceMs: (key) =>
+          Math.floor(
+            this.#host.clock.wallMs() - this.#waits.changes.read(name({ key, type: "closes" })),
+          ),
+      });
     const changes = findChanges();
-    const name = ({ key, type }: IncidentChange) => `${type} ${key}`;
-    const waitedMs = this.#waits.changes.keep(changes.map(name));
+    this.#waits.changes.keep(changes.map(name));
     const ripe = changes.filter((each) =>
-      each.type === "immediate" || waitedMs(name(each)) >= waitMs
+      each.type === "immediate" || this.#waits.changes.read(name(each)) >= waitMs
     );
     this.#log.edit(ripe);
     this.#waits.changes.restart(ripe.map(name));
@@ -147,6 +166,16 @@ export class Dispatcher implements Channel {
     if (this.#nextNotification().length > 0) this.#log.edit(findChanges());
   }
 
+  /** Alertmanager groups incidents itself. */
+  get #tellsEach(): boolean {
+    return this.#receiver.kind === "alertmanager";
+  }
+
+  #view(): LogView | undefined {
+    const round = this.#round;
+    return round && { compared: this.#compare(round), observation: round.observation };
+  }
+
   /** The same array within a round, until the log changes. */
   #compare(round: SenderRound): readonly ComparedAlert[] {
     const [{ observation }, { log }] = [round, this.#log];
@@ -154,7 +183,8 @@ export class Dispatcher implements Channel {
     const inputs = [observation, log, this.#receiver];
     if (this.#placed?.inputs.every((each, index) => each === inputs[index]) !== true) {
       const logged = readLog(log);
-      const alerts = placeAlerts(observation.alerts, logged, this.#receiver.perMember);
+      const [{ perMember }, listsAll] = [this.#receiver, this.#tellsEach];
+      const alerts = placeAlerts(observation.alerts, logged, { perMember, listsAll });
       this.#placed = { inputs, alerts, logged };
     }
     const { alerts, logged } = this.#placed!;
@@ -177,23 +207,24 @@ export class Dispatcher implements Channel {
       ages: this.#log,
       isCurrent: round.isCurrent,
       repeatMs: this.#receiver.repeatMs,
-      updateMs: UPDATE_WAITS * round.waitMs,
+      tellsEach: this.#tellsEach,
+      waitMs: round.waitMs,
       endId: weightOf(String(serial), this.#host.self) * 2 ** 32,
     });
     const name = ({ compared: { key, message }, state }: DueMessage) =>
       `${state === "resolved"} ${message?.serial ?? 0} ${key}`;
-    const waitedMs = this.#waits.messages.keep(all.map(name));
-    const lateMs = (due: DueMessage) => waitedMs(name(due)) - due.delayMs;
+    this.#waits.messages.keep(all.map(name));
+    const lateMs = (due: DueMessage) => this.#waits.messages.read(name(due)) - due.delayMs;
     // If one message is this node's to send, the others go with it.
     const isOwn = all.some((due) => lateMs(due) >= round.rank * TAKEOVER_MS);
     const ready = all.filter((due) => lateMs(due) >= 0);
     this.#due = isOwn ? ready : [];
     this.#refusals.retain(new Set(ready.map(({ compared }) => compared.key)));
     // An incident that is about to be closed is due again then.
-    const isEnding = ({ state, record }: ComparedIncident) =>
-      state === "ending" && record.delivery !== "accepted";
-    if (ready.length > 0 || compared.some(({ incidents }) => incidents.some(isEnding))) return;
-    this.health.reset();
+    const isEnding = ({ state, record }: IncidentGroup) =>
+      state === "ending" && isOwed(record.delivery);
+    if (ready.length > 0 || compared.some(({ groups }) => groups.some(isEnding))) return;
+    if (!this.#poster.isRetrying) this.health.reset();
   }
 
   /** The alerts of the next notification: new ones before refused ones, with `split` the most urgent. */
@@ -221,7 +252,8 @@ export class Dispatcher implements Channel {
         while (await turns.take(name) && await this.#sendNext()) await this.#publish(0);
         if (!health.isAskedToWait) await turns.leave(name);
       }
-    }
+    } else await this.#confirmTentative();
+    await this.#keepPosted();
     // A record that only this node had would be sent a second time if the node died and came back.
     if (!this.#log.isExchanged) await this.#log.exchange();
     await this.#publish(health.isRetrying ? OUTAGE_PUBLISH_MS : rank * TAKEOVER_MS);
@@ -230,51 +262,109 @@ export class Dispatcher implements Channel {
 
   /** Sends one notification. Resolves with false if none is due, or the receiver is down. */
   async #sendNext(): Promise<boolean> {
-    const { self: sender, cluster, clock } = this.#host;
     if (this.#nextNotification().length === 0 || !await this.#confirmAbsence()) return false;
     await this.#log.exchange();
     if (this.#round) this.#log.edit(this.#ledger.read(this.#log.log, this.#round.observation));
     this.#findDue();
     const messages = this.#nextNotification();
     if (messages.length === 0) return false;
+    const view = this.#view()!;
     const attempts = messages.flatMap(recordAttempt);
     this.#log.edit(attempts);
     const before = readLog(this.#log.log);
     if (attempts.length > 0) await this.#log.exchange();
 
     const serial = Math.max(this.#serial, this.#ledger.serial) + 1;
-    const alerts = messages.map((due) => withRecoveredMembers(describeMessage(due), due.compared));
-    const envelope = { cluster, receiver: this.#receiver, sender, wallMs: clock.wallMs() };
-    const notification = composeNotification(alerts, serial - 1, envelope);
-    const failed = await this.#transmitter.send(this.#receiver, notification);
+    const { failed, counts, fields } = await this.#transmit(messages, view, serial);
     const keys = messages.map(({ compared }) => compared.key);
     const now = readLog(this.#log.log);
     const versions = keys.map((key) => ({ before: before.get(key), now: now.get(key) }));
     if (failed === undefined) {
       this.#log.edit(
         messages.map((due, index) =>
-          recordAcceptance(due, { serial, count: alerts[index]!.count, ...versions[index]! })
+          recordAcceptance(due, { serial, count: counts[index] ?? 0, ...versions[index]! })
         ),
       );
       await this.#log.exchange();
     } else {
-      const { failure, isRefused } = failed;
-      if (isRefused || failure.isUnsent) {
+      const { failure, isRefused, isPartial } = failed;
+      if (isRefused && !isPartial || failure.isUnsent) {
         this.#log.edit(messages.flatMap((due, index) => recordUnsent(due, versions[index]!)));
       }
       if (!isRefused) return false;
       const isRetry = this.#refusals.hasAll(keys);
-      this.health.rejected(failure, { id: notification.id }, { isRetry });
+      this.health.rejected(failure, fields, { isRetry });
       this.#refusals.add(keys);
     }
     this.#findDue();
     return true;
   }
 
+  /** Words some messages and sends them. It renews the turn meanwhile: a receiver may take minutes. */
+  async #transmit(
+    messages: readonly DueMessage[],
+    view: LogView,
+    serial: number,
+  ): Promise<{ failed: FailedTransmission | undefined; counts: number[]; fields: LogFields }> {
+    const [{ self: sender, cluster, clock, turns, timers }, receiver] = [
+      this.#host,
+      this.#receiver,
+    ];
+    const renew = () => {
+      void turns.take(receiver.name);
+      cancel = timers.after(RENEW_MS, renew);
+    };
+    let cancel = timers.after(RENEW_MS, renew);
+    try {
+      if (receiver.kind === "alertmanager") {
+        const failed = await this.#poster.send(receiver, messages, view);
+        return { failed, counts: [], fields: { alerts: messages.length } };
+      }
+      const alerts = messages.map((due) => describeMessage(due, view.observation));
+      const envelope = { cluster, receiver, sender, wallMs: clock.wallMs() };
+      const notification = composeNotification(alerts, serial - 1, envelope);
+      const failed = await this.#transmitter.send(receiver, notification);
+      return { failed, counts: alerts.map(({ count }) => count), fields: { id: notification.id } };
+    } finally {
+      cancel();
+    }
+  }
+
+  /** Takes over what fires in an Alertmanager, and keeps that from expiring. */
+  async #keepPosted(): Promise<void> {
+    const receiver = this.#receiver;
+    if (receiver.kind !== "alertmanager" || this.#rank === undefined) return;
+    const adopt = this.#round && await this.#poster.adopt(receiver, this.#ledger.serial > 0);
+    if (adopt) this.#log.edit(adopt(readLog(this.#log.log)));
+    const view = this.#view();
+    if (view && this.#placed !== this.#tracked) this.#poster.track(view);
+    this.#tracked = this.#placed;
+    await this.#poster.repeat(receiver, () => this.#view());
+  }
+
+  /**
+   * Finds out whether an isolated node is cut off or the last one that is up, while a message about absent
+   * members is not due yet. In the second case they are reported also if they are back by then.
+   */
+  async #confirmTentative(): Promise<void> {
+    const findEdits = () =>
+      (this.#round?.observation.isIsolated ? this.#view()!.compared : []).map((each) => ({
+        subject: each.subject,
+        put: each.groups.filter(({ state, record }) => state === "shown" && record.isTentative)
+          .map(({ record }) => ({ ...record, isTentative: false })),
+      })).filter(({ put }) => put.length > 0);
+    if (findEdits().length === 0) return;
+    if (await this.#host.isolation.confirm(this.#receiver) === "isolated") {
+      this.#log.edit(findEdits());
+    }
+  }
+
   /** Whether the next notification may go, if this node is isolated and reports absent members in it. */
   async #confirmAbsence(): Promise<boolean> {
     const reportsAbsence = this.#nextNotification()
-      .some(({ compared, state }) => state !== "resolved" && isAboutAbsence(compared.subject));
+      .some(({ compared, reported, ended }) =>
+        findRules(compared.subject).isAbsence && (reported.length > 0 || ended.length === 0)
+      );
     if (!this.#round?.observation.isIsolated || !reportsAbsence) return true;
     const result = await this.#host.isolation.confirm(this.#receiver);
     if (typeof result !== "string") this.health.failed(result, {});
@@ -289,7 +379,7 @@ export class Dispatcher implements Channel {
     if (clock.nowMs() < Math.max(this.#publishAtMs, this.#publishRetryAtMs)) return;
     try {
       await this.#log.publish();
-      await this.#ledger.write(this.#log.log);
+      if (!this.#tellsEach) await this.#ledger.write(this.#log.log);
       this.#publishAtMs = undefined;
     } catch (error) {
       log.write("error", "store_failed", (error as Error).message, {

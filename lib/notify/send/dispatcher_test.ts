@@ -2,6 +2,8 @@ import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/as
 import { check, DaemonWorld, notifying } from "../../../tests/sim/simulator/daemons.ts";
 import { VirtualTime } from "../../../tests/support/fakes/virtual_time.ts";
 import { memoryRecords } from "../../journal/records.ts";
+import { parseReceivers } from "../receiver_settings.ts";
+import { receiverClient } from "../receivers/deliver.ts";
 import { composeTest } from "../text/notification.ts";
 import { ReceiverHealth } from "./receiver_health.ts";
 import { Transmitter } from "./transmitter.ts";
@@ -153,6 +155,18 @@ Deno.test("a slow receiver gets one copy", async () => {
   await world.pass(110_000);
   assertEquals(world.attempts.length, 1);
 });
+
+for (const [timeout, isPatient] of [[undefined, true], ["5s", false]]) {
+  Deno.test(`with the timeout ${timeout}, a command may take ${isPatient ? 30 : 5} s`, async () => {
+    const [receiver] = parseReceivers(JSON.stringify([{ name: "a", command: "cat", timeout }]));
+    const runShell = (_, { timeoutMs }) => ({
+      end: timeoutMs > 12_000 ? { type: "exited", code: 0 } : { type: "exited", code: 1 },
+      output: "",
+    });
+    const failure = await receiverClient({ runShell }).deliver(receiver, {});
+    assertEquals(failure === undefined, isPatient);
+  });
+}
 
 Deno.test("a deferred recipient gets the mail later, also after a restart, and the others get it once", async () => {
   const time = new VirtualTime();

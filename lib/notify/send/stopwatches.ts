@@ -13,12 +13,16 @@ export class Stopwatches {
     this.#clock = clock;
   }
 
-  /** Starts those of `names` that do not run, and stops all others. Returns a function that reads one. */
-  keep(names: readonly string[]): (name: string) => number {
+  /** Starts those of `names` that do not run, and stops all others. */
+  keep(names: readonly string[]): void {
     const nowMs = this.#clock.nowMs();
-    const startsMs = new Map(names.map((name) => [name, this.#startsMs.get(name) ?? nowMs]));
-    this.#startsMs = startsMs;
-    return (name) => nowMs - (startsMs.get(name) ?? nowMs);
+    this.#startsMs = new Map(names.map((name) => [name, this.#startsMs.get(name) ?? nowMs]));
+  }
+
+  /** For how long a stopwatch has run; 0 if it does not. */
+  read(name: string): number {
+    const nowMs = this.#clock.nowMs();
+    return nowMs - (this.#startsMs.get(name) ?? nowMs);
   }
 
   /** Stops some stopwatches, so that they begin at 0 the next time. */

@@ -9,12 +9,13 @@ import { listForms } from "../text/notification.ts";
 import type { ReceiverHealth } from "./receiver_health.ts";
 import type { Receiver } from "../receiver_settings.ts";
 import type { DeliveryFailure } from "../receivers/attempt.ts";
-import { RENEW_MS } from "./turns.ts";
 
 /** How a transmission has failed: the receiver is down, or has refused all forms of the message. */
 export interface FailedTransmission {
   readonly failure: DeliveryFailure;
   readonly isRefused: boolean;
+  /** Set if it has accepted a part of what it has refused. */
+  readonly isPartial?: boolean;
 }
 
 /** Sends the notifications of one node to one receiver, one at a time. */
@@ -45,7 +46,7 @@ export class Transmitter {
     const first = this.#shortened.id === id ? Math.min(this.#shortened.form, forms.length - 1) : 0;
     for (let index = first;; index++) {
       const form = forms[index]!;
-      const failure = await this.#deliver(receiver, form);
+      const failure = await this.#host.client.deliver(receiver, form);
       if (failure === undefined || failure.type === "partial") {
         health.accepted({ id });
         if (failure) health.refused(failure.reason, { id });
@@ -61,19 +62,5 @@ export class Transmitter {
       if (isLast) return { failure, isRefused: true };
       if (!health.isRetrying || failure.type === "refusal") health.shortened(failure, { id });
     }
-  }
-
-  /** Renews the turn during an attempt: a mail server may take minutes. */
-  async #deliver(
-    receiver: Receiver,
-    notification: Notification,
-  ): Promise<DeliveryFailure | undefined> {
-    const { client, turns, timers } = this.#host;
-    const renew = () => {
-      void turns.take(receiver.name);
-      cancel = timers.after(RENEW_MS, renew);
-    };
-    let cancel = timers.after(RENEW_MS, renew);
-    return await client.deliver(receiver, notification).finally(() => cancel());
   }
 }

@@ -9,10 +9,9 @@ import type { ReplicatedMap } from "../../cluster/replication/replicated_map.ts"
 import type { Method, PeerCalls } from "../../cluster/transport/peer_calls.ts";
 import { boolean, optional, row } from "../../base/msgpack_codec.ts";
 import type { Clock } from "../../runtime/runtime.ts";
-import { SEND_TIMEOUT_MS } from "../receivers/attempt.ts";
 
 /** A turn ends after this time if its holder does not renew or return it. */
-const TURN_MS = 1.5 * SEND_TIMEOUT_MS;
+const TURN_MS = 15_000;
 /** Time between two renewals of a turn. */
 export const RENEW_MS: number = TURN_MS / 3;
 

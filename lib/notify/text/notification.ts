@@ -50,7 +50,9 @@ export function composeNotification(
   { cluster, receiver, sender, wallMs }: NotificationHeader,
 ): Notification {
   // Another sender may know another start, and have another page.
-  const shared = alerts.map(({ started_at: _at, url: _url, description: _text, ...news }) => news);
+  const shared = alerts.map((
+    { started_at: _at, ended_at: _end, url: _url, description: _text, ...news },
+  ) => news);
   const identity = JSON.stringify([cluster.id, cluster.name, receiver.name, serial, shared]);
   const maxBytes = receiver.textBytes ?? (receiver.kind === "webhook" ? CHAT_TEXT_BYTES : Infinity);
   const at = new Date(wallMs).toISOString();
@@ -103,6 +105,7 @@ export function listForms(full: Notification, textBytes = Infinity): Notificatio
   const bare = brief.map(({ title: _title, description: _description, ...news }) => ({
     ...news,
     reasons: news.reasons.map((each) => ({ ...each, reason: "…" })),
+    ...(news.past && { past: news.past.map((each) => ({ ...each, reason: "…" })) }),
   }));
   const omitted = bare.length - SHORTEST.alerts;
   const shortest = {
@@ -188,8 +191,8 @@ function renderText(
 
 /** The alerts that get a line, each with the further ones of its audit that are only counted. */
 function foldAudits(alerts: readonly AlertNews[]): Map<AlertNews, readonly AlertNews[]> {
-  const keyOf = ({ kind, schedule, state, severity, ended, node }: AlertNews) =>
-    JSON.stringify([kind, schedule, state, severity, ended, node]);
+  const keyOf = ({ kind, schedule, state, severity, ended, node, over }: AlertNews) =>
+    JSON.stringify([kind, schedule, state, severity, ended, node, over]);
   const groups = Map.groupBy(alerts, keyOf);
   return new Map(alerts.flatMap((news): [AlertNews, AlertNews[]][] => {
     const same = groups.get(keyOf(news))!;

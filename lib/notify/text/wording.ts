@@ -14,43 +14,13 @@ import {
 import { ageText } from "../../status/text/times.ts";
 import { foldNames, sortNames } from "../../status/name_list.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";
-import { type Alert, type AlertNews, FLAP_WINDOW_MS, type Incident } from "../alert.ts";
+import { type Alert, type AlertNews, FLAP_WINDOW_MS, type ReasonGroup } from "../alert.ts";
+import { findRules, isEvent } from "../kinds.ts";
 import type { Resolution } from "../observe/proofs.ts";
 
 const REASONS_MAX = 5;
 const REASON_BYTES = 300;
 const NAMES_MAX = 20;
-
-/** The kinds of alerts that the headline of the status has words for. */
-const HEADLINE_KINDS = ["check", "member_failed", "member_left", "member_drained"] as const;
-type HeadlineKind = typeof HEADLINE_KINDS[number];
-
-const PROBLEMS: Readonly<Record<Exclude<AlertNews["kind"], HeadlineKind>, string>> = {
-  repair: "ran its repair on",
-  brake: "is not being repaired on",
-  member_overdue: "is overdue on",
-  overflow: "has too many alerts to list, on",
-  no_majority: "cannot repair without",
-};
-
-const RECOVERIES: Readonly<Record<AlertNews["kind"], string>> = {
-  check: "no longer fails",
-  repair: "is no longer repaired",
-  brake: "no longer waits for a repair",
-  member_failed: "has no failed members",
-  member_overdue: "is no longer overdue",
-  overflow: "has no unlisted alerts any more",
-  member_left: "is no longer missing members",
-  no_majority: "has a majority of its arbiters again",
-  member_drained: "has no drained members",
-};
-
-/** What one member and several do when an alert about members is resolved. */
-const RETURNS: Readonly<Partial<Record<AlertNews["kind"], readonly [string, string]>>> = {
-  member_failed: ["answers again", "answer again"],
-  member_left: ["runs again", "run again"],
-  member_drained: ["is in service again", "are in service again"],
-};
 
 /** Why an alert is over, as the field `ended` says it. A recovery has no such field. */
 export const END_TEXTS: Readonly<Record<Resolution, string | undefined>> = {
@@ -67,30 +37,10 @@ export const END_TEXTS: Readonly<Record<Resolution, string | undefined>> = {
   shut_down: "a member is shut down",
 };
 
-/** Distinguishes the alerts of one name that end without a recovery. */
-const TOPICS: Readonly<Record<AlertNews["kind"], string>> = {
-  check: "",
-  repair: " about its repair",
-  brake: " about stopped repairs",
-  member_failed: " about failed members",
-  member_overdue: " about overdue runs",
-  overflow: " about unlisted alerts",
-  member_left: " about members that were shut down",
-  no_majority: " about its arbiters",
-  member_drained: " about drained members",
-};
-
-/** The members of the alerts that an `overflow` alert stands for, with a reason that names those. */
-export function listOverflowIncidents(parts: readonly Alert[]): Incident[] {
-  const nodes = new Set(parts.flatMap(({ incidents }) => incidents.map(({ node }) => node)));
-  const names = new Set(parts.map(({ check }) => check));
-  const reason = `${parts.length} further alert${parts.length === 1 ? "" : "s"}, which ` +
-    `"gcheck status" shows: ${[...names].join(", ")}`;
-  return Array.from(nodes, (node) => ({ node, reason }));
-}
-
 /** Groups members by their reason. */
-export function groupReasons(incidents: readonly Incident[]): AlertNews["reasons"] {
+export function groupReasons(
+  incidents: readonly { readonly node: string; readonly reason: string }[],
+): ReasonGroup[] {
   return Array.from(Map.groupBy(incidents, ({ reason }) => reason))
     .sort(([a, some], [b, others]) => others.length - some.length || (a < b ? -1 : 1))
     .slice(0, REASONS_MAX).map(([reason, group]) => {
@@ -114,42 +64,46 @@ export function summarizeAlert(news: AlertNews): string {
 }
 
 function describeEvent(news: AlertNews): string {
-  const { kind, state, ended, schedule, node, nodes } = news;
+  const [{ state, ended, schedule, node, nodes }, { topic, problem }] = [news, findRules(news)];
   const name = nameAlert(news);
   if (state === "resolved") {
     // Without its members, the end of an alert of the cluster would read as if it were switched off.
     const members = node ?? (schedule === undefined ? nodes?.join(", ") : undefined);
     return ended === undefined
       ? describeRecovery(news)
-      : `${name} no longer alerts${TOPICS[kind]}${members ? ` for ${members}` : ""}: ${ended}`;
+      : `${name} no longer alerts${topic}${members ? ` for ${members}` : ""}: ${ended}`;
   }
   const { text: members } = nameMembers([news]);
+  if (news.over) return describePast(news, members, news.past!, name);
   if (isFlapping(news)) return `${name} is flapping on ${members}`;
-  if (isHalt(news)) return `${name} runs no repairs after a failure on ${members}`;
-  if (!isHeadlineKind(kind)) return `${name} ${PROBLEMS[kind]} ${members}`;
+  if (problem !== undefined) return `${name} ${problem} ${members}`;
   return describeAlerts([{ ...news, severity: "critical" }]);
+}
+
+/** A problem that is over: `base/disk failed on web-2 for 3m`, or `web-2 did not answer for 13s`. */
+function describePast(
+  news: AlertNews,
+  members: string,
+  groups: NonNullable<AlertNews["past"]>,
+  name: string,
+): string {
+  const { past, returns } = findRules(news);
+  const bound = groups.length > 1 || groups[0]!.count > 1 ? "up to " : "";
+  const time = bound + ageText(Math.max(...groups.map(({ duration_ms: ms }) => ms)));
+  return `${returns ? `${members} ${past}` : `${name} ${past} ${members}`} for ${time}`;
 }
 
 function nameAlert({ schedule = "the cluster", check, title }: AlertNews): string {
   return [schedule, check].filter(Boolean).join("/") + (title ? ` (${title})` : "");
 }
 
-function isFlapping({ kind, state, recurring }: AlertNews): boolean {
-  return kind === "check" && state === "flapping" && !recurring;
-}
-
-/** Whether `-max-failures` has halted all repairs of a schedule. */
-function isHalt({ kind, check }: AlertNews): boolean {
-  return kind === "brake" && check === undefined;
-}
-
-function isHeadlineKind(kind: AlertNews["kind"]): kind is HeadlineKind {
-  return (HEADLINE_KINDS as readonly string[]).includes(kind);
+function isFlapping(news: AlertNews): boolean {
+  return findRules(news).checkFlaps === true && news.state === "flapping" && !news.recurring;
 }
 
 /** Whether `describeAlerts` can say an alert. */
 export function isInHeadline(news: AlertNews): boolean {
-  return news.state !== "resolved" && isHeadlineKind(news.kind) && !isFlapping(news);
+  return news.state !== "resolved" && !news.over && !findRules(news).problem && !isFlapping(news);
 }
 
 /**
@@ -176,12 +130,10 @@ export function describeAlerts(alerts: readonly AlertNews[]): string {
 }
 
 function describeRecovery(news: AlertNews): string {
-  const { kind, node, nodes = [], count } = news;
-  const returns = RETURNS[kind];
+  const [{ node, nodes = [], count }, { returns, recovery, affectsAll }] = [news, findRules(news)];
   if (returns && node !== undefined) return `${node} ${returns[0]}`;
   if (returns && count > 0) return `${nameOrCount(nodes, count)} ${returns[count === 1 ? 0 : 1]}`;
-  if (isHalt(news)) return `${nameAlert(news)} may run repairs again`;
-  return `${nameAlert(news)} ${RECOVERIES[kind]}${node === undefined ? "" : ` on ${node}`}`;
+  return `${nameAlert(news)} ${recovery}${node === undefined || affectsAll ? "" : ` on ${node}`}`;
 }
 
 /**
@@ -199,7 +151,14 @@ export function describeMembers(news: AlertNews, { afterHeadline = false } = {})
   });
   const further = count - reasons.reduce((sum, each) => sum + each.count, 0);
   if (parts.length > 0 && further > 0) parts.push(`${further} with other reasons`);
-  if (kind === "member_drained" && state !== "resolved") parts.push(describeDrainEnd(news));
+  if (kind === "member_drained" && state !== "resolved" && !news.over) {
+    parts.push(describeDrainEnd(news));
+  }
+  for (const group of news.over ? [] : news.past ?? []) {
+    const members = group.nodes.join(", ") || counted(group.count, "member");
+    const why = findRules(news).returns ? "" : `: ${withCauseFirst(group.reason)}`;
+    parts.push(`meanwhile ${describePast(news, members, [group], "it")}${why}`);
+  }
   if (afterHeadline && state === "flapping") {
     parts.push(`its recovery is sent after ${FLAP_WINDOW_MS / 60_000} minutes without a failure`);
   }
@@ -215,14 +174,14 @@ function describeDrainEnd(news: AlertNews): string {
 
 /** Where an alert has recovered, and how long after its start: `on web-2, 12m after it began`. */
 export function describeReturn(news: AlertNews, nowMs: number): string {
-  const { kind, state, ended, node, nodes = [], count, started_at: at = "" } = news;
+  const { state, ended, node, nodes = [], count, started_at: at = "", ended_at: end } = news;
+  const { returns, affectsAll } = findRules(news);
   if (state !== "resolved" || ended !== undefined) return "";
   const members = printable(nameOrCount(nodes, count));
-  const isPlaced = node !== undefined || count === 0 || kind === "no_majority" || isHalt(news);
-  const where = isPlaced || RETURNS[kind] ? "" : ` on ${members}`;
-  const ageMs = nowMs - Date.parse(at);
+  const where = node !== undefined || count === 0 || affectsAll || returns ? "" : ` on ${members}`;
+  const ageMs = (end === undefined ? nowMs : Date.parse(end)) - Date.parse(at);
   if (!(ageMs >= 0)) return where;
-  return RETURNS[kind] ? ` after ${ageText(ageMs)}` : `${where}, ${ageText(ageMs)} after it began`;
+  return returns ? ` after ${ageText(ageMs)}` : `${where}, ${ageText(ageMs)} after it began`;
 }
 
 /**
@@ -244,9 +203,10 @@ export function nameMembers(alerts: readonly AlertNews[]): HeadlineSubject {
 }
 
 /** The label of an alert, such as `[CRITICAL]` or `[RESOLVED]`. */
-export function makeLabel({ kind, state, ended, severity }: AlertNews): string {
-  const label = kind === "repair"
-    ? "repair"
+export function makeLabel(news: AlertNews): string {
+  const { kind, state, ended, severity } = news;
+  const label = isEvent(news)
+    ? kind
     : { firing: severity, resolved: ended ? "ended" : state }[state as string] ??
       `${severity}, ${state}`;
   return `[${label.toUpperCase()}]`;
@@ -273,8 +233,8 @@ export function listAdvice(news: AlertNews, cut: (description: string) => string
 
 /** The link to what an alert is about, for some of its incidents; undefined without `http-url`. */
 export function makeLink(
-  { pageUrl, schedule, check }: Alert,
-  incidents: readonly Incident[],
+  { pageUrl, schedule, check }: Pick<Alert, "pageUrl" | "schedule" | "check">,
+  incidents: readonly { readonly node: string }[],
 ): string | undefined {
   if (pageUrl === undefined) return undefined;
   const path = schedule === undefined

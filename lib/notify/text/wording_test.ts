@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { ALERT_KINDS } from "../alert.ts";
+import { ALERT_KINDS } from "../kinds.ts";
 import { makeHeadline } from "./wording.ts";
 
 Deno.test("a headline says which alert has ended without a recovery", () => {

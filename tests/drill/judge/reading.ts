@@ -9,7 +9,7 @@ import type { Notice, StatusView } from "./evidence.ts";
 
 /** The alerts of a notification that a webhook or a command has got. */
 export function noticesOf({ receiver, sender, alerts }: Notification, atMs: number): Notice[] {
-  return alerts.map(({ kind, schedule, check, node, state, ended, reasons }) => ({
+  return alerts.map(({ kind, schedule, check, node, state, ended, reasons, past = [] }) => ({
     atMs,
     receiver,
     sender,
@@ -20,7 +20,7 @@ export function noticesOf({ receiver, sender, alerts }: Notification, atMs: numb
     namesFlapping: reasons.some(({ reason }) => reason === "it is flapping"),
     nodes: state === "resolved"
       ? node ? [node] : []
-      : reasons.flatMap(({ nodes }) => nodes.flatMap(expandRanges)),
+      : [...new Set([...reasons, ...past].flatMap(({ nodes }) => nodes.flatMap(expandRanges)))],
   }));
 }
 

@@ -10,7 +10,7 @@ import { decodeFiring } from "../../../lib/notify/receivers/alertmanager.ts";
 import { DeliveryError } from "../../../lib/notify/receivers/attempt.ts";
 import { SmtpDialogue } from "../../../lib/notify/receivers/smtp.ts";
 import { decodeOpenProblems } from "../../../lib/silences/acks.ts";
-import { decodeMatch } from "../../../lib/notify/select/match.ts";
+import { decodeVersion } from "../../../lib/notify/select/versions.ts";
 import { decodeSenders } from "../../../lib/notify/send/senders.ts";
 import { decodeSilence, encodeSilence } from "../../../lib/silences/entry.ts";
 import { TURN } from "../../../lib/notify/send/turns.ts";
@@ -33,13 +33,22 @@ const LOG = editLog(EMPTY_LOG, 7, [{
     value: { ...TOLD, isAccepted: true, serial: 1, starts: 1, lastEnd: 0, count: 1 },
     replaces: [],
   },
-  incidents: new Map([["n", {
-    node: "n",
-    delivery: "accepted",
-    severity: "warning",
-    reason: "r",
-    stamp: { session: 1, sequence: 2, runAtMs: 3 },
-  }]]),
+  put: [
+    {
+      node: "n",
+      delivery: "accepted",
+      severity: "warning",
+      reason: "r",
+      stamp: { session: 1, sequence: 2, runAtMs: 3 },
+    },
+    ...[20, 1].map((length) => ({
+      node: "",
+      members: Array.from({ length }, (_, index) => 100 * length + index),
+      delivery: length > 1 ? "accepted" as const : "waiting" as const,
+      severity: "critical" as const,
+      reason: "r",
+    })),
+  ],
 }]);
 
 /** Every decoder of `lib/notify`. */
@@ -87,8 +96,8 @@ export const ALERT_DECODERS: readonly Subject[] = [
   subject({
     ...common,
     name: "matches of receivers",
-    samples: [encode({ schedule: ["a*"], check: ["b"] })],
-    decode: decodeMatch,
+    samples: [encode({ schedule: ["a*"], check: ["b"], severity: "critical", node: "n" })],
+    decode: decodeVersion,
   }),
   subject({
     ...common,

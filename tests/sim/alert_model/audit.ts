@@ -350,9 +350,7 @@ class AlertAudit {
           this.#mayJoin(span, told) && (level === 1 || told.at(-1)!.level === 2);
         if (isKnown && mayKnowLevel && told[0] === (before[0] ?? told[0])) continue;
         const isUrgent = told.length === 0 || level > told.at(-1)!.level;
-        const dueMs = isUrgent
-          ? openedMs
-          : Math.max(openedMs, this.#deadline(told.at(-1)!.atMs, UPDATE_WAITS * waitMs));
+        const dueMs = isUrgent ? openedMs : this.#updateDeadline(openedMs, told.at(-1)!.atMs);
         const isKeptBack = line.during(fromMs, dueMs)
           .some((each) => each.is === "undecided" || isDeliberate(each));
         const isTold = this.#messages.some((each) =>
@@ -367,6 +365,16 @@ class AlertAudit {
         ];
       }
     }
+  }
+
+  /** An update keeps its distance. That is one interval while a member's failure has not lasted yet. */
+  #updateDeadline(openedMs: number, lastMs: number): number {
+    const dueMs = Math.max(openedMs, this.#deadline(lastMs, UPDATE_WAITS * this.#story.waitMs));
+    const { spreadMs } = this.#course.joins.findLast((each) => each.fromMs <= dueMs)!;
+    const isSpreading = this.#members.some(([, line]) =>
+      line.during(this.#seenFrom(dueMs), dueMs).some((it) => it.is === "undecided" && it.isYoung)
+    );
+    return isSpreading ? Math.max(dueMs, this.#deadline(lastMs, spreadMs)) : dueMs;
   }
 
   /** The messages of the alert that is open before a time, or before the message with an index. */

@@ -19,8 +19,9 @@ export function readMessages(
   crowd: number,
 ): Message[] {
   const posted = notifications.flatMap(({ atMs, receiver, alerts }) =>
-    alerts.map(({ kind, schedule, check, node, state, severity, ended, reasons }): Message => {
-      const names = reasons.flatMap(({ nodes }) => nodes.flatMap(expandRanges));
+    alerts.map(({ kind, schedule, check, node, state, severity, ended, ...news }): Message => {
+      const read = (groups: typeof news.reasons = []) =>
+        foldCrowd(groups.flatMap(({ nodes }) => nodes.flatMap(expandRanges)), crowd);
       return {
         atMs,
         receiver,
@@ -28,8 +29,8 @@ export function readMessages(
         node,
         state,
         level: toLevel(severity),
-        nodes: foldCrowd(names, crowd),
-        past: [],
+        nodes: news.over ? [] : read(news.reasons),
+        past: read(news.past),
         isEnded: ended !== undefined,
       };
     })

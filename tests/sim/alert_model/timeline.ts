@@ -47,7 +47,11 @@ export interface Course {
   readonly subject: string;
   readonly members: ReadonlyMap<string, Timeline>;
   /** As in `Truth`, from each of these times on. */
-  readonly joins: { readonly fromMs: number; readonly withinMs: number }[];
+  readonly joins: {
+    readonly fromMs: number;
+    readonly withinMs: number;
+    readonly spreadMs: number;
+  }[];
 }
 
 /** The courses of all subjects, if the senders change to a new `match` at `agreedMs`. */
@@ -82,7 +86,9 @@ export function followCourses(story: Story, trace: Trace, agreedMs: number): Cou
     for (const { receiver, subject, members, joins } of courses) {
       for (const [node, line] of members) line.set(atMs, truth.judge(receiver, subject, node));
       const withinMs = truth.joinsWithinMs(subject);
-      if (joins.at(-1)?.withinMs !== withinMs) joins.push({ fromMs: atMs, withinMs });
+      const [spreadMs, last] = [truth.spreadsWithinMs(subject), joins.at(-1)];
+      if (last?.withinMs === withinMs && last.spreadMs === spreadMs) continue;
+      joins.push({ fromMs: atMs, withinMs, spreadMs });
     }
   }
   return courses;

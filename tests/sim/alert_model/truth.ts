@@ -15,7 +15,7 @@ export type Verdict =
   | { is: "due"; level: Level; flaps?: boolean; isAcknowledged?: boolean }
   /** No news: it is held, not known, or has not lasted. An incident neither begins nor ends. While its member has crashed, messages go on naming it, with the `lastKnown` level.
    */
-  | { is: "undecided"; lastKnown?: Level }
+  | { is: "undecided"; lastKnown?: Level; isYoung?: true }
   /** `passed` is a recovery. After `removed`, an alert cannot return. */
   | { is: "over"; how: "passed" | "ended" | "removed" | "accepted" };
 
@@ -141,14 +141,18 @@ export class Truth {
     const { staysOpen, mayBegin } = this.#count(check);
     if (!staysOpen) return ENDED;
     const level = findLevel(state, alertAfter);
-    if (level < receiver.level || !mayBegin || isPaused || this.#isHeld(node, check)) {
-      return UNDECIDED;
-    }
+    if (level < receiver.level) return { is: "undecided", isYoung: true };
+    if (!mayBegin || isPaused || this.#isHeld(node, check)) return UNDECIDED;
     if (kind === "brake" && last.held !== "max_repairs") return UNDECIDED;
     const isAcknowledged = this.#holds.values().some((it) =>
       it.acknowledged.has(`${node} ${check}`)
     );
-    return { is: "due", level, flaps: kind === "check" && flaps, isAcknowledged };
+    return {
+      is: "due",
+      level,
+      flaps: kind === "check" && series[level as 1 | 2].flaps,
+      isAcknowledged,
+    };
   }
 
   /** For how long after a message further members join the alert of a subject without an update. */
@@ -156,6 +160,13 @@ export class Truth {
     const [kind, check = ""] = subject.split(" ");
     const schedule = this.#schedules.get(scheduleOf(check));
     return kind === "check" && schedule?.alertAfter === 1 ? Math.min(schedule.everyMs, 300_000) : 0;
+  }
+
+  /** For how long after a message an update waits, while the check has just begun to fail somewhere. */
+  spreadsWithinMs(subject: string): number {
+    const [kind, check = ""] = subject.split(" ");
+    const everyMs = this.#schedules.get(scheduleOf(check))?.everyMs ?? 0;
+    return kind === "check" ? Math.min(everyMs, 300_000) : 0;
   }
 
   #judgeMember(kind: string, node: string, { state, sinceMs }: Member): Verdict {
@@ -226,6 +237,7 @@ export class Truth {
       const { series = { 1: new Series(), 2: new Series() }, isRepaired = false } =
         member.checks.get(check) ?? {};
       for (const level of [1, 2] as const) series[level].add(last.level >= level);
+      series[1].flaps ||= series[2].flaps;
       member.checks.set(check, {
         last,
         series,

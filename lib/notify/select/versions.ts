@@ -1,0 +1,155 @@
+/**
+ * The version of a receiver that all its senders use. A new configuration reaches them one by one, and
+ * senders that selected differently would end and begin an alert in turns. So a sender whose settings
+ * change publishes them, and the others follow.
+ * @module
+ */
+import { NAME_MAX_BYTES } from "../../base/limits.ts";
+import {
+  count,
+  decodeMessage,
+  encodeMessage,
+  oneOf,
+  optional,
+  record,
+  text,
+} from "../../base/msgpack_codec.ts";
+import type { ReplicatedMap } from "../../cluster/replication/replicated_map.ts";
+import { readRecord, type Records } from "../../runtime/records.ts";
+import type { Receiver } from "../receiver_settings.ts";
+import { type Match, MATCH_FIELDS } from "./match.ts";
+
+/** The settings that decide what a receiver is told. An older sender publishes only the match. */
+export interface ReceiverVersion
+  extends Match, Partial<Pick<Receiver, "severity" | "perMember" | "repeatMs">> {
+  /** The node that has published it. */
+  readonly node?: string;
+}
+
+const VERSION = record<ReceiverVersion>({
+  ...MATCH_FIELDS,
+  severity: optional(oneOf(["warning", "critical"])),
+  perMember: optional(count()),
+  repeatMs: optional(count()),
+  node: optional(text({ min: 1, max: NAME_MAX_BYTES })),
+});
+
+/** Decodes a published version. Raises `WireError`. */
+export function decodeVersion(value: Uint8Array): ReceiverVersion {
+  return decodeMessage(value, { codec: VERSION, what: "the version of a receiver" });
+}
+
+/** Options of `ReceiverVersions`. */
+export interface VersionsOptions {
+  readonly self: string;
+  readonly published: Pick<ReplicatedMap, "get" | "write">;
+  readonly stored: Records;
+  /** Whether a node is a member, in any state. */
+  readonly isMember: (name: string) => boolean;
+}
+
+/** What a node is to a receiver. */
+export interface SenderRole {
+  readonly rank: number | undefined;
+  /** Whether the first sender publishes its match whatever the others do, as an older one does. */
+  readonly followsOlder: boolean;
+}
+
+/** A receiver with the agreed settings. */
+export interface AgreedReceiver {
+  readonly receiver: Receiver;
+  /** As in `ReceiverState`. */
+  readonly differs?: string;
+}
+
+/** One node's part in the agreement. */
+export class ReceiverVersions {
+  readonly #options: VersionsOptions;
+  /** By receiver: the settings that this node had when it last was a sender. */
+  readonly #last = new Map<string, string | undefined>();
+  /** The result for each receiver of the configuration, and the hash of the entry that it is for. */
+  readonly #agreed = new WeakMap<Receiver, AgreedReceiver & { readonly hash: string }>();
+  /** The receivers whose own version is being written. */
+  readonly #writing = new Set<string>();
+
+  constructor(options: VersionsOptions) {
+    this.#options = options;
+  }
+
+  /** The published version of a receiver. */
+  read(name: string): ReceiverVersion | undefined {
+    const value = this.#options.published.get(name)?.value;
+    return value && decodeVersion(value);
+  }
+
+  /** Publishes this node's settings if they are to hold. To be called in each round. */
+  offer(own: Receiver, { rank, followsOlder }: SenderRole): void {
+    const { self, published, isMember } = this.#options;
+    const { name, match, severity, perMember, repeatMs } = own;
+    const entry = this.read(name);
+    if (followsOlder || this.#writing.has(name)) return;
+    if (rank === undefined && entry?.node !== self) return;
+    const value = encodeMessage(VERSION, { ...match, severity, perMember, repeatMs, node: self });
+    const [present, last] = [value.toBase64(), this.#readLast(name)];
+    const isOrphan = rank === 0 && (entry?.node === undefined || !isMember(entry.node));
+    const isOutdated = entry?.node === self && published.get(name)!.value!.toBase64() !== present;
+    const remember = () => {
+      this.#last.set(name, present);
+      void this.#options.stored.put(`${name}/version`, value);
+    };
+    if (isOrphan || isOutdated || last !== undefined && last !== present) {
+      // A write that fails is repeated in the next round.
+      this.#writing.add(name);
+      published.write(name, value).then(remember, () => {}).finally(() =>
+        this.#writing.delete(name)
+      );
+    } else if (last === undefined) remember();
+  }
+
+  /** Leaves the choice to the other senders of a receiver that this node no longer has. */
+  withdraw(name: string): void {
+    const { self, published } = this.#options;
+    if (this.read(name)?.node === self) published.write(name, undefined).catch(() => {});
+  }
+
+  /** The same object while nothing changes. */
+  agree(own: Receiver, { followsOlder }: SenderRole): AgreedReceiver {
+    if (this.#writing.has(own.name)) return { receiver: own };
+    const entry = this.#options.published.get(own.name);
+    const hash = `${followsOlder} ${entry?.hash}`;
+    const known = this.#agreed.get(own);
+    if (known?.hash === hash) return known;
+    const version = this.read(own.name) ?? (followsOlder ? {} : undefined);
+    const isOwn = version === undefined || version.node === this.#options.self;
+    const agreed = { ...isOwn ? { receiver: own } : follow(own, version), hash };
+    this.#agreed.set(own, agreed);
+    return agreed;
+  }
+
+  #readLast(name: string): string | undefined {
+    if (!this.#last.has(name)) {
+      this.#last.set(name, readRecord(this.#options.stored, `${name}/version`)?.toBase64());
+    }
+    return this.#last.get(name);
+  }
+}
+
+function follow(own: Receiver, version: ReceiverVersion): AgreedReceiver {
+  const { schedule, check, target, node } = version;
+  const { severity = own.severity, repeatMs = own.repeatMs, perMember } = node ? version : own;
+  const match = (schedule ?? check ?? target) && { schedule, check, target };
+  const encode = (each: Match = {}) => encodeMessage(VERSION, each).toBase64();
+  const keys = Object.entries({
+    match: encode(match) !== encode(own.match),
+    severity: severity !== own.severity,
+    per_member: perMember !== own.perMember,
+    repeat: repeatMs !== own.repeatMs,
+  }).filter(([, differs]) => differs).map(([key]) => key);
+  if (keys.length === 0) return { receiver: own };
+  return {
+    receiver: { ...own, match, severity, repeatMs, perMember, split: own.split || !!perMember },
+    differs:
+      `another ${keys.join(" and ")} than on ${node ?? "its first sender"}, whose settings ` +
+      "all senders use: give them the same configuration",
+  };
+}
