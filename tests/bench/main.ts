@@ -29,6 +29,7 @@ import { PEER_TOOLS, peers } from "./peers.ts";
 import { PROGRAMS } from "./programs.ts";
 import { burstsBeside, programsBeside } from "./release.ts";
 import { REPAIR } from "./repair.ts";
+import { ROLES } from "./roles.ts";
 import { scale } from "./scale.ts";
 import { SCHEDULES } from "./schedules.ts";
 import { SITES } from "./sites.ts";
@@ -73,6 +74,7 @@ const SECTIONS = [
   programsBeside(release),
   BURSTS,
   peers({ size: Number(hosts), tools: String(tools).split(","), rounds: Number(rounds) }),
+  ROLES,
   NETWORKS,
   REPAIR,
   FILES,

@@ -64,12 +64,14 @@ export function pdsh(site: Site, command: string, options: { keepsOpen: boolean 
 
 /** Runs `command` on all hosts at once with Ansible: open connections, pipelining, no discovery. */
 export function ansible(site: Site, command: string): CommandLine {
+  return ansibleTool(site, "ansible", ["all", "-m", "shell", "-a", command]);
+}
+
+/** Runs a program of Ansible with the settings of `ansible`. */
+export function ansibleTool(site: Site, program: string, args: readonly string[]): CommandLine {
   return {
-    program: "ansible",
-    args: [
-      ...["all", "-i", `${site.hosts.join(",")},`, "-f", `${site.hosts.length}`],
-      ...["-m", "shell", "-a", command],
-    ],
+    program,
+    args: ["-i", `${site.hosts.join(",")},`, "-f", `${site.hosts.length}`, ...args],
     environment: {
       HOME: site.folder,
       LC_ALL: "C.UTF-8",

@@ -49,23 +49,7 @@ async function measure(
   tell: (figure: Figure) => void,
 ): Promise<void> {
   await using stack = new AsyncDisposableStack();
-  const folder = Deno.makeTempDirSync({ prefix: "gossipcheck-peers-" });
-  stack.defer(() => Deno.remove(folder, { recursive: true }));
-  const network = stack.use(await TestNetwork.create(2));
-  const [near, far] = [await placeOn(network, 0), await placeOn(network, 1)];
-  const hosts = Array.from({ length: size }, (_, index) => nodeName(index));
-  const site: Site = { hosts, folder, inside: near.inside, far };
-
-  const key = join(folder, "cluster_key");
-  await mustRun(commandOf("gcheck", ["keygen", `-out=${key}`]));
-  const cluster = stack.use(new TestCluster({ flags: [`-keyring-file=${key}`] }));
-  await startAll(hosts, (name) => {
-    const { address, inside } = name === hosts[0] ? near : far;
-    return cluster.add(name, { bind: `${address}:${7946 + hosts.indexOf(name)}`, wrap: inside });
-  });
-  await cluster.together();
-  await pause(SETTLE_MS);
-  const server = `-server=${cluster.origin.clientAddress}`;
+  const { site, network, cluster, server } = await startSite(stack, size);
   const gcheck = commandOf("gcheck", [server, "-output=jsonl", "run", COMMAND]);
 
   const compare = async (what: string, line: CommandLine, apart = "") => {
@@ -105,6 +89,31 @@ async function measure(
     await network.setDelay({ delayMs: latencyMs / 2 });
     await compare("pdsh with open connections", overOpen, `, ${latencyMs} ms away`);
   }
+}
+
+/** Starts a settled cluster in two network namespaces. `server` is the flag of its client. */
+export async function startSite(
+  stack: AsyncDisposableStack,
+  size: number,
+): Promise<{ site: Site; network: TestNetwork; cluster: TestCluster; server: string }> {
+  const folder = Deno.makeTempDirSync({ prefix: "gossipcheck-peers-" });
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  const network = stack.use(await TestNetwork.create(2));
+  const [near, far] = [await placeOn(network, 0), await placeOn(network, 1)];
+  const hosts = Array.from({ length: size }, (_, index) => nodeName(index));
+  const site: Site = { hosts, folder, inside: near.inside, far };
+
+  const key = join(folder, "cluster_key");
+  await mustRun(commandOf("gcheck", ["keygen", `-out=${key}`]));
+  const cluster = stack.use(new TestCluster({ flags: [`-keyring-file=${key}`] }));
+  await startAll(hosts, (name) => {
+    const { address, inside } = name === hosts[0] ? near : far;
+    return cluster.add(name, { bind: `${address}:${7946 + hosts.indexOf(name)}`, wrap: inside });
+  });
+  await cluster.together();
+  await pause(SETTLE_MS);
+  const server = `-server=${cluster.origin.clientAddress}`;
+  return { site, network, cluster, server };
 }
 
 /** A host of the network that has a route only to the other one. */

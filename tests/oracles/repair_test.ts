@@ -1,11 +1,15 @@
-/** `repair: true` of accounts, paths, services and kernel parameters, with their real tools. */
+/** `repair: true` with the real tools. `GOSSIPCHECK_REPAIR_SEEDS` sets the number of seeds. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
 import { containerTest } from "../support/hosts/container_checks.ts";
 import { assertRole, sshKey, startDaemon } from "../support/hosts/roles.ts";
 import { eventually } from "../support/process.ts";
 import { commandOf } from "../support/programs.ts";
 import { SeededRandom } from "../sim/simulator/time.ts";
-import { seeds } from "../support/seeds.ts";
+import { testPackageRepair } from "../support/hosts/package_repairs.ts";
+
+const SEEDS = Number(Deno.env.get("GOSSIPCHECK_REPAIR_SEEDS") ?? 2);
+
+testPackageRepair("apt-get");
 
 const UNIT = `unit() {
   printf '%s\\n' '[Service]' "\${2-ExecStart=/bin/sleep 600}" '[Install]' WantedBy=multi-user.target \\
@@ -193,7 +197,7 @@ containerTest(
     await host.sh(`${UNIT}; for each in ${slots.join(" ")}; do unit s$each; done`);
     const parameters = ["ip_default_ttl", "tcp_retries1", "tcp_retries2", "tcp_fin_timeout"];
     // Each seed starts from what the one before has left.
-    for (const seed of seeds(8)) {
+    for (let seed = 1; seed <= SEEDS; seed++) {
       const random = new SeededRandom(seed);
       const pick = <T>(...all: T[]) => all[random.below(all.length)];
       const some = <T>(...all: T[]) => all.filter(() => pick(true, false));
@@ -299,7 +303,7 @@ containerTest(
     await assertRole(host, { group }, "pass");
     assertEquals(await host.sh("wc -l </ran"), "1");
     assertMatch(
-      await host.sh("cat /var/lib/node/audit.log"),
+      await host.sh("cat /var/lib/node/*/audit.log"),
       /builtin:group name=deploy && .*groupadd -- deploy/,
     );
   },

@@ -12,7 +12,7 @@ export type Role = Readonly<Record<string, object>>;
 
 /** Starts a daemon in a container, with its pid in /daemon.pid, and waits until it answers. */
 export async function startDaemon(container: Container, ...flags: string[]): Promise<void> {
-  const common = ["-insecure", "-name", "host", "-state-dir", "/var/lib/node"];
+  const common = ["-insecure", "-state-dir", "/var/lib/node"];
   const { program, args, ...rest } = commandOf("gossipcheckd", [...common, ...flags]);
   const script = '"$@" </dev/null >/daemon.log 2>&1 & echo $! >/daemon.pid';
   await container.run({ ...rest, program: "sh", args: ["-c", script, "sh", program, ...args] });

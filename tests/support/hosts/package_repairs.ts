@@ -1,17 +1,23 @@
-/** `repair: true` of `package`, with the real apt, dnf and zypper. */
+/**
+ * The trial of `repair: true` of `package`, with the real apt, dnf or zypper.
+ * @module
+ */
 import { assertEquals } from "@std/assert";
-import { containerTest, USE_PACMAN, USE_RPM } from "../support/hosts/container_checks.ts";
-import { MAKE_DEBS } from "../support/hosts/packages.ts";
-import { assertRole, startDaemon } from "../support/hosts/roles.ts";
+import type { ContainerOptions } from "./container.ts";
+import { containerTest, USE_PACMAN, USE_RPM } from "./container_checks.ts";
+import { MAKE_DEBS } from "./packages.ts";
+import { assertRole, startDaemon } from "./roles.ts";
 
 /** Kills the package manager and the repair, the first time. */
 const KILL = "[ -e /killed ] || { : >/killed; kill -s KILL 0; }";
 
-const RPMS = `${USE_RPM} mkdir -p /repos /etc/yum.repos.d /etc/zypp/repos.d /etc/dnf/vars; cd /repos
+const RPMS = `${USE_RPM} echo '%_pkgverify_level digest' >/etc/rpm/macros.verify
+  mkdir -p /repos /etc/yum.repos.d /etc/zypp/repos.d /etc/dnf/vars; cd /repos
   make() {
     printf '%s\\n' "Name: $1" "Version: $2" 'Release: 1' 'Summary: x' 'License: MIT' \${3:+"Requires: $3"} \\
       %description x %files >/tmp/spec
-    rpmbuild -bb --quiet --target noarch --define '_rpmdir /repos' /tmp/spec
+    rpmbuild -bb --quiet --target noarch --define '_rpmdir /repos' \\
+      --define '__spec_install_post %nil' --define '__check_files %nil' /tmp/spec
   }
   install_now() { rpm -i /repos/noarch/$1-1-1.noarch.rpm; }
   finish() {
@@ -33,14 +39,19 @@ const MANAGERS = {
   zypper: RPMS,
 };
 
-for (const [tool, setup] of Object.entries(MANAGERS)) {
-  containerTest(`package is repaired with ${tool}`, async (host) => {
+/** Defines the test of one tool. */
+export function testPackageRepair(
+  tool: keyof typeof MANAGERS,
+  name: string = tool,
+  options: ContainerOptions = {},
+): void {
+  containerTest(`package is repaired with ${name}`, async (host) => {
     await startDaemon(host);
-    await host.sh(`${setup}
+    await host.sh(`${MANAGERS[tool]}
       for name in lib old gone gossipcheck one two.0 slow pinned; do make $name 1; done
       make app 1 lib; make old 2; make old 10; make pinned 2
       for name in lib app old gone gossipcheck; do install_now $name; done; finish
-      printf '%s\\n' '#!/bin/sh' 'echo "$*" >>/calls' 'exec /usr/bin/${tool} "$@"' | install /dev/stdin /usr/local/bin/${tool}`);
+      printf '%s\\n' '#!/bin/sh' 'echo "$*" >>/calls' 'exec /usr/bin/${tool} "$@"' | install -D /dev/stdin /usr/local/bin/${tool}`);
     const named = (name: string, fields = {}) => ({ type: "package", name, ...fields });
     const role = {
       one: named("one"),
@@ -94,5 +105,5 @@ for (const [tool, setup] of Object.entries(MANAGERS)) {
     await host.sh(`${USE_PACMAN} mkdir -p /var/lib/pacman/local/a-1-1
       printf '%s\\n' %NAME% a %VERSION% 1-1 %ARCH% any >/var/lib/pacman/local/a-1-1/desc`);
     await assertRole(host, { one: named("one") }, /^error: .* but this host has pacman$/);
-  });
+  }, options);
 }
