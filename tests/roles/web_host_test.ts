@@ -38,7 +38,9 @@ Deno.test(`a bare host joins with a tag, serves, and pages nobody${because}`, {
 }, async () => {
   await using hosts = await bootHosts(["admin", "web-1"]);
   const [admin, web] = hosts.all;
-  await admin.sh(`echo '${CONFIGURATION}' >/config.json; chmod 600 /config.json; touch /heard-all /heard-pager`);
+  await admin.sh(
+    `echo '${CONFIGURATION}' >/config.json; chmod 600 /config.json; touch /heard-all /heard-pager`,
+  );
   await startDaemon(admin, "-bind=192.0.2.1:3505", "-config=/config.json");
   await gcheck(admin, "apply", `${FLEET}/fleet.yaml`);
   // The root has the real nginx. A stand-in for the one package that it lacks takes as long as a download.

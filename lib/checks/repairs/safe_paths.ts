@@ -102,6 +102,8 @@ export async function requireSafePath(
   { follow, context }: { readonly follow: boolean; readonly context: ProbeContext },
 ): Promise<void> {
   if (path.includes("\n")) throw new RepairRefusal("a repair takes no path with a line break");
+  // A confined host refuses a path that its check may not look at; a script would not.
+  await context.host.fileStatus(path, { ...context, follow });
   const output = await runScript(LOOK, follow ? [path, "follow"] : [path], context);
   if (output.code === REFUSED) throw new RepairRefusal(nonBlankLines(output.stderr).join(" "));
   if (output.code !== 0) throw programError(`${path} cannot be reached`, output);
