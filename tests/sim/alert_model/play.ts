@@ -12,6 +12,7 @@ import { multiplyMember } from "./crowd.ts";
 import { readMessages } from "./reading.ts";
 import {
   type Action,
+  COMPARED,
   type Match,
   MINOR,
   REPAIRED,
@@ -24,6 +25,7 @@ import type { Trace } from "./trace.ts";
 
 /** A check is a warning if its file has this size. */
 const WARNING_BYTES = 50;
+const COMPARED_PATH = "/etc/app.conf";
 const LEVELS: Readonly<Record<string, Level>> = { warning: 1, fail: 2, error: 2 };
 
 /** Plays a story. `texts` has the notifications for people. */
@@ -103,6 +105,8 @@ class Player implements Disposable {
       case "outcomes":
         this.#outcomes.set(`${action.node} ${action.check.split("/")[1]}`, action.runs);
         return member && this.#advance(member, action.check.split("/")[1]!);
+      case "content":
+        return member?.machine.files.set(COMPARED_PATH, action.text);
       case "repairs help":
         return member && (member.machine.repairHelps = action.helps);
       case "silence":
@@ -148,7 +152,9 @@ class Player implements Disposable {
     const { checks, everyMs, alertAfter, alertWhen, failWhen } = version;
     const sizes = { size: `<${2 * WARNING_BYTES}`, warn: { size: `<${WARNING_BYTES}` } };
     const file = checks.map((name) =>
-      name === MINOR
+      name === COMPARED
+        ? check(name, { path: COMPARED_PATH, same: true })
+        : name === MINOR
         ? check(name, { severity: "warning" })
         : (name === REPAIRED ? repaired : check)(name, sizes)
     );
@@ -205,6 +211,7 @@ class Player implements Disposable {
     const member = await this.#world.add(node, this.#settings(node));
     this.#members.set(node, member);
     const { machine } = member;
+    machine.files.set(COMPARED_PATH, "a");
     const fileStatus = machine.fileStatus.bind(machine);
     machine.fileStatus = async (path, call) => {
       const name = path.split("/").at(-1)!;
@@ -271,7 +278,8 @@ class Player implements Disposable {
 
   #ran(member: WorldDaemon, { schedule, results, held, pending, repeated }: ScheduleRan): void {
     const decided = results.filter(({ check }) => !pending?.has(check) && !repeated?.has(check));
-    const outcomes = Object.fromEntries(decided.map(({ check, outcome }) => [check, {
+    const outcomes = Object.fromEntries(decided.map(({ check, outcome, compared }) => [check, {
+      content: compared,
       level: LEVELS[outcome.status] ?? 0,
       held: held.find((each) => each.check === check)?.why,
     }]));

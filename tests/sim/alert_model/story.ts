@@ -45,6 +45,8 @@ export type Action =
    * a `*` all repeat.
    */
   | { readonly type: "outcomes"; readonly node: string; readonly check: string; runs: string }
+  /** The file of `COMPARED` gets a content. */
+  | { readonly type: "content"; readonly node: string; readonly text: string }
   | { readonly type: "repairs help"; readonly node: string; readonly helps: boolean }
   | { readonly type: "silence" } & Silence
   | { readonly type: "end silence" }
@@ -81,6 +83,8 @@ export const CROWD = "n1";
 export const REPAIRED = "motd";
 /** The check with `severity: warning`. */
 export const MINOR = "cert";
+/** The check with `same`, and its schedule. Each third story has them. */
+export const [COMPARED, DRIFT] = ["conf", "drift"];
 
 const CHECKS = { base: ["disk", MINOR, REPAIRED], web: ["app", "db"] };
 const OUTCOMES = [
@@ -114,6 +118,9 @@ export function drawStory(seed: number, { size, hours }: StoryOptions = {}): Sto
   const steps: Step[] = [];
   const lengthMs = hours === undefined ? 300_000 : hours * 3_600_000;
   for (let atMs = 0; atMs < lengthMs; atMs += steps.at(-1)!.afterMs) steps.push(...author.steps());
+  if (seed % 3 === 0) {
+    addDrift(new SeededRandom(`drift ${seed}`), { all, everyMs, schedules, steps });
+  }
   const members = size === 1 ? ["n0"] : all;
   return {
     seed,
@@ -131,6 +138,17 @@ export function drawStory(seed: number, { size, hours }: StoryOptions = {}): Sto
     // Each fourth story lasts until its flapping has ended, which takes 20 runs and 10 minutes.
     restMs: seed % 4 === 0 ? 25 * everyMs + 630_000 : 5 * everyMs,
   };
+}
+
+/** Adds a schedule with `same`, and changes of its file between the steps: on one member, or on all. */
+function addDrift(random: SeededRandom, { all, everyMs, schedules, steps }): void {
+  schedules[DRIFT] = { checks: [COMPARED], everyMs, alertAfter: random.pick([1, 2, 3]) };
+  for (let index = steps.length; index > 0; index--) {
+    if (!random.chance(0.2)) continue;
+    const text = random.pick(["a", "b", "b", "c"]);
+    const nodes = random.chance(0.25) ? all : [random.pick(all)];
+    steps.splice(index, 0, ...nodes.map((node) => ({ type: "content", node, text, afterMs: 1 })));
+  }
 }
 
 /** Draws steps. Most are about one check, so that they meet in one alert. */

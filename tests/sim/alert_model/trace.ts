@@ -11,6 +11,8 @@ export type Level = 0 | 1 | 2;
 /** One check in a run. */
 export interface Outcome {
   readonly level: Level;
+  /** Of a check with `same`: what it has found. */
+  readonly content?: string | undefined;
   /** Why it was not repaired. */
   readonly held?: string | undefined;
 }

@@ -3,7 +3,16 @@
  * (docs/alerts.md, notifications.md, silences.md and schedules.md), and knows nothing of senders.
  * @module
  */
-import { CROWD, type Match, type Silence, type Story, type Version } from "./story.ts";
+import { compare, Content } from "./drift.ts";
+import {
+  COMPARED,
+  CROWD,
+  DRIFT,
+  type Match,
+  type Silence,
+  type Story,
+  type Version,
+} from "./story.ts";
 import type { Level, Outcome, Receiver, TimedFact } from "./trace.ts";
 
 /** A check flaps from six changes in 20 runs, until at most one is left. */
@@ -44,6 +53,8 @@ interface CheckState {
   readonly series: Record<1 | 2, Series>;
   /** Whether its repair has run since it reached a brake. */
   isRepaired: boolean;
+  /** Of the check with `same`. */
+  readonly content: Content;
 }
 
 interface Member {
@@ -76,6 +87,31 @@ export class Truth {
 
   /** Takes the next fact. */
   add(fact: TimedFact): void {
+    this.#apply(fact);
+    this.#compareMembers();
+  }
+
+  /** Gives the check with `same` the outcomes that the comparison has for it now. */
+  #compareMembers(): void {
+    const [check, schedule] = [`${DRIFT}/${COMPARED}`, this.#schedules.get(DRIFT)];
+    const voters = [...this.#members].filter(([, { checks }]) => checks.has(check))
+      .map(([node, { state, checks }]) => {
+        const votes = state === "alive" && !this.#covering(node, undefined, ["maintenance start"]);
+        const weight = node === CROWD ? this.#story.crowd : 1;
+        const own = checks.get(check)!;
+        return { own, content: own.content, votes: votes ? weight : 0 };
+      });
+    const haveAllRun = this.#members.values()
+      .every(({ state, checks }) => state !== "alive" || checks.has(check));
+    for (const voter of voters) {
+      const found = compare(voter, voters);
+      voter.own.last = { level: found === "agrees" ? 0 : 2 };
+      const runs = found === "differs and has lasted" && haveAllRun ? schedule!.alertAfter : 0;
+      for (const series of Object.values(voter.own.series)) series.runs = runs;
+    }
+  }
+
+  #apply(fact: TimedFact): void {
     const member = "node" in fact ? this.#members.get(fact.node) : undefined;
     switch (fact.type) {
       case "started": {
@@ -234,13 +270,18 @@ export class Truth {
     }
     for (const [name, last] of Object.entries(outcomes)) {
       const check = `${schedule}/${name}`;
-      const { series = { 1: new Series(), 2: new Series() }, isRepaired = false } =
-        member.checks.get(check) ?? {};
+      const {
+        series = { 1: new Series(), 2: new Series() },
+        isRepaired = false,
+        content = new Content(),
+      } = member.checks.get(check) ?? {};
+      if (last.content !== undefined) content.add(last.content, version.alertAfter);
       for (const level of [1, 2] as const) series[level].add(last.level >= level);
       series[1].flaps ||= series[2].flaps;
       member.checks.set(check, {
         last,
         series,
+        content,
         isRepaired: isRepaired && last.held !== "max_repairs",
       });
       member.rechecking.delete(check);

@@ -1,0 +1,54 @@
+/**
+ * The model of `same`, from "The same on all members" in docs/schedules.md: who differs from the
+ * majority, and whether that may begin an alert.
+ * @module
+ */
+
+/** The content that one member has found in its runs. */
+export class Content {
+  value: string | undefined;
+  /** The runs in a row that have found it. */
+  #runs = 0;
+  /** The further runs for which it is new. */
+  #newFor = 0;
+
+  get isNew(): boolean {
+    return this.#newFor > 0;
+  }
+
+  /** Takes a run. A content that follows a new one is new only for the rest of that one's time. */
+  add(value: string, alertAfter: number): void {
+    const lasting = Math.max(2, alertAfter);
+    if (this.value === undefined) this.#newFor = alertAfter;
+    else if (value !== this.value && this.#runs >= lasting) this.#newFor = lasting;
+    this.#runs = value === this.value ? this.#runs + 1 : 1;
+    this.#newFor = Math.max(0, this.#newFor - 1);
+    this.value = value;
+  }
+}
+
+/** One member in a comparison. */
+export interface Voter {
+  readonly content: Content;
+  /** The members that it stands for; 0 if it is down or in maintenance. */
+  readonly votes: number;
+}
+
+/** What the comparison says of one of the members. */
+export function compare(
+  own: Voter,
+  all: readonly Voter[],
+): "agrees" | "differs" | "differs and has lasted" {
+  const isAnyVoting = all.some(({ votes }) => votes > 0);
+  const voting = isAnyVoting
+    ? all.filter(({ votes }) => votes > 0)
+    : all.map((it) => ({ ...it, votes: 1 }));
+  const sum = (some: readonly Voter[]) => some.reduce((total, { votes }) => total + votes, 0);
+  const groups = [...Map.groupBy(voting, ({ content }) => content.value).values()];
+  const majority = groups.find((group) => sum(group) > sum(voting) / 2);
+  if (majority?.[0]?.content.value === own.content.value) return "agrees";
+  const isSpreading = groups.some((group) =>
+    (!majority || sum(group) > 1) && group.some(({ content }) => content.isNew)
+  );
+  return own.votes === 0 || own.content.isNew || isSpreading ? "differs" : "differs and has lasted";
+}
