@@ -2,7 +2,7 @@
  * The words for a check whose repair has failed, for the drain of its member and the alert of a job.
  * @module
  */
-import { findErrorLine } from "../base/error_line.ts";
+import { actionLine } from "../model/action_line.ts";
 import { type CheckResult, endText } from "../model/check.ts";
 import { withoutDifference } from "../model/file_contents.ts";
 
@@ -12,7 +12,7 @@ export function describeFailure(result: CheckResult): string {
   if (action === undefined || result.validateOutput !== undefined) return reason;
   const { end, output } = action;
   if (end.type === "exited" && end.code === 0) return reason;
-  const line = findErrorLine(withoutDifference(output));
+  const line = actionLine({ ...action, output: withoutDifference(output) });
   // The error comes first, since the contents of a file are cut from the end of a reason.
   return `${endText(end)}${line && `: ${line}`}; ${reason}`;
 }
