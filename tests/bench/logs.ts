@@ -34,7 +34,13 @@ export const LOGS: Section = {
       await using daemon = await node.start();
       const watch = async (bytes: number) => {
         await sh('truncate -s "$1" "$0"', `${path}${bytes}`, `${bytes}`);
-        const errors = { type: "log", path: `${path}${bytes}`, regex: PATTERN, except: "favicon" };
+        const errors = {
+          type: "log",
+          path: `${path}${bytes}`,
+          regex: PATTERN,
+          except: "favicon",
+          timeout: "1m",
+        };
         Deno.writeTextFileSync(`${folder}/checks.json`, JSON.stringify({ errors }));
         await node.gcheck("schedule", "add", "logs", "-every=1h", `-file=${folder}/checks.json`);
         await node.run();

@@ -2,7 +2,7 @@
  * Counts the lines of a log that match, and keeps the newest of them.
  * @module
  */
-import { searchSteps } from "../../base/regular_expression.ts";
+import { isPlainAlternation, searchSteps } from "../../base/regular_expression.ts";
 import { extractWords } from "../../model/log_reason.ts";
 import type { Computation } from "../../runtime/host.ts";
 import type { ProbeContext } from "../check_type.ts";
@@ -13,6 +13,8 @@ import { decodeUtf8OrLatin1 } from "../content/text_stream.ts";
 export const KEPT_LINES_MAX = 20;
 /** Of each block, only the words of this many last lines are compared. */
 const COMPARED_LINES_MAX = 200;
+/** What a native search for one text reads in the time of a step of `Host.compute`. */
+const NATIVE_BYTES_PER_STEP = 32;
 /** Characters of a line in which secrets are replaced, before it is cut for the reason. */
 const LINE_MAX_LENGTH = 4_096;
 
@@ -53,6 +55,14 @@ export const COUNT_LINES: Computation<LineFilter & { readonly block: Uint8Array 
   },
 };
 
+/** Plain texts are searched natively, so that the usual check needs no worker thread. */
+function estimateSteps(pattern: string, bytes: number): number {
+  const texts = pattern.split("|").length;
+  return isPlainAlternation(pattern)
+    ? texts * bytes / NATIVE_BYTES_PER_STEP
+    : searchSteps(pattern, bytes);
+}
+
 function distinct(lines: readonly string[]): string[] {
   const byWords = new Map(lines.map((line) => [extractWords(line), line]));
   return [...byWords.values()].slice(-KEPT_LINES_MAX);
@@ -74,8 +84,8 @@ export class MatchCounter implements LineMatches {
   async add(block: Uint8Array): Promise<boolean> {
     if (block.length === 0) return false;
     const { regex, except } = this.#filter;
-    const steps = [".", ...regex, ...except]
-      .reduce((sum, each) => sum + searchSteps(each, block.length), 0);
+    const steps = [...regex.length === 0 ? ["."] : regex, ...except]
+      .reduce((sum, each) => sum + estimateSteps(each, block.length), 0);
     const context = this.#context;
     const found = await context.host.compute(COUNT_LINES, { regex, except, block }, steps, context);
     if (found.count === 0) return false;
