@@ -38,6 +38,23 @@ Deno.test("one bad run beside a lasting warning pages nobody", async () => {
   assertEquals(pages(trace), []);
 });
 
+Deno.test("other words in a log are an update, and other numbers are none", async () => {
+  const story = twoMembers(1, [0, "n1", "fffwwwp"]);
+  const trace = await assertAgrees({
+    ...story,
+    seed: 3,
+    schedules: { web: { checks: ["app"], everyMs: 20_000, alertAfter: 1 } },
+    steps: story.steps.map((step) => ({ ...step, check: "web/app" })),
+    restMs: 170_000,
+  });
+  assertEquals(pages(trace), ["firing", "update", "resolved"]);
+});
+
+Deno.test("a measured value warns, and pages only when it fails", async () => {
+  const trace = await assertAgrees({ ...twoMembers(1, [0, "n1", "wwffp"]), seed: 3 });
+  assertEquals(pages(trace), ["firing", "resolved"]);
+});
+
 Deno.test("the model finds each message that is lost, repeated, late or changed", async () => {
   const story = twoMembers(2, [0, "n0", "w"], [70_000, "n1", "ffffp"], [150_000, "n0", "p"]);
   const trace = await assertAgrees(story);

@@ -113,6 +113,48 @@ class AlertAudit {
       yield* this.#expectSequel([...before, message], nextMs);
     }
     for (const [node, line] of this.#members) yield* this.#expectIncidents(node, line);
+    for (const [node, line] of this.#members) yield* this.#expectWords(node, line);
+  }
+
+  /** The times in which a log of a member has lines with other words than before. */
+  #listNewWords(node: string): Span[] {
+    const [kind, name = ""] = this.#course.subject.split(" ");
+    const [schedule, check = ""] = name.split("/");
+    const runs = this.#trace.facts.flatMap((fact) => {
+      const isOwn = kind === "check" && fact.type === "run" && fact.node === node &&
+        fact.schedule === schedule;
+      const words = isOwn && fact.outcomes[check]?.words;
+      return words ? { atMs: fact.atMs, words } : [];
+    });
+    const changes = runs.filter(({ words }, index) =>
+      index > 0 && words !== runs[index - 1]!.words
+    );
+    return changes.map(({ atMs }, index) => (
+      { fromMs: atMs, untilMs: changes[index + 1]?.atMs ?? Infinity }
+    ));
+  }
+
+  /** Other words that last are told, at the pace of updates. Alertmanager only gets an annotation. */
+  *#expectWords(node: string, line: Timeline): Iterable<Finding> {
+    if (this.#course.receiver.isAlertmanager) return;
+    let toldMs = 0;
+    for (const { fromMs, untilMs } of this.#listNewWords(node)) {
+      const openedMs = this.#deadline(fromMs, this.#story.waitMs);
+      const last = this.#since(openedMs).at(-1);
+      // The words before may not have been told, so that these are the known ones again.
+      const isKnown = toldMs > 0 &&
+        !this.#messages.some((it) =>
+          names(it, node) && it.atMs > toldMs + ROUNDS_MS && it.atMs < fromMs
+        );
+      toldMs = fromMs;
+      if (last === undefined || isKnown) continue;
+      const dueMs = this.#updateDeadline(openedMs, last.atMs);
+      const isOwed = dueMs < Math.min(untilMs, this.#trace.endMs) &&
+        line.during(fromMs, dueMs).every((it) => it.is === "due" && !it.flaps);
+      const isTold = this.#messages
+        .some((it) => it.atMs >= fromMs && it.atMs <= dueMs && names(it, node));
+      if (isOwed && !isTold) yield [dueMs, "a line with other words is not told", node];
+    }
   }
 
   /** Each repair is told once, unless a hold or the receiver's selection keeps it back. */
@@ -244,6 +286,9 @@ class AlertAudit {
       if (!names(message, node)) return false;
       const told = before.findLast((each) => names(each, node));
       if (told === undefined) return true;
+      const sinceMs = this.#seenFrom(told.atMs - waitMs);
+      const changes = this.#listNewWords(node);
+      if (changes.some(({ fromMs }) => fromMs > sinceMs && fromMs < atMs)) return true;
       const verdicts = line.during(this.#seenFrom(told.atMs - waitMs), atMs);
       const levels = verdicts.map(levelIn);
       const hasRisen = levels.includes(1) && levels.lastIndexOf(2) > levels.indexOf(1);

@@ -9,6 +9,7 @@ import { ALERTMANAGER, Alertmanager } from "../simulator/alertmanager.ts";
 import { check, DaemonWorld, repaired, type WorldDaemon } from "../simulator/daemons.ts";
 import { WEBHOOK } from "../simulator/web_server.ts";
 import { multiplyMember } from "./crowd.ts";
+import { addMeasured, findWords, isMeasured, MEASURED_CHECKS } from "./measured.ts";
 import { readMessages } from "./reading.ts";
 import {
   type Action,
@@ -158,6 +159,9 @@ class Player implements Disposable {
         ? check(name, { severity: "warning" })
         : (name === REPAIRED ? repaired : check)(name, sizes)
     );
+    for (const name of isMeasured(this.#story) ? checks : []) {
+      if (name in MEASURED_CHECKS) file.push({ [name]: MEASURED_CHECKS[name] });
+    }
     const line = `schedule add ${schedule} -file checks.json -every ${everyMs}ms ` +
       `-alert-after ${alertAfter} -max-repairs 2` +
       (alertWhen ? ` -alert-when ${alertWhen}` : "") + (failWhen ? ` -fail-when ${failWhen}` : "");
@@ -212,6 +216,11 @@ class Player implements Disposable {
     this.#members.set(node, member);
     const { machine } = member;
     machine.files.set(COMPARED_PATH, "a");
+    if (isMeasured(this.#story)) {
+      const letterOf = (name: string) =>
+        !machine.broken.has(name) ? "p" : this.#mild.has(`${node} ${name}`) ? "w" : "f";
+      addMeasured(machine, { letterOf, nowMs: () => this.#world.nowMs });
+    }
     const fileStatus = machine.fileStatus.bind(machine);
     machine.fileStatus = async (path, call) => {
       const name = path.split("/").at(-1)!;
@@ -281,6 +290,7 @@ class Player implements Disposable {
     const outcomes = Object.fromEntries(decided.map(({ check, outcome, compared }) => [check, {
       content: compared,
       level: LEVELS[outcome.status] ?? 0,
+      words: findWords(outcome.reason),
       held: held.find((each) => each.check === check)?.why,
     }]));
     this.#note({ type: "run", node: member.name, schedule, outcomes });

@@ -13,6 +13,8 @@ export interface Outcome {
   readonly level: Level;
   /** Of a check with `same`: what it has found. */
   readonly content?: string | undefined;
+  /** The words of the line that a `log` check has found. */
+  readonly words?: string | undefined;
   /** Why it was not repaired. */
   readonly held?: string | undefined;
 }
