@@ -2,7 +2,7 @@
  * Decodes text that is read in pieces, and divides it into blocks of whole lines.
  * @module
  */
-import { Buffer, isAscii, isUtf8 } from "node:buffer";
+import { Buffer, isUtf8 } from "node:buffer";
 import { concat } from "@std/bytes";
 import { HostError } from "../../base/errors.ts";
 import { wideEncodingOf } from "../../base/text_encoding.ts";
@@ -25,8 +25,7 @@ const NOT_ASCII =
  */
 export function decodeUtf8OrLatin1(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  // For ASCII this is a copy, and eight times as fast.
-  if (isAscii(buffer)) return buffer.toString("latin1");
+  // Not as Latin-1 for ASCII: Deno 2.6.8 does that 300 times more slowly.
   if (isUtf8(buffer)) return buffer.toString();
   const latin1 = new TextDecoder("latin1").decode(Uint8Array.from({ length: 256 }, (_, at) => at));
   return buffer.toString("latin1").replace(
