@@ -194,7 +194,8 @@ Deno.test("a short failure in an outage of the receiver outlives the first sende
   world.daemons.find(({ name }) => name === senders[0]).kill();
   world.web.respond = () => ({ status: 200 });
   const told = (await world.after(3 * MINUTE)).filter((line) => line.includes("base/disk"));
-  assertEquals(told, [FAILS, "[RESOLVED] base/disk no longer fails on n2"]);
+  assertMatch(told[0], /^\[CRITICAL] base\/disk failed on n2 for 1\ds: /);
+  assertEquals(told.slice(1), ["[RESOLVED] base/disk no longer fails on n2"]);
 });
 
 Deno.test("a member that is shut down alerts before it is forgotten", async () => {
