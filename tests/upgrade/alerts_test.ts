@@ -1,6 +1,6 @@
 /**
  * A cluster of the last release is upgraded node by node while alerts are open, begin and end. The test
- * reads only what webhooks get. A notification may be repeated, since delivery is at least once.
+ * reads only what receivers get. A notification may be repeated, since delivery is at least once.
  */
 import { assertEquals } from "@std/assert";
 import type { Json } from "../support/http_client.ts";
@@ -39,7 +39,7 @@ testLastRelease("no alert of %s is lost or left open by an upgrade", async (rele
   const switches = new Switches(fleet);
   for (const [name, receivers] of Object.entries(RECEIVERS)) {
     const kinds = Object.fromEntries(receivers.map((each) => [each, "webhook" as const]));
-    await fleet.add(name, release, {}, inbox.flags(kinds));
+    await fleet.add(name, release, {}, inbox.flags({ ...kinds, pager: "alertmanager" }));
   }
   await fleet.converged();
   const change = (step: number) => {
@@ -80,6 +80,14 @@ testLastRelease("no alert of %s is lost or left open by an upgrade", async (rele
     change(4);
     await notified(4);
   });
+  await test.step("Alertmanager has got each incident, and last its end", () =>
+    eventually(() => {
+      const posted = inbox.bodies("pager").flat().filter(({ labels }) => labels.check);
+      const last = new Map(
+        posted.map(({ labels, endsAt }) => [`${labels.check} ${labels.node}`, !!endsAt]),
+      );
+      assertEquals(last, new Map(FAILURES.map(({ check, node }) => [`${check} ${node}`, true])));
+    }));
   await test.step("notifications keep their fields, and name the same cluster", () => {
     const after = inbox.bodies("last").slice(endedBefore.length);
     const before = [...firedBefore, ...endedBefore];
@@ -92,6 +100,34 @@ testLastRelease("no alert of %s is lost or left open by an upgrade", async (rele
     const clusters = [...before, ...after].map((body) => `${body.cluster} ${body.cluster_id}`);
     assertEquals(new Set(clusters).size, 1);
   });
+  fleet.assertAllRead();
+});
+
+testLastRelease("what a sender of %s has only counted gets its end", async (release) => {
+  await using inbox = new Inbox();
+  await using fleet = await Fleet.create(release);
+  const switches = new Switches(fleet);
+  for (const name of ["a", "b"]) {
+    await fleet.add(name, release, {}, inbox.flags({ all: "webhook" }));
+  }
+  await fleet.converged();
+  const checks = Array.from({ length: 410 }, (_, index) => `c${index}`);
+  const hasGot = (...states: string[]) =>
+    eventually(() => {
+      const { overflow, ...others } = transitions(inbox.states("all"));
+      const listed = Object.entries(others).filter(([alert]) => alert.startsWith("check"));
+      assertEquals([overflow, ...listed.map(([, each]) => each)], Array(401).fill(states));
+    });
+  for (const check of checks) switches.break(check, "a");
+  await fleet.change("a", `schedule add base ${switches.file("base", checks)} -every=2s`);
+  await hasGot("firing");
+  for (const name of ["b", "a"]) {
+    await fleet.node(name).leave();
+    await fleet.restart(name, CURRENT);
+    await fleet.converged();
+  }
+  for (const check of checks) switches.mend(check, "a");
+  await hasGot("firing", "resolved");
   fleet.assertAllRead();
 });
 

@@ -183,8 +183,7 @@ export class AlertPoster {
         const logged = log.get(key);
         const put = all.flatMap(({ set }) => {
           const record = readRecordOfSet(set, unposted.includes(set) ? "attempted" : "accepted");
-          const id = findSetId(key, set);
-          if (!this.#firing.has(id) && !unposted.includes(set)) this.#firing.set(id, { key, set });
+          if (!unposted.includes(set)) this.#firing.set(findSetId(key, set), { key, set });
           const isKnown = record.node
             ? logged?.indexes.has(hashIncident(record.node, record.atMs))
             : logged?.incidents.some(({ value }) => !value.node);

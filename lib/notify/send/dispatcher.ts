@@ -337,7 +337,7 @@ export class Dispatcher {
     const adopt = this.#round && await this.#poster.adopt(receiver, this.#ledger.serial > 0);
     if (adopt) this.#log.edit(adopt(readLog(this.#log.log)));
     const view = this.#view();
-    if (view && this.#placed !== this.#tracked) this.#poster.track(view);
+    if (view && (adopt || this.#placed !== this.#tracked)) this.#poster.track(view);
     this.#tracked = this.#placed;
     await this.#poster.repeat(receiver, () => this.#view());
   }
