@@ -12,7 +12,7 @@
  *
  * Nothing more is owed for the last three, and a stored log does not tell them apart.
  */
-export type Delivery = "waiting" | "attempted" | "accepted" | "joined" | "withdrawn";
+export type DeliveryState = "waiting" | "attempted" | "accepted" | "joined" | "withdrawn";
 
 /** By each event: the states that it changes. */
 const TRANSITIONS = {
@@ -28,19 +28,19 @@ const TRANSITIONS = {
   withdraw: { attempted: "withdrawn" },
 } as const satisfies Record<string, Changes>;
 
-type Changes = Partial<Record<Delivery, Delivery>>;
+type Changes = Partial<Record<DeliveryState, DeliveryState>>;
 
 /** The state after an event. */
-export function advance(delivery: Delivery, event: keyof typeof TRANSITIONS): Delivery {
+export function advance(delivery: DeliveryState, event: keyof typeof TRANSITIONS): DeliveryState {
   return (TRANSITIONS[event] as Changes)[delivery] ?? delivery;
 }
 
 /** Whether the receiver is still owed a message with the incident. */
-export function isOwed(delivery: Delivery): delivery is "waiting" | "attempted" {
+export function isOwed(delivery: DeliveryState): delivery is "waiting" | "attempted" {
   return delivery === "waiting" || delivery === "attempted";
 }
 
 /** Higher for an incident that has got further; below 10. */
-export function rankDelivery(delivery: Delivery): number {
+export function rankDelivery(delivery: DeliveryState): number {
   return isOwed(delivery) ? Number(delivery === "attempted") : 2;
 }

@@ -17,7 +17,7 @@ import {
 import { findRules, isEvent } from "../kinds.ts";
 import type { Observation } from "../observe/observation.ts";
 import type { ComparedAlert, IncidentGroup, VersionAges } from "./comparison.ts";
-import { advance, type Delivery, isOwed } from "./deliveries.ts";
+import { advance, type DeliveryState, isOwed } from "./deliveries.ts";
 import { RECORD_REASON_BYTES } from "./log_codec.ts";
 import { isFiring, isQuiet } from "./logged_alerts.ts";
 import type { IncidentRecord, LogEdit } from "./notification_log.ts";
@@ -109,7 +109,7 @@ function openIncidents(
       const isKnown = before !== undefined && (isOwed(before.delivery) ||
         isFiring(message) && (!before.isLate || message.state === "flapping"));
       const joins = isJoining && !before?.isLate && record.news === undefined;
-      const delivery: Delivery = isKnown ? before.delivery : joins ? "joined" : "waiting";
+      const delivery: DeliveryState = isKnown ? before.delivery : joins ? "joined" : "waiting";
       if (isOwed(delivery)) return { ...record, delivery, isTentative };
       const { severity, news } = isKnown ? before : { ...record, severity: message!.severity };
       // `tidyIncidents` finds what is news to the receiver.

@@ -18,7 +18,7 @@ import {
 } from "../../base/msgpack_codec.ts";
 import { alertKey, type AlertSubject } from "../alert.ts";
 import { ALERT_KINDS } from "../kinds.ts";
-import { type Delivery, isOwed } from "./deliveries.ts";
+import { type DeliveryState, isOwed } from "./deliveries.ts";
 import { MEMBER_SETS, packSets, unpackSets } from "./member_sets.ts";
 import {
   type IncidentRecord,
@@ -44,8 +44,8 @@ const INCIDENT = row<PackedRecord>({
   node: text({ max: NAME_MAX_BYTES }),
   atMs: optional(TIME),
   delivery: mapped(oneOf(["waiting", "attempted", "accepted"]), {
-    write: (delivery: Delivery) => isOwed(delivery) ? delivery : "accepted",
-    read: (delivery): Delivery => delivery,
+    write: (delivery: DeliveryState) => isOwed(delivery) ? delivery : "accepted",
+    read: (delivery): DeliveryState => delivery,
   }),
   resolution: optional(oneOf(RESOLUTIONS)),
   severity: SEVERITY,

@@ -12,7 +12,7 @@
 import type { Severity } from "../../model/check.ts";
 import { alertKey, type AlertSubject, findStartMs, hashIncident, pickSubject } from "../alert.ts";
 import type { IncidentStamp, Resolution } from "../observe/proofs.ts";
-import { type Delivery, isOwed } from "./deliveries.ts";
+import { type DeliveryState, isOwed } from "./deliveries.ts";
 
 /** The writers without a record that a log remembers. An older copy can bring back what they deleted. */
 const FORMER_WRITERS_MAX = 200;
@@ -30,7 +30,7 @@ export interface IncidentRecord {
   readonly atMs?: number | undefined;
   /** The ids of its incidents, in any order. */
   readonly members?: readonly number[] | undefined;
-  readonly delivery: Delivery;
+  readonly delivery: DeliveryState;
   /** Absent while the incident is open. */
   readonly resolution?: Resolution | undefined;
   /** What the receiver was told last, or is owed. */

@@ -7,7 +7,7 @@ import { utf8Length } from "../../base/utf8.ts";
 import { tagLabels } from "../../status/tag_labels.ts";
 import { hashIncident, type Incident } from "../alert.ts";
 import type { ComparedAlert, IncidentGroup } from "../log/comparison.ts";
-import { type Delivery, isOwed } from "../log/deliveries.ts";
+import { type DeliveryState, isOwed } from "../log/deliveries.ts";
 import type { DueMessage } from "../log/due_messages.ts";
 import { type IncidentRecord, listIds } from "../log/notification_log.ts";
 import type { Observation } from "../observe/observation.ts";
@@ -130,7 +130,7 @@ export function findSetId(
 /** The record for an alert that was read from Alertmanager. */
 export function readRecordOfSet(
   { labels, annotations }: LabelSet,
-  delivery: Delivery,
+  delivery: DeliveryState,
 ): IncidentRecord {
   const { node = "", at, severity } = labels;
   return {
