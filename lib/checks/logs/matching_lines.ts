@@ -6,9 +6,12 @@ import { isPlainAlternation, searchSteps } from "../../base/regular_expression.t
 import { extractWords } from "../../model/log_reason.ts";
 import type { Computation } from "../../runtime/host.ts";
 import type { ProbeContext } from "../check_type.ts";
-import { lineFinder, linesIn } from "../content/text_search.ts";
+import { type LineFinder, lineFinder, linesIn } from "../content/text_search.ts";
 import { decodeUtf8OrLatin1 } from "../content/text_stream.ts";
 
+const LINE_FEED = 0x0a;
+/** Bytes that are decoded at a time. Each larger string brings a full garbage collection closer. */
+const PIECE_BYTES = 32 * 1024;
 /** Number of lines with different words that are kept. */
 export const KEPT_LINES_MAX = 20;
 /** Of each block, only the words of this many last lines are compared. */
@@ -36,24 +39,35 @@ export interface LineMatches {
 export const COUNT_LINES: Computation<LineFilter & { readonly block: Uint8Array }, LineMatches> = {
   name: "count_lines",
   prepare: ({ regex, except, block }) => () => {
-    const text = decodeUtf8OrLatin1(block);
+    const finders = (regex.length === 0 ? ["."] : regex).map((expression) =>
+      lineFinder({ expression })
+    );
     const exceptions = except.map((expression) => lineFinder({ expression }));
-    const found = new Map<number, string>();
-    for (const expression of regex.length === 0 ? ["."] : regex) {
-      for (const [start, line] of linesIn(text, lineFinder({ expression }))) {
-        const isExcepted = exceptions.some(({ candidate, matches }) =>
-          candidate(line, 0) !== -1 && matches(line)
-        );
-        if (!isExcepted) found.set(start, line);
-      }
+    let [count, last] = [0, [] as string[]];
+    for (let start = 0, end; start < block.length; start = end) {
+      end = block.indexOf(LINE_FEED, start + PIECE_BYTES) + 1 || block.length;
+      const lines = findLines(decodeUtf8OrLatin1(block.subarray(start, end)), finders, exceptions);
+      count += lines.length;
+      if (lines.length > 0) last = [...last, ...lines].slice(-COMPARED_LINES_MAX);
     }
-    const last = Uint32Array.from(found.keys()).sort().slice(-COMPARED_LINES_MAX);
     // A writer that does not append leaves null bytes before its first line after a truncation.
-    const shown = (start: number) =>
-      found.get(start)!.replace(/^\0+/, "").slice(0, LINE_MAX_LENGTH).toWellFormed();
-    return { count: found.size, lines: distinct(Array.from(last, shown)) };
+    const shown = (line: string) =>
+      line.replace(/^\0+/, "").slice(0, LINE_MAX_LENGTH).toWellFormed();
+    return { count, lines: distinct(last.map(shown)) };
   },
 };
+
+/** The lines of a text that count, in their order. */
+function findLines(
+  text: string,
+  finders: readonly LineFinder[],
+  exceptions: readonly LineFinder[],
+): string[] {
+  const byOffset = new Map(finders.flatMap((finder) => [...linesIn(text, finder)]));
+  return [...byOffset].sort(([a], [b]) => a - b).map(([, line]) => line).filter((line) =>
+    !exceptions.some(({ candidate, matches }) => candidate(line, 0) !== -1 && matches(line))
+  );
+}
 
 /** Plain texts are searched natively, so that the usual check needs no worker thread. */
 function estimateSteps(pattern: string, bytes: number): number {
