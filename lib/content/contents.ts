@@ -1,0 +1,458 @@
+/**
+ * The contents of one node: which it keeps, how it gets their pieces, and to whom it gives them.
+ *
+ * A node stores and serves only the pieces of contents that an accepted batch or schedule names, and for
+ * a while those that its own client has sent. Three members hold all of a schedule's contents. For the
+ * others the store is a cache: if it is full, the content that was not used for longest goes.
+ * @module
+ */
+import { BoundedMap } from "../base/bounded_map.ts";
+import { errorText, HostError, WireError } from "../base/errors.ts";
+import { rendezvous } from "../base/rendezvous.ts";
+import type { BulkService } from "../cluster/transport/bulk_streams.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import {
+  type ContentName,
+  type ContentRoot,
+  decodeIndex,
+  decodeRoot,
+  digestOfPiece,
+  LIST_MAX_BYTES,
+  PIECE_BYTES,
+  type PieceRecord,
+  PIECES_MAX,
+} from "../model/content.ts";
+import { onAbort, within } from "../runtime/on_abort.ts";
+import type { Runtime } from "../runtime/runtime.ts";
+import { ASKED_MAX, HOLDS_PIECE, PULL_PIECES, TELL_PROGRESS } from "./methods.ts";
+import { PiecePuller } from "./piece_puller.ts";
+import { servePieces } from "./piece_server.ts";
+import { PieceStore, type PieceStoreOptions } from "./piece_store.ts";
+import { listSources } from "./source_choice.ts";
+
+/** Members that hold all of a schedule's content. */
+const HOLDERS = 3;
+/** A content stays for this time after its last use, whatever names it. */
+const IN_USE_MS = 10 * 60_000;
+/** The client has this time from its last piece to its batch or schedule. */
+const UPLOAD_MS = 15 * 60_000;
+/** The interval at which a node with contents drops pieces, and gets those that it is to hold. */
+const TIDY_MS = 60_000;
+/** A member may ask for a content a moment before its batch arrives here. */
+const NAMING_MS = 2_000;
+/** The origin gets at most about this many messages of progress a second. */
+const PROGRESS_RATE = 50;
+
+/** A batch or a schedule that names a content. */
+export interface ContentNaming {
+  readonly content: ContentName;
+  /** The node to which the client has sent the content. */
+  readonly origin: string;
+  /** Whether a member is in its target. */
+  readonly targets: (member: string) => boolean;
+  /** Whether it is a schedule. */
+  readonly isLasting: boolean;
+}
+
+/** What a content consists of. */
+export interface ContentIndex {
+  readonly type: ContentRoot["type"];
+  /** The parts of the list, in order. */
+  readonly parts: readonly PieceRecord[];
+  /** The size of each piece, those of the root and the index included. */
+  readonly sizes: ReadonlyMap<string, number>;
+}
+
+/** How far a member is with the pieces that it needs. */
+export interface MemberPull {
+  readonly node: string;
+  readonly bytes: number;
+  readonly neededBytes: number;
+}
+
+/** Options of `Contents`. */
+export interface ContentsOptions extends Runtime, Omit<PieceStoreOptions, "evict"> {
+  readonly self: string;
+  readonly calls: PeerCalls;
+  readonly bulk: BulkService;
+  /** The other members that are up and spread contents. */
+  readonly others: () => readonly string[];
+  /** All that names a content now. */
+  readonly namings: () => readonly ContentNaming[];
+}
+
+/** A content that is named, or was used lately. */
+interface KnownContent {
+  readonly list: string;
+  /** The last ones, if nothing names it any more. */
+  namings: readonly ContentNaming[];
+  isNamed: boolean;
+  usedMs: number;
+  readonly puller: PiecePuller;
+  /** Kept while it is named: a stored root or index may be dropped with another content. */
+  index?: ContentIndex;
+  loading?: Promise<ContentIndex> | undefined;
+  isBeingHeld?: boolean;
+  /** Why this node could not hold it, as it was last logged. */
+  failure?: string | undefined;
+}
+
+/** Stores, pulls and serves contents. Its methods reject with `HostError`. */
+export class Contents {
+  readonly #options: ContentsOptions;
+  readonly #known = new Map<string, KnownContent>();
+  /** The pieces that clients have sent or asked about. */
+  readonly #uploaded = new Set<string>();
+  #uploadMs = -Infinity;
+  readonly #pulls = new BoundedMap<string, Map<string, MemberPull>>({ max: 16 });
+  readonly #closing = new AbortController();
+  #named = Promise.withResolvers<void>();
+  #cancelTidy: (() => void) | undefined;
+
+  readonly store: PieceStore;
+
+  constructor(options: ContentsOptions) {
+    const { calls, bulk, timers } = options;
+    this.#options = options;
+    const store = this.store = new PieceStore({ ...options, evict: (bytes) => this.#evict(bytes) });
+    bulk.serve(PULL_PIECES, async ({ list, relays }) => {
+      await within(this.#untilKnown(list), NAMING_MS, timers);
+      const known = this.#known.get(list);
+      if (known === undefined) return undefined;
+      const obtain = (digest: string) => this.#obtain(known, digest, relays);
+      const read = (digest: string, buffer: Uint8Array) => store.read(digest, buffer);
+      return (channel) => servePieces(channel, { obtain, read }, timers);
+    });
+    calls.serve(HOLDS_PIECE, async ({ list, piece }) => {
+      const known = this.#known.get(list);
+      return known !== undefined && await this.#obtain(known, piece, false);
+    });
+    calls.serve(TELL_PROGRESS, ({ list, ...progress }, node) => {
+      if (!this.#known.has(list)) return false;
+      const pulls = this.#pulls.get(list) ?? new Map<string, MemberPull>();
+      this.#pulls.set(list, pulls.set(node, { node, ...progress }));
+      return true;
+    });
+    void store.opened.then(() => store.bytes > 0 && this.#planTidy());
+  }
+
+  /** Reads anew what names contents. To be called after each new batch or schedule that names one. */
+  refresh(): void {
+    const { namings, clock } = this.#options;
+    const named = Map.groupBy(namings(), ({ content }) => content.list);
+    for (const [list, all] of named) {
+      const known = this.#known.get(list) ?? this.#add(list);
+      known.namings = all;
+    }
+    for (const [list, known] of this.#known) {
+      known.isNamed = named.has(list);
+      if (this.#isHolder(known)) void this.#hold(known);
+      if (known.isNamed || clock.nowMs() - known.usedMs < IN_USE_MS) continue;
+      this.#known.delete(list);
+      this.#pulls.delete(list);
+    }
+    this.#named.resolve();
+    this.#named = Promise.withResolvers();
+    if (this.#known.size > 0) this.#planTidy();
+  }
+
+  /** For a client: the places of the pieces that this node lacks. It keeps the others, and makes room. */
+  async offer(pieces: readonly PieceRecord[]): Promise<number[]> {
+    await this.store.opened;
+    this.#keepUploaded(pieces.map(({ digest }) => digest));
+    const lacking = new Set(await this.#findLacking(pieces.map(({ digest }) => digest)));
+    const places = [...pieces.keys()].filter((index) => lacking.has(pieces[index]!.digest));
+    await this.store.makeRoom(places.reduce((sum, index) => sum + pieces[index]!.size, 0));
+    return places;
+  }
+
+  /** For a client: stores a piece. */
+  async upload(piece: Uint8Array): Promise<void> {
+    const digest = digestOfPiece(piece);
+    await this.store.opened;
+    this.#keepUploaded([digest]);
+    await this.store.put(digest, piece);
+  }
+
+  /** For a client: what members have told this node of their pulls. */
+  listPulls(list: string): MemberPull[] {
+    return [...this.#pulls.get(list)?.values() ?? []];
+  }
+
+  /** The index of a content. */
+  index({ list }: ContentName, signal: AbortSignal): Promise<ContentIndex> {
+    return unlessAborted(this.#loadIndex(this.#use(list)), signal);
+  }
+
+  /** The encoded entries of a content. */
+  async list(content: ContentName, signal: AbortSignal): Promise<Uint8Array> {
+    const { parts } = await this.index(content, signal);
+    await this.pull(content, parts.map(({ digest }) => digest), { signal });
+    const list = new Uint8Array(parts.reduce((sum, { size }) => sum + size, 0));
+    const buffer = new Uint8Array(PIECE_BYTES);
+    let at = 0;
+    for (const { digest, size } of parts) {
+      list.set((await this.#read(this.#use(content.list), digest, buffer)).subarray(0, size), at);
+      at += size;
+    }
+    return list;
+  }
+
+  /** Brings pieces of a content into the store. With `tells`, the origin learns the progress. */
+  async pull(
+    content: ContentName,
+    digests: readonly string[],
+    { signal, tells = false }: { readonly signal: AbortSignal; readonly tells?: boolean },
+  ): Promise<void> {
+    const { sizes } = await this.index(content, signal);
+    if (!digests.every((digest) => sizes.has(digest))) {
+      throw new HostError("the list of the content names a piece that its index lacks");
+    }
+    const known = this.#use(content.list);
+    const lacking = await this.#findLacking([...new Set(digests)]);
+    if (lacking.length === 0) return;
+    const neededBytes = lacking.reduce((sum, digest) => sum + sizes.get(digest)!, 0);
+    await this.store.makeRoom(neededBytes);
+    const tell = tells ? this.#makeTeller(known, neededBytes) : undefined;
+    const queue = lacking.values();
+    let [bytes, hasFailed] = [0, false];
+    const work = async () => {
+      for (const digest of queue) {
+        if (signal.aborted || hasFailed) return;
+        if (!this.store.has(digest)) await known.puller.pull(digest);
+        tell?.(bytes += sizes.get(digest)!);
+      }
+    };
+    tell?.(0);
+    const workers = Promise.all(Array.from({ length: 2 * ASKED_MAX }, work));
+    workers.catch(() => hasFailed = true);
+    await unlessAborted(workers, signal);
+  }
+
+  /** Ends all pulls and timers. */
+  close(): void {
+    this.#closing.abort();
+    this.#cancelTidy?.();
+  }
+
+  #add(list: string): KnownContent {
+    const { self, clock } = this.#options;
+    const puller = new PiecePuller({
+      ...this.#options,
+      list,
+      closing: this.#closing.signal,
+      sources: () => listSources(self, this.#describeSpread(known)),
+      store: (digest, piece) => {
+        known.usedMs = clock.nowMs();
+        return this.store.put(digest, piece);
+      },
+    });
+    const known: KnownContent = { list, namings: [], isNamed: true, usedMs: clock.nowMs(), puller };
+    this.#known.set(list, known);
+    return known;
+  }
+
+  #use(list: string): KnownContent {
+    if (!this.#known.has(list)) this.refresh();
+    const known = this.#known.get(list);
+    if (known === undefined) throw new HostError("the batch or schedule of the content has ended");
+    known.usedMs = this.#options.clock.nowMs();
+    return known;
+  }
+
+  /** Resolves after the next `refresh`, unless the content is known. */
+  async #untilKnown(list: string): Promise<void> {
+    await this.store.opened;
+    if (!this.#known.has(list)) await this.#named.promise;
+  }
+
+  #describeSpread(known: KnownContent): Parameters<typeof listSources>[1] {
+    const { self, others } = this.#options;
+    const { list, namings } = known;
+    const up = [self, ...others()];
+    const origins = namings.map(({ origin }) => origin).filter((name) => up.includes(name));
+    const holders = this.#listHolders(known);
+    return {
+      list,
+      sizeBytes: namings[0]!.content.size,
+      members: up.filter((name) => holders.includes(name) || namings.some((one) => one.targets(name))),
+      holders: [...new Set([...origins.slice(0, HOLDERS), ...holders])],
+    };
+  }
+
+  #listHolders({ list, namings, isNamed }: KnownContent): string[] {
+    const { self, others } = this.#options;
+    if (!isNamed || !namings.some(({ isLasting }) => isLasting)) return [];
+    return rendezvous(list, [self, ...others()], HOLDERS);
+  }
+
+  #isHolder(known: KnownContent): boolean {
+    return this.#listHolders(known).includes(this.#options.self);
+  }
+
+  /** Gets all pieces of a content. Never rejects. */
+  async #hold(known: KnownContent): Promise<void> {
+    if (known.isBeingHeld) return;
+    known.isBeingHeld = true;
+    const [{ content }, { signal }] = [known.namings[0]!, this.#closing];
+    try {
+      const { sizes } = await this.#loadIndex(known);
+      const lacking = [...sizes.keys()].filter((digest) => !this.store.has(digest));
+      if (lacking.length > 0) await this.pull(content, lacking, { signal });
+      known.failure = undefined;
+    } catch (error) {
+      const reason = errorText(error);
+      if (signal.aborted || reason === known.failure) return;
+      known.failure = reason;
+      const message = "this node is to hold the content of a schedule, and cannot";
+      this.#options.log.write("warn", "content_not_held", message, { reason });
+    } finally {
+      known.isBeingHeld = false;
+    }
+  }
+
+  /** Whether a piece of a content is stored; with `relays`, after it was pulled. */
+  async #obtain(known: KnownContent, digest: string, relays: boolean): Promise<boolean> {
+    await this.store.opened;
+    known.usedMs = this.#options.clock.nowMs();
+    if (digest !== known.list) {
+      const isOfContent = relays
+        ? (await this.#loadIndex(known)).sizes.has(digest)
+        : this.store.has(digest) && (await this.#listStored(known)).has(digest);
+      if (!isOfContent) return false;
+    }
+    if (relays && !this.store.has(digest)) await known.puller.pull(digest);
+    return this.store.has(digest);
+  }
+
+  #loadIndex(known: KnownContent): Promise<ContentIndex> {
+    if (known.index !== undefined) return Promise.resolve(known.index);
+    return known.loading ??= readIndex(known.list, (digest) => this.#read(known, digest))
+      .then((index) => known.index = index)
+      .finally(() => known.loading = undefined);
+  }
+
+  /** The pieces of a content as far as they can be known without another member. */
+  async #listStored(known: KnownContent): Promise<Pick<ReadonlySet<string>, "has" | "keys">> {
+    const seen = new Set<string>();
+    const read = async (digest: string) => {
+      const piece = await this.store.read(digest);
+      if (piece === undefined) throw new HostError("a piece of the index is not stored");
+      seen.add(digest);
+      return piece;
+    };
+    known.index ??= await readIndex(known.list, read).catch(() => undefined);
+    return known.index?.sizes ?? seen;
+  }
+
+  async #read(known: KnownContent, digest: string, buffer?: Uint8Array): Promise<Uint8Array> {
+    await this.store.opened;
+    const stored = await this.store.read(digest, buffer);
+    if (stored === undefined) await known.puller.pull(digest);
+    const piece = stored ?? await this.store.read(digest, buffer);
+    if (piece === undefined) throw new HostError("a piece of the content has left the store");
+    return piece;
+  }
+
+  async #findLacking(digests: readonly string[]): Promise<string[]> {
+    let buffer: Uint8Array | undefined;
+    const lacking: string[] = [];
+    for (const digest of digests) {
+      const isHeld = await this.store.verify(digest, () => buffer ??= new Uint8Array(PIECE_BYTES));
+      if (!isHeld) lacking.push(digest);
+    }
+    return lacking;
+  }
+
+  #makeTeller({ list, namings }: KnownContent, neededBytes: number): (bytes: number) => void {
+    const { calls, clock, others } = this.#options;
+    const origin = namings.find(({ isLasting }) => !isLasting)?.origin;
+    const intervalMs = 1_000 * Math.max(0.5, others().length / PROGRESS_RATE);
+    let toldMs = -Infinity;
+    return (bytes) => {
+      if (origin === undefined || bytes < neededBytes && clock.nowMs() - toldMs < intervalMs) return;
+      toldMs = clock.nowMs();
+      void calls.call(origin, TELL_PROGRESS, { list, bytes, neededBytes });
+    };
+  }
+
+  #keepUploaded(digests: readonly string[]): void {
+    for (const digest of digests) this.#uploaded.add(digest);
+    this.#uploadMs = this.#options.clock.nowMs();
+    this.#planTidy();
+  }
+
+  #planTidy(): void {
+    if (this.#closing.signal.aborted) return;
+    this.#cancelTidy ??= this.#options.timers.after(TIDY_MS, async () => {
+      this.refresh();
+      await this.#dropAllBut([...this.#known.values()]);
+      this.#cancelTidy = undefined;
+      if (this.#known.size > 0 || this.store.bytes > 0) this.#planTidy();
+    });
+  }
+
+  async #evict(bytes: number): Promise<void> {
+    const goal = this.store.bytes - bytes;
+    const nowMs = this.#options.clock.nowMs();
+    const spare = [...this.#known.values()]
+      .filter((known) => !this.#isHolder(known) && nowMs - known.usedMs >= IN_USE_MS)
+      .sort((a, b) => a.usedMs - b.usedMs);
+    for (let count = 0; count <= spare.length && this.store.bytes > goal; count++) {
+      const evicted = spare.slice(0, count);
+      await this.#dropAllBut([...this.#known.values()].filter((known) => !evicted.includes(known)));
+    }
+  }
+
+  /** Drops the pieces that belong to none of these contents, and to no upload. Never rejects. */
+  async #dropAllBut(kept: readonly KnownContent[]): Promise<void> {
+    const { clock } = this.#options;
+    const [startMs, unneeded] = [clock.nowMs(), new Set(this.store.digests())];
+    const keep = async (known: KnownContent) => {
+      for (const digest of (await this.#listStored(known)).keys()) {
+        unneeded.delete(digest);
+        if (known.index !== undefined) this.#uploaded.delete(digest);
+      }
+    };
+    for (const known of kept) await keep(known);
+    for (const known of this.#known.values()) if (known.usedMs >= startMs) await keep(known);
+    if (clock.nowMs() - this.#uploadMs > UPLOAD_MS) this.#uploaded.clear();
+    await Promise.all([...unneeded.difference(this.#uploaded)].map((each) => this.store.drop(each)));
+  }
+}
+
+/** Reads the root and the index of a content. Rejects with `HostError`. */
+async function readIndex(
+  list: string,
+  read: (digest: string) => Promise<Uint8Array>,
+): Promise<ContentIndex> {
+  try {
+    const rootPiece = await read(list);
+    const root = decodeRoot(rootPiece);
+    const sizes = new Map([[list, rootPiece.length]]);
+    const records: PieceRecord[] = [];
+    for (const digest of root.index) {
+      const piece = await read(digest);
+      sizes.set(digest, piece.length);
+      for (const record of decodeIndex(piece)) records.push(record);
+      if (records.length > PIECES_MAX) throw new HostError("the content has too many pieces");
+    }
+    for (const { digest, size } of records) sizes.set(digest, size);
+    const parts = records.slice(0, root.parts);
+    if (parts.reduce((sum, { size }) => sum + size, 0) > LIST_MAX_BYTES) {
+      throw new HostError("the list of the content is too long");
+    }
+    return { type: root.type, parts, sizes };
+  } catch (cause) {
+    throw cause instanceof WireError ? new HostError(cause.message, { cause }) : cause;
+  }
+}
+
+/** Rejects with `HostError` as soon as the signal aborts. */
+async function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+  const aborted = Promise.withResolvers<never>();
+  const abort = () => aborted.reject(new HostError("the wait for the content was ended"));
+  const forget = onAbort(signal, abort);
+  if (signal.aborted) abort();
+  return await Promise.race([aborted.promise, work]).finally(forget);
+}

@@ -1,0 +1,99 @@
+/**
+ * The jobs of a `FolderThread`: to compare a folder with a list, and to make it equal.
+ * @module
+ */
+import { HostError, WireError } from "../../base/errors.ts";
+import type { FolderFindings } from "../../checks/content_access.ts";
+import { type FileEntry, listFilePieces, PIECE_BYTES } from "../../model/content.ts";
+import type { FolderReader, OpenDirectory } from "../../runtime/folders.ts";
+import { compareFolder, type FolderDifferences, type WantedFolder } from "./compare.ts";
+import { installFolder } from "./install.ts";
+
+/** Findings name this many paths. */
+const LINES_MAX = 500;
+/** A file that was changed less long ago may change again without a new time. */
+const SETTLED_MS = 2_000;
+
+/** What a thread is to do. */
+export interface FolderJob {
+  readonly wanted: WantedFolder;
+  /** The directory of the pieces; present if the folder is to be made equal. */
+  readonly installFrom?: string;
+  /** The fingerprint that the files had when they were last found equal. */
+  readonly equalAt?: string | undefined;
+  /** In Unix milliseconds. */
+  readonly nowMs: number;
+}
+
+/** How the folder differed before the job. */
+export interface FolderJobResult extends FolderFindings {
+  /** The pieces of the files to write. */
+  readonly pieces: readonly string[];
+  /** Those of these files that may have some of their pieces already. */
+  readonly partlyThere: readonly FileEntry[];
+  /** Present if the files are equal, and stay so for as long as they have this fingerprint. */
+  readonly equalAt?: string;
+}
+
+/** What a job needs of its thread. */
+export interface FolderJobHost {
+  readonly reader: FolderReader;
+  /** Opens `/`. Raises `HostError`. */
+  readonly openRoot: () => OpenDirectory;
+  /** As in `CompareOptions`. */
+  readonly proceed: () => void;
+}
+
+/** Runs a job. Raises `HostError`. */
+export function runFolderJob(job: FolderJob, host: FolderJobHost): FolderJobResult {
+  const { wanted, installFrom } = job;
+  const found = findDifferences(job, host);
+  const result = summarize(found, job.nowMs);
+  if (installFrom === undefined || result.lines.length === 0) return result;
+  if (result.obstacle !== undefined) throw new HostError(result.obstacle);
+  const readPiece = (digest: string, buffer: Uint8Array) => {
+    using file = host.reader.open(`${installFrom}/${digest}`);
+    return file.readAt(0, buffer);
+  };
+  using root = host.openRoot();
+  installFolder(wanted, found, { root, readPiece, proceed: host.proceed });
+  return result;
+}
+
+function findDifferences({ wanted, equalAt }: FolderJob, host: FolderJobHost): FolderDifferences {
+  try {
+    const quick = equalAt && compareFolder(wanted, { ...host, skipsContent: true });
+    return quick && quick.fingerprint === equalAt ? quick : compareFolder(wanted, host);
+  } catch (cause) {
+    throw cause instanceof WireError ? new HostError(cause.message, { cause }) : cause;
+  }
+}
+
+function summarize(found: FolderDifferences, nowMs: number): FolderJobResult {
+  const { entries, inTheWay, extra, obstacles: [obstacle] } = found;
+  const written = new Set(entries.map(({ entry }) => entry.path));
+  const removed = [...inTheWay.filter(({ path }) => !written.has(path)), ...extra];
+  const show = (path: string, isDirectory: boolean) => (path || ".") + (isDirectory ? "/" : "");
+  const lines = [
+    ...entries.slice(0, LINES_MAX).map(({ entry, old, what }) => ({
+      step: old ? "change" as const : "add" as const,
+      path: show(entry.path, entry.type === "directory"),
+      what,
+    })),
+    ...removed.slice(0, LINES_MAX).map(({ path, isDirectory }) => (
+      { step: "remove" as const, path: show(path, isDirectory), what: "" }
+    )),
+  ];
+  const files = entries.flatMap(({ entry, old }) => entry.type === "file" ? { entry, old } : []);
+  const changed = entries.filter(({ old }) => old !== undefined).length;
+  const isSettled = files.length === 0 && found.changedMs + SETTLED_MS < nowMs;
+  return {
+    counts: { add: entries.length - changed, change: changed, remove: removed.length },
+    lines,
+    obstacle,
+    pieces: [...new Set(files.flatMap(({ entry }) => listFilePieces(entry)))],
+    partlyThere: files.filter(({ entry, old }) => entry.size > PIECE_BYTES && old?.type === "file")
+      .map(({ entry }) => entry),
+    ...(isSettled && { equalAt: found.fingerprint }),
+  };
+}

@@ -1,0 +1,65 @@
+/**
+ * The stream and the calls by which members get pieces from each other.
+ * @module
+ */
+import { boolean, count, row } from "../base/msgpack_codec.ts";
+import { type BulkMethod, defineBulkMethod } from "../cluster/transport/bulk_streams.ts";
+import type { Method } from "../cluster/transport/peer_calls.ts";
+import { PIECE_DIGEST } from "../model/content.ts";
+
+/** Opens a stream for the pieces of one content. */
+export interface PieceStreamRequest {
+  readonly list: string;
+  /** Whether the member is to get the pieces that it lacks, and pass them on. */
+  readonly relays: boolean;
+}
+
+/** The caller sends the digests of pieces, each in a frame. Each gets an answer, in the same order. */
+export const PULL_PIECES: BulkMethod<PieceStreamRequest> = defineBulkMethod(
+  "content.pull",
+  row<PieceStreamRequest>({ list: PIECE_DIGEST, relays: boolean }),
+);
+
+/** The kinds of frames on that stream. */
+export const PIECE_FRAME = {
+  /** A digest, or the piece that it names. */
+  piece: 1,
+  /** No answer: the relay is still waiting for the piece. */
+  waiting: 2,
+  /** The member lacks the piece. */
+  lacking: 3,
+  /** The relay has asked all members, and none has the piece. */
+  lost: 4,
+  /** The relay cannot get or store pieces now. */
+  unable: 5,
+} as const;
+
+/** Pieces that a stream may have asked for at once. */
+export const ASKED_MAX = 32;
+
+/** A piece of a content. */
+export interface PieceOfContent {
+  readonly list: string;
+  readonly piece: string;
+}
+
+/** Asks whether a member holds a piece. */
+export const HOLDS_PIECE: Method<PieceOfContent, boolean> = {
+  name: "content.holds",
+  request: row<PieceOfContent>({ list: PIECE_DIGEST, piece: PIECE_DIGEST }),
+  response: boolean,
+};
+
+/** How far the calling member is with the pieces that it needs. */
+export interface PullProgress {
+  readonly list: string;
+  readonly bytes: number;
+  readonly neededBytes: number;
+}
+
+/** Tells the origin of a content the progress, which it only shows. */
+export const TELL_PROGRESS: Method<PullProgress, boolean> = {
+  name: "content.progress",
+  request: row<PullProgress>({ list: PIECE_DIGEST, bytes: count(), neededBytes: count() }),
+  response: boolean,
+};

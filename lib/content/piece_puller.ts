@@ -1,0 +1,215 @@
+/**
+ * Gets the pieces of one content from other members, for this node and for those that it relays to.
+ *
+ * It uses one stream at a time, and asks for as many pieces at once as arrive in half a second. So on a
+ * slow link, little waits in front of the other messages between the nodes.
+ * @module
+ */
+import { HostError, StreamError } from "../base/errors.ts";
+import type { BulkChannel, BulkService } from "../cluster/transport/bulk_streams.ts";
+import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
+import { digestOfPiece, PIECE_BYTES } from "../model/content.ts";
+import { pause, within } from "../runtime/on_abort.ts";
+import type { Clock, Timers } from "../runtime/runtime.ts";
+import { ASKED_MAX, HOLDS_PIECE, PIECE_FRAME, PULL_PIECES } from "./methods.ts";
+import { type PieceSource, SourceChoice } from "./source_choice.ts";
+
+const ASKED_MIN = 2;
+const WINDOW_MS = 500;
+/** A stream that nothing is wanted of stays open for this time. */
+const LINGER_MS = 2_000;
+/** The rate of a source is measured over this time. */
+const REVIEW_MS = 3_000;
+/** A source is slow if the pieces that are wanted now would take longer. */
+const SLOW_MS = 4_000;
+/** A relay that sends no piece for this time is left. */
+const STALL_MS = 30_000;
+/** Sources that fail are tried again for this time. */
+const PATIENCE_MS = 60_000;
+const RETRY_MS = 1_000;
+/** Members that a search asks at once. */
+const SEARCHED_AT_ONCE = 16;
+
+/** No member that is up has a piece. */
+export class ContentLost extends HostError {
+  constructor() {
+    super("no member that is up has the content: apply the file again, or repeat the copy");
+  }
+}
+
+/** Options of a `PiecePuller`. */
+export interface PiecePullerOptions {
+  readonly list: string;
+  readonly calls: Pick<PeerCalls, "call">;
+  readonly bulk: Pick<BulkService, "open">;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  /** As `listSources` returns them now. */
+  readonly sources: () => readonly PieceSource[];
+  /** All other members that are up and may hold pieces. */
+  readonly others: () => readonly string[];
+  /** Stores a verified piece. Rejects with `HostError`. */
+  readonly store: (digest: string, piece: Uint8Array) => Promise<void>;
+  readonly closing: AbortSignal;
+}
+
+interface WantedPiece extends PromiseWithResolvers<void> {
+  /** The members that have said that they lack it. */
+  readonly lacking: Set<string>;
+  /** Whether a relay has searched all members for it. */
+  isSearched: boolean;
+}
+
+/** Pulls the pieces of one content. */
+export class PiecePuller {
+  readonly #options: PiecePullerOptions;
+  /** In the order in which they were wanted. */
+  readonly #wanted = new Map<string, WantedPiece>();
+  /** The members that a search has found. */
+  readonly #found = new Set<string>();
+  #choice = new SourceChoice();
+  #isRunning = false;
+  #progressMs = 0;
+  #onWanted = () => {};
+
+  constructor(options: PiecePullerOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves when a piece is stored. Rejects with `HostError`, such as `ContentLost`. */
+  pull(digest: string): Promise<void> {
+    const wanted = this.#wanted.get(digest) ??
+      { ...Promise.withResolvers<void>(), lacking: new Set<string>(), isSearched: false };
+    this.#wanted.set(digest, wanted);
+    this.#onWanted();
+    if (!this.#isRunning) void this.#run();
+    return wanted.promise;
+  }
+
+  async #run(): Promise<void> {
+    const { clock, closing } = this.#options;
+    this.#isRunning = true;
+    this.#choice = new SourceChoice();
+    this.#progressMs = clock.nowMs();
+    while (this.#wanted.size > 0) {
+      try {
+        if (closing.aborted) throw new HostError("this node is stopping");
+        await this.#advance();
+      } catch (error) {
+        for (const { reject } of this.#wanted.values()) reject(error);
+        this.#wanted.clear();
+      }
+    }
+    this.#isRunning = false;
+  }
+
+  /** Takes one step for the piece that has been wanted longest. Rejects if there is none. */
+  async #advance(): Promise<void> {
+    const { clock, timers, closing, sources, others } = this.#options;
+    const [digest, wanted] = this.#wanted.entries().next().value!;
+    const found = [...this.#found.intersection(new Set(others()))];
+    const open = [...sources(), ...found.map((name) => ({ name, relays: false }))]
+      .filter(({ name, relays }) => !wanted.lacking.has(name) && !(relays && wanted.isSearched));
+    const [source, next] = this.#choice.rank(open, clock.nowMs());
+    if (clock.nowMs() - this.#progressMs > PATIENCE_MS && open.length > 0 && !source) {
+      const names = open.slice(0, 3).map(({ name }) => name).join(", ");
+      throw new HostError(`cannot get the content over TCP from ${names}: try again`);
+    }
+    if (source !== undefined) {
+      if (clock.nowMs() - this.#progressMs <= 2 * PATIENCE_MS) return await this.#use(source, next);
+      throw new HostError(`no piece of the content has come from ${source.name}: try again`);
+    }
+    if (!wanted.isSearched && await this.#search(digest, wanted)) return;
+    wanted.isSearched = true;
+    if (open.length > 0) return await pause(RETRY_MS, timers, closing);
+    // Without this piece, the others are of no use.
+    throw new ContentLost();
+  }
+
+  /** Asks all members for a piece. Resolves with whether a further one holds it. */
+  async #search(digest: string, { lacking }: WantedPiece): Promise<boolean> {
+    const asked = this.#options.others().filter((name) => !lacking.has(name) && !this.#found.has(name));
+    for (let at = 0; at < asked.length; at += SEARCHED_AT_ONCE) {
+      const group = asked.slice(at, at + SEARCHED_AT_ONCE);
+      const holds = await Promise.all(group.map((name) => this.#holds(name, digest)));
+      for (const [index, name] of group.entries()) if (holds[index]) this.#found.add(name);
+      if (holds.includes(true)) return true;
+    }
+    return false;
+  }
+
+  async #holds(name: string, piece: string): Promise<boolean> {
+    const { calls, list } = this.#options;
+    const result = await calls.call(name, HOLDS_PIECE, { list, piece });
+    return result.ok && result.response;
+  }
+
+  /** Pulls from a source for as long as that is the best choice. */
+  async #use(source: PieceSource, next: PieceSource | undefined): Promise<void> {
+    const { bulk, list, clock } = this.#options;
+    using channel = await bulk.open(source.name, PULL_PIECES, { list, relays: source.relays });
+    const hasWorked = channel && await this.#exchange(channel, source, next).catch((error) => {
+      if (!(error instanceof StreamError)) throw error;
+    });
+    if (!hasWorked) this.#choice.failed(source.name, clock.nowMs());
+  }
+
+  /** Resolves with false if the source has failed. */
+  async #exchange(channel: BulkChannel, source: PieceSource, next?: PieceSource): Promise<boolean> {
+    const { clock, timers, store } = this.#options;
+    const asked = new Set<string>();
+    /** When the pieces of the last `WINDOW_MS` have come. */
+    const arrivals: number[] = [];
+    let period = { sinceMs: clock.nowMs(), pieces: 0 };
+    let pieceMs = clock.nowMs();
+    for (;;) {
+      while (arrivals[0]! < clock.nowMs() - WINDOW_MS) arrivals.shift();
+      const window = Math.min(ASKED_MAX, ASKED_MIN + arrivals.length);
+      for (const [digest, { lacking }] of this.#wanted) {
+        if (asked.size >= window) break;
+        if (asked.has(digest) || lacking.has(source.name)) continue;
+        asked.add(digest);
+        await channel.send(PIECE_FRAME.piece, Uint8Array.fromHex(digest));
+      }
+      const [digest] = asked;
+      if (digest === undefined) {
+        if (this.#wanted.size > 0) return true;
+        await within(new Promise<void>((resolve) => this.#onWanted = resolve), LINGER_MS, timers);
+        if (this.#wanted.size === 0) return true;
+        this.#progressMs = pieceMs = clock.nowMs();
+        period = { sinceMs: pieceMs, pieces: 0 };
+        continue;
+      }
+      const { kind, data } = await channel.receive();
+      const wanted = this.#wanted.get(digest)!;
+      if (kind === PIECE_FRAME.piece && digestOfPiece(data) === digest) {
+        await store(digest, data);
+        this.#wanted.delete(digest);
+        wanted.resolve();
+        arrivals.push(this.#progressMs = pieceMs = clock.nowMs());
+        period.pieces += data.length / PIECE_BYTES;
+      } else if (kind === PIECE_FRAME.lacking || kind === PIECE_FRAME.lost) {
+        wanted.lacking.add(source.name);
+        wanted.isSearched ||= kind === PIECE_FRAME.lost;
+      } else if (kind !== PIECE_FRAME.waiting || clock.nowMs() - pieceMs > STALL_MS) return false;
+      if (kind !== PIECE_FRAME.waiting) asked.delete(digest);
+      const tookMs = clock.nowMs() - period.sinceMs;
+      if (tookMs < REVIEW_MS) continue;
+      if (await this.#shouldLeave(source, next, period.pieces / tookMs)) return true;
+      period = { sinceMs: clock.nowMs(), pieces: 0 };
+    }
+  }
+
+  /** Whether to change the source. `rate` is in pieces a millisecond. */
+  async #shouldLeave(source: PieceSource, next: PieceSource | undefined, rate: number) {
+    const choice = this.#choice;
+    if (!choice.measured(rate)) return true;
+    const last = [...this.#wanted.keys()].at(-1);
+    if (!next || !last || !choice.mayLeave || this.#wanted.size < rate * SLOW_MS) return false;
+    // If no relay is far ahead, the slow link is further up. The origin is always ahead.
+    const isAhead = await this.#holds(source.name, last) ||
+      next.relays && await this.#holds(next.name, last);
+    if (isAhead) choice.leave(source.name, rate);
+    return isAhead;
+  }
+}

@@ -1,0 +1,158 @@
+/**
+ * The pieces on the disk of one node, within a bound.
+ * @module
+ */
+import { bytesText } from "../base/byte_size.ts";
+import { HostError } from "../base/errors.ts";
+import { digestOfPiece, PIECE_BYTES } from "../model/content.ts";
+import type { PieceFiles } from "../runtime/folders.ts";
+import type { FileSystem } from "../runtime/host.ts";
+import type { Clock } from "../runtime/runtime.ts";
+
+/** A piece is compared with its digest again if it is used after this time. */
+const VERIFIED_MS = 10 * 60_000;
+/** The store leaves free a twentieth of its file system, or this if it is less. */
+const RESERVE_MAX_BYTES = 2 ** 30;
+/** The free space is looked up again after this many bytes, or this time. */
+const [SPACE_STEP_BYTES, SPACE_STEP_MS] = [64 * 2 ** 20, 10_000];
+
+/** Options of a `PieceStore`. */
+export interface PieceStoreOptions {
+  readonly files: PieceFiles;
+  readonly clock: Clock;
+  readonly maxBytes: number;
+  /** The file system of the store; undefined if it is not known. */
+  readonly fileSystem: () => Promise<Pick<FileSystem, "totalBytes" | "availableBytes"> | undefined>;
+  /** Drops pieces that are not needed now, if it can at least this many bytes. */
+  readonly evict: (bytes: number) => Promise<void>;
+}
+
+/** Holds pieces by their digests. The methods reject with `HostError`. */
+export class PieceStore {
+  readonly #options: PieceStoreOptions;
+  readonly #held = new Map<string, { readonly size: number; verifiedMs: number }>();
+  /** The last write or removal of each piece, while it lasts. */
+  readonly #changing = new Map<string, Promise<void>>();
+  #bytes = 0;
+  #space = { bytes: 0, untilMs: 0 };
+  #makingRoom: Promise<unknown> = Promise.resolve();
+
+  /** Resolves when the pieces of earlier sessions are known. Never rejects. */
+  readonly opened: Promise<void>;
+
+  constructor(options: PieceStoreOptions) {
+    this.#options = options;
+    this.opened = options.files.list().then((sizes) => {
+      for (const [digest, size] of sizes) {
+        this.#held.set(digest, { size, verifiedMs: -Infinity });
+        this.#bytes += size;
+      }
+    }, () => {});
+  }
+
+  /** The size of all pieces. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** The digests of all pieces. */
+  digests(): string[] {
+    return [...this.#held.keys()];
+  }
+
+  /** Whether there is a file for a piece. It may be damaged. */
+  has(digest: string): boolean {
+    return this.#held.has(digest);
+  }
+
+  /** Whether a piece is held and was verified lately. A damaged one is dropped. */
+  async verify(digest: string, buffer: () => Uint8Array): Promise<boolean> {
+    const held = this.#held.get(digest);
+    return held !== undefined && (this.#isFresh(held) || !!await this.read(digest, buffer()));
+  }
+
+  /** Reads a piece into a buffer of `PIECE_BYTES`; undefined if it is missing or damaged. */
+  async read(digest: string, buffer = new Uint8Array(PIECE_BYTES) as Uint8Array): Promise<Uint8Array | undefined> {
+    const held = this.#held.get(digest);
+    if (held === undefined) return undefined;
+    const piece = await this.#options.files.read(digest, buffer);
+    if (piece?.length === held.size && this.#isFresh(held)) return piece;
+    if (piece === undefined || digestOfPiece(piece) !== digest) return void await this.drop(digest);
+    held.verifiedMs = this.#options.clock.nowMs();
+    return piece;
+  }
+
+  /** Makes the next use of each piece verify it. */
+  distrust(): void {
+    for (const held of this.#held.values()) held.verifiedMs = -Infinity;
+  }
+
+  /** Stores a piece that the caller has verified. */
+  async put(digest: string, piece: Uint8Array): Promise<void> {
+    const { files, clock } = this.#options;
+    if (this.has(digest)) return;
+    await this.makeRoom(piece.length);
+    this.#space.bytes -= piece.length;
+    await this.#change(digest, async () => {
+      if (this.has(digest)) return;
+      await files.write(digest, piece).catch(async (error) => {
+        await files.remove(digest).catch(() => {});
+        throw error;
+      });
+      this.#held.set(digest, { size: piece.length, verifiedMs: clock.nowMs() });
+      this.#bytes += piece.length;
+    });
+  }
+
+  /** Removes a piece. Never rejects. */
+  drop(digest: string): Promise<void> {
+    this.#bytes -= this.#held.get(digest)?.size ?? 0;
+    this.#held.delete(digest);
+    return this.#change(digest, () => this.#options.files.remove(digest)).catch(() => {});
+  }
+
+  /** Rejects unless this many further bytes fit, if need be after an eviction. */
+  makeRoom(bytes: number): Promise<void> {
+    const made = this.#makingRoom.then(async () => {
+      const lack = await this.#findLack(bytes);
+      if (lack === undefined) return;
+      await this.#options.evict(lack.bytes);
+      const { why } = await this.#findLack(bytes) ?? {};
+      if (why) throw new HostError(`no room for ${bytesText(bytes)} of the content: ${why}`);
+    });
+    this.#makingRoom = made.catch(() => {});
+    return made;
+  }
+
+  async #findLack(bytes: number): Promise<{ bytes: number; why: string } | undefined> {
+    const { maxBytes, fileSystem, clock, files } = this.#options;
+    const excess = this.#bytes + bytes - maxBytes;
+    if (excess > 0) {
+      const why = `the store of this node holds ${bytesText(this.#bytes)} that is in use; ` +
+        `maximum ${bytesText(maxBytes)}: raise its -max-store-size`;
+      return { bytes: excess, why };
+    }
+    if (bytes <= this.#space.bytes && clock.nowMs() < this.#space.untilMs) return undefined;
+    const { totalBytes = 0, availableBytes = Infinity } = await fileSystem() ?? {};
+    const reserve = Math.min(RESERVE_MAX_BYTES, Math.floor(totalBytes / 20));
+    const room = availableBytes - reserve;
+    this.#space = { bytes: Math.min(room, SPACE_STEP_BYTES), untilMs: clock.nowMs() + SPACE_STEP_MS };
+    if (bytes <= room) return undefined;
+    const why = `the disk of ${files.directory} has ${bytesText(availableBytes)} free, of which ` +
+      `${bytesText(reserve)} must stay: free some space`;
+    return { bytes: bytes - room, why };
+  }
+
+  #isFresh({ verifiedMs }: { readonly verifiedMs: number }): boolean {
+    return this.#options.clock.nowMs() - verifiedMs < VERIFIED_MS;
+  }
+
+  #change(digest: string, step: () => Promise<void>): Promise<void> {
+    const changed = (this.#changing.get(digest) ?? Promise.resolve()).then(step);
+    const ended: Promise<void> = changed.catch(() => {}).then(() => {
+      if (this.#changing.get(digest) === ended) this.#changing.delete(digest);
+    });
+    this.#changing.set(digest, ended);
+    return changed;
+  }
+}

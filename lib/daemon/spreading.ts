@@ -1,0 +1,101 @@
+/**
+ * The part of a daemon that keeps and spreads the large files and folders of batches and schedules.
+ * @module
+ */
+import { GossipcheckError } from "../base/errors.ts";
+import { supports } from "../base/features.ts";
+import { STORE_DEFAULT_BYTES } from "../base/limits.ts";
+import type { ContentAccess } from "../checks/content_access.ts";
+import { type ContentNaming, Contents } from "../content/contents.ts";
+import { NodeContents } from "../content/node_contents.ts";
+import type { Batch } from "../model/batch.ts";
+import { readBody } from "../model/body.ts";
+import type { Check } from "../model/check.ts";
+import { listContents } from "../model/content.ts";
+import { matchesTarget, type Target } from "../model/target.ts";
+import type { Schedule } from "../schedules/catalog.ts";
+import { decodeDefinition } from "../schedules/definition.ts";
+import type { Core } from "./core.ts";
+import type { Stores } from "./stores.ts";
+
+/** The contents of a daemon. */
+export interface Spreading {
+  readonly contents: Contents;
+  readonly access: ContentAccess;
+}
+
+/** Starts to keep contents; undefined without a state directory. */
+export function startSpreading(
+  { node, events, common, resources: { name, settings, runtime } }: Core,
+  { catalog }: Stores,
+): Spreading | undefined {
+  const { host, ownPaths = () => [], folderThread: thread } = runtime;
+  const files = runtime.pieceFiles?.({ name });
+  if (files === undefined || thread === undefined) return undefined;
+  const { members, clock } = common;
+  const nameAll = (checks: readonly Check[], target: Target, origin: string, isLasting: boolean) => {
+    const targets = (name: string) => {
+      const member = members.member(name);
+      return member !== undefined && matchesTarget(target, member);
+    };
+    return listContents(checks).map((content) => ({ content, origin, targets, isLasting }));
+  };
+  const ofBatch = remembering(({ body, target, origin }: Batch) => {
+    const read = readBody(body);
+    return "checks" in read ? nameAll(read.checks, target, origin.name, false) : [];
+  });
+  const ofSchedule = remembering(({ versions: { present, stage, previous }, entry }: Schedule) => [
+    ...[stage?.definition, present].flatMap((each) =>
+      each ? nameAll(each.checks, each.target, entry.writer, true) : []
+    ),
+    // Only the holders need the version before.
+    ...nameAll(readChecks(previous), { nodes: [] }, entry.writer, true)
+      .map((naming) => ({ ...naming, targets: () => false })),
+  ]);
+  const parent = files.directory.replace(/\/[^/]*$/, "");
+  const contents = new Contents({
+    ...common,
+    self: name,
+    bulk: node.bulk,
+    files,
+    maxBytes: settings.maxStoreBytes ?? STORE_DEFAULT_BYTES,
+    fileSystem: () => host.fileSystem(parent).catch(() => undefined),
+    others: () => members.up().filter((each) => supports(members.member(each)!, "contents")),
+    namings: () => [
+      ...node.dissemination.batches().flatMap(ofBatch),
+      ...catalog.all().flatMap(ofSchedule),
+    ],
+  });
+  events.on("batch_accepted", ({ body }) => {
+    if ("checks" in body && listContents(body.checks).length > 0) contents.refresh();
+  });
+  catalog.onChange(({ before, after }) => before?.entry !== after?.entry && contents.refresh());
+  // Only a node that has pieces or schedules reads its stored batches.
+  void contents.store.opened.then(() => {
+    if (contents.store.bytes > 0 || catalog.all().flatMap(ofSchedule).length > 0) contents.refresh();
+  });
+  const access = new NodeContents({
+    host,
+    ownPaths,
+    clock,
+    thread,
+    readList: (content, signal) => contents.list(content, signal),
+    pieces: { contents, directory: files.directory },
+  });
+  return { contents, access };
+}
+
+function readChecks(definition: Uint8Array | undefined): readonly Check[] {
+  try {
+    return definition === undefined ? [] : decodeDefinition(definition).checks;
+  } catch (error) {
+    if (error instanceof GossipcheckError) return [];
+    throw error;
+  }
+}
+
+/** Reads each batch or schedule once. */
+function remembering<T extends object>(read: (each: T) => ContentNaming[]) {
+  const known = new WeakMap<T, ContentNaming[]>();
+  return (each: T) => known.get(each) ?? known.set(each, read(each)).get(each)!;
+}

@@ -1,0 +1,74 @@
+/**
+ * Reads folders with calls that block.
+ * @module
+ */
+import { errorText, HostError } from "../../base/errors.ts";
+import type { FolderReader } from "../../runtime/folders.ts";
+import { fileStatusOf } from "../host/file_status.ts";
+import type { FileIdentity } from "../host/locked_files.ts";
+
+/** An error of the system in plain words, without its number and the call. */
+export function systemError(what: string, cause: unknown): HostError {
+  if (cause instanceof HostError) return cause;
+  const reason = errorText(cause).replace(/ \(os error \d+\).*/s, "");
+  return new HostError(`${what}: ${reason.replace(/^./, (first) => first.toLowerCase())}`, { cause });
+}
+
+/** Returns a reader. It opens none of the `locked` files, since that would release their locks. */
+export function makeFolderReader(locked: readonly FileIdentity[] = []): FolderReader {
+  return {
+    status: (path) =>
+      attempt(path, () =>
+        unlessMissing(() => {
+          const info = Deno.lstatSync(path);
+          return {
+            ...fileStatusOf(info),
+            ...(info.isSymlink && { linkTarget: Deno.readLinkSync(path) }),
+            device: info.dev,
+            changedMs: info.ctime?.getTime() ?? 0,
+          };
+        })),
+    names: (path) => attempt(path, () => Array.from(Deno.readDirSync(path), ({ name }) => name)),
+    realPath: (path) => attempt(path, () => unlessMissing(() => Deno.realPathSync(path))),
+    open: (path) =>
+      attempt(path, () => {
+        const { dev, ino, isFile } = Deno.lstatSync(path);
+        if (!isFile) throw new HostError(`${path} was replaced while it was examined`);
+        if (locked.some((file) => file.dev === dev && file.ino === ino)) {
+          throw new HostError(`${path} is the database of this daemon`);
+        }
+        const file = Deno.openSync(path);
+        return {
+          readAt: (offset, buffer) => attempt(path, () => readAt(file, offset, buffer)),
+          [Symbol.dispose]: () => file.close(),
+        };
+      }),
+  };
+}
+
+function readAt(file: Deno.FsFile, offset: number, buffer: Uint8Array): Uint8Array {
+  file.seekSync(offset, Deno.SeekMode.Start);
+  let filled = 0;
+  for (let count; filled < buffer.length && (count = file.readSync(buffer.subarray(filled)));) {
+    filled += count;
+  }
+  return buffer.subarray(0, filled);
+}
+
+function attempt<T>(path: string, work: () => T): T {
+  try {
+    return work();
+  } catch (cause) {
+    throw systemError(`${path} cannot be read`, cause);
+  }
+}
+
+function unlessMissing<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch (error) {
+    const { code } = error as { code?: string };
+    if (code === "ENOENT" || code === "ENOTDIR") return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,51 @@
+/**
+ * The files of a node's store of pieces, in its state directory.
+ * @module
+ */
+import type { PieceFiles } from "../../runtime/folders.ts";
+import { systemError } from "./folder_reader.ts";
+
+/** The pieces in a directory, which only the daemon's user can read. */
+export function openPieceFiles(directory: string): PieceFiles {
+  const attempt = <T>(doing: string, work: () => Promise<T>) =>
+    work().catch((cause) => Promise.reject(systemError(`cannot ${doing} ${directory}`, cause)));
+  const unlessMissing = (error: unknown) => {
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
+    return undefined;
+  };
+  return {
+    directory,
+    list: () =>
+      attempt("read", async () => {
+        const sizes = new Map<string, number>();
+        if (await Deno.stat(directory).catch(unlessMissing) === undefined) return sizes;
+        for await (const { name } of Deno.readDir(directory)) {
+          sizes.set(name, (await Deno.lstat(`${directory}/${name}`)).size);
+        }
+        return sizes;
+      }),
+    read: (name, buffer) =>
+      attempt("read", async () => {
+        using file = await Deno.open(`${directory}/${name}`).catch(unlessMissing);
+        if (file === undefined) return undefined;
+        let filled = 0;
+        for (let count; filled < buffer.length && (count = await file.read(buffer.subarray(filled)));) {
+          filled += count;
+        }
+        return buffer.subarray(0, filled);
+      }),
+    write: (name, bytes) =>
+      attempt("write to", async () => {
+        const open = () =>
+          Deno.open(`${directory}/${name}`, { write: true, create: true, truncate: true, mode: 0o600 });
+        using file = await open().catch(async (error) => {
+          unlessMissing(error);
+          await Deno.mkdir(directory, { recursive: true, mode: 0o700 });
+          return await open();
+        });
+        for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
+      }),
+    remove: (name) =>
+      attempt("remove from", () => Deno.remove(`${directory}/${name}`).catch(unlessMissing)),
+  };
+}

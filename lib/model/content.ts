@@ -1,0 +1,237 @@
+/**
+ * Content: a large file or a folder, as pieces that are named by their SHA-256.
+ *
+ * A check holds only the digest of the root piece, so a signature covers every byte. The root names the
+ * pieces of the index. The index names all others: first the parts of the list, which has an entry for
+ * each path, and then the data. A large file has pieces of its own, and small files share one.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { PATH_MAX_BYTES } from "../base/limits.ts";
+import {
+  bytes,
+  checked,
+  type Codec,
+  count,
+  decodeMessage,
+  encodeMessage,
+  list,
+  malformed,
+  mapped,
+  oneOf,
+  optional,
+  row,
+  taggedRow,
+  text,
+} from "../base/msgpack_codec.ts";
+import type { Check, FieldValue } from "./check.ts";
+
+/** The size of each piece of a large file but the last, and the maximum size of any piece. */
+export const PIECE_BYTES: number = 256 * 1024;
+/** Files up to this size share a piece. */
+export const PACKED_MAX_BYTES: number = 32 * 1024;
+/** Maximum number of files, links and folders in a folder. */
+export const FOLDER_ENTRIES_MAX = 100_000;
+/** The default bound on the size of a content. */
+export const CONTENT_DEFAULT_MAX_BYTES: number = 2 ** 30;
+/** Maximum size of a content, whatever `-max-size` says. */
+export const CONTENT_MAX_BYTES: number = 64 * 2 ** 30;
+/** Maximum size of an encoded list. */
+export const LIST_MAX_BYTES: number = 64 * 2 ** 20;
+/** Maximum number of pieces of a content. */
+export const PIECES_MAX = 400_000;
+/** Length of a SHA-256. */
+export const DIGEST_BYTES = 32;
+/** Length of one piece's record in the index: its digest and its size. */
+export const INDEX_RECORD_BYTES: number = DIGEST_BYTES + 4;
+
+/** A content as a field of a check names it. */
+export type ContentName = {
+  /** The digest of the root piece. */
+  readonly list: string;
+  /** Of all files, in bytes. */
+  readonly size: number;
+};
+
+/** The root piece. */
+export interface ContentRoot {
+  readonly type: "file" | "folder";
+  /** How many pieces at the start of the index are parts of the list. */
+  readonly parts: number;
+  readonly index: readonly string[];
+}
+
+/** A piece with its size in bytes. */
+export interface PieceRecord {
+  readonly digest: string;
+  readonly size: number;
+}
+
+/** A regular file in a list. */
+export interface FileEntry {
+  readonly type: "file";
+  readonly path: string;
+  readonly mode: number;
+  readonly size: number;
+  /** Of each `PIECE_BYTES` of the file; none if it is empty. */
+  readonly digests: readonly string[];
+  /** Present if the file shares a piece with others. Otherwise its digests name its pieces. */
+  readonly pack?: { readonly piece: string; readonly offset: number } | undefined;
+}
+
+/** An entry of a list. The first has the path "", and a folder comes before what is in it. */
+export type ListEntry =
+  | FileEntry
+  | { readonly type: "directory"; readonly path: string; readonly mode: number }
+  | { readonly type: "symlink"; readonly path: string; readonly target: string };
+
+/** A digest, which travels as bytes and is used in hexadecimal. */
+export const PIECE_DIGEST: Codec<string> = mapped(bytes({ min: DIGEST_BYTES, max: DIGEST_BYTES }), {
+  read: (digest) => digest.toHex(),
+  write: (digest) => Uint8Array.fromHex(digest),
+});
+
+const ROOT = row<ContentRoot>({
+  type: oneOf(["file", "folder"]),
+  parts: count(PIECES_MAX),
+  index: list(PIECE_DIGEST),
+});
+
+const ENTRY_PATH = checked(text({ max: PATH_MAX_BYTES }), (path, at) => {
+  if (path === "" || !/\0|(?:^|\/)\.{0,2}(?:\/|$)/.test(path)) return path;
+  throw malformed(at, "a path that stays in its folder");
+});
+
+const LIST_ENTRY = taggedRow<ListEntry, "type">("type", {
+  file: {
+    path: ENTRY_PATH,
+    mode: count(0o777),
+    size: count(CONTENT_MAX_BYTES),
+    digests: list(PIECE_DIGEST),
+    pack: optional(row({ piece: PIECE_DIGEST, offset: count(PIECE_BYTES) })),
+  },
+  directory: { path: ENTRY_PATH, mode: count(0o7777) },
+  symlink: {
+    path: ENTRY_PATH,
+    target: checked(text({ min: 1, max: PATH_MAX_BYTES }), (target, at) => {
+      if (!target.includes("\0")) return target;
+      throw malformed(at, "a text without NUL");
+    }),
+  },
+});
+
+/** The name of a piece. */
+export function digestOfPiece(piece: Uint8Array): string {
+  return createHash("sha256").update(piece).digest("hex");
+}
+
+/** The content that the value of a field names; undefined if it names none. */
+export function readContentName(value: FieldValue | undefined): ContentName | undefined {
+  if (typeof value !== "object" || value === null || Object.keys(value).length !== 2) {
+    return undefined;
+  }
+  const { list, size } = value as Record<string, unknown>;
+  const isValid = typeof list === "string" && /^[0-9a-f]{64}$/.test(list) &&
+    typeof size === "number" && Number.isInteger(size) && size >= 0 && size <= CONTENT_MAX_BYTES;
+  return isValid ? { list, size } : undefined;
+}
+
+/** The contents that checks name. */
+export function listContents(checks: readonly Check[]): ContentName[] {
+  return checks.flatMap(({ fields, onlyIf }) =>
+    [fields, ...onlyIf?.type === "check" ? [onlyIf.check.fields] : []]
+      .flatMap(({ content, stdin }) => readContentName(content ?? stdin) ?? [])
+  );
+}
+
+/** The pieces that hold the bytes of a file, in order. */
+export function listFilePieces({ pack, digests }: FileEntry): readonly string[] {
+  return pack === undefined ? digests : [pack.piece];
+}
+
+/** Encodes a root piece. */
+export function encodeRoot(root: ContentRoot): Uint8Array {
+  return encodeMessage(ROOT, root);
+}
+
+/** Decodes a root piece. Raises `WireError`. */
+export function decodeRoot(piece: Uint8Array): ContentRoot {
+  return decodeMessage(piece, { codec: ROOT, what: "the root of a content" });
+}
+
+/** Encodes a piece of the index. */
+export function encodeIndex(records: readonly PieceRecord[]): Uint8Array {
+  const piece = new Uint8Array(records.length * INDEX_RECORD_BYTES);
+  const view = new DataView(piece.buffer);
+  records.forEach(({ digest, size }, index) => {
+    piece.set(Uint8Array.fromHex(digest), index * INDEX_RECORD_BYTES);
+    view.setUint32(index * INDEX_RECORD_BYTES + DIGEST_BYTES, size);
+  });
+  return piece;
+}
+
+/** Decodes a piece of the index. Raises `WireError`. */
+export function decodeIndex(piece: Uint8Array): PieceRecord[] {
+  const what = "the index of a content";
+  if (piece.length % INDEX_RECORD_BYTES !== 0) throw malformed(what, "whole records");
+  const view = new DataView(piece.buffer, piece.byteOffset, piece.length);
+  return Array.from({ length: piece.length / INDEX_RECORD_BYTES }, (_, index) => {
+    const at = index * INDEX_RECORD_BYTES;
+    const size = view.getUint32(at + DIGEST_BYTES);
+    if (size > PIECE_BYTES) throw malformed(what, `pieces of at most ${PIECE_BYTES} bytes`);
+    return { digest: piece.subarray(at, at + DIGEST_BYTES).toHex(), size };
+  });
+}
+
+/** Encodes one entry of a list, with its length in front. */
+export function encodeListEntry(entry: ListEntry): Uint8Array {
+  const body = encodeMessage(LIST_ENTRY, entry);
+  const encoded = new Uint8Array(4 + body.length);
+  new DataView(encoded.buffer).setUint32(0, body.length);
+  encoded.set(body, 4);
+  return encoded;
+}
+
+/**
+ * Yields the entries of a list. Each path comes once, and after its folder: so no entry lies behind a
+ * link of the list. Raises `WireError`.
+ */
+export function* decodeList(encoded: Uint8Array): Generator<ListEntry, void, undefined> {
+  const what = "the list of a content";
+  const view = new DataView(encoded.buffer, encoded.byteOffset, encoded.length);
+  /** The folders that are open, from the top down, each with the last name in it. */
+  const open: { readonly path: string; last: string }[] = [];
+  if (encoded.length === 0) throw malformed(what, "an entry for its top");
+  for (let at = 0, number = 0; at < encoded.length; number++) {
+    const end = at + 4 > encoded.length ? Infinity : at + 4 + view.getUint32(at);
+    if (end > encoded.length || number > FOLDER_ENTRIES_MAX) {
+      throw malformed(what, `at most ${FOLDER_ENTRIES_MAX} whole entries`);
+    }
+    const options = { codec: LIST_ENTRY, what, maxValues: PIECES_MAX };
+    const entry = decodeMessage(encoded.subarray(at + 4, end), options);
+    at = end;
+    const { folder, name } = splitEntryPath(entry.path);
+    while (open.length > 0 && open.at(-1)!.path !== folder) open.pop();
+    const parent = open.at(-1);
+    const isInOrder = number === 0 ? entry.path === "" : parent && parent.last < name;
+    if (!isInOrder) throw malformed(what, "sorted entries, each after its folder");
+    if (parent) parent.last = name;
+    if (entry.type === "directory") open.push({ path: entry.path, last: "" });
+    const isWhole = entry.type !== "file" ||
+      entry.digests.length === Math.ceil(entry.size / PIECE_BYTES) &&
+        (entry.pack === undefined || entry.size > 0 && entry.pack.offset + entry.size <= PIECE_BYTES);
+    if (!isWhole) throw malformed(what, "a digest for each piece of a file");
+    yield entry;
+  }
+}
+
+/** The folder of an entry, which is "" for the top, and its name there. */
+export function splitEntryPath(path: string): { readonly folder: string; readonly name: string } {
+  const slash = path.lastIndexOf("/");
+  return { folder: path.slice(0, Math.max(0, slash)), name: path.slice(slash + 1) };
+}
+
+/** Joins two paths, of which either may be "". */
+export function joinEntryPath(folder: string, name: string): string {
+  return folder === "" || name === "" ? folder + name : `${folder.replace(/\/$/, "")}/${name}`;
+}
