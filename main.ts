@@ -60,6 +60,9 @@ import { withoutTokens } from "./lib/base/secret_paths.ts";
 import { secretDirectories, secretsReader } from "./lib/deno/storage/secret_directories.ts";
 import { untilAnswered } from "./lib/deno/host/until_answered.ts";
 import { join, resolve } from "@std/path";
+import { DenoFolderThread } from "./lib/deno/host/folder_thread.ts";
+import { openPieceFiles } from "./lib/deno/storage/piece_files.ts";
+import { PIECE_DIRECTORY } from "./lib/runtime/folders.ts";
 
 /** How the program says why it ends. */
 interface FailOptions {
@@ -177,6 +180,11 @@ function runtimeOf(
       const directory = join(nodeDirectory({ root, name }), "detached");
       return new DenoDetachedActions({ directory, environment });
     },
+    pieceFiles: ({ name }) =>
+      root === undefined
+        ? undefined
+        : openPieceFiles(join(nodeDirectory({ root, name }), PIECE_DIRECTORY)),
+    folderThread: new DenoFolderThread(),
     endActions: endActionsSync,
     openAppendFile: (path) => new RotatingFile({ path, keep: AUDIT_FILES_KEPT }),
     openStore: (options) => root === undefined ? undefined : openNodeStore({ root, ...options }),

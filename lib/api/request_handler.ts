@@ -32,6 +32,7 @@ import type { ClientService } from "./server.ts";
 import { silenceWarnings } from "../silences/batch_warnings.ts";
 import type { Steering } from "./steering.ts";
 import type { StoredInputs } from "./stored_inputs.ts";
+import { type ContentService, withContents } from "./content_requests.ts";
 
 /** A link that logs in to the daemon's page once. */
 export type LoginLink = Omit<ReplyOf<"login_link">, "type">;
@@ -68,6 +69,7 @@ export interface RequestHandlerOptions extends BatchIssuerOptions, BatchResultsO
   readonly audit: (change: { token: string; request: string; subject: string }) => void;
   readonly inputs: Pick<StoredInputs, "put">;
   readonly files: FetchService;
+  readonly contents?: ContentService;
 }
 
 /** Answers one type of request: with its only reply or a list of all, or reply by reply. */
@@ -105,6 +107,19 @@ export class RequestHandler implements ClientService {
       this.#options.inputs.put(request, request.part);
       return { type: "done" };
     },
+    offer_pieces: ({ pieces }) =>
+      withContents(this.#options.contents, async (contents) => (
+        { type: "lacking_pieces", places: await contents.offer(pieces) } as const
+      )),
+    put_piece: ({ piece }) =>
+      withContents(this.#options.contents, async (contents) => {
+        await contents.upload(piece);
+        return { type: "done" } as const;
+      }),
+    pulls: ({ list }) => ({
+      type: "pulls",
+      members: this.#options.contents?.listPulls(list) ?? [],
+    }),
     fetch: (request, signal, caller) => {
       const order = withSender(request.order, caller);
       return fetchFiles({ ...request, order }, this.#options.files, signal);

@@ -14,6 +14,7 @@ import {
   type Decoded,
   list,
   optional,
+  row,
   text,
 } from "../base/msgpack_codec.ts";
 import { ENTRY, ENTRY_NAME } from "../cluster/replication/entry.ts";
@@ -52,9 +53,14 @@ import {
   SILENCE_INFO,
   TOKEN_INFO,
 } from "./message_parts.ts";
+import { PIECE_BYTES, PIECE_DIGEST, type PieceRecord } from "../model/content.ts";
+import type { MemberPull } from "../content/contents.ts";
 
 /** Names in `entriesOf`: more than a cluster has schedules. */
 export const ENTRY_NAMES_MAX = 256;
+
+/** Pieces in one `offer_pieces`. */
+export const OFFERED_MAX = 512;
 
 /** The definition of a request. */
 export interface RequestDefinition<ByRelease, Early, Last> {
@@ -160,6 +166,32 @@ export const REQUESTS = {
       },
     },
     last: "done",
+  }),
+  /** Asks which pieces of a content the daemon lacks, and keeps the others. Error: `refused`, if it has no room. */
+  offer_pieces: request({
+    role: "admin",
+    fields: {
+      "0.5.0": {
+        /** Each an array of its SHA-256 and its size. */
+        pieces: list(
+          row<PieceRecord>({ digest: PIECE_DIGEST, size: count(PIECE_BYTES) }),
+          OFFERED_MAX,
+        ),
+      },
+    },
+    last: "lacking_pieces",
+  }),
+  /** Stores a piece of a content, for the batch or schedule that follows. Error: `refused`. */
+  put_piece: request({
+    role: "admin",
+    fields: { "0.5.0": { piece: bytes({ max: PIECE_BYTES }) } },
+    last: "done",
+  }),
+  /** Asks how far the members are with a content of a batch that this daemon has issued. */
+  pulls: request({
+    role: "admin",
+    fields: { "0.5.0": { list: text({ min: 64, max: 64 }) } },
+    last: "pulls",
   }),
   /** Brings one file of each targeted member. The daemon reads only as fast as the client does. */
   fetch: request({
@@ -370,6 +402,16 @@ export const REPLIES = {
     node: NODE_NAME,
     /** A map of `status`, `reason`, and for a whole file `sha256` and `modifiedMs`. */
     end: FETCH_END,
+  },
+  /** The pieces that the client is to send. */
+  lacking_pieces: {
+    /** Their positions in the offer, from 0. */
+    places: list(count(OFFERED_MAX), OFFERED_MAX),
+  },
+  /** The members that have begun to pull a content. */
+  pulls: {
+    /** Each an array of its name, the bytes that it has got, and those that it needs. */
+    members: list(row<MemberPull>({ node: NODE_NAME, bytes: count(), neededBytes: count() })),
   },
   /** All members have reported or are unreached, or the daemon has sent all that it has. */
   settled: {},

@@ -51,6 +51,8 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "lines reply": { open: "node skipped complete", admin: { lines: "all" } },
   "file_part reply": { admin: { node: "all", sizeBytes: "all", data: "all" } },
   "file_end reply": { admin: { node: "all", end: "all" } },
+  "lacking_pieces reply": { admin: { places: "all" } },
+  "pulls reply": { admin: { members: "all" } },
   "settled reply": {},
   "precedence reply": { admin: { precedence: "all" } },
   "batches reply": { open: "more", parts: { batches: "BatchInfo" } },

@@ -78,6 +78,8 @@ const FEATURES = {
   same_checks: { since: "0.5.0" },
   /** Has `restart_required`, and runs `gcheck patch` with `-restart`, `-autoremove`, `-exclude` and `-skip-unavailable`. */
   patch_options: { since: "0.5.0" },
+  /** Spreads large files and folders, and runs `directory_equals`. */
+  contents: { since: "0.5.0" },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

@@ -382,3 +382,5 @@ export const EVERY_MIN_MS = 1_000;
 export const EVERY_MAX_MS: number = 7 * 24 * 3_600_000;
 /** Maximum of `maxRepairs`, `maxFailures` and `alertAfter` of a schedule. */
 export const SCHEDULE_COUNT_MAX = 1_000;
+/** The default of `-max-store-size`. */
+export const STORE_DEFAULT_BYTES: number = 10 * 2 ** 30;

@@ -10,6 +10,7 @@ import type { Host, OutputStream } from "../runtime/host.ts";
 import type { Kind } from "./kinds.ts";
 import type { Matcher } from "./matcher.ts";
 import { withWarnField, withWarnThresholds } from "./warn.ts";
+import type { ContentAccess } from "./content_access.ts";
 
 /** The definition of one field. */
 export interface FieldDefinition<T = unknown> {
@@ -97,6 +98,8 @@ export interface ProbeContext {
   readonly origin?: OriginView | undefined;
   /** Absent without a daemon. */
   readonly memory?: CheckMemory | undefined;
+  /** Absent on a node without a state directory. */
+  readonly contents?: ContentAccess | undefined;
   /** Whether the check is of the role `check`: `host` then refuses some paths. */
   readonly isConfined?: boolean;
   /** Whether this is the first look after the check's action. */

@@ -12,6 +12,7 @@ import { isWithin } from "../base/paths.ts";
 import type { Host, HostCall, ProcessList } from "../runtime/host.ts";
 import { RESOLV_CONF } from "./probes/dns_lookup.ts";
 import { ProcessRoles } from "./probes/process_roles.ts";
+import { PIECE_DIRECTORY } from "../runtime/folders.ts";
 
 /** As in Linux. */
 const LINKS_MAX = 40;
@@ -155,7 +156,8 @@ export class Confinement {
       if (identities.add(file.identity ?? path).size > OWN_FILES_MAX) {
         throw new RangeError(`the daemon's directories have over ${OWN_FILES_MAX} files`);
       }
-      if (file.type !== "directory") return;
+      // The store has many files, and only the daemon can link to them.
+      if (file.type !== "directory" || path.endsWith(`/${PIECE_DIRECTORY}`)) return;
       await Promise.all(
         (await host.list(path) ?? []).map((name) => visit(`${path}/${name}`).catch(unlessDenied)),
       );

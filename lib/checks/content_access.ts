@@ -39,11 +39,14 @@ export interface FolderFindings {
 export interface ContentAccess {
   /** The one entry of a content that is a file. */
   describeFile(content: ContentName, signal: AbortSignal): Promise<FileEntry>;
-  /**
-   * Brings all pieces of a file to this node, if it can from the files at `similar`. Resolves with the
-   * paths of the pieces, in order, each followed by NUL.
-   */
-  pullFile(content: ContentName, similar: readonly string[], signal: AbortSignal): Promise<Uint8Array>;
+  /** The paths that the pieces of a file have once they are pulled: in order, each followed by NUL. */
+  listPieces(content: ContentName, signal: AbortSignal): Promise<Uint8Array>;
+  /** Brings all pieces of a file to this node, if it can from the files at `similar`. Resolves as `listPieces`. */
+  pullFile(
+    content: ContentName,
+    similar: readonly string[],
+    signal: AbortSignal,
+  ): Promise<Uint8Array>;
   compareFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings>;
   /** Brings to this node the pieces that a folder lacks. */
   pullFolder(request: FolderRequest, signal: AbortSignal): Promise<void>;

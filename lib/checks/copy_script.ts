@@ -18,13 +18,7 @@ export const COPY_SCRIPT: string = copyScript({ options: "", beforeRename: "" })
 /** How the line begins with which the script reports that `-validate` has refused the file. */
 export const NOT_VALID = "not written: validate exited with ";
 
-/**
- * `COPY_SCRIPT` with two more arguments: `-validate=COMMAND` must accept the new file, and `-secret`
- * leaves out what that command says. The command gets a hidden copy in the directory of the destination,
- * where relative includes work. Without `-validate`, as when a write is undone, nothing is tested. It is
- * a script of its own, so that a policy that allows the other one stays valid.
- */
-export const VALIDATING_COPY_SCRIPT: string = copyScript({
+const VALIDATING = {
   options: `
     -validate=*) validate=\${1#*=} ;;
     -secret) secret=1 ;;`,
@@ -43,11 +37,45 @@ if [ "\${validate-}" ]; then
   cmp -s file "$trial" || fail "${NOT_VALID}0, but it has changed the file, which it may only read"
   rm -f "$trial"
 fi`,
-});
+};
+
+/**
+ * `COPY_SCRIPT` with two more arguments: `-validate=COMMAND` must accept the new file, and `-secret`
+ * leaves out what that command says. The command gets a hidden copy in the directory of the destination,
+ * where relative includes work. Without `-validate`, as when a write is undone, nothing is tested. It is
+ * a script of its own, so that a policy that allows the other one stays valid.
+ */
+export const VALIDATING_COPY_SCRIPT: string = copyScript(VALIDATING);
+
+/**
+ * `VALIDATING_COPY_SCRIPT` for a large file. With `-pieces`, its stdin names the files whose bytes are to
+ * be joined, each followed by NUL. It shows no difference.
+ */
+export const LARGE_COPY_SCRIPT: string = `content() {
+  if [ "\${pieces-}" ]; then xargs -0 cat </dev/stdin; else cat /dev/stdin; fi
+}
+${
+  copyScript({
+    ...VALIDATING,
+    options: `${VALIDATING.options}\n    -pieces) pieces=1 ;;`,
+    compare: 'content 2>/dev/null | cmp -s "$to" -',
+    diff: ":",
+    print: "content",
+  })
+}`;
 
 function copyScript(
-  { options, beforeRename }: { readonly options: string; readonly beforeRename: string },
+  parts:
+    & Record<"options" | "beforeRename", string>
+    & Partial<Record<"compare" | "diff" | "print", string>>,
 ): string {
+  const {
+    options,
+    beforeRename,
+    compare = 'cmp -s "$to" /dev/stdin',
+    diff = 'diff -u -L old -L new "$to" /dev/stdin',
+    print = "cat /dev/stdin",
+  } = parts;
   return `set -eu
 export LC_ALL=C
 fail() { printf '%s\\n' "$1" >&2; exit 1; }
@@ -81,7 +109,7 @@ if [ -e "$to" ]; then
   old=$(stat -c '%a %u %g %U %G' "$to")
   set -- $old
   : "\${mode:=$1}" "\${uid:=$2}" "\${gid:=$3}"
-  cmp -s "$to" /dev/stdin || differs=1 changes=", content"
+  ${compare} || differs=1 changes=", content"
   [ $((0$mode)) = $((0$1)) ] || changes="$changes, mode $1 to $mode"
   [ "$uid" = "$2" ] || changes="$changes, owner $4 to $owner"
   [ "$gid" = "$3" ] || changes="$changes, group $5 to $group"
@@ -95,7 +123,7 @@ fi
 if [ "$dry" ]; then
   echo "would $verb:\${changes#,}"
   [ "$old" ] || to=/dev/null differs=1
-  [ -z "$differs" ] || diff -u -L old -L new "$to" /dev/stdin || :
+  [ -z "$differs" ] || ${diff} || :
   exit
 fi
 work=$(mktemp -d "$directory.gcheck-copy.XXXXXX")
@@ -105,7 +133,7 @@ cd "$work"
 [ -O . ] || fail "$work was replaced"
 # GNU cp keeps the ACL, the SELinux label and other extended attributes.
 [ -z "$old" ] || cp --attributes-only --preserve=all "$to" file 2>/dev/null || :
-cat /dev/stdin >file
+${print} >file
 [ -z "$uid$gid" ] || chown "$uid\${gid:+:$gid}" file
 chmod "$mode" file${beforeRename}
 sync file

@@ -6,12 +6,14 @@ import { encodeUtf8 } from "../base/utf8.ts";
 import { type CheckResult, isFailure, type Probed } from "../model/check.ts";
 import type { FieldValues } from "./check_type.ts";
 import { quoteWord } from "./command_line.ts";
-import { COPY_SCRIPT, VALIDATING_COPY_SCRIPT } from "./copy_script.ts";
+import { COPY_SCRIPT, LARGE_COPY_SCRIPT, VALIDATING_COPY_SCRIPT } from "./copy_script.ts";
 import { PATH } from "./kinds.ts";
 import { withShortReason } from "./outcomes.ts";
 import { INPUT, sha256Of } from "./probes/command_input.ts";
 import type { RepairType } from "./repairs/repair.ts";
 import { readRefusal } from "./validation.ts";
+import { readContentName } from "../model/content.ts";
+import { requireContents } from "./content_access.ts";
 
 const COPY = "/bin/sh /proc/self/fd/7";
 
@@ -29,25 +31,31 @@ export const FILE_REPAIR: RepairType = {
     given.has("mode") ? [] : [{ field: "repair", message: 'needs a mode, such as mode: "0644"' }],
   lines(fields) {
     const content = fields.content === undefined ? undefined : INPUT.read(fields.content);
-    if (!(content instanceof Uint8Array)) return undefined;
+    if (content === undefined || "sha256" in content) return undefined;
     const words = copyArguments(fields).map(quoteWord).join(" ");
     return [`script:${sha256Of(copyScript(fields))} stdin:${sha256Of(content)} copy ${words}`];
   },
   subject: ({ path }) => String(path),
   owes: ({ content = "" }) => ({ wanted: JSON.stringify(content), done: "was written" }),
-  plan(fields) {
+  async plan(fields, context) {
     const path = PATH.read(fields.path!);
     const script = { name: "copy", text: `exec ${COPY} "$@" <&6` };
+    const large = readContentName(fields.content);
+    const input = large
+      ? await requireContents(context).listPieces(large, context.signal)
+      : INPUT.read(fields.content!) as Uint8Array;
     return {
       steps: [{ words: `write ${path}`, command: copyArguments(fields), script }],
-      inputs: { 6: INPUT.read(fields.content!) as Uint8Array, 7: encodeUtf8(copyScript(fields)) },
+      inputs: { 6: input, 7: encodeUtf8(copyScript(fields)) },
       undo: undoWrite(quoteWord(path)),
+      ...(large && { prepare: (signal) => context.contents!.pullFile(large, [path], signal) }),
     };
   },
   explain: withRefusal,
 };
 
 function copyScript(fields: FieldValues): string {
+  if (readContentName(fields.content)) return LARGE_COPY_SCRIPT;
   return "validate" in fields ? VALIDATING_COPY_SCRIPT : COPY_SCRIPT;
 }
 
@@ -55,7 +63,8 @@ function copyArguments(fields: FieldValues): string[] {
   const flags = ["mode", "owner", "group", "validate"].filter((name) => name in fields)
     .map((name) => `-${name}=${fields[name]}`);
   const secret = "validate" in fields && fields.secret ? ["-secret"] : [];
-  return [...flags, ...secret, "-", PATH.read(fields.path!)];
+  const pieces = readContentName(fields.content) ? ["-pieces"] : [];
+  return [...pieces, ...flags, ...secret, "-", PATH.read(fields.path!)];
 }
 
 /** A file that the service refuses would keep it from starting after the next reboot. */

@@ -21,6 +21,7 @@ import { environmentOf } from "./environment.ts";
 import { errorOutcome, withShortReason } from "./outcomes.ts";
 import type { Revealed } from "./secrets/secrets.ts";
 import type { Slot } from "./slots.ts";
+import type { ContentAccess } from "./content_access.ts";
 
 /** Why the signal of each probe aborts; to make an error for each takes longer than most probes. */
 const ENDED = new HostError("the check has ended");
@@ -67,6 +68,7 @@ export interface ProberOptions {
   readonly timers: Timers;
   /** The absolute paths of the daemon's files and directories, which confined checks cannot see. */
   readonly ownPaths?: (() => readonly string[]) | undefined;
+  readonly contents?: ContentAccess | undefined;
 }
 
 /** Runs checks on one host. */
@@ -138,6 +140,8 @@ export class Prober {
       environment: environmentOf({ check, options }),
       origin: options.origin,
       memory: options.memory,
+      contents: this.#options.contents,
+      isConfined: check.confinedTo !== undefined,
       followsAction: options.followsAction,
     };
     const look = async () => {

@@ -36,12 +36,14 @@ import { TLS } from "./types/network/tls.ts";
 import { UPDATES } from "./types/updates.ts";
 import { UPTIME } from "./types/uptime.ts";
 import { USER } from "./types/user.ts";
+import { DIRECTORY_EQUALS } from "./types/directory_equals.ts";
 
 /** All check types, in the order of the reference. */
 export const CHECK_TYPES: readonly CheckType[] = [
   FILE_EXISTS,
   FILE_CONTAINS,
   FILE_EQUALS,
+  DIRECTORY_EQUALS,
   ...DATA_FILES,
   LOG,
   PROCESS_RUNNING,

@@ -3,7 +3,6 @@
  * @module
  */
 import { formatAddress, type HostPort, splitHostPort } from "../base/address.ts";
-import { parseSize } from "../base/byte_size.ts";
 import { UsageError } from "../base/errors.ts";
 import { utf8Length } from "../base/utf8.ts";
 import { CONFINED_PATHS_MAX_BYTES } from "../model/confined_paths.ts";
@@ -24,16 +23,6 @@ import { parseSince, type Since } from "../status/since.ts";
 export function anyText(placeholder: string): ValueKind<string> {
   return { placeholder, parse: (text) => text };
 }
-
-/** A number of bytes, such as `512M`. */
-export const SIZE: ValueKind<number> = {
-  placeholder: "SIZE",
-  parse(text) {
-    const bytes = Math.floor(parseSize(text) ?? 0);
-    if (bytes > 0 && Number.isSafeInteger(bytes)) return bytes;
-    throw new UsageError(`bad value ${JSON.stringify(text)}: expected a size such as 500M or 4G`);
-  },
-};
 
 /** A text that matches `pattern`; an error names what was `expected`. */
 export function matching(

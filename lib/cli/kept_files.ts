@@ -13,6 +13,7 @@ import type { Target } from "../model/target.ts";
 import { isTargeted } from "../status/member_selection.ts";
 import type { MemberInfo } from "../status/read_model.ts";
 import { blockOf } from "../status/text/action_output.ts";
+import { readContentName } from "../model/content.ts";
 
 /** A difference with more changed lines takes long to find, and nobody reads it. */
 const CHANGED_LINES_MAX = 5_000;
@@ -55,6 +56,9 @@ export async function fileDifferences(
     if (JSON.stringify(old?.fields.content) === JSON.stringify(check.fields.content)) return "";
     const head = printable(`file ${check.fields.path} of check ${check.name}:`);
     if (check.fields.secret || old?.fields.secret) return `${head} it is secret\n`;
+    if ([check, old].some((each) => readContentName(each?.fields.content))) {
+      return `${head} it is large\n`;
+    }
     const [from, to] = [old === undefined ? "" : textOf(old), textOf(check)];
     if (from === undefined || to === undefined) return `${head} it is not text\n`;
     const options = { context: 3, maxEditLength: CHANGED_LINES_MAX };

@@ -4,9 +4,12 @@
  */
 import type { Check } from "../model/check.ts";
 import { CHECK_TIMEOUT_MS } from "../base/limits.ts";
+import { listContents } from "../model/content.ts";
 
 /** Timers take no more than about 24 days. */
 const RUN_MAX_MS = 7 * 24 * 3_600_000;
+
+const SLOWEST_BYTES_PER_MS = 50;
 
 /** The longest time that a member can need for the checks: one after another, each up to its limits. */
 export function runLimitMs(checks: readonly Check[]): number {
@@ -19,5 +22,10 @@ function limitOf(check: Check): number {
   const conditionMs = onlyIf?.type === "check" ? timeoutMs : 0;
   // A repair that had to wait looks again before its action, and the last recheck may time out.
   const repairMs = lookMs + check.actionTimeoutMs + recheckMs + timeoutMs;
-  return conditionMs + lookMs + (action === undefined ? 0 : repairMs);
+  // A pull has no timeout while it makes progress.
+  const pullMs = listContents([check]).reduce(
+    (sum, { size }) => sum + size / SLOWEST_BYTES_PER_MS,
+    0,
+  );
+  return Math.ceil(pullMs) + conditionMs + lookMs + (action === undefined ? 0 : repairMs);
 }

@@ -19,6 +19,8 @@ export interface ProgressLineOptions extends Omit<RedrawnLinesOptions, "lines"> 
   readonly counts: () => BatchCounts;
   /** The state of the roll-out, read at each redraw; undefined for a batch without stages. */
   readonly rollout: () => RolloutStanding | undefined;
+  /** Further lines, read at each redraw. */
+  readonly details?: (() => readonly string[]) | undefined;
 }
 
 /** A progress line that is drawn from `start` to `stop`. */
@@ -64,6 +66,7 @@ export class ProgressLine extends RedrawnLines {
       ([node, { phase, sinceMs }]) => ({ node, phase, ageMs: clock.nowMs() - sinceMs }),
     );
     const phases = phaseLines(members, columns - 1 - INDENT.length).map((line) => INDENT + line);
-    return [text, ...phases].map((line) => cutText(line, columns - 1));
+    const details = this.#options.details?.().map((line) => INDENT + line) ?? [];
+    return [text, ...details, ...phases].map((line) => cutText(line, columns - 1));
   }
 }

@@ -41,16 +41,28 @@ import { inFlag, withSource } from "../base/flag_errors.ts";
 import { CLIENT_HANDSHAKE_TIMEOUT_MS, PARALLEL_PER_CORE } from "../base/limits.ts";
 import { inSecretPath } from "../base/secret_paths.ts";
 import { decodeText } from "../base/text_encoding.ts";
+import type { SourceFiles } from "./source_files.ts";
+import type { FileAccess } from "../checks/files/paths.ts";
 
-/** Access to check files. */
-const FILES = { read: readCheckFile, list: listCheckFiles };
+/** Returns the function that gives the sources of a command. Their modules are loaded on first use. */
+function openSourceFiles(): CommandContext["sourceFiles"] {
+  let sources: Promise<SourceFiles> | undefined;
+  const open = async () => {
+    const { makeFolderReader } = await import("../deno/storage/folder_reader.ts");
+    return new (await import("./source_files.ts")).SourceFiles(makeFolderReader());
+  };
+  return () => sources ??= open();
+}
 
 /** Runs checks on this host. Its modules are loaded on first use: most commands only ask a daemon. */
 function localRunner(
   clock: DenoClock,
   timers: DenoTimers,
   environment: () => Readonly<Record<string, string>>,
-  secrets: { readonly own: string; readonly credentials: string | undefined },
+  { sourceFiles, ...secrets }: Pick<CommandContext, "sourceFiles"> & {
+    readonly own: string;
+    readonly credentials: string | undefined;
+  },
 ): LocalRunner {
   const on = async () => {
     const { DenoHost } = await import("../deno/host/host.ts");
@@ -69,7 +81,9 @@ function localRunner(
       const readSecrets = files.secretsReader(
         files.secretDirectories(secrets.own, secrets.credentials),
       );
-      const runner = new Runner({ ...looking, maxParallel, readSecrets });
+      const { localContents } = await import("./local_contents.ts");
+      const contents = localContents(looking, sourceFiles);
+      const runner = new Runner({ ...looking, maxParallel, readSecrets, contents });
       return await runner.run({ checks, mode: "look", ...options });
     },
     async describe(thing) {
@@ -172,6 +186,12 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
     goss ??= new (await import("./goss_files.ts")).GossFiles(settings, environment);
     return { ...options, goss };
   };
+  const sourceFiles = openSourceFiles();
+  const fileAccess: FileAccess = {
+    read: readCheckFile,
+    list: listCheckFiles,
+    readContent: async (path, wanted) => (await sourceFiles()).readForCheck(path, wanted),
+  };
   let interrupted: AbortSignal | undefined;
   const { processes = false, files = false } = COMMANDS[command]!.permissions ?? {};
   const needs = { processes, files: files || settings.outFile !== undefined };
@@ -208,21 +228,26 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
       clock,
       timers,
       () => passedVariables(environment, goss?.isUsed ? Object.keys(environment) : []),
-      { own: settings.secretsDirectory, credentials: environment.CREDENTIALS_DIRECTORY },
+      {
+        own: settings.secretsDirectory,
+        credentials: environment.CREDENTIALS_DIRECTORY,
+        sourceFiles,
+      },
     ),
     async loadChecks(options) {
       const { loadChecks } = await import("../checks/files/load.ts");
-      return await loadChecks(await withGoss(options), FILES);
+      return await loadChecks(await withGoss(options), fileAccess);
     },
     async convertChecks(options) {
       const { loadWritten } = await import("../checks/files/load.ts");
       const { yamlOf } = await import("../checks/files/extend.ts");
-      return await yamlOf(await loadWritten(await withGoss(options), FILES));
+      return await yamlOf(await loadWritten(await withGoss(options), fileAccess));
     },
     checkFile: {
       read: async (path) => exists(path) ? await readCheckFile(path) : undefined,
       extend: extendCheckFile,
     },
+    sourceFiles,
     readInput,
     stdinIsFile,
     readSecret: (path) => readSecret(path, needs, keys),

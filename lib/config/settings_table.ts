@@ -13,6 +13,7 @@ import {
   GOSSIP_GROUP_MAX,
   META_MAX_BYTES,
   PARALLEL_PER_CORE,
+  STORE_DEFAULT_BYTES,
 } from "../base/limits.ts";
 import { SECRETS_DIRECTORY } from "../base/secret_paths.ts";
 import type { LogLevel } from "../runtime/runtime.ts";
@@ -30,6 +31,7 @@ import {
   PEER_LIST,
   REMOTE_ADDRESS,
   secretText,
+  SIZE,
   TAGS,
   VARIABLE_NAMES,
   wordList,
@@ -38,6 +40,7 @@ import { ACCESS_SETTINGS } from "./access_settings.ts";
 import type { FlagTable, ValueKind } from "./flag_table.ts";
 import { HTTP_SETTINGS } from "./http_settings.ts";
 import { NOTIFY_SETTINGS } from "./notify_settings.ts";
+import { bytesText } from "../base/byte_size.ts";
 
 /** Where the configuration is, unless `-config` says otherwise. */
 export const DEFAULT_CONFIG_FOLDER = "/etc/gossipcheck";
@@ -241,6 +244,14 @@ export const DAEMON_SETTINGS = {
     meaning: "Maximum number of checks that run at once, and of actions; the others wait in a " +
       "queue. An action that hangs holds up no checks.",
     tradeOff: "A higher value finishes large batches sooner, for more load on this host.",
+  },
+  "max-store-size": {
+    field: "maxStoreBytes",
+    value: SIZE,
+    unset: bytesText(STORE_DEFAULT_BYTES),
+    meaning: "Most that the state directory holds of the large files and folders of copy, " +
+      "file_equals and directory_equals.",
+    tradeOff: "A higher value allows larger ones, and keeps more of what may be sent again.",
   },
   "token-file": {
     field: "tokenFile",

@@ -13,6 +13,7 @@ import { literalPath, unexpandedPart } from "../base/paths.ts";
 import { utf8Length } from "../base/utf8.ts";
 import type { ValueKind } from "./flag_table.ts";
 import { hasInvisible } from "../base/printable.ts";
+import { parseSize } from "../base/byte_size.ts";
 
 /** The bounds of a number, in its unit. */
 export interface Range {
@@ -307,3 +308,13 @@ function parsePath(text: string, { expected }: { expected: string }): string {
       "backslash before the character if the name contains it",
   );
 }
+
+/** A number of bytes, such as `512M`. */
+export const SIZE: ValueKind<number> = {
+  placeholder: "SIZE",
+  parse(text) {
+    const bytes = Math.floor(parseSize(text) ?? 0);
+    if (bytes > 0 && Number.isSafeInteger(bytes)) return bytes;
+    throw new UsageError(`bad value ${JSON.stringify(text)}: expected a size such as 500M or 4G`);
+  },
+};

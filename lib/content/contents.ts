@@ -275,7 +275,9 @@ export class Contents {
     return {
       list,
       sizeBytes: namings[0]!.content.size,
-      members: up.filter((name) => holders.includes(name) || namings.some((one) => one.targets(name))),
+      members: up.filter((name) =>
+        holders.includes(name) || namings.some((one) => one.targets(name))
+      ),
       holders: [...new Set([...origins.slice(0, HOLDERS), ...holders])],
     };
   }
@@ -370,7 +372,9 @@ export class Contents {
     const intervalMs = 1_000 * Math.max(0.5, others().length / PROGRESS_RATE);
     let toldMs = -Infinity;
     return (bytes) => {
-      if (origin === undefined || bytes < neededBytes && clock.nowMs() - toldMs < intervalMs) return;
+      if (origin === undefined || bytes < neededBytes && clock.nowMs() - toldMs < intervalMs) {
+        return;
+      }
       toldMs = clock.nowMs();
       void calls.call(origin, TELL_PROGRESS, { list, bytes, neededBytes });
     };
@@ -417,7 +421,9 @@ export class Contents {
     for (const known of kept) await keep(known);
     for (const known of this.#known.values()) if (known.usedMs >= startMs) await keep(known);
     if (clock.nowMs() - this.#uploadMs > UPLOAD_MS) this.#uploaded.clear();
-    await Promise.all([...unneeded.difference(this.#uploaded)].map((each) => this.store.drop(each)));
+    await Promise.all(
+      [...unneeded.difference(this.#uploaded)].map((each) => this.store.drop(each)),
+    );
   }
 }
 

@@ -53,10 +53,16 @@ export class NodeContents implements ContentAccess {
     similar: readonly string[],
     signal: AbortSignal,
   ): Promise<Uint8Array> {
-    const { contents, directory } = this.#options.pieces!;
+    const { contents } = this.#options.pieces!;
     const { digests } = await this.describeFile(content, signal);
     for (const path of similar) await this.#reuse(path, digests, signal);
     await contents.pull(content, digests, { signal, tells: true });
+    return await this.listPieces(content, signal);
+  }
+
+  async listPieces(content: ContentName, signal: AbortSignal): Promise<Uint8Array> {
+    const { directory } = this.#options.pieces!;
+    const { digests } = await this.describeFile(content, signal);
     return encodeUtf8(digests.map((digest) => `${directory}/${digest}\0`).join(""));
   }
 
@@ -87,7 +93,11 @@ export class NodeContents implements ContentAccess {
     });
   }
 
-  async #run(request: FolderRequest, signal: AbortSignal, installFrom?: string): Promise<FolderJobResult> {
+  async #run(
+    request: FolderRequest,
+    signal: AbortSignal,
+    installFrom?: string,
+  ): Promise<FolderJobResult> {
     const { thread, readList, clock } = this.#options;
     const list = await readList(request.content, signal);
     if (readTop(list).type !== "directory") {
@@ -95,7 +105,12 @@ export class NodeContents implements ContentAccess {
     }
     const wanted = await admitDestination(request, list, this.#options, signal);
     const key = JSON.stringify(request);
-    const job: FolderJob = { wanted, installFrom, equalAt: this.#equalAt.get(key), nowMs: clock.wallMs() };
+    const job: FolderJob = {
+      wanted,
+      installFrom,
+      equalAt: this.#equalAt.get(key),
+      nowMs: clock.wallMs(),
+    };
     const result = await thread.run(job, { key: request.path, signal }) as FolderJobResult;
     if (result.equalAt === undefined) this.#equalAt.delete(key);
     else this.#equalAt.set(key, result.equalAt);

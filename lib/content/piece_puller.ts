@@ -128,7 +128,9 @@ export class PiecePuller {
 
   /** Asks all members for a piece. Resolves with whether a further one holds it. */
   async #search(digest: string, { lacking }: WantedPiece): Promise<boolean> {
-    const asked = this.#options.others().filter((name) => !lacking.has(name) && !this.#found.has(name));
+    const asked = this.#options.others().filter((name) =>
+      !lacking.has(name) && !this.#found.has(name)
+    );
     for (let at = 0; at < asked.length; at += SEARCHED_AT_ONCE) {
       const group = asked.slice(at, at + SEARCHED_AT_ONCE);
       const holds = await Promise.all(group.map((name) => this.#holds(name, digest)));

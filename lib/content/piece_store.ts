@@ -72,7 +72,10 @@ export class PieceStore {
   }
 
   /** Reads a piece into a buffer of `PIECE_BYTES`; undefined if it is missing or damaged. */
-  async read(digest: string, buffer = new Uint8Array(PIECE_BYTES) as Uint8Array): Promise<Uint8Array | undefined> {
+  async read(
+    digest: string,
+    buffer = new Uint8Array(PIECE_BYTES) as Uint8Array,
+  ): Promise<Uint8Array | undefined> {
     const held = this.#held.get(digest);
     if (held === undefined) return undefined;
     const piece = await this.#options.files.read(digest, buffer);
@@ -136,7 +139,10 @@ export class PieceStore {
     const { totalBytes = 0, availableBytes = Infinity } = await fileSystem() ?? {};
     const reserve = Math.min(RESERVE_MAX_BYTES, Math.floor(totalBytes / 20));
     const room = availableBytes - reserve;
-    this.#space = { bytes: Math.min(room, SPACE_STEP_BYTES), untilMs: clock.nowMs() + SPACE_STEP_MS };
+    this.#space = {
+      bytes: Math.min(room, SPACE_STEP_BYTES),
+      untilMs: clock.nowMs() + SPACE_STEP_MS,
+    };
     if (bytes <= room) return undefined;
     const why = `the disk of ${files.directory} has ${bytesText(availableBytes)} free, of which ` +
       `${bytesText(reserve)} must stay: free some space`;

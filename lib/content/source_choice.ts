@@ -38,12 +38,17 @@ export interface PieceSource {
  * The members that `self` asks, in order. A chain takes the time of one copy and of a piece for each
  * member, and a tree with two children that of two copies; the faster one is chosen.
  */
-export function listSources(self: string, { list, sizeBytes, members, holders }: Spread): PieceSource[] {
+export function listSources(
+  self: string,
+  { list, sizeBytes, members, holders }: Spread,
+): PieceSource[] {
   const [origin] = holders;
   const order = rendezvous(list, new Set([...members, self]).difference(new Set([origin])));
   const width = order.length <= Math.min(CHAIN_MAX, sizeBytes / PIECE_BYTES) ? 1 : 2;
   const above: string[] = [];
-  for (let at = order.indexOf(self); (at = Math.floor(at / width) - 1) >= 0;) above.push(order[at]!);
+  for (let at = order.indexOf(self); (at = Math.floor(at / width) - 1) >= 0;) {
+    above.push(order[at]!);
+  }
   const others = holders.filter((name) => name !== self && !above.includes(name));
   return [
     ...above.map((name) => ({ name, relays: true })),

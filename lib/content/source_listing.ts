@@ -93,7 +93,8 @@ export class SourceListing {
       const records = [...parts.map((part) => this.#keep(part)), ...data];
       const index = splitAfter(
         records,
-        ({ digest }, count) => digest.startsWith("00") || (count + 1) * INDEX_RECORD_BYTES > PIECE_BYTES,
+        ({ digest }, count) =>
+          digest.startsWith("00") || (count + 1) * INDEX_RECORD_BYTES > PIECE_BYTES,
       ).map((group) => this.#keep(encodeIndex(group)).digest);
       const root = this.#keep(encodeRoot({ type: this.type, parts: parts.length, index }));
       this.name = { list: root.digest, size };

@@ -41,12 +41,14 @@ import { Serving } from "./serving.ts";
 import type { DaemonOptions } from "./settings.ts";
 import { Stores } from "./stores.ts";
 import { startWatching } from "./watching.ts";
+import type { Contents } from "../content/contents.ts";
 
 /** A running node, from `start` to `stop`. */
 export class Daemon {
   readonly #core: Core;
   readonly #stores: Stores;
   readonly #runner: Runner;
+  readonly #contents: Contents | undefined;
   readonly #ackReviews: AckReviews;
   readonly #batches: Batches;
   readonly #guarded: GuardedRuns;
@@ -143,6 +145,7 @@ export class Daemon {
 
     const running = createRunner(core, stores);
     const runner = this.#runner = running.runner;
+    const contents = this.#contents = running.spreading?.contents;
     const isDrained = () =>
       drains.of(name) !== undefined || silences.matches({ node: name }, "drain");
     const service = new ServiceGuard({ ...common, peers: node.peers, drains, isDrained });
@@ -187,7 +190,15 @@ export class Daemon {
       signal: guarded.closing,
     });
 
-    this.#serving = new Serving(core, { batches, schedules, fleet, silences, notifier, tokens });
+    this.#serving = new Serving(core, {
+      batches,
+      schedules,
+      fleet,
+      silences,
+      notifier,
+      tokens,
+      contents,
+    });
     facts.onChange((changed) => {
       node.updateFacts(changed);
       schedules.refresh();
@@ -243,6 +254,7 @@ export class Daemon {
     await runs.reportsSettled(REPORT_GRACE_MS);
     requests.close();
     files.close();
+    this.#contents?.close();
     await node.leave(LEAVE_TIMEOUT_MS);
     clients?.close();
     node.close();

@@ -41,7 +41,7 @@ export interface GuardedRunsOptions extends Runtime {
   readonly self: string;
   readonly drains: Pick<Drains, "onChange">;
   readonly service: ServiceGuard;
-  readonly runner: Pick<Runner, "allows">;
+  readonly runner: Pick<Runner, "allows" | "pullInput">;
   readonly schedules: Pick<Schedules, "whyNotRun" | "health">;
 }
 
@@ -79,6 +79,10 @@ export class GuardedRuns {
     const objection = schedules.whyNotRun(run.guard.schedule);
     if (objection !== undefined) return notChanged(run.checks, objection);
     using stopping = new LinkedAbort([this.#closing.signal, run.signal]);
+    for (const check of run.refusal === undefined ? run.checks : []) {
+      const failure = await runner.pullInput(check, stopping.signal);
+      if (failure !== undefined) return notChanged(run.checks, failure);
+    }
     if (service.holder !== undefined) run.enter("waiting");
     if (!await service.waitForLock(holderOf(run), stopping.signal)) {
       return notChanged(run.checks, `${service.holder} is changing this member`);

@@ -10,11 +10,14 @@ import { shareFiles } from "../runtime/file_shares.ts";
 import type { DetachedActions } from "../runtime/host.ts";
 import type { Core } from "./core.ts";
 import type { Stores } from "./stores.ts";
+import { type Spreading, startSpreading } from "./spreading.ts";
 
 /** The runner that batches and schedules share, and what it needs of this node. */
 export interface Running {
   readonly runner: Runner;
   readonly memories: CheckMemories;
+  /** Undefined without a state directory. */
+  readonly spreading: Spreading | undefined;
   /** Undefined without a state directory. */
   readonly detached: DetachedActions | undefined;
   /** The values of this node that check files may use. */
@@ -22,7 +25,9 @@ export interface Running {
 }
 
 /** Creates the runner of a daemon. */
-export function createRunner({ node, common, resources }: Core, { boot }: Stores): Running {
+export function createRunner(core: Core, stores: Stores): Running {
+  const [{ node, common, resources }, { boot }] = [core, stores];
+  const spreading = startSpreading(core, stores);
   const { name, settings, runtime, trust, facts } = resources;
   const { checks } = shareFiles(runtime.openFilesMax);
   const detached = runtime.detachedActions({ name });
@@ -38,6 +43,7 @@ export function createRunner({ node, common, resources }: Core, { boot }: Stores
     detached,
     owedActions: common.records("run.owed_actions"),
     memories,
+    contents: spreading?.access,
     boot: { id: runtime.machine?.bootId, finished },
     readSecrets: runtime.readSecrets,
     ownPaths: runtime.ownPaths,
@@ -49,5 +55,5 @@ export function createRunner({ node, common, resources }: Core, { boot }: Stores
     const env = runtime.checkVariables ?? new Map();
     return { node: new Map([["name", name], ["address", host]]), tags, facts: facts.facts, env };
   };
-  return { runner, memories, detached, values };
+  return { runner, memories, spreading, detached, values };
 }

@@ -17,6 +17,7 @@ import type { Batches } from "./batches.ts";
 import type { Core } from "./core.ts";
 import { findUnreachable } from "./unreachable_node.ts";
 import { startFetching } from "./fetching.ts";
+import type { ContentService } from "../api/content_requests.ts";
 
 /** The events that open requests wait for. */
 const REQUEST_EVENTS = ["batch_accepted", "batch_not_stored", "progress", "batch_settled"] as const;
@@ -29,6 +30,7 @@ export interface Served {
   readonly silences: Silences;
   readonly notifier: Notifier;
   readonly tokens: Tokens;
+  readonly contents: ContentService;
 }
 
 /** Answers `gcheck` and HTTP. */
@@ -53,6 +55,7 @@ export class Serving {
     this.files = startFetching(core);
     this.requests = new RequestHandler({
       files: this.files,
+      contents: served.contents,
       alerts: {
         silences,
         test: (name) => served.notifier.test(name),

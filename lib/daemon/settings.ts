@@ -14,6 +14,7 @@ import type { HttpEngine, HttpEngineOptions } from "../runtime/http_engine.ts";
 import type { PageFiles } from "../runtime/page.ts";
 import { needsProcesses as needsProcessesFor } from "../trust/node_policy.ts";
 import type { TrustRuntime } from "../trust/trust.ts";
+import type { FolderThread, PieceFiles } from "../runtime/folders.ts";
 
 /** The settings of one daemon, without those that `main.ts` turns into its runtime. */
 export type DaemonOptions = Omit<
@@ -32,6 +33,9 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   readonly host: Host;
   /** The detached actions of the node `name`; undefined without a state directory. */
   readonly detachedActions: (options: { name: string }) => DetachedActions | undefined;
+  /** The store of pieces of the node `name`; undefined without a state directory. */
+  readonly pieceFiles?: (options: { name: string }) => PieceFiles | undefined;
+  readonly folderThread?: FolderThread;
   /** The variables of the daemon's environment that check files may use. */
   readonly checkVariables?: ReadonlyMap<string, string>;
   /** The absolute paths of `-secrets-dir` and of systemd's credentials, in the order of the search. */

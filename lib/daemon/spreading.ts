@@ -33,7 +33,12 @@ export function startSpreading(
   const files = runtime.pieceFiles?.({ name });
   if (files === undefined || thread === undefined) return undefined;
   const { members, clock } = common;
-  const nameAll = (checks: readonly Check[], target: Target, origin: string, isLasting: boolean) => {
+  const nameAll = (
+    checks: readonly Check[],
+    target: Target,
+    origin: string,
+    isLasting: boolean,
+  ) => {
     const targets = (name: string) => {
       const member = members.member(name);
       return member !== undefined && matchesTarget(target, member);
@@ -72,7 +77,9 @@ export function startSpreading(
   catalog.onChange(({ before, after }) => before?.entry !== after?.entry && contents.refresh());
   // Only a node that has pieces or schedules reads its stored batches.
   void contents.store.opened.then(() => {
-    if (contents.store.bytes > 0 || catalog.all().flatMap(ofSchedule).length > 0) contents.refresh();
+    if (contents.store.bytes > 0 || catalog.all().flatMap(ofSchedule).length > 0) {
+      contents.refresh();
+    }
   });
   const access = new NodeContents({
     host,

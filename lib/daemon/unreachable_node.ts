@@ -43,6 +43,9 @@ function needsMembers(request: Request, { node: { membership, dissemination } }:
     case "connect_back":
     case "precedence":
     case "put_input":
+    case "offer_pieces":
+    case "put_piece":
+    case "pulls":
     case "notify_test":
     case "login_link":
     case "identity":

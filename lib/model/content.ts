@@ -219,7 +219,8 @@ export function* decodeList(encoded: Uint8Array): Generator<ListEntry, void, und
     if (entry.type === "directory") open.push({ path: entry.path, last: "" });
     const isWhole = entry.type !== "file" ||
       entry.digests.length === Math.ceil(entry.size / PIECE_BYTES) &&
-        (entry.pack === undefined || entry.size > 0 && entry.pack.offset + entry.size <= PIECE_BYTES);
+        (entry.pack === undefined ||
+          entry.size > 0 && entry.pack.offset + entry.size <= PIECE_BYTES);
     if (!isWhole) throw malformed(what, "a digest for each piece of a file");
     yield entry;
   }
@@ -234,4 +235,9 @@ export function splitEntryPath(path: string): { readonly folder: string; readonl
 /** Joins two paths, of which either may be "". */
 export function joinEntryPath(folder: string, name: string): string {
   return folder === "" || name === "" ? folder + name : `${folder.replace(/\/$/, "")}/${name}`;
+}
+
+/** The default timeout of a check that compares a content: five minutes, and a second for each 5 MB. */
+export function timeToCompare({ size }: ContentName): number {
+  return 300_000 + 1_000 * Math.floor(size / 5e6);
 }

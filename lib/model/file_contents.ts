@@ -12,7 +12,7 @@ const MATCHER_ERROR = /(?<=: content cannot be compared: ).*/s;
 /** The words of `validate` in a result without `validateOutput`, from before that field. */
 const VALIDATE_WORDS = /(?<=not written: validate exited with \d+: ).*/s;
 /** The digest of an input or of a managed file, against which a short content could be guessed. */
-const DIGEST = /(?<=\b(?:stdin|script):)[0-9a-f]{16,64}/g;
+const DIGEST = /(?<=\b(?:stdin|script|folder):)[0-9a-f]{16,64}/g;
 /** How the difference of `copy -dry-run` begins. */
 const DIFFERENCE = /^--- old\n\+\+\+ new$/m;
 

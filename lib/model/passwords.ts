@@ -126,7 +126,8 @@ function mapCheck(check: Check, replaceIn: (field: string) => Replace): Check {
   const mapFields = ({ type, fields }: Probed, prefix = "") =>
     mapValues(fields, (value, field) => {
       const replace = unlessReference(replaceIn(prefix + field));
-      const isWhole = field === "stdin" || (type === "file_equals" && field === "content") ||
+      const isWhole = field === "stdin" ||
+        (/^(?:file|directory)_equals$/.test(type) && field === "content") ||
         (fields.secret === true && SECRET_FIELDS.includes(field));
       const mapped = mapField(field, value, replace);
       if (!isWhole) return mapped;

@@ -7,7 +7,7 @@ import type { Batch } from "../model/batch.ts";
 import { formatAddress, isLoopback } from "../base/address.ts";
 import type { HttpEndpoint } from "../base/http_endpoint.ts";
 import { shareFiles } from "../runtime/file_shares.ts";
-import { IdentityError, UsageError } from "../base/errors.ts";
+import { errorText, IdentityError, StreamError, UsageError } from "../base/errors.ts";
 import type { Facts } from "../model/facts.ts";
 import type { Dissemination } from "../batches/dissemination.ts";
 import { newSession, type Session } from "../cluster/transport/header.ts";
@@ -15,7 +15,7 @@ import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { DEFAULT_GOSSIP_SETTINGS } from "../batches/settings.ts";
 import type { GossipEvent, Refusal, RestoredState } from "../batches/types.ts";
 import type { PeerEntry } from "../base/peers.ts";
-import type { Address } from "../runtime/runtime.ts";
+import type { Address, ByteStream } from "../runtime/runtime.ts";
 import { LAN_SETTINGS, type SwimSettings } from "../cluster/swim/config.ts";
 import type { WithheldMembers } from "../cluster/swim/local_node.ts";
 import { Membership } from "../cluster/swim/membership.ts";
@@ -42,6 +42,9 @@ import type { NodeRuntime, NodeSettings } from "./settings.ts";
 import { StreamServer } from "./stream_server.ts";
 import { SwimHost } from "./swim_host.ts";
 import { NODE_PROTOCOL, VERSION } from "../base/version.ts";
+import { BulkStreams } from "../cluster/transport/bulk_streams.ts";
+
+const BULK_CONNECT_MS = 5_000;
 
 /** What a node keeps over a restart, opened. */
 export interface NodeStores {
@@ -116,6 +119,8 @@ export class Node {
   readonly dissemination: Dissemination;
   /** Request and response between this node and other members. */
   readonly calls: PeerCalls;
+  /** Lasting streams for large data. */
+  readonly bulk: BulkStreams;
   /** Counts input that was dropped. */
   readonly drops: Drops;
   /** Changes the keys of this node. */
@@ -167,6 +172,13 @@ export class Node {
     this.#disseminationHost = this.#makeDisseminationHost(session);
     this.dissemination = this.#disseminationHost.dissemination;
     this.calls = this.#disseminationHost.calls;
+    this.bulk = new BulkStreams({
+      calls: this.calls,
+      timers,
+      random,
+      connect: (to, message) => this.#connect(to, message),
+      onError: (error) => log.write("error", "stream_failed", errorText(error)),
+    });
     this.keys = new KeyChanges({
       keyring: envelope.options.keyring,
       file: settings.keyringFile,
@@ -183,6 +195,7 @@ export class Node {
       timers,
       drops: this.drops,
       onMessage: (from, message) => this.#onStreamMessage(from, message),
+      adopt: (stream, payload) => this.bulk.adopt(stream, payload),
     });
     this.#finder = new PeerFinder({
       listPeers: runtime.listPeers,
@@ -281,8 +294,24 @@ export class Node {
     this.#formerNames.close();
     this.#disseminationHost.close();
     this.#streams.close();
+    this.bulk.close();
     this.#options.sockets.datagrams.close();
     this.drops.close();
+  }
+
+  /** Opens a connection to a member, and sends a user message. Rejects with `StreamError`. */
+  async #connect(name: string, payload: Uint8Array): Promise<ByteStream> {
+    const { runtime: { network }, envelope } = this.#options;
+    const address = this.peers.peer(name)?.address;
+    if (address === undefined) throw new StreamError(`${name} is no member`);
+    const stream = await network.connect(address, { timeoutMs: BULK_CONNECT_MS });
+    try {
+      await stream.write(envelope.sealStream({ type: "user", payload }, { compress: false }));
+      return stream;
+    } catch (error) {
+      stream.close();
+      throw error;
+    }
   }
 
   #publish(changes: Partial<Presence>): void {

@@ -37,6 +37,8 @@ export interface StreamServerOptions {
   readonly drops: Pick<Drops, "add">;
   /** Handles a message; returns the sealed reply to write, if any. */
   readonly onMessage: (from: StreamSender, message: StreamMessage) => Uint8Array | undefined;
+  /** Takes over a connection whose message opens a lasting stream. Returns whether it did. */
+  readonly adopt?: (stream: ByteStream, payload: Uint8Array) => boolean;
 }
 
 /**
@@ -130,7 +132,7 @@ export class StreamServer {
 
   async #serve(stream: ByteStream): Promise<void> {
     const { timers, onMessage } = this.#options;
-    let late = false;
+    let [late, isAdopted] = [false, false];
     const cancel = timers.after(STREAM_DEADLINE_MS, () => {
       late = true;
       stream.close();
@@ -148,6 +150,8 @@ export class StreamServer {
       if (message === undefined && this.#unfinished.has(stream)) throw cut();
       this.#limit.authenticate(stream);
       this.#finish(stream);
+      isAdopted = message?.type === "user" && !!this.#options.adopt?.(stream, message.payload);
+      if (isAdopted) return;
       const reply = message &&
         onMessage({ ...stream.remote, compresses: reader.compressed }, message);
       if (reply !== undefined) await stream.write(reply);
@@ -156,7 +160,8 @@ export class StreamServer {
       if (why !== undefined) this.#drop(stream, why);
     } finally {
       cancel();
-      this.#release(stream);
+      if (isAdopted) this.#limit.remove(stream);
+      else this.#release(stream);
       this.#refillLater();
     }
   }

@@ -66,7 +66,10 @@ export interface FolderThread {
    * Runs a job of `lib/content/folders/jobs.ts` after the others with the same key. If the signal aborts,
    * the job ends at its next step. Rejects with `HostError`.
    */
-  run(job: unknown, options: { readonly key: string; readonly signal: AbortSignal }): Promise<unknown>;
+  run(
+    job: unknown,
+    options: { readonly key: string; readonly signal: AbortSignal },
+  ): Promise<unknown>;
 }
 
 /** The files of a store of pieces, by name. The methods reject with `HostError`. */

@@ -5,6 +5,7 @@
 import { CheckFileError, type Problem, UsageError } from "../../base/errors.ts";
 import {
   BATCH_BODY_MAX_BYTES,
+  CHECK_FILE_MAX_BYTES,
   CHECK_FILES_MAX,
   CHECK_PROBLEMS_MAX,
   CHECKS_MAX_LENGTH,
@@ -62,6 +63,8 @@ export interface LoadOptions extends VariableSources {
   readonly goss?: Translator;
   /** Whether the checks are refused if they do not fit in a batch. */
   readonly forBatch?: boolean;
+  /** A larger `source` is spread as a content. Default: the size of the largest check file. */
+  readonly inlineBytes?: number;
 }
 
 /**
@@ -211,6 +214,7 @@ class Loader {
   /** The checks of all files. Rejects with `CheckFileError`. */
   async checks(): Promise<Check[]> {
     const checks = this.#read();
+    const { inlineBytes = CHECK_FILE_MAX_BYTES } = this.#options;
     for (const [index, check] of checks.entries()) {
       const path = this.#withSource.get(check);
       if (path === undefined || this.#bytes > CHECKS_MAX_LENGTH) continue;
@@ -223,7 +227,7 @@ class Loader {
         );
       };
       try {
-        checks[index] = await withSources(check, path, { read });
+        checks[index] = await withSources(check, path, { ...this.#access, read, inlineBytes });
       } catch (error) {
         if (!(error instanceof UsageError || error instanceof CheckFileError)) throw error;
         const { message } = error;

@@ -4,6 +4,7 @@
  */
 import { dirname, globToRegExp, join } from "@std/path";
 import { formatOfPath } from "./formats.ts";
+import type { ContentName } from "../../model/content.ts";
 
 /** Reads the files of the user. */
 export interface FileAccess {
@@ -11,6 +12,19 @@ export interface FileAccess {
   read(path: string): Promise<Uint8Array>;
   /** The names in a directory; `undefined` if the path is no directory. Rejects with `UsageError`. */
   list(path: string): Promise<readonly string[] | undefined>;
+  /**
+   * Reads a folder, or a file of over `inlineBytes`, as a content; `undefined` for a smaller file. Rejects
+   * with `UsageError`.
+   */
+  readContent?(path: string, wanted: WantedContent): Promise<ContentName | undefined>;
+}
+
+/** What a check expects of its source. */
+export interface WantedContent {
+  readonly isFolder: boolean;
+  readonly inlineBytes: number;
+  readonly exclude: readonly string[];
+  readonly deletes: boolean;
 }
 
 /** The check files of a directory, by name; a path that is no directory stands for itself. */

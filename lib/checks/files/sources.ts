@@ -1,11 +1,14 @@
 /**
- * Reads the local files that checks of type `file_equals` name as their `source`.
+ * Reads the local files that checks of the types `file_equals` and `directory_equals` name as their `source`.
  * @module
  */
 import { dirname, isAbsolute, join } from "@std/path";
 import { UsageError } from "../../base/errors.ts";
 import type { Check, FieldValue, Probed } from "../../model/check.ts";
 import type { FileAccess } from "./paths.ts";
+import { listContents, timeToCompare } from "../../model/content.ts";
+
+const SOURCE_TYPES = ["file_equals", "directory_equals"];
 
 /**
  * The check with the content of its `source` in place of that field, also in its `only_if`. `from` is
@@ -14,16 +17,26 @@ import type { FileAccess } from "./paths.ts";
 export async function withSources(
   check: Check,
   from: string,
-  access: Pick<FileAccess, "read">,
+  access: Pick<FileAccess, "read" | "readContent"> & { readonly inlineBytes: number },
 ): Promise<Check> {
   const read = async <T extends Probed>(probed: T, prefix = ""): Promise<T> => {
     const { source, ...fields } = probed.fields;
-    if (probed.type !== "file_equals" || source === undefined) return probed;
+    if (!SOURCE_TYPES.includes(probed.type) || source === undefined) return probed;
     if ("content" in fields) throw new UsageError('cannot be given with "content"; remove one');
     if (check.templates?.includes(`${prefix}source`)) {
       throw new UsageError("has a name that only each node knows; expected vars or item");
     }
     const path = isAbsolute(String(source)) ? String(source) : join(dirname(from), String(source));
+    if (check.templates?.includes(`${prefix}exclude`)) {
+      throw new UsageError("cannot be read with an exclude that only each node knows");
+    }
+    const content = await access.readContent?.(path, {
+      isFolder: probed.type === "directory_equals",
+      inlineBytes: access.inlineBytes,
+      exclude: [fields.exclude ?? []].flat().map(String),
+      deletes: fields.delete === true,
+    });
+    if (content !== undefined) return { ...probed, fields: { ...fields, content } };
     const bytes = await access.read(path === "-" ? "./-" : path).catch((cause) => {
       if (!(cause instanceof UsageError)) throw cause;
       throw new UsageError(cause.message.replace(/^cannot read the check file/, "cannot read"), {
@@ -33,17 +46,19 @@ export async function withSources(
     return { ...probed, fields: { ...fields, content: contentValue(bytes) } };
   };
   const { onlyIf } = check;
-  return {
+  const whole = {
     ...await read(check),
     ...(onlyIf?.type === "check" &&
       { onlyIf: { ...onlyIf, check: await read(onlyIf.check, "only_if.") } }),
   };
+  const [content] = listContents([whole]);
+  return content ? { timeoutMs: timeToCompare(content), ...whole } : whole;
 }
 
 /** Whether a check, or its `only_if`, names a local file. */
 export function hasSource(check: Check): boolean {
   return [check, ...check.onlyIf?.type === "check" ? [check.onlyIf.check] : []]
-    .some(({ type, fields }) => type === "file_equals" && "source" in fields);
+    .some(({ type, fields }) => SOURCE_TYPES.includes(type) && "source" in fields);
 }
 
 /** A text if the bytes are one, so that differences between versions can be read. */

@@ -8,13 +8,15 @@ import { INPUT_MAX_BYTES, SCRIPT_MAX_BYTES } from "../../base/limits.ts";
 import { encodeUtf8, utf8Length } from "../../base/utf8.ts";
 import type { FieldValues, ProbeContext, StoredInput } from "../check_type.ts";
 import { type Kind, TEXT } from "../kinds.ts";
+import { type ContentName, readContentName } from "../../model/content.ts";
+import { requireContents } from "../content_access.ts";
 
-/** Standard input: its bytes, or a reference to those that the origin of the batch holds. */
-export type Input = Uint8Array | StoredInput;
+/** Standard input: its bytes, a reference to those that the origin of the batch holds, or a content. */
+export type Input = Uint8Array | StoredInput | ContentName;
 
 const SHA_256 = /^[0-9a-f]{64}$/;
 
-/** A text, `{"base64": …}`, or the `{"sha256": …, "size": …}` that `gcheck` writes for large input. */
+/** A text, `{"base64": …}`, or the object with a digest and a size that `gcheck` writes for large input. */
 export const INPUT: Kind<Input> = {
   name: "text, or an object with base64",
   schema: {
@@ -35,6 +37,8 @@ export const INPUT: Kind<Input> = {
     const isStored = count === 2 && typeof sha256 === "string" && SHA_256.test(sha256) &&
       typeof size === "number" && Number.isInteger(size) && size > 0 && size <= INPUT_MAX_BYTES;
     if (isStored) return { sha256, size };
+    const content = readContentName(value);
+    if (content !== undefined) return content;
     throw new UsageError('must be a text, or an object such as {"base64": "AAE="}');
   },
 };
@@ -74,14 +78,19 @@ export function interpreterOf(script: string): readonly string[] {
 /** SHA-256 in hexadecimal, as `sha256sum` prints it. */
 export function sha256Of(input: Input | string): string {
   if (typeof input !== "string" && "sha256" in input) return input.sha256;
+  if (typeof input !== "string" && "list" in input) return input.list;
   return createHash("sha256").update(input).digest("hex");
 }
 
-/** The bytes of an input, fetched from the origin if it holds them. Rejects with `HostError`. */
+/**
+ * The bytes of an input, fetched from the origin if it holds them. Of a content, they are the paths of
+ * its pieces. Rejects with `HostError`.
+ */
 export async function readInputBytes(
   input: Input,
-  { origin, signal }: ProbeContext,
+  { origin, signal, contents }: ProbeContext,
 ): Promise<Uint8Array> {
+  if ("list" in input) return await requireContents({ contents }).pullFile(input, [], signal);
   if (!("sha256" in input)) return input;
   if (origin?.fetchInput === undefined) throw new HostError("no node holds the command's input");
   const bytes = await origin.fetchInput(input, signal);

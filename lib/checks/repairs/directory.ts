@@ -22,14 +22,19 @@ const DONE: Readonly<Record<FolderStep, string>> = {
 export const DIRECTORY_REPAIR: RepairType = {
   type: "directory_equals",
   countsAsCommand: true,
+  detach: "allowed",
   problems({ path, delete: deletes }) {
-    const message = deletes && typeof path === "string" && refuseDeletion(path.replace(/(?<=.)\/+$/, ""));
+    const message = deletes && typeof path === "string" &&
+      refuseDeletion(path.replace(/(?<=.)\/+$/, ""));
     return message ? [{ field: "delete", message: `is refused: ${message}` }] : [];
   },
   lines(fields) {
     const content = readContentName(fields.content);
     if (content === undefined) return undefined;
-    const { path, exclude = [], delete: deletes, owner, group } = readFields(DIRECTORY_FIELDS, fields);
+    const { path, exclude = [], delete: deletes, owner, group } = readFields(
+      DIRECTORY_FIELDS,
+      fields,
+    );
     const words = [
       ...deletes ? ["-delete"] : [],
       ...exclude.map((pattern) => `-exclude=${pattern}`),
@@ -70,7 +75,9 @@ function countSteps({ counts }: FolderFindings, words?: typeof DONE): string {
 function listPaths({ lines, counts }: FolderFindings, words?: typeof DONE): string {
   let room = 48 * 1024;
   const shown = lines
-    .map(({ step, path, what }) => printable(`${words?.[step] ?? step} ${path}${what && ` (${what})`}`))
+    .map(({ step, path, what }) =>
+      printable(`${words?.[step] ?? step} ${path}${what && ` (${what})`}`)
+    )
     .filter((line) => (room -= new TextEncoder().encode(line).length + 1) > 0);
   const more = counts.add + counts.change + counts.remove - shown.length;
   return [...shown, ...more > 0 ? [`and ${more} more`] : []].map((line) => `${line}\n`).join("");

@@ -17,6 +17,7 @@ import { PACKAGE_REPAIR } from "./package.ts";
 import { NO_COMMAND, type RepairType } from "./repair.ts";
 import { SERVICE_REPAIR } from "./service.ts";
 import { RESTART_REPAIR } from "./restart.ts";
+import { DIRECTORY_REPAIR } from "./directory.ts";
 
 const REPAIRS: readonly RepairType[] = [
   FILE_EXISTS_REPAIR,
@@ -26,6 +27,7 @@ const REPAIRS: readonly RepairType[] = [
   PACKAGE_REPAIR,
   SERVICE_REPAIR,
   USER_REPAIR,
+  DIRECTORY_REPAIR,
   UPDATE_REPAIR,
   RESTART_REPAIR,
 ];

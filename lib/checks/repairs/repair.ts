@@ -29,6 +29,11 @@ export interface RepairStep {
    * run that differ only in these.
    */
   readonly operands?: readonly string[];
+  /**
+   * Makes the change in the daemon itself, in place of a program, before all other steps. Resolves with
+   * its output, and rejects with `HostError`.
+   */
+  readonly perform?: (signal: AbortSignal) => Promise<string>;
 }
 
 /** What a repair would do now. */
@@ -41,6 +46,10 @@ export interface RepairPlan {
   readonly undo?: { readonly save: string; readonly restore: string };
   /** Set if the plan is to be made again after the lists of packages were renewed. */
   readonly needsNewLists?: boolean;
+  /** Gets what the steps need, before the member drains or counts as changing. Rejects with `HostError`. */
+  readonly prepare?: (signal: AbortSignal) => Promise<unknown>;
+  /** Lines that a dry run shows beside the words of the steps. */
+  readonly details?: string;
 }
 
 /** What a repair gets to make its plan. */

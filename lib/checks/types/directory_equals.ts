@@ -55,7 +55,10 @@ export const DIRECTORY_FIELDS = {
     summary: "If true, what the source lacks is a difference, and a repair removes it. " +
       "Mount points stay.",
   }),
-  owner: optional(ACCOUNT, "Name or id of the user that owns the folder and the entries of the source."),
+  owner: optional(
+    ACCOUNT,
+    "Name or id of the user that owns the folder and the entries of the source.",
+  ),
   group: optional(ACCOUNT, "Name or id of the group that owns them."),
   repair: withDefault(BOOLEAN, {
     default: false,
@@ -67,7 +70,8 @@ export const DIRECTORY_FIELDS = {
 /** The definition of `directory_equals`. */
 export const DIRECTORY_EQUALS: CheckType = defineCheckType({
   name: "directory_equals",
-  summary: "Passes if the path is a directory with the files, links, folders and modes of a local " +
+  summary:
+    "Passes if the path is a directory with the files, links, folders and modes of a local " +
     "one. Results name the first paths that differ, and show no content.",
   fields: DIRECTORY_FIELDS,
   atLeastOneOf: ["source", "content"],
@@ -94,17 +98,24 @@ export async function readFolderRequest(
   if (status?.type === "symlink") {
     return `${path} is a symbolic link to ${status.linkTarget}: name that directory`;
   }
-  if (status && status.type !== "directory") return `${path} is a ${status.type}, expected a directory`;
+  if (status && status.type !== "directory") {
+    return `${path} is a ${status.type}, expected a directory`;
+  }
   const slash = path.lastIndexOf("/");
   const existing = status ? path : path.slice(0, slash) || "/";
   const real = await host.realPath(existing, context);
   if (real === undefined) return `the directory ${existing} does not exist`;
-  if (real === "/" && status) throw new HostError(`${path} is the root directory: name a folder in it`);
+  if (real === "/" && status) {
+    throw new HostError(`${path} is the root directory: name a folder in it`);
+  }
   const findId = async (kind: "user" | "group", name: string | undefined) =>
     name === undefined || /^\d+$/.test(name)
       ? name && Number(name)
       : (await host.accounts[kind](name, context))?.id ?? `no such ${kind}: ${quote(name)}`;
-  const [userId, groupId] = [await findId("user", fields.owner), await findId("group", fields.group)];
+  const [userId, groupId] = [
+    await findId("user", fields.owner),
+    await findId("group", fields.group),
+  ];
   if (typeof userId === "string") return userId;
   if (typeof groupId === "string") return groupId;
   const whole = status ? real : joinEntryPath(real, path.slice(slash + 1));

@@ -17,6 +17,9 @@ import { BOOLEAN, type Kind, PATH } from "../kinds.ts";
 import { outcomeOf } from "../observed.ts";
 import { INPUT, readInputBytes } from "../probes/command_input.ts";
 import { VALIDATE_COMMAND } from "../validation.ts";
+import { type ContentName, digestOfPiece } from "../../model/content.ts";
+import { readBlocks } from "../content/file_blocks.ts";
+import { requireContents } from "../content_access.ts";
 
 const LINE_FEED = 0x0a;
 
@@ -43,7 +46,8 @@ export const FILE_EQUALS: CheckType = defineCheckType({
     path: required(PATH, "Absolute path on the node; a symbolic link there fails."),
     source: optional(
       matching("local path", /^[^\0]+$/, "the path of a file"),
-      "A local file, by its path from the check file. `gcheck` sends it unchanged as `content`.",
+      "A local file, by its path from the check file. `gcheck` sends it unchanged as `content`; " +
+        "members spread a large one, of up to 1 GiB.",
     ),
     content: optional(INPUT, "The content itself, in place of `source`; it may have variables."),
     mode: optional(
@@ -84,8 +88,13 @@ export const FILE_EQUALS: CheckType = defineCheckType({
       const name = (await accounts[kind](id, context))?.name ?? String(id);
       return `${kind === "user" ? "owner" : kind} is ${quote(name)}, expected ${quote(expected)}`;
     };
-    const line = await firstDifference(path, await readInputBytes(content, context), context);
+    const line = "list" in content
+      ? undefined
+      : await firstDifference(path, await readInputBytes(content, context), context);
+    const differs = "list" in content &&
+      (file.sizeBytes !== content.size || !await hasContent(path, content, context));
     return outcomeOf(path, [
+      differs ? "content differs" : undefined,
       line === undefined ? undefined : `content differs from line ${line} on`,
       mode === undefined || parseInt(mode, 8) === file.mode
         ? undefined
@@ -112,4 +121,18 @@ async function firstDifference(
     }
   }
   return offset === expected.length ? undefined : line;
+}
+
+/** Whether a file has the bytes of a large content. */
+async function hasContent(
+  path: string,
+  content: ContentName,
+  context: ProbeContext,
+): Promise<boolean> {
+  const { digests } = await requireContents(context).describeFile(content, context.signal);
+  let count = 0;
+  for await (const block of readBlocks(context.host, path, context)) {
+    if (digestOfPiece(block) !== digests[count++]) return false;
+  }
+  return count === digests.length;
 }

@@ -30,7 +30,7 @@ import {
 } from "./each_cluster.ts";
 import { identifyClusters, type Identity, readCaller } from "./identity.ts";
 
-/** The requests that a rehearsal sends. It ends at the first other one, except `put_input`. */
+/** The requests that a rehearsal sends. It ends at the first other one, except for uploads. */
 const QUESTIONS: ReadonlySet<Request["type"]> = new Set(
   ["members", "schedules", "status", "entry", "compare_hidden"] as const,
 );
@@ -151,8 +151,8 @@ async function rehearse(
         if (QUESTIONS.has(type)) return yield* context.client.request(request, options);
         const denied = findDenial(caller, request, context.settings.command);
         // A large input is stored before the command line is compared with the cluster.
-        if (type !== "put_input" || denied !== undefined) throw new Rehearsed(denied);
-        yield { type: "done" };
+        if (!["put_input", "offer_pieces"].includes(type) || denied) throw new Rehearsed(denied);
+        yield type === "put_input" ? { type: "done" } : { type: "lacking_pieces", places: [] };
       },
     };
     const printError = (more: string) => void (text += more);

@@ -17,6 +17,7 @@ import { type Output, printFailure, printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";
 import { sameOf } from "../../model/same.ts";
 import { warn } from "../slips.ts";
+import { SCHEDULE_MAX_BYTES } from "../../schedules/definition.ts";
 
 /**
  * Reads the checks of the files; if they have errors, prints all and returns undefined. Raises
@@ -128,6 +129,8 @@ async function read<T>(
     const found = await load({
       paths,
       forBatch: !["local-check", "convert"].includes(context.settings.command),
+      ...(["schedule", "apply"].includes(context.settings.command) &&
+        { inlineBytes: SCHEDULE_MAX_BYTES }),
       warn: ({ message, ...place }) =>
         printProblems(context, { file, problems: [{ ...place, message: `warning: ${message}` }] }),
       format,

@@ -15,6 +15,7 @@ import type { ArrivedResults } from "../../status/report_format.ts";
 import type { TextOptions } from "../../status/text/table.ts";
 import type { AgentConnection } from "../../trust/ssh_agent.ts";
 import type { ClientSettings } from "../client_flags.ts";
+import type { SourceFiles } from "../source_files.ts";
 
 /** Sends requests to a daemon; `Client` of `lib/api` implements it. */
 export interface Requester {
@@ -121,6 +122,8 @@ export interface CommandContext {
     path: string,
     maxBytes: number,
   ) => Promise<{ readonly bytes: Uint8Array; readonly mode?: number }>;
+  /** The large files and folders of this command. */
+  readonly sourceFiles: () => Promise<SourceFiles>;
   /** Whether stdin is redirected from a file that is not empty. */
   readonly stdinIsFile: () => boolean;
   /** Reads a file with a secret, or stdin for `-`. Raises `UsageError`. */

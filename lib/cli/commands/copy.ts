@@ -1,33 +1,49 @@
 /**
- * The command `copy`: sends a command that writes its stdin to a file.
+ * The command `copy`: sends a command that writes its stdin to a file, or for a folder the check
+ * `directory_equals` with its repair.
  * @module
  */
 import { COMMAND_LINE } from "../../checks/command_line.ts";
-import { COPY_SCRIPT, NEW_FILE_MODE, VALIDATING_COPY_SCRIPT } from "../../checks/copy_script.ts";
+import {
+  COPY_SCRIPT,
+  LARGE_COPY_SCRIPT,
+  NEW_FILE_MODE,
+  VALIDATING_COPY_SCRIPT,
+} from "../../checks/copy_script.ts";
 import { validateWarning } from "../../checks/validation.ts";
 import { fillIn } from "../../checks/variables/fill.ts";
 import { clientNames, NO_VARIABLES } from "../../checks/variables/names.ts";
 import { UsageError } from "../../base/errors.ts";
-import { INPUT_MAX_BYTES } from "../../base/limits.ts";
+import { INPUT_MAX_BYTES, RECHECK_DEFAULT_MS } from "../../base/limits.ts";
 import { warn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
 import { nameOf, sendCommand } from "./run.ts";
+import { sendChecks } from "./send_batch.ts";
+import { escapedPath } from "../../base/paths.ts";
+import { NO_COMMAND } from "../../checks/repairs/repair.ts";
+import { refuseDeletion } from "../../checks/system_folders.ts";
+import { timeToCompare } from "../../model/content.ts";
+import type { SourceListing } from "../../content/source_listing.ts";
+import { normalize } from "@std/path";
+import { PATH } from "../../checks/kinds.ts";
 
-/** Puts a local file on the members. Returns the exit status. */
+/** Puts a local file or folder on the members. Returns the exit status. */
 export async function copy(context: CommandContext): Promise<number> {
   const { argument: source = "", secondArgument: destination = "", ...settings } = context.settings;
   const { mode, owner, group, validateCommand, dryRun } = settings;
   requireDestination(destination, source);
   const warning = validateCommand && validateWarning(validateCommand);
   if (warning) warn(context, `flag -validate ${warning}`);
-  const { bytes, mode: sourceMode = NEW_FILE_MODE } = await context.readInput(
-    source,
-    INPUT_MAX_BYTES,
-  );
+  const listing = await readLargeSource(context, source);
+  if (listing?.type === "folder") return await copyFolder(context, listing, destination);
+  const { bytes, mode: sourceMode = NEW_FILE_MODE } = listing
+    ? { bytes: undefined, mode: listing.mode }
+    : await context.readInput(source, Math.min(INPUT_MAX_BYTES, settings.maxFileBytes));
   // As cp with the usual umask: a private file stays private.
   const newMode = sourceMode & 0o755;
   const words = [
     "copy",
+    ...(listing ? ["-pieces"] : []),
     ...(dryRun ? ["-dry-run"] : []),
     ...(mode === undefined ? [] : [`-mode=${mode}`]),
     ...(mode !== undefined || newMode === NEW_FILE_MODE ? [] : [`-new=${newMode.toString(8)}`]),
@@ -40,11 +56,75 @@ export async function copy(context: CommandContext): Promise<number> {
   const { value: command, later } = fillIn(words, { names: NODE_NAMES, kind: COMMAND_LINE });
   const templates = later === undefined ? {} : { templates: ["command"] };
   const script = validateCommand === undefined ? COPY_SCRIPT : VALIDATING_COPY_SCRIPT;
+  const large = listing && { script: LARGE_COPY_SCRIPT, stdin: listing.name };
   return await sendCommand(
     context,
-    { fields: { command, script }, ...templates },
+    { fields: { command, script, ...large }, ...templates },
     bytes,
   );
+}
+
+/** Reads a folder or a large file; undefined for a small one. Raises `UsageError`. */
+async function readLargeSource(
+  context: CommandContext,
+  source: string,
+): Promise<SourceListing | undefined> {
+  const { deletes, excludedPaths: exclude, maxFileBytes: maxBytes, mode, validateCommand } =
+    context.settings;
+  const sources = await context.sourceFiles();
+  const found = source === "-" ? undefined : sources.describe(source);
+  const misplaced = found?.isFolder
+    ? mode !== undefined && "-mode" || validateCommand !== undefined && "-validate"
+    : (found || source === "-") && (deletes && "-delete" || exclude !== undefined && "-exclude");
+  if (misplaced) {
+    const [is, needs] = found?.isFolder ? ["a folder", "a file"] : ["no folder", "a folder"];
+    throw new UsageError(
+      `flag ${misplaced} is for ${needs}, and ${JSON.stringify(source)} is ${is}`,
+    );
+  }
+  if (!found || !found.isFolder && found.sizeBytes <= INPUT_MAX_BYTES) return undefined;
+  return sources.read(source, {
+    exclude: exclude ?? [],
+    deletes,
+    maxBytes,
+    remedy: "raise -max-size",
+  });
+}
+
+async function copyFolder(
+  context: CommandContext,
+  { name: content }: SourceListing,
+  destination: string,
+): Promise<number> {
+  const { deletes, excludedPaths: exclude, owner, group, killAfterMs } = context.settings;
+  const normal = normalize(destination).replace(/(?<=.)\/$/, "");
+  const refusal = deletes ? refuseDeletion(normal) : undefined;
+  if (refusal !== undefined) throw new UsageError(`flag -delete: ${refusal}`);
+  if (normal === "/") {
+    throw new UsageError("the destination is the root directory: name a folder in it");
+  }
+  const escaped = destination.split(/(\{\{.*?\}\})/)
+    .map((part, index) => index % 2 === 0 ? escapedPath(part) : part).join("");
+  const { value: path, later } = fillIn(escaped, { names: NODE_NAMES, kind: PATH });
+  const timeoutMs = timeToCompare(content);
+  return await sendChecks(context, [{
+    name: "folder",
+    type: "directory_equals",
+    fields: {
+      path,
+      content,
+      repair: true,
+      ...(deletes && { delete: true }),
+      ...(exclude && { exclude }),
+      ...(owner !== undefined && { owner }),
+      ...(group !== undefined && { group }),
+    },
+    ...(later !== undefined && { templates: ["path"] }),
+    action: NO_COMMAND,
+    timeoutMs,
+    actionTimeoutMs: killAfterMs ?? 2 * timeoutMs,
+    recheckMs: RECHECK_DEFAULT_MS,
+  }]);
 }
 
 const NODE_NAMES = clientNames({ variables: NO_VARIABLES });

@@ -35,6 +35,7 @@ import { interruptedEarly, showBatch, untilRolloutEnds } from "./show_batch.ts";
 import { ifInterrupted } from "./interrupted.ts";
 import { releaseNeededBy } from "../../api/compatibility.ts";
 import { sendAhead } from "./send_ahead.ts";
+import { listContents } from "../../model/content.ts";
 
 /** Sends checks and, without `-no-wait`, waits for their results. Returns the exit status. */
 export async function sendChecks(
@@ -64,6 +65,9 @@ export async function sendChecks(
     ? { type: "dry_run", checks }
     : { type: "checks", checks, ...(guard && { guard }) };
   await warnOfExpiry(context, checks, chosen.target);
+  if (listContents(checks).length > 0) {
+    await (await import("./upload.ts")).uploadContents(given, checks);
+  }
   const request = await checkRequest(context, body, chosen.target);
   const send = (request: RequestSource) =>
     settings.wait

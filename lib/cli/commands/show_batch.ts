@@ -27,6 +27,7 @@ import type { LinesReply } from "../../api/followed_lines.ts";
 import { linesOf } from "../../status/text/action_output.ts";
 import { plural } from "../../status/text/counts.ts";
 import { withComparedOutputs } from "../../status/compared_outputs.ts";
+import { listContents } from "../../model/content.ts";
 
 /**
  * Sends a `check` or `results` request and shows the batch. `sentChecks` are its checks if
@@ -51,7 +52,7 @@ export async function showBatch(
   const { command, target } = context.settings;
   if (command === "results") requireParts(report, target.nodes, "flag -nodes");
   if (sends && command === "check") explainUnknownRepairs(context, report);
-  else if (sends) explainOldMembers(context, report);
+  else if (sends) explainOldMembers(context, report, sentChecks);
   const later = mayChange(report) ? { seeLater: see } : {};
   if (context.settings.comparesOutputs) {
     const compared = withComparedOutputs(report);
@@ -66,8 +67,18 @@ export async function showBatch(
 }
 
 /** Says what to do about members whose release lacks what `run`, `copy` or `tags` has sent. */
-function explainOldMembers({ printError, settings }: CommandContext, { nodes }: BatchReport): void {
-  const [refusal, needs, feature] = settings.command === "tags"
+function explainOldMembers(
+  { printError, settings }: CommandContext,
+  { nodes }: BatchReport,
+  checks: readonly Check[],
+): void {
+  const [refusal, needs, feature] = listContents(checks).length > 0
+    ? [
+      /^(?:field \w+ (?:must be|is unknown)|unsupported: )/,
+      "a folder or a file over 4 MiB needs",
+      "contents",
+    ] as const
+    : settings.command === "tags"
     ? [/^unsupported: this node cannot read the batch/, "tags needs", "tag_changes"] as const
     : settings.command === "reboot"
     ? [/^field force is unknown/, "leave out -force, which needs", "patching"] as const
@@ -139,7 +150,11 @@ async function streamResults(
   const waits = new Map<string, string | undefined>();
   let batchShown = false;
   const nodes = command === "results" ? target.nodes : undefined;
+  using pulls = live && !quiet && listContents(sentChecks ?? []).length > 0
+    ? (await import("./upload.ts")).watchPulls(context, sentChecks!)
+    : undefined;
   const line = new ProgressLine({
+    details: pulls?.lines,
     live: live && !context.settings.quiet,
     clock,
     timers,

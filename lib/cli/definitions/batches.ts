@@ -6,10 +6,25 @@ import { UsageError } from "../../base/errors.ts";
 import { ACTION_TIMEOUT_MAX_MS } from "../../base/limits.ts";
 import { formatDuration } from "../../base/duration.ts";
 import { PACKAGE_PATTERN_SYNTAX } from "../../checks/packages/pattern.ts";
-import { durationBetween, INPUT_FILE, wordList } from "../../config/value_kinds.ts";
-import { AMOUNT_FLAG, anyText, matching, SIZE } from "../flag_values.ts";
+import { durationBetween, INPUT_FILE, SIZE, wordList } from "../../config/value_kinds.ts";
+import { AMOUNT_FLAG, anyText, matching } from "../flag_values.ts";
 import { defineCommand, refuseReportFlags, requireChecks } from "./command.ts";
 import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
+
+const EXCLUDE = {
+  field: "excludedPaths",
+  value: {
+    placeholder: "PATTERN",
+    parse(text: string): readonly string[] {
+      if (/[^/.]/.test(text)) return [text];
+      throw new UsageError(`bad value ${JSON.stringify(text)}: expected a pattern such as *.log`);
+    },
+    join: (lists: readonly (readonly string[])[]): readonly string[] => lists.flat(),
+  },
+  unset: "none",
+  meaning: "For a folder: leave alone the paths that match. A pattern with a slash, such as " +
+    "/uploads, begins at the top, and one such as *.log matches at any depth.",
+} as const;
 
 const ACCOUNT = /^[^\s:{}-][^\s:{}]*$/;
 
@@ -148,13 +163,14 @@ export const BATCH_COMMANDS = {
     },
   }),
   copy: defineCommand({
-    brief: "copy a file to them",
-    summary: "put a local file of up to 4 MiB on all members",
+    brief: "copy files to them",
+    summary: "put a local file or folder on all members",
     details: "DESTINATION is an absolute path or a directory, and may contain names such as " +
       "{{node.name}}; the SOURCE - is stdin. The file is replaced atomically, and not touched " +
-      "if it is as it should be. -dry-run shows the differences. Nodes that restrict actions " +
+      "if it is as it should be. The contents of a folder become DESTINATION, with their modes, " +
+      "links and empty folders. -dry-run shows the differences. Nodes that restrict actions " +
       "(-no-actions) refuse it. Exit status as for check.",
-    examples: ["copy -mode 644 motd /etc/motd"],
+    examples: ["copy -mode 644 motd /etc/motd", "copy -delete -exclude /uploads site /srv/site"],
     argument: "SOURCE DESTINATION",
     maxArguments: 2,
     completes: "files",
@@ -185,6 +201,19 @@ export const BATCH_COMMANDS = {
         meaning:
           "A shell command that gets the new file at the path in $GOSSIPCHECK_FILE, before " +
           "it is in place. If it fails, nothing changes. -dry-run does not run it.",
+      },
+      delete: {
+        field: "deletes",
+        on: true,
+        meaning: "For a folder: remove what the source lacks, except for excluded paths and " +
+          "mount points.",
+      },
+      exclude: EXCLUDE,
+      "max-size": {
+        field: "maxFileBytes",
+        value: SIZE,
+        default: "1G",
+        meaning: "Largest file or folder to send.",
       },
       ...shared("kill-after"),
       ...SENDING,

@@ -43,7 +43,10 @@ const GRANT = optional(row<BulkGrant>({
 }));
 
 /** Defines a kind of stream. */
-export function defineBulkMethod<Request>(name: string, request: Codec<Request>): BulkMethod<Request> {
+export function defineBulkMethod<Request>(
+  name: string,
+  request: Codec<Request>,
+): BulkMethod<Request> {
   return { name, request, response: GRANT };
 }
 
@@ -103,7 +106,9 @@ export class BulkStreams implements BulkService {
     const { calls, random, timers } = this.#options;
     calls.serve(method, async (request, from) => {
       const use = await accept(request, from);
-      if (!use || this.#isClosed || this.#served + this.#granted.size >= SERVED_MAX) return undefined;
+      if (!use || this.#isClosed || this.#served + this.#granted.size >= SERVED_MAX) {
+        return undefined;
+      }
       const [ticket, key] = [random.bytes(TICKET_BYTES), random.bytes(KEY_BYTES)];
       const cancel = timers.after(TICKET_MS, () => this.#granted.delete(ticket.toHex()));
       this.#granted.set(ticket.toHex(), { key, use, cancel });
@@ -205,7 +210,11 @@ class SealedChannel implements BulkChannel {
     const frame = this.#outgoing.subarray(0, length);
     new DataView(frame.buffer).setUint32(0, data.length);
     frame[LENGTH_BYTES] = kind;
-    const cipher = createCipheriv("aes-256-gcm", key, nonceOf(this.#counts.sent++, end === "caller"));
+    const cipher = createCipheriv(
+      "aes-256-gcm",
+      key,
+      nonceOf(this.#counts.sent++, end === "caller"),
+    );
     cipher.setAAD(Buffer.from(frame.subarray(0, headBytes)));
     const sealed = cipher.update(data);
     frame.set(sealed, headBytes);
@@ -224,7 +233,10 @@ class SealedChannel implements BulkChannel {
       const head = Buffer.from(await this.#fill(LENGTH_BYTES + 1));
       const length = head.readUInt32BE(0);
       if (length > BULK_FRAME_MAX_BYTES) throw new StreamError("a frame of a stream is too long");
-      return { kind: head[LENGTH_BYTES]!, data: this.#open(head, await this.#fill(length + TAG_BYTES)) };
+      return {
+        kind: head[LENGTH_BYTES]!,
+        data: this.#open(head, await this.#fill(length + TAG_BYTES)),
+      };
     } catch (error) {
       this[Symbol.dispose]();
       throw error;

@@ -115,8 +115,9 @@ class FolderComparison {
       } else if (old?.type === "directory") {
         const paths: ExtraPath[] = [];
         const isFree = this.#collect(path, parent!.device, paths);
-        if (isFree && (deletes || paths.length === 1)) for (const each of paths) inTheWay.push(each);
-        else {
+        if (isFree && (deletes || paths.length === 1)) {
+          for (const each of paths) inTheWay.push(each);
+        } else {
           const why = isFree ? "remove it, or allow deletions" : "it holds what must stay";
           obstacles.push(`${path} is a directory, and the source has a ${entry.type}: ${why}`);
         }

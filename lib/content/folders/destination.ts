@@ -33,7 +33,9 @@ export async function admitDestination(
     throw new HostError(`${path} holds files of the daemon: ${what}`);
   }
   const table = deletes ? await host.kernelText("/proc/self/mountinfo", { signal }) : "";
-  if (table === undefined) throw new HostError("cannot read the mount points: /proc is not mounted");
+  if (table === undefined) {
+    throw new HostError("cannot read the mount points: /proc is not mounted");
+  }
   const mountPoints = parseMounts(table).filter(({ mountPoint }) => isWithin(mountPoint, path))
     .map(({ mountPoint }) => mountPoint.slice(path.length + 1));
   return { path, list, exclude, deletes, owner, keepsTop: isSystemFolder(path), mountPoints };

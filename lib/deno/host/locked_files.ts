@@ -21,3 +21,8 @@ export function recordLockedFile({ dev, ino }: FileIdentity): () => void {
 export function isLockedFile({ dev, ino }: FileIdentity): boolean {
   return LOCKED.values().some((file) => file.dev === dev && file.ino === ino);
 }
+
+/** The files on which this program holds a lock, for its other threads. */
+export function listLockedFiles(): FileIdentity[] {
+  return [...LOCKED];
+}

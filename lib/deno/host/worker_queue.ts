@@ -72,8 +72,7 @@ export class WorkerQueue {
   }
 
   #start(): Worker {
-    mustHaveFreeDescriptors();
-    const worker = new Worker(workerUrl(), { type: "module" });
+    const worker = startWorker("checks");
     worker.onmessage = ({ data: reply }: MessageEvent<WorkerReply>) => {
       // An interrupted computation may have left the caches of a library half written.
       if (reply.type === "timed_out") this.#stop();
@@ -91,6 +90,12 @@ export class WorkerQueue {
     this.#worker?.terminate();
     this.#worker = undefined;
   }
+}
+
+/** Starts a thread of `worker.ts`, which chooses its work by the name. Raises the errors of Deno. */
+export function startWorker(name: string): Worker {
+  mustHaveFreeDescriptors();
+  return new Worker(workerUrl(), { type: "module", name });
 }
 
 /** Raises the error of Deno if they are lacking: the start of a worker would abort the process. */

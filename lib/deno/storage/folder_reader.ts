@@ -11,7 +11,9 @@ import type { FileIdentity } from "../host/locked_files.ts";
 export function systemError(what: string, cause: unknown): HostError {
   if (cause instanceof HostError) return cause;
   const reason = errorText(cause).replace(/ \(os error \d+\).*/s, "");
-  return new HostError(`${what}: ${reason.replace(/^./, (first) => first.toLowerCase())}`, { cause });
+  return new HostError(`${what}: ${reason.replace(/^./, (first) => first.toLowerCase())}`, {
+    cause,
+  });
 }
 
 /** Returns a reader. It opens none of the `locked` files, since that would release their locks. */

@@ -56,7 +56,9 @@ type Calls = NonNullable<ReturnType<typeof openCLibrary<typeof SYMBOLS>>>;
 export function openRootDirectory(): OpenDirectory {
   const calls = openCLibrary(SYMBOLS);
   if (calls === undefined) {
-    throw new HostError("cannot write a folder: this daemon cannot open the C library (--allow-ffi)");
+    throw new HostError(
+      "cannot write a folder: this daemon cannot open the C library (--allow-ffi)",
+    );
   }
   return new Descriptor(new SystemCalls(calls), AT_FDCWD).enter("/");
 }
@@ -111,7 +113,9 @@ class Descriptor implements OpenDirectory, WritableFile {
   createLink(name: string, target: string, { userId = -1, groupId = -1 }: Ownership): void {
     this.#call((c, fd) => c.symlinkat(cString(target), fd, cString(name)));
     if (userId === -1 && groupId === -1) return;
-    this.#call((c, fd) => c.fchownat(fd, cString(name), userId | 0, groupId | 0, AT_SYMLINK_NOFOLLOW));
+    this.#call((c, fd) =>
+      c.fchownat(fd, cString(name), userId | 0, groupId | 0, AT_SYMLINK_NOFOLLOW)
+    );
   }
 
   rename(from: string, to: string): void {
@@ -130,7 +134,9 @@ class Descriptor implements OpenDirectory, WritableFile {
   }
 
   setAttributes({ userId = -1, groupId = -1 }: Ownership, mode: number | undefined): void {
-    if (userId !== -1 || groupId !== -1) this.#call((c, fd) => c.fchown(fd, userId | 0, groupId | 0));
+    if (userId !== -1 || groupId !== -1) {
+      this.#call((c, fd) => c.fchown(fd, userId | 0, groupId | 0));
+    }
     if (mode !== undefined) this.#call((c, fd) => c.fchmod(fd, mode));
   }
 
@@ -144,7 +150,10 @@ class Descriptor implements OpenDirectory, WritableFile {
 
   #open(name: string, flags: number): Descriptor {
     const all = flags | O_NOFOLLOW | O_CLOEXEC;
-    return new Descriptor(this.#system, this.#call((c, fd) => c.openat(fd, cString(name), all, 0o600)));
+    return new Descriptor(
+      this.#system,
+      this.#call((c, fd) => c.openat(fd, cString(name), all, 0o600)),
+    );
   }
 
   #call(call: (c: Calls, fd: number) => number | bigint, ignored?: number): number {

@@ -29,7 +29,10 @@ export function openPieceFiles(directory: string): PieceFiles {
         using file = await Deno.open(`${directory}/${name}`).catch(unlessMissing);
         if (file === undefined) return undefined;
         let filled = 0;
-        for (let count; filled < buffer.length && (count = await file.read(buffer.subarray(filled)));) {
+        for (
+          let count;
+          filled < buffer.length && (count = await file.read(buffer.subarray(filled)));
+        ) {
           filled += count;
         }
         return buffer.subarray(0, filled);
@@ -37,7 +40,12 @@ export function openPieceFiles(directory: string): PieceFiles {
     write: (name, bytes) =>
       attempt("write to", async () => {
         const open = () =>
-          Deno.open(`${directory}/${name}`, { write: true, create: true, truncate: true, mode: 0o600 });
+          Deno.open(`${directory}/${name}`, {
+            write: true,
+            create: true,
+            truncate: true,
+            mode: 0o600,
+          });
         using file = await open().catch(async (error) => {
           unlessMissing(error);
           await Deno.mkdir(directory, { recursive: true, mode: 0o700 });

@@ -273,7 +273,7 @@ export class VirtualStream implements ByteStream {
     });
   }
 
-  /** Takes the bytes over: the writer must not change them any more. */
+  /** Copies the bytes, as a kernel does. */
   write(bytes: Uint8Array): Promise<void> {
     if (this.#closed) {
       return Promise.reject(this.#error("write to", "the connection was closed"));
@@ -282,7 +282,7 @@ export class VirtualStream implements ByteStream {
       return Promise.reject(this.#error("write to", "the other end closed the connection"));
     }
     this.process.network.traffic.streamBytes += bytes.length;
-    this.#outgoing.send(bytes);
+    this.#outgoing.send(new Uint8Array(bytes));
     return Promise.resolve();
   }
 

@@ -39,6 +39,7 @@ import {
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
 import { deriveContext } from "../derived_context.ts";
 import { sendAhead } from "../send_ahead.ts";
+import { uploadContents } from "../upload.ts";
 
 /** A schedule of a fleet file, with its checks. */
 export interface Wanted {
@@ -107,6 +108,9 @@ export async function apply(context: CommandContext): Promise<number> {
   if (showsFiles && plans.some(({ current }) => current.hidden)) {
     throw new UsageError("flag -diff needs a token of the role admin: leave it out");
   }
+
+  // Also for an unchanged schedule: the members may have lost its content.
+  if (!dryRun) await uploadContents(context, wanted.flatMap(({ draft }) => draft.checks));
 
   // To send an unchanged entry only asks which members hold it, so that need not wait for its turn.
   const unchanged = dryRun ? [] : steps.filter(({ plan }) => plan.change.change === "unchanged");

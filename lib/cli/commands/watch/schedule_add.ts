@@ -23,6 +23,7 @@ import { checkScheduleGuard } from "../guard.ts";
 import { type Draft, planChange, readFacts, withSignature } from "./schedule_plan.ts";
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
+import { uploadContents } from "../upload.ts";
 
 /** Adds the schedule `name`. Returns the exit status. */
 export async function addSchedule(context: CommandContext, name: string): Promise<number> {
@@ -34,6 +35,7 @@ export async function addSchedule(context: CommandContext, name: string): Promis
   checkScheduleGuard(draft, facts.schedules, facts.members);
   const plan = withSignature(await planChange(context, draft, facts), signer);
   const members = stagedMembers(plan, facts);
+  await uploadContents(context, draft.checks);
   return printChange(context, await carryOut(plan, { members, signer }));
 }
 

@@ -1,0 +1,105 @@
+/**
+ * Sends the daemon the pieces of the contents that checks name, and shows how they spread.
+ * @module
+ */
+import { OFFERED_MAX } from "../../api/requests.ts";
+import { bytesText } from "../../base/byte_size.ts";
+import type { MemberPull } from "../../content/contents.ts";
+import type { SourceListing } from "../../content/source_listing.ts";
+import type { Check } from "../../model/check.ts";
+import { listContents, PIECE_BYTES } from "../../model/content.ts";
+import { printable } from "../../base/printable.ts";
+import { pause } from "../../runtime/on_abort.ts";
+import { RedrawnLines } from "../redrawn_lines.ts";
+import type { CommandContext } from "./context.ts";
+import { apiOf } from "./daemon_replies.ts";
+
+/** Pieces that are on their way to the daemon at once. */
+const PARALLEL_PIECES = 8;
+const POLL_MS = 500;
+const SLOWEST_SHOWN = 3;
+
+/** Stores at the daemon what it lacks of the local sources of checks. Raises as `repliesTo` does. */
+export async function uploadContents(
+  context: CommandContext,
+  checks: readonly Check[],
+): Promise<void> {
+  for (const list of new Set(listContents(checks).map(({ list }) => list))) {
+    const listing = (await context.sourceFiles()).find(list);
+    if (listing !== undefined) await upload(context, listing);
+  }
+}
+
+async function upload(context: CommandContext, listing: SourceListing): Promise<void> {
+  const [api, { pieces }, { clock }] = [apiOf(context), listing, context];
+  const lacking: typeof pieces = [];
+  for (let at = 0; at < pieces.length; at += OFFERED_MAX) {
+    const offered = pieces.slice(at, at + OFFERED_MAX);
+    const { places } = await api.ask({ type: "offer_pieces", pieces: offered });
+    lacking.push(...places.flatMap((place) => offered[place] ?? []));
+  }
+  const [neededBytes, startMs] = [lacking.reduce((sum, { size }) => sum + size, 0), clock.nowMs()];
+  let [bytes, hasFailed] = [0, false];
+  const line = new RedrawnLines({
+    ...context,
+    live: context.live && !context.settings.quiet,
+    write: context.printError,
+    lines:
+      () => [`sending to the daemon: ${amountText(bytes, neededBytes, clock.nowMs() - startMs)}`],
+  });
+  const queue = lacking.values();
+  const work = async () => {
+    const buffer = new Uint8Array(PIECE_BYTES);
+    for (const { digest, size } of queue) {
+      if (hasFailed) return;
+      await api.ask({ type: "put_piece", piece: listing.read(digest, buffer) });
+      bytes += size;
+    }
+  };
+  line.start();
+  await Promise.all(Array.from({ length: PARALLEL_PIECES }, work)).finally(() => {
+    hasFailed = true;
+    line.stop();
+  });
+}
+
+/** Asks the daemon how far the members are with the contents of checks, until it is disposed of. */
+export function watchPulls(
+  context: CommandContext,
+  checks: readonly Check[],
+): Disposable & { lines(): string[] } {
+  const { clock, timers } = context;
+  const [ended, startMs] = [new AbortController(), clock.nowMs()];
+  let lines: string[] = [];
+  const poll = async () => {
+    while (!ended.signal.aborted) {
+      const replies = await Promise.all(
+        listContents(checks).map(({ list }) => apiOf(context).ask({ type: "pulls", list })),
+      );
+      lines = describePulls(replies.flatMap(({ members }) => members), clock.nowMs() - startMs);
+      await pause(POLL_MS, timers, ended.signal);
+    }
+  };
+  // If the daemon fails, the wait for the batch says so.
+  poll().catch(() => {});
+  return { lines: () => lines, [Symbol.dispose]: () => ended.abort() };
+}
+
+/** Such as `120M of 750M, 40M/s; slowest: web-3 10%, web-1 12%`; no line if no member pulls. */
+export function describePulls(pulls: readonly MemberPull[], elapsedMs: number): string[] {
+  const share = ({ bytes, neededBytes }: MemberPull) => bytes / neededBytes;
+  const slowest = pulls.filter((pull) => share(pull) < 1).sort((a, b) => share(a) - share(b))
+    .slice(0, SLOWEST_SHOWN).map((pull) =>
+      `${printable(pull.node)} ${Math.floor(100 * share(pull))}%`
+    );
+  if (slowest.length === 0) return [];
+  const sum = (field: "bytes" | "neededBytes") => pulls.reduce((all, pull) => all + pull[field], 0);
+  return [
+    `${amountText(sum("bytes"), sum("neededBytes"), elapsedMs)}; slowest: ${slowest.join(", ")}`,
+  ];
+}
+
+function amountText(bytes: number, neededBytes: number, elapsedMs: number): string {
+  const rate = Math.round(1_000 * bytes / Math.max(elapsedMs, 100));
+  return `${bytesText(bytes)} of ${bytesText(neededBytes)}, ${bytesText(rate)}/s`;
+}

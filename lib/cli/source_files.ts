@@ -1,0 +1,60 @@
+/**
+ * The local files and folders that a command sends as contents.
+ * @module
+ */
+import { SourceListing, type SourceOptions } from "../content/source_listing.ts";
+import type { FolderReader } from "../runtime/folders.ts";
+import { UsageError } from "../base/errors.ts";
+import type { WantedContent } from "../checks/files/paths.ts";
+import { CONTENT_DEFAULT_MAX_BYTES, type ContentName } from "../model/content.ts";
+
+/** Reads each source once, however many clusters or checks name it. */
+export class SourceFiles {
+  readonly #reader: FolderReader;
+  readonly #listings = new Map<string, SourceListing>();
+
+  constructor(reader: FolderReader) {
+    this.#reader = reader;
+  }
+
+  /** What a path leads to; undefined if that cannot be known. */
+  describe(path: string): { readonly isFolder: boolean; readonly sizeBytes: number } | undefined {
+    try {
+      const real = this.#reader.realPath(path);
+      const status = real === undefined ? undefined : this.#reader.status(real);
+      return status && { isFolder: status.type === "directory", sizeBytes: status.sizeBytes };
+    } catch {
+      // Reading it says what is wrong.
+      return undefined;
+    }
+  }
+
+  /** Reads a source. With `deletes`, it must have a file. Raises `UsageError`. */
+  read(path: string, options: SourceOptions & { readonly deletes?: boolean }): SourceListing {
+    const key = JSON.stringify([path, options.exclude, options.maxBytes]);
+    const listing = this.#listings.get(key) ?? new SourceListing(this.#reader, path, options);
+    this.#listings.set(key, listing);
+    if (!options.deletes || listing.files > 0) return listing;
+    throw new UsageError(
+      `${JSON.stringify(path)} has no file, so all would be deleted: name the right folder`,
+    );
+  }
+
+  /** Implements `FileAccess.readContent`. */
+  readForCheck(path: string, wanted: WantedContent): ContentName | undefined {
+    const found = this.describe(path);
+    if (!wanted.isFolder && (!found || found.isFolder || found.sizeBytes <= wanted.inlineBytes)) {
+      return undefined;
+    }
+    if (wanted.isFolder && found?.isFolder === false) {
+      throw new UsageError(`${JSON.stringify(path)} is no folder: use file_equals`);
+    }
+    const remedy = "divide it, or use gcheck copy -max-size";
+    return this.read(path, { ...wanted, maxBytes: CONTENT_DEFAULT_MAX_BYTES, remedy }).name;
+  }
+
+  /** The source that was read as a content; undefined if none was. */
+  find(list: string): SourceListing | undefined {
+    return this.#listings.values().find(({ name }) => name.list === list);
+  }
+}
