@@ -30,6 +30,7 @@ import {
   type PieceRecord,
 } from "../model/content.ts";
 import type { EntryStatus, FolderReader } from "../runtime/folders.ts";
+import { useOnce } from "../base/disposal.ts";
 
 /** The mean number of files in a pack, and of entries in a part of the list. */
 const [PACK_FILES, PART_ENTRIES] = [16, 128];
@@ -200,8 +201,10 @@ export class SourceListing {
   }
 
   #readRange({ path, offset, length }: FileRange, buffer: Uint8Array): Uint8Array {
-    using file = this.#reader.open(joinEntryPath(this.#top, path));
-    return file.readAt(offset, buffer.subarray(0, length));
+    return useOnce(
+      this.#reader.open(joinEntryPath(this.#top, path)),
+      (file) => file.readAt(offset, buffer.subarray(0, length)),
+    );
   }
 
   /** Notes a piece. Without `ranges`, it stays in memory. */

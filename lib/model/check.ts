@@ -155,7 +155,8 @@ export function namesOf(
  */
 export function isDetached(check: Check): boolean {
   const { detach, type, fields, action = ":" } = check.source?.check ?? check;
-  if (detach || type !== "file_equals" || fields.repair !== true) return detach === true;
+  const keepsFiles = type === "file_equals" || type === "directory_equals";
+  if (detach || !keepsFiles || fields.repair !== true) return detach === true;
   return action !== ":" && !hasSecretCommand(check);
 }
 

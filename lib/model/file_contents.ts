@@ -18,7 +18,7 @@ const DIFFERENCE = /^--- old\n\+\+\+ new$/m;
 
 /** A reason, or a command in a result, without the content of a file and its digest. */
 export function withoutContent(reason: string): string {
-  if (!/content |stdin:|script:|validate /.test(reason)) return reason;
+  if (!/content |stdin:|script:|folder:|validate /.test(reason)) return reason;
   return reason.replace(QUOTED_CONTENT, HIDDEN).replace(MATCHER_ERROR, HIDDEN)
     .replace(VALIDATE_WORDS, HIDDEN).replace(DIGEST, HIDDEN);
 }

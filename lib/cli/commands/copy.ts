@@ -24,7 +24,7 @@ import { NO_COMMAND } from "../../checks/repairs/repair.ts";
 import { refuseDeletion } from "../../checks/system_folders.ts";
 import { timeToCompare } from "../../model/content.ts";
 import type { SourceListing } from "../../content/source_listing.ts";
-import { normalize } from "@std/path";
+import { join } from "@std/path";
 import { PATH } from "../../checks/kinds.ts";
 
 /** Puts a local file or folder on the members. Returns the exit status. */
@@ -97,7 +97,7 @@ async function copyFolder(
   destination: string,
 ): Promise<number> {
   const { deletes, excludedPaths: exclude, owner, group, killAfterMs } = context.settings;
-  const normal = normalize(destination).replace(/(?<=.)\/$/, "");
+  const normal = join(destination).replace(/(?<=.)\/$/, "");
   const refusal = deletes ? refuseDeletion(normal) : undefined;
   if (refusal !== undefined) throw new UsageError(`flag -delete: ${refusal}`);
   if (normal === "/") {

@@ -150,7 +150,7 @@ async function streamResults(
   const waits = new Map<string, string | undefined>();
   let batchShown = false;
   const nodes = command === "results" ? target.nodes : undefined;
-  using pulls = live && !quiet && listContents(sentChecks ?? []).length > 0
+  const pulls = live && !quiet && listContents(sentChecks ?? []).length > 0
     ? (await import("./upload.ts")).watchPulls(context, sentChecks!)
     : undefined;
   const line = new ProgressLine({
@@ -195,6 +195,7 @@ async function streamResults(
     throw new UnreachableError(message, { cause: error, reason: error.reason });
   } finally {
     line.stop();
+    pulls?.stop();
   }
 }
 

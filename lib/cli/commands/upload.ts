@@ -63,11 +63,11 @@ async function upload(context: CommandContext, listing: SourceListing): Promise<
   });
 }
 
-/** Asks the daemon how far the members are with the contents of checks, until it is disposed of. */
+/** Asks the daemon how far the members are with the contents of checks, until `stop`. */
 export function watchPulls(
   context: CommandContext,
   checks: readonly Check[],
-): Disposable & { lines(): string[] } {
+): { lines(): string[]; stop(): void } {
   const { clock, timers } = context;
   const [ended, startMs] = [new AbortController(), clock.nowMs()];
   let lines: string[] = [];
@@ -82,7 +82,7 @@ export function watchPulls(
   };
   // If the daemon fails, the wait for the batch says so.
   poll().catch(() => {});
-  return { lines: () => lines, [Symbol.dispose]: () => ended.abort() };
+  return { lines: () => lines, stop: () => ended.abort() };
 }
 
 /** Such as `120M of 750M, 40M/s; slowest: web-3 10%, web-1 12%`; no line if no member pulls. */

@@ -22,6 +22,7 @@ import {
   STAGED_PREFIX,
   type WantedFolder,
 } from "./compare.ts";
+import { useOnce } from "../../base/disposal.ts";
 
 /** More files than this are made durable together with their whole file system, which is faster. */
 const SYNCED_SINGLY_MAX = 32;
@@ -64,9 +65,15 @@ export function installFolder(
           return writer.stage(differing, directory, STAGED_PREFIX + index);
         }
         if (old?.type !== "directory") directory.createDirectory(name);
-        using made = directory.enter(name);
         // The mode of a read-only directory waits until its files are there.
-        made.setAttributes(wanted.owner, entry.path === "" && old ? undefined : entry.mode | 0o700);
+        useOnce(
+          directory.enter(name),
+          (made) =>
+            made.setAttributes(
+              wanted.owner,
+              entry.path === "" && old ? undefined : entry.mode | 0o700,
+            ),
+        );
       });
     }
     if (isMany) cursor.sync({ isWhole: true });
@@ -91,8 +98,7 @@ export function installFolder(
     if (entry.type !== "directory" || (entry.mode & 0o700) === 0o700) continue;
     if (entry.path === "" && old) continue;
     cursor.at(entry.path, (directory, name) => {
-      using made = directory.enter(name);
-      made.setAttributes({}, entry.mode);
+      useOnce(directory.enter(name), (made) => made.setAttributes({}, entry.mode));
     });
   }
   if (isMany) cursor.sync({ isWhole: true });

@@ -8,6 +8,7 @@ import { type FileEntry, listFilePieces, PIECE_BYTES } from "../../model/content
 import type { FolderReader, OpenDirectory } from "../../runtime/folders.ts";
 import { compareFolder, type FolderDifferences, type WantedFolder } from "./compare.ts";
 import { installFolder } from "./install.ts";
+import { useOnce } from "../../base/disposal.ts";
 
 /** Findings name this many paths. */
 const LINES_MAX = 500;
@@ -52,11 +53,12 @@ export function runFolderJob(job: FolderJob, host: FolderJobHost): FolderJobResu
   if (installFrom === undefined || result.lines.length === 0) return result;
   if (result.obstacle !== undefined) throw new HostError(result.obstacle);
   const readPiece = (digest: string, buffer: Uint8Array) => {
-    using file = host.reader.open(`${installFrom}/${digest}`);
-    return file.readAt(0, buffer);
+    return useOnce(host.reader.open(`${installFrom}/${digest}`), (file) => file.readAt(0, buffer));
   };
-  using root = host.openRoot();
-  installFolder(wanted, found, { root, readPiece, proceed: host.proceed });
+  useOnce(
+    host.openRoot(),
+    (root) => installFolder(wanted, found, { root, readPiece, proceed: host.proceed }),
+  );
   return result;
 }
 

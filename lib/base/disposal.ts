@@ -1,0 +1,13 @@
+/**
+ * Disposal for a resource that is used once. The minifier would drop such a `using`.
+ * @module
+ */
+
+/** Calls back with a resource, and then disposes of it. */
+export function useOnce<R extends Disposable, T>(resource: R, use: (resource: R) => T): T {
+  try {
+    return use(resource);
+  } finally {
+    resource[Symbol.dispose]();
+  }
+}
