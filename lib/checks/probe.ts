@@ -141,7 +141,6 @@ export class Prober {
       origin: options.origin,
       memory: options.memory,
       contents: this.#options.contents,
-      isConfined: check.confinedTo !== undefined,
       followsAction: options.followsAction,
     };
     const look = async () => {

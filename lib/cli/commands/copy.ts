@@ -69,7 +69,7 @@ async function readLargeSource(
   context: CommandContext,
   source: string,
 ): Promise<SourceListing | undefined> {
-  const { deletes, excludedPaths: exclude, maxFileBytes: maxBytes, mode, validateCommand } =
+  const { deletes, excluded: exclude, maxFileBytes: maxBytes, mode, validateCommand } =
     context.settings;
   const sources = await context.sourceFiles();
   const found = source === "-" ? undefined : sources.describe(source);
@@ -96,7 +96,7 @@ async function copyFolder(
   { name: content }: SourceListing,
   destination: string,
 ): Promise<number> {
-  const { deletes, excludedPaths: exclude, owner, group, killAfterMs } = context.settings;
+  const { deletes, excluded: exclude, owner, group, killAfterMs } = context.settings;
   const normal = join(destination).replace(/(?<=.)\/$/, "");
   const refusal = deletes ? refuseDeletion(normal) : undefined;
   if (refusal !== undefined) throw new UsageError(`flag -delete: ${refusal}`);

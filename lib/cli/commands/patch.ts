@@ -33,9 +33,9 @@ const REBOOT_FOR_SERVICES: Condition = {
 /** Installs the updates on the members. Returns the exit status. */
 export async function patch(context: CommandContext): Promise<number> {
   const { onlySecurity, reboots, killAfterMs = ACTION_TIMEOUT_MAX_MS } = context.settings;
-  const { autoremoves, excludedPackages, restartsServices, skipsUnavailable } = context.settings;
+  const { autoremoves, excluded, restartsServices, skipsUnavailable } = context.settings;
   const options = {
-    ...(excludedPackages && { exclude: excludedPackages }),
+    ...(excluded && { exclude: excluded }),
     ...(skipsUnavailable && { skip_unavailable: true }),
     ...(autoremoves && { autoremove: true }),
   };

@@ -12,15 +12,8 @@ import { defineCommand, refuseReportFlags, requireChecks } from "./command.ts";
 import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 const EXCLUDE = {
-  field: "excludedPaths",
-  value: {
-    placeholder: "PATTERN",
-    parse(text: string): readonly string[] {
-      if (/[^/.]/.test(text)) return [text];
-      throw new UsageError(`bad value ${JSON.stringify(text)}: expected a pattern such as *.log`);
-    },
-    join: (lists: readonly (readonly string[])[]): readonly string[] => lists.flat(),
-  },
+  field: "excluded",
+  value: wordList({ placeholder: "PATTERN,…" }),
   unset: "none",
   meaning: "For a folder: leave alone the paths that match. A pattern with a slash, such as " +
     "/uploads, begins at the top, and one such as *.log matches at any depth.",
@@ -57,20 +50,6 @@ const SENDING = {
       "given, gcheck waits on while members run the batch, as long as its own limits allow.",
   },
 } as const;
-
-const PATTERNS = wordList({ placeholder: "PATTERN,…" });
-
-const PACKAGE_PATTERNS: typeof PATTERNS = {
-  ...PATTERNS,
-  parse(text, earlier) {
-    const patterns = PATTERNS.parse(text, earlier);
-    const bad = patterns.find((pattern) => !PACKAGE_PATTERN_SYNTAX.test(pattern));
-    if (bad === undefined) return patterns;
-    throw new UsageError(
-      `${JSON.stringify(bad)} is no pattern: expected the name of a package, with * or ?`,
-    );
-  },
-};
 
 /** The flags of the commands that reboot. */
 const REBOOTING = {
@@ -326,9 +305,7 @@ export const BATCH_COMMANDS = {
           "kernels, but never the running kernel or the newest.",
       },
       exclude: {
-        field: "excludedPackages",
-        value: PACKAGE_PATTERNS,
-        unset: "none",
+        ...EXCLUDE,
         meaning: "Leave these packages as they are, and list their updates; * and ? are wildcards.",
       },
       "skip-unavailable": {
@@ -349,7 +326,15 @@ export const BATCH_COMMANDS = {
       },
       "batch-size": { ...SHARED_FLAGS["batch-size"], unset: "1" },
     },
-    validate({ given }) {
+    validate({ given, settings }) {
+      const bad = settings.excluded?.find((pattern) => !PACKAGE_PATTERN_SYNTAX.test(pattern));
+      if (bad !== undefined) {
+        throw new UsageError(
+          `flag -exclude: ${
+            JSON.stringify(bad)
+          } is no pattern: expected the name of a package, with * or ?`,
+        );
+      }
       const unused = (["boot-timeout", "command"] as const).find((flag) => given.has(flag));
       if (unused === undefined || given.has("reboot")) return;
       throw new UsageError(`flag -${unused} needs -reboot: give both, or leave it out`);
