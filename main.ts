@@ -63,6 +63,8 @@ import { join, resolve } from "@std/path";
 import { DenoFolderThread } from "./lib/deno/host/folder_thread.ts";
 import { openPieceFiles } from "./lib/deno/storage/piece_files.ts";
 import { PIECE_DIRECTORY } from "./lib/runtime/folders.ts";
+import { WRITE_FOLDER } from "./lib/base/called_program.ts";
+import { folderWriterCommand } from "./lib/deno/startup/own_program.ts";
 
 /** How the program says why it ends. */
 interface FailOptions {
@@ -185,6 +187,7 @@ function runtimeOf(
         ? undefined
         : openPieceFiles(join(nodeDirectory({ root, name }), PIECE_DIRECTORY)),
     folderThread: new DenoFolderThread(),
+    folderWriter: folderWriterCommand(),
     endActions: endActionsSync,
     openAppendFile: (path) => new RotatingFile({ path, keep: AUDIT_FILES_KEPT }),
     openStore: (options) => root === undefined ? undefined : openNodeStore({ root, ...options }),
@@ -300,6 +303,12 @@ async function main(args: readonly string[], output: LogOutput): Promise<void> {
 
 /** Runs the daemon with the arguments of its command line, and exits with its status. */
 export async function runDaemon(args: readonly string[]): Promise<never> {
+  if (args[0] === WRITE_FOLDER) {
+    const { runFolderWriter } = await import("./lib/deno/storage/folder_writer.ts");
+    await runFolderWriter(
+      (await import("./lib/content/folders/write_order.ts")).carryOutWriteOrder,
+    );
+  }
   // For an end that nobody asked for, if nothing is left to wait for.
   Deno.exitCode = EXIT_STATUS.failed;
   const output = new LogOutput({

@@ -1,6 +1,6 @@
 /**
  * The worker threads of both programs. One kind runs the costly computations of checks: regular
- * expressions, matchers and the parsers of data files. The other compares and writes folders.
+ * expressions, matchers and the parsers of data files. The other compares folders.
  * @module
  */
 import { COMPUTATIONS } from "./lib/checks/computations.ts";

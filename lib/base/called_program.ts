@@ -3,6 +3,9 @@
  * @module
  */
 
+/** The one argument with which a daemon starts its own program, to write a folder. */
+export const WRITE_FOLDER = "--write-folder";
+
 /** The programs of gossipcheck. */
 export type Program = "gossipcheckd" | "gcheck";
 
@@ -15,6 +18,7 @@ export function calledProgram(
   args: readonly string[],
 ): { readonly program: Program; readonly args: readonly string[] } {
   const name = calledAs.slice(calledAs.lastIndexOf("/") + 1);
+  if (args[0] === WRITE_FOLDER) return { program: "gossipcheckd", args };
   if (name === "gossipcheckd" || name === "gcheck") return { program: name, args };
   return args[0] === "daemon"
     ? { program: "gossipcheckd", args: args.slice(1) }

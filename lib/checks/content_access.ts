@@ -50,8 +50,11 @@ export interface ContentAccess {
   compareFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings>;
   /** Brings to this node the pieces that a folder lacks. */
   pullFolder(request: FolderRequest, signal: AbortSignal): Promise<void>;
-  /** Makes a folder equal after `pullFolder`. Resolves with how it differed. */
-  installFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings>;
+  /** The command that makes a folder equal after `pullFolder`, and the first line of its input. */
+  orderWriting(
+    request: FolderRequest,
+    signal: AbortSignal,
+  ): Promise<{ readonly command: readonly string[]; readonly order: Uint8Array }>;
 }
 
 /** The contents of a probe. Raises `HostError` if its node keeps none. */

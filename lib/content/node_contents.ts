@@ -20,6 +20,7 @@ import type { Clock } from "../runtime/runtime.ts";
 import type { Contents } from "./contents.ts";
 import { admitDestination, type DestinationHost } from "./folders/destination.ts";
 import type { FolderJob, FolderJobResult } from "./folders/jobs.ts";
+import type { WriteOrder } from "./folders/write_order.ts";
 
 /** Options of `NodeContents`. */
 export interface NodeContentsOptions extends DestinationHost {
@@ -29,7 +30,12 @@ export interface NodeContentsOptions extends DestinationHost {
   /** The encoded entries of a content. Rejects with `HostError`. */
   readonly readList: (content: ContentName, signal: AbortSignal) => Promise<Uint8Array>;
   /** Absent if checks only look. */
-  readonly pieces?: { readonly contents: Contents; readonly directory: string };
+  readonly pieces?: {
+    readonly contents: Contents;
+    readonly directory: string;
+    /** The command that writes a folder. */
+    readonly writer: readonly string[];
+  };
 }
 
 /** Compares files and folders with contents, and brings their pieces. */
@@ -78,36 +84,30 @@ export class NodeContents implements ContentAccess {
     await this.#options.pieces!.contents.pull(request.content, pieces, { signal, tells: true });
   }
 
-  async installFolder(request: FolderRequest, signal: AbortSignal): Promise<FolderFindings> {
-    const { contents, directory } = this.#options.pieces!;
-    const install = () => this.#run(request, signal, directory);
-    return await install().catch(async (error) => {
-      // During the drain, a further file may have changed, or a piece may have been evicted.
-      const before = contents.store.bytes;
-      contents.store.distrust();
-      const { pieces } = await this.#run(request, signal).catch(() => Promise.reject(error));
-      const isWhole = pieces.every((digest) => contents.store.has(digest));
-      await this.pullFolder(request, signal).catch(() => Promise.reject(error));
-      if (isWhole && contents.store.bytes === before) throw error;
-      return await install();
-    });
+  async orderWriting(
+    request: FolderRequest,
+    signal: AbortSignal,
+  ): ReturnType<ContentAccess["orderWriting"]> {
+    const { contents, directory: store, writer: command } = this.#options.pieces!;
+    const { parts } = await contents.index(request.content, signal);
+    const { mountPoints: _, ...wanted } = await admitDestination(request, this.#options, signal);
+    const order: WriteOrder = { ...wanted, store, parts: parts.map(({ digest }) => digest) };
+    return { command, order: encodeUtf8(`${JSON.stringify(order)}\n`) };
   }
 
   async #run(
     request: FolderRequest,
     signal: AbortSignal,
-    installFrom?: string,
   ): Promise<FolderJobResult> {
     const { thread, readList, clock } = this.#options;
     const list = await readList(request.content, signal);
     if (readTop(list).type !== "directory") {
       throw new HostError("the content is a file; expected a folder");
     }
-    const wanted = await admitDestination(request, list, this.#options, signal);
+    const wanted = { ...await admitDestination(request, this.#options, signal), list };
     const key = JSON.stringify(request);
     const job: FolderJob = {
       wanted,
-      installFrom,
       equalAt: this.#equalAt.get(key),
       nowMs: clock.wallMs(),
     };

@@ -36,6 +36,8 @@ export interface DaemonRuntime extends NodeRuntime, TrustRuntime, StateRuntime {
   /** The store of pieces of the node `name`; undefined without a state directory. */
   readonly pieceFiles?: (options: { name: string }) => PieceFiles | undefined;
   readonly folderThread?: FolderThread;
+  /** The command that writes a folder. */
+  readonly folderWriter?: readonly string[];
   /** The variables of the daemon's environment that check files may use. */
   readonly checkVariables?: ReadonlyMap<string, string>;
   /** The absolute paths of `-secrets-dir` and of systemd's credentials, in the order of the search. */

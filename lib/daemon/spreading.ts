@@ -29,7 +29,7 @@ export function startSpreading(
   { node, events, common, resources: { name, settings, runtime } }: Core,
   { catalog }: Stores,
 ): Spreading | undefined {
-  const { host, ownPaths = () => [], folderThread: thread } = runtime;
+  const { host, ownPaths = () => [], folderThread: thread, folderWriter: writer = [] } = runtime;
   const files = runtime.pieceFiles?.({ name });
   if (files === undefined || thread === undefined) return undefined;
   const { members, clock } = common;
@@ -87,7 +87,7 @@ export function startSpreading(
     clock,
     thread,
     readList: (content, signal) => contents.list(content, signal),
-    pieces: { contents, directory: files.directory },
+    pieces: { contents, directory: files.directory, writer },
   });
   return { contents, access };
 }

@@ -6,15 +6,13 @@
 import { REASON_MAX_BYTES } from "../base/limits.ts";
 import { utf8Length } from "../base/utf8.ts";
 import type { CheckType } from "../checks/check_type.ts";
-import { messageOf, plannedAction, refusedAction, withShortReason } from "../checks/outcomes.ts";
+import { plannedAction, refusedAction, withShortReason } from "../checks/outcomes.ts";
 import type { Probe, Prober } from "../checks/probe.ts";
 import { describeCall, describePlan } from "../checks/repairs/plan_text.ts";
 import { actionText, findRepair, followingAction } from "../checks/repairs/registry.ts";
 import { type RepairPlan, RepairRefusal } from "../checks/repairs/repair.ts";
 import type { Revealed } from "../checks/secrets/secrets.ts";
 import type { ActionResult, CheckResult } from "../model/check.ts";
-import { LinkedAbort } from "../runtime/on_abort.ts";
-import type { Runtime } from "../runtime/runtime.ts";
 
 /** The plan, which an action without a repair lacks; or the result of a check that cannot be repaired. */
 export type Planned =
@@ -75,28 +73,4 @@ export function auditedCommand(revealed: Revealed, plan: RepairPlan | undefined)
   const steps = findRepair(check)?.lines ? [] : plan?.steps ?? [];
   const calls = steps.map((step) => revealed.output(describeCall(step)));
   return [actionText(check), ...calls].join("\n");
-}
-
-/** Makes the steps of a plan that need no program, as an action; undefined if it has none. Never rejects. */
-export async function performSteps(
-  plan: RepairPlan | undefined,
-  { clock, timers }: Pick<Runtime, "clock" | "timers">,
-  { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal: AbortSignal | undefined },
-): Promise<ActionResult | undefined> {
-  const steps = plan?.steps.flatMap(({ perform }) => perform ?? []) ?? [];
-  if (steps.length === 0) return undefined;
-  const [late, startMs] = [new AbortController(), clock.nowMs()];
-  const cancelTimeout = timers.after(timeoutMs, () => late.abort());
-  using ending = new LinkedAbort([signal, late.signal]);
-  let output = "";
-  let end: ActionResult["end"] = { type: "exited", code: 0 };
-  try {
-    for (const perform of steps) output += await perform(ending.signal);
-  } catch (error) {
-    output += `${messageOf(error)}\n`;
-    const type = late.signal.aborted ? "timed_out" : "aborted";
-    end = ending.signal.aborted ? { type } : { type: "exited", code: 1 };
-  }
-  cancelTimeout();
-  return { end, output, droppedBytes: 0, durationMs: Math.round(clock.nowMs() - startMs) };
 }

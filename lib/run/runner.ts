@@ -68,19 +68,12 @@ import {
 } from "./reboots.ts";
 import { recheck } from "./recheck.ts";
 import { type RepairClaim, RepairLocks } from "./repair_locks.ts";
-import {
-  auditedCommand,
-  makePlan,
-  performSteps,
-  type Planned,
-  previewAction,
-} from "./repair_steps.ts";
+import { auditedCommand, makePlan, type Planned, previewAction } from "./repair_steps.ts";
 import { type SerialPlace, SerialQueues } from "./serial.ts";
 import { type CallShare, SharedCalls } from "./shared_calls.ts";
 import type { Run, RunContext } from "./types.ts";
 import { type ContentAccess, requireContents } from "../checks/content_access.ts";
 import { readContentName } from "../model/content.ts";
-import { truncateUtf8 } from "../base/utf8.ts";
 
 /** Options of a `Runner`. */
 export interface RunnerOptions {
@@ -549,7 +542,9 @@ export class Runner {
     plan: RepairPlan | undefined,
     found: FailedResult,
   ): Promise<ActionResult | undefined> {
-    const { run, check, revealed, stopping } = task;
+    const { run, check, revealed, index, stopping, variables, share } = task;
+    const { options } = probe;
+    const { host, clock } = this.#options;
     const { signal } = run;
     if (stopping.aborted) return refusedAction(abortReason(stopping));
     try {
@@ -558,74 +553,51 @@ export class Runner {
       await run.journal?.actionStarting(check, found);
       await this.#owed.starting(check);
       if (stopping.aborted) return refusedAction(abortReason(stopping));
-      const timeoutMs = check.actionTimeoutMs;
-      const own = await performSteps(plan, this.#options, { timeoutMs, signal });
-      if (own && !hasSucceeded(own)) return own;
-      if (own && followingAction(check) === undefined) {
-        await this.#owed.settle(check);
-        return own;
+      const message = found.outcome.reason;
+      const environment = { ...environmentOf({ check, message, options }), ...variables };
+      const after = followingAction(revealed.real);
+      const shell = plan ? planShell(plan, after) : withForcedReboot(check, revealed.real.action!);
+      if (this.#detached.runs(check)) {
+        const detached = { check, index, found };
+        // A kept file is on the disk with its secrets anyway.
+        const hasSecret = writesFile(check)
+          ? hasSecretCommand(check)
+          : actionText(revealed.real) !== actionText(check);
+        const command = hasSecret ? WITHOUT_OUTPUT + shell : shell;
+        const start = { command, environment, ...(plan?.inputs && { inputs: plan.inputs }) };
+        await this.#detached.start(options.batchId, detached, start);
+        const action = await this.#detached.wait(options.batchId, detached, signal);
+        if (action && hasSucceeded(action)) await this.#owed.settle(check);
+        return action;
       }
-      const ended = await this.#runShell(task, probe, plan, found);
-      if (!own || !ended) return ended;
-      const { text: output } = truncateUtf8(own.output + ended.output, ACTION_OUTPUT_MAX_BYTES);
-      return { ...ended, output, durationMs: own.durationMs + ended.durationMs };
+      const startMs = clock.nowMs();
+      const runShell = (shell: string) =>
+        host.runShell(shell, {
+          ...(plan?.inputs && { inputs: plan.inputs }),
+          id: actionId({ node: options.node, batchId: options.batchId, check: check.name }),
+          environment,
+          timeoutMs: Math.max(1, check.actionTimeoutMs - Math.round(clock.nowMs() - startMs)),
+          outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
+          signal,
+        });
+      const [step, second] = plan?.steps ?? [];
+      let shared: ShellResult | undefined;
+      if (share && step?.operands && !second) {
+        probe.slot.release();
+        shared = await share.run(step, runShell);
+      }
+      share?.[Symbol.dispose]();
+      const hasRun = shared !== undefined;
+      const result = shared && !hasSucceeded(shared)
+        ? shared
+        : await runShell(hasRun ? planShell(plan!, after, { hasRun }) : shell);
+      const durationMs = Math.round(clock.nowMs() - startMs);
+      const output = (result === shared ? "" : shared?.output ?? "") + result.output;
+      if (hasSucceeded(result)) await this.#owed.settle(check);
+      return { ...result, output, durationMs };
     } catch (error) {
       return refusedAction(revealed.reason(messageOf(error)));
     }
-  }
-
-  /** Step 4 for programs; `undefined` if a detached action outlives the runner. Rejects with `HostError`. */
-  async #runShell(
-    task: Task,
-    probe: Probe,
-    plan: RepairPlan | undefined,
-    found: FailedResult,
-  ): Promise<ActionResult | undefined> {
-    const { run: { signal }, check, revealed, index, variables, share } = task;
-    const { options } = probe;
-    const { host, clock } = this.#options;
-    const message = found.outcome.reason;
-    const environment = { ...environmentOf({ check, message, options }), ...variables };
-    const after = followingAction(revealed.real);
-    const shell = plan ? planShell(plan, after) : withForcedReboot(check, revealed.real.action!);
-    if (this.#detached.runs(check)) {
-      const detached = { check, index, found };
-      // A kept file is on the disk with its secrets anyway.
-      const hasSecret = writesFile(check)
-        ? hasSecretCommand(check)
-        : actionText(revealed.real) !== actionText(check);
-      const command = hasSecret ? WITHOUT_OUTPUT + shell : shell;
-      const start = { command, environment, ...(plan?.inputs && { inputs: plan.inputs }) };
-      await this.#detached.start(options.batchId, detached, start);
-      const action = await this.#detached.wait(options.batchId, detached, signal);
-      if (action && hasSucceeded(action)) await this.#owed.settle(check);
-      return action;
-    }
-    const startMs = clock.nowMs();
-    const runShell = (shell: string) =>
-      host.runShell(shell, {
-        ...(plan?.inputs && { inputs: plan.inputs }),
-        id: actionId({ node: options.node, batchId: options.batchId, check: check.name }),
-        environment,
-        timeoutMs: Math.max(1, check.actionTimeoutMs - Math.round(clock.nowMs() - startMs)),
-        outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
-        signal,
-      });
-    const [step, second] = plan?.steps ?? [];
-    let shared: ShellResult | undefined;
-    if (share && step?.operands && !second) {
-      probe.slot.release();
-      shared = await share.run(step, runShell);
-    }
-    share?.[Symbol.dispose]();
-    const hasRun = shared !== undefined;
-    const result = shared && !hasSucceeded(shared)
-      ? shared
-      : await runShell(hasRun ? planShell(plan!, after, { hasRun }) : shell);
-    const durationMs = Math.round(clock.nowMs() - startMs);
-    const output = (result === shared ? "" : shared?.output ?? "") + result.output;
-    if (hasSucceeded(result)) await this.#owed.settle(check);
-    return { ...result, output, durationMs };
   }
 
   /** Runs the command of `gcheck run -detach`; `undefined` if it outlives the runner. Never rejects. */

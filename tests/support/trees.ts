@@ -50,9 +50,9 @@ export function storedBytes(nodeDirectory: string): number {
   }
 }
 
-/** Waits until a condition holds and raises nothing, for two minutes at most. */
+/** Waits until a condition holds and raises nothing, for a minute at most. */
 export async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  for (const endMs = Date.now() + 120_000;; await new Promise((done) => setTimeout(done, 50))) {
+  for (const endMs = Date.now() + 60_000;; await new Promise((done) => setTimeout(done, 50))) {
     try {
       if (await holds()) return;
       if (Date.now() > endMs) throw new Error(`it does not come true: ${holds}`);

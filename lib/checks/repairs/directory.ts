@@ -1,22 +1,19 @@
 /**
- * The repair of `directory_equals`. The daemon itself writes the files, since a shell cannot keep a link
+ * The repair of `directory_equals`. A helper process writes the files, since a shell cannot keep a link
  * that appears meanwhile from leading it out of the folder.
  * @module
  */
-import { printable } from "../../base/printable.ts";
 import { readContentName } from "../../model/content.ts";
 import { readFields } from "../check_type.ts";
 import { quoteWord } from "../command_line.ts";
-import { type FolderFindings, type FolderStep, requireContents } from "../content_access.ts";
+import { requireContents } from "../content_access.ts";
 import { refuseDeletion } from "../system_folders.ts";
 import { DIRECTORY_FIELDS, readFolderRequest } from "../types/directory_equals.ts";
 import { RepairRefusal, type RepairType } from "./repair.ts";
+import { countSteps, listPaths } from "../folder_text.ts";
 
-const DONE: Readonly<Record<FolderStep, string>> = {
-  add: "added",
-  change: "changed",
-  remove: "removed",
-};
+/** The mount table is read only now, since a drain may have taken long. */
+const WRITE = { name: "folder", text: `cat - /proc/self/mountinfo <&6 | "$@"` };
 
 /** The repair of `directory_equals`. A policy names it as a `gcheck copy` of a folder. */
 export const DIRECTORY_REPAIR: RepairType = {
@@ -53,32 +50,12 @@ export const DIRECTORY_REPAIR: RepairType = {
     const found = await contents.compareFolder(request, context.signal);
     if (found.obstacle !== undefined) throw new RepairRefusal(found.obstacle);
     if (found.lines.length === 0) return { steps: [] };
-    const perform = async (signal: AbortSignal) => {
-      const done = await contents.installFolder(request, signal);
-      return `${listPaths(done, DONE)}${countSteps(done, DONE) || "unchanged"}\n`;
-    };
+    const { command, order } = await contents.orderWriting(request, context.signal);
     return {
-      steps: [{ words: `${countSteps(found)} in ${request.path}`, command: [], perform }],
+      steps: [{ words: `${countSteps(found)} in ${request.path}`, command, script: WRITE }],
+      inputs: { 6: order },
       details: listPaths(found),
       prepare: (signal) => contents.pullFolder(request, signal),
     };
   },
 };
-
-/** Such as `add 2, remove 1`. */
-function countSteps({ counts }: FolderFindings, words?: typeof DONE): string {
-  return Object.entries(counts).filter(([, count]) => count > 0)
-    .map(([step, count]) => `${words?.[step as FolderStep] ?? step} ${count}`).join(", ");
-}
-
-/** A line for each path, as far as an action's output has room. */
-function listPaths({ lines, counts }: FolderFindings, words?: typeof DONE): string {
-  let room = 48 * 1024;
-  const shown = lines
-    .map(({ step, path, what }) =>
-      printable(`${words?.[step] ?? step} ${path}${what && ` (${what})`}`)
-    )
-    .filter((line) => (room -= new TextEncoder().encode(line).length + 1) > 0);
-  const more = counts.add + counts.change + counts.remove - shown.length;
-  return [...shown, ...more > 0 ? [`and ${more} more`] : []].map((line) => `${line}\n`).join("");
-}

@@ -38,7 +38,7 @@ export function planShell(
 ): string {
   const print = (text: string) => `printf '%s\\n' ${quoteWord(text)}`;
   const lines = steps.flatMap((step) => [
-    ...hasRun || step.perform ? [] : [`${stepShell(step)} || exit`],
+    ...hasRun ? [] : [`${stepShell(step)} || exit`],
     ...step.done === undefined ? [] : [print(step.done)],
   ]);
   if (after !== undefined) {

@@ -29,11 +29,6 @@ export interface RepairStep {
    * run that differ only in these.
    */
   readonly operands?: readonly string[];
-  /**
-   * Makes the change in the daemon itself, in place of a program, before all other steps. Resolves with
-   * its output, and rejects with `HostError`.
-   */
-  readonly perform?: (signal: AbortSignal) => Promise<string>;
 }
 
 /** What a repair would do now. */

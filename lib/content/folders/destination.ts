@@ -20,10 +20,9 @@ export interface DestinationHost {
 /** The folder of a request, for a job. Rejects with `HostError` if the request is not allowed. */
 export async function admitDestination(
   { path, exclude, deletes, owner, isConfined }: FolderRequest,
-  list: Uint8Array,
   { host, ownPaths }: DestinationHost,
   signal: AbortSignal,
-): Promise<WantedFolder> {
+): Promise<Omit<WantedFolder, "list">> {
   const refusal = deletes ? refuseDeletion(path) : undefined;
   if (refusal !== undefined) throw new HostError(refusal);
   for (const own of deletes || isConfined ? ownPaths() : []) {
@@ -32,11 +31,17 @@ export async function admitDestination(
     const what = deletes ? "nothing is deleted there" : "that needs the role admin";
     throw new HostError(`${path} holds files of the daemon: ${what}`);
   }
-  const table = deletes ? await host.kernelText("/proc/self/mountinfo", { signal }) : "";
-  if (table === undefined) {
+  const table = deletes ? await host.kernelText("/proc/self/mountinfo", { signal }) : undefined;
+  const mountPoints = deletes ? listMountPoints(table ?? "", path) : [];
+  return { path, exclude, deletes, owner, keepsTop: isSystemFolder(path), mountPoints };
+}
+
+/** The mount points in a folder, from its top. Raises `HostError` for an empty table. */
+export function listMountPoints(table: string, path: string): string[] {
+  const mounts = parseMounts(table);
+  if (mounts.length === 0) {
     throw new HostError("cannot read the mount points: /proc is not mounted");
   }
-  const mountPoints = parseMounts(table).filter(({ mountPoint }) => isWithin(mountPoint, path))
+  return mounts.filter(({ mountPoint }) => isWithin(mountPoint, path))
     .map(({ mountPoint }) => mountPoint.slice(path.length + 1));
-  return { path, list, exclude, deletes, owner, keepsTop: isSystemFolder(path), mountPoints };
 }

@@ -33,8 +33,6 @@ export interface InstallOptions {
   readonly root: OpenDirectory;
   /** Reads a piece into a buffer, unverified. Raises `HostError`. */
   readonly readPiece: (digest: string, buffer: Uint8Array) => Uint8Array;
-  /** As in `CompareOptions`. */
-  readonly proceed: () => void;
 }
 
 /** Removes the differences, which must have no obstacle. Raises `HostError`. */
@@ -57,7 +55,6 @@ export function installFolder(
   try {
     inTheWay.filter((each) => !isReplaced(each)).forEach(remove);
     for (const [index, differing] of entries.entries()) {
-      options.proceed();
       const { entry, old } = differing;
       cursor.at(entry.path, (directory, name) => {
         if (entry.type !== "directory") {
@@ -77,7 +74,6 @@ export function installFolder(
       });
     }
     if (isMany) cursor.sync({ isWhole: true });
-    options.proceed();
     inTheWay.filter(isReplaced).forEach(remove);
     for (const [path, stagedName] of staged) {
       cursor.at(path, (directory, name) => directory.rename(stagedName, name));
@@ -130,10 +126,9 @@ class EntryStager {
   }
 
   #write(entry: FileEntry, file: WritableFile): void {
-    const { readPiece, proceed } = this.#options;
+    const { readPiece } = this.#options;
     const { pack, size, digests } = entry;
     for (const [index, digest] of listFilePieces(entry).entries()) {
-      proceed();
       if (this.#last?.digest !== digest) {
         this.#last = { digest, bytes: readPiece(digest, this.#buffer) };
       }

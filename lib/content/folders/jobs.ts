@@ -1,14 +1,12 @@
 /**
- * The jobs of a `FolderThread`: to compare a folder with a list, and to make it equal.
+ * The job of a `FolderThread`: to compare a folder with a list.
  * @module
  */
 import { HostError, WireError } from "../../base/errors.ts";
 import type { FolderFindings } from "../../checks/content_access.ts";
 import { type FileEntry, listFilePieces, PIECE_BYTES } from "../../model/content.ts";
-import type { FolderReader, OpenDirectory } from "../../runtime/folders.ts";
+import type { FolderReader } from "../../runtime/folders.ts";
 import { compareFolder, type FolderDifferences, type WantedFolder } from "./compare.ts";
-import { installFolder } from "./install.ts";
-import { useOnce } from "../../base/disposal.ts";
 
 /** Findings name this many paths. */
 const LINES_MAX = 500;
@@ -18,15 +16,13 @@ const SETTLED_MS = 2_000;
 /** What a thread is to do. */
 export interface FolderJob {
   readonly wanted: WantedFolder;
-  /** The directory of the pieces; present if the folder is to be made equal. */
-  readonly installFrom?: string;
   /** The fingerprint that the files had when they were last found equal. */
   readonly equalAt?: string | undefined;
   /** In Unix milliseconds. */
   readonly nowMs: number;
 }
 
-/** How the folder differed before the job. */
+/** How the folder differs. */
 export interface FolderJobResult extends FolderFindings {
   /** The pieces of the files to write. */
   readonly pieces: readonly string[];
@@ -39,30 +35,20 @@ export interface FolderJobResult extends FolderFindings {
 /** What a job needs of its thread. */
 export interface FolderJobHost {
   readonly reader: FolderReader;
-  /** Opens `/`. Raises `HostError`. */
-  readonly openRoot: () => OpenDirectory;
   /** As in `CompareOptions`. */
   readonly proceed: () => void;
 }
 
 /** Runs a job. Raises `HostError`. */
 export function runFolderJob(job: FolderJob, host: FolderJobHost): FolderJobResult {
-  const { wanted, installFrom } = job;
-  const found = findDifferences(job, host);
-  const result = summarize(found, job.nowMs);
-  if (installFrom === undefined || result.lines.length === 0) return result;
-  if (result.obstacle !== undefined) throw new HostError(result.obstacle);
-  const readPiece = (digest: string, buffer: Uint8Array) => {
-    return useOnce(host.reader.open(`${installFrom}/${digest}`), (file) => file.readAt(0, buffer));
-  };
-  useOnce(
-    host.openRoot(),
-    (root) => installFolder(wanted, found, { root, readPiece, proceed: host.proceed }),
-  );
-  return result;
+  return summarize(findDifferences(job, host), job.nowMs);
 }
 
-function findDifferences({ wanted, equalAt }: FolderJob, host: FolderJobHost): FolderDifferences {
+/** Compares the folder of a job. Raises `HostError`. */
+export function findDifferences(
+  { wanted, equalAt }: FolderJob,
+  host: FolderJobHost,
+): FolderDifferences {
   try {
     const quick = equalAt && compareFolder(wanted, { ...host, skipsContent: true });
     return quick && quick.fingerprint === equalAt ? quick : compareFolder(wanted, host);
@@ -71,7 +57,8 @@ function findDifferences({ wanted, equalAt }: FolderJob, host: FolderJobHost): F
   }
 }
 
-function summarize(found: FolderDifferences, nowMs: number): FolderJobResult {
+/** The differences in short. */
+export function summarize(found: FolderDifferences, nowMs: number): FolderJobResult {
   const { entries, inTheWay, extra, obstacles: [obstacle] } = found;
   const written = new Set(entries.map(({ entry }) => entry.path));
   const removed = [...inTheWay.filter(({ path }) => !written.has(path)), ...extra];

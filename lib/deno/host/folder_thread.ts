@@ -1,14 +1,13 @@
 /**
- * Both ends of the worker threads that compare and write folders. Their calls block, so a file system
+ * Both ends of the worker threads that compare folders. Their calls block, so a file system
  * that hangs holds only one of them.
  * @module
  */
 import { errorText, HostError } from "../../base/errors.ts";
-import type { FolderReader, FolderThread, OpenDirectory } from "../../runtime/folders.ts";
+import type { FolderReader, FolderThread } from "../../runtime/folders.ts";
 import { onAbort } from "../../runtime/on_abort.ts";
 import { startTimer } from "../runtime.ts";
 import { makeFolderReader } from "../storage/folder_reader.ts";
-import { openRootDirectory } from "../storage/open_directory.ts";
 import { type FileIdentity, listLockedFiles } from "./locked_files.ts";
 import { startWorker } from "./worker_queue.ts";
 
@@ -86,7 +85,7 @@ export class DenoFolderThread implements FolderThread {
 export function serveFolderJobs(
   run: (
     job: never,
-    host: { reader: FolderReader; openRoot: () => OpenDirectory; proceed: () => void },
+    host: { reader: FolderReader; proceed: () => void },
   ) => unknown,
 ): void {
   const scope = globalThis as unknown as {
@@ -98,7 +97,7 @@ export function serveFolderJobs(
       if (Atomics.load(stop, 0) === 1) throw new HostError("it was ended early");
     };
     try {
-      const host = { reader: makeFolderReader(locked), openRoot: openRootDirectory, proceed };
+      const host = { reader: makeFolderReader(locked), proceed };
       scope.postMessage({ result: run(job as never, host) });
     } catch (error) {
       const prefix = error instanceof HostError ? "" : "internal error: ";

@@ -57,7 +57,7 @@ export function openRootDirectory(): OpenDirectory {
   const calls = openCLibrary(SYMBOLS);
   if (calls === undefined) {
     throw new HostError(
-      "cannot write a folder: this daemon cannot open the C library (--allow-ffi)",
+      "cannot write a folder: the C library cannot be opened",
     );
   }
   return new Descriptor(new SystemCalls(calls), AT_FDCWD).enter("/");
