@@ -8,7 +8,7 @@
 import { HostError, StreamError } from "../base/errors.ts";
 import type { BulkChannel, BulkService } from "../cluster/transport/bulk_streams.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
-import { digestOfPiece, PIECE_BYTES } from "../model/content.ts";
+import { digestOfPiece } from "../model/content.ts";
 import { pause, within } from "../runtime/on_abort.ts";
 import type { Clock, Timers } from "../runtime/runtime.ts";
 import { ASKED_MAX, HOLDS_PIECE, PIECE_FRAME, PULL_PIECES } from "./methods.ts";
@@ -189,7 +189,7 @@ export class PiecePuller {
         this.#wanted.delete(digest);
         wanted.resolve();
         arrivals.push(this.#progressMs = pieceMs = clock.nowMs());
-        period.pieces += data.length / PIECE_BYTES;
+        period.pieces++;
       } else if (kind === PIECE_FRAME.lacking || kind === PIECE_FRAME.lost) {
         wanted.lacking.add(source.name);
         wanted.isSearched ||= kind === PIECE_FRAME.lost;

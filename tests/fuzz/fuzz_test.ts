@@ -5,6 +5,7 @@ import { SeededRandom } from "../sim/simulator/time.ts";
 import { CHECK_DECODERS } from "./decoders/checks.ts";
 import { CLIENT_DECODERS } from "./decoders/client.ts";
 import { ALERT_DECODERS } from "./decoders/alerts.ts";
+import { CONTENT_DECODERS } from "./decoders/contents.ts";
 import { FETCH_DECODERS } from "./decoders/fetch.ts";
 import { GOSSIP_DECODERS } from "./decoders/gossip.ts";
 import { HTTP_DECODERS } from "./decoders/http.ts";
@@ -32,6 +33,7 @@ const SUBJECTS: readonly Subject[] = [
   ...CHECK_DECODERS,
   ...SCHEDULE_DECODERS,
   ...FETCH_DECODERS,
+  ...CONTENT_DECODERS,
   ...HTTP_DECODERS,
   ...MEMBER_DECODERS,
   ...SECRET_DECODERS,

@@ -123,6 +123,12 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
   "check -drain": rollOutCheck,
   "run -drain": (operator) => rollOut(operator, "run", {}, " true"),
   "copy -drain": (operator) => rollOut(operator, "copy", {}, " motd /etc/motd"),
+  "copy -max-size": (operator) =>
+    rollOut(operator, "copy -max-size 5M", {}, " /release /etc/app.tgz"),
+  "copy -delete": (operator) => {
+    for (const { machine } of operator.fleet.members) machine.folders.put("/srv/site/stray", "");
+    return rollOut(operator, "copy -delete", {}, " /site /srv/site");
+  },
   "reboot -drain": (operator) => rollOut(operator, "reboot -boot-timeout 30s"),
   "patch -drain": (operator) => {
     for (const member of operator.fleet.members) member.break("updates");

@@ -31,6 +31,7 @@ import type { VirtualHost, VirtualProcess } from "./host.ts";
 import { VirtualNetwork } from "./network.ts";
 import { SeededRandom } from "./time.ts";
 import { HEARTBEAT, WEBHOOK, WebServer } from "./web_server.ts";
+import { runFolderJob } from "../../../lib/content/folders/jobs.ts";
 
 export { check, mostAtOnce, repaired } from "./machine.ts";
 
@@ -521,6 +522,12 @@ export class WorldDaemon {
         reopen() {},
         close() {},
       }),
+      pieceFiles: () => machine.pieces,
+      folderThread: {
+        run: (job) =>
+          Promise.try(() => runFolderJob(job, { reader: machine.folders, proceed() {} })),
+      },
+      folderWriter: ["write-folder"],
       detachedActions: () => this.#detachedOf(process),
       openStore: ({ schema }) => this.disk.open(schema, process),
     };

@@ -12,6 +12,12 @@ import "../../../lib/cli/commands/guard.ts";
 import "../../../lib/cli/commands/inventory.ts";
 import { dispatchCommand } from "../../../lib/cli/command_table.ts";
 import type { DownloadFolder } from "../../../lib/runtime/downloads.ts";
+import "../../../lib/cli/commands/upload.ts";
+import { INPUT_MAX_BYTES } from "../../../lib/base/limits.ts";
+import { SourceFiles } from "../../../lib/cli/source_files.ts";
+import { MemoryFolders } from "../../support/fakes/memory_folders.ts";
+
+const RELEASE = new Uint8Array(INPUT_MAX_BYTES + 1);
 
 /** What a command has printed, and its exit status. */
 export interface CommandResult {
@@ -49,7 +55,12 @@ export async function startCommand(
   const printed = { stdout: "", stderr: "" };
   const read = (content: object) =>
     Promise.resolve(new TextEncoder().encode(JSON.stringify(content)));
-  const access = { read: () => read(file), list: () => Promise.resolve(undefined) };
+  const sources = new SourceFiles(makeSources(input));
+  const access = {
+    read: () => read(file),
+    list: () => Promise.resolve(undefined),
+    readContent: (path, wanted) => Promise.resolve(sources.readForCheck(path, wanted)),
+  };
   const noticed = (client: Requester): Requester => ({
     request: (request, options) => {
       asks.resolve();
@@ -77,6 +88,7 @@ export async function startCommand(
       checkFile: { read: () => read(input), extend() {} },
       readInput: async () => ({ bytes: await read(input) }),
       openDownloadFolder: () => Promise.resolve(folder!),
+      sourceFiles: () => Promise.resolve(sources),
       stdinIsFile: () => false,
       user: () => "ada",
       ...replaced,
@@ -90,4 +102,12 @@ export async function startCommand(
   }).then((status) => ({ status, ...printed }));
   await Promise.race([asks.promise, ended]);
   return { ended };
+}
+
+/** The folder `/site` with a page that has `input`, and the large file `/release`. */
+function makeSources(input: object): MemoryFolders {
+  const disk = new MemoryFolders();
+  disk.put("/site/page", JSON.stringify(input));
+  disk.put("/release", RELEASE);
+  return disk;
 }

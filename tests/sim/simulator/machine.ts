@@ -11,8 +11,13 @@ import type {
 } from "../../../lib/runtime/host.ts";
 import { FakeHost } from "../../support/fakes/fake_host.ts";
 import type { Schedule } from "./time.ts";
+import { carryOutWriteOrder } from "../../../lib/content/folders/write_order.ts";
+import { MemoryFolders, MemoryPieceFiles } from "../../support/fakes/memory_folders.ts";
 
 const CHECKS_FOLDER = "/checks/";
+/** Paths from here on are those of `folders`. */
+const SERVED = "/srv";
+const MOUNTS = "1 0 8:1 / / rw - ext4 /dev/sda1 rw\n";
 const FILE: FileStatus = { type: "file", mode: 0o644, userId: 0, groupId: 0, sizeBytes: 0 };
 
 /** A check of a check file that passes on a `WorldMachine` unless its name is broken there. */
@@ -43,6 +48,9 @@ export interface Repair {
 export class WorldMachine extends FakeHost {
   /** The names of the checks that fail. */
   readonly broken = new Set<string>();
+  /** Has `/srv`, and the store of pieces. */
+  readonly folders = new MemoryFolders();
+  readonly pieces = new MemoryPieceFiles(this.folders);
   /** The repairs that were started, in their order. */
   readonly repairs: Repair[] = [];
   /** How long a repair takes, unless its timeout is shorter. */
@@ -64,9 +72,21 @@ export class WorldMachine extends FakeHost {
     super();
     this.#node = node;
     this.#time = time;
+    this.folders.put(SERVED, { type: "directory", mode: 0o755 });
+  }
+
+  override realPath(path: string): Promise<string | undefined> {
+    return path.startsWith(SERVED)
+      ? Promise.resolve(this.folders.realPath(path))
+      : super.realPath(path);
+  }
+
+  override kernelText(path: string): Promise<string | undefined> {
+    return path === "/proc/self/mountinfo" ? Promise.resolve(MOUNTS) : super.kernelText(path);
   }
 
   override fileStatus(path: string, call?: FileStatusCall): Promise<FileStatus | undefined> {
+    if (path.startsWith(SERVED)) return Promise.resolve(this.folders.status(path));
     if (!path.startsWith(CHECKS_FOLDER)) return super.fileStatus(path, call);
     const name = path.slice(CHECKS_FOLDER.length);
     this.onChecked(name);
@@ -74,6 +94,7 @@ export class WorldMachine extends FakeHost {
   }
 
   override runShell(command: string, options: ShellOptions): Promise<ShellResult> {
+    if (command.includes("write-folder")) return this.#writeFolder(options);
     const name = /^repair (\S+)$/.exec(command)?.[1];
     if (name === undefined) return super.runShell(command, options);
     const time = this.#time;
@@ -97,6 +118,18 @@ export class WorldMachine extends FakeHost {
     options.signal?.addEventListener("abort", () => finish({ type: "aborted" }), { once: true });
     this.#running.set(options.id, finish);
     return promise;
+  }
+
+  /** Does what the helper process does. */
+  #writeFolder({ inputs }: ShellOptions): Promise<ShellResult> {
+    const [input, { folders }] = [new TextDecoder().decode(inputs![6]) + MOUNTS, this];
+    const ended = (code: number, output: string) =>
+      Promise.resolve<ShellResult>({ end: { type: "exited", code }, output, droppedBytes: 0 });
+    try {
+      return ended(0, carryOutWriteOrder(input, folders, folders.directory()));
+    } catch (error) {
+      return ended(1, String(error));
+    }
   }
 
   /** Ends the running repairs with these ids; by default all. */

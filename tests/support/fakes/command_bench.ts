@@ -17,6 +17,8 @@ import type { Reply, Request } from "../../../lib/api/protocol.ts";
 import { Counter } from "./api_server.ts";
 import { FakeHost } from "./fake_host.ts";
 import { settle, VirtualTime } from "./virtual_time.ts";
+import { SourceFiles } from "../../../lib/cli/source_files.ts";
+import { MemoryFolders } from "./memory_folders.ts";
 
 /**
  * A step of the fake daemon: sends a reply, waits until the request is aborted (`"wait"`), or
@@ -115,6 +117,7 @@ export class CommandBench {
         if (path in this.created) throw new UsageError(`${path} cannot be made`);
         this.created[path] = text;
       },
+      sourceFiles: () => Promise.resolve(new SourceFiles(new MemoryFolders())),
       readInput: () => Promise.resolve({ bytes: new TextEncoder().encode(file) }),
       stdinIsFile: () => false,
       user: () => "ada",

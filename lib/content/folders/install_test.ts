@@ -1,0 +1,137 @@
+import { assert, assertEquals, assertThrows } from "@std/assert";
+import { concat } from "@std/bytes";
+import { MemoryFolders } from "../../../tests/support/fakes/memory_folders.ts";
+import { SeededRandom } from "../../../tests/sim/simulator/time.ts";
+import { HostError, WireError } from "../../base/errors.ts";
+import { compileExclusions } from "../../base/path_patterns.ts";
+import { decodeList, encodeListEntry, type ListEntry, PIECE_BYTES } from "../../model/content.ts";
+import { SourceListing } from "../source_listing.ts";
+import { compareFolder } from "./compare.ts";
+import { installFolder } from "./install.ts";
+
+function fill(disk: MemoryFolders, top: string, random: SeededRandom, depth = 0): void {
+  disk.put(top, { type: "directory", mode: random.pick([0o755, 0o555]) });
+  for (const name of ["a", "a-b", "b", "é"].filter(() => random.chance(0.7))) {
+    const kind = random.below(depth < 2 ? 4 : 2);
+    if (kind === 0) disk.put(`${top}/${name}`, random.pick(["", "one", "two"]));
+    else if (kind === 1) {
+      disk.put(`${top}/${name}`, {
+        type: "symlink",
+        mode: 0o777,
+        linkTarget: random.pick(["/out", ".."]),
+      });
+    } else fill(disk, `${top}/${name}`, random, depth + 1);
+  }
+}
+
+function prepare(disk: MemoryFolders, more = {}) {
+  const listing = new SourceListing(disk, "/source", { maxBytes: Infinity, remedy: "" });
+  const { list } = listing;
+  const wanted = {
+    path: "/site",
+    list,
+    exclude: [],
+    deletes: true,
+    owner: {},
+    mountPoints: [],
+    ...more,
+  };
+  const compare = () => compareFolder(wanted, { reader: disk, proceed() {} });
+  const readPiece = (digest, buffer) => listing.read(digest, buffer);
+  const install = () => installFolder(wanted, compare(), { root: disk.directory(), readPiece });
+  const differs = () =>
+    Object.values(compare()).some((each) => Array.isArray(each) && each.length > 0);
+  return { listing, compare, install, differs };
+}
+
+Deno.test("any folder becomes equal, also after a crash, and differs until then", () => {
+  for (let seed = 0; seed < 150; seed++) {
+    const [disk, random] = [new MemoryFolders(), new SeededRandom(seed)];
+    fill(disk, "/source", random);
+    fill(disk, "/site", random);
+    const { install, differs } = prepare(disk);
+    let steps = random.below(40);
+    disk.beforeChange = () => {
+      if (steps-- <= 0) throw new HostError("crashed");
+    };
+    try {
+      install();
+    } catch (error) {
+      assert(error instanceof HostError && error.message.endsWith("crashed"), `${seed}: ${error}`);
+    }
+    assertEquals(
+      differs(),
+      `${disk.describe("/site")}` !== `${disk.describe("/source")}`,
+      `${seed}`,
+    );
+    steps = Infinity;
+    install();
+    assertEquals(disk.describe("/site"), disk.describe("/source"), `${seed}`);
+  }
+});
+
+Deno.test("a full disk leaves the old files, and nothing beside them", () => {
+  const disk = new MemoryFolders();
+  for (const name of ["a", "b", "c"]) {
+    disk.put(`/source/${name}`, "new");
+    disk.put(`/site/${name}`, "old");
+  }
+  const [before, { install }] = [disk.describe("/site"), prepare(disk)];
+  let steps = 0;
+  disk.beforeChange = () => {
+    if (++steps === 8) throw new HostError("no space left on device");
+  };
+  assertThrows(install, HostError, "cannot change /site/c: no space");
+  assertEquals(disk.describe("/site"), before);
+});
+
+Deno.test("excluded paths and mount points stay, with the folders around them", () => {
+  const disk = new MemoryFolders();
+  for (
+    const path of ["/source/x", "/site/a/b/c.log", "/site/a/gone", "/site/bound/f", "/site/d/nfs/f"]
+  ) {
+    disk.put(path, "");
+  }
+  disk.entries.get("/site/d/nfs")!.device = 1;
+  const { compare } = prepare(disk, { exclude: ["*.log"], mountPoints: ["bound"] });
+  assertEquals(compare().extra.map(({ path }) => path), ["a/gone"]);
+  disk.put("/site/x/kept.log", "");
+  assertEquals(compare().obstacles.length, 1);
+});
+
+Deno.test("a new page changes few pieces of a large site", () => {
+  const disk = new MemoryFolders();
+  for (let page = 0; page < 1_000; page++) disk.put(`/source/${page}`, `${page}`.repeat(300));
+  disk.put("/source/film", new Uint8Array(PIECE_BYTES + 1));
+  const before = new Set(prepare(disk).listing.pieces.map(({ digest }) => digest));
+  disk.put("/source/500a", "new");
+  assert(prepare(disk).listing.pieces.filter(({ digest }) => !before.has(digest)).length <= 6);
+});
+
+Deno.test("a list cannot name a path outside its folder, or behind a link", () => {
+  const folder = (path: string): ListEntry => ({ type: "directory", path, mode: 0 });
+  const link: ListEntry = { type: "symlink", path: "a", target: "/etc" };
+  const lists = [
+    ...["..", "/a", "a/", "./a", "a/b", "a\0", ""].map((path) => [folder(path)]),
+    [link, folder("a/b")],
+    [link, folder("a")],
+  ];
+  for (const entries of lists) {
+    const list = concat([folder(""), ...entries].map(encodeListEntry));
+    assertThrows(() => [...decodeList(list)], WireError);
+  }
+});
+
+Deno.test("a pattern matches a name at any depth, or a path from the top", () => {
+  const cases = {
+    "*.log": [["a.log", "x/.log"], ["a.logs"]],
+    "uploads/": [["uploads", "a/uploads"], ["uploads2"]],
+    "/uploads": [["uploads"], ["a/uploads"]],
+    "./cache/*.t?p": [["cache/a.tmp"], ["x/cache/a.tmp", "cache/x/a.tmp"]],
+    "m/**/raw": [["m/raw", "m/a/b/raw"], ["raw"]],
+    "[!a-c]\\*": [["d*"], ["b*", "dd"]],
+  };
+  for (const [pattern, [yes, no]] of Object.entries(cases)) {
+    assertEquals([...yes, ...no].filter(compileExclusions([pattern])), yes, pattern);
+  }
+});

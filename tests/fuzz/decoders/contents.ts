@@ -1,0 +1,32 @@
+/** Decoders of the root, the index and the list of a content. @module */
+import { WireError } from "../../../lib/base/errors.ts";
+import { SourceListing } from "../../../lib/content/source_listing.ts";
+import { decodeIndex, decodeList, decodeRoot, encodeIndex } from "../../../lib/model/content.ts";
+import { MemoryFolders } from "../../support/fakes/memory_folders.ts";
+import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";
+import { type Subject, subject } from "../subject.ts";
+
+const common = { form: "msgpack" as const, errors: [WireError], costly: MSGPACK_COSTLY };
+const disk = new MemoryFolders();
+disk.put("/site/a/page", "text");
+disk.put("/site/link", { type: "symlink", mode: 0o777, linkTarget: "a" });
+const listing = new SourceListing(disk, "/site", { maxBytes: Infinity, remedy: "" });
+const root = listing.read(listing.name.list, new Uint8Array());
+
+export const CONTENT_DECODERS: readonly Subject[] = [
+  subject({ ...common, name: "roots of contents", samples: [root], decode: decodeRoot }),
+  subject({
+    ...common,
+    form: "bytes",
+    name: "indexes of contents",
+    samples: [encodeIndex(listing.pieces)],
+    decode: decodeIndex,
+  }),
+  subject({
+    ...common,
+    form: "bytes",
+    name: "lists of contents",
+    samples: [listing.list],
+    decode: (bytes) => [...decodeList(bytes)],
+  }),
+];
