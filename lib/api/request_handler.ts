@@ -116,9 +116,9 @@ export class RequestHandler implements ClientService {
         await contents.upload(piece);
         return { type: "done" } as const;
       }),
-    pulls: ({ list }) => ({
+    pulls: ({ root }) => ({
       type: "pulls",
-      members: this.#options.contents?.listPulls(list) ?? [],
+      members: this.#options.contents?.listPulls(root) ?? [],
     }),
     fetch: (request, signal, caller) => {
       const order = withSender(request.order, caller);

@@ -14,7 +14,6 @@ import {
   type Decoded,
   list,
   optional,
-  row,
   text,
 } from "../base/msgpack_codec.ts";
 import { ENTRY, ENTRY_NAME } from "../cluster/replication/entry.ts";
@@ -53,8 +52,7 @@ import {
   SILENCE_INFO,
   TOKEN_INFO,
 } from "./message_parts.ts";
-import { PIECE_BYTES, PIECE_DIGEST, type PieceRecord } from "../model/content.ts";
-import type { MemberPull } from "../content/contents.ts";
+import { MEMBER_PULL, PIECE_BYTES, PIECE_RECORD } from "../model/content.ts";
 
 /** Names in `entriesOf`: more than a cluster has schedules. */
 export const ENTRY_NAMES_MAX = 256;
@@ -173,10 +171,7 @@ export const REQUESTS = {
     fields: {
       "0.5.0": {
         /** Each an array of its SHA-256 and its size. */
-        pieces: list(
-          row<PieceRecord>({ digest: PIECE_DIGEST, size: count(PIECE_BYTES) }),
-          OFFERED_MAX,
-        ),
+        pieces: list(PIECE_RECORD, OFFERED_MAX),
       },
     },
     last: "lacking_pieces",
@@ -190,7 +185,7 @@ export const REQUESTS = {
   /** Asks how far the members are with a content of a batch that this daemon has issued. */
   pulls: request({
     role: "admin",
-    fields: { "0.5.0": { list: text({ min: 64, max: 64 }) } },
+    fields: { "0.5.0": { root: text({ min: 64, max: 64 }) } },
     last: "pulls",
   }),
   /** Brings one file of each targeted member. The daemon reads only as fast as the client does. */
@@ -411,7 +406,7 @@ export const REPLIES = {
   /** The members that have begun to pull a content. */
   pulls: {
     /** Each an array of its name, the bytes that it has got, and those that it needs. */
-    members: list(row<MemberPull>({ node: NODE_NAME, bytes: count(), neededBytes: count() })),
+    members: list(MEMBER_PULL),
   },
   /** All members have reported or are unreached, or the daemon has sent all that it has. */
   settled: {},

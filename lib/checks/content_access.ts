@@ -5,7 +5,6 @@
 import { HostError } from "../base/errors.ts";
 import type { ContentName, FileEntry } from "../model/content.ts";
 import type { Ownership } from "../runtime/folders.ts";
-import type { ProbeContext } from "./check_type.ts";
 
 /** A folder that is to have a content. */
 export interface FolderRequest {
@@ -58,7 +57,9 @@ export interface ContentAccess {
 }
 
 /** The contents of a probe. Raises `HostError` if its node keeps none. */
-export function requireContents({ contents }: Pick<ProbeContext, "contents">): ContentAccess {
+export function requireContents(
+  { contents }: { readonly contents?: ContentAccess | undefined },
+): ContentAccess {
   if (contents !== undefined) return contents;
   throw new HostError("a large file or a folder needs a state directory, which this node lacks");
 }

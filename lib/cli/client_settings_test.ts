@@ -58,7 +58,7 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     restartsServices: true,
     autoremoves: true,
     skipsUnavailable: true,
-    excludedPackages: ["a*", "b", "c"],
+    excluded: ["a*", "b", "c"],
     onlySecurity: true,
     reboots: true,
     rollout: { size: { type: "count", count: 1 }, maxFailures: 0, reboots: true, patches: true },

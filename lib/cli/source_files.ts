@@ -5,7 +5,7 @@
 import { SourceListing, type SourceOptions } from "../content/source_listing.ts";
 import type { FolderReader } from "../runtime/folders.ts";
 import { UsageError } from "../base/errors.ts";
-import type { WantedContent } from "../checks/files/paths.ts";
+import type { WantedSource } from "../checks/files/paths.ts";
 import { CONTENT_DEFAULT_MAX_BYTES, type ContentName } from "../model/content.ts";
 
 /** Reads each source once, however many clusters or checks name it. */
@@ -41,7 +41,7 @@ export class SourceFiles {
   }
 
   /** Implements `FileAccess.readContent`. */
-  readForCheck(path: string, wanted: WantedContent): ContentName | undefined {
+  readForCheck(path: string, wanted: WantedSource): ContentName | undefined {
     const found = this.describe(path);
     if (!wanted.isFolder && (!found || found.isFolder || found.sizeBytes <= wanted.inlineBytes)) {
       return undefined;

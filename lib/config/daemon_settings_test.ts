@@ -53,6 +53,7 @@ const ACCEPTED: readonly [string[], Partial<DaemonSettings>][] = [
   [["-ephemeral"], { ephemeral: true }],
   [["-state-moved"], { stateMoved: true }],
   [["-max-parallel", "7"], { maxParallel: 7 }],
+  [["-max-store-size", "2G"], { maxStoreBytes: 2 ** 31 }],
   [["-label", "blue"], { label: "blue" }],
   [["-cluster-id", "0123456789abcdef"], { clusterId: "0123456789abcdef" }],
   [["-cluster-name", "production"], { clusterName: "production" }],

@@ -9,7 +9,7 @@
 import { BoundedMap } from "../base/bounded_map.ts";
 import { errorText, HostError, WireError } from "../base/errors.ts";
 import { rendezvous } from "../base/rendezvous.ts";
-import type { BulkService } from "../cluster/transport/bulk_streams.ts";
+import type { BulkService } from "../cluster/streams/bulk_streams.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import {
   type ContentName,
@@ -18,6 +18,7 @@ import {
   decodeRoot,
   digestOfPiece,
   LIST_MAX_BYTES,
+  type MemberPull,
   PIECE_BYTES,
   type PieceRecord,
   PIECES_MAX,
@@ -61,13 +62,6 @@ export interface ContentIndex {
   readonly parts: readonly PieceRecord[];
   /** The size of each piece, those of the root and the index included. */
   readonly sizes: ReadonlyMap<string, number>;
-}
-
-/** How far a member is with the pieces that it needs. */
-export interface MemberPull {
-  readonly node: string;
-  readonly bytes: number;
-  readonly neededBytes: number;
 }
 
 /** Options of `Contents`. */

@@ -3,7 +3,7 @@
  * @module
  */
 import { boolean, count, row } from "../base/msgpack_codec.ts";
-import { type BulkMethod, defineBulkMethod } from "../cluster/transport/bulk_streams.ts";
+import { type BulkMethod, defineBulkMethod } from "../cluster/streams/bulk_streams.ts";
 import type { Method } from "../cluster/transport/peer_calls.ts";
 import { PIECE_DIGEST } from "../model/content.ts";
 

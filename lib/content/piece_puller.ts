@@ -6,7 +6,7 @@
  * @module
  */
 import { HostError, StreamError } from "../base/errors.ts";
-import type { BulkChannel, BulkService } from "../cluster/transport/bulk_streams.ts";
+import type { BulkChannel, BulkService } from "../cluster/streams/bulk_streams.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { digestOfPiece } from "../model/content.ts";
 import { pause, within } from "../runtime/on_abort.ts";

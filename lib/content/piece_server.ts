@@ -3,7 +3,7 @@
  * @module
  */
 import { StreamError } from "../base/errors.ts";
-import type { BulkChannel } from "../cluster/transport/bulk_streams.ts";
+import type { BulkChannel } from "../cluster/streams/bulk_streams.ts";
 import { DIGEST_BYTES, PIECE_BYTES } from "../model/content.ts";
 import { within } from "../runtime/on_abort.ts";
 import type { Timers } from "../runtime/runtime.ts";

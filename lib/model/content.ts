@@ -7,7 +7,7 @@
  * @module
  */
 import { createHash } from "node:crypto";
-import { PATH_MAX_BYTES } from "../base/limits.ts";
+import { NAME_MAX_BYTES, PATH_MAX_BYTES } from "../base/limits.ts";
 import {
   bytes,
   checked,
@@ -89,6 +89,26 @@ export type ListEntry =
 export const PIECE_DIGEST: Codec<string> = mapped(bytes({ min: DIGEST_BYTES, max: DIGEST_BYTES }), {
   read: (digest) => digest.toHex(),
   write: (digest) => Uint8Array.fromHex(digest),
+});
+
+/** How far a member is with the pieces that it needs. */
+export interface MemberPull {
+  readonly node: string;
+  readonly bytes: number;
+  readonly neededBytes: number;
+}
+
+/** A `MemberPull` as it travels. */
+export const MEMBER_PULL: Codec<MemberPull> = row<MemberPull>({
+  node: text({ max: NAME_MAX_BYTES }),
+  bytes: count(),
+  neededBytes: count(),
+});
+
+/** A `PieceRecord` as a client offers it. */
+export const PIECE_RECORD: Codec<PieceRecord> = row<PieceRecord>({
+  digest: PIECE_DIGEST,
+  size: count(PIECE_BYTES),
 });
 
 const ROOT = row<ContentRoot>({

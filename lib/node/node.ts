@@ -42,7 +42,7 @@ import type { NodeRuntime, NodeSettings } from "./settings.ts";
 import { StreamServer } from "./stream_server.ts";
 import { SwimHost } from "./swim_host.ts";
 import { NODE_PROTOCOL, VERSION } from "../base/version.ts";
-import { BulkStreams } from "../cluster/transport/bulk_streams.ts";
+import { BulkStreams } from "../cluster/streams/bulk_streams.ts";
 
 const BULK_CONNECT_MS = 5_000;
 

@@ -16,11 +16,11 @@ export interface FileAccess {
    * Reads a folder, or a file of over `inlineBytes`, as a content; `undefined` for a smaller file. Rejects
    * with `UsageError`.
    */
-  readContent?(path: string, wanted: WantedContent): Promise<ContentName | undefined>;
+  readContent?(path: string, wanted: WantedSource): Promise<ContentName | undefined>;
 }
 
 /** What a check expects of its source. */
-export interface WantedContent {
+export interface WantedSource {
   readonly isFolder: boolean;
   readonly inlineBytes: number;
   readonly exclude: readonly string[];

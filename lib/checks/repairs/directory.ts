@@ -8,7 +8,7 @@ import { readFields } from "../check_type.ts";
 import { quoteWord } from "../command_line.ts";
 import { requireContents } from "../content_access.ts";
 import { refuseDeletion } from "../system_folders.ts";
-import { DIRECTORY_FIELDS, readFolderRequest } from "../types/directory_equals.ts";
+import { DIRECTORY_FIELDS, readFolderRequest } from "../folder_fields.ts";
 import { RepairRefusal, type RepairType } from "./repair.ts";
 import { countSteps, listPaths } from "../folder_text.ts";
 

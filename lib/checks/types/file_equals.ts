@@ -2,7 +2,7 @@
  * Check type `file_equals`: compares a file with one that travels in the check.
  * @module
  */
-import { HostError, UsageError } from "../../base/errors.ts";
+import { HostError } from "../../base/errors.ts";
 import { quote } from "../../base/quote.ts";
 import {
   type CheckType,
@@ -13,29 +13,16 @@ import {
   withDefault,
 } from "../check_type.ts";
 import { contentOf } from "../content/file_content.ts";
-import { BOOLEAN, type Kind, PATH } from "../kinds.ts";
+import { BOOLEAN, PATH } from "../kinds.ts";
 import { outcomeOf } from "../observed.ts";
 import { INPUT, readInputBytes } from "../probes/command_input.ts";
 import { VALIDATE_COMMAND } from "../validation.ts";
 import { type ContentName, digestOfPiece } from "../../model/content.ts";
 import { readBlocks } from "../content/file_blocks.ts";
 import { requireContents } from "../content_access.ts";
+import { ACCOUNT, LOCAL_PATH, matching } from "../file_kinds.ts";
 
 const LINE_FEED = 0x0a;
-
-/** A text that matches a pattern. */
-function matching(name: string, pattern: RegExp, expected: string): Kind<string> {
-  return {
-    name,
-    schema: { type: "string", pattern: pattern.source },
-    read(value) {
-      if (typeof value === "string" && pattern.test(value)) return value;
-      throw new UsageError(`is ${JSON.stringify(value)}; expected ${expected}`);
-    },
-  };
-}
-
-const ACCOUNT = matching("name", /^[\w.@][\w.@$-]*$/, 'a name, or an id in quotes such as "33"');
 
 /** The definition of `file_equals`. */
 export const FILE_EQUALS: CheckType = defineCheckType({
@@ -45,7 +32,7 @@ export const FILE_EQUALS: CheckType = defineCheckType({
   fields: {
     path: required(PATH, "Absolute path on the node; a symbolic link there fails."),
     source: optional(
-      matching("local path", /^[^\0]+$/, "the path of a file"),
+      LOCAL_PATH,
       "A local file, by its path from the check file. `gcheck` sends it unchanged as `content`; " +
         "members spread a large one, of up to 1 GiB.",
     ),

@@ -4,10 +4,9 @@
  */
 import { OFFERED_MAX } from "../../api/requests.ts";
 import { bytesText } from "../../base/byte_size.ts";
-import type { MemberPull } from "../../content/contents.ts";
 import type { SourceListing } from "../../content/source_listing.ts";
 import type { Check } from "../../model/check.ts";
-import { listContents, PIECE_BYTES } from "../../model/content.ts";
+import { listContents, type MemberPull, PIECE_BYTES } from "../../model/content.ts";
 import { printable } from "../../base/printable.ts";
 import { pause } from "../../runtime/on_abort.ts";
 import { RedrawnLines } from "../redrawn_lines.ts";
@@ -74,7 +73,7 @@ export function watchPulls(
   const poll = async () => {
     while (!ended.signal.aborted) {
       const replies = await Promise.all(
-        listContents(checks).map(({ list }) => apiOf(context).ask({ type: "pulls", list })),
+        listContents(checks).map(({ list }) => apiOf(context).ask({ type: "pulls", root: list })),
       );
       lines = describePulls(replies.flatMap(({ members }) => members), clock.nowMs() - startMs);
       await pause(POLL_MS, timers, ended.signal);

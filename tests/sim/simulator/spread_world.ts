@@ -4,7 +4,7 @@
  * @module
  */
 import { StreamError } from "../../../lib/base/errors.ts";
-import type { BulkChannel, BulkService } from "../../../lib/cluster/transport/bulk_streams.ts";
+import type { BulkChannel, BulkService } from "../../../lib/cluster/streams/bulk_streams.ts";
 import type { PeerCalls } from "../../../lib/cluster/transport/peer_calls.ts";
 import { type ContentNaming, Contents } from "../../../lib/content/contents.ts";
 import { PIECE_FRAME } from "../../../lib/content/methods.ts";

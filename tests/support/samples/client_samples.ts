@@ -131,7 +131,7 @@ export const REQUESTS: {
   put_input: [{ type: "put_input", sha256: "a".repeat(64), index: 7, part: Uint8Array.of(0, 255) }],
   offer_pieces: [{ type: "offer_pieces", pieces: [{ digest: "a".repeat(64), size: 9 }] }],
   put_piece: [{ type: "put_piece", piece: Uint8Array.of(0, 255) }],
-  pulls: [{ type: "pulls", list: "a".repeat(64) }],
+  pulls: [{ type: "pulls", root: "a".repeat(64) }],
   members: [{ type: "members" }],
   batches: [{ type: "batches" }],
   results: [{ type: "results", batchId: ID }, { type: "results", batchId: ID, idStart: "01J" }],

@@ -12,7 +12,7 @@ import { StreamError } from "../../base/errors.ts";
 import { freeBytes } from "../../base/free_bytes.ts";
 import { bytes, type Codec, optional, row } from "../../base/msgpack_codec.ts";
 import type { ByteStream, Random, Timers } from "../../runtime/runtime.ts";
-import type { Method, PeerCalls } from "./peer_calls.ts";
+import type { Method, PeerCalls } from "../transport/peer_calls.ts";
 
 /** Maximum length of a frame's content. */
 export const BULK_FRAME_MAX_BYTES: number = 512 * 1024;

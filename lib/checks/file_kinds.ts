@@ -1,0 +1,28 @@
+/**
+ * The kinds of values that the checks of kept files and folders share.
+ * @module
+ */
+import { UsageError } from "../base/errors.ts";
+import type { Kind } from "./kinds.ts";
+
+/** A text that matches a pattern. */
+export function matching(name: string, pattern: RegExp, expected: string): Kind<string> {
+  return {
+    name,
+    schema: { type: "string", pattern: pattern.source },
+    read(value) {
+      if (typeof value === "string" && pattern.test(value)) return value;
+      throw new UsageError(`is ${JSON.stringify(value)}; expected ${expected}`);
+    },
+  };
+}
+
+/** A user or a group, by name or id. */
+export const ACCOUNT: Kind<string> = matching(
+  "name",
+  /^[\w.@][\w.@$-]*$/,
+  'a name, or an id in quotes such as "33"',
+);
+
+/** A path on the machine of `gcheck`. */
+export const LOCAL_PATH: Kind<string> = matching("local path", /^[^\0]+$/, "the path of a file");
