@@ -69,6 +69,13 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     secondArgument: "out",
     maxFileBytes: 8 * 2 ** 30,
   }],
+  [["copy", "-delete", "-exclude=*.log", "a", "/b"], {
+    command: "copy",
+    argument: "a",
+    secondArgument: "/b",
+    deletes: true,
+    excluded: ["*.log"],
+  }],
   [["copy", "-validate=true", "a", "/b"], {
     command: "copy",
     validateCommand: "true",
