@@ -1,5 +1,6 @@
 /** The spreading of 50 MB to a large cluster, in the model of uplinks. */
 import { assert } from "@std/assert";
+import { print } from "../../scripts/print.ts";
 import { SpreadWorld } from "./simulator/spread_world.ts";
 
 Deno.test("1,000 members take at most three times as long as 16", async () => {
@@ -7,7 +8,7 @@ Deno.test("1,000 members take at most three times as long as 16", async () => {
     const world = new SpreadWorld(size);
     const seconds = Math.max(...await world.pull(await world.publish(191)) as number[]);
     const copies = world.members[0].sentPieces / 191;
-    console.log(`${size} members: ${seconds.toFixed(1)} s, the origin has sent ${copies} copies`);
+    print(`${size} members: ${seconds.toFixed(1)} s, the origin has sent ${copies} copies`);
     assert(copies <= 2.5);
     return seconds;
   };
