@@ -204,13 +204,15 @@ class FileRun {
         this.#marks.set(file, await this.#markEnd(file));
       }
     }
-    await this.#markCopies(copies);
-    if (this.#isBehind) return this.#result([...left], place.sinceMs);
-    this.#loss ??= this.#findLoss(place, { left: [...left], fresh });
-    if (!isUncut && copies.length === 0) {
-      for (const [file, mark] of this.#marks) this.#marks.set(file, { ...mark, isCopy: false });
+    if (!this.#isBehind) {
+      this.#loss ??= this.#findLoss(place, { left: [...left], fresh });
+      // After the truncation, the earlier copies are ordinary rotated files.
+      for (const [file, mark] of isUncut ? [] : this.#marks) {
+        this.#marks.set(file, { ...mark, isCopy: false });
+      }
     }
-    return this.#result([], place.sinceMs);
+    await this.#markCopies(copies);
+    return this.#result(this.#isBehind ? [...left] : [], place.sinceMs);
   }
 
   /** `left` are the marks that no file continues; `fresh` the rotated files that were read from their start. */
@@ -264,9 +266,9 @@ class FileRun {
   async #continues(file: LogFile, mark: Mark): Promise<boolean> {
     const { offset, head, tail } = mark;
     if (head === undefined) return false;
-    if (offset === 0) return true;
     const isVague = offset < DISTINCT_BYTES && !mark.isNeeded;
     if (isVague && file.modifiedMs !== mark.modifiedMs) return false;
+    if (offset === 0) return true;
     if (digest((await this.#head(file)).subarray(0, offset)) !== head) return false;
     return isOnlyCompressed(file, mark) || digest(await this.#before(file, offset)) === tail;
   }
