@@ -205,7 +205,7 @@ class FileRun {
       }
     }
     if (!this.#isBehind) {
-      this.#loss ??= this.#findLoss(place, { left: [...left], fresh });
+      this.#loss ??= this.#findLoss(place, { left: [...left], fresh, copies });
       // After the truncation, the earlier copies are ordinary rotated files.
       for (const [file, mark] of isUncut ? [] : this.#marks) {
         this.#marks.set(file, { ...mark, isCopy: false });
@@ -218,7 +218,11 @@ class FileRun {
   /** `left` are the marks that no file continues; `fresh` the rotated files that were read from their start. */
   #findLoss(
     place: FilePlace,
-    { left, fresh }: { readonly left: readonly Mark[]; readonly fresh: readonly LogFile[] },
+    { left, fresh, copies }: {
+      left: readonly Mark[];
+      fresh: readonly LogFile[];
+      copies: readonly LogFile[];
+    },
   ): Loss | undefined {
     const hasCopy = [...this.#marks.values()].some(({ isCopy }) => isCopy);
     const isLost = left.some(({ isNeeded, offset }) =>
@@ -235,7 +239,7 @@ class FileRun {
       identity === place.identity && offset > 0
     );
     const isOverrun = wasEmpty && fresh.length > 1 &&
-      fresh.length === this.#options.files.rotated.length;
+      fresh.length + copies.length === this.#options.files.rotated.length;
     return isOverrun ? { reason: `${path} was rotated more often than files are kept` } : undefined;
   }
 
@@ -287,13 +291,15 @@ class FileRun {
     if (digest(original.subarray(0, common)) !== digest(head.subarray(0, common))) return false;
     if (file.decompressor !== undefined) return true;
     // The original may have grown since it was listed, and the copy with it.
-    if (file.sizeBytes > current.sizeBytes && !isUncut) {
-      const grown = { ...current, sizeBytes: file.sizeBytes };
-      const last = await this.#parts.bytes(grown, file.sizeBytes - 1, 1).catch(() => undefined);
-      if (last === undefined) return false;
+    const { sizeBytes } = file;
+    const grown = sizeBytes > current.sizeBytes ? { ...current, sizeBytes } : current;
+    const same = await this.#before(file, sizeBytes);
+    try {
+      return digest(same) === digest(await this.#before(grown, sizeBytes));
+    } catch (error) {
+      if (error instanceof RotationError && grown !== current && !isUncut) return false;
+      throw error;
     }
-    const end = Math.min(file.sizeBytes, current.sizeBytes);
-    return digest(await this.#before(file, end)) === digest(await this.#before(current, end));
   }
 
   /** Reads a file from its mark or its start, and returns its next mark. */
@@ -412,7 +418,12 @@ class FileRun {
 
   #result(unpaired: readonly Mark[], sinceMs: number): LogReading<FilePlace> {
     const current = this.#current;
-    const newestMs = Math.min(this.#all.at(-1)?.modifiedMs ?? sinceMs, this.#nowMs);
+    const open = this.#all.filter((file) => !this.#marks.get(file)?.isDone);
+    const newestMs = Math.min(
+      this.#all.at(-1)?.modifiedMs ?? sinceMs,
+      this.#nowMs,
+      ...open.map(({ modifiedMs }) => modifiedMs),
+    );
     return {
       place: {
         marks: [...this.#marks.values(), ...unpaired],

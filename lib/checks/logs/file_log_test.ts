@@ -155,7 +155,7 @@ Deno.test("log counts each line once amid rotations and kills, or reports the lo
   const seeds = Number(Deno.env.get("LOG_SEEDS") ?? 40);
   for (let seed = 1; seed <= seeds; seed++) await story(seed);
   // Races of a copy with a reused inode, a short file and a loss.
-  for (const seed of [96, 102, 251, 252, 1_200]) await story(seed);
+  for (const seed of [96, 102, 251, 252, 1_200, 1_821, 2_123, 3_847]) await story(seed);
 });
 
 Deno.test("log begins at the end, shows the newest words first, and forgets", async () => {
