@@ -10,6 +10,8 @@ export interface Mount {
   readonly id: string;
   /** The mount that this one is attached to. */
   readonly parentId: string;
+  /** The folder of the file system that is mounted: `/`, unless it is a bound folder or a subvolume. */
+  readonly root: string;
   readonly mountPoint: string;
   readonly filesystem: string;
   readonly source: string;
@@ -23,13 +25,14 @@ export interface Mount {
 export const parseMounts: (text: string) => readonly Mount[] = keepingLastResult((text) =>
   text.split("\n").flatMap((line) => {
     const fields = line.split(" ");
-    const [id = "", parentId = "", , , mountPoint = "", own = ""] = fields;
+    const [id = "", parentId = "", , root = "", mountPoint = "", own = ""] = fields;
     const separator = fields.indexOf("-", 6);
     if (separator === -1) return [];
     const [filesystem = "", source = "", shared = ""] = fields.slice(separator + 1);
     return [{
       id,
       parentId,
+      root: unescaped(root),
       mountPoint: unescaped(mountPoint),
       filesystem: unescaped(filesystem),
       source: unescaped(source),

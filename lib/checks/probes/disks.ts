@@ -20,11 +20,16 @@ export function listDisks(mounts: readonly Mount[], except: readonly string[]): 
       .some((path) => path === "" ? mountPoint === "/" : isWithin(mountPoint, path));
   const disks = mounts
     .filter((mount) => isDisk(mount) && mountHolding(mounts, mount.mountPoint) === mount)
-    .sort((a, b) => a.mountPoint.length - b.mountPoint.length);
-  // Bind mounts and subvolumes share the space of their device, which has the shortest name.
+    .sort((a, b) => rankOf(a) - rankOf(b) || a.mountPoint.length - b.mountPoint.length);
+  // Bind mounts and subvolumes share the space of their device, so the first stands for all.
   return Array.from(Map.groupBy(disks, ({ source }) => source).values(), ([first]) => first!)
     .filter((mount) => !isExcepted(mount))
     .sort((a, b) => a.mountPoint < b.mountPoint ? -1 : 1);
+}
+
+/** Which mount names a disk: the root of the host, else one of the whole file system. */
+function rankOf({ mountPoint, root }: Mount): number {
+  return mountPoint === "/" ? 0 : root === "/" ? 1 : 2;
 }
 
 function isDisk({ mountPoint, filesystem, source, own, shared }: Mount): boolean {

@@ -12,6 +12,7 @@ const TABLE = `
 8 1 0:8 / /net rw - nfs4 host:/ rw
 9 1 8:3 / /archive ro - ext4 /dev/sdc ro
 10 1 8:4 / /boot ro - ext4 /dev/sdd rw
+11 1 8:2 /ftp /ftp rw - xfs /dev/sdb rw
 `;
 
 Deno.test("disk with all judges each real file system once, and names each full one", async () => {
@@ -28,6 +29,8 @@ Deno.test("disk with all judges each real file system once, and names each full 
     return [status, ...reason.split("; ").map((each) => each.split(":")[0])];
   };
   assertEquals(await look(), ["fail", "/boot", "/my data", "/tank"]);
+  // To leave out a bound folder does not leave out its disk.
+  assertEquals(await look({ except: ["/ftp"] }), ["fail", "/boot", "/my data", "/tank"]);
   assertEquals(await look({ except: ["/boot/", "/my data"] }), ["warning", "/tank"]);
   assertEquals(await look({ except: ["/boot", "/my data", "/tank"] }), ["pass", ""]);
 });
