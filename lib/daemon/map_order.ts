@@ -15,6 +15,8 @@ export const MAP_ORDER: readonly string[] = [
   "notify_senders",
   "notify_matches",
   "tokens",
+  // A new member gets a request to run before the schedule, and so does not follow it.
+  "schedule_runs",
   // A node knows of a member's return before `forgotten` makes it remove the member.
   "returned",
   // A node without state has the arbiters before the definition, or it would vote in generation 0.
@@ -25,7 +27,6 @@ export const MAP_ORDER: readonly string[] = [
   "schedule_controls",
   "schedules",
   // A node has a schedule before it is asked to run it.
-  "schedule_runs",
   // A node has all else that a peer holds before it stops waiting for a forgotten member.
   "forgotten",
 ];

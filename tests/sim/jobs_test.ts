@@ -129,3 +129,14 @@ Deno.test("with several schedules in -healthy, each service keeps a member", asy
     /healthy by schedule db outside of n2/,
   );
 });
+
+Deno.test("a member that joins after schedule run does not follow it", async () => {
+  for (const flags of ["", "-retry"]) {
+    using world = await jobWorld("");
+    await world.daemons[0].gcheck(`schedule run weekly ${flags}`);
+    await world.pass(20_000);
+    (await world.add()).break("updates");
+    await world.pass(MINUTE);
+    assertEquals(world.repairs.length, 3, flags);
+  }
+});
