@@ -65,7 +65,8 @@ export const APT_CHANGES: string = `
   refresh() { step apt-get -q -o APT::Update::Error-Mode=any update; }
   proxy_setting='Acquire::http::Proxy in /etc/apt/apt.conf'
   find_unavailable() {
-    sed -n 's/^Err:[0-9]* //p' "$work/step" >"$work/errors"
+    # apt also prints Err for the translations that a local repository lacks.
+    sed -n '/ Translation-/d; s/^Err:[0-9]* //p' "$work/step" >"$work/errors"
     apt-get indextargets --no-release-info --format '$(SITE) $(RELEASE)' | while read -r name; do
       while read -r error; do
         case $error in "$name" | "$name"[\\ /]*) echo "$name" ;; esac
