@@ -59,6 +59,11 @@ for (const [name, root] of Object.entries({ "Debian 12": debianRoot, "Debian 13"
     assertNotEquals(await pid("shop"), shop);
     assertEquals([await pid("backup"), await pid("docker"), container.boots], [backup, docker, 1]);
 
+    await container.sh(`cp /bin/sleep /opt/app; cd /etc/systemd/system
+      printf '%s\\n' '[Service]' 'ExecStart=/opt/app 1d' >app.service
+      systemctl start app; sleep 1; rm /opt/app; cp /bin/false /opt/app`);
+    assertMatch(await gcheck("patch -restart", 1), /failed after the restart: app/);
+
     // A command of the test must not run in a container that shuts down: nsenter would hang.
     const send = async (line) => {
       const { boots } = container;

@@ -140,6 +140,9 @@ export async function findStaleServices(
   except: readonly string[] | undefined,
   context: ProbeContext,
 ): Promise<StaleUnit[]> {
-  return (await findStaleUnits(context))
-    .filter((each) => !except?.some((name) => name === each.unit || name === nameUnit(each)));
+  return (await findStaleUnits(context)).filter(({ unit }) => {
+    // On Debian, the servers of postgresql are instances such as postgresql@15-main.
+    const names = [unit, unit.replace(/@.*\./, "@."), unit.replace(/@.*\./, ".")];
+    return !names.some((unit) => except?.includes(unit) || except?.includes(nameUnit({ unit })));
+  });
 }

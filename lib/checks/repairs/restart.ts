@@ -5,7 +5,27 @@
 import { formatDuration } from "../../base/duration.ts";
 import { RESTART_TIMEOUT_MS } from "../../base/limits.ts";
 import { findStaleServices, nameUnit, SYSTEMD_UNIT } from "../probes/stale_code.ts";
+import { TOOL_ENVIRONMENT } from "./plan_text.ts";
 import type { RepairStep, RepairType } from "./repair.ts";
+
+/** systemctl succeeds once a simple service is forked, and a dead one has no old code to fail the check. */
+const RESTART_AND_WATCH = {
+  name: "restart-units",
+  text: `${TOOL_ENVIRONMENT}
+"$@" || exit
+shift 3
+restarts() { for unit; do echo "$unit $(systemctl show -p NRestarts -- "$unit")"; done; }
+before=$(restarts "$@")
+sleep 3
+dead=
+for unit; do
+  if systemctl show -p SubState -- "$unit" | grep -qE '=(failed|auto-restart)' ||
+    ! printf '%s\\n' "$before" | grep -qxF -- "$(restarts "$unit")"; then
+    dead="$dead \${unit%.service}"
+  fi
+done
+[ -z "$dead" ] || { echo "failed after the restart:$dead"; exit 1; }`,
+};
 
 /** Restarts the services that run replaced code. */
 export const RESTART_REPAIR: RepairType = {
@@ -32,7 +52,8 @@ export const RESTART_REPAIR: RepairType = {
     const steps = groups.filter(([units]) => units.length > 0).map(([units, args]): RepairStep => {
       const names = units.map(nameUnit).join(", ");
       const command = ["systemctl", ...args];
-      return { words: `restart ${names}`, done: `restarted ${names}`, command };
+      const script = units !== systemd && !units[0]!.isOwn && { script: RESTART_AND_WATCH };
+      return { words: `restart ${names}`, done: `restarted ${names}`, command, ...script };
     });
     return { steps };
   },

@@ -41,6 +41,17 @@ Deno.test("restart_required: only a service that may be restarted fails the chec
   }
 });
 
+Deno.test("restart_required: except covers the instances of a service", async () => {
+  await assertOutcomes("restart_required", {
+    host: withStale("postgresql@15-main.service"),
+    cases: [
+      [{ except: "postgresql" }, "pass"],
+      [{ except: "postgresql.service" }, "pass"],
+      [{ except: "postgresql@16-main" }, "a restart is required by postgresql@15-main (libc.so)"],
+    ],
+  });
+});
+
 Deno.test("restart_required: a host that cannot be asked does not pass", async () => {
   for (
     const [code, reason] of [
