@@ -9,6 +9,7 @@ import type { ByteStream } from "../runtime/runtime.ts";
 import { WireError } from "../base/errors.ts";
 import { encodeFrame, readFrame } from "./frames.ts";
 import { areEqual, type ClientEnd, type SessionSecrets } from "./proof.ts";
+import { freeBytes } from "../base/free_bytes.ts";
 
 /** Length of the authentication code at the start of a frame. */
 const CODE_BYTES = 32;
@@ -34,14 +35,11 @@ export class FrameChannel {
     this.#received = new FrameAuthenticator(secrets, self === "gcheck" ? "daemon" : "gcheck");
   }
 
-  /** Sends one frame. Raises `StreamError`. */
-  async send(payload: Uint8Array): Promise<void> {
-    const code = this.#sent?.code(payload);
-    if (code === undefined) return await this.#stream.write(encodeFrame(payload));
-    const sealed = new Uint8Array(CODE_BYTES + payload.length);
-    sealed.set(code);
-    sealed.set(payload, CODE_BYTES);
-    await this.#stream.write(encodeFrame(sealed));
+  /** Sends the parts as one frame. Raises `StreamError`. */
+  async send(...parts: readonly Uint8Array[]): Promise<void> {
+    const frame = encodeFrame(...this.#sent ? [this.#sent.code(...parts)] : [], ...parts);
+    await this.#stream.write(frame);
+    freeBytes(frame);
   }
 
   /**
@@ -73,8 +71,10 @@ class FrameAuthenticator {
     this.#sender = sender;
   }
 
-  code(payload: Uint8Array): Uint8Array {
+  code(...parts: readonly Uint8Array[]): Uint8Array {
     const head = `${this.#sender} ${this.#count++}\0`;
-    return createHmac("sha256", this.#key).update(head).update(payload).digest();
+    const hmac = createHmac("sha256", this.#key).update(head);
+    for (const part of parts) hmac.update(part);
+    return hmac.digest();
   }
 }

@@ -47,7 +47,8 @@ export async function* fetchFiles(
   for (const { name } of targeted.filter((peer) => !isAsked(peer))) {
     yield { type: "file_end", node: name, end: { status: "left_out", reason: "it is not alive" } };
   }
-  yield* service.puller.pull(asked, { order, patienceMs: request.patienceMs, signal });
+  const { patienceMs, takesArchive } = request;
+  yield* service.puller.pull(asked, { order, patienceMs, takesArchive, signal });
   if (!signal.aborted) yield { type: "settled" };
 }
 

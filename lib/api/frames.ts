@@ -5,16 +5,16 @@
 import { concat } from "@std/bytes";
 import type { ByteStream } from "../runtime/runtime.ts";
 import { WireError } from "../base/errors.ts";
+import { freeBytes } from "../base/free_bytes.ts";
 
 const HEADER_BYTES = 4;
 /** Memory grows with what has arrived, not with what was declared. */
 const CHUNK_BYTES = 64 * 1024;
 
-/** `payload` with its length in front. */
-export function encodeFrame(payload: Uint8Array): Uint8Array<ArrayBuffer> {
-  const frame = new Uint8Array(HEADER_BYTES + payload.length);
-  new DataView(frame.buffer).setUint32(0, payload.length);
-  frame.set(payload, HEADER_BYTES);
+/** The parts of a payload, with their length in front. */
+export function encodeFrame(...parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
+  const frame = concat([new Uint8Array(HEADER_BYTES), ...parts]);
+  new DataView(frame.buffer).setUint32(0, frame.length - HEADER_BYTES);
   return frame;
 }
 
@@ -45,7 +45,10 @@ export async function readFrame(
     chunks.push(chunk);
     lacking -= chunk.length;
   }
-  return chunks.length === 1 ? chunks[0] : concat(chunks);
+  if (chunks.length === 1) return chunks[0];
+  const payload = concat(chunks);
+  chunks.forEach(freeBytes);
+  return payload;
 }
 
 /** Reads until `buffer` is full or the stream ends. Returns how many bytes came. */

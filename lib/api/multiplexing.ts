@@ -35,10 +35,9 @@ export class RequestFrames {
   /** Sends a frame; the one before must be sent. Rejects with `StreamError`. */
   send({ id, payload }: RequestFrame): Promise<void> {
     if (!this.isMultiplexed) return this.#channel.send(payload);
-    const bytes = new Uint8Array(ID_BYTES + payload.length);
+    const bytes = new Uint8Array(ID_BYTES);
     new DataView(bytes.buffer).setUint32(0, id);
-    bytes.set(payload, ID_BYTES);
-    return this.#channel.send(bytes);
+    return this.#channel.send(bytes, payload);
   }
 
   /** The next frame; undefined at the end of the stream. Rejects as `FrameChannel.receive` does. */

@@ -193,12 +193,16 @@ export const REQUESTS = {
     role: "admin",
     fields: {
       "0.4.0": {
-        /** Its body is an array of `fetch`, the path, and the maximum size. */
+        /** Its body is an array of `fetch`, the path, the maximum size, whether the path is a pattern, and exclusions. */
         order: ORDER,
         /** Whether to leave out members that are failed or suspect. Default false. */
         aliveOnly: optional(boolean),
         /** A member that does not answer for this many milliseconds is unreached. */
         patienceMs: count(),
+      },
+      "0.5.0": {
+        /** Whether a folder or a pattern may come, as an archive. */
+        takesArchive: optional(boolean),
       },
     },
     replies: ["accepted", "file_part", "file_end"],
@@ -391,6 +395,8 @@ export const REPLIES = {
     sizeBytes: count(),
     /** Empty if the member is still reading. */
     data: bytes({ max: FETCH_PART_BYTES }),
+    /** Whether the bytes are records of several files. */
+    isArchive: optional(boolean),
   },
   /** The last reply about a member of a `fetch`. */
   file_end: {

@@ -22,6 +22,7 @@ import {
   type RequestFrames,
 } from "./multiplexing.ts";
 import type { Reply, Request } from "./protocol.ts";
+import { freeBytes } from "../base/free_bytes.ts";
 
 /** Requests about entries that are handled at once: each calls members, which accept few calls at once. */
 const PARALLEL_ENTRIES_MAX = 8;
@@ -160,7 +161,9 @@ export class ServedConnection {
     const { frames, stream, timers } = this.#options;
     const written = this.#writing.then(async () => {
       using deadline = closeAfter(stream, CLIENT_FRAME_TIMEOUT_MS, timers);
-      await frames.send({ id, payload: encodeBounded(reply) });
+      const payload = encodeBounded(reply);
+      await frames.send({ id, payload });
+      freeBytes(payload);
       deadline.check();
     });
     this.#writing = written.catch(() => {});

@@ -49,7 +49,7 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
   "progress reply": { parts: { members: "Progress" } },
   "state reply": { parts: { state: "BatchState" } },
   "lines reply": { open: "node skipped complete", admin: { lines: "all" } },
-  "file_part reply": { admin: { node: "all", sizeBytes: "all", data: "all" } },
+  "file_part reply": { admin: { node: "all", sizeBytes: "all", data: "all", isArchive: "all" } },
   "file_end reply": { admin: { node: "all", end: "all" } },
   "lacking_pieces reply": { admin: { places: "all" } },
   "pulls reply": { admin: { members: "all" } },

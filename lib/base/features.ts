@@ -80,6 +80,8 @@ const FEATURES = {
   patch_options: { since: "0.5.0" },
   /** Spreads large files and folders, and runs `directory_equals`. */
   contents: { since: "0.5.0" },
+  /** Gives folders and patterns to `gcheck fetch`, and sends large files on a stream. */
+  folder_fetch: { since: "0.5.0" },
 } as const satisfies Record<string, FeatureRow>;
 
 /** The name of a feature that not every release has. */

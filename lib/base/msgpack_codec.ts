@@ -19,6 +19,7 @@ import { scanValue } from "./msgpack_scanner.ts";
 import { decode } from "../std/msgpack_decode.ts";
 import { Encoder } from "../std/msgpack_encode.ts";
 import { utf8Length } from "./utf8.ts";
+import { freeBytes } from "./free_bytes.ts";
 
 export type { ValueMap, ValueType };
 
@@ -60,7 +61,10 @@ const PLACE_MAX_LENGTH = 400;
 
 /** Encodes one message. */
 export function encodeMessage<T>(codec: Codec<T>, value: T): Uint8Array<ArrayBuffer> {
-  return new Encoder({ initialBufferSize: 256 }).encode(codec.encode(value));
+  const shared = new Encoder({ initialBufferSize: 256 }).encodeSharedRef(codec.encode(value));
+  const encoded = shared.slice();
+  freeBytes(shared);
+  return encoded;
 }
 
 /** Options of `decodeMessage`. */

@@ -9,13 +9,14 @@ import { HostError } from "../base/errors.ts";
 import type { FetchEnd } from "../model/fetch.ts";
 import type { Download, DownloadFolder } from "../runtime/downloads.ts";
 import type { FetchedFileRecord } from "../status/fetch_records.ts";
+import { FetchedArchive } from "./fetched_archive.ts";
 
 /** Options of `FetchedFiles`. */
 export interface FetchedFilesOptions {
   readonly folder: DownloadFolder;
   /** The path of that folder, as it was typed. */
   readonly folderPath: string;
-  /** The name of each file. */
+  /** The name of each file or folder; empty for a pattern. */
   readonly name: string;
   readonly maxBytes: number;
 }
@@ -44,6 +45,8 @@ export class FetchedFiles {
   readonly #options: FetchedFilesOptions;
   readonly #arriving = new Map<string, Arriving>();
   readonly #ended = new Map<string, FetchedFileRecord>();
+  /** The members that send several files. */
+  readonly #archived = new Set<string>();
   #wholeBytes = 0;
 
   constructor(options: FetchedFilesOptions) {
@@ -66,13 +69,14 @@ export class FetchedFiles {
   }
 
   /** Writes the next bytes of a member's file. If that fails, the member has ended. */
-  add(node: string, data: Uint8Array, sizeBytes: number): void {
+  add(node: string, data: Uint8Array, sizeBytes: number, isArchive = false): void {
+    if (isArchive) this.#archived.add(node);
     if (data.length === 0) return;
     this.#step(node, (file) => {
       const { maxBytes } = this.#options;
       file.sizeBytes = sizeBytes;
       file.bytes += data.length;
-      if (file.bytes > maxBytes) {
+      if (file.bytes > maxBytes && !isArchive) {
         throw new HostError(`the member has sent more than -max-size ${bytesText(maxBytes)}`);
       }
       file.hash.update(data);
@@ -90,7 +94,8 @@ export class FetchedFiles {
       download.finish(modifiedMs);
       this.#arriving.delete(node);
       this.#wholeBytes += bytes;
-      this.#ended.set(node, { node, status, reason, file: this.#pathOf(node), bytes, sha256 });
+      const got = download instanceof FetchedArchive ? download.whole : { bytes, sha256 };
+      this.#ended.set(node, { node, status, reason, file: this.#pathOf(node), ...got });
     });
   }
 
@@ -103,10 +108,12 @@ export class FetchedFiles {
 
   #step(node: string, step: (file: Arriving) => void): void {
     if (this.#ended.has(node)) return;
-    const { folder, name } = this.#options;
+    const { folder, name, maxBytes } = this.#options;
     try {
       const file = this.#arriving.get(node) ?? {
-        download: folder.create(memberFolder(node), name),
+        download: this.#archived.has(node)
+          ? new FetchedArchive(folder, memberFolder(node), maxBytes)
+          : folder.create(memberFolder(node), name),
         hash: createHash("sha256"),
         bytes: 0,
         sizeBytes: 0,
@@ -122,14 +129,23 @@ export class FetchedFiles {
   #fail(node: string, end: Pick<FetchEnd, "status" | "reason">): void {
     if (this.#ended.has(node)) return;
     const { folder, name } = this.#options;
-    this.#arriving.get(node)?.download.discard();
+    const download = this.#arriving.get(node)?.download;
+    download?.discard();
     this.#arriving.delete(node);
+    if (download instanceof FetchedArchive && download.whole.files > 0) {
+      return void this.#ended.set(node, {
+        node,
+        ...end,
+        file: this.#pathOf(node),
+        ...download.whole,
+      });
+    }
     const isStale = folder.has(memberFolder(node), name);
     this.#ended.set(node, { node, ...end, ...(isStale && { stale_file: this.#pathOf(node) }) });
   }
 
   #pathOf(node: string): string {
     const { folderPath, name } = this.#options;
-    return `${folderPath.replace(/\/+$/, "")}/${memberFolder(node)}/${name}`;
+    return `${folderPath.replace(/\/+$/, "")}/${memberFolder(node)}${name && `/${name}`}`;
   }
 }

@@ -19,13 +19,14 @@ export function startFetching({ node, common, resources }: Core): FetchService &
   const server = new FileServer({
     ...common,
     access,
+    bulk: node.bulk,
     auditOf: (order, path) => trust.auditOfFetch(order, path),
   });
   return {
     peers,
     clock,
     random,
-    puller: new FilePuller({ ...common, peers, server }),
+    puller: new FilePuller({ ...common, peers, server, bulk: node.bulk }),
     members: node.membership,
     unjoinedPeers: () => node.unjoinedPeers().map(formatPeer),
     admit(order, path) {

@@ -8,11 +8,16 @@
  * @module
  */
 import { formatDuration } from "../base/duration.ts";
-import { firstReleaseWith } from "../base/features.ts";
+import { type Feature, firstReleaseWith, supports } from "../base/features.ts";
 import type { PeerView } from "../batches/types.ts";
 import type { CallResult, PeerCalls } from "../cluster/transport/peer_calls.ts";
 import type { Batch } from "../model/batch.ts";
-import { FETCH_PART_BYTES, FETCH_WINDOW_BYTES, type FetchEnd } from "../model/fetch.ts";
+import {
+  decodeWantedFile,
+  FETCH_PART_BYTES,
+  FETCH_WINDOW_BYTES,
+  type FetchEnd,
+} from "../model/fetch.ts";
 import { pause } from "../runtime/on_abort.ts";
 import type { Clock, Random, Timers } from "../runtime/runtime.ts";
 import { isUp, memberStateName } from "../status/read_model.ts";
@@ -24,11 +29,16 @@ import {
   READ_PART,
   TRANSFER_ID_BYTES,
 } from "./methods.ts";
+import { freeBytes } from "../base/free_bytes.ts";
+import type { BulkService } from "../cluster/streams/bulk_streams.ts";
+import { PartStream, STREAM_PARTS } from "./part_stream.ts";
 
 /** Members that one fetch asks at once. */
 const MEMBERS_MAX = 32;
 const FIRST_WINDOW_BYTES = 32 * 1024;
 const LEAST_WINDOW_BYTES = 8 * 1024;
+/** From this window on, parts come on a stream. One that has failed is opened again after that time. */
+const [STREAMED_WINDOW_BYTES, STREAM_RETRY_MS] = [128 * 1024, 20_000];
 /** All windows of one origin together, unless each is the least. */
 const ALL_WINDOWS_BYTES = 2 * FETCH_WINDOW_BYTES;
 const QUICK_ROUND_MS = 1_000;
@@ -46,7 +56,9 @@ export type FileEvent =
     readonly type: "file_part";
     readonly node: string;
     readonly sizeBytes: number;
+    /** Valid until the next event is taken. */
     readonly data: Uint8Array;
+    readonly isArchive?: boolean | undefined;
   }
   | { readonly type: "file_end"; readonly node: string; readonly end: FetchEnd };
 
@@ -55,18 +67,29 @@ export interface Pull {
   readonly order: Batch;
   /** A member that does not answer for this long is unreached. */
   readonly patienceMs: number;
+  /** Whether the client can read an archive. */
+  readonly takesArchive?: boolean | undefined;
   readonly signal: AbortSignal;
 }
 
 /** Options of a `FilePuller`. */
 export interface FilePullerOptions {
   readonly calls: Pick<PeerCalls, "call">;
+  readonly bulk: Pick<BulkService, "open">;
   readonly peers: PeerView;
   /** Has the files of this node. */
   readonly server: Pick<FileServer, "read" | "end">;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
+}
+
+/** The pull of one member's file. */
+interface MemberTransfer extends Pull {
+  readonly transfer: Uint8Array;
+  stream?: PartStream | undefined;
+  /** When a stream was last asked for. */
+  openedMs: number;
 }
 
 /** Pulls files for the clients of one daemon. */
@@ -127,12 +150,18 @@ export class FilePuller {
     const { peers, calls, server, random } = this.#options;
     const obstacle = this.#findObstacle(node);
     if (obstacle !== undefined) return obstacle;
+    const { isPattern, exclude } = decodeWantedFile(pull.order.body);
+    if ((isPattern || exclude) && !this.#hasFolders(node)) {
+      return this.#tooOld(node, "folder_fetch");
+    }
     const transfer = random.bytes(TRANSFER_ID_BYTES);
+    const state: MemberTransfer = { ...pull, transfer, openedMs: -Infinity };
     this.#active++;
     try {
-      return await this.#runRounds(node, { ...pull, transfer }, emit);
+      return await this.#runRounds(node, state, emit);
     } finally {
       this.#active--;
+      state.stream?.close();
       if (node === peers.self.name) server.end(transfer);
       else void calls.call(node, END_TRANSFER, transfer);
     }
@@ -140,36 +169,50 @@ export class FilePuller {
 
   async #runRounds(
     node: string,
-    { order, patienceMs, signal, transfer }: Pull & { readonly transfer: Uint8Array },
+    state: MemberTransfer,
     emit: (event: FileEvent) => Promise<void>,
   ): Promise<FetchEnd> {
     const { clock, timers } = this.#options;
+    const { order, patienceMs, signal, transfer, takesArchive } = state;
     let [received, sizeBytes, window] = [0, 0, FIRST_WINDOW_BYTES];
     let [heardMs, progressMs] = [clock.nowMs(), clock.nowMs()];
     while (!signal.aborted) {
+      if (window >= STREAMED_WINDOW_BYTES) {
+        const askedMs = clock.nowMs();
+        await this.#openStream(node, state);
+        heardMs += clock.nowMs() - askedMs;
+      }
       const [startMs, before] = [clock.nowMs(), received];
       const share = Math.floor(ALL_WINDOWS_BYTES / this.#active);
       window = Math.max(LEAST_WINDOW_BYTES, Math.min(window, share, FETCH_WINDOW_BYTES));
       const timeoutMs = Math.min(CALL_TIMEOUT_MS, heardMs + patienceMs - startMs);
-      const common = { transfer, received, order: received === 0 ? order : undefined };
+      const common = {
+        transfer,
+        takesArchive,
+        received,
+        order: received === 0 ? order : undefined,
+      };
       const round = splitRange(
         received,
         Math.min(window, Math.max(0, sizeBytes - received) || window),
       )
         .map((range) => ({
           ...range,
-          result: this.#ask(node, { ...common, ...range }, timeoutMs),
+          result: this.#ask(node, { ...common, ...range }, timeoutMs, state.stream),
         }));
       for (const { offset, result: asked } of round) {
         const result = await asked;
-        if (!result.ok && result.failure === "unsupported") return this.#tooOld(node);
+        if (!result.ok && result.failure === "unsupported") return this.#tooOld(node, "file_fetch");
         if (!result.ok || offset !== received) continue;
         const answer = result.response;
         if (answer.type === "failed") return answer.end;
-        const { data = new Uint8Array(), end = undefined } = answer.type === "part" ? answer : {};
+        const { data = new Uint8Array(), end = undefined, isArchive = undefined } =
+          answer.type === "part" ? answer : {};
         if (answer.type === "part") sizeBytes = answer.sizeBytes;
         received += data.length;
-        await emit({ type: "file_part", node, sizeBytes, data });
+        await emit({ type: "file_part", node, sizeBytes, data, isArchive });
+        // The data of a call is a part of its message.
+        if (data.length === data.buffer.byteLength) freeBytes(data);
         if (end !== undefined) return end;
         heardMs = clock.nowMs();
       }
@@ -193,8 +236,31 @@ export class FilePuller {
     return { status: "error", reason: "the client has ended the fetch" };
   }
 
-  async #ask(node: string, request: PartRequest, ms: number): Promise<CallResult<PartAnswer>> {
+  async #openStream(node: string, state: MemberTransfer): Promise<void> {
+    const { peers, bulk, clock, timers } = this.#options;
+    if (state.stream?.isOpen || clock.nowMs() - state.openedMs < STREAM_RETRY_MS) return;
+    if (node === peers.self.name || !this.#hasFolders(node)) return;
+    const channel = await bulk.open(node, STREAM_PARTS, true);
+    state.openedMs = clock.nowMs();
+    state.stream = channel && new PartStream(channel, timers);
+  }
+
+  #hasFolders(node: string): boolean {
+    const { peers } = this.#options;
+    return node === peers.self.name || supports(peers.peer(node) ?? {}, "folder_fetch");
+  }
+
+  async #ask(
+    node: string,
+    request: PartRequest,
+    ms: number,
+    stream?: PartStream,
+  ): Promise<CallResult<PartAnswer>> {
     const { peers, calls, server } = this.#options;
+    if (stream?.isOpen) {
+      const response = await stream.ask(request, ms);
+      return response ? { ok: true, response } : { ok: false, failure: "unanswered" };
+    }
     if (node !== peers.self.name) return await calls.call(node, READ_PART, request, ms);
     return { ok: true, response: await server.read(request) };
   }
@@ -209,12 +275,13 @@ export class FilePuller {
     return reason === undefined ? undefined : { status: "refused", reason };
   }
 
-  #tooOld(node: string): FetchEnd {
+  #tooOld(node: string, feature: Feature): FetchEnd {
     const { version = "an older release" } = this.#options.peers.peer(node) ?? {};
-    const needed = firstReleaseWith("file_fetch");
+    const needed = firstReleaseWith(feature);
+    const what = feature === "file_fetch" ? "fetch" : "a pattern or -exclude";
     return {
       status: "refused",
-      reason: `it runs ${version}, and fetch needs ${needed}: upgrade it`,
+      reason: `it runs ${version}, and ${what} needs ${needed}: upgrade it`,
     };
   }
 }

@@ -22,6 +22,10 @@ import type { FetchAudit } from "../trust/audit.ts";
 import type { FetchAccess } from "./fetch_access.ts";
 import { FileReader } from "./file_reader.ts";
 import { END_TRANSFER, type PartAnswer, type PartRequest, READ_PART } from "./methods.ts";
+import { freeBytes } from "../base/free_bytes.ts";
+import type { BulkService } from "../cluster/streams/bulk_streams.ts";
+import { ArchiveReader } from "./archive_reader.ts";
+import { answerParts, STREAM_PARTS } from "./part_stream.ts";
 
 /** Transfers that a member serves at once; further ones wait. */
 const SERVED_MAX = 8;
@@ -41,6 +45,7 @@ const UNKNOWN = failed(
 /** Options of a `FileServer`. */
 export interface FileServerOptions {
   readonly calls: Pick<PeerCalls, "serve">;
+  readonly bulk: Pick<BulkService, "serve">;
   readonly timers: Timers;
   readonly access: Pick<FetchAccess, "refusal" | "hostFor">;
   readonly auditOf: (order: Batch, path: string) => FetchAudit;
@@ -56,6 +61,11 @@ export class FileServer {
   constructor(options: FileServerOptions) {
     this.#options = options;
     options.calls.serve(READ_PART, (request, from) => this.read(request, from));
+    options.bulk.serve(
+      STREAM_PARTS,
+      (_, from) =>
+        Promise.resolve((channel) => answerParts(channel, (request) => this.read(request, from))),
+    );
     options.calls.serve(END_TRANSFER, (id, from) => this.end(id, from));
   }
 
@@ -69,7 +79,7 @@ export class FileServer {
       const last = this.#ended.get(key);
       if (last || request.order === undefined || this.#isClosed) return last ?? UNKNOWN;
       if (this.#transfers.size >= SERVED_MAX) return WAIT;
-      transfer = new Transfer(request.order, caller, this.#options);
+      transfer = new Transfer({ ...request, order: request.order }, caller, this.#options);
     }
     known?.cancelIdle();
     this.#transfers.set(key, { transfer, cancelIdle: timers.after(IDLE_MS, () => this.#end(key)) });
@@ -104,11 +114,12 @@ export class FileServer {
 class Transfer {
   readonly #wanted: WantedFile;
   readonly #audit: FetchAudit;
+  readonly #takesArchive: boolean;
   readonly #closing = new AbortController();
   /** Consecutive blocks that the origin may still ask for. */
   readonly #blocks: { readonly offset: number; readonly data: Uint8Array }[] = [];
   #received = 0;
-  #reader: FileReader | undefined;
+  #reader: FileReader | ArchiveReader | undefined;
   #failure: PartAnswer | undefined;
   /** Whether the audit log has the start of this transfer, and not its end. */
   #owesRecord = false;
@@ -116,8 +127,13 @@ class Transfer {
   #turn: Promise<unknown>;
 
   /** Raises `WireError`. */
-  constructor(order: Batch, caller: string | undefined, { access, auditOf }: FileServerOptions) {
+  constructor(
+    { order, takesArchive = false }: PartRequest & { readonly order: Batch },
+    caller: string | undefined,
+    { access, auditOf }: FileServerOptions,
+  ) {
     this.#wanted = decodeWantedFile(order.body);
+    this.#takesArchive = takesArchive;
     this.#audit = auditOf(order, this.#wanted.path);
     this.#turn = this.#open(order, caller, access).catch((error) => this.#fail(error));
   }
@@ -148,8 +164,14 @@ class Transfer {
     if (signal.aborted) return;
     this.#audit.starting();
     this.#owesRecord = true;
-    this.#reader = await FileReader.open(access.hostFor(path), this.#wanted, { signal });
-    if (this.#reader === undefined) this.#stop(failed("missing", `${path} does not exist`));
+    const [host, { isPattern }] = [access.hostFor(path), this.#wanted];
+    const isArchive = this.#takesArchive &&
+      (isPattern || (await host.fileStatus(path, { signal }))?.type === "directory");
+    this.#reader = isArchive
+      ? await ArchiveReader.open((each) => access.hostFor(each), this.#wanted, { signal })
+      : await FileReader.open(host, this.#wanted, { signal });
+    const missing = isPattern ? `nothing matches ${path}` : `${path} does not exist`;
+    if (this.#reader === undefined) this.#stop(failed("missing", missing));
     else if (signal.aborted) this.#reader.close();
   }
 
@@ -161,7 +183,9 @@ class Transfer {
       throw new HostError("the origin has asked for a range outside its window");
     }
     this.#received = Math.max(this.#received, received);
-    while (blocks[0] && blocks[0].offset + blocks[0].data.length <= received) blocks.shift();
+    while (blocks[0] && blocks[0].offset + blocks[0].data.length <= received) {
+      freeBytes(blocks.shift()!.data);
+    }
     while (reader.end === undefined && reader.position < offset + length) {
       blocks.push({ offset: reader.position, data: await reader.next() });
     }
@@ -173,7 +197,14 @@ class Transfer {
       if (at >= data.length) break;
       data.set(block.data.subarray(Math.max(0, -at), data.length - at), Math.max(0, at));
     }
-    return { type: "part", sizeBytes, data, end: offset + length >= position ? end : undefined };
+    const isArchive = reader instanceof ArchiveReader || undefined;
+    return {
+      type: "part",
+      sizeBytes,
+      data,
+      end: offset + length >= position ? end : undefined,
+      isArchive,
+    };
   }
 
   #fail(error: unknown): PartAnswer {

@@ -28,6 +28,8 @@ export interface PartRequest {
   readonly received: number;
   readonly offset: number;
   readonly length: number;
+  /** Whether the client can read an archive. */
+  readonly takesArchive?: boolean | undefined;
 }
 
 /** The answer to a `PartRequest`. */
@@ -42,6 +44,8 @@ export type PartAnswer =
     readonly data: Uint8Array;
     /** Present if no byte follows. */
     readonly end?: FetchEnd | undefined;
+    /** Whether the bytes are an archive of several files. */
+    readonly isArchive?: boolean | undefined;
   }
   | { readonly type: "failed"; readonly end: FetchEnd };
 
@@ -56,10 +60,16 @@ export const READ_PART: Method<PartRequest, PartAnswer> = {
     received: count(),
     offset: count(),
     length: count(FETCH_PART_BYTES),
+    takesArchive: optional(boolean),
   }),
   response: taggedRow<PartAnswer, "type">("type", {
     wait: {},
-    part: { sizeBytes: count(), data: bytes({ max: FETCH_PART_BYTES }), end: optional(FETCH_END) },
+    part: {
+      sizeBytes: count(),
+      data: bytes({ max: FETCH_PART_BYTES }),
+      end: optional(FETCH_END),
+      isArchive: optional(boolean),
+    },
     failed: { end: FETCH_END },
   }),
 };

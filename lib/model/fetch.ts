@@ -5,11 +5,13 @@
  */
 import { PATH_MAX_BYTES, REASON_MAX_BYTES } from "../base/limits.ts";
 import {
+  boolean,
   checked,
   type Codec,
   count,
   decodeMessage,
   encodeMessage,
+  list,
   malformed,
   oneOf,
   optional,
@@ -29,6 +31,10 @@ export interface WantedFile {
   readonly path: string;
   /** A larger file is not sent. */
   readonly maxBytes: number;
+  /** Whether `path` has wildcards, and backslashes before special characters. */
+  readonly isPattern?: boolean | undefined;
+  /** Patterns of what is left out of a folder. */
+  readonly exclude?: readonly string[] | undefined;
 }
 
 /** How a fetch can end on a member. */
@@ -70,6 +76,8 @@ const BODY = row<WantedFile & { readonly type: "fetch" }>({
     throw malformed(at, "an absolute path");
   }),
   maxBytes: count(),
+  isPattern: optional(boolean),
+  exclude: optional(list(text({ max: PATH_MAX_BYTES }), 1_000)),
 });
 
 /** The body of an order to fetch a file. */
@@ -79,6 +87,6 @@ export function encodeWantedFile(file: WantedFile): Uint8Array<ArrayBuffer> {
 
 /** Reads such a body. Raises `WireError`. */
 export function decodeWantedFile(body: Uint8Array): WantedFile {
-  const { path, maxBytes } = decodeMessage(body, { codec: BODY, what: "the order of a fetch" });
-  return { path, maxBytes };
+  const { type: _, ...wanted } = decodeMessage(body, { codec: BODY, what: "the order of a fetch" });
+  return wanted;
 }

@@ -12,10 +12,12 @@ export interface Download {
   discard(): void;
 }
 
-/** A folder with a subfolder for each member. Neither `subfolder` nor `name` has a slash. */
+/** A folder with a subfolder for each member. `subfolder` has no slash, and `name` is a path in it. */
 export interface DownloadFolder {
   /** Starts a file. Raises `HostError`. */
   create(subfolder: string, name: string): Download;
+  /** Creates a directory, unless it is there. Raises `HostError`. */
+  createDirectory(subfolder: string, name: string): void;
   /** Whether there is a file of that name. */
   has(subfolder: string, name: string): boolean;
   /** Removes the folder if it was created for this command and is empty. Raises nothing. */

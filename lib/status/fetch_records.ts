@@ -18,14 +18,16 @@ import { EXIT_STATUS_OF, lacksNodes, type Verdict } from "./verdict.ts";
 export interface FetchedFileRecord {
   /** The member. */
   readonly node: string;
-  /** Only with `fetched` was a file written. `left_out` is for `-alive-only`. */
+  /** Only with `fetched` were all files written. `left_out` is for `-alive-only`. */
   readonly status: FetchStatus;
   /** Why no file was written; with `fetched`, that the file grew or was replaced meanwhile. */
   readonly reason?: string;
-  /** The path of the copy. */
+  /** The path of the copy, or of the folder with the copies. */
   readonly file?: string;
   /** Its size. */
   readonly bytes?: Integer;
+  /** For a folder or a pattern: how many files were written. */
+  readonly files?: Integer;
   /** Its SHA-256, which the member and `gcheck` have both computed. */
   readonly sha256?: string;
   /** The path of a copy from an earlier fetch, which stays since no new one came. */
@@ -92,8 +94,14 @@ export function fetchText(fetch: FetchRecord, state: BatchState, options: TextOp
   const fetched = byStatus.get("fetched") ?? [];
   const isCut = options.terminal && !options.verbose;
   const shown = fetched.filter(({ reason }, index) => !isCut || index < ROWS_MAX || reason);
-  const rows = shown.map(({ node, bytes = 0, sha256 = "", file = "", reason = "" }) =>
-    [node, bytesText(bytes), options.verbose ? sha256 : sha256.slice(0, 12), file, reason]
+  const rows = shown.map(({ node, bytes = 0, sha256 = "", file = "", reason = "", files }) =>
+    [
+      node,
+      bytesText(bytes),
+      options.verbose ? sha256 : sha256.slice(0, 12),
+      files === undefined ? file : `${file}/ (${plural(files, "file")})`,
+      reason,
+    ]
       .map((text) => ({ text: printable(text) }))
   );
   const heads = [
@@ -104,11 +112,15 @@ export function fetchText(fetch: FetchRecord, state: BatchState, options: TextOp
     "NOTE",
   ];
   const stale = nodes.filter(({ stale_file }) => stale_file !== undefined);
-  const bytes = fetched.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+  const written = nodes.reduce(
+    (sum, { file, files = Number(file !== undefined) }) => sum + files,
+    0,
+  );
+  const bytes = nodes.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
   const counts = FAILURES.flatMap((status) =>
     countIfAny(byStatus.get(status)?.length ?? 0, status === "error" ? "failed" : headOf(status))
   );
-  const total = `${plural(fetched.length, "file")} (${bytesText(bytes)})`;
+  const total = `${plural(written, "file")} (${bytesText(bytes)})`;
   const lines = [
     ...countIfAny(fetched.length - shown.length, "more: -v shows all"),
     ...FAILURES.flatMap((status) =>

@@ -33,6 +33,7 @@ import { ROLES } from "./roles.ts";
 import { scale } from "./scale.ts";
 import { SCHEDULES } from "./schedules.ts";
 import { SITES } from "./sites.ts";
+import { SPREAD } from "./spread.ts";
 import { STATUS } from "./status.ts";
 
 const {
@@ -76,6 +77,7 @@ const SECTIONS = [
   peers({ size: Number(hosts), tools: String(tools).split(","), rounds: Number(rounds) }),
   ROLES,
   NETWORKS,
+  SPREAD,
   REPAIR,
   FILES,
   LOGS,

@@ -1,5 +1,5 @@
 /**
- * The command `fetch`: brings one file of each member to a local folder.
+ * The command `fetch`: brings a file, a folder or what matches a pattern from each member to a local folder.
  * @module
  */
 import type { RequestSource } from "../../api/client.ts";
@@ -9,7 +9,7 @@ import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { BATCH_EXPIRES_DEFAULT_MS, PATH_MAX_BYTES } from "../../base/limits.ts";
 import { literalPath, unexpandedPart } from "../../base/paths.ts";
 import { utf8Length } from "../../base/utf8.ts";
-import { encodeWantedFile } from "../../model/fetch.ts";
+import { encodeWantedFile, type WantedFile } from "../../model/fetch.ts";
 import { fetchRecord, fetchText } from "../../status/fetch_records.ts";
 import { countIfAny } from "../../status/text/counts.ts";
 import { FetchedFiles } from "../fetched_files.ts";
@@ -20,6 +20,9 @@ import { mistypedCondition, refuseOrWarn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf, follow, silent } from "./daemon_replies.ts";
 import { Interrupted } from "./interrupted.ts";
+import { freeBytes } from "../../base/free_bytes.ts";
+import { supports } from "../../base/features.ts";
+import { hasWildcard } from "../../base/path_patterns.ts";
 
 /** The daemon gives up a member after `-timeout`; `gcheck` waits this much longer for the daemon. */
 const DAEMON_GRACE_MS = 5_000;
@@ -29,9 +32,10 @@ export async function fetch(context: CommandContext): Promise<number> {
   const { settings, clock } = context;
   const { argument = "", secondArgument: folderPath = "", maxFileBytes: maxBytes } = settings;
   if (folderPath === "") throw new UsageError("command fetch needs PATH FOLDER");
-  const path = readPath(argument);
-  const request = await fetchRequest(context, path);
-  const name = path.slice(path.lastIndexOf("/") + 1);
+  const wanted = { ...readPath(argument), maxBytes, exclude: settings.excluded };
+  const { path } = wanted;
+  const request = await fetchRequest(context, wanted);
+  const name = wanted.isPattern ? "" : path.slice(path.lastIndexOf("/") + 1);
   const folder = await context.openDownloadFolder(folderPath);
   const files = new FetchedFiles({ folder, folderPath, name, maxBytes });
   const startMs = clock.nowMs();
@@ -49,42 +53,53 @@ export async function fetch(context: CommandContext): Promise<number> {
 }
 
 /** The path on the members. Raises `UsageError`. */
-function readPath(typed: string): string {
+function readPath(typed: string): Pick<WantedFile, "path" | "isPattern"> {
   const what = `the path ${JSON.stringify(typed)}`;
   if (!typed.startsWith("/")) {
     throw new UsageError(
       `${what} is not absolute: expected a path on the members that begins with /`,
     );
   }
-  if (/\/\.{0,2}$/.test(typed)) {
-    throw new UsageError(`${what} is a directory; expected a file: pack it with gcheck run tar`);
-  }
-  const unexpanded = unexpandedPart(typed);
+  if (/\/\.{1,2}\/*$|^\/+$/.test(typed)) throw new UsageError(`${what} does not end with a name`);
+  const isPattern = hasWildcard(typed);
+  const unexpanded = unexpandedPart(
+    typed.replace(/\\.|([*?[])/gs, (all, wild) => wild ? "_" : all),
+  );
   if (unexpanded !== undefined) {
     throw new UsageError(
-      `${what} has ${unexpanded}, which fetch does not expand: name one file, or put a backslash ` +
+      `${what} has ${unexpanded}, which fetch does not expand: write it out, or put a backslash ` +
         "before the character",
     );
   }
   const bytes = utf8Length(typed);
-  if (bytes <= PATH_MAX_BYTES) return literalPath(typed);
+  const path = typed.replace(/\/+$/, "");
+  if (bytes <= PATH_MAX_BYTES) return isPattern ? { path, isPattern } : { path: literalPath(path) };
   throw new UsageError(`the path is ${bytes} bytes long; maximum ${PATH_MAX_BYTES}`);
 }
 
-async function fetchRequest(context: CommandContext, path: string): Promise<RequestSource> {
-  const { target, aliveOnly, timeoutMs, maxFileBytes: maxBytes } = context.settings;
+async function fetchRequest(context: CommandContext, wanted: WantedFile): Promise<RequestSource> {
+  const { target, aliveOnly, timeoutMs } = context.settings;
   const { expiresInMs = BATCH_EXPIRES_DEFAULT_MS } = context.settings;
   const signer = await signerOf(context);
   if (target.where !== undefined) {
     const mistyped = mistypedCondition(target.where, await apiOf(context).members());
     if (mistyped !== undefined) refuseOrWarn(context, mistyped);
   }
-  const body = encodeWantedFile({ path, maxBytes });
+  const body = encodeWantedFile(wanted);
   const sender = { user: context.user() };
   const order = { type: "unsigned", body, target, expiresInMs, sender } as const;
-  const request = { type: "fetch", order, aliveOnly, patienceMs: timeoutMs } as const;
-  if (signer === undefined) return request;
-  return async ({ node, grant }) => {
+  return async ({ node, grant, release }) => {
+    // An older daemon still brings single files.
+    const isNew = wanted.isPattern || wanted.exclude ||
+      supports({ version: release }, "folder_fetch");
+    const request = {
+      type: "fetch",
+      order,
+      aliveOnly,
+      patienceMs: timeoutMs,
+      ...(isNew && { takesArchive: true }),
+    } as const;
+    if (signer === undefined) return request;
     const named = { ...order, sender: { ...sender, token: (await grant)?.token } };
     return { ...request, order: await signOrder(named, { ...signer, node, held: false }) };
   };
@@ -107,7 +122,10 @@ async function receive(
   let reason = "the daemon has sent nothing of it";
   try {
     const isSettled = await follow(context, request, (reply) => {
-      if (reply.type === "file_part") files.add(reply.node, reply.data, reply.sizeBytes);
+      if (reply.type === "file_part") {
+        files.add(reply.node, reply.data, reply.sizeBytes, reply.isArchive);
+        freeBytes(reply.data);
+      }
       if (reply.type === "file_end") files.end(reply.node, reply.end);
       if (reply.type !== "accepted") return;
       accepted = reply;

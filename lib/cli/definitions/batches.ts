@@ -204,9 +204,10 @@ export const BATCH_COMMANDS = {
     },
   }),
   fetch: defineCommand({
-    brief: "fetch a file from them",
-    summary: "bring one file of each member to FOLDER/NODE/NAME",
-    details: "PATH is the absolute path of a regular file on the members. A copy gets its name " +
+    brief: "fetch files from them",
+    summary: "bring a file or folder of each member to FOLDER/NODE/NAME",
+    details: "PATH is the absolute path of a file or a folder on the members, or a pattern in " +
+      "quotes. A copy gets its name " +
       "when it is whole and its checksum is right; only you can read it. Of a file that grows, " +
       "it has the bytes that were there at the start. Nodes that restrict commands (-no-actions) " +
       "refuse it, and no node gives out its daemon's keys, secrets or configuration. Exit " +
@@ -229,8 +230,9 @@ export const BATCH_COMMANDS = {
         value: SIZE,
         default: "1G",
         meaning:
-          "Largest file to take from each member. A larger one is not sent, and is an error.",
+          "Most to take from each member. A larger file or folder is not sent, and is an error.",
       },
+      exclude: EXCLUDE,
       ...shared("sign"),
       expires: {
         ...SHARED_FLAGS.expires,

@@ -30,13 +30,37 @@ export function openDownloadFolder(folder: string): DownloadFolder {
   };
   Deno.addSignalListener("SIGTERM", terminate);
   return {
-    create: (subfolder, name) => createDownload(`${folder}/${subfolder}`, name, unfinished),
+    create(subfolder, path) {
+      const names = path.split("/");
+      if (names.length > 1) createDirectories(folder, [subfolder, ...names.slice(0, -1)]);
+      return createDownload(
+        [folder, subfolder, ...names.slice(0, -1)].join("/"),
+        names.at(-1)!,
+        unfinished,
+      );
+    },
+    createDirectory: (subfolder, path) =>
+      createDirectories(folder, [subfolder, ...path.split("/")]),
     has: (subfolder, name) => statusOf(`${folder}/${subfolder}/${name}`)?.isFile ?? false,
     close() {
       Deno.removeSignalListener("SIGTERM", terminate);
       if (isNew) removeQuietly(folder);
     },
   };
+}
+
+/** Follows no link, which could lead out of the folder. */
+function createDirectories(folder: string, names: readonly string[]): void {
+  let path = folder;
+  try {
+    for (const name of names) {
+      const before = statusOf(path += `/${name}`);
+      if (before === undefined) Deno.mkdirSync(path, { mode: FOLDER_MODE });
+      else if (!before.isDirectory) throw new Error("it is a link, or no directory");
+    }
+  } catch (cause) {
+    throw new HostError(`cannot write ${path}: ${reasonOf(cause)}`, { cause });
+  }
 }
 
 function createDownload(directory: string, name: string, unfinished: Set<Download>): Download {

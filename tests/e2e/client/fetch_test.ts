@@ -38,7 +38,6 @@ Deno.test("fetch brings real files, and only those that a node allows", async (t
     Deno.linkSync(at("keyring.json"), at("linked"));
     const reasons = {
       [at("fifo")]: "is a pipe; expected a regular file",
-      [cluster.directory]: "is a directory; expected a regular file",
       [at("linked")]: "is among the daemon's own files",
       "/proc/self/environ": "or is that of a process",
       "/dev/zero": "is a character-device",

@@ -6,6 +6,7 @@ import { decodeWantedFile, encodeWantedFile } from "../../../lib/model/fetch.ts"
 import { BATCH } from "../../support/samples/gossip_samples.ts";
 import { MSGPACK_COSTLY } from "../msgpack_mutations.ts";
 import { type Subject, subject } from "../subject.ts";
+import { ArchiveDecoder, encodeArchiveRecord } from "../../../lib/model/fetch_archive.ts";
 
 const common = { form: "msgpack" as const, errors: [WireError], costly: MSGPACK_COSTLY };
 const transfer = new Uint8Array(16);
@@ -34,5 +35,12 @@ export const FETCH_DECODERS: readonly Subject[] = [
     { type: "part", sizeBytes: 1, data: Uint8Array.of(1), end: { status: "fetched" } },
     { type: "failed", end: { status: "missing", reason: "/a does not exist" } },
   ]),
+  subject({
+    ...common,
+    form: "bytes",
+    name: "archives of a fetch",
+    samples: [encodeArchiveRecord({ type: "file", path: "a/b" })],
+    decode: (bytes) => [...new ArchiveDecoder().push(bytes)],
+  }),
   messages("requests of file.close", END_TRANSFER.request, [transfer]),
 ];

@@ -1,0 +1,206 @@
+/**
+ * Reads a folder, or what matches a pattern, as one sequence of bytes (`lib/model/fetch_archive.ts`). Each
+ * file is read as a single one is. A file that cannot be read fails the fetch, but not the other files.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { bytesText } from "../base/byte_size.ts";
+import { HostError } from "../base/errors.ts";
+import { freeBytes } from "../base/free_bytes.ts";
+import { REASON_MAX_BYTES } from "../base/limits.ts";
+import { compileExclusions, hasWildcard, matchesName } from "../base/path_patterns.ts";
+import { literalPath } from "../base/paths.ts";
+import { truncateUtf8 } from "../base/utf8.ts";
+import { OwnFileError } from "../checks/confined_host.ts";
+import { FOLDER_ENTRIES_MAX, joinEntryPath } from "../model/content.ts";
+import type { FetchEnd, WantedFile } from "../model/fetch.ts";
+import { type ArchiveRecord, encodeArchiveRecord } from "../model/fetch_archive.ts";
+import type { FileStatus, HostCall } from "../runtime/host.ts";
+import { FileReader, type ReadableHost } from "./file_reader.ts";
+
+/** A reason names this many files. */
+const NAMED_MAX = 3;
+
+/** A path on the member, and its path in the archive. */
+interface Listed {
+  readonly from: string;
+  readonly path: string;
+}
+
+/** One reading of several files. It has the interface of `FileReader`. */
+export class ArchiveReader {
+  readonly #hostFor: (path: string) => ReadableHost;
+  readonly #wanted: WantedFile;
+  readonly #call: HostCall;
+  readonly #isExcluded: (path: string) => boolean;
+  readonly #hash = createHash("sha256");
+  readonly #listed: (Listed & { readonly isDirectory: boolean })[] = [];
+  readonly #failures: string[] = [];
+  readonly #notes: string[] = [];
+  readonly #records = this.#readAll();
+  #file: FileReader | undefined;
+  #looks = 0;
+  #listedBytes = 0;
+
+  /** Not known, since files may change. */
+  readonly sizeBytes = 0;
+  position = 0;
+  end: FetchEnd | undefined;
+
+  /** Lists the files; `undefined` if nothing matches. Rejects with `HostError`. */
+  static async open(
+    hostFor: (path: string) => ReadableHost,
+    wanted: WantedFile,
+    call: HostCall,
+  ): Promise<ArchiveReader | undefined> {
+    const reader = new ArchiveReader(hostFor, wanted, call);
+    await reader.#list();
+    const isEmpty = reader.#listed.length + reader.#failures.length + reader.#notes.length === 0;
+    return isEmpty ? undefined : reader;
+  }
+
+  /** Made by `open`. */
+  constructor(hostFor: (path: string) => ReadableHost, wanted: WantedFile, call: HostCall) {
+    this.#hostFor = hostFor;
+    this.#wanted = wanted;
+    this.#call = call;
+    this.#isExcluded = compileExclusions(wanted.exclude ?? []);
+  }
+
+  /** The next record; no bytes at the end. */
+  async next(): Promise<Uint8Array> {
+    const { value: record } = await this.#records.next();
+    if (record) {
+      const block = encodeArchiveRecord(record);
+      if (record.type === "data") freeBytes(record.data);
+      this.#hash.update(block);
+      this.position += block.length;
+      return block;
+    }
+    const hasFailed = this.#failures.length > 0;
+    const all = hasFailed ? this.#failures : this.#notes;
+    const more = all.length > NAMED_MAX ? [`and ${all.length - NAMED_MAX} more`] : [];
+    const { text } = truncateUtf8(
+      [...all.slice(0, NAMED_MAX), ...more].join("; "),
+      REASON_MAX_BYTES,
+    );
+    const sha256 = this.#hash.digest("hex");
+    this.end = { status: hasFailed ? "error" : "fetched", sha256, ...(text && { reason: text }) };
+    return new Uint8Array();
+  }
+
+  /** Closes the file that is being read. */
+  close(): void {
+    this.#file?.close();
+  }
+
+  async #list(): Promise<void> {
+    const { path: whole, isPattern } = this.#wanted;
+    const names = whole.split("/").filter(Boolean);
+    if (!isPattern) return await this.#visit({ from: whole, path: names.at(-1) ?? "root" }, "");
+    const first = Math.max(0, names.findIndex(hasWildcard));
+    let found: Listed[] = [{ from: literalPath(`/${names.slice(0, first).join("/")}`), path: "" }];
+    for (const pattern of names.slice(first)) {
+      const next: Listed[] = [];
+      for (const { from, path } of found) {
+        const isDirectory = (await this.#status(from, true))?.type === "directory";
+        for (const name of isDirectory ? await this.#names(from) : []) {
+          const isHidden = name.startsWith(".") && !pattern.startsWith(".");
+          const inner = { from: joinEntryPath(from, name), path: joinEntryPath(path, name) };
+          if (!isHidden && matchesName(pattern, name) && !this.#isExcluded(inner.path)) {
+            next.push(inner);
+          }
+        }
+      }
+      found = next;
+    }
+    for (const each of found) await this.#visit(each, each.path, true);
+  }
+
+  /** `inner` is the path that exclusions see. Only a link that was named or matched is followed. */
+  async #visit({ from, path }: Listed, inner: string, follow = inner === ""): Promise<void> {
+    const status = await this.#status(from, follow);
+    if (status === undefined) return;
+    const isDirectory = status.type === "directory";
+    if (!isDirectory && status.type !== "file") {
+      return void this.#notes.push(`${from} is a ${status.type}, and is left out`);
+    }
+    this.#listed.push({ from, path, isDirectory });
+    if (!isDirectory) return this.#requireRoom(this.#listedBytes += status.sizeBytes);
+    for (const name of await this.#names(from)) {
+      const below = joinEntryPath(inner, name);
+      if (this.#isExcluded(below)) continue;
+      await this.#visit({ from: joinEntryPath(from, name), path: `${path}/${name}` }, below);
+    }
+  }
+
+  async #status(path: string, follow: boolean): Promise<FileStatus | undefined> {
+    if (++this.#looks > FOLDER_ENTRIES_MAX + 1) {
+      throw new HostError(
+        `${this.#wanted.path} has over ${FOLDER_ENTRIES_MAX} entries: name fewer`,
+      );
+    }
+    return await this.#attempt(
+      path,
+      this.#hostFor(path).fileStatus(path, { ...this.#call, follow }),
+    );
+  }
+
+  async #names(path: string): Promise<string[]> {
+    return [...await this.#attempt(path, this.#hostFor(path).list(path, this.#call)) ?? []].sort();
+  }
+
+  async *#readAll(): AsyncGenerator<ArchiveRecord, void, undefined> {
+    const { maxBytes } = this.#wanted;
+    let bytes = 0;
+    for (const { from, path, isDirectory } of this.#listed) {
+      if (isDirectory) {
+        yield { type: "directory", path };
+        continue;
+      }
+      const opening = FileReader.open(this.#hostFor(from), { path: from, maxBytes }, this.#call);
+      const file = this.#file = await this.#attempt(
+        from,
+        opening.then((file) => {
+          if (file === undefined) this.#notes.push(`${from} was removed meanwhile`);
+          return file;
+        }),
+      );
+      if (file === undefined) continue;
+      if (this.#call.signal?.aborted) return file.close();
+      yield { type: "file", path };
+      for (let data; !file.end && (data = await this.#attempt(from, file.next()));) {
+        this.#requireRoom(bytes += data.length);
+        yield { type: "data", data };
+      }
+      file.close();
+      this.#file = undefined;
+      if (file.end?.reason) {
+        this.#notes.push(`${from} ${file.end.reason.replace(/^replaced/, "was replaced")}`);
+      }
+      yield { type: "end", end: file.end ?? { status: "error" } };
+    }
+  }
+
+  #requireRoom(bytes: number): void {
+    const { path, maxBytes } = this.#wanted;
+    if (bytes <= maxBytes) return;
+    throw new HostError(
+      `${path} has over ${bytesText(maxBytes)}: raise -max-size, or give -exclude`,
+    );
+  }
+
+  /** Notes why a path cannot be read. Rejects if the transfer has ended. */
+  async #attempt<T>(path: string, work: Promise<T>): Promise<T | undefined> {
+    try {
+      return await work;
+    } catch (error) {
+      if (!(error instanceof HostError) || this.#call.signal?.aborted) throw error;
+      const isOwn = error instanceof OwnFileError;
+      this.#failures.push(
+        isOwn ? `${path} is the daemon's own, or that of a process` : error.message,
+      );
+      return undefined;
+    }
+  }
+}

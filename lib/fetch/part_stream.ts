@@ -1,0 +1,84 @@
+/**
+ * Carries the calls `file.read` of a large transfer on one stream, which needs no fresh buffers and no
+ * connection for each part. Without a stream, as to an older member, they remain calls.
+ * @module
+ */
+import { StreamError, WireError } from "../base/errors.ts";
+import { freeBytes } from "../base/free_bytes.ts";
+import { boolean, decodeMessage, encodeMessage } from "../base/msgpack_codec.ts";
+import {
+  type BulkChannel,
+  type BulkMethod,
+  defineBulkMethod,
+} from "../cluster/streams/bulk_streams.ts";
+import { within } from "../runtime/on_abort.ts";
+import type { Timers } from "../runtime/runtime.ts";
+import { type PartAnswer, type PartRequest, READ_PART } from "./methods.ts";
+
+/** The caller sends requests, each in a frame. An answer is one frame without its data, and one with it. */
+export const STREAM_PARTS: BulkMethod<boolean> = defineBulkMethod("file.stream", boolean);
+
+const NO_DATA = new Uint8Array();
+
+/** The member's end: answers until the stream ends, and then rejects with `StreamError`. */
+export async function answerParts(
+  channel: BulkChannel,
+  read: (request: PartRequest) => Promise<PartAnswer>,
+): Promise<void> {
+  for (;;) {
+    const frame = (await channel.receive()).data.slice();
+    const answer = await read(
+      decodeMessage(frame, { codec: READ_PART.request, what: "a request" }),
+    );
+    const isPart = answer.type === "part";
+    await channel.send(
+      0,
+      encodeMessage(READ_PART.response, isPart ? { ...answer, data: NO_DATA } : answer),
+    );
+    if (!isPart) continue;
+    await channel.send(0, answer.data);
+    freeBytes(answer.data);
+  }
+}
+
+/** The origin's end. */
+export class PartStream {
+  readonly #channel: BulkChannel;
+  readonly #timers: Timers;
+  #sent: Promise<unknown> = Promise.resolve();
+  #received: Promise<unknown> = Promise.resolve();
+
+  isOpen = true;
+
+  constructor(channel: BulkChannel, timers: Timers) {
+    this.#channel = channel;
+    this.#timers = timers;
+  }
+
+  /** Undefined if the stream has failed, or is too slow; it is closed then. */
+  async ask(request: PartRequest, timeoutMs: number): Promise<PartAnswer | undefined> {
+    const sent = this.#sent = this.#sent
+      .then(() => this.#channel.send(0, encodeMessage(READ_PART.request, request)));
+    const answer = Promise.all([this.#received, sent]).then(() => this.#receive());
+    this.#received = answer;
+    try {
+      if (await within(answer, timeoutMs, this.#timers)) return await answer;
+    } catch (error) {
+      if (!(error instanceof StreamError || error instanceof WireError)) throw error;
+    }
+    this.close();
+    return undefined;
+  }
+
+  close(): void {
+    this.isOpen = false;
+    this.#channel[Symbol.dispose]();
+  }
+
+  async #receive(): Promise<PartAnswer> {
+    const { data: frame } = await this.#channel.receive();
+    const answer = decodeMessage(frame, { codec: READ_PART.response, what: "an answer" });
+    if (answer.type !== "part") return answer;
+    return { ...answer, data: (await this.#channel.receive()).data.slice() };
+  }
+}
