@@ -15,7 +15,7 @@ import type { FileStatus, Host, HostCall, OpenFile } from "../runtime/host.ts";
 /** The part of a host that a fetch reads. */
 export type ReadableHost = Pick<Host, "fileStatus" | "openFile" | "realPath" | "list">;
 
-const BLOCK_BYTES = 128 * 1024;
+const BLOCK_BYTES = 256 * 1024;
 /** How often a file is opened if it is replaced at that moment. */
 const OPEN_ATTEMPTS = 3;
 /** The sizes of these files say nothing about their content. */
