@@ -72,7 +72,7 @@ export interface ByteStream {
    * stream. Rejects with `StreamError`.
    */
   read(buffer: Uint8Array): Promise<number | undefined>;
-  /** Writes all of `bytes`. Rejects with `StreamError`. */
+  /** Writes all of `bytes`, which the caller may reuse after that. Rejects with `StreamError`. */
   write(bytes: Uint8Array): Promise<void>;
   /** Closes both directions and ends a waiting read or write. Idempotent. */
   close(): void;

@@ -52,7 +52,8 @@ class TripCounter {
         this.chain = Math.max(this.chain, delivered);
         return count;
       },
-      write: (bytes) => {
+      write: (written) => {
+        const bytes = written.slice();
         const length = this.chain + 1;
         timers.after(DELAY_MS, () => {
           delivered = length;

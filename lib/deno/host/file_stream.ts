@@ -8,6 +8,7 @@ import { HostError } from "../../base/errors.ts";
 import type { OpenCall, OpenFile } from "../../runtime/host.ts";
 import { killQuietly, missingProgram, spawnHelper } from "./helper.ts";
 import { KeyedLimiter } from "./keyed_limiter.ts";
+import { freeBytes } from "../../base/free_bytes.ts";
 
 /** Maximum number of processes that read files, including those that could not be killed. */
 const READERS_MAX = 64;
@@ -46,8 +47,11 @@ export class PipedFiles {
     const args = decompressor ? [decompressor, "-dc"] : plain;
     const child = await this.#spawn(path, signal, { isReal, args });
     const reader = child.stdout.getReader();
+    let last: Uint8Array | undefined;
     const read = chunkReader(async () => {
+      if (last !== undefined) freeBytes(last);
       const { done, value } = await reader.read();
+      last = value;
       if (!done || (await child.status).success) return value;
       if (decompressor) throw new HostError(`${path} cannot be decompressed by ${decompressor}`);
       throw new HostError(`${path} cannot be read: permission denied or an I/O error`);
