@@ -95,8 +95,8 @@ export class CheckFileError extends GossipcheckError {
   readonly problems: readonly Problem[];
 
   /** `message` is a summary in one line. */
-  constructor(message: string, options: { problems: readonly Problem[] }) {
-    super(message, { code: "check_file" });
+  constructor(message: string, options: ErrorOptions & { problems: readonly Problem[] }) {
+    super(message, { ...("cause" in options && { cause: options.cause }), code: "check_file" });
     this.problems = options.problems;
   }
 }

@@ -250,6 +250,8 @@ export const CHECK_FILES_MAX = 1_000;
 export const CHECK_FILE_MAX_VALUES = 100_000;
 /** Characters of all check files of a command: as read, and with aliases and variables expanded. */
 export const CHECKS_MAX_LENGTH: number = 32 * 1024 * 1024;
+/** The template of a file. */
+export const TEMPLATE_FILE_MAX_BYTES: number = 1024 * 1024;
 /** Output of a template, and each text in it, in UTF-16 units: a check file. */
 export const TEMPLATE_OUTPUT_MAX_LENGTH: number = CHECK_FILE_MAX_BYTES;
 /** Elements, attributes and texts of a document that the matcher `xml` searches. */

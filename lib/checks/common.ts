@@ -4,7 +4,8 @@
  */
 import { quote } from "../base/quote.ts";
 import type { Check, FieldValue } from "../model/check.ts";
-import { dependencyOrder, unknownDependencies } from "../model/dependencies.ts";
+import { isPattern, matchesPattern } from "../model/node_patterns.ts";
+import { dependencyOrder, type Dependent, unknownDependencies } from "../model/dependencies.ts";
 import { CHECK_PROBLEMS_MAX } from "../base/limits.ts";
 import { nearWord } from "../base/near_word.ts";
 import { type FieldValues, readFields } from "./check_type.ts";
@@ -49,13 +50,17 @@ export function dependencyProblems<T extends { readonly name: string }>(
   const dependents = checks.map((check) => {
     const value = valueOf(check);
     const isValid = value !== undefined && valueProblem(kind, value) === undefined;
-    return { name: check.name, dependsOn: isValid ? kind.read(value) : [] };
+    const given = { name: check.name, dependsOn: isValid ? kind.read(value) : [] };
+    return { ...given, dependsOn: expandDependencies(given, names) };
   });
   const unknown = dependents
     .flatMap((check, index) => unknownDependencies(check, known).map((name) => ({ index, name })))
     // The search for a similar name is slow, and no more problems are listed.
     .slice(0, CHECK_PROBLEMS_MAX + 1)
     .map(({ index, name }) => {
+      if (isPattern(name)) {
+        return { index, message: `has the pattern ${quote(name)}, which matches no other check` };
+      }
       const nearest = nearWord(name, names);
       const hint = nearest === undefined
         ? "expected the name of another check"
@@ -67,4 +72,20 @@ export function dependencyProblems<T extends { readonly name: string }>(
   const index = names.indexOf(cycle[0] ?? "");
   const message = `makes a circle: ${cycle.map(quote).join(" depends on ")}; remove one of them`;
   return [...unknown, { index, message }];
+}
+
+/**
+ * The dependencies of a check, with the other checks that match in place of each pattern. One that is the
+ * name of a check, or that matches nothing, stays.
+ */
+export function expandDependencies(
+  { name, dependsOn = [] }: Dependent,
+  names: readonly string[],
+): readonly string[] {
+  const expanded = dependsOn.flatMap((pattern) => {
+    if (!isPattern(pattern) || names.includes(pattern)) return pattern;
+    const matching = names.filter((other) => other !== name && matchesPattern(pattern, other));
+    return matching.length === 0 ? pattern : matching;
+  });
+  return [...new Set(expanded)];
 }

@@ -6,6 +6,7 @@ import type { Computation } from "../runtime/host.ts";
 import { MATCH, VALIDATE_EXPRESSION } from "./comparison.ts";
 import { JUDGE_DATA } from "./content/data_values.ts";
 import { FIND_LINES } from "./content/text_search.ts";
+import { RENDER_FILE } from "./file_templates/computation.ts";
 import { COUNT_LINES } from "./logs/matching_lines.ts";
 import { MATCH_VERSIONS } from "./probes/package_versions.ts";
 
@@ -17,4 +18,5 @@ export const COMPUTATIONS: readonly Computation<never, unknown>[] = [
   FIND_LINES,
   COUNT_LINES,
   JUDGE_DATA,
+  RENDER_FILE,
 ];

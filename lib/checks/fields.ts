@@ -101,7 +101,7 @@ export const COMMON_FIELDS = {
   depends_on: optional(
     listOf(NAME),
     "Names of checks of the same batch that run before this one and must pass, or be repaired; " +
-      "otherwise it is skipped.",
+      "otherwise it is skipped. In a name that no check has, * and ? are wildcards.",
   ),
   for: optional(
     ITEMS,

@@ -13,8 +13,9 @@ import { nearWord } from "../base/near_word.ts";
 import { quote } from "../base/quote.ts";
 import { utf8Length } from "../base/utf8.ts";
 import type { Check, Condition, FieldValue } from "../model/check.ts";
+import { isPattern } from "../model/node_patterns.ts";
 import type { CheckType } from "./check_type.ts";
-import { commonOf, dependencyProblems } from "./common.ts";
+import { commonOf, dependencyProblems, expandDependencies } from "./common.ts";
 import { COMMON_FIELDS, type FieldProblem, fieldProblems, valueProblem } from "./fields.ts";
 import { fieldValueOf } from "./files/field_value.ts";
 import { keptTwice } from "./files/kept_twice.ts";
@@ -34,7 +35,7 @@ import { NO_COMMAND } from "./repairs/repair.ts";
 import { Expansion, type Items } from "./variables/expansion.ts";
 import { fillFields } from "./variables/fields.ts";
 import { fillIn, hasBraces, type Names } from "./variables/fill.ts";
-import { clientNames, NO_VARIABLES, type Variables } from "./variables/names.ts";
+import { clientNames, NO_VARIABLES, type Scope, type Variables } from "./variables/names.ts";
 
 /** A parsed check file: an object keyed by check name. */
 export interface CheckSource {
@@ -46,8 +47,8 @@ export interface CheckSource {
   readonly variables?: Written<Variables>;
   /** Adds to a check of a translated file what check files have no field for. */
   readonly amend?: (check: Check) => Check;
-  /** Gets each valid check of this file. */
-  readonly onCheck?: (check: Check) => void;
+  /** Gets each valid check of this file, with the item of its `for`. */
+  readonly onCheck?: (check: Check, item: Scope["item"]) => void;
 }
 
 /** Where a check was defined. */
@@ -85,6 +86,7 @@ interface Instance {
   readonly property: Node;
   /** Absent if double braces have no meaning in the file. */
   readonly names: Names | undefined;
+  readonly item?: Scope["item"];
 }
 
 const TYPE_NAMES = CHECK_TYPES.map((type) => type.name);
@@ -135,16 +137,22 @@ class CheckFileReader {
     for (const definition of definitions) this.#checkWriting(definition);
     const instances = definitions.flatMap(instancesOf);
     const places = new Map<string, Place>();
-    const checks: Check[] = [];
+    const read: { readonly check: Check; readonly instance: Instance }[] = [];
     for (const instance of instances) {
       this.#source = instance.source;
       const check = this.#readCheck(instance, places);
-      if (check === undefined) continue;
-      checks.push(instance.source.amend?.(check) ?? check);
-      instance.source.onCheck?.(check);
+      if (check !== undefined) read.push({ check, instance });
     }
     this.#checkDependencies();
     if (this.#problems.length > 0) throw this.#refusal();
+    const names = [...places.keys()];
+    const checks = read.map(({ check: given, instance: { source, item } }) => {
+      const check = given.dependsOn?.some(isPattern)
+        ? { ...given, dependsOn: expandDependencies(given, names) }
+        : given;
+      source.onCheck?.(check, item);
+      return source.amend?.(check) ?? check;
+    });
     this.#warnOfSharedPaths(checks);
     return checks;
   }
@@ -509,7 +517,7 @@ function instancesOf({ source, property, items }: Definition): readonly Instance
   }
   return items.value.map((value, index) => {
     const item = { value, written: items.written[index] ?? value };
-    return { source, property, names: clientNames({ variables, item }) };
+    return { source, property, names: clientNames({ variables, item }), item };
   });
 }
 

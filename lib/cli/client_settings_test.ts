@@ -166,6 +166,12 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     killAfterMs: 60_000,
     words: [],
   }],
+  [["copy", "-template", "a", "/b"], {
+    command: "copy",
+    isTemplate: true,
+    argument: "a",
+    secondArgument: "/b",
+  }],
   [["run", "-same", "id"], { command: "run", comparesOutputs: true, words: ["id"] }],
   [["copy", "a", "/b", "-mode=0640", "-owner=app", "-group=4"], {
     command: "copy",

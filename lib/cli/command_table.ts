@@ -39,6 +39,7 @@ const CODE: Readonly<Record<string, Run>> = {
   validate: async (context) => (await import("./commands/check_file.ts")).validate(context),
   "local-check": async (context) => (await import("./commands/local_check.ts")).localCheck(context),
   convert: async (context) => (await import("./commands/check_file.ts")).convert(context),
+  render: async (context) => (await import("./commands/render.ts")).render(context),
   "list-members": async (context) =>
     (await import("./commands/list_members.ts")).listMembers(context),
   facts: async (context) => (await import("./commands/list_members.ts")).facts(context),

@@ -74,7 +74,8 @@ function localRunner(
       const { Runner } = await import("../run/runner.ts");
       const { fillChecks } = await import("../checks/variables/node.ts");
       const looking = await on();
-      const asksFacts = sent.some(({ templates }) => templates !== undefined);
+      const { hasFileTemplate } = await import("../checks/file_templates/packed.ts");
+      const asksFacts = sent.some((check) => check.templates || hasFileTemplate(check));
       const checks = fillChecks(sent, asksFacts ? { facts: await gatherFacts(looking.host) } : {});
       const maxParallel = PARALLEL_PER_CORE * navigator.hardwareConcurrency;
       const files = await import("../deno/storage/secret_directories.ts");

@@ -69,6 +69,7 @@ const ACCEPTED: readonly [string[], Partial<DaemonSettings>][] = [
     clientKeyFile: "k",
     clientTlsBind: { hostname: "h", port: 5925 },
   }],
+  [["-allow-member-lists"], { allowsMemberLists: true }],
   [["-exact-commands"], { exactCommands: true }],
   [["-insecure"], { insecure: true }],
   [["-no-actions", "-allow-commands=c"], { noActions: true, allowCommandsFile: "c" }],

@@ -276,6 +276,12 @@ export const DAEMON_SETTINGS = {
       "One key per line, NAME ssh-ed25519 BASE64, as in ssh's allowed signers file, or the line " +
       "of a .pub file. SIGHUP reloads it.",
   },
+  "allow-member-lists": {
+    field: "allowsMemberLists",
+    on: true,
+    meaning: "With -trusted-keys: templates may list members, although no signature covers " +
+      "their names, addresses and tags.",
+  },
   "no-actions": {
     field: "noActions",
     on: true,

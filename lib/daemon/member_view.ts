@@ -3,6 +3,7 @@
  * @module
  */
 import type { Peer } from "../batches/types.ts";
+import type { ListedMember } from "../checks/file_templates/render.ts";
 import { isUpMember, type OwnClaim } from "../members/own_claim.ts";
 import type { TargetedMember } from "../model/target.ts";
 import type { Node } from "../node/node.ts";
@@ -19,6 +20,8 @@ export interface MemberView {
   readonly member: (name: string) => Peer | undefined;
   /** All members in any state, this node included. */
   readonly all: () => readonly TargetedMember[];
+  /** The members of this cluster in any state, this node included, as a template lists them. */
+  readonly listed: () => readonly ListedMember[];
   /** Whether a member is this node, alive or suspect. */
   readonly isUp: (name: string) => boolean;
   /** The names of the other members that are alive or suspect. */
@@ -45,6 +48,9 @@ export function memberView(node: Node, claim: OwnClaim, host: FactWatch): Member
     asTarget,
     member: (name) => peers.peer(name),
     all: () => [asTarget(), ...peers.peers().filter((peer) => peer.runsGossipcheck)],
+    listed: () =>
+      [asTarget(), ...peers.peers().filter((peer) => peer.runsGossipcheck && !claim.excludes(peer))]
+        .map(({ name, address, tags, facts }) => ({ name, address: address.host, tags, facts })),
     isUp: (name) => name === self || isUp(peers.peer(name)),
     up: () => peers.peers().filter(isUp).map(({ name }) => name),
     alive: () =>

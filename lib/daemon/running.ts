@@ -12,6 +12,9 @@ import type { Core } from "./core.ts";
 import type { Stores } from "./stores.ts";
 import { type Spreading, startSpreading } from "./spreading.ts";
 
+const UNSIGNED_MEMBERS = "this node has -trusted-keys, and the names and tags of members are not " +
+  "signed; to list them all the same, give it -allow-member-lists";
+
 /** The runner that batches and schedules share, and what it needs of this node. */
 export interface Running {
   readonly runner: Runner;
@@ -49,6 +52,14 @@ export function createRunner(core: Core, stores: Stores): Running {
     ownPaths: runtime.ownPaths,
     policy: trust.policy,
     self: common.members.asTarget,
+    listMembers() {
+      if (settings.trustedKeysFile !== undefined && !settings.allowsMemberLists) {
+        return { refusal: UNSIGNED_MEMBERS };
+      }
+      // A node that has given up waiting for its peers is current too, but knows none of them.
+      const hasCaughtUp = common.replication.synced && node.peers.peers().length > 0;
+      return hasCaughtUp || common.members.isAlone() ? common.members.listed() : undefined;
+    },
   });
   const values = (): NodeValues => {
     const { address: { host }, tags } = node.peers.self;

@@ -38,6 +38,7 @@ import type { TargetedMember } from "../model/target.ts";
 import { validateExpressions } from "../checks/comparison.ts";
 import { environmentOf } from "../checks/environment.ts";
 import { writesFile } from "../checks/file_repair.ts";
+import { hasFileTemplate } from "../checks/file_templates/packed.ts";
 import { errorOutcome, messageOf, refusedAction, withShortReason } from "../checks/outcomes.ts";
 import { type Probe, Prober } from "../checks/probe.ts";
 import { planShell } from "../checks/repairs/plan_text.ts";
@@ -55,6 +56,7 @@ import { type ActionPolicy, actionRefusal, checkProblem } from "./authorize.ts";
 import type { CheckMemories } from "./check_memories.ts";
 import { DetachedRunner, type ResumedCheck } from "./detached.ts";
 import { commandResult, prepareCommand } from "./detached_command.ts";
+import { FileTemplates, type ListMembers } from "./file_templates.ts";
 import { type HostChange, HostChanges, type HostTurn } from "./host_changes.ts";
 import { OwedActions } from "./owed_actions.ts";
 import { renewLists } from "./package_lists.ts";
@@ -92,6 +94,8 @@ export interface RunnerOptions {
   readonly boot?: BootView;
   /** Reads the files of `{{secrets.NAME}}`, and never rejects. Default: there are none. */
   readonly readSecrets?: ReadSecrets | undefined;
+  /** Absent without a daemon. */
+  readonly listMembers?: ListMembers;
   /** Default: all check types and actions are allowed. */
   readonly policy?: ActionPolicy;
   /** This node as targets see it; absent without a daemon. */
@@ -158,6 +162,7 @@ export class Runner {
   readonly #owed: OwedActions;
   readonly #prober: Prober;
   readonly #secrets: Secrets;
+  readonly #templates: FileTemplates;
   readonly #detached: DetachedRunner;
   readonly #closing = new AbortController();
 
@@ -167,6 +172,7 @@ export class Runner {
     this.#owed = new OwedActions(options.owedActions);
     this.#prober = new Prober(options);
     this.#secrets = new Secrets(options.readSecrets);
+    this.#templates = new FileTemplates(options);
     this.#checkSlots = new Slots({ count: options.maxParallel });
     this.#actionSlots = new Slots({ count: options.maxParallel });
     this.#detached = new DetachedRunner(options.detached, this.#closing.signal);
@@ -191,7 +197,7 @@ export class Runner {
     const results: CheckResult[] = [];
     const calls = new SharedCalls(this.#options.timers);
     await Promise.all(places.map(async ({ index, acts, place }) => {
-      const revealed = await this.#secrets.reveal(run.checks[index]!, { acts });
+      const revealed = await this.#reveal(run.checks[index]!, acts, stopping.signal);
       const task = {
         run,
         check: revealed.check,
@@ -223,7 +229,7 @@ export class Runner {
     const endChange = this.#changes.resume(
       changeOf({ run, check: resumed.check, stopping: stopping.signal }, found),
     );
-    const revealed = await this.#secrets.reveal(resumed.check, { acts: true });
+    const revealed = await this.#reveal(resumed.check, true, stopping.signal);
     const { check } = revealed;
     const task = { run, check, revealed, index, place, stopping: stopping.signal, hasRebooted };
     const claim = this.#repairs.claim(check, run);
@@ -250,7 +256,7 @@ export class Runner {
 
   /** Whether a check is valid, and the node's policy allows it to look. */
   async allows(check: Check): Promise<boolean> {
-    const revealed = await this.#secrets.reveal(check, { acts: false });
+    const revealed = await this.#reveal(check, false, this.#closing.signal);
     return checkProblem(revealed, this.#options.policy) === undefined;
   }
 
@@ -278,6 +284,14 @@ export class Runner {
    */
   close(reason: string): void {
     this.#closing.abort(reason);
+  }
+
+  /** Fills in the template of a check, and then its secrets. Never rejects. */
+  #reveal(check: Check, acts: boolean, signal: AbortSignal): Promise<Revealed> {
+    const reveal = (filled: Check) => this.#secrets.reveal(filled, { acts });
+    return hasFileTemplate(check)
+      ? this.#templates.fill(check, signal).then(reveal)
+      : reveal(check);
   }
 
   /** Whether the runner was closed, and the run was not cancelled before that. */

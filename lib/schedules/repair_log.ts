@@ -70,6 +70,8 @@ interface History {
   readonly forWarning?: readonly boolean[] | undefined;
   /** Whether all `tries` were for a warning. */
   readonly triedWarning?: boolean | undefined;
+  /** The hash of what the template of the check gave for these repairs. */
+  readonly filled?: string | undefined;
 }
 
 const HISTORY = row<History>({
@@ -93,6 +95,7 @@ const HISTORY = row<History>({
   content: optional(TOKEN),
   forWarning: optional(list(boolean)),
   triedWarning: optional(boolean),
+  filled: optional(TOKEN),
 });
 
 const checkHashes = new WeakMap<Check, string>();
@@ -165,6 +168,19 @@ export class RepairLog {
     const delayMs = Math.min(BACK_OFF_MAX_MS, intervalMs * (2 ** tries - 0.5));
     if (this.#clock.nowMs() - endMs >= delayMs) return undefined;
     return { why: "back_off", reason: "the last repair did not help; backing off" };
+  }
+
+  /**
+   * Notes a check with its template filled in. Another content is a changed check, and ends both brakes:
+   * a list of members may change more often than `-max-repairs` allows.
+   */
+  noteFilled(schedule: Schedule, check: Check): void {
+    const history = this.#current(schedule, check.name);
+    const filled = createHash("sha256").update(JSON.stringify(check.fields.content)).digest("hex");
+    if (history.filled === filled) return;
+    void this.#store({ ...history, filled, startsMs: [], forWarning: [], tries: 0 }, {
+      lazy: true,
+    });
   }
 
   /** Ends the back-off of all checks of a schedule. A further failure doubles it as before. */
@@ -263,6 +279,7 @@ export class RepairLog {
       startsMs,
       forWarning: history.forWarning?.slice(0, startsMs.length),
       triedWarning: history.triedWarning,
+      filled: history.filled,
       tries: history.version === entry.hash ? history.tries : 0,
       endMs: history.endMs,
     };

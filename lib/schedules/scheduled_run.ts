@@ -3,6 +3,7 @@
  * passes the brakes first.
  * @module
  */
+import { templateField } from "../checks/file_templates/packed.ts";
 import {
   actionId,
   type Check,
@@ -164,6 +165,10 @@ export class ScheduledRun {
     const broken = check.dependsOn?.find((name) => !this.#plan.hasSucceeded(name));
     if (broken !== undefined) {
       return `held: it depends on ${JSON.stringify(broken)}, which has failed meanwhile`;
+    }
+    const sent = this.#schedule.definition.checks.find(({ name }) => name === check.name);
+    if (sent && templateField(sent) === "content") {
+      this.#host.repairs.noteFilled(this.#schedule, check);
     }
     const { drain, lease } = this.#plan;
     // A halt or a silence may arrive while the arbiters are asked, and during the drain.

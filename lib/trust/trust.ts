@@ -37,6 +37,8 @@ const TOKEN_REMEDY = "keep state (-state-dir) or give -token-file";
 export interface TrustSettings extends PolicyFlags {
   /** The file of the keys whose batches run; absent if every batch is accepted. */
   readonly trustedKeysFile?: string;
+  /** Whether templates may list members although there are trusted keys. */
+  readonly allowsMemberLists?: boolean;
   /** The file of the token that clients must know; absent for the one in the state directory. */
   readonly tokenFile?: string;
   /** The cluster's key, in base64. */

@@ -136,6 +136,7 @@ Deno.test("a question takes at most 4 round trips, and a change 6, on one connec
     ["schedule run base", CHANGE],
     ["schedule list", QUESTION],
     ["schedule show base", QUESTION],
+    ["render base/none -nodes n0", QUESTION, 2],
     ["apply f.json -dry-run", QUESTION],
   ], { input: fleetOf(3) });
   await run([["schedule export out", QUESTION]], {

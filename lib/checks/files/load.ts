@@ -20,13 +20,14 @@ import { type CheckSource, readCheckSources, type Warn } from "../parse.ts";
 import { Expansion } from "../variables/expansion.ts";
 import { escapedTexts } from "../variables/fill.ts";
 import { loadVariables, type VariableSources } from "../variables/load.ts";
-import type { Variables } from "../variables/names.ts";
+import type { Scope, Variables } from "../variables/names.ts";
 import type { WrittenCheck } from "./extend.ts";
 import { fieldValueOf } from "./field_value.ts";
 import { formatOfPath, formatOfText, parseSource } from "./formats.ts";
 import { type FileAccess, filesAt, filesMatching } from "./paths.ts";
 import { passwordWarnings } from "../../model/passwords.ts";
 import { hasSource, withSources } from "./sources.ts";
+import { findUnfilledName, namesTemplate, unfilledWarning, withTemplates } from "./templates.ts";
 import { asWritten, type SourceNode, SourceText, type Written } from "./source.ts";
 
 /** Reads the files of another program as checks. */
@@ -110,8 +111,8 @@ class Loader {
   /** The variables that any file names. */
   readonly #named = new Set<string>();
   readonly #sources: CheckSource[] = [];
-  /** The checks that name a local file, each with the path of its check file. */
-  readonly #withSource = new Map<Check, string>();
+  /** The checks that name a local file, each with the path of its check file and its item. */
+  readonly #withSource = new Map<Check, Pick<Scope, "item"> & { readonly path: string }>();
   readonly #problems: Problem[] = [];
   /** Bytes of the files that were read. */
   #bytes = 0;
@@ -163,7 +164,8 @@ class Loader {
       for (const [, name = ""] of positions.text.matchAll(/\bvars\.([\w-]+)/g)) {
         this.#named.add(name);
       }
-      const onCheck = (check: Check) => hasSource(check) && this.#withSource.set(check, path);
+      const onCheck = (check: Check, item: Scope["item"]) =>
+        (hasSource(check) || namesTemplate(check)) && this.#withSource.set(check, { path, item });
       await this.#add({ root, positions, file, variables: this.#variables, onCheck }, path);
     } catch (error) {
       if (!(error instanceof CheckFileError)) throw error;
@@ -216,7 +218,7 @@ class Loader {
     const checks = this.#read();
     const { inlineBytes = CHECK_FILE_MAX_BYTES } = this.#options;
     for (const [index, check] of checks.entries()) {
-      const path = this.#withSource.get(check);
+      const { path, item } = this.#withSource.get(check) ?? {};
       if (path === undefined || this.#bytes > CHECKS_MAX_LENGTH) continue;
       const read = async (source: string) => {
         const content = await this.#access.read(source);
@@ -226,12 +228,20 @@ class Loader {
           `makes the checks over ${CHECKS_MAX_LENGTH} bytes long; use gcheck copy`,
         );
       };
+      const place = { file: shownPath(path), check: check.name, field: "template" };
       try {
-        checks[index] = await withSources(check, path, { ...this.#access, read, inlineBytes });
+        const scope = { variables: this.#variables, item };
+        const onVariable = (name: string) => this.#named.add(name);
+        const templated = await withTemplates(check, { from: path, scope, read, onVariable });
+        place.field = "source";
+        checks[index] = await withSources(templated, path, { ...this.#access, read, inlineBytes });
+        const name = "source" in check.fields && findUnfilledName(checks[index].fields.content);
+        if (name) this.#options.warn?.({ ...place, message: unfilledWarning(name, "template") });
       } catch (error) {
         if (!(error instanceof UsageError || error instanceof CheckFileError)) throw error;
-        const { message } = error;
-        this.refuse({ file: shownPath(path), check: check.name, field: "source", message });
+        const isInTemplate = error instanceof CheckFileError && place.field === "template";
+        const problems = isInTemplate ? error.problems : [{ ...place, message: error.message }];
+        for (const problem of problems) this.refuse({ check: check.name, ...problem });
       }
     }
     this.#mustUseVariables();

@@ -7,6 +7,7 @@ import { HostError, UsageError } from "../../base/errors.ts";
 import { INPUT_MAX_BYTES, SCRIPT_MAX_BYTES } from "../../base/limits.ts";
 import { encodeUtf8, utf8Length } from "../../base/utf8.ts";
 import type { FieldValues, ProbeContext, StoredInput } from "../check_type.ts";
+import { isPackedTemplate } from "../file_templates/packed.ts";
 import { type Kind, TEXT } from "../kinds.ts";
 import { type ContentName, readContentName } from "../../model/content.ts";
 import { requireContents } from "../content_access.ts";
@@ -34,6 +35,8 @@ export const INPUT: Kind<Input> = {
     const { base64, sha256, size } = fields;
     const count = Object.keys(fields).length;
     if (count === 1 && typeof base64 === "string") return fromBase64(base64);
+    // The runner fills in a template before anything but a comparison reads this.
+    if (isPackedTemplate(value)) return fromBase64(value.template);
     const isStored = count === 2 && typeof sha256 === "string" && SHA_256.test(sha256) &&
       typeof size === "number" && Number.isInteger(size) && size > 0 && size <= INPUT_MAX_BYTES;
     if (isStored) return { sha256, size };

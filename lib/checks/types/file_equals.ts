@@ -36,6 +36,10 @@ export const FILE_EQUALS: CheckType = defineCheckType({
       "A local file, by its path from the check file. `gcheck` sends it unchanged as `content`; " +
         "members spread a large one, of up to 1 GiB.",
     ),
+    template: optional(
+      LOCAL_PATH,
+      "In place of `source`: a local file that each member fills in, with names, loops and conditions.",
+    ),
     content: optional(INPUT, "The content itself, in place of `source`; it may have variables."),
     mode: optional(
       matching("mode", /^[0-7]{3,4}$/, 'octal digits in quotes, such as "0644"'),
@@ -59,7 +63,7 @@ export const FILE_EQUALS: CheckType = defineCheckType({
       summary: "If true, neither `apply -diff` nor the words of `validate` show the content.",
     }),
   },
-  atLeastOneOf: ["source", "content"],
+  atLeastOneOf: ["source", "content", "template"],
   example: { path: "/etc/motd", content: "Managed host\n", mode: "0644", owner: "root" },
   async probe({ path, content, mode, owner, group }, context) {
     if (content === undefined) throw new HostError("gcheck has not read the source of this check");

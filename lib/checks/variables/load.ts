@@ -10,6 +10,7 @@ import { formatOfPath, formatOfText, parseSource } from "../files/formats.ts";
 import { mistakesIn } from "../files/mistakes.ts";
 import type { FileAccess } from "../files/paths.ts";
 import { asWritten, SourceText, type Written } from "../files/source.ts";
+import { mergeVariables } from "./sections.ts";
 import { NO_VARIABLES, type Variables } from "./names.ts";
 
 /** Where variables come from. */
@@ -45,8 +46,7 @@ export async function loadVariables(
     );
   }
   found.push({ value: variables, written: variables });
-  const merged = (form: "value" | "written") =>
-    Object.fromEntries(found.flatMap((each) => Object.entries(each[form])));
+  const merged = (form: "value" | "written") => mergeVariables(found.map((each) => each[form]));
   return { value: merged("value"), written: merged("written") };
 }
 

@@ -11,6 +11,7 @@ import { nearWord } from "../../base/near_word.ts";
 import type { Written } from "../files/source.ts";
 import { isObject } from "../json_values.ts";
 import type { Meaning, Names } from "./fill.ts";
+import { differsByMember } from "./sections.ts";
 import { SOURCES } from "./template.ts";
 
 /** Variables by name. */
@@ -23,7 +24,7 @@ export const NO_VARIABLES: Written<Variables> = { value: {}, written: {} };
 export interface Scope {
   readonly variables: Written<Variables>;
   /** Present for one of the checks that a `for` makes. */
-  readonly item?: Written<FieldValue>;
+  readonly item?: Written<FieldValue> | undefined;
 }
 
 /** What only each node knows, by the first part of a name. */
@@ -73,15 +74,24 @@ export function clientNames({ variables, item }: Scope): Names {
   return (name) => {
     const { source, rest } = splitName(name);
     if (source === "vars") {
-      const reason = "which is not set; set it by -var or -vars, or write a default, " +
-        `{{${name} | default "x"}}`;
-      return meaningIn(variables, { path: rest, reason });
+      if (differsByMember(variables.value, rest)) {
+        throw new UsageError(
+          `has {{${name}}}, which has values for some members; only a template can use those: ` +
+            "write a tag here, or a variable with one value",
+        );
+      }
+      return meaningIn(variables, { path: rest, reason: whyUnset(name) });
     }
     if (source !== "item") return { type: "later" };
     if (item === undefined) throw new UsageError(`has {{${name}}}, but its check has no "for"`);
     if (rest === "") return { type: "value", ...item };
     return meaningIn(item, { path: rest, reason: "which this item of the list does not have" });
   };
+}
+
+/** What follows the name of a variable without a value, in a message. */
+export function whyUnset(name: string): string {
+  return `which is not set; set it by -var or -vars, or write a default, {{${name} | default "x"}}`;
 }
 
 /** The value at a path such as `web.port` in nested objects. */

@@ -13,6 +13,7 @@ import {
 import { truncateUtf8 } from "../../base/utf8.ts";
 import type { CheckType, FieldValues } from "../check_type.ts";
 import { COMMON_FIELDS, valueProblem } from "../fields.ts";
+import { hasFileTemplate } from "../file_templates/packed.ts";
 import { isObject } from "../json_values.ts";
 import { messageOf } from "../outcomes.ts";
 import { checkType } from "../registry.ts";
@@ -32,9 +33,18 @@ const MISSING: { readonly [S in NodeSource]: (name: string) => string } = {
   secrets: (name) => `but this node has no file ${name} in -secrets-dir`,
 };
 
+/** What follows a name that has no value on this node, in a message. */
+export function whyMissing(values: NodeValues, source: NodeSource, rest: string): string {
+  const reason = values[source] === undefined
+    ? "which only the daemon of a node knows"
+    : MISSING[source](rest);
+  return `${reason}; or write a default, {{${source}.${rest} | default "x"}}`;
+}
+
 /**
  * The checks as this node runs them. One that has a name without a value here, or a value that its
- * field does not take, gets a `problem`. The runner fills in secrets, from the `source`.
+ * field does not take, gets a `problem`. The runner fills in secrets, and a check with the template
+ * of a file, from the `source`.
  */
 export function fillChecks(
   checks: readonly Check[],
@@ -44,6 +54,7 @@ export function fillChecks(
   const names = new NodeNames(values);
   const open = new NodeNames({ node: values.node, tags: values.tags, facts: values.facts });
   return checks.map((check) => {
+    if (hasFileTemplate(check)) return { ...check, source: { check, values } };
     if (check.templates === undefined) return check;
     const isPrivate = namesOf(check, "secrets").length + namesOf(check, "env").length > 0;
     if (check.confinedTo !== undefined) {
@@ -163,9 +174,6 @@ class NodeNames {
       );
     }
     if (value !== undefined) return { type: "value", value, isSecret: source === "secrets" };
-    const reason = this.#values[source] === undefined
-      ? "which only the daemon of a node knows"
-      : MISSING[source](rest);
-    return { type: "none", reason: `${reason}; or write a default, {{${name} | default "x"}}` };
+    return { type: "none", reason: whyMissing(this.#values, source, rest) };
   };
 }

@@ -128,7 +128,7 @@ async function read<T>(
   try {
     const found = await load({
       paths,
-      forBatch: !["local-check", "convert"].includes(context.settings.command),
+      forBatch: !["local-check", "convert", "render"].includes(context.settings.command),
       ...(["schedule", "apply"].includes(context.settings.command) &&
         { inlineBytes: SCHEDULE_MAX_BYTES }),
       warn: ({ message, ...place }) =>

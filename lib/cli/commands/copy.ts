@@ -56,6 +56,15 @@ export async function copy(context: CommandContext): Promise<number> {
   const { value: command, later } = fillIn(words, { names: NODE_NAMES, kind: COMMAND_LINE });
   const templates = later === undefined ? {} : { templates: ["command"] };
   const script = validateCommand === undefined ? COPY_SCRIPT : VALIDATING_COPY_SCRIPT;
+  if (settings.isTemplate && bytes) {
+    const { templateInput } = await import("./copy_template.ts");
+    const stdin = await templateInput(context, source, bytes);
+    return await sendCommand(
+      context,
+      { fields: { command, script, stdin }, ...templates },
+      undefined,
+    );
+  }
   const large = listing && { script: LARGE_COPY_SCRIPT, stdin: listing.name };
   return await sendCommand(
     context,
@@ -73,8 +82,10 @@ async function readLargeSource(
     context.settings;
   const sources = await context.sourceFiles();
   const found = source === "-" ? undefined : sources.describe(source);
+  if (context.settings.isTemplate && !found?.isFolder) return undefined;
   const misplaced = found?.isFolder
-    ? mode !== undefined && "-mode" || validateCommand !== undefined && "-validate"
+    ? context.settings.isTemplate && "-template" || mode !== undefined && "-mode" ||
+      validateCommand !== undefined && "-validate"
     : (found || source === "-") && (deletes && "-delete" || exclude !== undefined && "-exclude");
   if (misplaced) {
     const [is, needs] = found?.isFolder ? ["a folder", "a file"] : ["no folder", "a folder"];

@@ -101,10 +101,10 @@ function explainOldMembers(
   );
 }
 
-/** Names the members whose release has refused `repair` or `ssh_keys` in a check. */
+/** Names the members whose release has refused `repair`, `ssh_keys` or a template in a check. */
 function explainUnknownRepairs({ printError }: CommandContext, { nodes }: BatchReport): void {
   const refusal =
-    /field (?:repair|ssh_keys) is unknown for type (?:package|service|user|group|file_exists|kernel_param)\b/;
+    /field (?:(?:repair|ssh_keys) is unknown for type (?:package|service|user|group|file_exists|kernel_param)\b|(?:content|stdin) must be a text, or an object)/;
   const old = nodes.filter((node) =>
     node.state === "done" && node.results.some(({ outcome }) => refusal.test(outcome.reason ?? ""))
   );
@@ -112,7 +112,7 @@ function explainUnknownRepairs({ printError }: CommandContext, { nodes }: BatchR
   const names = foldNames(old.map(({ node }) => printable(node))).join(", ");
   const release = firstReleaseWith("host_repairs");
   printError(
-    `gcheck: ${names} refused checks whose repair or ssh_keys needs gossipcheckd ${release} or ` +
+    `gcheck: ${names} refused checks whose repair, ssh_keys or template needs gossipcheckd ${release} or ` +
       "later; upgrade it there\n",
   );
 }

@@ -194,10 +194,20 @@ export const BATCH_COMMANDS = {
         default: "1G",
         meaning: "Largest file or folder to send.",
       },
+      template: {
+        field: "isTemplate",
+        on: true,
+        meaning: "SOURCE is a template, which each member fills in.",
+      },
+      ...shared("var", "vars", "vars-inline"),
       ...shared("kill-after"),
       ...SENDING,
     },
-    validate({ args, settings }) {
+    validate({ args, settings, given }) {
+      const misplaced = (["var", "vars", "vars-inline"] as const).find((flag) => given.has(flag));
+      if (misplaced && !settings.isTemplate) {
+        throw new UsageError(`flag -${misplaced} is for a template: give -template`);
+      }
       if (args[0] === "-" && settings.signKeyFile === "-") {
         throw new UsageError("the source and -sign both read stdin: give one of them a file");
       }

@@ -1,12 +1,12 @@
 /**
- * The commands that write and try check files, without a daemon.
+ * The commands that write and try check files.
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
 import { SECRETS_DIRECTORY } from "../../base/secret_paths.ts";
 import { DIRECTORY, durationBetween } from "../../config/value_kinds.ts";
 import { defineCommand, requireChecks } from "./command.ts";
-import { OUTPUT, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
+import { ASKING, OUTPUT, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 /** The group in the order of help. */
 export const CHECK_FILE_COMMANDS = {
@@ -79,6 +79,17 @@ export const CHECK_FILE_COMMANDS = {
     },
     permissions: { processes: true },
     validate: requireChecks,
+  }),
+  render: defineCommand({
+    brief: "show a filled template",
+    summary: "show the file that the template of a check gives for one member",
+    details: "The check is SCHEDULE/CHECK, which needs the role admin, or a check of -file. " +
+      "Nothing runs on the member. Secrets and variables of its environment stay names. Exit " +
+      "status: 0 the file was printed, 1 the template has an error for this member, 2 bad usage " +
+      "or file, 4 no daemon.",
+    examples: ["render -nodes lb-1 lb/conf", "render -nodes web-1 -file web.yaml conf"],
+    argument: "[SCHEDULE/]CHECK",
+    flags: { ...READING, ...shared("nodes", "v"), ...ASKING },
   }),
   convert: defineCommand({
     brief: "convert Goss files",

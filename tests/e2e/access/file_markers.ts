@@ -40,6 +40,7 @@ const ARGUMENTS = {
   "schedule add": "files -file=@/other.json -every=1h -dry-run",
   "schedule list": "",
   "schedule show": "files",
+  "render": "-nodes=a files/filled",
   "schedule pause": "files",
   "schedule resume": "files",
   "schedule run": "files",

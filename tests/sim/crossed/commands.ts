@@ -156,7 +156,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
 
 /** The commands that neither change nor read schedules and holds in a way of their own. */
 export const UNRELATED: readonly string[] = [
-  ...["results", "fetch", "schedule export", "ui", "list-members", "facts"],
+  ...["results", "fetch", "schedule export", "ui", "list-members", "facts", "render"],
   ...["add", "validate", "local-check", "convert", "keygen", "completion", "help", "version"],
   // The faults shut down and start the members.
   ...["init", "join-token", "join", "leave"],

@@ -43,20 +43,25 @@ const UNSUPPORTED = [
   "htpasswd",
 ];
 
-const FUNCTIONS: FunctionTable = {
+/** The functions whose result depends only on their arguments. */
+export const PURE_FUNCTIONS: FunctionTable = {
   ...BUILTINS,
-  ...DATES,
   ...ENCODINGS,
   ...LISTS,
   ...MAPS,
   ...NUMBERS,
   ...PATHS,
-  ...RANDOM,
   ...REGULAR_EXPRESSIONS,
   ...TEXTS,
   ...TYPES,
   ...SEMVER_FUNCTIONS,
   ...WORDS,
+};
+
+const FUNCTIONS: FunctionTable = {
+  ...PURE_FUNCTIONS,
+  ...DATES,
+  ...RANDOM,
   ...Object.fromEntries(UNSUPPORTED.map((name) => [
     name,
     define(ANY, () => {

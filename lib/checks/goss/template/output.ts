@@ -3,6 +3,7 @@
  * @module
  */
 import { type Position, type Positions, SourceText } from "../../files/source.ts";
+import type { Value } from "./values.ts";
 
 /** A part of the output. */
 export interface OutputPart {
@@ -11,6 +12,8 @@ export interface OutputPart {
   readonly at: number;
   /** Whether the template has this very text there. */
   readonly isCopy: boolean;
+  /** The value of the action that has written it. */
+  readonly value?: Value;
 }
 
 /** Joins the output of a template. Errors in it name the place in the template. */

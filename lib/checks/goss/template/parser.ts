@@ -18,6 +18,8 @@ const KEYWORDS = new Set(
 export interface KnownFunctions {
   /** Whether there is a function of this name. */
   has(name: string): boolean;
+  /** Matches the names of functions that Go would split, such as `tags.role`. It is sticky. */
+  readonly dottedNames?: RegExp;
 }
 
 /** Parses a template. Raises `CheckFileError` for the first error. */
@@ -38,7 +40,7 @@ class Parser {
   constructor(source: SourceText, functions: KnownFunctions) {
     this.#source = source;
     this.#functions = functions;
-    this.#tokens = tokensOf(source);
+    this.#tokens = tokensOf(source, functions.dottedNames);
   }
 
   program(): TemplateProgram {

@@ -10,7 +10,6 @@ import {
   TEMPLATE_MAX_WORK,
   TEMPLATE_OUTPUT_MAX_LENGTH,
 } from "../../../base/limits.ts";
-import type { TemplateFunctions } from "./functions.ts";
 import type { OutputPart } from "./output.ts";
 import type {
   ControlNode,
@@ -19,8 +18,18 @@ import type {
   TemplateNode,
   TemplateProgram,
 } from "./program.ts";
-import { refuse } from "./refuse.ts";
-import { entriesOf, isList, isMap, isTrue, Struct, textOf, typeOf, type Value } from "./values.ts";
+import { MissingValue, refuse } from "./refuse.ts";
+import {
+  entriesOf,
+  isList,
+  isMap,
+  isTrue,
+  Struct,
+  textOf,
+  typeOf,
+  UnknownValue,
+  type Value,
+} from "./values.ts";
 
 /** A variable, with the one that was declared before it. */
 interface Variable {
@@ -40,6 +49,14 @@ const LOOKUPS = new Set(
   ["index", "len", "first", "last", "get", "set", "unset", "hasKey", "dig", "default", "empty"],
 );
 
+/** The functions that a template can call. */
+export interface CalledFunctions {
+  /** Raises `UsageError` if an argument is not valid. */
+  call(name: string, values: readonly Value[]): Value;
+  /** Whether it is an error to write nil, and `default` gets nil for a `MissingValue`. */
+  readonly isStrict?: boolean;
+}
+
 /** Why a list of nodes ended early. */
 type Signal = "break" | "continue" | undefined;
 
@@ -47,7 +64,7 @@ type Signal = "break" | "continue" | undefined;
 export class Renderer {
   readonly #source: SourceText;
   readonly #program: TemplateProgram;
-  readonly #functions: TemplateFunctions;
+  readonly #functions: CalledFunctions;
   readonly #written: OutputPart[] = [];
   #length = 0;
   #steps = 0;
@@ -60,7 +77,7 @@ export class Renderer {
     source: SourceText,
     { program, functions }: {
       readonly program: TemplateProgram;
-      readonly functions: TemplateFunctions;
+      readonly functions: CalledFunctions;
     },
   ) {
     this.#source = source;
@@ -103,8 +120,11 @@ export class Renderer {
       case "show": {
         const value = this.#pipeline(node.pipeline, dot);
         if (node.pipeline.variables.length > 0) return undefined;
+        if (value === undefined && this.#functions.isStrict) {
+          refuse(this.#source, { at: node.at, message: "this has no value; write a default" });
+        }
         const text = value === undefined ? "<no value>" : this.#guard(node.at, () => textOf(value));
-        this.#write({ text, at: node.at, isCopy: false });
+        this.#write({ text, at: node.at, isCopy: false, value });
         return undefined;
       }
       case "template": {
@@ -128,7 +148,11 @@ export class Renderer {
     const variables = this.#variables;
     const value = this.#pipeline(node.pipeline, dot);
     let signal: Signal;
-    if (node.type === "range") {
+    if (value instanceof UnknownValue) {
+      if (node.type === "range") this.#range(node, [[new UnknownValue(), value.item]]);
+      else this.#run(node.body, node.type === "with" ? value : dot);
+      this.#run(node.otherwise, dot);
+    } else if (node.type === "range") {
       const items = this.#items(value, node);
       if (items.length === 0) signal = this.#run(node.otherwise, dot);
       else this.#range(node, items);
@@ -230,7 +254,7 @@ export class Renderer {
     const message = isMap(of) || of === undefined
       ? MISSING[source]?.(name) ?? `there is no value ${quote(name)}`
       : `${typeOf(of)} has no field ${quote(name)}`;
-    refuse(this.#source, { at, message });
+    refuse(this.#source, { at, message, ...(isMap(of) && { cause: new MissingValue(message) }) });
   }
 
   #call(
@@ -245,12 +269,30 @@ export class Renderer {
       }
       return value;
     }
-    const values = given.map((each) => this.#evaluate(each, dot));
+    const values = name === "default" && this.#functions.isStrict && given.length === 2
+      ? this.#argumentsOfDefault(given[0]!, given[1]!, dot)
+      : given.map((each) => this.#evaluate(each, dot));
     const result = this.#guard(at, () => this.#functions.call(name, values));
     if (!LOOKUPS.has(name)) this.#work += Math.max(weightOf(result), ...values.map(weightOf));
     if (this.#work <= TEMPLATE_MAX_WORK) return result;
     const message = `the functions of the template handle over ${TEMPLATE_MAX_WORK} bytes in all`;
     refuse(this.#source, { at, message });
+  }
+
+  /** One of the two may be missing. */
+  #argumentsOfDefault(other: TemplateExpression, first: TemplateExpression, dot: Value): Value[] {
+    const value = this.#unlessMissing(first, dot);
+    const isNeeded = value === undefined;
+    return [isNeeded ? this.#evaluate(other, dot) : this.#unlessMissing(other, dot), value];
+  }
+
+  #unlessMissing(expression: TemplateExpression, dot: Value): Value {
+    try {
+      return this.#evaluate(expression, dot);
+    } catch (error) {
+      if (error instanceof CheckFileError && error.cause instanceof MissingValue) return undefined;
+      throw error;
+    }
   }
 
   /** Adds the place in the template to an error. */
@@ -259,7 +301,7 @@ export class Renderer {
       return run();
     } catch (error) {
       if (!(error instanceof GossipcheckError) || error instanceof CheckFileError) throw error;
-      refuse(this.#source, { at, message: error.message });
+      refuse(this.#source, { at, message: error.message, cause: error });
     }
   }
 }

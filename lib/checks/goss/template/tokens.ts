@@ -20,8 +20,10 @@ export interface Token {
   readonly isApart: boolean;
 }
 
+type Patterns = readonly (readonly [Token["type"] | "space", RegExp])[];
+
 const NAME = String.raw`[\p{L}_][\p{L}\p{Nd}_]*`;
-const PATTERNS: readonly (readonly [Token["type"] | "space", RegExp])[] = [
+const PATTERNS: Patterns = [
   ["space", /[ \t\r\n]+/y],
   ["string", /"(?:[^"\\\n]|\\[^\n])*"|`[^`]*`/y],
   [
@@ -34,10 +36,11 @@ const PATTERNS: readonly (readonly [Token["type"] | "space", RegExp])[] = [
   ["mark", /:=|[=|(),.]/y],
 ];
 
-/** Splits a template. Raises `CheckFileError`. */
-export function tokensOf(source: SourceText): Token[] {
+/** Splits a template. What the sticky `names` matches is one word. Raises `CheckFileError`. */
+export function tokensOf(source: SourceText, names?: RegExp): Token[] {
   const { text } = source;
   const tokens: Token[] = [];
+  const patterns: Patterns = names === undefined ? PATTERNS : [["word", names], ...PATTERNS];
   let at = 0;
   while (at < text.length) {
     const found = text.indexOf("{{", at);
@@ -47,7 +50,7 @@ export function tokensOf(source: SourceText): Token[] {
     const kept = isTrimmed ? before.replace(/(?<![ \t\r\n])[ \t\r\n]+$/, "") : before;
     if (kept !== "") tokens.push({ type: "text", text: kept, offset: at, isApart: true });
     if (open === text.length) break;
-    at = readAction(source, { open, start: open + (isTrimmed ? 4 : 2), tokens });
+    at = readAction(source, { open, start: open + (isTrimmed ? 4 : 2), tokens, patterns });
   }
   return tokens;
 }
@@ -55,10 +58,11 @@ export function tokensOf(source: SourceText): Token[] {
 /** Reads the action whose braces are at `open`; returns where the text after it begins. */
 function readAction(
   source: SourceText,
-  { open, start, tokens }: {
+  { open, start, tokens, patterns }: {
     readonly open: number;
     readonly start: number;
     readonly tokens: Token[];
+    readonly patterns: Patterns;
   },
 ): number {
   const { text } = source;
@@ -77,7 +81,7 @@ function readAction(
       tokens.push({ type: "end", text: "}}", offset: at, isApart });
       return after;
     }
-    const token = tokenAt(text, at);
+    const token = tokenAt(text, at, patterns);
     if (token === undefined) {
       const character = JSON.stringify(String.fromCodePoint(text.codePointAt(at)!));
       refuse(source, { at, message: `unexpected ${character} in the braces of a template` });
@@ -97,8 +101,8 @@ function afterAction(text: string, at: number): number | undefined {
   return trimmed.test(text) ? trimmed.lastIndex : undefined;
 }
 
-function tokenAt(text: string, at: number) {
-  for (const [type, pattern] of PATTERNS) {
+function tokenAt(text: string, at: number, patterns: Patterns) {
+  for (const [type, pattern] of patterns) {
     pattern.lastIndex = at;
     const match = pattern.exec(text);
     if (match !== null) return { type, text: match[0] };

@@ -27,6 +27,30 @@ export abstract class Struct {
   abstract toJSON(): string;
 }
 
+/** A value that a trial run does not know. Conditions on it run both branches, and loops run once. */
+export class UnknownValue extends Struct {
+  readonly goType = "value";
+  /** What a loop over it gets. */
+  readonly item: Value;
+
+  constructor(item?: Value) {
+    super();
+    this.item = item ?? this;
+  }
+
+  call(): Value {
+    return new UnknownValue();
+  }
+
+  toString(): string {
+    return "";
+  }
+
+  toJSON(): string {
+    return "";
+  }
+}
+
 /** A map of texts alone, in which a missing key stands for the empty text. */
 export class TextMap extends Map<string, string> {}
 

@@ -1,0 +1,178 @@
+/**
+ * The language of file templates: Go's, with the names and the `default` of check files. It has no
+ * function for the time or for chance, since a kept file would then differ in each run.
+ * @module
+ */
+import { UsageError } from "../../base/errors.ts";
+import { quote } from "../../base/quote.ts";
+import { mustCompile, type Target } from "../../model/target.ts";
+import { withPlainSizes } from "../../model/target_expression.ts";
+import { SourceText } from "../files/source.ts";
+import { define, type FunctionTable } from "../goss/template/define.ts";
+import { PURE_FUNCTIONS } from "../goss/template/functions.ts";
+import { parseGoTemplate } from "../goss/template/parser.ts";
+import { refuse } from "../goss/template/refuse.ts";
+import { Renderer } from "../goss/template/renderer.ts";
+import { Struct, textOf, UnknownValue, type Value } from "../goss/template/values.ts";
+import { type SplitName, splitName } from "../variables/names.ts";
+import {
+  type Encoding,
+  ENCODINGS,
+  type Expression,
+  type Part,
+  SOURCES,
+} from "../variables/template.ts";
+
+/** What the names of a template stand for. Each method may raise `UsageError`. */
+export interface TemplateWorld {
+  /** The value of any name but a secret. Raises `MissingValue` if it has none. */
+  value(name: SplitName): Value;
+  /** Whether a target names the member that fills in the template. */
+  matches(target: Target): Value;
+  /** The members of a target, each a map. */
+  members(target: Target, options: { readonly mayBeEmpty: boolean }): Value;
+  /** Whether this is a trial run, in which `fail` does nothing: any branch may be taken. */
+  readonly isTrial?: boolean;
+}
+
+const DOTTED_NAMES = new RegExp(
+  String.raw`(?:${SOURCES.join("|")})(?:\.[^\s|{}()"']{1,199}|(?![\p{L}\p{Nd}_]))`,
+  "uy",
+);
+
+/**
+ * A secret on its way to the output. No template sees its value: the runner fills it in afterwards, and
+ * so can keep it out of results.
+ */
+class Secret extends Struct {
+  readonly goType = "secret";
+  readonly expression: Expression;
+
+  constructor(expression: Expression) {
+    super();
+    this.expression = expression;
+  }
+
+  call(name: string): never {
+    throw new UsageError(`a secret has no field ${quote(name)}`);
+  }
+
+  toString(): string {
+    return "";
+  }
+
+  toJSON(): string {
+    return "";
+  }
+}
+
+function encoder(encoding: Encoding): FunctionTable[string] {
+  return define(["any"], (value) => {
+    if (!(value instanceof Secret)) return ENCODINGS[encoding](textOf(value));
+    if (value.expression.encoding === undefined) {
+      return new Secret({ ...value.expression, encoding });
+    }
+    throw new UsageError(`a secret takes one of json and url, at the end`);
+  });
+}
+
+/** The only functions that take a secret. */
+const FILTERS: FunctionTable = {
+  default: define(["any", "any"], (other, value) => {
+    if (!(value instanceof Secret) || other === undefined) return value ?? other;
+    const further = other instanceof Secret ? other.expression.terms : [{ value: textOf(other) }];
+    return new Secret({ ...value.expression, terms: [...value.expression.terms, ...further] });
+  }),
+  json: encoder("json"),
+  url: encoder("url"),
+};
+
+/** The functions and names of one run of a template. */
+class TemplateLanguage {
+  readonly isStrict = true;
+  readonly dottedNames = DOTTED_NAMES;
+  /** The names that the parser has met. */
+  readonly names = new Set<string>();
+  readonly #world: TemplateWorld;
+  readonly #functions: FunctionTable;
+
+  constructor(world: TemplateWorld) {
+    this.#world = world;
+    const listing = (mayBeEmpty: boolean) =>
+      define({ fixed: [], rest: "any" }, (where, ...further) => {
+        if (further.length > 0) throw new UsageError("a list of members takes one target");
+        return world.members(readTarget(where), { mayBeEmpty });
+      });
+    this.#functions = {
+      ...PURE_FUNCTIONS,
+      ...FILTERS,
+      matches: define(["any"], (where) => world.matches(readTarget(where))),
+      members: listing(false),
+      membersOrNone: listing(true),
+      ...(world.isTrial && { fail: define(["any"], () => "") }),
+    };
+  }
+
+  has(name: string): boolean {
+    this.names.add(name);
+    return isName(name) || Object.hasOwn(this.#functions, name);
+  }
+
+  call(name: string, values: readonly Value[]): Value {
+    if (isName(name)) {
+      if (values.length > 0) throw new UsageError(`${name} is no function, but has arguments`);
+      const split = splitName(name);
+      if (split.source === "secrets") return new Secret({ terms: [{ name }] });
+      return this.#world.value(split);
+    }
+    if (values.some((value) => value instanceof Secret) && !Object.hasOwn(FILTERS, name)) {
+      throw new UsageError(
+        `${name} gets a secret, which can only be written: as it is, or with default, json or url`,
+      );
+    }
+    const isUnknown = values.some((value) => value instanceof UnknownValue);
+    if (isUnknown && !name.startsWith("members")) return new UnknownValue();
+    return this.#functions[name]!(name, values);
+  }
+}
+
+function isName(name: string): boolean {
+  return SOURCES.some((source) => name === source || name.startsWith(`${source}.`));
+}
+
+function readTarget(where: Value): Target {
+  if (where === undefined || where instanceof UnknownValue) return {};
+  if (typeof where !== "string") throw new UsageError('expected a target such as "role=web"');
+  const target = { where: withPlainSizes(where) };
+  mustCompile(target);
+  return target;
+}
+
+/** What a template has written. */
+export interface TemplateOutput {
+  /** Texts, and the expressions of secrets. */
+  readonly parts: readonly Part[];
+  /** The names and functions that the template has, also in branches that were not taken. */
+  readonly names: ReadonlySet<string>;
+}
+
+/** Runs a template. Raises `CheckFileError` with the line and column of the first error. */
+export function runTemplate(text: string, world: TemplateWorld): TemplateOutput {
+  const source = new SourceText(text);
+  const functions = new TemplateLanguage(world);
+  const parts: Part[] = [];
+  try {
+    const program = parseGoTemplate(source, functions);
+    for (const { text, value } of new Renderer(source, { program, functions }).render(undefined)) {
+      const last = parts.at(-1);
+      if (value instanceof Secret) parts.push(value.expression);
+      else if (typeof last === "string") parts[parts.length - 1] = last + text;
+      else parts.push(text);
+    }
+  } catch (error) {
+    // The stack is full. In a trial, a recursion may never meet the condition that ends it.
+    if (!(error instanceof RangeError)) throw error;
+    if (!world.isTrial) refuse(source, { at: 0, message: "the template is nested too deep" });
+  }
+  return { parts, names: functions.names };
+}

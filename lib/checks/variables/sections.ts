@@ -1,0 +1,77 @@
+/**
+ * The sections of a file of variables, which hold values for some members: `target role=web` and
+ * `member web-3`. No variable is lost to them, since a name in braces has no blank.
+ * @module
+ */
+import { UsageError } from "../../base/errors.ts";
+import { quote } from "../../base/quote.ts";
+import type { FieldValue } from "../../model/check.ts";
+import { parseNodePatterns } from "../../model/node_patterns.ts";
+import { mustCompile, type Target } from "../../model/target.ts";
+import { withPlainSizes } from "../../model/target_expression.ts";
+import { isObject } from "../json_values.ts";
+
+type Values = Readonly<Record<string, FieldValue>>;
+
+/** Values for the members of a target. */
+export interface VariableSection {
+  readonly target: Target;
+  readonly values: Values;
+}
+
+const SECTION_KEY = /^(target|member) +(\S.*)$/;
+
+function isSection(entry: [string, FieldValue]): entry is [string, Values] {
+  return SECTION_KEY.test(entry[0]) && isObject(entry[1]);
+}
+
+/** Merges the variables of several sources. A later plain value replaces those of earlier sections too. */
+export function mergeVariables(sources: readonly Values[]): Values {
+  const merged = new Map<string, FieldValue>();
+  for (const source of sources) {
+    for (const [key, values] of [...merged].filter(isSection)) {
+      const kept = Object.entries(values).filter(([name]) => !Object.hasOwn(source, name));
+      merged.set(key, Object.fromEntries(kept));
+    }
+    for (const entry of Object.entries(source)) {
+      const [key, value] = entry;
+      const earlier = merged.get(key) ?? null;
+      merged.set(key, isSection(entry) && isObject(earlier) ? { ...earlier, ...entry[1] } : value);
+    }
+  }
+  return Object.fromEntries(merged);
+}
+
+/** A large file of variables is asked for each name of each check. */
+const SECTION_NAMES = new WeakMap<Values, ReadonlySet<string>>();
+
+/** Whether a section sets the variable that a path such as `web.port` begins with. */
+export function differsByMember(variables: Values, path: string): boolean {
+  const names = SECTION_NAMES.get(variables) ?? new Set(
+    Object.entries(variables).filter(isSection).flatMap(([, values]) => Object.keys(values)),
+  );
+  SECTION_NAMES.set(variables, names);
+  return names.has(path.split(".", 1)[0]!);
+}
+
+/** The sections in the order in which they apply: targets, and then members. Raises `UsageError`. */
+export function readSections(variables: Values): VariableSection[] {
+  const sections = Object.entries(variables).filter(isSection)
+    .map(([key, values]) => ({ target: readTarget(key), values }));
+  return sections.toSorted((a, b) => Number("nodes" in a.target) - Number("nodes" in b.target));
+}
+
+function readTarget(key: string): Target {
+  const [, kind, text = ""] = SECTION_KEY.exec(key)!;
+  try {
+    if (kind === "member") return { nodes: parseNodePatterns(text) };
+    const target = { where: withPlainSizes(text) };
+    mustCompile(target);
+    return target;
+  } catch (cause) {
+    if (!(cause instanceof UsageError)) throw cause;
+    throw new UsageError(`the variables have the section ${quote(key)}: ${cause.message}`, {
+      cause,
+    });
+  }
+}

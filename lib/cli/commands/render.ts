@@ -1,0 +1,95 @@
+/**
+ * The command `render`: prints the file that a template gives for one member. It fills it in here, from
+ * the list of members, so nothing runs on the member and no secret leaves it.
+ * @module
+ */
+import { EXIT_STATUS, HostError, UsageError } from "../../base/errors.ts";
+import { printable } from "../../base/printable.ts";
+import { quote } from "../../base/quote.ts";
+import { isPackedTemplate, unpackTemplate } from "../../checks/file_templates/packed.ts";
+import { type ListedMember, renderFile } from "../../checks/file_templates/render.ts";
+import { writeTemplate } from "../../checks/variables/template.ts";
+import { unknownSchedule } from "../../fleet/selection.ts";
+import type { Check } from "../../model/check.ts";
+import { decodeVersions, sharedDefinition } from "../../schedules/versions.ts";
+import { isTargeted } from "../../status/member_selection.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
+import { printFailure, printOutput } from "../output.ts";
+import { invalidChecks, readChecks } from "./check_file.ts";
+import type { CommandContext } from "./context.ts";
+import { apiOf } from "./daemon_replies.ts";
+import { requireKnownNames } from "./list_members.ts";
+import { readSchedules } from "./watch/schedule_plan.ts";
+
+/** Prints the filled template of a check. Returns the exit status; raises `UsageError`. */
+export async function render(context: CommandContext): Promise<number> {
+  const { target } = context.settings;
+  const [all, check] = await Promise.all([apiOf(context).members(), findCheck(context)]);
+  if (check === undefined) return invalidChecks(context);
+  const { content } = check.fields;
+  if (!isPackedTemplate(content)) {
+    throw new UsageError(
+      `the check ${quote(check.name)} has no template that you may read; that needs the role admin`,
+    );
+  }
+  requireKnownNames(target, all);
+  const members = all.filter(({ runsGossipcheck }) => runsGossipcheck);
+  const selected = members.filter((member) => isTargeted(member, target));
+  if (selected.length !== 1) {
+    throw new UsageError(
+      `render is for one member, and ${selected.length} are selected: give -nodes NAME`,
+    );
+  }
+  const template = unpackTemplate(content);
+  const { name, address, tags, facts } = listed(selected[0]!);
+  const env = new Map(
+    Array.from(template.text.matchAll(/\benv\.(\w+)/g), ([all, key]) => [key!, `{{${all}}}`]),
+  );
+  const values = { node: new Map([["name", name], ["address", address]]), tags, facts, env };
+  try {
+    const text = renderFile({ template, values, members: members.map(listed) })
+      .map((part) => typeof part === "string" ? part : writeTemplate([part])).join("");
+    printOutput(context, {
+      text: () => text.replace(/[^\n\t]+/g, (piece) => printable(piece)),
+      document: { node: name, check: check.name, content: text },
+    });
+    return EXIT_STATUS.ok;
+  } catch (error) {
+    if (!(error instanceof HostError)) throw error;
+    return printFailure(context, `${name}: ${error.message}`, EXIT_STATUS.failed);
+  }
+}
+
+/** The check of the argument; undefined if the files have errors, which are printed. */
+async function findCheck(context: CommandContext): Promise<Check | undefined> {
+  const { argument = "", files } = context.settings;
+  if (files !== undefined) {
+    const checks = await readChecks(context);
+    return checks && checkNamed(argument, checks);
+  }
+  const [, name, check] = /^([^/]+)\/(.+)$/s.exec(argument) ?? [];
+  if (name === undefined || check === undefined) {
+    throw new UsageError(
+      "command render needs SCHEDULE/CHECK, or -file FILE and the name of a check",
+    );
+  }
+  const { schedules, entries } = await readSchedules(context, { names: [name] });
+  const value = entries.get(name)?.entry?.value;
+  if (value === undefined) throw unknownSchedule(name, schedules);
+  return checkNamed(check, sharedDefinition(decodeVersions(value)).checks);
+}
+
+function checkNamed(name: string, checks: readonly Check[]): Check {
+  const check = checks.find((each) => each.name === name);
+  if (check !== undefined) return check;
+  const known = checks.filter(({ fields }) => isPackedTemplate(fields.content))
+    .map((each) => quote(each.name)).join(", ");
+  throw new UsageError(
+    `no check is named ${quote(name)}; those with a template: ${known || "none"}`,
+  );
+}
+
+function listed({ name, address, tags, facts = {} }: MemberInfo): ListedMember {
+  const maps = { tags: new Map(Object.entries(tags)), facts: new Map(Object.entries(facts)) };
+  return { name, address: address.host, ...maps };
+}

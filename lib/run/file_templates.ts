@@ -1,0 +1,128 @@
+/**
+ * The first step of a check with the template of a file: it becomes a check with this member's content.
+ * Secrets stay names in that content, so all later steps treat it as any other.
+ * @module
+ */
+import { BoundedMap } from "../base/bounded_map.ts";
+import { CHECK_TIMEOUT_MS, REASON_MAX_BYTES } from "../base/limits.ts";
+import { encodeUtf8, truncateUtf8 } from "../base/utf8.ts";
+import { RENDER_FILE } from "../checks/file_templates/computation.ts";
+import { templateField, unpackTemplate } from "../checks/file_templates/packed.ts";
+import type { MemberListing, Rendering } from "../checks/file_templates/render.ts";
+import { messageOf } from "../checks/outcomes.ts";
+import { sha256Of } from "../checks/probes/command_input.ts";
+import { fillChecks, type NodeValues } from "../checks/variables/node.ts";
+import { type Part, writeTemplate } from "../checks/variables/template.ts";
+import type { Check, FieldValue, Probed } from "../model/check.ts";
+import type { Host } from "../runtime/host.ts";
+import { pause } from "../runtime/on_abort.ts";
+import type { Timers } from "../runtime/runtime.ts";
+
+/** The members that templates list; undefined while this node has not caught up with the others. */
+export type ListMembers = () => MemberListing | undefined;
+
+/** Options of `FileTemplates`. */
+export interface FileTemplatesOptions {
+  readonly host: Pick<Host, "compute">;
+  readonly timers: Timers;
+  /** Absent without a daemon. */
+  readonly listMembers?: ListMembers | undefined;
+}
+
+const CATCH_UP_POLL_MS = 1_000;
+const KEPT_FILES_MAX = 100;
+/** A longer file is filled in for each run. */
+const KEPT_FILE_MAX_LENGTH = 64 * 1024;
+
+/** Fills in the templates of one node. */
+export class FileTemplates {
+  readonly #options: FileTemplatesOptions;
+  /** By the digest of all that they were made of: an unchanged schedule starts no worker thread. */
+  readonly #kept = new BoundedMap<string, readonly Part[]>({ max: KEPT_FILES_MAX });
+
+  constructor(options: FileTemplatesOptions) {
+    this.#options = options;
+  }
+
+  /** A check of `fillChecks` with its content, or with a `problem`. Never rejects. */
+  async fill(given: Check, signal: AbortSignal): Promise<Check> {
+    const { source: { check, values } = { check: given, values: {} } } = given;
+    const templates = [...check.templates ?? []];
+    const filled = async <P extends Probed>(probed: P, prefix = ""): Promise<P> => {
+      const field = templateField(probed);
+      if (field === undefined) return probed;
+      const parts = await this.#render(probed.fields[field], { check, values, signal });
+      const hasSecrets = parts.some((part) => typeof part !== "string");
+      if (hasSecrets) templates.push(prefix + field);
+      const content = hasSecrets ? withSecretNames(parts) : plainContent(parts.join(""));
+      return { ...probed, fields: { ...probed.fields, [field]: content } };
+    };
+    try {
+      const { onlyIf } = check;
+      const rendered = {
+        ...await filled(check),
+        ...(onlyIf?.type === "check" &&
+          { onlyIf: { ...onlyIf, check: await filled(onlyIf.check, "only_if.") } }),
+        ...(templates.length > 0 && { templates }),
+      };
+      return fillChecks([rendered], values)[0]!;
+    } catch (error) {
+      return { ...check, problem: truncateUtf8(messageOf(error), REASON_MAX_BYTES).text };
+    }
+  }
+
+  async #render(
+    packed: FieldValue | undefined,
+    { check, values, signal }: {
+      readonly check: Check;
+      readonly values: NodeValues;
+      readonly signal: AbortSignal;
+    },
+  ): Promise<readonly Part[]> {
+    const template = unpackTemplate(packed as { template: string });
+    const timeoutMs = check.timeoutMs ?? CHECK_TIMEOUT_MS;
+    const { node, tags, facts, env } = values;
+    const rendering: Rendering = {
+      template,
+      // The role `check` may not read the variables of the daemon.
+      values: { node, tags, facts, env: check.confinedTo === undefined ? env : undefined },
+      members: /\bmembers/.test(template.text) ? await this.#members(timeoutMs, signal) : [],
+    };
+    const key = sha256Of(
+      JSON.stringify(rendering, (_, each) => each instanceof Map ? [...each] : each),
+    );
+    const parts = this.#kept.get(key) ??
+      await this.#options.host.compute(RENDER_FILE, rendering, Infinity, { signal, timeoutMs });
+    if (JSON.stringify(parts).length <= KEPT_FILE_MAX_LENGTH) this.#kept.set(key, parts);
+    return parts;
+  }
+
+  /** Waits a little for a node that has just started. */
+  async #members(timeoutMs: number, signal: AbortSignal): Promise<MemberListing> {
+    const { listMembers, timers } = this.#options;
+    if (listMembers === undefined) return { refusal: "only a daemon knows the members" };
+    for (let leftMs = Math.min(timeoutMs, CHECK_TIMEOUT_MS);; leftMs -= CATCH_UP_POLL_MS) {
+      const members = listMembers();
+      if (members !== undefined) return members;
+      if (leftMs <= 0 || signal.aborted) {
+        return { refusal: "this member has not caught up with the others, so it lists none" };
+      }
+      await pause(CATCH_UP_POLL_MS, timers, signal);
+    }
+  }
+}
+
+function plainContent(text: string): FieldValue {
+  return text.includes("\0") ? { base64: encodeUtf8(text).toBase64() } : text;
+}
+
+/** A text of a check file that stands for these parts. `${{secrets.X}}` would stay as it is there. */
+function withSecretNames(parts: readonly Part[]): string {
+  return writeTemplate(
+    parts.flatMap((part): Part[] =>
+      typeof part === "string" && part.endsWith("$")
+        ? [part.slice(0, -1), { terms: [{ value: "$" }] }]
+        : [part]
+    ),
+  );
+}
