@@ -275,6 +275,11 @@ export class Fleet implements FleetView {
     return this.#options.clock.nowMs() - (this.#down.get(name) ?? this.#startMs);
   }
 
+  /** The session that the membership knows of another member. */
+  findSession(name: string): string | undefined {
+    return this.#options.peers.peer(name)?.session;
+  }
+
   /** Asks a member for all its checks; undefined if it does not answer. */
   async member(name: string): Promise<readonly RunState[] | undefined> {
     const { peers, calls } = this.#options;

@@ -83,9 +83,11 @@ function isPresent({ state, incidents }: IncidentGroup): boolean {
 }
 
 /** An incident that is over is still sent, so that no pause and no outage of the receiver loses it. */
-function isUnsent({ record, state }: IncidentGroup): boolean {
+function isUnsent({ record, state, isSettled }: IncidentGroup): boolean {
   if (!isOwed(record.delivery)) return false;
-  return state === "shown" || !record.isTentative && (state === "closed" || state === "unknown");
+  // What has just come from another sender may be over, and is then told in the past tense.
+  if (state === "unknown") return isSettled && record.isTentative === undefined;
+  return state === "shown" || state === "closed" && !record.isTentative;
 }
 
 function isLowered({ state, severity, record }: IncidentGroup): boolean {

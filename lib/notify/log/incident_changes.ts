@@ -195,13 +195,22 @@ function nameCounted(
   return { drop: [record], put: [{ ...record, members, count, delivery, stamp }] };
 }
 
-function closeIncidents({ key, groups }: ComparedAlert, context: ChangeContext): RecordEdits {
+function closeIncidents(
+  { key, subject, groups }: ComparedAlert,
+  context: ChangeContext,
+): RecordEdits {
+  // A sender that reaches the receiver may still be cut off from the members, and those do not restart.
+  const isInDoubt = ({ isTentative, node, stamp }: IncidentRecord) => {
+    if (isTentative !== false) return isTentative;
+    const session = context.observation.proofs.stamp(subject, node)?.session;
+    return session === undefined || session === stamp?.session;
+  };
   // A member whose state is not known may still bring the alert up to its threshold.
   const hasUnknown = groups.some(({ state }) => state === "unknown");
   const [put, drop] = [[] as IncidentRecord[], [] as IncidentRecord[]];
   for (const { record, resolution, isHeld } of groups) {
     if (resolution === undefined || resolution === "below_threshold" && hasUnknown) continue;
-    const isWithdrawn = record.isTentative || isHeld;
+    const isWithdrawn = isInDoubt(record) || isHeld;
     const delivery = isWithdrawn ? advance(record.delivery, "withdraw") : record.delivery;
     if (isWithdrawn && delivery === "waiting") drop.push(record);
     else put.push({ ...record, resolution, delivery, untilMs: context.endingSinceMs(key) });

@@ -43,7 +43,8 @@ export interface IncidentRecord {
   readonly stamp?: IncidentStamp | undefined;
   /**
    * True if an isolated sender has found it, so that it is not sent once it is over. False once that
-   * sender has reached the receiver, and still none of the members.
+   * sender has reached the receiver, and still none of the members: it is then sent if its member
+   * has restarted.
    */
   readonly isTentative?: boolean | undefined;
   /** Set if it was over when the receiver got it. */

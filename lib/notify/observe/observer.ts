@@ -30,6 +30,8 @@ const LISTED_MAX = 20_000;
 export interface ObservedFleet extends Pick<FleetView, "status" | "detailed"> {
   /** For how long a member has been down. */
   downForMs(name: string): number;
+  /** The session that the membership knows of a member. */
+  findSession(name: string): string | undefined;
   /** The time without a run after which a member is overdue with a schedule. */
   overdueAfterMs(schedule: string): number;
 }
@@ -112,6 +114,7 @@ export class Observer {
         alertsOfLeft: context.notBack !== undefined,
         isForgotten: (node) => this.#isForgotten(node),
         former: () => [...this.#listed.keys(), ...this.#options.forgotten()],
+        findSession: (node) => fleet.findSession(node),
         latest: () => made.members,
       }),
       status,

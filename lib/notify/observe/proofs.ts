@@ -64,6 +64,8 @@ export interface ProofsOptions {
   readonly alertsOfLeft: boolean;
   /** Whether a member that the status lacks is known to be forgotten. */
   readonly isForgotten: (node: string | undefined) => boolean;
+  /** As in `ObservedFleet`. */
+  readonly findSession: (node: string) => string | undefined;
   /** The names of former members. */
   readonly former: () => Iterable<string>;
   /** The members of the status in their order, with stamps and times that may be newer. */
@@ -118,7 +120,15 @@ export class Proofs {
   }
 
   /** The stamp for an incident that the status shows. */
-  stamp({ schedule }: AlertSubject, node: string | undefined): IncidentStamp | undefined {
+  stamp(subject: AlertSubject, node: string | undefined): IncidentStamp | undefined {
+    const { schedule } = subject;
+    if (findRules(subject).endedBy === "return") {
+      // A member without schedules has no summary.
+      const session = this.#options.findSession(node ?? "");
+      return session
+        ? { session: weightOf("", session) * 2 ** 32, sequence: 0, runAtMs: 0 }
+        : undefined;
+    }
     const { stamp, runs = [] } = this.#options.latest()[this.#indexOf(node)] ?? {};
     return stamp && {
       session: weightOf("", stamp.session) * 2 ** 32,

@@ -126,8 +126,8 @@ export class AlertPoster {
   /** Repeats what fires and what has ended, if that is due. Never rejects. */
   async repeat(receiver: AlertmanagerReceiver, view: () => LogView | undefined): Promise<void> {
     const { clock } = this.#host;
-    for (const [key, { atMs, isPosted }] of this.#ended) {
-      if (isPosted && clock.nowMs() - atMs > ENDED_MS) this.#ended.delete(key);
+    for (const [key, { atMs }] of this.#ended) {
+      if (clock.nowMs() - atMs > ENDED_MS) this.#ended.delete(key);
     }
     if (this.#firing.size + this.#ended.size === 0) this.#repostAtMs = clock.nowMs() + REPOST_MS;
     if (clock.nowMs() < this.#repostAtMs || !this.#health.isDue) return;
@@ -223,7 +223,7 @@ export class AlertPoster {
     };
     const divide = <Item>(items: readonly Item[], size: number) =>
       Object.values(Object.groupBy(items, (_, index) => Math.floor(index / size))) as Item[][];
-    const all = [...sets.map((set) => ({ set, wallMs: undefined })), ...ends];
+    const all = [...sets.map((set) => ({ set, wallMs: undefined, isPosted: false })), ...ends];
     const batches = divide(all, BATCH.usual);
     let refused: FailedTransmission | undefined;
     for (const batch of batches) {
@@ -234,6 +234,7 @@ export class AlertPoster {
         // The header has whole seconds.
         this.#aheadMs = Math.max(0, clock.wallMs() - (result.dateMs ?? Infinity) - 1_000);
         this.#health.accepted(fields, level);
+        for (const each of batch) each.isPosted = true;
       } else if (result.type !== "refusal") {
         this.#health.failed(result, fields);
         const isUnsent = result.isUnsent && batch === batches[0];
@@ -243,7 +244,6 @@ export class AlertPoster {
         batches.push(...divide(batch, BATCH.small));
       } else refused = { failure: result, isRefused: true, isPartial: batches.length > 1 };
     }
-    for (const end of ends) end.isPosted = true;
     return refused;
   }
 }

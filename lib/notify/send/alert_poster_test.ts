@@ -123,6 +123,19 @@ Deno.test("a sender that cannot know does not post again what another one has en
   assertEquals(events.filter((each) => each.includes(" a ")), ["resolved: a n0"]);
 });
 
+Deno.test("the end of an alert with old tags is posted again if it was refused", async () => {
+  using world = await started(2, 1);
+  const [, n1] = world.daemons;
+  n1.break("a");
+  assertEquals(await world.after(30_000), ["firing: a n1"]);
+  const { respond } = world.web;
+  world.web.respond = () => ({ status: 400 });
+  await n1.start({ tags: new Map([["rack", "7"]]) });
+  await world.pass(30_000);
+  world.web.respond = respond;
+  assertEquals(await world.after(70_000), ["firing: a n1", "it continues with other labels: a n1"]);
+});
+
 Deno.test("members beyond the limit share an alert, and leave room for another schedule", () => {
   const failure = (schedule, length) => {
     const severity = "critical";

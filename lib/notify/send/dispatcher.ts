@@ -344,7 +344,7 @@ export class Dispatcher {
 
   /**
    * Finds out whether an isolated node is cut off or the last one that is up, while a message about absent
-   * members is not due yet. In the second case they are reported also if they are back by then.
+   * members is not due yet. In the second case, those that have restarted by then are still reported.
    */
   async #confirmTentative(): Promise<void> {
     const findEdits = () =>

@@ -330,7 +330,8 @@ class AlertAudit {
     }
     if (level > Math.max(...before.map((each) => each.level))) yield [atMs, "ends as critical"];
     const isQuiet = this.#members.every(([, line]) =>
-      line.spans(isDue).every((it) => !this.#lasts(it) || it.untilMs < atMs - FLAP_WINDOW_MS)
+      line.spans(isDue).filter((it) => it.fromMs < atMs && this.#lasts(it))
+        .every((it) => it.untilMs < atMs - FLAP_WINDOW_MS)
     );
     if (before[0]!.state === "flapping" && !isQuiet && !ends.some(isDeliberate)) {
       yield [atMs, "ends within ten minutes of its flapping"];

@@ -14,6 +14,8 @@ import { readMessages } from "./reading.ts";
 import {
   type Action,
   COMPARED,
+  JOB,
+  JOB_CHECK,
   type Match,
   MINOR,
   REPAIRED,
@@ -78,10 +80,13 @@ class Player implements Disposable {
     for (const [key, runs] of this.#outcomes) this.#outcomes.set(key, runs.replace("*", ""));
     await world.pass(story.restMs);
     const { notifications } = world.web;
+    // The model does not know which members share an alert beyond Alertmanager's 5,000.
+    const isBeyond = story.crowd > 500 &&
+      alertmanager.changes.some((it) => !it.alert.labels["node"]);
     return {
-      receivers: this.#receivers,
+      receivers: this.#receivers.filter(({ isAlertmanager }) => !(isBeyond && isAlertmanager)),
       facts: this.#facts.sort((a, b) => a.atMs - b.atMs),
-      messages: readMessages(notifications, alertmanager.changes, story.crowd),
+      messages: readMessages(notifications, isBeyond ? [] : alertmanager.changes, story.crowd),
       endMs: world.nowMs,
       texts: notifications.map((it) => [it.atMs, `${it.sender} to ${it.receiver}: ${it.text}`]),
     };
@@ -118,6 +123,9 @@ class Player implements Disposable {
         this.#silences.delete(id);
         return await this.#gcheck(`silence remove ${listed}`, { type: "silence ended", id });
       }
+      case "run job":
+        for (const node of action.nodes) this.#members.get(node)?.break(JOB_CHECK);
+        return await this.#first.gcheck(`schedule run ${JOB} -retry`);
       case "define":
         return await this.#define(action.schedule, action.version);
       case "pause":
@@ -151,6 +159,11 @@ class Player implements Disposable {
 
   #define(schedule: string, version: Version): Promise<unknown> {
     const { checks, everyMs, alertAfter, alertWhen, failWhen } = version;
+    if (schedule === JOB) {
+      const line =
+        `schedule add ${JOB} -file checks.json -job -cron @monthly -drain 6s -arbiters n0`;
+      return this.#gcheck(line, { type: "define", schedule, version }, repaired(JOB_CHECK));
+    }
     const sizes = { size: `<${2 * WARNING_BYTES}`, warn: { size: `<${WARNING_BYTES}` } };
     const file = checks.map((name) =>
       name === COMPARED
@@ -246,8 +259,14 @@ class Player implements Disposable {
   }
 
   #started(member: WorldDaemon): void {
-    const { name: node, daemon: { events } } = member;
+    const { name: node, daemon: { events, drains } } = member;
     this.#note({ type: "started", node });
+    drains.onChange((name) => {
+      const { isChanging = false, failure } = drains.status(node) ?? {};
+      if (name === node) {
+        this.#note({ type: "drain", node, isChanging, hasFailed: Boolean(failure) });
+      }
+    });
     events.on("schedule_ran", (run) => this.#ran(member, run));
     events.on("repair_ended", ({ schedule, check }) => {
       this.#note({ type: "repair", node, check: `${schedule}/${check}` });
@@ -260,6 +279,7 @@ class Player implements Disposable {
     // A daemon that ends as it sends or repairs is a fault, for the crossed simulation.
     const isBusy = () =>
       world.nowMs - (world.web.requests.at(-1)?.atMs ?? 0) < 300 ||
+      member.daemon.drains.status(member.name)?.isChanging ||
       member.machine.repairs.some(({ endMs }) => endMs > world.nowMs - 1_000);
     await world.passUntil(() => !isBusy(), 60_000);
     this.#note({ type: "stopped", node: member.name });
@@ -285,11 +305,15 @@ class Player implements Disposable {
     return this.#world.passUntil(() => !this.#unnoticed.has(name), 120_000, 500);
   }
 
-  #ran(member: WorldDaemon, { schedule, results, held, pending, repeated }: ScheduleRan): void {
+  #ran(
+    member: WorldDaemon,
+    { schedule, results, held, pending, repeated, due }: ScheduleRan,
+  ): void {
     const decided = results.filter(({ check }) => !pending?.has(check) && !repeated?.has(check));
     const outcomes = Object.fromEntries(decided.map(({ check, outcome, compared }) => [check, {
       content: compared,
       level: LEVELS[outcome.status] ?? 0,
+      isDue: due?.has(check),
       words: findWords(outcome.reason),
       held: held.find((each) => each.check === check)?.why,
     }]));

@@ -50,6 +50,8 @@ export type Action =
   | { readonly type: "repairs help"; readonly node: string; readonly helps: boolean }
   | { readonly type: "silence" } & Silence
   | { readonly type: "end silence" }
+  /** `JOB` runs, and has work on these members. */
+  | { readonly type: "run job"; readonly nodes: readonly string[] }
   | { readonly type: "define"; readonly schedule: string; readonly version: Version }
   | { readonly type: "pause" | "resume" | "remove"; readonly schedule: string }
   | { readonly type: "shut down" | "crash" | "boot" | "forget" | "join"; readonly node: string }
@@ -86,6 +88,9 @@ export const MINOR = "cert";
 /** The check with `same`, and its schedule. Each third story has them. */
 export const [COMPARED, DRIFT] = ["conf", "drift"];
 
+/** A job that drains its members, and its check. */
+export const [JOB, JOB_CHECK] = ["weekly", "updates"];
+
 const CHECKS = { base: ["disk", MINOR, REPAIRED], web: ["app", "db"] };
 const OUTCOMES = [
   ...["f", "f", "f", "w", "w", "p", "p", "p"],
@@ -107,8 +112,9 @@ export interface StoryOptions {
   readonly hours?: number | undefined;
 }
 
-/** The story of a seed. */
-export function drawStory(seed: number, { size, hours }: StoryOptions = {}): Story {
+/** The story of a seed. Each 250th lasts for two days. */
+export function drawStory(seed: number, options: StoryOptions = {}): Story {
+  const { size, hours = seed % 250 === 0 ? 48 : undefined } = options;
   const random = new SeededRandom(`story ${seed}`);
   const all = random.pick([["n0", "n1", "n2"], ["n0", "n1", "n2"], ["n0", "n1", "n2", "n3"]]);
   const senders = random.pick([["n0"], ["n0", "n2"], ["n0", "n1", "n2"]]);
@@ -120,6 +126,10 @@ export function drawStory(seed: number, { size, hours }: StoryOptions = {}): Sto
   for (let atMs = 0; atMs < lengthMs; atMs += steps.at(-1)!.afterMs) steps.push(...author.steps());
   if (seed % 3 === 0) {
     addDrift(new SeededRandom(`drift ${seed}`), { all, everyMs, schedules, steps });
+  }
+  // A job whose turns stall for an hour is overdue, which the model does not know.
+  if (seed % 3 === 2 && seed > 2 && size === undefined && hours === undefined) {
+    addJob(new SeededRandom(`job ${seed}`), { all, schedules, steps });
   }
   const members = size === 1 ? ["n0"] : all;
   return {
@@ -148,6 +158,20 @@ function addDrift(random: SeededRandom, { all, everyMs, schedules, steps }): voi
     const text = random.pick(["a", "b", "b", "c"]);
     const nodes = random.chance(0.25) ? all : [random.pick(all)];
     steps.splice(index, 0, ...nodes.map((node) => ({ type: "content", node, text, afterMs: 1 })));
+  }
+}
+
+/** Adds a job, and runs of it between the steps. Some of its repairs fail, and leave a member drained. */
+function addJob(random: SeededRandom, { all, schedules, steps }): void {
+  schedules[JOB] = { checks: [JOB_CHECK], everyMs: 30_000, alertAfter: 1 };
+  for (let index = steps.length; index > 0; index--) {
+    if (!random.chance(0.15)) continue;
+    const [node, helps] = [random.pick(all), random.chance(0.6)];
+    steps.splice(index, 0, { type: "repairs help", node, helps, afterMs: 1 }, {
+      type: "run job",
+      nodes: random.chance(0.3) ? all : [node],
+      afterMs: 1,
+    });
   }
 }
 

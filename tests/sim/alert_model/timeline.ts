@@ -64,7 +64,7 @@ export function followCourses(story: Story, trace: Trace, agreedMs: number): Cou
     ),
   );
   const subjects = [
-    ...["member_failed", "member_left"],
+    ...["member_failed", "member_left", "member_drained"],
     ...[...checks].flatMap((check) => ["check", "brake", "repair"].map((it) => `${it} ${check}`)),
   ];
   const courses = receivers.flatMap((receiver) =>

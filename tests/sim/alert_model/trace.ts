@@ -15,6 +15,8 @@ export interface Outcome {
   readonly content?: string | undefined;
   /** The words of the line that a `log` check has found. */
   readonly words?: string | undefined;
+  /** Whether it waits for its turn in a job. */
+  readonly isDue?: boolean | undefined;
   /** Why it was not repaired. */
   readonly held?: string | undefined;
 }
@@ -24,6 +26,8 @@ export type Fact =
   /** `outcomes` has the checks that the run has decided. */
   | { type: "run"; node: string; schedule: string; outcomes: Record<string, Outcome> }
   | { type: "repair"; node: string; check: string }
+  /** The drain of a member has changed. */
+  | { type: "drain"; node: string; isChanging: boolean; hasFailed: boolean }
   | { type: "silence"; id: number; silence: Silence }
   | { type: "silence ended"; id: number }
   | { type: "define"; schedule: string; version: Version }

@@ -8,6 +8,7 @@ import {
   COMPARED,
   CROWD,
   DRIFT,
+  JOB,
   type Match,
   type Silence,
   type Story,
@@ -66,6 +67,7 @@ interface Member {
   readonly current: Set<string>;
   /** The checks whose results were found under a hold that has ended. */
   readonly rechecking: Set<string>;
+  drain?: { readonly isChanging: boolean; readonly hasFailed: boolean } | undefined;
 }
 
 /** `acknowledged` has the level of each `NODE SCHEDULE/CHECK` that an `ack` still covers. */
@@ -116,7 +118,9 @@ export class Truth {
     switch (fact.type) {
       case "started": {
         const checks = member?.checks ?? new Map();
-        const fresh = { current: new Set<string>(), rechecking: new Set<string>() };
+        // The results of a job and its drain outlast a boot.
+        const current = new Set(member?.current.has(JOB) ? [JOB] : []);
+        const fresh = { current, rechecking: new Set<string>(), drain: member?.drain };
         this.#members.set(fact.node, { state: "alive", sinceMs: fact.atMs, checks, ...fresh });
         return;
       }
@@ -127,6 +131,9 @@ export class Truth {
         return void this.#members.delete(fact.node);
       case "run":
         return this.#addRun(fact.node, fact.schedule, fact.outcomes);
+      case "drain":
+        if (member!.drain?.isChanging && !fact.isChanging) this.#recheck({ node: fact.node });
+        return void (member!.drain = fact);
       case "repair": {
         const state = member?.checks.get(fact.check);
         return void (state && (state.isRepaired = true));
@@ -153,7 +160,7 @@ export class Truth {
     if (member === undefined || !this.#selects(check)) return REMOVED;
     if (check === undefined) return this.#judgeMember(kind, node, member);
     if (kind === "repair") {
-      if (receiver.level === 2) return ENDED;
+      if (receiver.level === 2 || scheduleOf(check) === JOB) return ENDED;
       return this.#isHeld(node, check) ? UNDECIDED : { is: "due", level: 1 };
     }
     const { alertAfter, isPaused } = this.#schedules.get(scheduleOf(check))!;
@@ -205,7 +212,11 @@ export class Truth {
     return kind === "check" ? Math.min(everyMs, 300_000) : 0;
   }
 
-  #judgeMember(kind: string, node: string, { state, sinceMs }: Member): Verdict {
+  #judgeMember(kind: string, node: string, { state, sinceMs, drain }: Member): Verdict {
+    if (kind === "member_drained") {
+      if (!drain?.hasFailed) return PASSED;
+      return this.#isHeld(node, undefined) ? UNDECIDED : { is: "due", level: 2 };
+    }
     if (state === "alive") return PASSED;
     if (kind !== `member_${state}`) return UNDECIDED;
     if (state === "left" && this.#schedules.size === 0) return ENDED;
@@ -268,8 +279,12 @@ export class Truth {
       const [of, name] = check.split("/");
       if (of === schedule && !version.checks.includes(name!)) member.checks.delete(check);
     }
-    for (const [name, last] of Object.entries(outcomes)) {
+    for (const [name, found] of Object.entries(outcomes)) {
       const check = `${schedule}/${name}`;
+      // Planned work is no failure, unless it has failed before.
+      const last: Outcome = found.isDue && !member.checks.get(check)?.last.level
+        ? { level: 0 }
+        : found;
       const {
         series = { 1: new Series(), 2: new Series() },
         isRepaired = false,
@@ -321,18 +336,25 @@ export class Truth {
   #endHold(id: number): void {
     const hold = this.#holds.get(id);
     this.#holds.delete(id);
-    if (hold === undefined || !HOLDS_ALERTS.includes(hold.kind)) return;
+    if (hold !== undefined && HOLDS_ALERTS.includes(hold.kind)) this.#recheck(hold);
+  }
+
+  #recheck(hold: Scope): void {
     for (const [node, { checks, rechecking, state }] of this.#members) {
       for (const check of state === "alive" ? checks.keys() : []) {
-        const runs = !this.#schedules.get(scheduleOf(check))?.isPaused;
+        const runs = scheduleOf(check) !== JOB && !this.#schedules.get(scheduleOf(check))?.isPaused;
         if (runs && covers(hold, node, check)) rechecking.add(check);
       }
     }
   }
 
   #isHeld(node: string, check: string | undefined): boolean {
-    return this.#covering(node, check, HOLDS_ALERTS) ||
-      check !== undefined && this.#members.get(node)!.rechecking.has(check);
+    const { rechecking, drain } = this.#members.get(node)!;
+    if (this.#covering(node, check, HOLDS_ALERTS)) return true;
+    if (check === undefined) return false;
+    // The alert of a member that stays drained stands for the checks of its job.
+    return rechecking.has(check) ||
+      drain !== undefined && (drain.isChanging || drain.hasFailed && scheduleOf(check) === JOB);
   }
 
   #isAccepted(node: string, check: string): boolean {
@@ -346,7 +368,9 @@ export class Truth {
 
 const HOLDS_ALERTS = ["maintenance start", "silence add", "silence add -hold alerts", "accept"];
 
-function covers(silence: Silence, node: string, check: string | undefined): boolean {
+type Scope = Pick<Silence, "node" | "check">;
+
+function covers(silence: Scope, node: string, check: string | undefined): boolean {
   return node === (silence.node ?? node) && check === (silence.check ?? check);
 }
 
