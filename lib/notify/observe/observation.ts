@@ -82,12 +82,14 @@ class AlertFinder {
   readonly #verdict: FleetVerdict;
   readonly #context: AlertContext;
   readonly #byName: ReadonlyMap<string, MemberStatus>;
+  readonly #hasDrain: boolean;
   /** By member: the id of its incidents. */
   readonly #ids = new Map<string, number>();
 
   constructor(verdict: FleetVerdict, context: AlertContext) {
     this.#verdict = verdict;
     this.#context = context;
+    this.#hasDrain = verdict.status.members.some(({ drain }) => drain !== undefined);
     this.#byName = new Map(verdict.status.members.map((member) => [member.name, member]));
   }
 
@@ -154,9 +156,18 @@ class AlertFinder {
     const subject = { schedule, check: check.name };
     const [lasting, early] = [[] as Incident[], [] as Incident[]];
     const [braked, queued] = [[] as Incident[], [] as Incident[]];
+    // Most members have the same reason as the one before.
+    let [whole, redacted] = ["", ""];
+    const redact = (reason: string) =>
+      reason === whole ? redacted : redacted = withoutContent(whole = reason);
     for (const found of judged.found) {
       const { outcome, isLasting, held } = found.finding;
-      const incident = makeIncident(this.#idOf(found.member.name), info, check, found);
+      const incident = makeIncident(
+        { id: this.#idOf(found.member.name), redact },
+        info,
+        check,
+        found,
+      );
       const isDue = isLasting && (outcome.status !== "skipped" || outcome.planned);
       (isDue ? lasting : early).push(incident);
       const reason = held && BRAKES[held];
@@ -194,11 +205,12 @@ class AlertFinder {
     const isDoubtful = isReturning && findRules(subject).isAbsence;
     // No change explains that a member is up and stays unheard, so its drain does not hold that.
     const late = new Set(kind === "member_overdue" ? this.#listLate(schedule!) : []);
+    const mayHold = silences.length > 0 || this.#hasDrain;
     const incidents: Incident[] = [];
     for (const incident of found) {
       const { node, severity } = incident;
-      const member = late.has(node) ? undefined : this.#byName.get(node);
-      const hold = findHold(silences, member, { node, schedule, check, severity });
+      const member = mayHold && !late.has(node) ? this.#byName.get(node) : undefined;
+      const hold = mayHold && findHold(silences, member, { node, schedule, check, severity });
       if (isDoubtful || hold === "alerts") held.push(incident);
       else incidents.push(hold === "reminders" ? { ...incident, isAcknowledged: true } : incident);
     }
@@ -227,7 +239,7 @@ function holdAll(alert: Alert): Alert {
 
 /** An incident has the worst severity that has lasted on its own member. */
 function makeIncident(
-  id: number,
+  { id, redact }: { readonly id: number; readonly redact: (reason: string) => string },
   info: ScheduleInfo,
   check: ScheduledCheck,
   { member: { name: node, runs, stale, waiting }, finding }: MemberFinding,
@@ -251,7 +263,7 @@ function makeIncident(
   const cause = info.job && state?.result.action
     ? describeFailure(state.result)
     : outcome.reason ?? outcome.status;
-  const reason = isFlapping ? "it is flapping" : withoutContent(cause);
+  const reason = isFlapping ? "it is flapping" : redact(cause);
   const words = check.type === "log" ? findNews(cause) : "";
   const isRising = outcome.status !== "skipped" &&
     (!isLasting || last === "critical" && !isGrave);
