@@ -61,11 +61,14 @@ interface Ended {
 export class AlertPoster {
   readonly #host: ChannelHost;
   readonly #health: ReceiverHealth;
+  readonly #startMs: number;
   #firing: FiringSets = new Map();
   /** By their `labelKey`. */
   readonly #ended = new Map<string, Ended>();
   /** The ids of the sets that were about to end at the last repetition. */
   #waning = new Set<string>();
+  /** The ids of the sets whose new labels have not been posted. */
+  readonly #relabelled = new Set<string>();
   #repostAtMs = 0;
   /** When to ask what fires; never once this node knows it. */
   #askAtMs = 0;
@@ -76,6 +79,7 @@ export class AlertPoster {
   constructor(host: ChannelHost, health: ReceiverHealth) {
     this.#host = host;
     this.#health = health;
+    this.#startMs = host.clock.nowMs();
   }
 
   /** Whether a repetition has failed, and waits for its retry. */
@@ -92,6 +96,7 @@ export class AlertPoster {
       if (old !== set && this.#ended.size > 0) this.#ended.delete(labelKey(set));
       if (old === undefined || old === set || labelKey(old) === labelKey(set)) continue;
       this.#ended.set(labelKey(old), this.#end(withEnd(old, undefined)));
+      this.#relabelled.add(id);
       this.#repostAtMs = 0;
     }
   }
@@ -132,24 +137,29 @@ export class AlertPoster {
     if (this.#firing.size + this.#ended.size === 0) this.#repostAtMs = clock.nowMs() + REPOST_MS;
     if (clock.nowMs() < this.#repostAtMs || !this.#health.isDue) return;
     // Another sender may know better, as on the other side of a partition. What it has posted stays.
-    const isInDoubt = this.#ended.size > 0 || this.#firing.values().some((it) => it.isInDoubt);
+    const isNew = clock.nowMs() - this.#startMs < REPOST_MS;
+    const isInDoubt = isNew || this.#ended.size > 0 ||
+      this.#firing.values().some((it) => it.isInDoubt);
     const listed = isInDoubt ? await this.#ask(receiver, this.#host.cluster.id) : undefined;
     const fires = listed && new Set(listed.map(labelKey));
     const present = view();
     if (present) this.track(present);
     const isMissing = ({ set }: FiringSet) => fires?.has(labelKey(set)) === false;
-    const hasForgotten = this.#hasFailed ||
-      this.#firing.values().some((each) => !each.isInDoubt && isMissing(each));
+    // The stored log of a sender that has just started may have what the others have ended.
+    const hasForgotten = !isNew && (this.#hasFailed ||
+      this.#firing.values().some((each) => !each.isInDoubt && isMissing(each)));
     const before = this.#waning;
     this.#waning = new Set();
     const sets = [...this.#firing].filter(([id, each]) => {
       const isWaning = each.group?.state === "ending" || each.group?.state === "closed";
       if (isWaning) this.#waning.add(id);
-      return isWaning ? before.has(id) && !isMissing(each) : hasForgotten || !isMissing(each);
+      if (isWaning) return before.has(id) && !isMissing(each);
+      return hasForgotten || !isMissing(each) || this.#relabelled.has(id);
     }).map(([, { set }]) => set);
     const ends = [...this.#ended].filter(([key, { isPosted }]) => !isPosted || !fires?.has(key));
     const failed = await this.#post(receiver, sets, ends.map(([, end]) => end), "debug");
     if (failed?.isRefused) this.#health.rejected(failed.failure, { alerts: sets.length });
+    this.#relabelled.clear();
     this.#hasFailed = failed?.isRefused === false;
     if (!this.#hasFailed) this.#repostAtMs = clock.nowMs() + REPOST_MS;
   }
