@@ -54,7 +54,6 @@ interface Ended {
   readonly set: LabelSet;
   readonly wallMs: number;
   readonly atMs: number;
-  isPosted: boolean;
 }
 
 /** Posts to one Alertmanager. */
@@ -141,7 +140,7 @@ export class AlertPoster {
     const isInDoubt = isNew || this.#ended.size > 0 ||
       this.#firing.values().some((it) => it.isInDoubt);
     const listed = isInDoubt ? await this.#ask(receiver, this.#host.cluster.id) : undefined;
-    const fires = listed && new Set(listed.map(labelKey));
+    const fires = listed && new Map(listed.map((set) => [labelKey(set), set]));
     const present = view();
     if (present) this.track(present);
     const isMissing = ({ set }: FiringSet) => fires?.has(labelKey(set)) === false;
@@ -156,7 +155,10 @@ export class AlertPoster {
       if (isWaning) return before.has(id) && !isMissing(each);
       return hasForgotten || !isMissing(each) || this.#relabelled.has(id);
     }).map(([, { set }]) => set);
-    const ends = [...this.#ended].filter(([key, { isPosted }]) => !isPosted || !fires?.has(key));
+    // An end holds against a late repetition, but not against a problem that has begun anew.
+    const ends = [...this.#ended].filter(([key, { wallMs }]) =>
+      !(Date.parse(fires?.get(key)?.annotations.started_at ?? "") > wallMs)
+    );
     const failed = await this.#post(receiver, sets, ends.map(([, end]) => end), "debug");
     if (failed?.isRefused) this.#health.rejected(failed.failure, { alerts: sets.length });
     this.#relabelled.clear();
@@ -206,7 +208,7 @@ export class AlertPoster {
 
   #end(set: LabelSet): Ended {
     const { clock } = this.#host;
-    return { set, atMs: clock.nowMs(), wallMs: clock.wallMs(), isPosted: false };
+    return { set, atMs: clock.nowMs(), wallMs: clock.wallMs() };
   }
 
   /** The alerts of a cluster that fire; undefined if Alertmanager does not say. */
@@ -228,12 +230,13 @@ export class AlertPoster {
   ): Promise<FailedTransmission | undefined> {
     const { client, clock } = this.#host;
     const toJson = ({ labels, annotations, generatorURL }: LabelSet, endMs?: number) => {
-      const endsAt = endMs && new Date(endMs - this.#aheadMs).toISOString();
+      const endsAt = endMs &&
+        new Date(Math.min(endMs, clock.wallMs()) - this.#aheadMs).toISOString();
       return { labels, annotations, generatorURL, endsAt };
     };
     const divide = <Item>(items: readonly Item[], size: number) =>
       Object.values(Object.groupBy(items, (_, index) => Math.floor(index / size))) as Item[][];
-    const all = [...sets.map((set) => ({ set, wallMs: undefined, isPosted: false })), ...ends];
+    const all = [...sets.map((set) => ({ set, wallMs: undefined })), ...ends];
     const batches = divide(all, BATCH.usual);
     let refused: FailedTransmission | undefined;
     for (const batch of batches) {
@@ -244,7 +247,6 @@ export class AlertPoster {
         // The header has whole seconds.
         this.#aheadMs = Math.max(0, clock.wallMs() - (result.dateMs ?? Infinity) - 1_000);
         this.#health.accepted(fields, level);
-        for (const each of batch) each.isPosted = true;
       } else if (result.type !== "refusal") {
         this.#health.failed(result, fields);
         const isUnsent = result.isUnsent && batch === batches[0];
