@@ -6,6 +6,7 @@
 import { printable } from "../base/printable.ts";
 import { quote } from "../base/quote.ts";
 import { decodeUtf8 } from "../base/utf8.ts";
+import { isPackedTemplate, unpackTemplate } from "../checks/file_templates/packed.ts";
 import { keptTwice } from "../checks/files/kept_twice.ts";
 import { INPUT } from "../checks/probes/command_input.ts";
 import type { Check } from "../model/check.ts";
@@ -74,6 +75,13 @@ export async function fileDifferences(
 
 function textOf({ fields: { content = "" } }: Check): string | undefined {
   if (typeof content === "string") return content;
+  if (isPackedTemplate(content)) {
+    const { text, variables } = unpackTemplate(content);
+    const values = variables.flatMap(({ values }) => Object.entries(values));
+    // A changed value changes the file as a changed line does.
+    return text +
+      values.map(([name, value]) => `vars.${name} = ${JSON.stringify(value)}\n`).join("");
+  }
   const bytes = INPUT.read(content);
   return bytes instanceof Uint8Array && !bytes.includes(0) ? decodeUtf8(bytes) : undefined;
 }

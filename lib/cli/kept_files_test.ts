@@ -1,0 +1,19 @@
+import { assertEquals } from "@std/assert";
+import { packTemplate } from "../checks/file_templates/packed.ts";
+import { fileDifferences } from "./kept_files.ts";
+
+function kept(text, port) {
+  const variables = [{ target: {}, values: { port } }];
+  const content = packTemplate({ file: "shop.tmpl", text, variables });
+  return [{ name: "conf", type: "file_equals", fields: { path: "/etc/shop", content } }];
+}
+
+Deno.test("the difference of a template has its changed lines and values", async () => {
+  const difference = await fileDifferences(kept("a\nb\n", 80), kept("a\nc\n", 81));
+  assertEquals(difference.match(/[-+](?:[a-z]).*/g), [
+    "-b",
+    "-vars.port = 80",
+    "+c",
+    "+vars.port = 81",
+  ]);
+});
