@@ -166,7 +166,7 @@ export class ActionShells {
     this.#cancelTimer();
     this.#cancelTimer = timers.after(SPARE_AFTER_MS, () => {
       try {
-        const spare = { ...this.#spawn({}), directory: workingDirectory() };
+        const spare = { directory: workingDirectory(), ...this.#spawn({}) };
         this.#spare = spare;
         this.#cancelTimer = timers.after(SPARE_IDLE_MS, () => this.#endSpare());
         void spare.child.status.then(() => this.#spare === spare && this.#endSpare());
