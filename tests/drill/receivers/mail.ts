@@ -11,8 +11,8 @@ import { addReceiver, isRefusing, namesIn, record, senderAt } from "./receiver.t
 
 /** The words by which a line names its kind of alert. */
 const KINDS = [
-  [/ha(s|ve) failed|lost contact|failed members|answers? again/, "member_failed"],
-  [/ha(s|ve) left|is missing|missing members|shut down|runs? again/, "member_left"],
+  [/ha(s|ve) failed|lost contact|failed members|answers? again|did not answer/, "member_failed"],
+  [/ha(s|ve) left|is missing|missing members|shut down|runs? again|did not run/, "member_left"],
   [/drained|in service again/, "member_drained"],
   [/overdue/, "member_overdue"],
   [/repair without|arbiters/, "no_majority"],
