@@ -103,7 +103,7 @@ Deno.test("role check: of the check types only command is forbidden, also in onl
 
 Deno.test("role check: what changes something, or might on a later release, is forbidden", () => {
   const http = (method: string) => ({ type: "http", fields: { url: "http://a/", method } });
-  const items = CHECK_CODEC.encode({ ...FILE, confinedTo: ["/"] }) as [];
+  const items = CHECK_CODEC.encode({ ...FILE, detach: true }) as [];
   const later = encode(["checks", [[...items, "later setting"]]]);
   const cases: [Request, string][] = [
     [checking({ action: "reboot" }), 'check "b" has an action'],

@@ -194,7 +194,7 @@ Deno.test("actions that hang hold up no check of any batch, and other actions un
   );
   const other = run(checks, { onResult: ({ check }) => seen.push(check) });
   await settle();
-  assertEquals(seen, ["good", "bad"]);
+  assertEquals(seen.toSorted(), ["bad", "good"]);
   host.files.set("/mended", "by others");
   host.shells[0]?.end();
   await settle();

@@ -148,12 +148,13 @@ function advisory(name: string, type: string): string {
     <filename>${name}-2-1.noarch.rpm</filename></package></collection></pkglist></update>`;
 }
 
-/** Installs packages, and makes the repositories `fixes`, with advisories, and `extra`. */
+/** Installs packages, and makes the repositories `fixes`, of the distribution, and `extra`. */
 const RPM_REPOSITORIES = `${USE_RPM} ${MAKE_PACKAGES}
   mkdir fixes extra
   for name in fixed superseded held bugfix; do
     make_rpm $name 1-1 >>list && mv $(make_rpm $name 2-1) fixes
   done
+  mv $(make_rpm system-release 1-1) fixes
   make_rpm current 2-1 >>list && cp $(tail -n 1 list) fixes
   make_rpm plain 1-1 >>list && mv $(make_rpm plain 2-1) $(make_rpm superseded 3-1) extra
   rpm -i $(cat list)

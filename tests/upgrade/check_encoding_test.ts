@@ -53,6 +53,9 @@ testLastRelease(
     await inTemporaryFolder(async (folder) => {
       await using node = await start(release);
       const known = typesOf(release);
+      // The source of the example of directory_equals.
+      Deno.mkdirSync(join(folder, "site"));
+      Deno.writeTextFileSync(join(folder, "site/index.html"), "");
       assert(known.includes("file_exists"), "the reference of the release was not understood");
       for (
         const { name: type, example } of CHECK_TYPES.filter(({ name }) => !known.includes(name))

@@ -26,7 +26,7 @@ Deno.test("flags win over a cluster and the variables, which set-up commands ign
   const token = `${FOLDER}/prod.token`;
   const cases: [string, Record<string, string>, (string | undefined)[]][] = [
     ["facts", server, ["other", undefined, undefined]],
-    ["facts", cluster, ["prod", token, undefined]],
+    ["status", cluster, ["prod", token, undefined]],
     ["-cluster=prod run true", server, ["prod", token, "/home/ops/key.pub"]],
     ["-cluster=prod -server=b -token-file=t -sign=k run true", {}, ["b", "t", "k"]],
     ["facts -server=b", { ...server, ...cluster }, ["b", undefined, undefined]],

@@ -112,8 +112,8 @@ function explainUnknownRepairs({ printError }: CommandContext, { nodes }: BatchR
   const names = foldNames(old.map(({ node }) => printable(node))).join(", ");
   const release = firstReleaseWith("host_repairs");
   printError(
-    `gcheck: ${names} refused checks whose repair, ssh_keys or template needs gossipcheckd ${release} or ` +
-      "later; upgrade it there\n",
+    `gcheck: ${names} refused checks whose repair, ssh_keys, template or large file needs ` +
+      `gossipcheckd ${release} or later; upgrade it there\n`,
   );
 }
 

@@ -14,9 +14,8 @@ import { WATCH_COMMANDS } from "./watching.ts";
 
 /** The groups by their headings in help. */
 export const COMMAND_GROUPS = {
-  "Act on the members": BATCH_COMMANDS,
+  "Act on the members, and write checks": { ...BATCH_COMMANDS, ...CHECK_FILE_COMMANDS },
   "Watch them": WATCH_COMMANDS,
-  "Write checks, without a daemon": CHECK_FILE_COMMANDS,
   "Manage the cluster, and get help": { ...CLUSTER_COMMANDS, ...ACCESS_COMMANDS },
 } satisfies Record<string, Commands>;
 

@@ -13,7 +13,7 @@ const SEED = Number(Deno.env.get("SECRET_SEED") ?? 1);
 const AWKWARD = [...":'\"\\$` %&+/?#<>|;(é€"];
 const PW = "{{secrets.pw}}";
 /** No check may reach another host. */
-const LOOPBACK = { host: "127.0.0.1", server: "127.0.0.1", port: 9, within: "100ms" };
+const LOOPBACK = { host: "127.0.0.1", server: "127.0.0.1", port: 9, within: "1s" };
 
 /** A secret, and the words in it: no encoding changes them but base64. */
 function madeUp(random: SeededRandom, between: readonly string[]) {

@@ -118,15 +118,16 @@ Deno.test("run and copy", async (test) => {
     assertEquals(names.filter((name) => name.startsWith(".")), []);
   });
 
-  await test.step("copy takes 4 MiB of any bytes, and no more", async () => {
+  await test.step("copy takes 4 MiB of any bytes, and no more than -max-size", async () => {
     const content = randomBytes(4 * 1024 * 1024);
     const to = cluster.path("{{node.name}}.bin");
     const { code, stdout } = await gcheck("copy", write("large", content), to);
     assertEquals(code, 0, stdout);
     assertEquals(sha256(Deno.readFileSync(cluster.path("b.bin"))), sha256(content));
-    const over = await gcheck("copy", write("large", new Uint8Array(content.length + 1)), to);
+    const larger = write("large", new Uint8Array(content.length + 1));
+    const over = await gcheck("copy", "-max-size=4MiB", larger, to);
     assertEquals(over.code, 2);
-    assertStringIncludes(over.stderr, "is 4194305 bytes long; maximum 4194304");
+    assertStringIncludes(over.stderr, "is 4194305 bytes long; maximum 4MiB");
   });
 
   await test.step({
