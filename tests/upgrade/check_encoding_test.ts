@@ -53,13 +53,12 @@ testLastRelease(
     await inTemporaryFolder(async (folder) => {
       await using node = await start(release);
       const known = typesOf(release);
-      // The source of the example of directory_equals.
-      Deno.mkdirSync(join(folder, "site"));
-      Deno.writeTextFileSync(join(folder, "site/index.html"), "");
       assert(known.includes("file_exists"), "the reference of the release was not understood");
-      for (
-        const { name: type, example } of CHECK_TYPES.filter(({ name }) => !known.includes(name))
-      ) {
+      // gcheck cannot give the content of a folder to such a daemon, and says so itself.
+      const lacking = CHECK_TYPES.filter(({ name }) =>
+        !known.includes(name) && name !== "directory_equals"
+      );
+      for (const { name: type, example } of lacking) {
         await test.step(type, async () => {
           const path = join(folder, `${type}.json`);
           Deno.writeTextFileSync(path, JSON.stringify({ check: { type, ...example } }));

@@ -31,9 +31,10 @@ function everyField(url: string): Record<string, unknown> {
     const local = Object.entries({ ...LOOPBACK, url }).filter(([field]) => field in fields);
     const base = { type, ...example, ...Object.fromEntries(local) };
     if (type === "command") Object.assign(base, { command: "false" });
-    // The client reads a source, and in a script the secret would be code.
+    // The client reads a source or a template, and in a script the secret would be code.
     const names = Object.keys(fields).filter((name) =>
-      !/^(source|script|warn|repair|validate)$/.test(name)
+      !/^(source|template|script|warn|repair|validate)$/.test(name) &&
+      !(type === "directory_equals" && /^(content|exclude)$/.test(name))
     );
     return names.flatMap((field) =>
       (fields[field]!.kind.name.startsWith("path") ? [PW, `/none/${PW}`] : [PW])
@@ -135,6 +136,7 @@ Deno.test(`a secret stays on its node (SECRET_SEED=${SEED})`, async (t) => {
     optional: command('test {{secrets.none | default "x"}} = x'),
   };
   const usesFile = cluster.writeChecks("uses.json", uses);
+  put("site/index.html", "");
   const allFile = cluster.writeChecks("all.json", everyField(`http://${host}/`));
 
   await t.step("checks get the value, and results have the placeholder", async () => {

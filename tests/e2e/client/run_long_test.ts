@@ -127,7 +127,7 @@ Deno.test("run and copy", async (test) => {
     const larger = write("large", new Uint8Array(content.length + 1));
     const over = await gcheck("copy", "-max-size=4MiB", larger, to);
     assertEquals(over.code, 2);
-    assertStringIncludes(over.stderr, "is 4194305 bytes long; maximum 4MiB");
+    assertStringIncludes(over.stderr, "is 4194305 bytes long; maximum 4M: raise -max-size");
   });
 
   await test.step({
