@@ -6,16 +6,11 @@
  * @module
  */
 import { truncateUtf8 } from "../../base/utf8.ts";
-import {
-  type Alert,
-  findStartMs,
-  findWorst,
-  hashIncident,
-  type Incident,
-  isFlapping,
-} from "../alert.ts";
+import { REPAIR_NEWS_MS } from "../../status/fleet_model.ts";
+import { type Alert, findStartMs, findWorst, hashIncident, type Incident } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
 import type { Observation } from "../observe/observation.ts";
+import { isFinal } from "../observe/proofs.ts";
 import type { ComparedAlert, IncidentGroup, VersionAges } from "./comparison.ts";
 import { advance, type DeliveryState, isOwed } from "./deliveries.ts";
 import { RECORD_REASON_BYTES } from "./log_codec.ts";
@@ -74,7 +69,7 @@ export function findIncidentChanges(
       ...change("closes", context.isCurrent ? closeIncidents(each, context) : {}),
       ...change(
         isJoining ? "immediate" : "opens",
-        openIncidents(each, { shares, isJoining }, context.observation),
+        openIncidents(each, { shares, isJoining }, context),
       ),
     ];
   });
@@ -97,14 +92,14 @@ function countSingles(groups: readonly IncidentGroup[]): number {
 function openIncidents(
   { subject, alert, message, groups, unrecorded }: ComparedAlert,
   { shares, isJoining }: { readonly shares: Shares; readonly isJoining: boolean },
-  observation: Observation,
+  { observation, tellsEach }: ChangeContext,
 ): RecordEdits {
   if (alert === undefined) return {};
   const isFresh = ({ isStale }: Incident) => !isStale;
   // The network may be back before the next round could mark them.
   const isTentative = observation.isIsolated && findRules(subject).isAbsence || undefined;
   const open = (incidents: readonly Incident[], isSet: boolean, before?: IncidentRecord) =>
-    makeRecords(alert, incidents, isSet, observation).map((record) => {
+    makeRecords(alert, incidents, isSet, observation).map(([record, incident]) => {
       // A receiver that has not been sent the end of an incident need not learn that it is back.
       const isKnown = before !== undefined && (isOwed(before.delivery) ||
         isFiring(message) && (!before.isLate || message.state === "flapping"));
@@ -112,8 +107,8 @@ function openIncidents(
       const delivery: DeliveryState = isKnown ? before.delivery : joins ? "joined" : "waiting";
       if (isOwed(delivery)) return { ...record, delivery, isTentative };
       const { severity, news } = isKnown ? before : { ...record, severity: message!.severity };
-      // `tidyIncidents` finds what is news to the receiver.
-      return { ...record, delivery, severity: findLeast(severity, record.severity), news };
+      const told = { ...record, delivery, severity: findLeast(severity, record.severity), news };
+      return findNews(told, incident, tellsEach) ?? told;
     });
   const again = groups.filter(({ state }) => state === "closed")
     .flatMap(({ record, incidents }) => open(incidents.filter(isFresh), !record.node, record));
@@ -138,13 +133,34 @@ function findLeast(one: Incident["severity"], other: Incident["severity"]): Inci
   return one === "warning" ? one : other;
 }
 
-/** A record for each incident, or else a set for each severity. */
+/** The next record, if an incident is worse than its record says, or has other words. */
+function findNews(
+  record: IncidentRecord,
+  incident: Incident,
+  tellsEach: boolean,
+): IncidentRecord | undefined {
+  // A member is news when its warning becomes critical, also in an alert that is critical already.
+  const hasRisen = incident.severity === "critical" && record.severity === "warning";
+  const news = record.node === "" ? undefined : incident.news ?? record.news;
+  if (!hasRisen && news === record.news) return undefined;
+  // The words are not in the reason of a check that flaps, and are no label in Alertmanager.
+  const isTold = hasRisen || !incident.isFlapping && !tellsEach;
+  return {
+    ...record,
+    severity: findWorst([record, incident]),
+    reason: truncateUtf8(incident.reason, RECORD_REASON_BYTES).text,
+    news,
+    delivery: isTold ? advance(record.delivery, "grow") : record.delivery,
+  };
+}
+
+/** A record for each incident, or else a set for each severity; each with one of its incidents. */
 function makeRecords(
   alert: Alert,
   incidents: readonly Incident[],
   isSet: boolean,
   { proofs }: Observation,
-): Omit<IncidentRecord, "delivery">[] {
+): [Omit<IncidentRecord, "delivery">, Incident][] {
   const lists = isSet
     ? [...Map.groupBy(incidents, ({ severity }) => severity).values()]
     : incidents.map((each) => [each]);
@@ -152,10 +168,12 @@ function makeRecords(
     const { node, atMs, severity, reason: whole, news } = some[0]!;
     const reason = truncateUtf8(whole, RECORD_REASON_BYTES).text;
     const common = { severity, reason, sinceMs: findStartMs(some) ?? alert.seenAtMs };
-    if (!isSet) return { ...common, node, atMs, news, stamp: proofs.stamp(alert, node) };
+    if (!isSet) {
+      return [{ ...common, node, atMs, news, stamp: proofs.stamp(alert, node) }, some[0]!];
+    }
     const members = some.map(({ id }) => id);
     const stamp = proofs.stampAll(alert, some);
-    return { ...common, node: "", members, count: members.length, stamp };
+    return [{ ...common, node: "", members, count: members.length, stamp }, some[0]!];
   });
 }
 
@@ -205,11 +223,14 @@ function closeIncidents(
     const session = context.observation.proofs.stamp(subject, node)?.session;
     return session === undefined || session === stamp?.session;
   };
-  // A member whose state is not known may still bring the alert up to its threshold.
-  const hasUnknown = groups.some(({ state }) => state === "unknown");
+  // A member whose state is not known keeps a shared alert open, and may bring it up to its threshold.
+  const hasUnknown = !context.tellsEach && groups.some(({ state }) => state === "unknown");
   const [put, drop] = [[] as IncidentRecord[], [] as IncidentRecord[]];
-  for (const { record, resolution, isHeld } of groups) {
+  for (const { record, resolution, isHeld, ageMs } of groups) {
     if (resolution === undefined || resolution === "below_threshold" && hasUnknown) continue;
+    // Its member still lists an event, which would be news again if its check came back.
+    const mayReturn = isEvent(subject) && isFinal(resolution) && resolution !== "forgotten";
+    if (mayReturn && !isOwed(record.delivery) && ageMs < REPAIR_NEWS_MS) continue;
     const isWithdrawn = isInDoubt(record) || isHeld;
     const delivery = isWithdrawn ? advance(record.delivery, "withdraw") : record.delivery;
     const closed = { ...record, resolution, delivery, untilMs: context.endingSinceMs(key) };
@@ -223,29 +244,21 @@ function closeIncidents(
 
 /** Deletes the closed incidents that no message needs, and updates the open ones. */
 function tidyIncidents(
-  { subject, alert, message, groups }: ComparedAlert,
+  { subject, message, groups }: ComparedAlert,
   { observation: { isIsolated }, tellsEach }: ChangeContext,
 ): RecordEdits {
   const isKnownOpen = ({ state, record }: IncidentGroup) =>
     state !== "closed" && state !== "ending" && !isOwed(record.delivery);
   const needsNoEnd = !tellsEach && (isEvent(subject) || isQuiet(message) ||
-    message!.state === "firing" && !isFlapping(alert) && groups.some(isKnownOpen));
+    message!.state === "firing" && groups.some(isKnownOpen));
   const isDoubtful = isIsolated && findRules(subject).isAbsence;
   const [put, drop] = [[] as IncidentRecord[], [] as IncidentRecord[]];
-  for (const { record, state, severity, incidents: [first] } of groups) {
+  for (const { record, state, incidents: [first] } of groups) {
     if (state === "closed" && !isOwed(record.delivery) && needsNoEnd) drop.push(record);
     if (state !== "shown") continue;
-    const news = record.node === "" ? undefined : first!.news ?? record.news;
-    // A member is news when its warning becomes critical, also in an alert that is critical already.
-    if (severity === "critical" && record.severity === "warning" || news !== record.news) {
-      put.push({
-        ...record,
-        severity: findWorst([record, first!]),
-        reason: truncateUtf8(first!.reason, RECORD_REASON_BYTES).text,
-        news,
-        delivery: advance(record.delivery, "grow"),
-      });
-    } else if (isDoubtful && isOwed(record.delivery) && record.isTentative === undefined) {
+    const next = findNews(record, first!, tellsEach);
+    if (next !== undefined) put.push(next);
+    else if (isDoubtful && isOwed(record.delivery) && record.isTentative === undefined) {
       put.push({ ...record, isTentative: true });
     }
   }

@@ -187,7 +187,6 @@ export class Proofs {
     }
     if (selects?.(subject, member) === false) return "not_matched";
     if (endedBy === "state") return "passed";
-    if (endedBy === "age") return member.stale ? undefined : "passed";
     if (schedule === undefined) {
       if (member.state === "alive") return "passed";
       const willAlert = kind === "member_left" && alertsOfLeft && member.schedules.length > 0;
@@ -196,6 +195,7 @@ export class Proofs {
     if (!member.schedules.includes(schedule) || member.standing === "too_old") {
       return "not_targeted";
     }
+    if (endedBy === "age") return member.stale ? undefined : "passed";
     const info = this.#schedules.get(schedule)!;
     const isInOtherStage = check !== undefined && info.stage !== undefined &&
       !scheduleOn(info, member.name).checks.some(({ name }) => name === check);

@@ -7,6 +7,7 @@
 import { readRecord } from "../../runtime/records.ts";
 import { alertKey, hashIncident } from "../alert.ts";
 import type { ComparedAlert } from "../log/comparison.ts";
+import { isOwed } from "../log/deliveries.ts";
 import type { DueMessage } from "../log/due_messages.ts";
 import type { LoggedAlert } from "../log/logged_alerts.ts";
 import type { LogEdit } from "../log/notification_log.ts";
@@ -64,16 +65,19 @@ export class AlertPoster {
   #firing: FiringSets = new Map();
   /** By their `labelKey`. */
   readonly #ended = new Map<string, Ended>();
-  /** The ids of the sets that were about to end at the last repetition. */
+  /** The ids of the sets that were about to end or change at the last repetition. */
   #waning = new Set<string>();
   /** The ids of the sets whose new labels have not been posted. */
   readonly #relabelled = new Set<string>();
+  /** By id: when a set has left the log. A sender that does not know that may post it again. */
+  readonly #dropped = new Map<string, number>();
   #repostAtMs = 0;
-  /** When to ask what fires; never once this node knows it. */
+  /** When to ask what fires. */
   #askAtMs = 0;
+  #hasTakenOver = false;
   #hasFailed = false;
-  /** How far this node's clock is ahead of Alertmanager's: an end must not lie in its future. */
-  #aheadMs = 0;
+  /** Alertmanager's clock less this node's monotonic one: an end must not lie in its future. */
+  #offsetMs: number | undefined;
 
   constructor(host: ChannelHost, health: ReceiverHealth) {
     this.#host = host;
@@ -89,14 +93,15 @@ export class AlertPoster {
   /** Follows a change of the log or of the status. What another sender has ended is dropped. */
   track({ compared, observation }: LogView): void {
     const before = this.#firing;
-    this.#firing = listFiringSets(compared, { observation, before, cluster: this.#host.cluster });
+    this.#replace(listFiringSets(compared, { observation, before, cluster: this.#host.cluster }));
     for (const [id, { set }] of this.#firing) {
       const old = before.get(id)?.set;
       if (old !== set && this.#ended.size > 0) this.#ended.delete(labelKey(set));
       if (old === undefined || old === set || labelKey(old) === labelKey(set)) continue;
       this.#ended.set(labelKey(old), this.#end(withEnd(old, undefined)));
       this.#relabelled.add(id);
-      this.#repostAtMs = 0;
+      // Another severity is a message, which its sender has posted.
+      if (old.labels.severity === set.labels.severity) this.#repostAtMs = 0;
     }
   }
 
@@ -123,7 +128,7 @@ export class AlertPoster {
     if (failed !== undefined) return failed;
     for (const set of news) this.#ended.delete(labelKey(set));
     for (const end of ends) this.#ended.set(labelKey(end.set), end);
-    this.#firing = after;
+    this.#replace(after);
     return undefined;
   }
 
@@ -150,7 +155,7 @@ export class AlertPoster {
     const before = this.#waning;
     this.#waning = new Set();
     const sets = [...this.#firing].filter(([id, each]) => {
-      const isWaning = each.group?.state === "ending" || each.group?.state === "closed";
+      const isWaning = isChanging(each);
       if (isWaning) this.#waning.add(id);
       if (isWaning) return before.has(id) && !isMissing(each);
       return hasForgotten || !isMissing(each) || this.#relabelled.has(id);
@@ -167,19 +172,27 @@ export class AlertPoster {
   }
 
   /**
-   * Asks once what fires, and returns a function that adds it to a log: older senders have no log for
-   * Alertmanager. The oldest name no cluster in their alerts, but have them in a ledger.
+   * Asks what fires, and returns a function that adds it to a log, which then ends it by the usual proof.
+   * At first that is all: older senders have no log for Alertmanager. The oldest name no cluster in their
+   * alerts, but have them in a ledger. Later it is only what has lately left the log.
    */
   async adopt(
     receiver: AlertmanagerReceiver,
     hasLedger: boolean,
   ): Promise<((log: ReadonlyMap<string, LoggedAlert>) => LogEdit[]) | undefined> {
     const { clock, cluster, stored } = this.#host;
+    const isShared = this.#host.sharesServer(receiver);
+    for (const [id, atMs] of this.#dropped) {
+      // What has ended here may go on as an alert of another receiver.
+      if (clock.nowMs() - atMs > ENDED_MS || isShared) this.#dropped.delete(id);
+    }
+    const dropped = this.#hasTakenOver ? new Set(this.#dropped.keys()) : undefined;
+    if (dropped?.size === 0) this.#askAtMs = clock.nowMs() + REPOST_MS;
     if (clock.nowMs() < this.#askAtMs) return undefined;
     this.#askAtMs = clock.nowMs() + REPOST_MS;
     const own = await this.#ask(receiver, cluster.id);
-    const unnamed = own && hasLedger ? await this.#ask(receiver, "") : [];
-    if (own && unnamed) this.#askAtMs = Infinity;
+    const unnamed = own && hasLedger && !dropped ? await this.#ask(receiver, "") : [];
+    if (own && unnamed) this.#hasTakenOver = true;
     // What an older sender could not post.
     const storedKey = `${receiver.name}/unposted`;
     const unposted = decodeFiring(new TextDecoder().decode(readRecord(stored, storedKey)));
@@ -189,7 +202,8 @@ export class AlertPoster {
         const subject = readSubject(set.labels);
         const isOwn = subject && (set.labels.cluster_id ? true : log.has(alertKey(subject))) &&
           (set.labels.severity === "critical" || receiver.severity === "warning");
-        return isOwn ? [{ subject, set, key: alertKey(subject) }] : [];
+        if (!isOwn || dropped?.has(findSetId(alertKey(subject), set)) === false) return [];
+        return [{ subject, set, key: alertKey(subject) }];
       });
       return [...Map.groupBy(sets, ({ key }) => key)].map(([key, all]) => {
         const logged = log.get(key);
@@ -206,6 +220,24 @@ export class AlertPoster {
     };
   }
 
+  #replace(firing: FiringSets): void {
+    const nowMs = this.#host.clock.nowMs();
+    for (const id of this.#firing.keys()) if (!firing.has(id)) this.#dropped.set(id, nowMs);
+    for (const id of this.#dropped.keys()) if (firing.has(id)) this.#dropped.delete(id);
+    this.#firing = firing;
+  }
+
+  /** The header has whole seconds, so the offset is never too large. */
+  #readClock({ dateMs }: { readonly dateMs?: number | undefined }): void {
+    this.#offsetMs = dateMs && dateMs - this.#host.clock.nowMs();
+  }
+
+  /** The time of an end. This node's clock gives it, unless that is ahead of Alertmanager's. */
+  #writeEnd({ wallMs, atMs }: Ended): string {
+    const latestMs = this.#offsetMs === undefined ? Infinity : atMs + this.#offsetMs;
+    return new Date(Math.min(wallMs, this.#host.clock.wallMs(), latestMs)).toISOString();
+  }
+
   #end(set: LabelSet): Ended {
     const { clock } = this.#host;
     return { set, atMs: clock.nowMs(), wallMs: clock.wallMs() };
@@ -216,6 +248,7 @@ export class AlertPoster {
     const options = { responseMaxBytes: FIRING_MAX_BYTES };
     const result = await this.#host.client.request(firingEndpoint(receiver, clusterId), options);
     if ("reason" in result) return undefined;
+    this.#readClock(result);
     return decodeFiring(result.body).filter(({ labels }) =>
       (labels.cluster_id ?? "") === clusterId
     );
@@ -228,24 +261,23 @@ export class AlertPoster {
     ends: readonly Ended[],
     level: "info" | "debug",
   ): Promise<FailedTransmission | undefined> {
-    const { client, clock } = this.#host;
-    const toJson = ({ labels, annotations, generatorURL }: LabelSet, endMs?: number) => {
-      const endsAt = endMs &&
-        new Date(Math.min(endMs, clock.wallMs()) - this.#aheadMs).toISOString();
+    const { client } = this.#host;
+    const toJson = (each: { readonly set: LabelSet } | Ended) => {
+      const { labels, annotations, generatorURL } = each.set;
+      const endsAt = "atMs" in each ? this.#writeEnd(each) : undefined;
       return { labels, annotations, generatorURL, endsAt };
     };
     const divide = <Item>(items: readonly Item[], size: number) =>
       Object.values(Object.groupBy(items, (_, index) => Math.floor(index / size))) as Item[][];
-    const all = [...sets.map((set) => ({ set, wallMs: undefined })), ...ends];
+    const all = [...sets.map((set) => ({ set })), ...ends];
     const batches = divide(all, BATCH.usual);
     let refused: FailedTransmission | undefined;
     for (const batch of batches) {
-      const body = JSON.stringify(batch.map(({ set, wallMs }) => toJson(set, wallMs)));
+      const body = JSON.stringify(batch.map(toJson));
       const result = await client.request(alertsEndpoint(receiver), { body });
       const fields = { alerts: batch.length };
       if (!("reason" in result)) {
-        // The header has whole seconds.
-        this.#aheadMs = Math.max(0, clock.wallMs() - (result.dateMs ?? Infinity) - 1_000);
+        this.#readClock(result);
         this.#health.accepted(fields, level);
       } else if (result.type !== "refusal") {
         this.#health.failed(result, fields);
@@ -258,4 +290,12 @@ export class AlertPoster {
     }
     return refused;
   }
+}
+
+/** Whether a message may be about to end a set, so that a repetition could overtake it. */
+function isChanging({ group }: FiringSet): boolean {
+  if (group === undefined) return false;
+  const { state, severity, record } = group;
+  return state === "ending" || state === "closed" || isOwed(record.delivery) ||
+    severity !== record.severity;
 }

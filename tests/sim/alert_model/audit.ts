@@ -388,13 +388,16 @@ class AlertAudit {
         const before = this.#since(fromMs);
         const named = before.findLast((each) => names(each, node));
         const mayKnowLevel = level === 1 || before.at(-1)?.level === 2 &&
-            (!named ||
-              line.during(this.#seenFrom(named.atMs), fromMs - 1).some((it) => levelIn(it) === 2));
-        const isKnown =
-          before[0]?.state === "flapping" && this.#mayKnow(node, line, before, fromMs - 1) ||
-          this.#mayBeOpen(line, fromMs - 1) && this.#mayKnow(node, line, before, fromMs - 1) ||
-          this.#mayJoin(span, told) && (level === 1 || told.at(-1)!.level === 2);
-        if (isKnown && mayKnowLevel && told[0] === (before[0] ?? told[0])) continue;
+            (!named || named.level === 2 && named.past.includes(node) ||
+              line.during(this.#seenFrom(named.atMs), fromMs - 1)
+                .some((it) => levelIn(it) === 2 || lastKnown(it) === 2));
+        const wasOpen = this.#mayBeOpen(line, fromMs - 1);
+        const mayJoin = this.#mayJoin(span, told) && (level === 1 || told.at(-1)!.level === 2);
+        const isKnown = (before[0]?.state === "flapping" || wasOpen) &&
+          this.#mayKnow(node, line, before, fromMs - 1);
+        // What was told of an earlier incident does not matter to a new one that joins.
+        const needsNoMessage = (isKnown || mayJoin) && mayKnowLevel || mayJoin && !wasOpen;
+        if (needsNoMessage && told[0] === (before[0] ?? told[0])) continue;
         const isUrgent = told.length === 0 || level > told.at(-1)!.level;
         const dueMs = isUrgent ? openedMs : this.#updateDeadline(openedMs, told.at(-1)!.atMs);
         const isKeptBack = line.during(fromMs, dueMs)

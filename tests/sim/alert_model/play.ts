@@ -52,6 +52,8 @@ class Player implements Disposable {
   readonly #silences = new Map<number, string>();
   /** The members that do not run, and that the others do not list so yet. */
   readonly #unnoticed = new Set<string>();
+  /** By member: the `match` that it has got while it was down, and reads at its boot. */
+  readonly #unread = new Map<string, Match>();
 
   constructor(story: Story) {
     this.#story = story;
@@ -218,6 +220,7 @@ class Player implements Disposable {
         const member = this.#members.get(node);
         if (member === undefined) return;
         member.settings = this.#settings(node, match);
+        if (!member.host.running) return void this.#unread.set(node, match);
         this.#note({ type: "reloaded", node, match });
         member.reload().catch((error) => world.fail(error));
       });
@@ -248,6 +251,9 @@ class Player implements Disposable {
     await this.#noticed(member);
     await member.start();
     this.#started(member);
+    const { name: node } = member;
+    const match = this.#unread.get(node);
+    if (this.#unread.delete(node)) this.#note({ type: "reloaded", node, match: match! });
   }
 
   async #forget(member: WorldDaemon): Promise<void> {
