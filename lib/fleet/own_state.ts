@@ -91,6 +91,8 @@ export class OwnChecks {
   readonly #uncounted = new Map<string, Repair[]>();
   /** By schedule: the record under `REPAIRS_SUFFIX`. */
   readonly #storedRepairs = new Map<string, readonly Repair[]>();
+  /** The states of checks whose first run waits for its repair. They have no runs to count on from. */
+  readonly #beforeFirstRun = new WeakSet<CheckState>();
   readonly #notes: RepairNotes;
 
   /** Raises `StoreError`. */
@@ -228,10 +230,15 @@ export class OwnChecks {
       const result = due?.has(check) && !this.#hasFailed(schedule, before)
         ? dueResult(found)
         : found;
-      if (pending?.has(check)) return pendingState(before, result, atMs);
+      const isFirst = before === undefined || this.#beforeFirstRun.has(before);
+      if (pending?.has(check)) {
+        const shown = pendingState(before, result, atMs);
+        if (isFirst) this.#beforeFirstRun.add(shown);
+        return shown;
+      }
       if (before !== undefined && repeated?.has(check)) return before;
       const run = { atMs, held: holds.get(check), repairs: repairs.get(check) ?? [] };
-      const counted = countRun(countsAnew ? undefined : before, result);
+      const counted = countRun(countsAnew || isFirst ? undefined : before, result);
       const state = { ...nextState(before, result, run), ...counted };
       const type = eventType(before, state);
       if (type !== undefined) {

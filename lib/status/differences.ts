@@ -59,7 +59,9 @@ export function findDifferences(
     const ballots = new Map(checks.map(({ name }) => [comparedKey(name), [] as Ballot[]]));
     for (const member of members) {
       if (!member.schedules.includes(info.name)) continue;
-      const votes = !member.stale && !member.overdue.includes(info.name) &&
+      // A suspicion is often refuted, and must not take the majority from the others.
+      const votes = (!member.stale || member.state === "suspect") &&
+        !member.overdue.includes(info.name) &&
         !isInMaintenance(member);
       for (const compared of runOf(member, info)?.compared ?? []) {
         ballots.get(compared.key)?.push({ member, compared, votes });

@@ -233,11 +233,8 @@ function closeIncidents(
     if (mayReturn && !isOwed(record.delivery) && ageMs < REPAIR_NEWS_MS) continue;
     const isWithdrawn = isInDoubt(record) || isHeld;
     const delivery = isWithdrawn ? advance(record.delivery, "withdraw") : record.delivery;
-    const closed = { ...record, resolution, delivery, untilMs: context.endingSinceMs(key) };
-    if (!isWithdrawn || delivery !== "waiting") put.push(closed);
-    // This record may have replaced one that another sender has posted, and no message covers that.
-    else if (context.tellsEach) put.push({ ...closed, delivery: "withdrawn" });
-    else drop.push(record);
+    if (isWithdrawn && delivery === "waiting") drop.push(record);
+    else put.push({ ...record, resolution, delivery, untilMs: context.endingSinceMs(key) });
   }
   return { put, drop };
 }

@@ -300,9 +300,10 @@ class Player implements Disposable {
     const { events, fleet } = this.#first.daemon;
     events.on("member_changed", async ({ name: node }) => {
       if (!this.#unnoticed.has(node)) return;
-      const atMs = this.#world.nowMs;
       const { state } = (await fleet.status()).members.find(({ name }) => name === node) ?? {};
       if (state !== "failed" && state !== "left") return;
+      // The status may have waited for a collector that has crashed.
+      const atMs = this.#world.nowMs - fleet.downForMs(node);
       if (this.#unnoticed.delete(node)) this.#note({ type: state, node }, atMs);
     });
   }

@@ -47,14 +47,17 @@ export class Alertmanager {
     return this.#changes;
   }
 
-  #serve({ body, from: sender, atMs }: WebRequest): { status: number; body?: string } {
+  #serve(
+    { body, from: sender, atMs }: WebRequest,
+  ): { status: number; headers: string[]; body?: string } {
     this.#expire();
     const offsetMs = this.#world.operator.host.clock.wallMs() - atMs;
+    const headers = [`date: ${new Date(atMs + offsetMs).toUTCString()}`];
     if (body === "") {
       const listed = Array.from(this.#firing.values(), ({ alert, endMs }) => (
         { ...alert, endsAt: new Date(endMs + offsetMs).toISOString(), status: { state: "active" } }
       ));
-      return { status: 200, body: JSON.stringify(listed) };
+      return { status: 200, headers, body: JSON.stringify(listed) };
     }
     for (const alert of JSON.parse(body) as PostedAlert[]) {
       const key = JSON.stringify(Object.entries(alert.labels).filter(([, it]) => it).sort());
@@ -64,7 +67,7 @@ export class Alertmanager {
       if (fires) this.#firing.set(key, { alert, endMs });
       else this.#firing.delete(key);
     }
-    return { status: 200 };
+    return { status: 200, headers };
   }
 
   #expire(): void {
