@@ -98,3 +98,18 @@ Deno.test("the receivers get what the model says, and nothing else", async (t) =
     await t.step(`${size} members`, async () => void await assertAgrees(drawStory(2, { size })));
   }
 });
+
+for (
+  const [seed, rule] of [
+    [47, "a second sender does not repeat a warning that has just become critical"],
+    [72, "a member that is only suspect keeps its vote"],
+    [127, "a repair is not told again when its schedule comes back"],
+    [189, "other words of a log that flaps are no update"],
+    [225, "a first run that waits for its repair is no change"],
+    [226, "a member that fails again is news, also if the others flap"],
+    [347, "a member that joins as critical is told once, and hides no later incident"],
+    [412, "a member that was shut down keeps no other one above -alert-when"],
+  ] as const
+) {
+  Deno.test(rule, async () => void await assertAgrees({ ...drawStory(seed), restMs: 100_000 }));
+}
