@@ -172,9 +172,17 @@ class AlertAudit {
         }
       }
       for (const [index, { atMs }] of told.entries()) {
-        if (repairs.filter((each) => each.atMs < atMs).length <= index) {
+        const earlier = repairs.filter((each) => each.atMs < atMs);
+        const recent = line.during(this.#seenFrom(atMs), atMs);
+        // What has happened is told, also if its check is removed while the message waits.
+        const hasWaited = recent.some(isDeliberate) &&
+          earlier.some((each) =>
+            atMs <= this.#deadline(each.atMs, (UPDATE_WAITS + 1) * this.#story.waitMs) &&
+            line.during(each.atMs, atMs).some(isDue)
+          );
+        if (earlier.length <= index) {
           yield [atMs, "is told more often than it ran", node];
-        } else if (!line.during(this.#seenFrom(atMs), atMs).some(isDue)) {
+        } else if (!recent.some(isDue) && !hasWaited) {
           yield [atMs, "is told, though it is held or not selected", node];
         }
       }

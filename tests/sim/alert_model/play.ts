@@ -52,6 +52,8 @@ class Player implements Disposable {
   readonly #silences = new Map<number, string>();
   /** The members that do not run, and that the others do not list so yet. */
   readonly #unnoticed = new Set<string>();
+  /** By member: when the first sender to notice it has listed it as down. */
+  readonly #downMs = new Map<string, number>();
   /** By member: the `match` that it has got while it was down, and reads at its boot. */
   readonly #unread = new Map<string, Match>();
 
@@ -265,13 +267,17 @@ class Player implements Disposable {
   }
 
   #started(member: WorldDaemon): void {
-    const { name: node, daemon: { events, drains } } = member;
+    const { name: node, daemon: { events, drains, fleet } } = member;
     this.#note({ type: "started", node });
     drains.onChange((name) => {
       const { isChanging = false, failure } = drains.status(node) ?? {};
       if (name === node) {
         this.#note({ type: "drain", node, isChanging, hasFailed: Boolean(failure) });
       }
+    });
+    events.on("member_changed", ({ name }) => {
+      const isNews = this.#story.senders.includes(node) && fleet.downForMs(name) === 0;
+      if (isNews && !this.#downMs.has(name)) this.#downMs.set(name, this.#world.nowMs);
     });
     events.on("schedule_ran", (run) => this.#ran(member, run));
     events.on("repair_ended", ({ schedule, check }) => {
@@ -290,6 +296,7 @@ class Player implements Disposable {
     await world.passUntil(() => !isBusy(), 60_000);
     this.#note({ type: "stopped", node: member.name });
     this.#unnoticed.add(member.name);
+    this.#downMs.delete(member.name);
     if (isCrash) world.partition([member]);
     await member.shutDown();
     world.heal();
@@ -302,9 +309,7 @@ class Player implements Disposable {
       if (!this.#unnoticed.has(node)) return;
       const { state } = (await fleet.status()).members.find(({ name }) => name === node) ?? {};
       if (state !== "failed" && state !== "left") return;
-      // The status may have waited for a collector that has crashed.
-      const atMs = this.#world.nowMs - fleet.downForMs(node);
-      if (this.#unnoticed.delete(node)) this.#note({ type: state, node }, atMs);
+      if (this.#unnoticed.delete(node)) this.#note({ type: state, node }, this.#downMs.get(node));
     });
   }
 
