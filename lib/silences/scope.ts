@@ -103,14 +103,13 @@ export function problemsIn(
 }
 
 /**
- * The severity of a finding. Undefined if its last outcome does not say that: it flaps, it was skipped
- * for its dependency, or its repair has met a brake, which alerts with the severity of the check.
+ * The severity of a finding. Undefined if its last outcome does not say that: it flaps, or it was
+ * skipped for its dependency.
  */
-function severityOf({ check, outcome, held }: Finding, info: ScheduleInfo): Severity | undefined {
+function severityOf({ check, outcome }: Finding, info: ScheduleInfo): Severity | undefined {
   if (checkOf([info], info.name, check)?.severity === "warning") return "warning";
   if (outcome.status === "fail" || outcome.status === "error") return "critical";
-  const isBraked = held === "max_repairs" || held === "no_lease";
-  return outcome.status === "warning" && !isBraked ? "warning" : undefined;
+  return outcome.status === "warning" ? "warning" : undefined;
 }
 
 /** The schedules that match the scope, and have a check that does. */

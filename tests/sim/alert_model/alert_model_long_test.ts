@@ -102,7 +102,7 @@ Deno.test("the receivers get what the model says, and nothing else", async (t) =
 for (
   const [seed, rule] of [
     [47, "a second sender does not repeat a warning that has just become critical"],
-    [72, "a member that is only suspect keeps its vote"],
+    [72, "a suspect keeps its vote, and the ack of a warning at a brake ends with a failure"],
     [127, "a repair is not told again when its schedule comes back"],
     [189, "other words of a log that flaps are no update"],
     [225, "a first run that waits for its repair is no change"],

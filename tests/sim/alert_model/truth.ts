@@ -304,8 +304,7 @@ export class Truth {
       for (const { acknowledged } of this.#holds.values()) {
         const isOver = last.level === 0 && !series[1].flaps;
         const key = `${node} ${check}`;
-        const level = findLevel(member.checks.get(check)!, version.alertAfter);
-        if (isOver || level > acknowledged.get(key)!) acknowledged.delete(key);
+        if (isOver || last.level > acknowledged.get(key)!) acknowledged.delete(key);
       }
     }
   }
