@@ -4,9 +4,11 @@
  * @module
  */
 import type { Severity } from "../../model/check.ts";
+import { REPAIR_NEWS_MS } from "../../status/fleet_model.ts";
 import type { Alert, AlertSubject, Incident } from "../alert.ts";
+import { isEvent } from "../kinds.ts";
 import type { Observation } from "../observe/observation.ts";
-import type { Resolution } from "../observe/proofs.ts";
+import { isFinal, type Resolution } from "../observe/proofs.ts";
 import type { LoggedAlert } from "./logged_alerts.ts";
 import {
   COUNTED,
@@ -154,10 +156,11 @@ function divide(alert: Alert | undefined, logged: LoggedAlert | undefined): Divi
 
 /** Divides the members of a record that the status does not show. */
 function judgeAbsent(
-  { subject, record, isSettled }: {
+  { subject, record, isSettled, ageMs }: {
     subject: AlertSubject;
     record: IncidentRecord;
     isSettled: boolean;
+    ageMs: number;
   },
   { proofs, isHeld }: Observation,
 ): Omit<IncidentGroup, "ageMs" | "isSettled">[] {
@@ -168,7 +171,11 @@ function judgeAbsent(
   const byVerdict = Map.groupBy(listIds(record), (id) => {
     if (id === COUNTED) return "";
     const node = record.node || proofs.findName(id);
-    const resolution = proofs.resolve(subject, { node, stamp, isSettled }) ?? "";
+    const found = proofs.resolve(subject, { node, stamp, isSettled });
+    // Its member still lists an event, which would be news again if its check came back.
+    const mayReturn = found && isEvent(subject) && isFinal(found) && found !== "forgotten" &&
+      ageMs < REPAIR_NEWS_MS;
+    const resolution = !mayReturn && found || "";
     return node !== undefined && isHeld(subject, node) ? `${resolution} held` : resolution;
   });
   return Array.from(byVerdict, ([verdict, ids]) => {

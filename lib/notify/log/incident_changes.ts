@@ -6,11 +6,9 @@
  * @module
  */
 import { truncateUtf8 } from "../../base/utf8.ts";
-import { REPAIR_NEWS_MS } from "../../status/fleet_model.ts";
 import { type Alert, findStartMs, findWorst, hashIncident, type Incident } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";
 import type { Observation } from "../observe/observation.ts";
-import { isFinal } from "../observe/proofs.ts";
 import type { ComparedAlert, IncidentGroup, VersionAges } from "./comparison.ts";
 import { advance, type DeliveryState, isOwed } from "./deliveries.ts";
 import { RECORD_REASON_BYTES } from "./log_codec.ts";
@@ -226,11 +224,8 @@ function closeIncidents(
   // A member whose state is not known keeps a shared alert open, and may bring it up to its threshold.
   const hasUnknown = !context.tellsEach && groups.some(({ state }) => state === "unknown");
   const [put, drop] = [[] as IncidentRecord[], [] as IncidentRecord[]];
-  for (const { record, resolution, isHeld, ageMs } of groups) {
+  for (const { record, resolution, isHeld } of groups) {
     if (resolution === undefined || resolution === "below_threshold" && hasUnknown) continue;
-    // Its member still lists an event, which would be news again if its check came back.
-    const mayReturn = isEvent(subject) && isFinal(resolution) && resolution !== "forgotten";
-    if (mayReturn && !isOwed(record.delivery) && ageMs < REPAIR_NEWS_MS) continue;
     const isWithdrawn = isInDoubt(record) || isHeld;
     const delivery = isWithdrawn ? advance(record.delivery, "withdraw") : record.delivery;
     if (isWithdrawn && delivery === "waiting") drop.push(record);

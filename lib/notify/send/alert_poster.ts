@@ -161,8 +161,10 @@ export class AlertPoster {
       return hasForgotten || !isMissing(each) || this.#relabelled.has(id);
     }).map(([, { set }]) => set);
     // An end holds against a late repetition, but not against a problem that has begun anew.
-    const ends = [...this.#ended].filter(([key, { wallMs }]) =>
-      !(Date.parse(fires?.get(key)?.annotations.started_at ?? "") > wallMs)
+    // Nor is it repeated while its incident is about to get that severity again.
+    const ends = [...this.#ended].filter(([key, { set, wallMs }]) =>
+      !(Date.parse(fires?.get(key)?.annotations.started_at ?? "") > wallMs) &&
+      !this.#waning.has(findSetId(alertKey(readSubject(set.labels)!), set))
     );
     const failed = await this.#post(receiver, sets, ends.map(([, end]) => end), "debug");
     if (failed?.isRefused) this.#health.rejected(failed.failure, { alerts: sets.length });

@@ -103,12 +103,13 @@ for (
   const [seed, rule] of [
     [47, "a second sender does not repeat a warning that has just become critical"],
     [72, "a suspect keeps its vote, and the ack of a warning at a brake ends with a failure"],
-    [127, "a repair is not told again when its schedule comes back"],
+    [148, "the end of a severity is not repeated when that severity returns"],
     [189, "other words of a log that flaps are no update"],
     [225, "a first run that waits for its repair is no change"],
     [226, "a member that fails again is news, also if the others flap"],
     [347, "a member that joins as critical is told once, and hides no later incident"],
     [412, "a member that was shut down keeps no other one above -alert-when"],
+    [442, "a repair is not told again when its schedule comes back"],
   ] as const
 ) {
   Deno.test(rule, async () => void await assertAgrees({ ...drawStory(seed), restMs: 100_000 }));
