@@ -71,15 +71,16 @@ export async function readFolderRequest(
   const path = fields.path.replace(/(?<=.)(?:\/\.?)+$/, "");
   const status = await host.fileStatus(path, { ...context, follow: false });
   if (status?.type === "symlink") {
-    return `${path} is a symbolic link to ${status.linkTarget}: name that directory`;
+    return `${fields.path} is a symbolic link to ${status.linkTarget}: name that directory`;
   }
   if (status && status.type !== "directory") {
-    return `${path} is a ${status.type}, expected a directory`;
+    return `${fields.path} is a ${status.type}, expected a directory`;
   }
   const slash = path.lastIndexOf("/");
   const existing = status ? path : path.slice(0, slash) || "/";
   const real = await host.realPath(existing, context);
-  if (real === undefined) return `the directory ${existing} does not exist`;
+  // Reasons have the path whole: a part of a secret in it would not be redacted.
+  if (real === undefined) return `the directory that holds ${fields.path} does not exist`;
   if (real === "/" && status) {
     throw new HostError(`${path} is the root directory: name a folder in it`);
   }
