@@ -68,6 +68,7 @@ export async function readFolderRequest(
   const { host, isConfined = false } = context;
   const { content, exclude = [], delete: deletes } = fields;
   if (content === undefined) throw new HostError("gcheck has not read the source of this check");
+  // Reasons quote `fields.path` whole: a part of a secret in it would not be redacted.
   const path = fields.path.replace(/(?<=.)(?:\/\.?)+$/, "");
   const status = await host.fileStatus(path, { ...context, follow: false });
   if (status?.type === "symlink") {
@@ -79,10 +80,9 @@ export async function readFolderRequest(
   const slash = path.lastIndexOf("/");
   const existing = status ? path : path.slice(0, slash) || "/";
   const real = await host.realPath(existing, context);
-  // Reasons have the path whole: a part of a secret in it would not be redacted.
   if (real === undefined) return `the directory that holds ${fields.path} does not exist`;
   if (real === "/" && status) {
-    throw new HostError(`${path} is the root directory: name a folder in it`);
+    throw new HostError(`${fields.path} is the root directory: name a folder in it`);
   }
   const findId = async (kind: "user" | "group", name: string | undefined) =>
     name === undefined || /^\d+$/.test(name)
