@@ -175,7 +175,7 @@ function judgeAbsent(
     // Its member still lists an event, which would be news again if its check came back.
     const mayReturn = found && isEvent(subject) && isFinal(found) && found !== "forgotten" &&
       ageMs < REPAIR_NEWS_MS;
-    const resolution = !mayReturn && found || "";
+    const resolution = mayReturn ? "" : found ?? "";
     return node !== undefined && isHeld(subject, node) ? `${resolution} held` : resolution;
   });
   return Array.from(byVerdict, ([verdict, ids]) => {

@@ -163,15 +163,14 @@ function makeRecords(
     ? [...Map.groupBy(incidents, ({ severity }) => severity).values()]
     : incidents.map((each) => [each]);
   return lists.map((some) => {
-    const { node, atMs, severity, reason: whole, news } = some[0]!;
+    const first = some[0]!;
+    const { node, atMs, severity, reason: whole, news } = first;
     const reason = truncateUtf8(whole, RECORD_REASON_BYTES).text;
     const common = { severity, reason, sinceMs: findStartMs(some) ?? alert.seenAtMs };
-    if (!isSet) {
-      return [{ ...common, node, atMs, news, stamp: proofs.stamp(alert, node) }, some[0]!];
-    }
+    if (!isSet) return [{ ...common, node, atMs, news, stamp: proofs.stamp(alert, node) }, first];
     const members = some.map(({ id }) => id);
     const stamp = proofs.stampAll(alert, some);
-    return [{ ...common, node: "", members, count: members.length, stamp }, some[0]!];
+    return [{ ...common, node: "", members, count: members.length, stamp }, first];
   });
 }
 
