@@ -55,7 +55,7 @@ Deno.test(
     const runsAgain = async () => {
       const lastRun = async () =>
         JSON.stringify(
-          JSON.parse(await gcheck(lb, "status -nodes lb -output json")).members[0].runs,
+          JSON.parse(await gcheck(lb, "status -nodes lb -output json")).nodes[0].runs,
         );
       const before = await lastRun();
       await eventually(async () => assertEquals(await lastRun() === before, false), slowly);
