@@ -18,6 +18,7 @@
 import { createHash } from "node:crypto";
 import { concat } from "@std/bytes";
 import { HostError } from "../../base/errors.ts";
+import { wideEncodingOf } from "../../base/text_encoding.ts";
 import type { ProbeContext } from "../check_type.ts";
 import {
   listLogFiles,
@@ -97,8 +98,10 @@ export async function readFileLog(
     try {
       const files = await listLogFiles({ ...options, lastTarget }, context);
       const run = new FileRun({ ...options, files, parts, isSpent }, context);
-      if (from === "end") return await run.skipToEnd();
-      return await (from === "trial" ? run.tryEnd() : run.continueAt(from));
+      if (from === "trial") return await run.tryEnd();
+      const reading = await (from === "end" ? run.skipToEnd() : run.continueAt(from));
+      await run.requireSameStart();
+      return reading;
     } catch (error) {
       if (!(error instanceof RotationError) || attempt === ATTEMPTS) throw error;
     } finally {
@@ -150,6 +153,7 @@ class FileRun {
   async tryEnd(): Promise<LogReading<FilePlace>> {
     const file = this.#current;
     if (file === undefined) return { ...this.#result([], 0), isMissing: true };
+    await this.#head(file);
     let offset = Math.max(0, file.sizeBytes - TRIAL_BYTES);
     if (offset > 0) {
       offset += (await this.#parts.bytes(file, offset, BLOCK_BYTES)).indexOf(LINE_FEED) + 1;
@@ -213,6 +217,18 @@ class FileRun {
     }
     await this.#markCopies(copies);
     return this.#result(this.#isBehind ? [...left] : [], place.sinceMs);
+  }
+
+  /**
+   * Rejects with `RotationError` if the current file was truncated during the run. Once it has grown
+   * to its listed size again, no read notices that, and its mark would mix the old and the new content.
+   */
+  async requireSameStart(): Promise<void> {
+    const file = this.#current;
+    const head = file && this.#heads.get(file);
+    if (file === undefined || head === undefined) return;
+    if (digest(await this.#parts.bytes(file, 0, DIGEST_BYTES)) === digest(head)) return;
+    throw new RotationError(`${file.path} is being truncated`);
   }
 
   /** `left` are the marks that no file continues; `fresh` the rotated files that were read from their start. */
@@ -397,8 +413,15 @@ class FileRun {
     return { identity, sizeBytes, modifiedMs, isSettled, isNeeded };
   }
 
+  /** The first bytes of a file. Rejects if the current one is in an encoding that no pattern matches. */
   async #head(file: LogFile): Promise<Uint8Array> {
     const head = this.#heads.get(file) ?? await this.#parts.bytes(file, 0, DIGEST_BYTES);
+    const encoding = file === this.#current ? wideEncodingOf(head) : undefined;
+    if (encoding !== undefined) {
+      throw new HostError(
+        `${file.path} is in ${encoding}; expected UTF-8 or Latin-1: change what its program writes`,
+      );
+    }
     this.#heads.set(file, head);
     return head;
   }

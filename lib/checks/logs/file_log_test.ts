@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { HostError } from "../../base/errors.ts";
 import { findNews } from "../../model/log_reason.ts";
 import { LOG } from "../types/log.ts";
@@ -155,7 +155,7 @@ Deno.test("log counts each line once amid rotations and kills, or reports the lo
   const seeds = Number(Deno.env.get("LOG_SEEDS") ?? 40);
   for (let seed = 1; seed <= seeds; seed++) await story(seed);
   // Races of a copy with a reused inode, a short file and a loss.
-  for (const seed of [96, 102, 251, 252, 1_200, 1_821, 2_123, 3_847]) await story(seed);
+  for (const seed of [96, 102, 251, 252, 1_200, 1_821, 2_123, 2_503, 3_847]) await story(seed);
 });
 
 Deno.test("log begins at the end, shows the newest words first, and forgets", async () => {
@@ -222,4 +222,32 @@ Deno.test("log searches old lines outside a schedule, and replaces secrets befor
   const confined = await disk.run({}, { memory: undefined, isConfined: true });
   assertEquals(confined.reason, `1 line in the last 10M of ${PATH}`);
   assertEquals((await disk.run({ path: "/log/typo" })).reason, "/log/typo does not exist");
+});
+
+Deno.test("log gives an error for a file in UTF-16, also if it was empty at first", async () => {
+  const disk = bench();
+  await disk.run();
+  disk.write("ERROR a\r\n".replace(/[^]/g, "$&\0"));
+  const message = `${PATH} is in UTF-16LE; expected UTF-8 or Latin-1`;
+  for (const memory of [{}, {}, { memory: undefined }]) {
+    await assertRejects(() => disk.run({}, memory), HostError, message);
+  }
+  const other = bench();
+  other.write("fine\n".replace(/[^]/g, "\0$&"));
+  await assertRejects(() => other.run(), HostError, "is in UTF-16BE");
+});
+
+Deno.test("log quotes the match of a long line, but no part of a secret", async () => {
+  const secret = "s".repeat(2_000);
+  const redactor = { output: (text) => text.replace(secret, "{{s}}") };
+  const quoted = async (line) => {
+    const disk = bench({ regex: ["FATAL", "ERROR \\d+"] });
+    disk.write(`${line}\n`);
+    return JSON.parse((await disk.run({}, { memory: undefined, redactor })).reason.match(/".*/)[0]);
+  };
+  for (const words of [57, 1_000]) {
+    const shown = await quoted(`12:00 ${"word ".repeat(words)}db.ERROR 7 ${secret} late`);
+    assertMatch(shown, /^12:00 (word ){15}[a-z ]*…db\.ERROR 7 \{\{s\}\} late$/);
+  }
+  assertMatch(await quoted(`${"word ".repeat(3_200)}ERROR 7 ${secret}`), /^(word ){60}$/);
 });

@@ -19,7 +19,7 @@ const COMPARED_LINES_MAX = 200;
 /** What a native search for one text reads in the time of a step of `Host.compute`. */
 const NATIVE_BYTES_PER_STEP = 32;
 /** Characters of a line in which secrets are replaced, before it is cut for the reason. */
-const LINE_MAX_LENGTH = 4_096;
+export const LINE_MAX_LENGTH = 16_384;
 
 /** A line counts if one of `regex` matches it, and none of `except`. */
 export interface LineFilter {

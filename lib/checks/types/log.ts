@@ -8,7 +8,7 @@
 import { createHash } from "node:crypto";
 import { bytesText } from "../../base/byte_size.ts";
 import { formatDuration } from "../../base/duration.ts";
-import { encodeUtf8, truncateUtf8 } from "../../base/utf8.ts";
+import { encodeUtf8 } from "../../base/utf8.ts";
 import { describeLines } from "../../model/log_reason.ts";
 import { formatPerformance } from "../../model/performance.ts";
 import {
@@ -33,13 +33,12 @@ import {
 import { type FilePlace, readFileLog, TRIAL_BYTES } from "../logs/file_log.ts";
 import { type JournalPlace, readJournalLog } from "../logs/journal_log.ts";
 import { type LineFilter, MatchCounter } from "../logs/matching_lines.ts";
+import { quoteLine } from "../logs/quoted_line.ts";
 import type { LogReading, Loss } from "../logs/reading.ts";
 import { addLines, countLines, NO_LINES, type RecentLines } from "../logs/recent_lines.ts";
 
 /** Lines in a reason. */
 const SHOWN_LINES = 3;
-/** A line in a reason is cut to this length. */
-const SHOWN_LINE_BYTES = 300;
 
 const FIELDS = {
   path: optional(PATH, "Absolute path of the log file; symbolic links are followed."),
@@ -116,8 +115,7 @@ export const LOG: CheckType = defineCheckType({
     const reading = await readLog(fields, { filter, from }, context);
 
     const nowMs = context.host.services.clock.wallMs();
-    const shown = (line: string) =>
-      truncateUtf8(context.redactor?.output(line) ?? line, SHOWN_LINE_BYTES).text;
+    const shown = (line: string) => quoteLine(line, filter, context);
     const { count, lines } = reading.matches;
     const added = { count, lines: secret ? [] : lines.map(shown) };
     // What an action has answered must not start it again.
