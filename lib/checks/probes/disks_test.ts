@@ -34,3 +34,33 @@ Deno.test("disk with all judges each real file system once, and names each full 
   assertEquals(await look({ except: ["/boot/", "/my data"] }), ["warning", "/tank"]);
   assertEquals(await look({ except: ["/boot", "/my data", "/tank"] }), ["pass", ""]);
 });
+
+/** The outcome of `all` on a host whose disks are full, with the disks that it names. */
+async function judgeFull(table, fields) {
+  const host = {
+    kernelText: () => Promise.resolve(table),
+    realPath: (path) => Promise.resolve(path),
+    fileSystem: (mountPoint) =>
+      Promise.resolve({ mountPoint, totalBytes: 100, freeBytes: 0, availableBytes: 0 }),
+  };
+  const { status, reason } = await DISK.probe({ all: true, ...fields }, { host });
+  return [status, ...reason?.split("; ").map((each) => each.split(":")[0]) ?? []];
+}
+
+Deno.test("disk with all and writable fails for a disk that was remounted read-only", async () => {
+  assertEquals(await judgeFull(TABLE, { writable: true, except: "/boot" }), ["fail", "/archive"]);
+  assertEquals(await judgeFull(TABLE, { writable: true, except: ["/boot", "/archive"] }), ["pass"]);
+});
+
+Deno.test("except of disk knows a file system by each of its mount points", async () => {
+  const table = `
+1 0 8:1 / / rw - ext4 /dev/sda1 rw
+2 1 8:2 / /a rw - xfs /dev/sdb rw
+3 1 8:2 / /mnt/scratch rw - xfs /dev/sdb rw
+4 1 8:1 / /mnt/root rw - ext4 /dev/sda1 rw
+`;
+  for (const except of ["/a", "/mnt/scratch", "/mnt"]) {
+    assertEquals(await judgeFull(table, { free: ">1%", except }), ["fail", "/"]);
+  }
+  assertEquals(await judgeFull(table, { free: ">1%", except: "/" }), ["fail", "/a"]);
+});

@@ -40,9 +40,12 @@ const FIELDS = {
   all: withDefault(BOOLEAN, {
     default: false,
     summary:
-      "If true, in place of `path`: every file system on a disk of the node. It leaves out those in memory and on the network, overlays, images such as snaps, and read-only mounts.",
+      "If true, in place of `path`: every file system on a disk of the node. It leaves out those in memory and on the network, overlays, images such as snaps, and read-only mounts unless `writable` is given.",
   }),
-  except: optional(listOf(PATH), "With `all`: mount points to leave out, with those below them."),
+  except: optional(
+    listOf(PATH),
+    "With `all`: mount points to leave out, with those below them; `/` is only the root. A file system that is mounted twice is left out by either mount point, but not by a folder that is bound elsewhere.",
+  ),
   free: optional(quantity("percent", "bytes"), 'Space that can be written: ">10%" or ">=5G".'),
   used: optional(quantity("percent", "bytes"), 'Space in use: "<90%".'),
   size: optional(quantity("bytes"), 'Size of the file system: ">=100G".'),
@@ -92,7 +95,8 @@ export const DISK: CheckType = defineCheckType({
 async function judgeAll(fields: DiskFields, context: ProbeContext): Promise<ProbeOutcome> {
   const { except = [] } = fields;
   const mounts = parseMounts(await context.host.kernelText("/proc/self/mountinfo", context) ?? "");
-  const paths = listDisks(mounts, except).map(({ mountPoint }) => mountPoint);
+  const withReadOnly = fields.writable !== undefined;
+  const paths = listDisks(mounts, { except, withReadOnly }).map(({ mountPoint }) => mountPoint);
   if (paths.length === 0) throw new HostError("no file system is left to check; see except");
   const outcomes = await Promise.all(paths.map(async (path): Promise<ProbeOutcome> => {
     try {
