@@ -140,3 +140,14 @@ Deno.test("a member that joins after schedule run does not follow it", async () 
     assertEquals(world.repairs.length, 3, flags);
   }
 });
+
+Deno.test("schedule run says so if the schedule targets nobody", async () => {
+  using world = await DaemonWorld.of(2);
+  const [origin] = world.daemons;
+  await origin.addSchedule("weekly", "-job -cron @weekly -target role=db", repaired("updates"));
+  const { status, stdout, stderr } = await origin.gcheck("schedule run weekly");
+  assertEquals([status, stdout], [0, "schedule weekly started, version 1: on 0 of 0 members\n"]);
+  assertMatch(stderr, /warning: the target of schedule weekly selects none of the present members/);
+  await origin.gcheck("tags set role=db -nodes n1");
+  assertEquals((await origin.gcheck("schedule run weekly")).stderr, "");
+});

@@ -24,7 +24,7 @@ import { warn } from "../../slips.ts";
 import { invalidChecks } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
 import { checkScheduleGuard } from "../guard.ts";
-import { checkTarget, draftOf } from "./schedule_add.ts";
+import { checkSameTags, checkTarget, draftOf } from "./schedule_add.ts";
 import {
   type ClusterFacts,
   compareHidden,
@@ -221,6 +221,7 @@ export async function planWanted(
   return await withSource(place, () => {
     refuseClusterNames(context, cluster);
     checkTarget(context, cluster.members, `schedule ${facts.name}: `);
+    checkSameTags(context, draft, cluster.members, `schedule ${facts.name}: `);
     return planChange(context, draft, facts);
   });
 }

@@ -7,6 +7,7 @@ import type { Check } from "../../../model/check.ts";
 import { HEALTHY_TIMEOUT_MS } from "../../../model/guard.ts";
 import { UsageError } from "../../../base/errors.ts";
 import { inFlag } from "../../../base/flag_errors.ts";
+import { sameOf } from "../../../model/same.ts";
 import { CRON_MAX_BYTES } from "../../../model/schedule_codec.ts";
 import { zoneOffsets } from "../../../schedules/cron.ts";
 import { defaultAlertAfter, makeTimetable } from "../../../schedules/timing.ts";
@@ -32,6 +33,7 @@ export async function addSchedule(context: CommandContext, name: string): Promis
   const signer = await signerOf(context);
   const facts = await readFacts(context, name);
   checkTarget(context, facts.members);
+  checkSameTags(context, draft, facts.members);
   checkScheduleGuard(draft, facts.schedules, facts.members);
   const plan = withSignature(await planChange(context, draft, facts), signer);
   const members = stagedMembers(plan, facts);
@@ -118,4 +120,24 @@ export function checkTarget(
   if (!members.some((member) => isTargeted(member, target))) {
     warn(context, head + (mistyped || "the target selects none of the present members"));
   } else if (mistyped) refuseOrWarn(context, head + mistyped);
+}
+
+/** Warns of a `same` whose tag no targeted member has. Members may get the tag later. */
+export function checkSameTags(
+  context: CommandContext,
+  { checks, target }: Draft,
+  members: readonly MemberInfo[],
+  head = "",
+): void {
+  const targeted = members.filter((member) => isTargeted(member, target));
+  if (targeted.length === 0) return;
+  for (const check of checks) {
+    const tag = sameOf(check)?.tag;
+    if (tag === undefined || targeted.some(({ tags }) => Object.hasOwn(tags, tag))) continue;
+    warn(
+      context,
+      `${head}check ${JSON.stringify(check.name)} has same: ${tag}, but no targeted member has ` +
+        "that tag, so all are compared with each other",
+    );
+  }
 }

@@ -6,9 +6,11 @@ import type { WrittenEntry } from "../../../api/entry_changes.ts";
 import { UsageError } from "../../../base/errors.ts";
 import type { Entry } from "../../../cluster/replication/entry.ts";
 import { isTargeted } from "../../../status/member_selection.ts";
+import type { MemberInfo } from "../../../status/read_model.ts";
 import { allChecks, type ScheduleInfo } from "../../../status/schedule_model.ts";
 import { printChange, printLine } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
+import { warn } from "../../slips.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
@@ -20,10 +22,18 @@ export async function runSchedule(
   info: ScheduleInfo,
   entry: Entry,
 ): Promise<number> {
-  const { receipts } = await sendRequest(context, info, entry);
+  const [sent, isIdle] = await Promise.all([
+    sendRequest(context, info, entry),
+    targetsNobody(context, info),
+  ]);
   const { name: schedule } = info;
+  const receipts = isIdle ? [] : sent.receipts;
   const change = { schedule, version: entry.counter, change: "started", receipts } as const;
   const status = printChange(context, change);
+  if (isIdle) {
+    warn(context, `the target of schedule ${schedule} selects none of the present members`);
+    return status;
+  }
   const { endsBackOff, skipsRepairs } = context.settings;
   if (skipsRepairs || !allChecks(info).some(({ hasAction }) => hasAction)) return status;
   if (info.haltedBy) {
@@ -34,11 +44,22 @@ export async function runSchedule(
   return status;
 }
 
+async function targetsNobody(context: CommandContext, info: ScheduleInfo): Promise<boolean> {
+  if (info.target.where === undefined && info.target.nodes === undefined) return false;
+  return !(await apiOf(context).members()).some((member) => runsSchedule(member, info));
+}
+
+function runsSchedule(member: MemberInfo, { target, stage }: ScheduleInfo): boolean {
+  return member.runsGossipcheck && member.state !== "left" &&
+    (isTargeted(member, target) || stage?.nodes.includes(member.name) === true);
+}
+
 async function sendRequest(
   context: CommandContext,
-  { name, target: ofSchedule, stage }: ScheduleInfo,
+  info: ScheduleInfo,
   entry: Entry,
 ): Promise<Pick<WrittenEntry, "receipts">> {
+  const { name } = info;
   const { target, endsBackOff = false, skipsRepairs = false } = context.settings;
   const given = {
     retry: endsBackOff,
@@ -53,10 +74,8 @@ async function sendRequest(
   const members = await apiOf(context).members();
   requireOfAll(members, "jobs", `-${flag}`);
   const selected = new Set(
-    members.filter((member) =>
-      member.runsGossipcheck && member.state !== "left" && isTargeted(member, target) &&
-      (isTargeted(member, ofSchedule) || stage?.nodes.includes(member.name))
-    ).map((member) => member.name),
+    members.filter((member) => runsSchedule(member, info) && isTargeted(member, target))
+      .map((member) => member.name),
   );
   if (selected.size === 0) {
     throw new UsageError(
