@@ -104,6 +104,8 @@ export interface ProbeContext {
   readonly isConfined?: boolean;
   /** Whether this is the first look after the check's action. */
   readonly followsAction?: boolean | undefined;
+  /** Whether a later check of the run restarts the services with replaced code, and names the rest. */
+  readonly precedesRestart?: boolean | undefined;
   /** By field: matchers that take the place of the check's own, to see what is there. */
   readonly observers?: Readonly<Record<string, Matcher>>;
 }

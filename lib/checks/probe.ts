@@ -40,6 +40,7 @@ export interface Probe {
     readonly memory?: CheckMemory | undefined;
     /** As in `ProbeContext`. */
     readonly followsAction?: boolean;
+    readonly precedesRestart?: boolean | undefined;
     /** The secrets of the check, whose own fields have their placeholders. */
     readonly revealed?: Revealed;
     /** Called before the check runs a command. If it raises `HostError`, the outcome is `error`. */
@@ -142,6 +143,7 @@ export class Prober {
       memory: options.memory,
       contents: this.#options.contents,
       followsAction: options.followsAction,
+      precedesRestart: options.precedesRestart,
     };
     const look = async () => {
       ended.signal.throwIfAborted();

@@ -386,6 +386,7 @@ const REFUSED: readonly [string[], string][] = [
   [["patch", "-command=kexec"], "flag -command needs -reboot"],
   [["run", "-same", "-no-wait", "id"], "flags -same and -no-wait exclude each other"],
   [["patch", "-exclude=a b"], '"a b" is no pattern'],
+  [["patch", "-exclude=python3.*,pg-.*"], '"pg-.*" looks like a regular expression'],
   [["chek"], 'unknown command "chek": the nearest known one is check'],
   [["toString"], 'unknown command "toString": "gcheck help" lists the commands'],
   [["convert", "a.yaml"], "after convert: a check file needs the flag -file"],

@@ -360,16 +360,17 @@ export class BatchRuns {
 
   async #resumeChecks(run: ResumableRun, signal: AbortSignal): Promise<Report | undefined> {
     const context = this.#contextOf(run.batch, signal);
+    const { following } = run;
+    const body = readBody(run.batch.body);
+    const checks = following !== undefined && body.type === "checks" ? body.checks : [];
     const ended = await Promise.all(run.detached.map((detached) => {
       const [check = detached.check] = this.#filled([detached.check]);
-      return this.#options.runner.resume({ ...detached, check }, context);
+      return this.#options.runner.resume({ ...detached, check }, context, checks);
     }));
     if (ended.includes(undefined)) return undefined;
     const final = (result: CheckResult) =>
       ended.find((one) => one?.check === result.check) ?? result;
     const results = run.results.map(final);
-    const { following } = run;
-    const body = readBody(run.batch.body);
     if (following === undefined || body.type !== "checks") return { type: "checks", results };
     const all = await this.#options.runner.run({
       ...context,

@@ -42,7 +42,12 @@ import { hasFileTemplate } from "../checks/file_templates/packed.ts";
 import { errorOutcome, messageOf, refusedAction, withShortReason } from "../checks/outcomes.ts";
 import { type Probe, Prober } from "../checks/probe.ts";
 import { planShell } from "../checks/repairs/plan_text.ts";
-import { actionText, findRepair, followingAction } from "../checks/repairs/registry.ts";
+import {
+  actionText,
+  findRepair,
+  followingAction,
+  precedesRestart,
+} from "../checks/repairs/registry.ts";
 import type { RepairPlan } from "../checks/repairs/repair.ts";
 import { type Revealed, Secrets } from "../checks/secrets/secrets.ts";
 import { Slots } from "../checks/slots.ts";
@@ -117,6 +122,8 @@ interface Task {
   readonly place: SerialPlace | undefined;
   /** Aborts if the run is cancelled or the runner is closed. */
   readonly stopping: AbortSignal;
+  /** As in `ProbeContext`. */
+  readonly precedesRestart?: boolean;
   /** Whether its action was started in an earlier boot. */
   readonly hasRebooted?: boolean;
   /** Its part in the calls that the repairs of its run share. */
@@ -205,6 +212,7 @@ export class Runner {
         index,
         place,
         stopping: stopping.signal,
+        precedesRestart: run.mode === "repair" && precedesRestart(revealed.check, run.checks),
       };
       const earlier = decided.get(task.check.name);
       const found = earlier ?? await this.#decide(task, run.mode, dependencies, calls);
@@ -219,9 +227,14 @@ export class Runner {
 
   /**
    * Waits for an action of an earlier session and for the end of the boot, and resolves with the
-   * result of its check; with `undefined` if the runner is closed before the check is decided.
+   * result of its check; with `undefined` if the runner is closed before the check is decided. `checks`
+   * are those of its run, if that goes on afterwards.
    */
-  async resume(resumed: ResumedCheck, run: RunContext): Promise<CheckResult | undefined> {
+  async resume(
+    resumed: ResumedCheck,
+    run: RunContext,
+    checks: readonly Check[] = [],
+  ): Promise<CheckResult | undefined> {
     const { index, found, hasRebooted = false } = resumed;
     using stopping = new LinkedAbort([this.#closing.signal, run.signal]);
     // The action is running, so it is the first in its queue.
@@ -231,7 +244,16 @@ export class Runner {
     );
     const revealed = await this.#reveal(resumed.check, true, stopping.signal);
     const { check } = revealed;
-    const task = { run, check, revealed, index, place, stopping: stopping.signal, hasRebooted };
+    const task = {
+      run,
+      check,
+      revealed,
+      index,
+      place,
+      stopping: stopping.signal,
+      hasRebooted,
+      precedesRestart: precedesRestart(check, checks),
+    };
     const claim = this.#repairs.claim(check, run);
     // The minifier would drop a `using claim` whose only use is in the next statement.
     using _claimed = claim;
@@ -433,6 +455,7 @@ export class Runner {
       revealed,
       beforeCommand,
       onStarting,
+      precedesRestart: task.precedesRestart,
       passToAction: (variables: Task["variables"]) => void (task.variables = variables),
     };
     const type = this.#owed.guard(check, typeOf(check, { ...task, boot: this.#options.boot })!);

@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertMatch } from "@std/assert";
+import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { check, DaemonWorld, notifying, repaired } from "./simulator/daemons.ts";
 import { WorldPackages } from "./simulator/packages.ts";
 
@@ -155,6 +155,15 @@ Deno.test("a finding that is accepted after a reboot keeps no lease", async () =
   await world.passUntil(() => world.repairs.length === 2, MINUTE, 500);
 });
 
+Deno.test("patch without -restart names the services that run old code", async () => {
+  const { world, origin, packages } = await patchedWorld();
+  using _ = world;
+  packages.published = ["libssl"];
+  const batch = await send(origin, "patch");
+  await world.pass(2 * MINUTE);
+  assertMatch(await results(origin, batch), /old code runs until a restart: nginx/);
+});
+
 Deno.test("patch -restart restarts in the same drain, unless a reboot has made that needless", async () => {
   for (const [published, restarts] of [[["libssl"], 1], [["kernel", "libssl"], 0]]) {
     const { world, origin, member, packages, reboot } = await patchedWorld();
@@ -166,6 +175,7 @@ Deno.test("patch -restart restarts in the same drain, unless a reboot has made t
     await member.start();
     await (restarts === 0 ? reboot() : world.pass(2 * MINUTE));
     assertMatch(await results(origin, batch), /PASS {2}2 nodes/);
+    assertNotMatch(await results(origin, batch), /old code runs/);
     const drains = member.logged.filter(({ event }) => event === "drain_started").length;
     assertEquals([packages.restarts, reboots(member).length, drains], [restarts, 1 - restarts, 1]);
   }

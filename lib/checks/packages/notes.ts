@@ -14,7 +14,7 @@ const KERNELS_MAX = 3;
 export async function findNotes(manager: PackageManager, context: ProbeContext): Promise<string[]> {
   const [kernels, stale] = await Promise.all([
     manager.kernels?.list(context).catch(nothingKnown) ?? [],
-    findStaleUnits(context).catch(nothingKnown),
+    context.precedesRestart ? [] : findStaleUnits(context).catch(nothingKnown),
   ]);
   const notes = kernels.length > KERNELS_MAX
     ? [`${kernels.length} kernels are installed; ${manager.kernels!.advice}`]

@@ -8,7 +8,7 @@ import type { ProbeContext } from "../check_type.ts";
 import { type Kind, NAME } from "../kinds.ts";
 import { nonBlankLines, runScript } from "../probes/programs.ts";
 import type { Repository } from "./manager.ts";
-import { PACKAGE_PATTERN_SYNTAX } from "./pattern.ts";
+import { PACKAGE_PATTERN_SYNTAX, suggestWildcards } from "./pattern.ts";
 import { UNAVAILABLE_FILE } from "./script.ts";
 
 /** The name of a package, with the wildcards `*` and `?`. */
@@ -18,6 +18,13 @@ export const PACKAGE_PATTERN: Kind<string> = {
   schema: { type: "string", pattern: PACKAGE_PATTERN_SYNTAX.source },
   read(value) {
     const text = NAME.read(value);
+    const wildcards = suggestWildcards(text);
+    if (wildcards !== undefined) {
+      throw new UsageError(
+        `is ${quote(text)}, which looks like a regular expression; expected wildcards, such as ` +
+          quote(wildcards),
+      );
+    }
     if (PACKAGE_PATTERN_SYNTAX.test(text)) return text;
     throw new UsageError(
       `is ${quote(text)}; expected the name of a package, with * or ?, such as "postgresql-*"`,

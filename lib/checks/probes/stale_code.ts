@@ -11,6 +11,8 @@ import { nonBlankLines, programError, runScript } from "./programs.ts";
 export interface StaleUnit {
   /** Such as `nginx.service`; `SYSTEMD_UNIT` for systemd itself. */
   readonly unit: string;
+  /** Its other names, such as `mysql.service` for `mariadb.service`. */
+  readonly aliases: readonly string[];
   /** The name of one replaced file, without its folder. */
   readonly file: string;
   /** Whether only a reboot may replace its code. */
@@ -51,7 +53,7 @@ const SCRIPT = `
   printf '%s\\n' "$found" | cut -d ' ' -f 2 | sort -u | while read -r unit; do
     [ -n "$unit" ] || continue
     shown=$(systemctl show -p MainPID,Type,ActiveState,Transient,TriggeredBy,RequiredBy,BoundBy \\
-      -p ConsistsOf,RefuseManualStart,RefuseManualStop -- "$unit") || exit
+      -p Names,ConsistsOf,RefuseManualStart,RefuseManualStop -- "$unit") || exit
     main=$(printf '%s\\n' "$shown" | sed -n 's/^MainPID=//p')
     printf '\\nUnit=%s\\nStart=%s\\n%s\\n' "$unit" "$(start_of "$main")" "$shown"
   done
@@ -104,7 +106,8 @@ export async function findStaleUnits(context: ProbeContext): Promise<StaleUnit[]
     // dpkg and rpm unpack a file under another name.
     const file = (found[0]?.[3] ?? "").replace(/\.dpkg-(?:new|tmp)$|;[0-9a-f]{8}$/, "");
     const needsReboot = unit !== SYSTEMD_UNIT && (areLeftOver || isProtected(properties, isOwn));
-    return [{ unit, file, needsReboot, isOwn }];
+    const aliases = properties.Names?.split(" ").filter((name) => name !== unit) ?? [];
+    return [{ unit, aliases, file, needsReboot, isOwn }];
   });
 }
 
@@ -140,9 +143,10 @@ export async function findStaleServices(
   except: readonly string[] | undefined,
   context: ProbeContext,
 ): Promise<StaleUnit[]> {
-  return (await findStaleUnits(context)).filter(({ unit }) => {
+  return (await findStaleUnits(context)).filter(({ unit, aliases }) => {
     // On Debian, the servers of postgresql are instances such as postgresql@15-main.
-    const names = [unit, unit.replace(/@.*\./, "@."), unit.replace(/@.*\./, ".")];
+    const names = [unit, ...aliases]
+      .flatMap((name) => [name, name.replace(/@.*\./, "@."), name.replace(/@.*\./, ".")]);
     return !names.some((unit) => except?.includes(unit) || except?.includes(nameUnit({ unit })));
   });
 }

@@ -71,3 +71,11 @@ function defaultLine(type: string, fields: FieldValues): string {
   });
   return [`builtin:${type}`, ...words].join(" ");
 }
+
+/** Whether one of `checks` depends on this one, and then restarts all services with replaced code. */
+export function precedesRestart({ name }: Check, checks: readonly Check[]): boolean {
+  return checks.some((each) =>
+    findRepair(each) === RESTART_REPAIR && each.fields.except === undefined &&
+    each.dependsOn?.includes(name)
+  );
+}

@@ -52,6 +52,16 @@ Deno.test("restart_required: except covers the instances of a service", async ()
   });
 });
 
+Deno.test("restart_required: except covers the aliases of a service", async () => {
+  await assertOutcomes("restart_required", {
+    host: withStale("mariadb.service", "Names=mariadb.service mysql.service mysqld.service"),
+    cases: [
+      [{ except: "mysql" }, "pass"],
+      [{ except: "my" }, "a restart is required by mariadb (libc.so)"],
+    ],
+  });
+});
+
 Deno.test("restart_required: a host that cannot be asked does not pass", async () => {
   for (
     const [code, reason] of [

@@ -69,3 +69,11 @@ Deno.test("updates: ten packages are named, and more are indicated", async () =>
     });
   }
 });
+
+Deno.test("updates: exclude refuses a regular expression", () =>
+  assertRefused([[
+    "updates",
+    "exclude",
+    "pg-.+",
+    'is "pg-.+", which looks like a regular expression; expected wildcards, such as "pg-*"',
+  ]]));

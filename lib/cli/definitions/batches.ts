@@ -5,7 +5,7 @@
 import { UsageError } from "../../base/errors.ts";
 import { ACTION_TIMEOUT_MAX_MS } from "../../base/limits.ts";
 import { formatDuration } from "../../base/duration.ts";
-import { PACKAGE_PATTERN_SYNTAX } from "../../checks/packages/pattern.ts";
+import { PACKAGE_PATTERN_SYNTAX, suggestWildcards } from "../../checks/packages/pattern.ts";
 import { durationBetween, INPUT_FILE, SIZE, wordList } from "../../config/value_kinds.ts";
 import { AMOUNT_FLAG, anyText, matching } from "../flag_values.ts";
 import { defineCommand, refuseReportFlags, requireChecks } from "./command.ts";
@@ -345,6 +345,13 @@ export const BATCH_COMMANDS = {
           `flag -exclude: ${
             JSON.stringify(bad)
           } is no pattern: expected the name of a package, with * or ?`,
+        );
+      }
+      const expression = settings.excluded?.find(suggestWildcards);
+      if (expression !== undefined) {
+        throw new UsageError(
+          `flag -exclude: "${expression}" looks like a regular expression: expected wildcards, ` +
+            `such as "${suggestWildcards(expression)}"`,
         );
       }
       const unused = (["boot-timeout", "command"] as const).find((flag) => given.has(flag));
