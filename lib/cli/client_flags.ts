@@ -1,12 +1,13 @@
 /**
  * The flags of all commands of `gcheck`, gathered from their definitions, and the settings that they
- * fill. A line is parsed with all flags, since these may stand before the command.
+ * fill. A line is parsed with all flags, so that an error can say which one does not apply; a command's
+ * own definitions win.
  * @module
  */
-import type { SettingsOf } from "../config/flag_table.ts";
+import type { FlagTable, SettingsOf } from "../config/flag_table.ts";
 import type { RolloutOptions } from "../model/progress.ts";
 import type { Target } from "../model/target.ts";
-import { COMMANDS, type DefinedFlags } from "./definitions/groups.ts";
+import { COMMANDS, type DefinedFlags, findCommand } from "./definitions/groups.ts";
 import { SHARED_FLAGS } from "./definitions/shared_flags.ts";
 
 /** Each flag as the first command defines it, or as it is shared; the shared ones come last. */
@@ -14,8 +15,29 @@ export const CLIENT_FLAGS = gatherFlags() as
   & Omit<DefinedFlags, keyof typeof SHARED_FLAGS>
   & typeof SHARED_FLAGS;
 
-/** The flags as `keygen` parses them: `-sign` is a switch there. */
-export const KEYGEN_FLAGS = { ...CLIENT_FLAGS, ...COMMANDS.keygen!.flags } as DefinedFlags;
+/** The flags with which a line of a command is parsed. */
+export function flagsFor(command: string | undefined): typeof CLIENT_FLAGS {
+  return { ...CLIENT_FLAGS, ...command && COMMANDS[command]!.flags };
+}
+
+/**
+ * The command of a line; undefined if it names none. Flags may stand before it, so `readFirst` finds
+ * the first argument by a table that says which of them take a value.
+ */
+export function findCommandOfLine(
+  readFirst: (flags: FlagTable) => string | undefined,
+): string | undefined {
+  const read = (flags: FlagTable) => findCommand(readFirst(flags) ?? "");
+  const common: FlagTable = CLIENT_FLAGS;
+  // As `-sign` is a switch for `keygen`, and takes a value elsewhere.
+  const hasOwnSyntax = (name: string) =>
+    Object.entries(COMMANDS[name]!.flags)
+      .some(([flag, own]) => "value" in own !== "value" in common[flag]!);
+  return Object.keys(COMMANDS).find((name) =>
+    hasOwnSyntax(name) && read(flagsFor(name)) === name
+  ) ??
+    read(common);
+}
 
 function gatherFlags(): object {
   const own = new Map<string, unknown>();
@@ -49,7 +71,7 @@ export interface ClientSettings extends Omit<ClientFlagSettings, CombinedField> 
   readonly namesServer?: true;
   /** Whether -timeout was given: `results ID` then waits for what is missing. */
   readonly waitsForMissing: boolean;
-  /** For `schedule`: `-max-failures`, if it was given. */
+  /** For a command that `describesSchedule`: `-max-failures`, if it was given. */
   readonly haltAfter?: number;
   /** The members that run the batch. */
   readonly target: Target;

@@ -11,13 +11,15 @@ import {
   type ClientFlagSettings,
   type ClientSettings,
   type CombinedField,
-  KEYGEN_FLAGS,
+  findCommandOfLine,
+  flagsFor,
 } from "./client_flags.ts";
 import { commandHelp, fullHelp, overviewHelp } from "./client_help.ts";
 import { COMMANDS, commandsWithStep, readCommand, takesFlag } from "./definitions/groups.ts";
 import {
   checkStep,
   type ClientFlagTable,
+  type Command,
   refuseReportFlags,
   type TypedLine,
 } from "./definitions/command.ts";
@@ -30,17 +32,15 @@ interface Line extends TypedLine<typeof CLIENT_FLAGS> {
 
 /** Parses the command line of `gcheck`. Raises `UsageError` that names the flag or argument. */
 export function parseClientArguments(words: readonly string[]): ClientSettings | HelpRequest {
-  // `-sign` is a switch for `keygen` and takes a value elsewhere, so the command is read first.
-  const parsed = firstArgument(words, KEYGEN_FLAGS) === "keygen"
-    ? parseFlags(words, KEYGEN_FLAGS)
-    : parseFlags(words, CLIENT_FLAGS, { verbatimAfter: "run" });
+  const parsed = parseFlags(words, ...syntaxOf(words));
   const [word, ...args] = parsed.positional;
   if (parsed.request !== undefined) {
     if (parsed.request === "version") return { help: versionText("gcheck") };
     return helpOn(parsed.positional, words.includes("-h") ? overviewHelp : fullHelp);
   }
   const name = readCommand(word);
-  const { maxArguments, steps } = COMMANDS[name]!;
+  const command = COMMANDS[name]!;
+  const { maxArguments, steps } = command;
   if (name === "help" && args.length === 2 && commandsWithStep(args[1]!).includes(args[0]!)) {
     return helpOn(args, overviewHelp);
   }
@@ -52,7 +52,7 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
   if (name === "help") return helpOn(args, overviewHelp);
   if (args[0] === "ls" && steps?.list) args[0] = "list";
   const { hasTerminator } = parsed;
-  const { given, settings } = COMMANDS[name]!.argument === "[FILE]" && args.length > 0
+  const { given, settings } = command.argument === "[FILE]" && args.length > 0
     ? withFile(parsed, name, args.pop()!)
     : parsed;
   checkLine({ name, args, given, settings });
@@ -65,12 +65,20 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
         ...(argument !== undefined && { argument }),
         ...(secondArgument !== undefined && { secondArgument }),
       }),
-    ...(name === "schedule" && given.has("max-failures") &&
+    ...(command.describesSchedule && given.has("max-failures") &&
       { haltAfter: failureCount(settings.maxFailures) }),
     ...(given.has("server") && { namesServer: true }),
     waitsForMissing: given.has("timeout"),
-    ...combined(name, settings),
+    ...combined(command, settings),
   };
+}
+
+/** The flags of the line's command, and where they end. */
+function syntaxOf(words: readonly string[]) {
+  const name = findCommandOfLine((flags) => firstArgument(words, flags));
+  const flags = flagsFor(name);
+  const isVerbatim = name !== undefined && COMMANDS[name]!.takesCommandLine;
+  return [flags, isVerbatim ? { verbatimAfter: firstArgument(words, flags)! } : {}] as const;
 }
 
 /** The flags as if an argument were the value of `-file`. */
@@ -89,11 +97,9 @@ function helpOn([command, step]: readonly string[], general: () => string): Help
 
 /** The error for an argument too many. It names the flag that was probably left out. */
 function unexpectedArgument(name: string, argument: string): UsageError {
-  // The argument may be the token, which is a secret.
-  if (name === "join") {
-    return new UsageError("join takes no argument: it reads the token from stdin");
-  }
-  const flag = COMMANDS[name]!.maxArguments > 0
+  const { argumentRefusal, maxArguments } = COMMANDS[name]!;
+  if (argumentRefusal !== undefined) return new UsageError(argumentRefusal);
+  const flag = maxArguments > 0
     ? undefined
     : (["file", "nodes"] as const).find((flag) => takesFlag(name, flag));
   const hint = flag === undefined
@@ -133,20 +139,21 @@ function checkLine(line: Line): void {
 }
 
 /** Each flag, and the one that it needs in commands that take both. */
-const NEEDED_FLAGS = [
+const NEEDED_FLAGS = [["stage-delay", "batch-size"], ["sleep", "retry-timeout"]] as const;
+
+/** The same for the flags that mean something else in a command that `describesSchedule`. */
+const NEEDED_IN_ROLLOUT = [
   ["max-failures", "batch-size"],
-  ["stage-delay", "batch-size"],
   ["drain", "healthy"],
   ["healthy-timeout", "healthy"],
-  ["sleep", "retry-timeout"],
 ] as const;
 
 function checkCombinations({ name, given, settings }: Line): void {
-  for (const [flag, needed] of NEEDED_FLAGS) {
-    // The others have rules of their own for a schedule: `checkScheduleFlags`.
-    if (name === "schedule" && flag !== "stage-delay" && flag !== "sleep") continue;
+  const command = COMMANDS[name]!;
+  const rules = [...command.describesSchedule ? [] : NEEDED_IN_ROLLOUT, ...NEEDED_FLAGS];
+  for (const [flag, needed] of rules) {
     if (!given.has(flag) || given.has(needed) || !takesFlag(name, needed)) continue;
-    if (needed === "batch-size" && goesOneByOne(name, settings)) continue;
+    if (needed === "batch-size" && goesOneByOne(command, settings)) continue;
     throw new UsageError(`flag -${flag} needs -${needed}: give both, or leave it out`);
   }
   if (given.has("o") && given.has("output")) {
@@ -185,15 +192,13 @@ function checkStdin(settings: ClientFlagSettings): void {
 }
 
 /** Whether a batch is a roll-out also without `-batch-size`. */
-function goesOneByOne(command: string, { healthy }: Pick<ClientFlagSettings, "healthy">): boolean {
-  // For a schedule, -healthy guards its repairs.
-  if (command === "schedule") return false;
-  return command === "reboot" || command === "patch" || healthy !== undefined;
+function goesOneByOne(command: Command, { healthy }: Pick<ClientFlagSettings, "healthy">): boolean {
+  return command.rollout !== undefined || healthy !== undefined && !command.describesSchedule;
 }
 
 /** Combines flags into `target` and `rollout`; the other fields are unchanged. */
 function combined(
-  command: string,
+  command: Command,
   { where, targetNodes, batchSize, maxFailures, stageDelayMs, ...others }: ClientFlagSettings,
 ): Omit<ClientFlagSettings, CombinedField> & Pick<ClientSettings, "target" | "rollout"> {
   const { healthy } = others;
@@ -210,9 +215,7 @@ function combined(
       rollout: {
         ...rolloutOptions(sizes, maxFailures, stageDelayMs),
         ...(healthy !== undefined && { healthy }),
-        ...(command === "reboot" && { reboots: true }),
-        // Also without a reboot, an upgrade may restart the origin.
-        ...(command === "patch" && { reboots: true, patches: true }),
+        ...command.rollout,
       },
     }),
   };

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { VERSION } from "../base/version.ts";
-import { CLIENT_FLAGS, KEYGEN_FLAGS } from "./client_flags.ts";
+import { CLIENT_FLAGS } from "./client_flags.ts";
 import { parseClientArguments } from "./client_settings.ts";
 import { COMMANDS } from "./definitions/groups.ts";
 import { DAEMON_SETTINGS } from "../config/settings_table.ts";
@@ -142,12 +142,11 @@ Deno.test("a flag is described as it applies to the command, and the reference h
   assertStringIncludes(textOf("-help"), "For token: How long the token is valid. Default: never.");
 });
 
-Deno.test("commands that have a flag of the same name parse it alike", () => {
-  const parsing = ({ field, value, default: given, on, off }) => [field, value, given, on, off];
+Deno.test("flags of the same name fill the same field, which other commands get with its default", () => {
+  const filling = ({ field, default: given, off }) => [field, given, off];
   for (const [command, { flags }] of Object.entries(COMMANDS)) {
-    const table = command === "keygen" ? KEYGEN_FLAGS : CLIENT_FLAGS;
     for (const name in flags) {
-      assertEquals(parsing(flags[name]), parsing(table[name]), `${command} -${name}`);
+      assertEquals(filling(flags[name]), filling(CLIENT_FLAGS[name]), `${command} -${name}`);
     }
   }
 });

@@ -6,7 +6,7 @@
 import { ADDED_TYPES } from "../../checks/present_state.ts";
 import type { Flag, FlagTable } from "../../config/flag_table.ts";
 import { DAEMON_SETTINGS } from "../../config/settings_table.ts";
-import { CLIENT_FLAGS, KEYGEN_FLAGS } from "../client_flags.ts";
+import { CLIENT_FLAGS, findCommandOfLine, flagsFor } from "../client_flags.ts";
 import { COMMANDS, findCommand } from "../definitions/groups.ts";
 import type { ClientFlagTable } from "../definitions/command.ts";
 import type { Candidate } from "./cluster_names.ts";
@@ -54,9 +54,9 @@ export async function candidatesOf(words: readonly string[], ask: NameSource): P
   const [program = "", ...args] = words.slice(words.findIndex((word) => !/^\w+=/.test(word)));
   const typed = args.pop() ?? "";
   const isDaemon = /(^|\/)gossipcheckd$/.test(program);
-  const clientFlags = readEarlier(args, KEYGEN_FLAGS).positional[0] === "keygen"
-    ? KEYGEN_FLAGS
-    : CLIENT_FLAGS;
+  const clientFlags = flagsFor(
+    findCommandOfLine((flags) => readEarlier(args, flags).positional[0]),
+  );
   const flags: FlagTable = isDaemon ? DAEMON_SETTINGS : clientFlags;
   const earlier = readEarlier(args, flags);
   const command = findCommand(earlier.positional[0] ?? "");
@@ -94,7 +94,7 @@ function readEarlier(args: readonly string[], flags: FlagTable): Earlier {
       pending = undefined;
     } else if (hasFlags && word === "--") hasFlags = false;
     else if (name === undefined) {
-      if (positional[0] === "run") hasFlags = false;
+      if (COMMANDS[findCommand(positional[0] ?? "") ?? ""]?.takesCommandLine) hasFlags = false;
       positional.push(word);
     } else if (value === undefined && "value" in (own(flags, name) ?? {})) pending = name;
     else given.set(name, value ?? "true");

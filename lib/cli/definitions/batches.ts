@@ -95,6 +95,7 @@ export const BATCH_COMMANDS = {
     examples: ["run uptime", "run -nodes 'web-*' -batch-size 1 systemctl restart nginx"],
     argument: "COMMAND [ARGUMENT…]",
     maxArguments: Infinity,
+    takesCommandLine: true,
     flags: {
       script: {
         field: "scriptFile",
@@ -268,6 +269,7 @@ export const BATCH_COMMANDS = {
       "last. A member first waits for the changes that run on it, and for the package manager's " +
       "lock. Nodes that restrict actions must allow the command. Exit status as for check.",
     examples: ["reboot -nodes web-2", "reboot -target role=web -if-required"],
+    rollout: { reboots: true },
     flags: {
       "if-required": {
         field: "ifRequired",
@@ -296,6 +298,8 @@ export const BATCH_COMMANDS = {
       "patch -target role=web -dry-run",
       "patch -target role=web -drain 10s -healthy web -restart -reboot",
     ],
+    // Also without a reboot, an upgrade may restart the origin.
+    rollout: { reboots: true, patches: true },
     flags: {
       security: { field: "onlySecurity", on: true, meaning: "Install only security updates." },
       reboot: {

@@ -147,6 +147,7 @@ export const CLUSTER_COMMANDS = {
       "joined and a member reaches it, or says why not. Exit status: 0 it has joined, 1 it has " +
       "not (what was written is removed), 2 bad usage or token (nothing was changed).",
     examples: ["join -tags role=db < token"],
+    argumentRefusal: "join takes no argument: it reads the token from stdin",
     flags: {
       ...NODE,
       ...LOCAL_DAEMON,

@@ -25,6 +25,7 @@
 import { UsageError } from "../../base/errors.ts";
 import type { Flag, FlagTable, SettingsOf } from "../../config/flag_table.ts";
 import type { CommandText } from "../../config/help.ts";
+import type { RolloutOptions } from "../../model/progress.ts";
 import { reportFormat } from "../../status/formats/registry.ts";
 import type { NameKind } from "../completion/name_kinds.ts";
 
@@ -84,8 +85,16 @@ export interface Command extends CommandText {
   /** What Tab offers for its argument. */
   readonly completes?: NameKind | "files";
   readonly steps?: Readonly<Record<string, Step>>;
-  /** In the order of its help. Commands that have a flag of the same name must parse it alike. */
+  /** In the order of its help. Flags of the same name in two commands must fill the same field. */
   readonly flags: ClientFlagTable;
+  /** Set if its arguments are another program's command line, at which the flags of `gcheck` end. */
+  readonly takesCommandLine?: true;
+  /** Replaces the error that quotes an argument too many, if that may be a secret. */
+  readonly argumentRefusal?: string;
+  /** Set if its batch is always a roll-out, by default of one member at a time. */
+  readonly rollout?: Pick<RolloutOptions, "reboots" | "patches">;
+  /** Set if `-max-failures`, `-healthy` and `-drain` describe a schedule, and no roll-out. */
+  readonly describesSchedule?: true;
   /** Set if it has `-output csv`, although it has no report on checks. */
   readonly hasRows?: true;
   /** Whether it starts processes and writes files; otherwise it gives up these permissions. */

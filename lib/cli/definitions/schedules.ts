@@ -186,6 +186,7 @@ export const SCHEDULE_COMMANDS = {
       export: { needs: "a DIRECTORY for fleet.yaml and the check files" },
     },
     permissions: { files: true },
+    describesSchedule: true,
     flags: { ...shared("v"), ...ASKING },
     validate({ args: [step], given }) {
       if (step === "add") checkScheduleFlags(given);
