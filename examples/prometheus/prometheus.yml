@@ -1,4 +1,4 @@
-# Scrapes every member that runs with -http; docs/metrics.md explains the metrics.
+# Scrapes every member that runs with -http; docs/reference/metrics.md explains the metrics.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -1,7 +1,7 @@
 /**
  * The requests of the client protocol and their replies. Types, codecs, authorization, the check of
- * the daemon's release and the reference in `docs/protocol.md` all follow from these two tables.
- * `request_handler.ts` has the handlers, so that `gcheck` does not load them.
+ * the daemon's release and the reference in `docs/design/protocol.md` all follow from these two
+ * tables. `request_handler.ts` has the handlers, so that `gcheck` does not load them.
  * @module
  */
 import type { Role } from "../access/caller.ts";

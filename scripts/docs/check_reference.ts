@@ -1,5 +1,6 @@
 /**
- * The generated parts of docs/check-types.md, from the definitions of the check types and matchers.
+ * The generated parts of docs/reference/check-types.md, from the definitions of the check types and
+ * matchers.
  * @module
  */
 import type { CheckType } from "../../lib/checks/check_type.ts";

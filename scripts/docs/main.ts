@@ -14,6 +14,7 @@ import { commandTableMarkdown, flagListMarkdown } from "../../lib/config/help.ts
 import { fromFileUrl, join } from "@std/path";
 import { checkIndex, checkReference, commonFields, matcherReference } from "./check_reference.ts";
 import { apiSchemasText, outputReference } from "./json_records.ts";
+import { pagesIn } from "./pages.ts";
 import { metricBounds, metricsReference } from "./metrics_reference.ts";
 import {
   boundsReference,
@@ -77,9 +78,7 @@ export function withGeneratedParts(documents: ReadonlyMap<string, string>): Map<
 
 /** The pages for users, by their paths in the project. */
 export function readDocuments(): Map<string, string> {
-  const names = Array.from(Deno.readDirSync(join(ROOT, "docs")), ({ name }) => `docs/${name}`);
-  const pages = ["README.md", ...names.filter((name) => name.endsWith(".md")).sort()];
-  return new Map(pages.map((path) => [path, Deno.readTextFileSync(join(ROOT, path))]));
+  return new Map(pagesIn(ROOT).map((path) => [path, Deno.readTextFileSync(join(ROOT, path))]));
 }
 
 /** The texts of the JSON Schemas, by their paths in the project. */

@@ -1,4 +1,4 @@
-/** What `docs/protocol.md` says in its own words is held against the codecs. */
+/** What `docs/design/protocol.md` says in its own words is held against the codecs. */
 import { assertEquals } from "@std/assert";
 import { testId } from "../../tests/support/samples/batches.ts";
 import { encodeBatchContent } from "../../lib/model/batch.ts";
@@ -10,7 +10,7 @@ import {
 import { decode } from "../../lib/std/msgpack_decode.ts";
 import { interfacesIn, sourceOf } from "./references.ts";
 
-const PAGE = sourceOf("docs/protocol.md");
+const PAGE = sourceOf("docs/design/protocol.md");
 
 Deno.test("the link header has the documented parts, and its kinds their numbers", () => {
   const [header = ""] = PAGE.split("\n## Link\n")[1]!.split("\n## ");

@@ -6,6 +6,7 @@ import { dirname, join } from "@std/path";
 import { gzipSync } from "node:zlib";
 import { COMPLETION_SCRIPTS } from "../../lib/cli/completion/scripts.ts";
 import { manPages } from "../docs/man_pages.ts";
+import { filesBelow } from "../docs/pages.ts";
 
 /** The folder of the documents. */
 export const DOCUMENTS = "share/doc/gossipcheck";
@@ -27,15 +28,12 @@ const COMPLETIONS = {
 
 /** Files of the project, by the path at which they are installed. */
 function copies(): [string, string][] {
-  const filesIn = (folder: string) =>
-    Array.from(Deno.readDirSync(folder)).filter(({ isFile }) => isFile)
-      .map(({ name }) => `${folder}/${name}`);
   const documents = ["README.md", "SECURITY.md", "CHANGELOG.md"];
   return [
     ["lib/systemd/system/gossipcheck.service", "packaging/gossipcheck.service"],
     ["share/gossipcheck/check-only.conf", "packaging/check-only.conf"],
     [`${DOCUMENTS}/copyright`, "LICENSE"],
-    ...[...documents, ...filesIn("docs"), ...filesIn("examples")]
+    ...[...documents, ...filesBelow(".", "docs"), ...filesBelow(".", "examples")]
       .map((path): [string, string] => [`${DOCUMENTS}/${path}`, path]),
   ];
 }

@@ -1,4 +1,7 @@
-/** The whole example of docs/patch.md replaces a library and four kernels under steady requests. */
+/**
+ * The whole example of docs/guide/patch.md replaces a library and four kernels under steady
+ * requests.
+ */
 import { assert, assertEquals, assertGreater } from "@std/assert";
 import { setTimeout as delay } from "node:timers/promises";
 import { Haproxy, hasHaproxy } from "../support/haproxy.ts";
@@ -12,7 +15,7 @@ import { eventually } from "../support/process.ts";
 import { PROJECT } from "../support/programs.ts";
 
 const NAMES = ["web-1", "web-2", "web-3"];
-const PAGE = Deno.readTextFileSync(`${PROJECT}docs/patch.md`);
+const PAGE = Deno.readTextFileSync(`${PROJECT}docs/guide/patch.md`);
 const FILES = Object.fromEntries(stepsOf(PAGE).map(({ name, content }) => [name, content]));
 const documented = (words) => PAGE.match(new RegExp(`^[$] (gcheck ${words}.*)`, "m"))[1];
 

@@ -203,7 +203,7 @@ Deno.test("the generated parts of the documents are up to date (deno task docs)"
 });
 
 Deno.test("the documents name every exit status", () => {
-  const pages = text("docs/gcheck.md") + text("docs/operating.md");
+  const pages = text("docs/reference/gcheck.md") + text("docs/reference/operating.md");
   for (const status of Object.values(EXIT_STATUS)) {
     assert(new RegExp(`^\\| ${status} +\\|`, "m").test(pages), `exit status ${status} is missing`);
   }
@@ -231,7 +231,7 @@ Deno.test("links between documents lead to files and headings that exist", () =>
 });
 
 Deno.test("old releases are named only where an upgrade or the protocol is described", () => {
-  const allowed = ["CHANGELOG.md", "docs/protocol.md", "docs/upgrading.md"];
+  const allowed = ["CHANGELOG.md", "docs/design/protocol.md", "docs/guide/upgrading.md"];
   const { version } = JSON.parse(text("deno.json"));
   const releases = Array.from(text("CHANGELOG.md").matchAll(/^## (\d\S+)/gm), ([, name]) => name);
   const old = [...releases.filter((name) => name !== version), "07511d8"];
@@ -241,7 +241,7 @@ Deno.test("old releases are named only where an upgrade or the protocol is descr
   const found = pages.flatMap((path) =>
     text(path).split("\n").filter((line) => pattern.test(line)).map((line) => `${path}: ${line}`)
   );
-  assertEquals(found, [], "move these to docs/upgrading.md");
+  assertEquals(found, [], "move these to docs/guide/upgrading.md");
 });
 
 Deno.test("every task that a document names is there", () => {

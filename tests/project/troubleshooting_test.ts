@@ -1,4 +1,7 @@
-/** Each message that docs/troubleshooting.md quotes is one that the programs or scripts can print. */
+/**
+ * Each message that docs/guide/troubleshooting.md quotes is one that the programs or scripts can
+ * print.
+ */
 import { assertEquals, assertGreater } from "@std/assert";
 import { fromFileUrl, join } from "@std/path";
 
@@ -24,7 +27,7 @@ Deno.test("each message of the troubleshooting page is in the source", () => {
     ...["lib", "scripts", "packaging"].flatMap((f) => [...sources(f)]),
   ];
   const source = paths.map(textOf).join("\n");
-  const page = Deno.readTextFileSync(join(ROOT, "docs/troubleshooting.md"));
+  const page = Deno.readTextFileSync(join(ROOT, "docs/guide/troubleshooting.md"));
   const firstCells = page.match(/^\| (?!message |---).*? \|/gm) ?? [];
   assertGreater(firstCells.length, 0);
   assertEquals(firstCells.filter((cell) => !cell.includes("`")), []);

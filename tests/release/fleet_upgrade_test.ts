@@ -1,4 +1,4 @@
-/** The recipe of docs/upgrading.md takes services of the last release to `dist/release/`. */
+/** The recipe of docs/guide/upgrading.md takes services of the last release to `dist/release/`. */
 import { assert, assertEquals, assertNotEquals, assertStringIncludes } from "@std/assert";
 import { VERSION } from "../../lib/base/version.ts";
 import type { Container } from "../support/hosts/container.ts";
@@ -19,7 +19,7 @@ import { outcomesOf } from "../upgrade/fleet.ts";
 import { type Programs, testLastRelease } from "../upgrade/programs.ts";
 
 function recipe(): string {
-  const step = stepsOf(Deno.readTextFileSync(`${PROJECT}docs/upgrading.md`))
+  const step = stepsOf(Deno.readTextFileSync(`${PROJECT}docs/guide/upgrading.md`))
     .find((step) => step.type === "file" && step.name === "upgrade.yaml");
   assert(step?.type === "file");
   return step.content;

@@ -21,7 +21,7 @@ const NAMES = ["web-1", "web-2", "web-3"] as const;
 const GUARD = "-target role=web -drain 4s -healthy web";
 const NGINX = { type: "http", url: "http://127.0.0.1/" };
 
-const PAGE = Deno.readTextFileSync(`${PROJECT}docs/patch.md`);
+const PAGE = Deno.readTextFileSync(`${PROJECT}docs/guide/patch.md`);
 
 /** The command of the manual with these words; its drain is shorter, to save time. */
 function documented(words: string): string {

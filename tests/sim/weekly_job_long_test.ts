@@ -7,7 +7,7 @@ const WEEK = 7 * 24 * 60 * MINUTE;
 /** The first Sunday of the world, at 03:00. */
 const FIRST_RUN = Date.UTC(2025, 0, 5, 3);
 const BAD_WEEK = 5;
-/** weekly.yaml of docs/patch.md. */
+/** weekly.yaml of docs/guide/patch.md. */
 const RECIPE = {
   updates: { type: "updates", pending: 0, autoremove: true, repair: true, timeout: "2m" },
   reboot: { type: "reboot_required", services: true, action: "reboot", depends_on: ["updates"] },

@@ -4,6 +4,7 @@
  * @module
  */
 import { dirname, join } from "@std/path";
+import { pagesIn } from "../../scripts/docs/pages.ts";
 import { print } from "../../scripts/print.ts";
 import { type CommandLine, runCommand } from "../support/process.ts";
 import type { Programs } from "./programs.ts";
@@ -55,8 +56,7 @@ export function checkFilesOf({ directory }: Programs): Map<string, string> {
   for (const [name, check] of Object.entries(UNDOCUMENTED)) {
     files.set(name, JSON.stringify({ check }));
   }
-  const pages = ["README.md", ...namesIn(directory, "docs").filter((name) => name.endsWith(".md"))];
-  for (const page of pages) {
+  for (const page of pagesIn(directory)) {
     const text = read(page);
     const fenced = text.matchAll(/^```(json|yaml|toml)(?: (\S+))?\n(.*?)^```$/gms);
     for (const [index, [, format, name, block]] of [...fenced].entries()) {

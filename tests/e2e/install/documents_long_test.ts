@@ -2,10 +2,11 @@
  * Runs the commands of the user documents on hosts of their own, and compares the output with the
  * one that the document shows. `deno test -A tests/e2e/install/documents_long_test.ts -- --update`
  * writes the real output into the documents: read the difference. Paths after `--`, such as
- * `docs/schedules.md`, select pages.
+ * `docs/reference/schedules.md`, select pages.
  */
 import { assertEquals, assertGreater } from "@std/assert";
 import { fromFileUrl } from "@std/path";
+import { pagesIn } from "../../../scripts/docs/pages.ts";
 import {
   type DocumentCommand,
   type DocumentStep,
@@ -26,11 +27,7 @@ const SELECTED = Deno.args.filter((arg) => arg.endsWith(".md"));
 const DEFAULT_HOST = "web-1";
 const MAX_HOSTS = 5;
 
-const PAGES = [
-  "README.md",
-  ...Array.from(Deno.readDirSync(`${ROOT}docs`), ({ name }) => `docs/${name}`),
-]
-  .filter((path) => path.endsWith(".md")).sort()
+const PAGES = pagesIn(ROOT)
   .map((path) => ({ path, steps: stepsOf(Deno.readTextFileSync(ROOT + path)) }))
   .filter(({ steps }) => steps.some(({ type }) => type === "command"));
 

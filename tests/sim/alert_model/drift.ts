@@ -1,6 +1,6 @@
 /**
- * The model of `same`, from "The same on all members" in docs/schedules.md: who differs from the
- * majority, and whether that may begin an alert.
+ * The model of `same`, from "The same on all members" in docs/reference/schedules.md: who differs
+ * from the majority, and whether that may begin an alert.
  * @module
  */
 

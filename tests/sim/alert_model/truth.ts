@@ -1,6 +1,7 @@
 /**
  * The first half of the model: which incidents exist, from the facts so far. It follows the manual
- * (docs/alerts.md, notifications.md, silences.md and schedules.md), and knows nothing of senders.
+ * (docs/guide/alerts.md, notifications.md, silences.md and schedules.md), and knows nothing of
+ * senders.
  * @module
  */
 import { compare, Content } from "./drift.ts";
