@@ -50,13 +50,15 @@ export async function render(context: CommandContext): Promise<number> {
     const text = renderFile({ template, values, members: members.map(listed) })
       .map((part) => typeof part === "string" ? part : writeTemplate([part])).join("");
     printOutput(context, {
-      text: () => text.replace(/[^\n\t]+/g, (piece) => printable(piece)),
+      text: () => text.replace(/[^\n\t\r]+|\r(?!\n)/g, (piece) => printable(piece)),
       document: { node: name, check: check.name, content: text },
     });
     return EXIT_STATUS.ok;
   } catch (error) {
     if (!(error instanceof HostError)) throw error;
-    return printFailure(context, `${name}: ${error.message}`, EXIT_STATUS.failed);
+    const message = `${name}: ${error.message}`;
+    context.printError(`gcheck: ${printable(message)}\n`);
+    return printFailure(context, message, EXIT_STATUS.failed);
   }
 }
 

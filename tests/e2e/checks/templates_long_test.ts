@@ -15,6 +15,9 @@ Deno.test("a template follows the members past -max-repairs, and keeps secrets",
   const conf = { type: "file_equals", path: cluster.path("kept"), template: "t", mode: "0600" };
   cluster.writeChecks("c.json", { conf: { ...conf, repair: true } });
   assertMatch((await gcheck("check -nodes=lb @/c.json")).stdout, /no member is in the target/);
+  const empty = await gcheck("render -nodes=lb -file=@/c.json conf");
+  assertEquals([empty.code, empty.stdout], [1, ""]);
+  assertMatch(empty.stderr, /^gcheck: lb: .*no member is in the target.*\n$/);
 
   await gcheck("schedule add lb -file=@/c.json -every=1s -nodes=lb -max-repairs=1");
   let names = "";
@@ -28,6 +31,9 @@ Deno.test("a template follows the members past -max-repairs, and keeps secrets",
   await gcheck("token create reader -role=view -out=@/token");
   const refused = await gcheck("-token-file=@/token render -nodes=lb lb/conf");
   assertEquals([refused.code, refused.stdout], [2, ""]);
+
+  write("t", "a\r\nb\r\n");
+  assertEquals((await gcheck("render -nodes=lb -file=@/c.json conf")).stdout, "a\r\nb\r\n");
 
   write("u", "{{node.name}} {{vars.a}}\n");
   const copied = await gcheck("copy -template -var=a=1 -nodes=web-* @/u @/of-{{node.name}}");
