@@ -3,10 +3,18 @@
  * @module
  */
 import type { Flag, FlagTable } from "../config/flag_table.ts";
-import { definitionList, flagEntries, programHelp, withArgument, wrap } from "../config/help.ts";
+import {
+  briefFlagLine,
+  definitionList,
+  flagEntries,
+  programHelp,
+  withArgument,
+  wrap,
+} from "../config/help.ts";
 import { CLIENT_FLAGS } from "./client_flags.ts";
 import { COMMAND_GROUPS, COMMANDS, takesFlag } from "./definitions/groups.ts";
 import { flagsOfSteps } from "./definitions/command.ts";
+import { findBrief } from "./definitions/flag_briefs.ts";
 
 const USAGE = "gcheck [flags] COMMAND";
 const NAME_WIDTH = 14;
@@ -25,7 +33,7 @@ export function overviewHelp(): string {
       ...left.map((cell, row) => (cell + (cells[rows + row] ?? "")).trimEnd()),
     ];
   });
-  const more = '"gcheck help COMMAND" has examples and flags';
+  const more = "more: gcheck help COMMAND|checks|types|targets";
   return [`Usage: ${USAGE}; ${more}`, ...groups, ""].join("\n");
 }
 
@@ -66,9 +74,10 @@ export function fullHelp(): string {
 
 /**
  * `gcheck help COMMAND [STEP]`: its examples and own flags, then its details and the common flags.
- * With a step, the examples and flags of the other steps are left out.
+ * With a step, the examples and flags of the other steps are left out. A flag has one line, unless
+ * `isFull` is set.
  */
-export function commandHelp(name: string, word = ""): string {
+export function commandHelp(name: string, word = "", { isFull = false } = {}): string {
   const command = COMMANDS[name]!;
   const { summary, details, examples, aliases, steps = {} } = command;
   const step = Object.hasOwn(steps, word) ? steps[word] : undefined;
@@ -79,14 +88,16 @@ export function commandHelp(name: string, word = ""): string {
     const flags = Object.entries(command.flags)
       .filter(([flag]) => !ofOtherSteps.includes(flag))
       .filter(([, { ignoredElsewhere = false }]) => ignoredElsewhere === common)
-      .map(([flag, text]) => [
-        flag,
+      .map(([flag, text]) =>
         flag === "output" && !takesFlag(name, "quiet")
-          ? { ...text, meaning: "Format: text, json or jsonl." }
-          : text,
-      ]);
+          ? { flag, text: { ...text, meaning: "Format: text, json or jsonl." } }
+          : { flag, text, brief: findBrief(name, flag) }
+      );
     if (flags.length === 0) return [];
-    return ["", heading, ...definitionList(flagEntries(Object.fromEntries(flags)))];
+    const lines = isFull
+      ? definitionList(flags.flatMap(({ flag, text }) => flagEntries({ [flag]: text })))
+      : flags.map(({ flag, text, brief }) => briefFlagLine(flag, text, brief));
+    return ["", heading, ...lines];
   };
   return [
     ...wrap(`${summary.charAt(0).toUpperCase()}${summary.slice(1)}:`),
@@ -99,6 +110,9 @@ export function commandHelp(name: string, word = ""): string {
     "",
     ...wrap(details),
     ...flagList("Common flags:", { common: true }),
+    ...isFull || Object.keys(command.flags).length === 0
+      ? []
+      : ["", `"gcheck ${name}${step ? ` ${word}` : ""} -help" explains each flag in full.`],
     "",
   ].join("\n");
 }

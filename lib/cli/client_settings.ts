@@ -15,7 +15,13 @@ import {
   flagsFor,
 } from "./client_flags.ts";
 import { commandHelp, fullHelp, overviewHelp } from "./client_help.ts";
-import { COMMANDS, commandsWithStep, readCommand, takesFlag } from "./definitions/groups.ts";
+import {
+  COMMANDS,
+  commandsWithStep,
+  findCommand,
+  readCommand,
+  takesFlag,
+} from "./definitions/groups.ts";
 import {
   checkStep,
   type ClientFlagTable,
@@ -36,20 +42,20 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
   const [word, ...args] = parsed.positional;
   if (parsed.request !== undefined) {
     if (parsed.request === "version") return { help: versionText("gcheck") };
-    return helpOn(parsed.positional, words.includes("-h") ? overviewHelp : fullHelp);
+    return helpOn(parsed.positional, { isFull: !words.includes("-h") });
   }
   const name = readCommand(word);
   const command = COMMANDS[name]!;
   const { maxArguments, steps } = command;
   if (name === "help" && args.length === 2 && commandsWithStep(args[1]!).includes(args[0]!)) {
-    return helpOn(args, overviewHelp);
+    return helpOn(args);
   }
   if (args.length > maxArguments) throw unexpectedArgument(name, args[maxArguments]!);
   if (name === "version") {
     if (!["json", "jsonl"].includes(parsed.settings.output)) return { help: versionText("gcheck") };
     return { help: `${JSON.stringify({ version: VERSION, commit: COMMIT })}\n` };
   }
-  if (name === "help") return helpOn(args, overviewHelp);
+  if (name === "help" && !mayBeTopic(args[0])) return helpOn(args);
   if (args[0] === "ls" && steps?.list) args[0] = "list";
   const { hasTerminator } = parsed;
   const { given, settings } = command.argument === "[FILE]" && args.length > 0
@@ -91,8 +97,14 @@ function withFile(
   return { given: new Set([...given, "file" as const]), settings: { ...settings, files: [path] } };
 }
 
-function helpOn([command, step]: readonly string[], general: () => string): HelpRequest {
-  return { help: command === undefined ? general() : commandHelp(readCommand(command), step) };
+/** Whether the command `help` must look the word up among the topics and check types. */
+function mayBeTopic(word: string | undefined): boolean {
+  return word !== undefined && !findCommand(word) && commandsWithStep(word).length === 0;
+}
+
+function helpOn([command, step]: readonly string[], { isFull = false } = {}): HelpRequest {
+  if (command === undefined) return { help: isFull ? fullHelp() : overviewHelp() };
+  return { help: commandHelp(readCommand(command), step, { isFull }) };
 }
 
 /** The error for an argument too many. It names the flag that was probably left out. */

@@ -483,7 +483,6 @@ const REFUSED: readonly [string[], string][] = [
   [["results", "-o=junit"], "needs the results of checks: give the id of a batch"],
   [["schedule", "list", "a"], 'use "schedule show NAME"'],
   [["help", "rollback"], 'see "gcheck help schedule"'],
-  [["help", "chek"], 'unknown command "chek"'],
 ];
 
 Deno.test("an error in gcheck's command line is one line that names the flag, with status 2", () => {

@@ -13,7 +13,7 @@ type Run = (context: CommandContext) => Promise<number>;
 
 const silences = () => import("./commands/watch/silence.ts");
 
-/** The parser answers `help` and `version` itself. */
+/** The parser answers `version`, and `help` on a command, itself. */
 const CODE: Readonly<Record<string, Run>> = {
   check: async (context) => (await import("./commands/check_file.ts")).check(context),
   run: async (context) => (await import("./commands/run.ts")).run(context),
@@ -53,7 +53,8 @@ const CODE: Readonly<Record<string, Run>> = {
   keys: async (context) => (await import("./commands/keys.ts")).keys(context),
   keygen: async (context) => (await import("./commands/keygen.ts")).keygen(context),
   completion: async (context) => (await import("./completion/scripts.ts")).completion(context),
-} satisfies Record<Exclude<CommandName, "help" | "version">, Run>;
+  help: async (context) => (await import("./commands/help.ts")).help(context),
+} satisfies Record<Exclude<CommandName, "version">, Run>;
 
 /** Runs the command that the settings name. Returns the exit status; raises `GossipcheckError`. */
 export async function dispatchCommand(context: CommandContext): Promise<number> {

@@ -116,6 +116,22 @@ Deno.test("the help of a command has valid examples, then its own flags, then th
   assertEquals(helpOf("help", "ls"), helpOf("list-members", "-h"));
 });
 
+Deno.test("the help of a command has one line for each flag, and -help all that there is to say", () => {
+  for (const [name, { flags }] of Object.entries(COMMANDS)) {
+    const lists = helpOf("help", name).split("\n\n").filter((part) =>
+      /^(Common f|F)lags:/.test(part)
+    );
+    const lines = lists.flatMap((list) => list.trimEnd().split("\n").slice(1));
+    assertEquals(lines.length, Object.keys(flags).length, name);
+  }
+  assertMatch(
+    helpOf("help", "reboot"),
+    /^ {2}-boot-timeout DURATION +how long .* \(default 10m\)$/m,
+  );
+  const full = helpOf("run", "--help").replace(/\s+/g, " ");
+  assertMatch(full, /-target CONDITIONS .*? all conditions must hold\..* -nodes /);
+});
+
 Deno.test("the help of a step has an example and the flags of that step only", () => {
   for (const [name, { steps = {} }] of Object.entries(COMMANDS)) {
     for (const step of Object.keys(steps)) {
@@ -133,12 +149,12 @@ Deno.test("the help of a step has an example and the flags of that step only", (
 Deno.test("a flag is described as it applies to the command, and the reference has all cases", () => {
   const textOf = (...args: string[]) => helpOf(...args).replace(/\s+/g, " ");
   assertMatch(
-    textOf("help", "tags"),
+    textOf("tags", "-help"),
     /-nodes [^]*?add up. Default: the daemon's node. -alive-only/,
   );
-  assertMatch(textOf("help", "schedule"), /-max-failures \S+ Halt all [^.]*\. Default: never\./);
-  assertMatch(textOf("help", "check"), /-max-failures \S+ With -batch-size[^.]*\. Default: 0\. -/);
-  assertStringIncludes(textOf("help", "ls"), "Format: text, json or jsonl.");
+  assertMatch(textOf("schedule", "-help"), /-max-failures \S+ Halt all [^.]*\. Default: never\./);
+  assertMatch(textOf("check", "-help"), /-max-failures \S+ With -batch-size[^.]*\. Default: 0\. -/);
+  assertStringIncludes(textOf("ls", "-help"), "Format: text, json or jsonl.");
   assertStringIncludes(textOf("-help"), "For token: How long the token is valid. Default: never.");
 });
 

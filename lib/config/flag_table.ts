@@ -40,6 +40,8 @@ export interface ValueKind<T> {
    * Without it, the flag may be given once.
    */
   join?(values: readonly T[]): T;
+  /** For help: the sentence on what `join` does, if it does not add up lists. */
+  readonly repeated?: string;
   /** Whether errors must not repeat a value. */
   readonly isSecret?: true;
   /** All values, if they are few. */

@@ -107,6 +107,25 @@ export function flagEntries(flags: FlagTable): HelpEntry[] {
   }));
 }
 
+/**
+ * One line on a flag: `brief`, or else the start of its meaning, and its default if that is a value
+ * that a user could type and there is room.
+ */
+export function briefFlagLine(name: string, flag: Flag, brief?: string): string {
+  const head = `  ${withPlaceholder(name, flag)}  `.padEnd(HEAD_MAX + 4);
+  const sentence = flag.meaning.split(/\.(?: |$)/)[0]!.replace(
+    /^.(?=[a-z ])/,
+    (c) => c.toLowerCase(),
+  );
+  const [text, rest] = wrap(brief ?? sentence, WIDTH - head.length - 1);
+  const line = `${head}${text}${rest === undefined ? "" : "…"}`;
+  const shown = defaultText(flag);
+  const withDefault = `${line} (default ${shown})`;
+  return (isTyped(flag) || /^\d\w*$/.test(shown)) && shown !== "0" && withDefault.length <= WIDTH
+    ? withDefault
+    : line;
+}
+
 function withPlaceholder(name: string, flag: Flag): string {
   return "value" in flag ? `-${name} ${flag.value.placeholder}` : `-${name}`;
 }
@@ -121,7 +140,7 @@ function description(flag: Flag): string {
     ? `Range: ${flag.value.range}.`
     : undefined;
   const repeats = "value" in flag && flag.value.join !== undefined
-    ? "If it is given several times, the lists add up."
+    ? flag.value.repeated ?? "If it is given several times, the lists add up."
     : undefined;
   return [flag.meaning, flag.tradeOff, range, repeats].filter((part) => part !== undefined).join(
     " ",

@@ -1,10 +1,13 @@
 /**
- * The manual pages gcheck(1) and gossipcheckd(8) in man(7), from the tables of flags and commands.
+ * The manual pages gcheck(1), gossipcheck-checks(5) and gossipcheckd(8) in man(7), from the tables of
+ * flags, commands and check types.
  * @module
  */
 import { VERSION } from "../../lib/base/version.ts";
+import { CHECK_TYPES } from "../../lib/checks/registry.ts";
 import { referenceFlags } from "../../lib/cli/client_help.ts";
 import { COMMANDS } from "../../lib/cli/definitions/groups.ts";
+import { type HelpBlock, TOPIC_BLOCKS, typeBlocks } from "../../lib/cli/help_topics.ts";
 import type { FlagTable } from "../../lib/config/flag_table.ts";
 import { flagEntries } from "../../lib/config/help.ts";
 import { DAEMON_SETTINGS, DEFAULT_CONFIG_FOLDER } from "../../lib/config/settings_table.ts";
@@ -19,7 +22,11 @@ export function manPages(date: Date): Map<string, string> {
     const title = `.TH ${name.toUpperCase()} ${section} ${day} "gossipcheck ${VERSION}"`;
     return [`man${section}/${name}.${section}`, [title, ".nh", ".ad l", ...lines, ""].join("\n")];
   };
-  return new Map([page("gcheck", 1, clientPage()), page("gossipcheckd", 8, daemonPage())]);
+  return new Map([
+    page("gcheck", 1, clientPage()),
+    page("gossipcheck-checks", 5, checksPage()),
+    page("gossipcheckd", 8, daemonPage()),
+  ]);
 }
 
 function clientPage(): string[] {
@@ -56,15 +63,42 @@ function clientPage(): string[] {
     ...item("4", "The daemon cannot be reached, refuses, or is too old for the command."),
     ...item("130", "Control-C; a batch that was sent continues."),
     ".SH EXAMPLES",
-    ...item("gcheck -file web.yaml -target role=web check", "Check and repair the web servers."),
+    ...item("gcheck check web.yaml -target role=web", "Check and repair the web servers."),
     ...item(
       "gcheck schedule add web -file web.yaml -every 1m",
       "Do so on all members each minute.",
     ),
     ...item("gcheck status", "Show what fails, where and since when."),
     ".SH SEE ALSO",
+    ".BR gossipcheck-checks (5),",
     ".BR gossipcheckd (8)",
   ];
+}
+
+function checksPage(): string[] {
+  return [
+    ".SH NAME",
+    "gossipcheck-checks \\- the check files of gcheck",
+    ".SH DESCRIPTION",
+    ...blocks(TOPIC_BLOCKS.checks()),
+    ".SH TYPES",
+    ...CHECK_TYPES.flatMap((type) => [`.SS ${type.name}`, ...blocks(typeBlocks(type))]),
+    ".SH MATCHERS",
+    ...blocks(TOPIC_BLOCKS.matchers()),
+    ".SH TARGETS",
+    ...blocks(TOPIC_BLOCKS.targets()),
+    ".SH SEE ALSO",
+    ".BR gcheck (1)",
+  ];
+}
+
+/** The text below a heading, which begins a paragraph by itself. */
+function blocks(all: readonly HelpBlock[]): string[] {
+  return all.flatMap((block, index) => {
+    if (typeof block === "string") return [...index === 0 ? [] : [".PP"], ...text(block)];
+    if ("entries" in block) return block.entries.flatMap(({ head, body }) => item(head, body));
+    return [".IP", ".nf", ...block.example.split("\n").map((line) => `\\&${escaped(line)}`), ".fi"];
+  });
 }
 
 function daemonPage(): string[] {

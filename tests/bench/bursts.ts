@@ -26,8 +26,8 @@ export const CLUSTERS: readonly BurstCluster[] = [
   { size: 50, group: 2 },
   { size: 100, group: 5 },
 ];
-/** After the last node was seen by the first one: the others learn of each other. */
-export const SETTLE_MS = 8_000;
+/** The members learn of each other, and V8 makes two full collections, 9 and 18 s after the start. */
+export const SETTLE_MS = 30_000;
 /** Between rounds, so that each finds a cluster at rest. */
 export const REST_MS = 500;
 

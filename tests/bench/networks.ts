@@ -7,7 +7,7 @@ import { nodeName, TestCluster } from "../support/cluster.ts";
 import { missingForNetwork, TestNetwork } from "../support/hosts/namespaces.ts";
 import type { CommandLine } from "../support/process.ts";
 import { pause } from "../support/faults/soak_batches.ts";
-import { measureRounds } from "./bursts.ts";
+import { measureRounds, SETTLE_MS } from "./bursts.ts";
 import type { Section } from "./figure.ts";
 import { makeEmptyProgram } from "./floors.ts";
 
@@ -16,7 +16,6 @@ const GROUP = 2;
 const LOSS_PERCENT = 10;
 /** Daemons that start at the same time. */
 const STARTS_AT_ONCE = 2;
-const SETTLE_MS = 10_000;
 /** Size of the batch whose bytes are counted. */
 const LARGE_BYTES = 512 * 1024;
 /** Size of the action of each of its checks. */

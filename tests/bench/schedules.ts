@@ -7,9 +7,8 @@ import { startCluster, type TestCluster } from "../support/cluster.ts";
 import { pause } from "../support/faults/soak_batches.ts";
 import type { Section } from "./figure.ts";
 import { meanProcessorMs, memoryMb } from "./programs.ts";
+import { SETTLE_MS } from "./bursts.ts";
 
-/** The first run is over by then. */
-const SETTLE_MS = 20_000;
 /** Two runs of each daemon. */
 const MEASURE_MS = 120_000;
 

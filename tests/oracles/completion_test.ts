@@ -110,6 +110,7 @@ Deno.test("manual pages: mandoc finds no fault, and shows each command and flag"
 }, async () => {
   const expected = {
     "man1/gcheck.1": [...Object.keys(COMMANDS), ...Object.keys(CLIENT_FLAGS).map((f) => `-${f}`)],
+    "man5/gossipcheck-checks.5": ["depends_on", "url", "have-prefix"],
     "man8/gossipcheckd.8": Object.keys(DAEMON_SETTINGS).map((flag) => `-${flag}`),
   };
   const pages = manPages(new Date("2025-01-31"));

@@ -64,11 +64,13 @@ testRelease("the .rpm, the tarball and install.sh each end with a service", asyn
   };
   const hasFiles = async (prefix: string) => {
     await host.sh(`cd ${prefix}/share
-      gzip -t man/man1/gcheck.1.gz man/man8/gossipcheckd.8.gz
+      gzip -t man/man1/gcheck.1.gz man/man5/gossipcheck-checks.5.gz man/man8/gossipcheckd.8.gz
       test -s bash-completion/completions/gossipcheckd
       test -s zsh/site-functions/_gcheck
       test -s fish/vendor_completions.d/gcheck.fish
-      gcheck -file doc/gossipcheck/examples/disk_space.yaml validate`);
+      for file in doc/gossipcheck/examples/*.yaml; do gcheck validate $file || exit; done
+      test -s doc/gossipcheck/examples/fleet/checks/web.yaml
+      test -s doc/gossipcheck/docs/guide/tutorial.md`);
     for (const [name, beside] of [["third-party-licences"], ["copyright", "LICENSE"]]) {
       await host.sh(`cmp ${prefix}/share/doc/gossipcheck/${name} /srv/assets/${beside ?? name}`);
     }

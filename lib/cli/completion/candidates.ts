@@ -8,6 +8,7 @@ import type { Flag, FlagTable } from "../../config/flag_table.ts";
 import { DAEMON_SETTINGS } from "../../config/settings_table.ts";
 import { CLIENT_FLAGS, findCommandOfLine, flagsFor } from "../client_flags.ts";
 import { COMMANDS, findCommand } from "../definitions/groups.ts";
+import { HELP_TOPICS } from "../definitions/help_topics.ts";
 import type { ClientFlagTable } from "../definitions/command.ts";
 import type { Candidate } from "./cluster_names.ts";
 import type { NameKind } from "./name_kinds.ts";
@@ -119,7 +120,8 @@ function valuesOfFlag(flag: Flag | undefined): Candidates {
 }
 
 function valuesOfArgument([word, ...args]: readonly string[]): Values {
-  if (word === undefined || (word === "help" && args.length === 0)) return commands();
+  if (word === undefined) return commands();
+  if (word === "help" && args.length === 0) return [...commands(), ...plain(HELP_TOPICS)];
   if (word === "add" && args.length === 0) return plain(ADDED_TYPES.keys());
   if (word === "add") return /^(file|cert_file|mount)$/.test(args[0]!) ? "files" : [];
   const command = own(COMMANDS, findCommand(word) ?? "");

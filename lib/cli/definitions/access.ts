@@ -147,10 +147,12 @@ export const ACCESS_COMMANDS = {
   }),
   help: defineCommand({
     brief: "explain a command",
-    summary: "list the commands, or explain one",
-    details: "-h is the same; -help without a command shows all commands and all flags.",
-    examples: ["help check", "help schedule add"],
-    argument: "[COMMAND]",
+    summary: "list the commands, or explain a command, a check type or a topic",
+    details: "The topics are checks, types, matchers and targets. COMMAND -h is the same as help " +
+      "COMMAND, and COMMAND -help explains each flag in full. -help alone shows all commands and " +
+      "all flags.",
+    examples: ["help check", "help schedule add", "help disk", "help targets"],
+    argument: "[COMMAND|TYPE|TOPIC]",
     flags: {},
   }),
   version: defineCommand({

@@ -49,6 +49,7 @@ const TARGET: ValueKind<string> = {
   placeholder: "CONDITIONS",
   parse: validTarget,
   join: (texts) => validTarget(texts.join(", ")),
+  repeated: "If it is given several times, all conditions must hold.",
 };
 const NODES: ValueKind<readonly string[]> = {
   placeholder: "NAME,…",
@@ -170,9 +171,8 @@ export const SHARED_FLAGS = {
     field: "dryRun",
     on: true,
     off: false,
-    meaning: "Start no action, and for run not the command: show which members are meant, " +
-      "which actions would run, and what the policy of each node would refuse. Checks " +
-      "run, all at once.",
+    meaning: "Change nothing: show which members are selected, what would run, and what the " +
+      "policy of each member would refuse. Checks still run, on all members at once.",
   },
   "no-wait": {
     field: "wait",
@@ -322,9 +322,9 @@ export const SHARED_FLAGS = {
     value: anyText("SCHEDULE,…"),
     unset: "none",
     meaning: "Roll out, by default one member at a time, and end a stage when its members have " +
-      "passed a new run of this schedule. Members that do not pass it go first. No stage starts " +
-      "while a changed member fails it, or that would take down the last healthy member of a " +
-      "target of several. With several schedules, each counts for the members that it targets.",
+      "passed a new run of this schedule. Members that do not pass it go first. The roll-out " +
+      "stops if a changed member becomes unhealthy, or if the next stage would take down the " +
+      "last healthy member of several. With several schedules, each counts for the members that it targets.",
   },
   "healthy-timeout": {
     field: "healthyTimeoutMs",

@@ -1,0 +1,26 @@
+/**
+ * `gcheck help TOPIC` and `gcheck help TYPE`. The parser answers the help on commands itself.
+ * @module
+ */
+import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
+import { nearWord } from "../../base/near_word.ts";
+import { CHECK_TYPES } from "../../checks/registry.ts";
+import { commandHelp } from "../client_help.ts";
+import { COMMANDS, readCommand } from "../definitions/groups.ts";
+import { HELP_TOPICS } from "../definitions/help_topics.ts";
+import { topicHelp } from "../help_topics.ts";
+import type { CommandContext } from "./context.ts";
+
+/** Prints the help. Raises `UsageError` that names the nearest command, topic or type. */
+export function help({ settings, print }: CommandContext): Promise<number> {
+  const word = settings.argument!;
+  print(topicHelp(word) ?? helpOnOtherWord(word));
+  return Promise.resolve(EXIT_STATUS.ok);
+}
+
+function helpOnOtherWord(word: string): string {
+  const topics: readonly string[] = [...HELP_TOPICS, ...CHECK_TYPES.map(({ name }) => name)];
+  const nearest = nearWord(word, [...Object.keys(COMMANDS), ...topics]);
+  if (nearest === undefined || !topics.includes(nearest)) return commandHelp(readCommand(word));
+  throw new UsageError(`no help on ${JSON.stringify(word)}: the nearest topic is ${nearest}`);
+}

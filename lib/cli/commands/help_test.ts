@@ -1,0 +1,39 @@
+import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { UsageError } from "../../base/errors.ts";
+import { CHECK_TYPES } from "../../checks/registry.ts";
+import { parseClientArguments } from "../client_settings.ts";
+import { HELP_TOPICS } from "../definitions/help_topics.ts";
+import { help } from "./help.ts";
+
+function helpOn(word: string): string {
+  let text = "";
+  help({ settings: parseClientArguments(["help", word]), print: (more) => text += more });
+  return text;
+}
+
+Deno.test("help TYPE has the example and each field of the type, and help types names it", () => {
+  const types = helpOn("types");
+  for (const { name, fields } of CHECK_TYPES) {
+    assertStringIncludes(types, `\n  ${name} `);
+    const text = helpOn(name);
+    assertStringIncludes(text, `\n  my_${name}:\n    type: ${name}\n`);
+    for (const field in fields) assertStringIncludes(text, `\n  ${field}`);
+  }
+});
+
+Deno.test("the topics fit 80 columns, and have no Markdown", () => {
+  for (const topic of HELP_TOPICS) {
+    const text = helpOn(topic);
+    assertEquals(text.split("\n").filter((line) => line.length > 80), []);
+    assert(!/`|\]\(/.test(text), topic);
+  }
+  assertStringIncludes(helpOn("checks"), "\n  depends_on ");
+  assertStringIncludes(helpOn("targets"), "role!=web");
+});
+
+Deno.test("help on an unknown word names the nearest command, topic or type", () => {
+  assertThrows(() => helpOn("chek"), UsageError, 'unknown command "chek"');
+  assertThrows(() => helpOn("target"), UsageError, "the nearest topic is targets");
+  assertThrows(() => helpOn("file_exist"), UsageError, "the nearest topic is file_exists");
+  assertThrows(() => helpOn("toString"), UsageError, 'unknown command "toString"');
+});

@@ -1,0 +1,10 @@
+/**
+ * What `gcheck help` explains beside commands and check types.
+ * @module
+ */
+
+/** The names of the topics. */
+export const HELP_TOPICS = ["checks", "types", "matchers", "targets"] as const;
+
+/** The name of a topic. */
+export type HelpTopic = typeof HELP_TOPICS[number];
