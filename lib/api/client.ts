@@ -83,6 +83,19 @@ export class Client {
     }
   }
 
+  /** Resolves when the daemon has accepted this client. Sends no request. Raises as `request` does. */
+  async connect(signal: AbortSignal): Promise<void> {
+    const connection = this.#share().retain();
+    try {
+      await (await connection.claim(signal))?.grant;
+    } catch (error) {
+      signal.throwIfAborted();
+      throw this.#dialer.explain(error);
+    } finally {
+      connection.release();
+    }
+  }
+
   /** Closes the connection as soon as no request is open. A further request opens another one. */
   close(): void {
     this.#shared?.retire();

@@ -35,6 +35,8 @@ import { isoTime } from "../status/text/times.ts";
 import type { ApiClient } from "./api_client.ts";
 import type { EntryWriter } from "./entry_changes.ts";
 
+export { newSilenceId };
+
 const DAY_MS = 86_400_000;
 /** The duration of a silence that is given none. */
 const DEFAULT_MS: Readonly<Partial<Record<SilenceKind, number>>> = {
@@ -105,6 +107,11 @@ export class SilenceChanges {
 
   /** Adds the silence of an order that `checkOrder` has passed. */
   async add(order: SilenceOrder): Promise<SilenceChange> {
+    return await (await this.plan(order))();
+  }
+
+  /** Compares an order with the cluster. Returns the function that adds its silence. */
+  async plan(order: SilenceOrder, id?: string): Promise<() => Promise<SilenceChange>> {
     const { api, clock, warn } = this.#options;
     const { kind, hold, comment = "" } = order;
     const times = timesOf(order, Math.floor(clock.wallMs()));
@@ -117,7 +124,7 @@ export class SilenceChanges {
     for (const problem of findUnmatchedScope(scope, members, schedules)) warn(problem);
     if (kind === "ack") scope = await this.#withProblem(scope);
     const fields = { ...scope, ...times, kind: kind === "silence" ? undefined : kind, hold };
-    return await this.#write({ ...fields, comment }, members);
+    return () => this.#write({ ...fields, comment }, members, id);
   }
 
   /** Ends a silence that `ApiClient.silences` has listed. */
@@ -189,9 +196,10 @@ export class SilenceChanges {
   async #write(
     fields: Omit<SilenceInfo, "id" | "author">,
     members: readonly MemberInfo[],
+    id = newSilenceId(this.#options.random),
   ): Promise<SilenceChange> {
-    const { writer, random, author } = this.#options;
-    const silence = { id: newSilenceId(random), ...fields, author };
+    const { writer, author } = this.#options;
+    const silence = { id, ...fields, author };
     const isPlain = chooseCollection(silence) === SILENCES;
     const old = oldOf(members);
     const self = members.find(({ self }) => self)?.name ?? "";

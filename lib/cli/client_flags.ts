@@ -9,6 +9,7 @@ import type { RolloutOptions } from "../model/progress.ts";
 import type { Target } from "../model/target.ts";
 import { COMMANDS, type DefinedFlags, findCommand } from "./definitions/groups.ts";
 import { SHARED_FLAGS } from "./definitions/shared_flags.ts";
+import type { ServerAddress } from "./flag_values.ts";
 
 /** Each flag as the first command defines it, or as it is shared; the shared ones come last. */
 export const CLIENT_FLAGS = gatherFlags() as
@@ -69,6 +70,8 @@ export interface ClientSettings extends Omit<ClientFlagSettings, CombinedField> 
   readonly wordsAreVerbatim?: true;
   /** True if `-server` was given: it then wins over a variable and a cluster. */
   readonly namesServer?: true;
+  /** The daemons of the cluster's file, if it lists several; `server` is the first. */
+  readonly servers?: readonly ServerAddress[];
   /** Whether -timeout was given: `results ID` then waits for what is missing. */
   readonly waitsForMissing: boolean;
   /** For a command that `describesSchedule`: `-max-failures`, if it was given. */

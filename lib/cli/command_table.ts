@@ -8,25 +8,30 @@ import { mustCompile } from "../model/target.ts";
 import { type CommandName, takesFlag } from "./definitions/groups.ts";
 import type { CommandContext } from "./commands/context.ts";
 import { Interrupted } from "./commands/interrupted.ts";
+import type { Planner } from "./commands/planned_change.ts";
 
 type Run = (context: CommandContext) => Promise<number>;
 
 const silences = () => import("./commands/watch/silence.ts");
 
-/** The parser answers `version`, and `help` on a command, itself. */
+/** The commands that consist of the steps `plan` and `send`. */
+const PLANNERS = {
+  check: async (context) => (await import("./commands/check_file.ts")).planCheck(context),
+  run: async (context) => (await import("./commands/run.ts")).planRun(context),
+  copy: async (context) => (await import("./commands/copy.ts")).planCopy(context),
+  fetch: async (context) => (await import("./commands/fetch.ts")).planFetch(context),
+  reboot: async (context) => (await import("./commands/reboot.ts")).planReboot(context),
+  patch: async (context) => (await import("./commands/patch.ts")).planPatch(context),
+  apply: async (context) => (await import("./commands/watch/apply.ts")).planApply(context),
+} satisfies Partial<Record<CommandName, Planner>>;
+
+/** The other commands. The parser answers `version`, and `help` on a command, itself. */
 const CODE: Readonly<Record<string, Run>> = {
-  check: async (context) => (await import("./commands/check_file.ts")).check(context),
-  run: async (context) => (await import("./commands/run.ts")).run(context),
-  copy: async (context) => (await import("./commands/copy.ts")).copy(context),
-  fetch: async (context) => (await import("./commands/fetch.ts")).fetch(context),
-  reboot: async (context) => (await import("./commands/reboot.ts")).reboot(context),
-  patch: async (context) => (await import("./commands/patch.ts")).patch(context),
   results: async (context) => (await import("./commands/results.ts")).results(context),
   cancel: async (context) => (await import("./commands/cancel.ts")).cancel(context),
   pause: async (context) => (await import("./commands/pause.ts")).pause(context),
   resume: async (context) => (await import("./commands/results.ts")).resume(context),
   schedule: async (context) => (await import("./commands/watch/schedule.ts")).schedule(context),
-  apply: async (context) => (await import("./commands/watch/apply.ts")).apply(context),
   status: async (context) => (await import("./commands/watch/status.ts")).status(context),
   history: async (context) => (await import("./commands/watch/status.ts")).history(context),
   silence: async (context) => (await silences()).silence(context),
@@ -54,24 +59,25 @@ const CODE: Readonly<Record<string, Run>> = {
   keygen: async (context) => (await import("./commands/keygen.ts")).keygen(context),
   completion: async (context) => (await import("./completion/scripts.ts")).completion(context),
   help: async (context) => (await import("./commands/help.ts")).help(context),
-} satisfies Record<Exclude<CommandName, "version">, Run>;
+} satisfies Record<Exclude<CommandName, "version" | keyof typeof PLANNERS>, Run>;
 
 /** Runs the command that the settings name. Returns the exit status; raises `GossipcheckError`. */
 export async function dispatchCommand(context: CommandContext): Promise<number> {
   const { command, target } = context.settings;
   inFlag("-target", () => mustCompile(target));
+  const planner = (PLANNERS as Readonly<Record<string, Planner>>)[command];
   try {
     if (context.clusters) {
       const { runOnClusters } = await import("./clusters/commands.ts");
-      return await runOnClusters(context, dispatchCommand);
+      return await runOnClusters(context, planner);
     }
-    return await CODE[command]!(context);
+    return await (planner ? (await planner(context)).send() : CODE[command]!(context));
   } catch (error) {
     const isUnsigned = error instanceof Error && error.message.includes("it is not signed by ");
     if (isUnsigned && takesFlag(command, "sign") && !context.clusters) {
       error.message += ": give -sign KEYFILE";
     }
-    if (!(error instanceof Interrupted) || context.collector) throw error;
+    if (!(error instanceof Interrupted)) throw error;
     if (error.message !== "") context.printError(`gcheck: ${error.message}\n`);
     return EXIT_STATUS.interrupted;
   }

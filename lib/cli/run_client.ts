@@ -12,6 +12,7 @@ import { CLIENT_FLAGS, type ClientSettings } from "./client_flags.ts";
 import { openClusters, selectClusters, withCluster } from "./access/clusters.ts";
 import { configuredToken, TOKEN_VARIABLE, tokenNamedByDaemon } from "./find_token.ts";
 import { warn } from "./slips.ts";
+import type { ServerAddress } from "./flag_values.ts";
 import type { GossFiles } from "./goss_files.ts";
 import { passedVariables } from "../deno/process/action_environment.ts";
 import { exists } from "../deno/storage/exists.ts";
@@ -118,9 +119,11 @@ async function readSecret(
 }
 
 /** Connects to the daemon as `-server` says. Raises `UsageError` for a bad `-ca-file`. */
-async function networkOf({ server, caFile }: ClientSettings): Promise<ClientOptions["network"]> {
+async function networkOf(
+  { server, servers, caFile }: ClientSettings,
+): Promise<ClientOptions["network"]> {
   const network = new DenoNetwork();
-  if (caFile !== undefined && !server.tls) {
+  if (caFile !== undefined && !(servers ?? [server]).some(({ tls }) => tls)) {
     throw new UsageError("flag -ca-file needs TLS: write the server as tls://HOST");
   }
   if (!server.tls) return network;
@@ -144,23 +147,32 @@ async function openAccess(
     CONFIG_MACHINE,
     (message) => warn({ printError: printMessage }, message),
   );
-  const { command, server, tokenFile } = settings;
+  const { command, server, servers, tokenFile } = settings;
   const paths = { flag: tokenFile, variable: environment[TOKEN_VARIABLE] };
-  const client = new Client({
-    clock,
-    timers,
-    random,
-    server,
-    timeoutMs: Math.min(settings.timeoutMs, CLIENT_HANDSHAKE_TIMEOUT_MS),
-    token: takesFlag(command, "server") ? configuredToken(paths, readTokenFile) : undefined,
-    network: takesFlag(command, "ca-file") ? await networkOf(settings) : new DenoNetwork(),
-    findToken: (file) => tokenNamedByDaemon(file, readTokenFile),
-    findGroupToken: (file) => tokenNamedByDaemon(file, readGroupTokenFile),
-  });
+  const token = takesFlag(command, "server") ? configuredToken(paths, readTokenFile) : undefined;
+  const makeClient = async (server: ServerAddress) =>
+    new Client({
+      clock,
+      timers,
+      random,
+      server,
+      timeoutMs: Math.min(settings.timeoutMs, CLIENT_HANDSHAKE_TIMEOUT_MS),
+      token,
+      network: takesFlag(command, "ca-file")
+        ? await networkOf({ ...settings, server })
+        : new DenoNetwork(),
+      findToken: (file) => tokenNamedByDaemon(file, readTokenFile),
+      findGroupToken: (file) => tokenNamedByDaemon(file, readGroupTokenFile),
+    });
   const agent = settings.signKeyFile
     ? await (await import("../deno/net/agent_socket.ts")).connectToAgent(environment.SSH_AUTH_SOCK)
     : undefined;
-  return { settings, client, agent };
+  if (servers === undefined) return { settings, client: await makeClient(server), agent };
+  const { FailoverClient } = await import("./access/failover.ts");
+  const daemons = [];
+  for (const server of servers) daemons.push({ server, client: await makeClient(server) });
+  const client = new FailoverClient(daemons, timers);
+  return { settings, client, agent, findServer: () => client.server };
 }
 
 /** The real dependencies of a command. Gives up the permissions that it does not need. */
@@ -180,7 +192,7 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
   const accesses = names
     ? await openClusters(typed, names, CONFIG_MACHINE, access)
     : [await access(typed)];
-  const { settings, client, agent } = accesses[0]!;
+  const { settings, client, agent, findServer } = accesses[0]!;
   const { command } = settings;
   let goss: GossFiles | undefined;
   const withGoss = async (options: LoadOptions) => {
@@ -223,6 +235,7 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
       return interrupted ??= interruptSignal();
     },
     client,
+    findServer,
     ...(names && { clusters: accesses }),
     // Goss passes its whole environment to commands, and its files rely on that.
     runner: localRunner(

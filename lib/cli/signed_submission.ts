@@ -26,6 +26,11 @@ export interface Signer {
 /** An order that is not signed yet. */
 export type UnsignedOrder = Order & { readonly type: "unsigned" };
 
+/** The fields of the request that sends a batch, before it is signed. */
+export type UnsignedBatch = Omit<Request & { type: "check" }, "type" | "order"> & {
+  readonly order: UnsignedOrder;
+};
+
 /**
  * Signs an order for the origin `node`. The signature is valid for this batch only. `held`: whether
  * members wait for the origin before they start (stages, or a random sample).
@@ -56,7 +61,7 @@ export async function signOrder(
  * the daemon is known, because the signature covers it.
  */
 export function batchRequest(
-  request: Omit<Request & { type: "check" }, "type" | "order"> & { readonly order: UnsignedOrder },
+  request: UnsignedBatch,
   signer: Signer | undefined,
 ): RequestSource {
   if (signer === undefined) return { type: "check", ...request };

@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { parseNamedToken } from "../../lib/access/named_token.ts";
 import { Client } from "../../lib/api/client.ts";
+import { FailoverClient } from "../../lib/cli/access/failover.ts";
 import { UnreachableError } from "../../lib/base/errors.ts";
 import { INPUT_IN_BATCH_MAX_BYTES } from "../../lib/base/limits.ts";
 // gcheck would load them while virtual time passes.
@@ -102,6 +103,11 @@ Deno.test("a cluster that is not reached is named by each command in each format
     "check c.json -no-wait": general,
     history: general,
     "list-members": general,
+    facts: general,
+    "facts -columns uptime": general,
+    "schedule list": general,
+    "silence list": general,
+    "silence add -nodes a -for 1s": general,
     "apply fleet.json": general,
     "apply fleet.json -dry-run": general,
   };
@@ -427,7 +433,7 @@ Deno.test("the target is compared with a cluster that is back by its turn", asyn
   assertMatch((await sites.gcheck(line, typed)).stdout, /^us: refused: .*no member has a tag/m);
 });
 
-Deno.test("a large input does not end the rehearsal", async () => {
+Deno.test("a large input is not sent before all clusters have a plan", async () => {
   using sites = await twoClusters();
   const { eu, world, gcheck } = sites;
   await eu[0].addSchedule("web", "-every 10s", check("nginx"));
@@ -461,4 +467,103 @@ Deno.test("Control-C names each cluster that has ended, with its verdict", async
     assertMatch(stderr, /^gcheck: eu: done: FAIL\ngcheck: us: interrupted; batch \w+ continues/);
     assertEquals(status, 130);
   }
+});
+
+const schedules = (names, keys = {}) => ({
+  file: check("disk"),
+  input: {
+    schedules: Object.fromEntries(
+      names.map((name) => [name, { file: "c.json", every: "10s", ...keys }]),
+    ),
+  },
+});
+
+Deno.test("Control-C names the schedules that apply has changed, in each format", async () => {
+  using sites = await twoClusters();
+  for (const output of ["text", "json"]) {
+    const control = new AbortController();
+    const wrap = (client) => ({
+      request(request, options) {
+        if (request.type === "put_entry" && request.entry.key === `${output}2`) control.abort();
+        return client.request(request, options);
+      },
+    });
+    const { status, stdout, stderr } = await sites.gcheck(`apply f.json -o ${output}`, {
+      ...schedules([1, 2, 3].map((number) => output + number)),
+      wrap,
+      context: { interrupted: control.signal },
+    });
+    assertMatch(
+      stderr,
+      RegExp(`: interrupted; added: ${output}1; ${output}2 may have been changed`),
+    );
+    assertMatch(stdout, output === "text" ? /^ {2}schedule text1 added/m : /^$/);
+    assertEquals(status, 130);
+  }
+});
+
+Deno.test("the delay of apply passes only between two clusters that change", async () => {
+  using sites = await twoClusters();
+  const { world, gcheck } = sites;
+  const waits = async (clusters, every) => {
+    const { clock } = world.operator.host;
+    const startMs = clock.nowMs();
+    const options = schedules(["base"], { every, "batch-size": "2", "stage-delay": "1m" });
+    const { status, stdout } = await gcheck(`-cluster=${clusters} apply f.json`, options);
+    assertEquals(status, 0, stdout);
+    return clock.nowMs() - startMs >= 60_000;
+  };
+  assertEquals([await waits("eu,us", "10s"), await waits("eu,us", "10s")], [true, false]);
+  await waits("us", "5s");
+  assertEquals(await waits("eu,us", "5s"), false);
+});
+
+Deno.test("a silence has one id on all clusters, and the lists name each cluster", async () => {
+  using sites = await twoClusters({ eu: ["a", "web"], us: ["a", "till"] });
+  const { gcheck } = sites;
+  const added = await gcheck("silence add -nodes w*,t* -for 1h", { isTyped: true });
+  const [, id] = /^eu, us:\n {2}silence (\w+) added/.exec(added.stdout) ?? [];
+  assert(id, added.stdout + added.stderr);
+  assertMatch(
+    (await gcheck("silence list")).stdout,
+    RegExp(`^eu +${id} .* w\\* .*\\nus +${id} .* t\\* `, "m"),
+  );
+  assertMatch((await gcheck(`silence remove ${id.slice(0, 4)}`)).stdout, /^eu, us:\n.* removed/);
+  assertEquals((await gcheck("silence list")).stdout, "no silences\n");
+  assertEquals((await gcheck(`silence remove ${id}`)).status, 2);
+  const inventory = await gcheck("facts -columns os -nodes web,us/a -o csv");
+  assertMatch(inventory.stdout, /^eu\/web,alive,.*\r?\nus\/a,alive,/m);
+  await gcheck("apply f.json", schedules(["base"]));
+  assertMatch((await gcheck("schedule list")).stdout, /^eu, us:\n {2}NAME .*\n {2}base /);
+});
+
+Deno.test("a list of servers is asked in order, and a change stays with its daemon", async () => {
+  using world = await DaemonWorld.of(3);
+  const { operator, daemons } = world;
+  const parts = { clock: operator.host.clock, timers: operator, random: new SeededRandom("list") };
+  const listed = daemons.map(({ host, token }) => {
+    const server = { host: host.address.host, port: 5924 };
+    return {
+      server,
+      client: new Client({ ...parts, network: operator, timeoutMs: 5_000, server, token }),
+    };
+  });
+  const gcheck = async (client, line) => {
+    const { ended } = await startCommand(line.split(" "), { ...parts, client, file: check("ok") });
+    return await world.until(ended, 60_000);
+  };
+  const client = new FailoverClient(listed, operator);
+  assertEquals([(await gcheck(client, "facts")).status, client.server], [0, listed[0].server]);
+  daemons[0].kill();
+  await world.pass(100);
+  const sent = await gcheck(client, "check c.json -nodes n2");
+  assertEquals([sent.status, client.server], [0, listed[1].server]);
+  daemons[1].kill();
+  assertEquals((await gcheck(client, "facts")).status, 4);
+  assertEquals((await gcheck(new FailoverClient(listed, operator), "facts")).status, 0);
+  const none = await gcheck(new FailoverClient(listed.slice(0, 2), operator), "facts");
+  assertMatch(
+    none.stderr,
+    /^gcheck: no gossipcheckd answers at \S+; no gossipcheckd answers at \S+\n$/,
+  );
 });

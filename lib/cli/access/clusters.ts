@@ -7,36 +7,29 @@
 import { UnreachableError, UsageError } from "../../base/errors.ts";
 import { withSource } from "../../base/flag_errors.ts";
 import type { ConfigMachine } from "../../config/configuration.ts";
-import { resolveSettings, type SettingsOf } from "../../config/flag_table.ts";
+import { resolveSettings, type SettingsOf, type ValueKind } from "../../config/flag_table.ts";
 import type { WarnOfSetting } from "../../config/sources.ts";
 import { FILE } from "../../config/value_kinds.ts";
 import { isPattern, matchesPattern, parseNodePatterns } from "../../model/node_patterns.ts";
 import { sortNames } from "../../status/name_list.ts";
 import { CLIENT_FLAGS, type ClientSettings } from "../client_flags.ts";
 import type { ClusterAccess } from "../commands/context.ts";
-import { takesFlag } from "../definitions/groups.ts";
-import { CLUSTER_NAME, SERVER_ADDRESS } from "../flag_values.ts";
+import { COMMANDS, takesFlag } from "../definitions/groups.ts";
+import { CLUSTER_NAME, SERVER_ADDRESS, type ServerAddress } from "../flag_values.ts";
 
 const SERVER_VARIABLE = "GOSSIPCHECK_SERVER";
 const CLUSTER_VARIABLE = "GOSSIPCHECK_CLUSTER";
 
-/** The commands that work on several clusters. */
-export const CLUSTERS_COMMANDS = [
-  "status",
-  "history",
-  "list-members",
-  "run",
-  "check",
-  "patch",
-  "apply",
-] as const;
-
-/** Those of them that change nothing. */
-const QUESTIONS: readonly string[] = ["status", "history", "list-members"];
+/** One address, or a list of them. */
+const SERVERS: ValueKind<readonly ServerAddress[]> = {
+  placeholder: SERVER_ADDRESS.placeholder,
+  parse: (text, earlier) => [SERVER_ADDRESS.parse(text, earlier)],
+  join: (lists) => lists.flat(),
+};
 
 /** The keys of a cluster's file. */
 const KEYS = {
-  server: CLIENT_FLAGS.server,
+  server: { ...CLIENT_FLAGS.server, field: "servers", value: SERVERS },
   "ca-file": CLIENT_FLAGS["ca-file"],
   "token-file": CLIENT_FLAGS["token-file"],
   sign: { ...CLIENT_FLAGS.sign, value: FILE },
@@ -59,16 +52,23 @@ export async function withCluster(
   if (!takesFlag(command, "cluster")) return settings;
   const chosen = settings.cluster === undefined && !namesServer ? fromVariables(files) : settings;
   if (chosen.cluster === undefined) return { ...settings, server: chosen.server ?? server };
-  const { signKeyFile, ...cluster } = await readCluster(chosen.cluster, files, warn);
+  const { signKeyFile, servers, ...cluster } = await readCluster(chosen.cluster, files, warn);
+  const hasSeveral = !namesServer && servers.length > 1;
+  const { where, nodes: named } = settings.target;
+  if (hasSeveral && COMMANDS[command]!.defaultsToOwnNode && (where ?? named) === undefined) {
+    throw new UsageError(
+      `${command} without -nodes is for the member that gcheck asks, and cluster ` +
+        `${chosen.cluster} lists several: give -nodes`,
+    );
+  }
   const prefix = `${chosen.cluster}/`;
-  const nodes = settings.target.nodes?.map((name) =>
-    name.startsWith(prefix) ? name.slice(prefix.length) : name
-  );
+  const nodes = named?.map((name) => name.startsWith(prefix) ? name.slice(prefix.length) : name);
   return {
     ...cluster,
     ...(signKeyFile !== undefined && takesFlag(command, "sign") && { signKeyFile }),
     ...settings,
-    server: namesServer ? server : cluster.server,
+    server: namesServer ? server : servers[0]!,
+    ...(hasSeveral && { servers }),
     ...(nodes && { target: { ...settings.target, nodes } }),
   };
 }
@@ -92,10 +92,13 @@ export function selectClusters(
   const known = sortNames(clusterNames(files));
   if (cluster === "all" && known.includes("all")) return undefined;
   const source = settings.cluster === undefined ? `${CLUSTER_VARIABLE}=` : "-cluster ";
-  if (!CLUSTERS_COMMANDS.some((each) => each === command)) {
+  if (findClustersUse(settings) === undefined) {
+    const what = COMMANDS[command]!.steps && settings.argument
+      ? `${command} ${settings.argument}`
+      : command;
     throw new UsageError(
-      `${command} works on one cluster, and ${source}${cluster} selects several: name one; only ` +
-        `${CLUSTERS_COMMANDS.join(", ")} take several`,
+      `${what} works on one cluster, and ${source}${cluster} selects several: name one; only ` +
+        `${listClustersCommands().join(", ")} take several`,
     );
   }
   if (namesServer) {
@@ -140,7 +143,7 @@ export async function openClusters(
   files: ClusterFiles,
   open: (settings: ClientSettings) => Promise<ClusterAccess>,
 ): Promise<ClusterAccess[]> {
-  const goesOn = QUESTIONS.includes(typed.command) && !typed.tokenFile && !typed.caFile;
+  const goesOn = findClustersUse(typed) === "question" && !typed.tokenFile && !typed.caFile;
   const accesses: ClusterAccess[] = [];
   for (const cluster of names) {
     const settings = { ...typed, cluster };
@@ -159,6 +162,22 @@ export async function openClusters(
     accesses.push({ ...access, settings: { ...access.settings, target: typed.target } });
   }
   return accesses;
+}
+
+/** How the command, or its step, works on several clusters; undefined if it does not. */
+function findClustersUse({ command, argument = "" }: ClientSettings) {
+  const { steps, onClusters } = COMMANDS[command]!;
+  return steps?.[argument]?.onClusters ?? onClusters;
+}
+
+function listClustersCommands(): string[] {
+  return Object.entries(COMMANDS).flatMap(([name, { onClusters, steps = {} }]) =>
+    onClusters
+      ? name
+      : Object.keys(steps).filter((step) => steps[step]!.onClusters).map((step) =>
+        `${name} ${step}`
+      )
+  );
 }
 
 function fromVariables(files: ClusterFiles): Partial<Pick<ClientSettings, "server" | "cluster">> {
@@ -210,9 +229,12 @@ export function clusterNames(files: ClusterFiles): string[] {
   return listFiles(files).flatMap((file) => /^(.+)\.yaml$/.exec(file)?.[1] ?? []).sort();
 }
 
+/** Without hidden files, such as the lock of an editor. */
 function listFiles(files: ClusterFiles): readonly string[] {
   const folder = clustersFolder(files);
-  return files.kindOf(folder) === "folder" ? files.list(folder) : [];
+  return files.kindOf(folder) === "folder"
+    ? files.list(folder).filter((name) => !name.startsWith("."))
+    : [];
 }
 
 /** By the XDG Base Directory Specification, which ignores a relative path. */

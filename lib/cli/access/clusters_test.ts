@@ -7,6 +7,7 @@ import { openClusters, selectClusters, withCluster } from "./clusters.ts";
 const FOLDER = "/home/ops/.config/gossipcheck/clusters";
 const FILES: Record<string, string> = {
   "prod.yaml": "server: tls://prod\ntoken-file: prod.token\nsign: ~/key.pub\n",
+  "two.yaml": "server: [a, tls://b]\n",
   "empty.yaml": "token-file: a\n",
   "slip.yaml": "server: a\npeers: b\n",
 };
@@ -41,7 +42,7 @@ Deno.test("flags win over a cluster and the variables, which set-up commands ign
 
 Deno.test("a cluster that is unknown, bad or ambiguous is an error, never the local daemon", async () => {
   const cases: [string, Record<string, string>, string][] = [
-    ["facts -cluster=prd", {}, `create ${FOLDER}/prd.yaml, or name one of empty, prod, slip`],
+    ["facts -cluster=prd", {}, `create ${FOLDER}/prd.yaml, or name one of empty, prod, slip, two`],
     ["facts -cluster=empty", {}, "empty.yaml names no daemon"],
     ["facts -cluster=slip", {}, 'slip.yaml:2: unknown setting "peers": expected server, ca-file'],
     ["facts", { GOSSIPCHECK_SERVER: "a", GOSSIPCHECK_CLUSTER: "prod" }, "are both set"],
@@ -71,7 +72,8 @@ Deno.test("a list, a pattern or all selects several clusters, for the commands t
   assertEquals(select("facts -cluster=all", [...names, "all"]), undefined);
   assertEquals(select("keygen -cluster=all", names), undefined);
   const refusals = {
-    "reboot -cluster=all": "reboot works on one cluster, and -cluster all selects several",
+    "results -cluster=all": "results works on one cluster, and -cluster all selects several",
+    "schedule pause a -cluster=all": "schedule pause works on one cluster",
     "status -cluster=us,asia-*": 'there is no such cluster as "asia-*"',
     "status -cluster=all -server=a": "flag -server names one daemon",
     "status -cluster=us,": "bad name",
@@ -92,7 +94,7 @@ const folderOf = (...files: string[]) => ({
 });
 
 Deno.test("a pattern warns of a file that it leaves out for its ending", () => {
-  const files = folderOf("eu.yaml", "eu.token", "eu.crt", "asia.yml");
+  const files = folderOf("eu.yaml", "eu.token", "eu.crt", "asia.yml", ".#eu.yml");
   const warned = (clusters: string) => {
     const lines: string[] = [];
     selectClusters(parse(`status -cluster=${clusters}`), files, (line) => lines.push(line));
@@ -123,4 +125,20 @@ Deno.test("a cluster that cannot be opened stops a change, and is not reached by
   await assertRejects(() => Array.fromAsync(replies), UnreachableError, "no token");
   await assertRejects(() => open("run true"), UsageError, "cluster shop: no token");
   await assertRejects(() => open("status", ["eu", "shp"]), UsageError, "cluster shp");
+});
+
+Deno.test("hidden files are no clusters", () => {
+  assertEquals(select("status -cluster=all", ["eu", "._eu", ".#eu"]), ["eu"]);
+});
+
+Deno.test("a cluster may list several servers, but not for a command on the daemon's own member", async () => {
+  const { servers } = await resolve("-cluster=two maintenance start -nodes a");
+  assertEquals(servers!.map(({ hostname, tls }) => [hostname, tls]), [["a", undefined], [
+    "b",
+    true,
+  ]]);
+  assertEquals((await resolve("-cluster=two -server=c tags unset a")).servers, undefined);
+  for (const line of ["maintenance start", "tags unset a"]) {
+    await assertRejects(() => resolve(`-cluster=two ${line}`), UsageError, "give -nodes");
+  }
 });

@@ -2,25 +2,36 @@
  * The code of each command on several clusters, which is loaded when the command runs.
  * @module
  */
-import type { CLUSTERS_COMMANDS } from "../access/clusters.ts";
 import type { CommandContext } from "../commands/context.ts";
-import { type Dispatch, readingOnce } from "./each_cluster.ts";
+import type { Planner } from "../commands/planned_change.ts";
+import { readingOnce } from "./each_cluster.ts";
 
-type Run = (context: CommandContext, dispatch: Dispatch) => Promise<number>;
+type Run = (context: CommandContext, planner: Planner) => Promise<number>;
 
 const send: Run = async (...args) => (await import("./batches.ts")).sendToClusters(...args);
+const lists = () => import("./lists.ts");
 
+/** Has each command whose definition, or one of whose steps, has `onClusters`. */
 const CODE: Readonly<Record<string, Run>> = {
   status: async (context) => (await import("./status.ts")).showClustersStatus(context),
-  history: async (context) => (await import("./lists.ts")).showClustersHistory(context),
-  "list-members": async (context) => (await import("./lists.ts")).listClustersMembers(context),
+  history: async (context) => (await lists()).showClustersHistory(context),
+  "list-members": async (context) => (await lists()).listClustersMembers(context),
+  facts: async (context) => (await lists()).showClustersFacts(context),
+  schedule: async (context) => (await lists()).listClustersSchedules(context),
   run: send,
   check: send,
+  copy: send,
+  reboot: send,
   patch: send,
+  fetch: async (...args) => (await import("./fetch.ts")).fetchFromClusters(...args),
+  silence: async (context) => (await import("./silences.ts")).silenceClusters(context),
   apply: async (...args) => (await import("./apply.ts")).applyToClusters(...args),
-} satisfies Record<typeof CLUSTERS_COMMANDS[number], Run>;
+};
 
-/** Runs the command on all of `context.clusters`; `dispatch` runs it on one. Returns the exit status. */
-export function runOnClusters(context: CommandContext, dispatch: Dispatch): Promise<number> {
-  return CODE[context.settings.command]!(readingOnce(context), dispatch);
+/** Runs the command on all of `context.clusters`, with its planner if it has one. Returns the exit status. */
+export function runOnClusters(
+  context: CommandContext,
+  planner: Planner | undefined,
+): Promise<number> {
+  return CODE[context.settings.command]!(readingOnce(context), planner!);
 }

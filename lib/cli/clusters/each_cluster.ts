@@ -14,6 +14,7 @@ import {
   sharedLines,
 } from "../../status/clusters/cluster_part.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
+import { withoutAdvice } from "../access/failover.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { apiOf, Forbidden } from "../commands/daemon_replies.ts";
 import { deriveContext } from "../commands/derived_context.ts";
@@ -27,9 +28,6 @@ export interface Site {
   /** Absent if the target selects none of its members. */
   readonly context?: CommandContext;
 }
-
-/** Runs the command of a context on its one cluster. Returns the exit status. */
-export type Dispatch = (context: CommandContext) => Promise<number>;
 
 /** A context that reads each input once, since stdin or a FIFO cannot be read for each cluster. */
 export function readingOnce(context: CommandContext): CommandContext {
@@ -53,7 +51,7 @@ export function readingOnce(context: CommandContext): CommandContext {
 export function listSites(context: CommandContext): Site[] {
   const { clusters = [], print, printError } = context;
   const names = clusters.map(({ settings }) => settings.cluster!);
-  return clusters.map(({ settings, client, agent }) => {
+  return clusters.map(({ settings, client, agent, findServer }) => {
     const cluster = settings.cluster!;
     const nodes = settings.target.nodes?.flatMap((name) => {
       const owner = names.find((each) => name.startsWith(qualifyName(each, "")));
@@ -64,6 +62,7 @@ export function listSites(context: CommandContext): Site[] {
       settings: { ...settings, target: { ...settings.target, ...nodes && { nodes } } },
       client,
       agent,
+      findServer,
       clusters: undefined,
       collector: { results() {}, report() {}, output() {} },
       print: (text) => print(text.replace(/^(?=.)/gm, `${cluster}: `)),
@@ -97,8 +96,7 @@ export async function attempt<T>(
     const state = error instanceof UsageError || error instanceof Forbidden
       ? "refused"
       : "unreached";
-    // The advice to start a daemon or to give -server does not fit a cluster's file.
-    const reason = withoutTokens(error.message).replace(/: (start one with|give -server) .*$/, "");
+    const reason = withoutAdvice(withoutTokens(error.message));
     return { cluster, gap: { state, reason } };
   }
 }

@@ -8,7 +8,7 @@ import { UnreachableError, UsageError } from "../../base/errors.ts";
 import type { ClusterGap, ClusterPart } from "../../status/clusters/cluster_part.ts";
 import { isUp } from "../../status/read_model.ts";
 import type { CommandContext } from "../commands/context.ts";
-import { apiOf, Forbidden, repliesIfKnown } from "../commands/daemon_replies.ts";
+import { apiOf, describeServer, Forbidden, repliesIfKnown } from "../commands/daemon_replies.ts";
 import { allClusters, askAll, attempt, type Site } from "./each_cluster.ts";
 
 /** The newest events of a member that are compared. */
@@ -92,7 +92,7 @@ async function readIdentity(context: CommandContext): Promise<Identity> {
 }
 
 function serverOf({ context }: Identity): string {
-  return formatAddress(context.settings.server);
+  return describeServer(context);
 }
 
 /** The addresses of the live members, by their sorted names. */

@@ -1,61 +1,131 @@
 /**
- * `list-members` and `history` on several clusters: one table, in which each member has its cluster.
+ * The lists of members, facts, schedules and events on several clusters. Each member has its cluster
+ * before its name.
  * @module
  */
 import { printable } from "../../base/printable.ts";
-import { gapLines, qualifyName } from "../../status/clusters/cluster_part.ts";
-import { clustersLines, clustersRecord } from "../../status/clusters/cluster_records.ts";
+import { type ClusterPart, gapLines, qualifyName } from "../../status/clusters/cluster_part.ts";
+import {
+  type ClusterJson,
+  clustersLines,
+  clustersRecord,
+} from "../../status/clusters/cluster_records.ts";
 import type { TimelineEvent } from "../../status/fleet_model.ts";
 import { historyRecord } from "../../status/fleet_records.ts";
 import { csvText } from "../../status/csv_text.ts";
-import { memberRows } from "../../status/inventory.ts";
-import { memberRecord } from "../../status/json_records.ts";
+import type { InventoryRecord } from "../../status/inventory.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
+import type { TextOptions } from "../../status/text/table.ts";
 import { isTargeted } from "../../status/member_selection.ts";
 import { compareNames, foldNames } from "../../status/name_list.ts";
 import { historyText } from "../../status/text/history.ts";
-import { membersText } from "../../status/text/members.ts";
 import { isoTime } from "../../status/text/times.ts";
-import type { CommandContext } from "../commands/context.ts";
+import type { CommandContext, Output } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { readTimeline, warnOfUnknownName } from "../commands/watch/status.ts";
+import { factsOutput, membersOutput } from "../commands/list_members.ts";
+import { listOutput } from "../schedule_output.ts";
 import { warn } from "../slips.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import {
+  allClusters,
   askAll,
   askMembers,
+  attempt,
   findMistyped,
   listSites,
   namesMembers,
   printShared,
   requireKnownMembers,
+  type Site,
 } from "./each_cluster.ts";
 import { askDistinct } from "./identity.ts";
-import { printClusters } from "./outputs.ts";
+import { indentBelow, joinTexts, passingParts, printClusters } from "./outputs.ts";
+import { withOwnNames } from "./selection.ts";
 
 /** Shows the members of all clusters. Returns the exit status. */
 export async function listClustersMembers(context: CommandContext): Promise<number> {
+  const parts = await selectMembers(context, listSites(context));
+  return printJoined(context, passingParts(parts, membersOutput), membersOutput(joinNamed(parts)));
+}
+
+/** Shows the facts, or the inventory, of all clusters. Returns the exit status. */
+export async function showClustersFacts(context: CommandContext): Promise<number> {
   const sites = listSites(context);
+  const parts = await selectMembers(context, sites);
+  const { inventoryColumns, output } = context.settings;
+  if (inventoryColumns === undefined && output !== "csv") {
+    return printJoined(context, passingParts(parts, factsOutput), factsOutput(joinNamed(parts)));
+  }
+  const { inventoryOutput, listColumns, readInventory } = await import("../commands/inventory.ts");
+  const read = await allClusters(parts.map(({ report: members, ...part }, index) => {
+    if (members === undefined) return Promise.resolve(part as ClusterPart<InventoryRecord[]>);
+    return attempt(withOwnNames(sites[index]!, members), (own) => readInventory(own, members));
+  }));
+  const columns = listColumns(context);
+  const records = passingParts(read, (each) => inventoryOutput(each, columns)).map((part, index) =>
+    read[index]!.report?.some(({ problem }) => problem)
+      ? { ...part, report: { ...part.report!, verdict: "incomplete" as const } }
+      : part
+  );
+  return printJoined(context, records, inventoryOutput(joinNamed(read), columns));
+}
+
+/** Shows the schedules of all clusters, equal lists once. Returns the exit status. */
+export async function listClustersSchedules(context: CommandContext): Promise<number> {
+  const parts = await askDistinct(listSites(context), (own) => apiOf(own).schedules());
+  const texts = (options: TextOptions) => {
+    const shown = parts.flatMap(({ cluster, report }) =>
+      report
+        ? {
+          cluster,
+          text: listOutput(report).text({
+            ...options,
+            columns: options.columns && options.columns - 2,
+          }),
+        }
+        : []
+    );
+    return joinTexts(shown, indentBelow);
+  };
+  return printClusters(context, passingParts(parts, listOutput), texts);
+}
+
+/** The members of each cluster that the target selects, sorted by name. */
+async function selectMembers(
+  context: CommandContext,
+  sites: readonly Site[],
+): Promise<ClusterPart<MemberInfo[]>[]> {
   const all = await askDistinct(sites, (own) => apiOf(own).members());
   requireKnownMembers(context, all);
   const mistyped = findMistyped(context, all);
   if (mistyped) warn(context, mistyped);
-  const parts = all.map(({ report, ...part }, index) => {
-    const members = report
-      ?.filter((member) => isTargeted(member, sites[index]!.context!.settings.target))
-      .sort((a, b) => compareNames(a.name, b.name));
-    const lines = members?.map(memberRecord);
-    const json = { verdict: "pass", document: { members: lines }, lines } as const;
-    return { ...part, members, report: members && json };
-  });
-  const members = parts.flatMap(({ cluster, members = [] }) =>
-    members.map((member) => ({ ...member, name: qualifyName(cluster, member.name) }))
+  return all.map(({ report, ...part }, index) => ({
+    ...part,
+    report: report?.filter((member) => isTargeted(member, sites[index]!.context!.settings.target))
+      .sort((a, b) => compareNames(a.name, b.name)),
+  }));
+}
+
+/** What all clusters have listed, each with its cluster before its name. */
+function joinNamed<T extends { readonly name: string }>(
+  parts: readonly ClusterPart<readonly T[]>[],
+): T[] {
+  return parts.flatMap(({ cluster, report = [] }) =>
+    report.map((each) => ({ ...each, name: qualifyName(cluster, each.name) }))
   );
-  if (context.settings.output === "csv") {
-    context.print(csvText(memberRows(members)));
-    for (const line of gapLines(parts)) warn(context, line);
-    return clustersRecord(parts).exit_status;
-  }
-  return printClusters(context, parts, (options) => membersText(members, options));
+}
+
+/** Prints the records of the clusters, or the `joined` text or rows. Returns the exit status. */
+function printJoined(
+  context: CommandContext,
+  parts: readonly ClusterPart<ClusterJson>[],
+  joined: Output,
+): number {
+  if (context.settings.output !== "csv") return printClusters(context, parts, joined.text);
+  context.print(csvText(joined.rows!()));
+  for (const line of gapLines(parts)) warn(context, line);
+  return clustersRecord(parts).exit_status;
 }
 
 /** Shows the events of all clusters in the order of their times. Returns the exit status. */

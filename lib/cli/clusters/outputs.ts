@@ -3,16 +3,25 @@
  * @module
  */
 import { EXIT_STATUS } from "../../base/errors.ts";
-import { type ClusterPart, gapLines, listClusters } from "../../status/clusters/cluster_part.ts";
+import {
+  type ClusterPart,
+  countClusters,
+  gapLines,
+  listClusters,
+} from "../../status/clusters/cluster_part.ts";
 import {
   type ClusterJson,
   clustersLines,
   clustersRecord,
 } from "../../status/clusters/cluster_records.ts";
+import { verdictCell } from "../../status/text/summary.ts";
+import { paint } from "../../status/text/table.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { type Output, printOutput } from "../output.ts";
 import { deriveContext } from "../commands/derived_context.ts";
-import { attempt, type Dispatch, type Site } from "./each_cluster.ts";
+import { Interrupted } from "../commands/interrupted.ts";
+import { RedrawnLines } from "../redrawn_lines.ts";
+import { changeClusters, type ChangeCollector, type ClustersChange } from "./changes.ts";
 
 /** What a command has put out on one cluster. */
 export interface ClusterOutput extends ClusterJson {
@@ -20,47 +29,125 @@ export interface ClusterOutput extends ClusterJson {
   readonly text: string;
 }
 
-/** Runs the command on a cluster, and keeps its output. With `isLive`, it prints the text as it comes. */
-export async function collectOutput(
-  site: Site,
-  dispatch: Dispatch,
-  { isLive = false }: { readonly isLive?: boolean } = {},
-): Promise<ClusterPart<ClusterOutput>> {
-  let text = "";
-  let last: Output | undefined;
-  const part = await attempt(site, async (context): Promise<ClusterOutput> => {
-    const print = isLive ? context.print : (more: string) => void (text += more);
-    const output = (output: Output) => {
-      last = output;
-      if (context.settings.output === "text") print(output.text(context));
-    };
-    const collector = { results() {}, report() {}, output };
-    const status = await dispatch(deriveContext(context, { print, collector }));
-    return {
-      verdict: status === EXIT_STATUS.ok
-        ? "pass"
-        : status === EXIT_STATUS.unanswered
-        ? "incomplete"
-        : "fail",
-      text,
-      document: last?.document ?? {},
-      lines: last?.lines as readonly object[] | undefined,
-    };
+/** Puts the names of some clusters before their text. */
+export type LayOut = (clusters: string, text: string) => string;
+
+/** The text below the names, and indented. */
+export function indentBelow(clusters: string, text: string): string {
+  return `${clusters}:\n${text.replace(/^(?=.)/gm, "  ")}`;
+}
+
+/**
+ * Makes a change, and keeps the output of each cluster. A change in stages prints its text as it comes.
+ * After Control-C, it prints the text that it has kept.
+ */
+export async function changeWithOutputs(
+  context: CommandContext,
+  change: Omit<ClustersChange<ClusterOutput>, "collect">,
+  layOut: LayOut,
+): Promise<ClusterPart<ClusterOutput>[]> {
+  const isInTurn = change.stopsAt !== undefined;
+  const texts = new Map(change.sites.map(({ cluster }) => [cluster, ""]));
+  const transfers = new Map<string, () => string>();
+  const progress = new RedrawnLines({
+    live: context.live,
+    timers: context.timers,
+    columns: context.columns,
+    write: context.printError,
+    lines: () => Array.from(transfers, ([cluster, describe]) => `${cluster}: ${describe()}`),
   });
-  if (part.report !== undefined || text === "") return part;
-  // What was changed before the daemon was lost must still be shown.
-  return { ...part, report: { verdict: "incomplete", text, document: {}, lines: [] } };
+  function collect(own: CommandContext): ChangeCollector<ClusterOutput> {
+    const cluster = own.settings.cluster!;
+    let last: Output | undefined;
+    const print = isInTurn
+      ? own.print
+      : (more: string) => void texts.set(cluster, texts.get(cluster) + more);
+    const collector = {
+      results() {},
+      report() {},
+      output(output: Output) {
+        last = output;
+        if (own.settings.output === "text") print(output.text(own));
+      },
+      progress(describe: () => string) {
+        if (transfers.set(cluster, describe).size === 1) progress.start();
+      },
+    };
+    return {
+      context: deriveContext(own, { print, collector, live: own.live && isInTurn }),
+      finish: (sent) => outputPart(sent, texts.get(cluster)!, last),
+    };
+  }
+  try {
+    return await changeClusters(context, { ...change, collect }).finally(() => progress.stop());
+  } catch (error) {
+    if (error instanceof Interrupted) {
+      context.print(joinTexts(Array.from(texts, ([cluster, text]) => ({ cluster, text })), layOut));
+    }
+    throw error;
+  }
+}
+
+function outputPart(
+  { report: status, ...part }: ClusterPart<number>,
+  text: string,
+  last: Output | undefined,
+): ClusterPart<ClusterOutput> {
+  if (status === undefined) {
+    // What was changed before the daemon was lost must still be shown.
+    if (text === "") return part;
+    return { ...part, report: { verdict: "incomplete", text, document: {}, lines: [] } };
+  }
+  const verdict = status === EXIT_STATUS.ok
+    ? "pass"
+    : status === EXIT_STATUS.unanswered
+    ? "incomplete"
+    : "fail";
+  const lines = last?.lines as readonly object[] | undefined;
+  return { ...part, report: { verdict, text, document: last?.document ?? {}, lines } };
+}
+
+/** The texts of clusters, equal ones once. */
+export function joinTexts(
+  all: readonly { readonly cluster: string; readonly text: string }[],
+  layOut: LayOut,
+): string {
+  const byText = Map.groupBy(all, ({ text }) => text);
+  return Array.from(byText, ([text, same]) => text && layOut(listClusters(same), text)).join("");
+}
+
+/** Prints the outputs below their clusters, and for text a line with the verdict. Returns the exit status. */
+export function printWithVerdict(
+  context: CommandContext,
+  parts: readonly ClusterPart<ClusterOutput>[],
+): number {
+  const exitStatus = printOutputs(context, parts, indentBelow);
+  if (context.settings.output !== "text") return exitStatus;
+  const { text, style } = verdictCell(clustersRecord(parts));
+  context.print(`${paint(text, { style, color: context.color })}  ${countClusters(parts)}\n`);
+  return exitStatus;
 }
 
 /** Prints the outputs of all clusters, equal texts once as `layOut` says. Returns the exit status. */
 export function printOutputs(
   context: CommandContext,
   parts: readonly ClusterPart<ClusterOutput>[],
-  layOut: (clusters: string, text: string) => string,
+  layOut: LayOut,
 ): number {
-  const byText = Map.groupBy(parts, ({ report }) => report?.text ?? "");
-  const text = Array.from(byText, ([text, same]) => text && layOut(listClusters(same), text));
-  return printClusters(context, parts, () => text.join(""));
+  const texts = parts.map(({ cluster, report }) => ({ cluster, text: report?.text ?? "" }));
+  return printClusters(context, parts, () => joinTexts(texts, layOut));
+}
+
+/** The answers of clusters to a question, each as the JSON of its output. */
+export function passingParts<T>(
+  parts: readonly ClusterPart<T>[],
+  makeOutput: (answer: T) => Output,
+): ClusterPart<ClusterJson>[] {
+  return parts.map(({ report, ...part }) => {
+    if (report === undefined) return part;
+    const { document, lines } = makeOutput(report);
+    return { ...part, report: { verdict: "pass", document, lines } as ClusterJson };
+  });
 }
 
 /**

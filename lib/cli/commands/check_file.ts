@@ -15,6 +15,7 @@ import { plural } from "../../status/text/counts.ts";
 import { paint } from "../../status/text/table.ts";
 import { type Output, printFailure, printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";
+import { type PlannedChange, planNothing } from "./planned_change.ts";
 import { sameOf } from "../../model/same.ts";
 import { warn } from "../slips.ts";
 import { SCHEDULE_MAX_BYTES } from "../../schedules/definition.ts";
@@ -48,12 +49,12 @@ export function printProblems(
   }
 }
 
-/** The command `check`: sends the checks of the files. Returns the exit status. */
-export async function check(context: CommandContext): Promise<number> {
+/** Plans the command `check`, which sends the checks of the files. */
+export async function planCheck(context: CommandContext): Promise<PlannedChange> {
   const checks = await readChecks(context);
-  if (checks === undefined) return invalidChecks(context);
+  if (checks === undefined) return planNothing(invalidChecks(context));
   warnOfSame(context, checks);
-  return await (await import("./send_batch.ts")).sendChecks(context, checks);
+  return await (await import("./send_batch.ts")).planChecks(context, checks);
 }
 
 /** Warns that a batch and `local-check` compare no members. */

@@ -15,6 +15,7 @@ import type { ArrivedResults } from "../../status/report_format.ts";
 import type { TextOptions } from "../../status/text/table.ts";
 import type { AgentConnection } from "../../trust/ssh_agent.ts";
 import type { ClientSettings } from "../client_flags.ts";
+import type { ServerAddress } from "../flag_values.ts";
 import type { SourceFiles } from "../source_files.ts";
 
 /** Sends requests to a daemon; `Client` of `lib/api` implements it. */
@@ -59,13 +60,15 @@ export interface Output {
 }
 
 /** What each of several clusters has of its own. `settings.cluster` is its name. */
-export type ClusterAccess = Pick<CommandContext, "settings" | "client" | "agent">;
+export type ClusterAccess = Pick<CommandContext, "settings" | "client" | "agent" | "findServer">;
 
 /** Takes the output of a command on one of several clusters, to be joined with that of the others. */
 export interface ClusterCollector {
   results(arrived: readonly ArrivedResults[]): void;
   report(report: BatchReport): void;
   output(output: Output): void;
+  /** Takes the function that words the progress of a transfer. */
+  progress?(describe: () => string): void;
 }
 
 /** The settings and dependencies of a command. */
@@ -101,6 +104,8 @@ export interface CommandContext {
    */
   readonly interrupted: AbortSignal;
   readonly client: Requester;
+  /** The daemon that `client` asks now, if the file of the cluster lists several. */
+  readonly findServer?: (() => ServerAddress) | undefined;
   /** Present if `-cluster` selects several; `client` is then not to be used. */
   readonly clusters?: readonly ClusterAccess[];
   /** Present while the command runs on one of several clusters. */

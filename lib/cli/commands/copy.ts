@@ -17,8 +17,9 @@ import { UsageError } from "../../base/errors.ts";
 import { INPUT_MAX_BYTES, RECHECK_DEFAULT_MS } from "../../base/limits.ts";
 import { warn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
-import { nameOf, sendCommand } from "./run.ts";
-import { sendChecks } from "./send_batch.ts";
+import type { PlannedChange } from "./planned_change.ts";
+import { nameOf, planCommand } from "./run.ts";
+import { planChecks } from "./send_batch.ts";
 import { escapedPath } from "../../base/paths.ts";
 import { NO_COMMAND } from "../../checks/repairs/repair.ts";
 import { refuseDeletion } from "../../checks/system_folders.ts";
@@ -27,15 +28,15 @@ import type { SourceListing } from "../../content/source_listing.ts";
 import { join } from "@std/path";
 import { PATH } from "../../checks/kinds.ts";
 
-/** Puts a local file or folder on the members. Returns the exit status. */
-export async function copy(context: CommandContext): Promise<number> {
+/** Plans to put a local file or folder on the members. */
+export async function planCopy(context: CommandContext): Promise<PlannedChange> {
   const { argument: source = "", secondArgument: destination = "", ...settings } = context.settings;
   const { mode, owner, group, validateCommand, dryRun } = settings;
   requireDestination(destination, source);
   const warning = validateCommand && validateWarning(validateCommand);
   if (warning) warn(context, `flag -validate ${warning}`);
   const listing = await readLargeSource(context, source);
-  if (listing?.type === "folder") return await copyFolder(context, listing, destination);
+  if (listing?.type === "folder") return await planFolder(context, listing, destination);
   const { bytes, mode: sourceMode = NEW_FILE_MODE } = listing
     ? { bytes: undefined, mode: listing.mode }
     : await context.readInput(source, Math.min(INPUT_MAX_BYTES, settings.maxFileBytes));
@@ -59,14 +60,14 @@ export async function copy(context: CommandContext): Promise<number> {
   if (settings.isTemplate && bytes) {
     const { templateInput } = await import("./copy_template.ts");
     const stdin = await templateInput(context, source, bytes);
-    return await sendCommand(
+    return await planCommand(
       context,
       { fields: { command, script, stdin }, ...templates },
       undefined,
     );
   }
   const large = listing && { script: LARGE_COPY_SCRIPT, stdin: listing.name };
-  return await sendCommand(
+  return await planCommand(
     context,
     { fields: { command, script, ...large }, ...templates },
     bytes,
@@ -102,11 +103,11 @@ async function readLargeSource(
   });
 }
 
-async function copyFolder(
+async function planFolder(
   context: CommandContext,
   { name: content }: SourceListing,
   destination: string,
-): Promise<number> {
+): Promise<PlannedChange> {
   const { deletes, excluded: exclude, owner, group, killAfterMs } = context.settings;
   const normal = join(destination).replace(/(?<=.)\/$/, "");
   const refusal = deletes ? refuseDeletion(normal) : undefined;
@@ -118,7 +119,7 @@ async function copyFolder(
     .map((part, index) => index % 2 === 0 ? escapedPath(part) : part).join("");
   const { value: path, later } = fillIn(escaped, { names: NODE_NAMES, kind: PATH });
   const timeoutMs = timeToCompare(content);
-  return await sendChecks(context, [{
+  return await planChecks(context, [{
     name: "folder",
     type: "directory_equals",
     fields: {

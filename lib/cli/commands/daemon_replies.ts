@@ -74,9 +74,15 @@ export function apiOf(context: CommandContext): ApiClient {
   return new ApiClient((request) => repliesTo(context, request));
 }
 
+/** The address of the daemon that is asked. */
+export function describeServer({ findServer, settings }: CommandContext): string {
+  return formatAddress(findServer?.() ?? settings.server);
+}
+
 /** The error if the daemon did not reply within `-timeout`. */
-export function silent({ settings }: CommandContext): UnreachableError {
-  const where = formatAddress(settings.server);
+export function silent(context: CommandContext): UnreachableError {
+  const { settings } = context;
+  const where = describeServer(context);
   const time = formatDuration(settings.timeoutMs);
   return new UnreachableError(
     `the gossipcheckd at ${where} did not answer within -timeout ${time}: it may hang`,
@@ -84,7 +90,7 @@ export function silent({ settings }: CommandContext): UnreachableError {
   );
 }
 
-function errorOf(reply: Reply & { type: "error" }, { settings }: CommandContext): Error {
+function errorOf(reply: Reply & { type: "error" }, context: CommandContext): Error {
   switch (reply.code) {
     case "unknown_batch":
     case "bad_request":
@@ -95,7 +101,7 @@ function errorOf(reply: Reply & { type: "error" }, { settings }: CommandContext)
     case "refused":
     case "too_large":
     case "internal": {
-      const where = formatAddress(settings.server);
+      const where = describeServer(context);
       return new UnreachableError(`the gossipcheckd at ${where} says: ${reply.message}`, {
         reason: "lost",
       });

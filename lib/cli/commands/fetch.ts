@@ -18,6 +18,7 @@ import { RedrawnLines } from "../redrawn_lines.ts";
 import { signerOf, signOrder } from "../signed_submission.ts";
 import { mistypedCondition, refuseOrWarn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
+import type { PlannedChange } from "./planned_change.ts";
 import { apiOf, follow, silent } from "./daemon_replies.ts";
 import { Interrupted } from "./interrupted.ts";
 import { freeBytes } from "../../base/free_bytes.ts";
@@ -27,14 +28,23 @@ import { hasWildcard } from "../../base/path_patterns.ts";
 /** The daemon gives up a member after `-timeout`; `gcheck` waits this much longer for the daemon. */
 const DAEMON_GRACE_MS = 5_000;
 
-/** Fetches the file, and shows what has come. Returns the exit status. */
-export async function fetch(context: CommandContext): Promise<number> {
-  const { settings, clock } = context;
+/** Plans to fetch the file, and to show what has come. */
+export async function planFetch(context: CommandContext): Promise<PlannedChange> {
+  const { settings } = context;
   const { argument = "", secondArgument: folderPath = "", maxFileBytes: maxBytes } = settings;
   if (folderPath === "") throw new UsageError("command fetch needs PATH FOLDER");
   const wanted = { ...readPath(argument), maxBytes, exclude: settings.excluded };
-  const { path } = wanted;
   const request = await fetchRequest(context, wanted);
+  return { needs: "admin", send: () => fetchInto(context, request, wanted) };
+}
+
+async function fetchInto(
+  context: CommandContext,
+  request: RequestSource,
+  wanted: WantedFile,
+): Promise<number> {
+  const { settings: { secondArgument: folderPath = "" }, clock } = context;
+  const { path, maxBytes } = wanted;
   const name = wanted.isPattern ? "" : path.slice(path.lastIndexOf("/") + 1);
   const folder = await context.openDownloadFolder(folderPath);
   const files = new FetchedFiles({ folder, folderPath, name, maxBytes });
@@ -81,7 +91,8 @@ async function fetchRequest(context: CommandContext, wanted: WantedFile): Promis
   const { target, aliveOnly, timeoutMs } = context.settings;
   const { expiresInMs = BATCH_EXPIRES_DEFAULT_MS } = context.settings;
   const signer = await signerOf(context);
-  if (target.where !== undefined) {
+  // A target for several clusters is compared with the members of all of them.
+  if (target.where !== undefined && context.collector === undefined) {
     const mistyped = mistypedCondition(target.where, await apiOf(context).members());
     if (mistyped !== undefined) refuseOrWarn(context, mistyped);
   }
@@ -114,10 +125,12 @@ async function receive(
   const { settings: { timeoutMs, target }, clock } = context;
   const startMs = clock.nowMs();
   let accepted: ReplyOf<"accepted"> | undefined;
+  const describe = () => progressText(files, accepted?.nodes.length ?? 0, clock.nowMs() - startMs);
+  context.collector?.progress?.(describe);
   const line = new RedrawnLines({
     ...context,
     write: context.printError,
-    lines: () => [progressText(files, accepted?.nodes.length ?? 0, clock.nowMs() - startMs)],
+    lines: () => [describe()],
   });
   let reason = "the daemon has sent nothing of it";
   try {

@@ -32,15 +32,28 @@ export async function showInventory(
   context: CommandContext,
   selected: readonly MemberInfo[],
 ): Promise<number> {
-  const columns = [...new Set(context.settings.inventoryColumns ?? FACT_NAMES)];
+  const records = await readInventory(context, selected);
+  printOutput(context, inventoryOutput(records, listColumns(context)));
+  return records.some(({ problem }) => problem) ? EXIT_STATUS.unanswered : EXIT_STATUS.ok;
+}
+
+/** The columns of `-columns`, or else all facts. */
+export function listColumns({ settings }: CommandContext): string[] {
+  return [...new Set(settings.inventoryColumns ?? FACT_NAMES)];
+}
+
+/** A record for each member that has not left. */
+export async function readInventory(
+  context: CommandContext,
+  selected: readonly MemberInfo[],
+): Promise<InventoryRecord[]> {
+  const columns = listColumns(context);
   const members = selected.filter(({ state }) => state !== "left");
   const checks = columns.filter(isAsked).map(makeCheck);
   const mayAnswer = members.some((each) => each.runsGossipcheck && each.state !== "failed");
   const answers = checks.length > 0 && mayAnswer ? await ask(context, checks) : [];
   const byNode = new Map(answers.map((answer) => [answer.node, answer]));
-  const records = members.map((member) => makeRecord(member, columns, byNode.get(member.name)));
-  printOutput(context, inventoryOutput(records, columns));
-  return records.some(({ problem }) => problem) ? EXIT_STATUS.unanswered : EXIT_STATUS.ok;
+  return members.map((member) => makeRecord(member, columns, byNode.get(member.name)));
 }
 
 function isAsked(column: string): boolean {
@@ -112,7 +125,11 @@ function readResult(
   return outcome.status === "error" ? undefined : INSTALLED.exec(outcome.reason ?? "")?.[1];
 }
 
-function inventoryOutput(records: readonly InventoryRecord[], columns: readonly string[]): Output {
+/** The output of an inventory. */
+export function inventoryOutput(
+  records: readonly InventoryRecord[],
+  columns: readonly string[],
+): Output {
   const heads = [...FIRST_COLUMNS, ...columns, ...columns.some(isAsked) ? ["problem"] : []];
   const rowsWith = (formatUptime: (seconds: number) => string) =>
     records.map(({ name, state, values, problem = "" }) =>

@@ -18,7 +18,8 @@ import { isTargeted } from "../../status/member_selection.ts";
 import { foldNames } from "../../status/name_list.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
 import type { CommandContext } from "./context.ts";
-import { rebootCheck, sendToHosts } from "./reboot.ts";
+import type { PlannedChange } from "./planned_change.ts";
+import { planForHosts, rebootCheck } from "./reboot.ts";
 
 /** A look at the updates asks the package manager several times. */
 const LOOK_TIMEOUT_MS = 120_000;
@@ -30,8 +31,8 @@ const REBOOT_FOR_SERVICES: Condition = {
   passesOtherwise: true,
 };
 
-/** Installs the updates on the members. Returns the exit status. */
-export async function patch(context: CommandContext): Promise<number> {
+/** Plans to install the updates on the members. */
+export async function planPatch(context: CommandContext): Promise<PlannedChange> {
   const { onlySecurity, reboots, killAfterMs = ACTION_TIMEOUT_MAX_MS } = context.settings;
   const { autoremoves, excluded, restartsServices, skipsUnavailable } = context.settings;
   const options = {
@@ -66,7 +67,7 @@ export async function patch(context: CommandContext): Promise<number> {
   };
   if (restartsServices) checks.push(restart);
   const hasOptions = restartsServices || Object.keys(options).length > 0;
-  return await sendToHosts(context, checks, (members) => {
+  return await planForHosts(context, checks, (members) => {
     if (hasOptions) {
       requireOptions(members.filter((each) => isTargeted(each, context.settings.target)));
     }

@@ -12,14 +12,15 @@ import type { MemberInfo } from "../../status/read_model.ts";
 import type { CommandContext, Requester } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
 import { seeLater } from "./find_batch.ts";
-import { sendChecks } from "./send_batch.ts";
+import { planChecks } from "./send_batch.ts";
+import type { PlannedChange } from "./planned_change.ts";
 import { sendAhead } from "./send_ahead.ts";
 
 const RECONNECT_MS = 2_000;
 
-/** Reboots the members. Returns the exit status. */
-export async function reboot(context: CommandContext): Promise<number> {
-  return await sendToHosts(context, [rebootCheck(context.settings)]);
+/** Plans to reboot the members. */
+export async function planReboot(context: CommandContext): Promise<PlannedChange> {
+  return await planForHosts(context, [rebootCheck(context.settings)]);
 }
 
 /** The check that reboots a member. */
@@ -39,14 +40,14 @@ export function rebootCheck(settings: CommandContext["settings"]): Check {
 }
 
 /**
- * Sends checks that may take their hosts down, the origin's too, unless `vet` raises an error for the
- * members. Returns the exit status.
+ * Plans checks that may take their hosts down, the origin's too, unless `vet` raises an error for the
+ * members.
  */
-export async function sendToHosts(
+export async function planForHosts(
   context: CommandContext,
   checks: readonly Check[],
   vet?: (members: readonly MemberInfo[]) => void,
-): Promise<number> {
+): Promise<PlannedChange> {
   const { command, target, failedOf, limit, dryRun } = context.settings;
   const isForAll = (target.where ?? target.nodes ?? failedOf ?? limit) === undefined;
   if (context.isTyped && isForAll && !dryRun) {
@@ -55,7 +56,7 @@ export async function sendToHosts(
         "-nodes '*' for all; nothing was sent",
     );
   }
-  return await sendChecks(await overRestart(context, vet), checks);
+  return await planChecks(await overRestart(context, vet), checks);
 }
 
 /** A context that follows a batch over a restart of its origin. */

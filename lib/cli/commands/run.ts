@@ -4,7 +4,6 @@
  */
 import { createHash } from "node:crypto";
 import type { Check, FieldValue, Probed } from "../../model/check.ts";
-import type { FieldValues } from "../../checks/check_type.ts";
 import { UsageError } from "../../base/errors.ts";
 import {
   ACTION_TIMEOUT_DEFAULT_MS,
@@ -19,15 +18,16 @@ import { decodeUtf8 } from "../../base/utf8.ts";
 import type { ClientSettings } from "../client_flags.ts";
 import { misplacedFlags, refuseOrWarn, shutdownWarning, warn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
+import type { PlannedChange } from "./planned_change.ts";
 import { apiOf } from "./daemon_replies.ts";
-import { sendChecks } from "./send_batch.ts";
+import { planChecks } from "./send_batch.ts";
 import { sendAhead } from "./send_ahead.ts";
 
 /** With `-timeout`, the command is killed this long before it, so that its nodes can report. */
 const REPORT_MS = 2_000;
 
-/** Runs a command or a script, and shows its output. Returns the exit status. */
-export async function run(context: CommandContext): Promise<number> {
+/** Plans to run a command or a script, and to show its output. */
+export async function planRun(context: CommandContext): Promise<PlannedChange> {
   const { settings } = context;
   const { words = [], scriptFile, sendsStdin, isPlugin, follows, dryRun } = settings;
   if (scriptFile === undefined && words.join("").trim() === "") {
@@ -57,9 +57,9 @@ export async function run(context: CommandContext): Promise<number> {
   }
   const input = sendsStdin ? (await context.readInput("-", INPUT_MAX_BYTES)).bytes : undefined;
   const check = { fields, ...(dryRun && { skip: true }) };
-  if (!settings.detaches) return await sendCommand(context, check, input);
+  if (!settings.detaches) return await planCommand(context, check, input);
   const { overRestart } = await import("./reboot.ts");
-  return await sendCommand(await overRestart(context), { ...check, detach: true }, input);
+  return await planCommand(await overRestart(context), { ...check, detach: true }, input);
 }
 
 async function readScript(context: CommandContext, path: string): Promise<string> {
@@ -71,27 +71,32 @@ async function readScript(context: CommandContext, path: string): Promise<string
   throw new UsageError(`flag -script: ${JSON.stringify(path)} ${problem}`);
 }
 
-/** Sends the check, with `input` as the stdin of its command. Returns the exit status. */
-export async function sendCommand(
+/** Plans to send the check, with `input` as the stdin of its command. */
+export async function planCommand(
   context: CommandContext,
   check: Pick<Check, "fields" | "skip" | "templates" | "detach">,
   input: Uint8Array | undefined,
-): Promise<number> {
+): Promise<PlannedChange> {
   const fields: Record<string, FieldValue> = { ...check.fields, output: true };
-  if (input !== undefined) fields.stdin = await inputField(context, input);
+  const isLarge = input !== undefined && input.length > INPUT_IN_BATCH_MAX_BYTES;
+  const sha256 = isLarge ? createHash("sha256").update(input).digest("hex") : "";
+  if (input !== undefined) {
+    fields.stdin = isLarge ? { sha256, size: input.length } : { base64: input.toBase64() };
+  }
   const timeoutMs = killAfterMs(context.settings);
-  return await sendChecks(context, [
+  const plan = await planChecks(context, [
     { ...check, name: "command", type: "command", fields, actionTimeoutMs: timeoutMs, timeoutMs },
   ]);
+  if (!isLarge || plan.isUnchanged) return plan;
+  return { ...plan, send: () => storeInput(context, input, sha256).then(() => plan.send()) };
 }
 
-/** The field `stdin`. Stores a large input at the daemon first. */
-async function inputField(
+/** Stores a large input at the daemon. */
+async function storeInput(
   context: CommandContext,
   input: Uint8Array,
-): Promise<FieldValues> {
-  if (input.length <= INPUT_IN_BATCH_MAX_BYTES) return { base64: input.toBase64() };
-  const sha256 = createHash("sha256").update(input).digest("hex");
+  sha256: string,
+): Promise<void> {
   const requests = Array.from(
     { length: Math.ceil(input.length / INPUT_PART_BYTES) },
     (_, index) => {
@@ -101,7 +106,6 @@ async function inputField(
   );
   const ahead = sendAhead(context, (api) => requests.map((request) => api.ask(request)));
   for (const request of requests) await apiOf(ahead).ask(request);
-  return { sha256, size: input.length };
 }
 
 function killAfterMs(

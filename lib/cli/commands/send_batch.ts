@@ -26,7 +26,7 @@ import {
 } from "../../status/text/batch_status.ts";
 import { lacksNodes } from "../../status/verdict.ts";
 import { type Output, printOutput } from "../output.ts";
-import { batchRequest, type Signer, signerOf } from "../signed_submission.ts";
+import { batchRequest, type Signer, signerOf, type UnsignedBatch } from "../signed_submission.ts";
 import { mistypedCondition, refuseOrWarn, warn } from "../slips.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf, repliesIfKnown, repliesTo, silent } from "./daemon_replies.ts";
@@ -34,14 +34,23 @@ import { warnOfExpiry } from "./pause.ts";
 import { interruptedEarly, showBatch, untilRolloutEnds } from "./show_batch.ts";
 import { ifInterrupted } from "./interrupted.ts";
 import { releaseNeededBy } from "../../api/compatibility.ts";
+import { type PlannedChange, planNothing } from "./planned_change.ts";
 import { sendAhead } from "./send_ahead.ts";
 import { listContents } from "../../model/content.ts";
 
 /** Sends checks and, without `-no-wait`, waits for their results. Returns the exit status. */
 export async function sendChecks(
-  given: CommandContext,
+  context: CommandContext,
   checks: readonly Check[],
 ): Promise<number> {
+  return await (await planChecks(context, checks)).send();
+}
+
+/** The plan of `sendChecks`. */
+export async function planChecks(
+  given: CommandContext,
+  checks: readonly Check[],
+): Promise<PlannedChange> {
   const { settings, collector } = given;
   const { failedOf, healthy, rollout, expiresInMs, signKeyFile } = settings;
   // A target for several clusters is compared with the members of all of them.
@@ -57,7 +66,7 @@ export async function sendChecks(
   const chosen = failedOf === undefined
     ? settings
     : await (await import("./failed_of.ts")).failedTarget(context, failedOf);
-  if ("exitStatus" in chosen) return chosen.exitStatus;
+  if ("exitStatus" in chosen) return planNothing(chosen.exitStatus);
   const guard = settings.healthy === undefined
     ? undefined
     : await (await import("./guard.ts")).guardFor(context, checks, chosen.target);
@@ -65,19 +74,30 @@ export async function sendChecks(
     ? { type: "dry_run", checks }
     : { type: "checks", checks, ...(guard && { guard }) };
   await warnOfExpiry(context, checks, chosen.target);
-  if (listContents(checks).length > 0) {
-    await (await import("./upload.ts")).uploadContents(given, checks);
-  }
-  const request = await checkRequest(context, body, chosen.target);
-  const send = (request: RequestSource) =>
+  const batch = unsignedBatch(context, body, chosen.target);
+  const signer = await signerOf(context);
+  const hasContents = listContents(checks).length > 0;
+  const show = (request: RequestSource) =>
     settings.wait
       ? showBatch(rollout?.delayMs || guard ? untilRolloutEnds(context) : context, request, checks)
       : sendWithoutWaiting(context, request);
-  if (where === undefined || checksFirst) return await send(request);
-  if (context.isTyped) return await send(refusingMistyped(context, request, where));
-  // A script only gets a warning, for which the batch need not wait. If the daemon fails, `send` says so.
-  const warned = checkCondition(context, where).catch(() => {});
-  return await send(request).finally(() => warned);
+  return {
+    needs: hasContents ? "admin" : { type: "check", ...batch },
+    stageDelayMs: rollout?.delayMs,
+    async send() {
+      if (hasContents) await (await import("./upload.ts")).uploadContents(given, checks);
+      const isOrdered = signer && mayAct(context, checks) && !settings.dryRun;
+      const request = batchRequest(
+        batch,
+        isOrdered ? await withPrecedence(context, signer) : signer,
+      );
+      if (where === undefined || checksFirst) return await show(request);
+      if (context.isTyped) return await show(refusingMistyped(context, request, where));
+      // A script only gets a warning, for which the batch need not wait. If the daemon fails, `show` says so.
+      const warned = checkCondition(context, where).catch(() => {});
+      return await show(request).finally(() => warned);
+    },
+  };
 }
 
 /** Refuses a condition of `-target` that is probably mistyped, or warns of it. */
@@ -146,19 +166,23 @@ export function sentOutput(
   };
 }
 
-/** Builds the request. The body is encoded here, and these bytes are signed and sent. */
-async function checkRequest(
+function mayAct({ settings }: CommandContext, checks: readonly Check[]): boolean {
+  return settings.command !== "check" || checks.some(({ action }) => action !== undefined);
+}
+
+/** The body is encoded here, and these bytes are signed and sent. */
+function unsignedBatch(
   context: CommandContext,
   sent: BatchBody & { readonly checks: readonly Check[] },
   target: Target,
-): Promise<RequestSource> {
-  const { limit, rollout, expiresInMs, wait, aliveOnly, command, dryRun } = context.settings;
+): UnsignedBatch {
+  const { limit, rollout, expiresInMs, wait, aliveOnly } = context.settings;
   const body = encodeBody(sent);
   // A node that returns later should not repair or change anything unexpectedly.
-  const acts = command !== "check" || sent.checks.some(({ action }) => action !== undefined);
-  const defaultMs = acts ? ACTIONS_EXPIRE_DEFAULT_MS : BATCH_EXPIRES_DEFAULT_MS;
-  const signer = await signerOf(context);
-  return batchRequest({
+  const defaultMs = mayAct(context, sent.checks)
+    ? ACTIONS_EXPIRE_DEFAULT_MS
+    : BATCH_EXPIRES_DEFAULT_MS;
+  return {
     order: {
       type: "unsigned",
       body,
@@ -171,7 +195,7 @@ async function checkRequest(
     ...(aliveOnly ? { aliveOnly } : {}),
     wait,
     ...(context.settings.follows && { follow: true }),
-  }, signer && acts && !dryRun ? await withPrecedence(context, signer) : signer);
+  };
 }
 
 /**

@@ -81,6 +81,7 @@ export const BATCH_COMMANDS = {
     examples: ["check web.yaml", "check -file web.yaml -target role=web -batch-size 10%"],
     argument: "[FILE]",
     completes: "files",
+    onClusters: "change",
     flags: { ...READING, ...shared("strict"), ...SENDING },
     validate: requireChecks,
   }),
@@ -96,6 +97,7 @@ export const BATCH_COMMANDS = {
     argument: "COMMAND [ARGUMENT…]",
     maxArguments: Infinity,
     takesCommandLine: true,
+    onClusters: "change",
     flags: {
       script: {
         field: "scriptFile",
@@ -154,6 +156,7 @@ export const BATCH_COMMANDS = {
     argument: "SOURCE DESTINATION",
     maxArguments: 2,
     completes: "files",
+    onClusters: "change",
     flags: {
       mode: {
         field: "mode",
@@ -229,6 +232,7 @@ export const BATCH_COMMANDS = {
     maxArguments: 2,
     completes: "files",
     permissions: { files: true },
+    onClusters: "change",
     flags: {
       ...shared("target", "nodes"),
       "alive-only": {
@@ -270,6 +274,7 @@ export const BATCH_COMMANDS = {
       "lock. Nodes that restrict actions must allow the command. Exit status as for check.",
     examples: ["reboot -nodes web-2", "reboot -target role=web -if-required"],
     rollout: { reboots: true },
+    onClusters: "change",
     flags: {
       "if-required": {
         field: "ifRequired",
@@ -300,6 +305,7 @@ export const BATCH_COMMANDS = {
     ],
     // Also without a reboot, an upgrade may restart the origin.
     rollout: { reboots: true, patches: true },
+    onClusters: "change",
     flags: {
       security: { field: "onlySecurity", on: true, meaning: "Install only security updates." },
       reboot: {

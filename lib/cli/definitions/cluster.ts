@@ -47,6 +47,7 @@ export const CLUSTER_COMMANDS = {
     examples: ["list-members -target role=web"],
     aliases: ["members", "ls"],
     hasRows: true,
+    onClusters: "question",
     flags: { ...shared("target", "nodes", "v"), ...ASKING },
   }),
   facts: defineCommand({
@@ -61,6 +62,7 @@ export const CLUSTER_COMMANDS = {
       "facts -columns os,uptime,tags.role,package:nginx -output csv",
     ],
     hasRows: true,
+    onClusters: "question",
     flags: {
       columns: {
         field: "inventoryColumns",
@@ -88,6 +90,7 @@ export const CLUSTER_COMMANDS = {
       set: { needs: "a tag, such as role=web", completes: "tags" },
       unset: { needs: "a tag, such as role", completes: "tag keys" },
     },
+    defaultsToOwnNode: true,
     flags: {
       nodes: { ...SHARED_FLAGS.nodes, unset: "the daemon's node" },
       ...shared("alive-only", "expires", "sign", "v"),

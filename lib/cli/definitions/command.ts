@@ -66,6 +66,8 @@ export interface Step {
   readonly instead?: string;
   /** What Tab offers for its argument. */
   readonly completes?: NameKind;
+  /** As for a command. */
+  readonly onClusters?: Command["onClusters"];
   /** Its flags beyond those of the command. Steps that do not name one of them refuse it. */
   readonly flags?: ClientFlagTable;
 }
@@ -95,6 +97,10 @@ export interface Command extends CommandText {
   readonly rollout?: Pick<RolloutOptions, "reboots" | "patches">;
   /** Set if `-max-failures`, `-healthy` and `-drain` describe a schedule, and no roll-out. */
   readonly describesSchedule?: true;
+  /** Set if `-cluster` may select several. A question goes on without one whose files cannot be read. */
+  readonly onClusters?: "question" | "change";
+  /** Set if, without a target, it acts on the member that `gcheck` asks. */
+  readonly defaultsToOwnNode?: true;
   /** Set if it has `-output csv`, although it has no report on checks. */
   readonly hasRows?: true;
   /** Whether it starts processes and writes files; otherwise it gives up these permissions. */

@@ -176,7 +176,7 @@ export const SCHEDULE_COMMANDS = {
         ...OF_SCHEDULE,
         flags: { ...READING, ...SCHEDULE_FLAGS, ...DRY_RUN, ...CHANGING },
       },
-      list: { instead: "schedule show NAME" },
+      list: { instead: "schedule show NAME", onClusters: "question" },
       show: OF_SCHEDULE,
       pause: CHANGES_SCHEDULE,
       resume: CHANGES_SCHEDULE,
@@ -206,6 +206,7 @@ export const SCHEDULE_COMMANDS = {
     examples: ["apply fleet.yaml -dry-run", "apply fleet.yaml -prune -batch-size 1,50%"],
     argument: "FILE",
     completes: "files",
+    onClusters: "change",
     flags: {
       prune: {
         field: "prunes",

@@ -104,13 +104,14 @@ export const SILENCE_COMMANDS = {
           },
         },
       },
-      list: {},
+      list: { onClusters: "question" },
       remove: {
         needs: 'an ID: "gcheck silence list" shows all',
         completes: "silences",
         flags: shared("comment", "sign"),
       },
     },
+    onClusters: "change",
     flags: { ...shared("v"), ...ASKING },
     validate({ args: [step, name], given }) {
       if (step !== "add") return;
@@ -142,6 +143,7 @@ export const SILENCE_COMMANDS = {
       },
       end: { instead: "-nodes NAME", flags: { ...OWN_NODE, ...shared("comment", "sign") } },
     },
+    defaultsToOwnNode: true,
     flags: { ...shared("v"), ...ASKING },
   }),
   ack: defineCommand({

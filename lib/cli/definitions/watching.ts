@@ -25,6 +25,7 @@ export const WATCH_COMMANDS = {
     examples: ["status", "status web/nginx", "status web -watch"],
     argument: "[SCHEDULE[/CHECK]]",
     completes: "schedules and checks",
+    onClusters: "question",
     flags: {
       ...shared("target", "nodes"),
       watch: {
@@ -52,6 +53,7 @@ export const WATCH_COMMANDS = {
     examples: ["history -since 7d web"],
     argument: "[NAME]",
     completes: "schedules and checks",
+    onClusters: "question",
     flags: {
       since: { ...SHARED_FLAGS.since, unset: "24h before -until" },
       until: {

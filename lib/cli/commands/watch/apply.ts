@@ -19,7 +19,7 @@ import {
   printLine,
   type ScheduleChange,
 } from "../../schedule_output.ts";
-import { signerOf } from "../../signed_submission.ts";
+import { type Signer, signerOf } from "../../signed_submission.ts";
 import { warn } from "../../slips.ts";
 import { invalidChecks } from "../check_file.ts";
 import type { CommandContext } from "../context.ts";
@@ -33,11 +33,14 @@ import {
   planChange,
   readCluster,
   readStored,
+  type Stored,
   withSignature,
   writePlan,
 } from "./schedule_plan.ts";
 import { carryOut, stagedMembers } from "./schedule_rollout.ts";
 import { deriveContext } from "../derived_context.ts";
+import { Interrupted } from "../interrupted.ts";
+import { type PlannedChange, planNothing } from "../planned_change.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { uploadContents } from "../upload.ts";
 
@@ -57,18 +60,63 @@ interface Step {
   readonly members: string[];
 }
 
-/** Applies the file that the argument names. Returns the exit status. */
-export async function apply(context: CommandContext): Promise<number> {
-  const { argument = "", prunes, dryRun, strict, output, showsFiles } = context.settings;
+/** Plans to apply the file that the argument names. */
+export async function planApply(context: CommandContext): Promise<PlannedChange> {
+  const { argument = "", prunes, dryRun, showsFiles } = context.settings;
   const wanted = await readFleet(context, argument, await readSource(context, argument));
-  if (wanted === undefined) return invalidChecks(context);
+  if (wanted === undefined) return planNothing(invalidChecks(context));
   const names = wanted.map(({ draft }) => draft.name);
   const cluster = await readCluster(context, { names, all: true });
-  const kept = context.settings.prunes ? [] : cluster.schedules;
+  const kept = prunes ? [] : cluster.schedules;
   const schedules = [...wanted.map(({ draft }) => draft), ...kept];
   for (const { place, draft } of wanted) {
     withSource(place, () => checkScheduleGuard(draft, schedules, cluster.members));
   }
+  const plans = await planSchedules(context, wanted, cluster);
+  const signer = await signerOf(context);
+  const writes = plans.map((plan): Step => {
+    // Several operators may apply one file, each with a key that the cluster trusts.
+    const isTrusted = cluster.schedules.some(({ name, signer }) => name === plan.name && signer);
+    const members = stagedMembers(plan, cluster);
+    return { name: plan.name, plan: isTrusted ? plan : withSignature(plan, signer), members };
+  });
+  const unlisted: Stored[] = [];
+  for (const { name } of cluster.schedules) {
+    if (!names.includes(name)) unlisted.push(await readStored(context, name, cluster));
+  }
+  const removals = prunes ? unlisted.map((stored) => planRemoval(context, stored)) : [];
+  const steps = withinLimit(writes, removals, cluster);
+  const staying = prunes ? [] : unlisted;
+  const remaining = [
+    ...plans.map(({ name, next }) => ({ name, ...next.present! })),
+    ...staying.flatMap(({ name, versions: { present } }) => present ? { name, ...present } : []),
+  ];
+  for (const warning of sharedPathWarnings(remaining, cluster.members)) warn(context, warning);
+  if (showsFiles && plans.some(({ current }) => current.hidden)) {
+    throw new UsageError("flag -diff needs a token of the role admin: leave it out");
+  }
+  const staged = steps.filter(({ members }) => members.length > 0);
+  return {
+    needs: dryRun ? undefined : "admin",
+    isUnchanged: steps.every(isUnchanged),
+    stageDelayMs: Math.max(
+      0,
+      ...staged.map(({ plan }) => plan.context.settings.rollout?.delayMs ?? 0),
+    ),
+    async send() {
+      // Also for an unchanged schedule: the members may have lost its content.
+      if (!dryRun) await uploadContents(context, wanted.flatMap(({ draft }) => draft.checks));
+      const changes = await sendSteps(context, steps, signer);
+      return printResult(context, { steps, changes, unlisted: staying.map(({ name }) => name) });
+    },
+  };
+}
+
+async function planSchedules(
+  context: CommandContext,
+  wanted: readonly Wanted[],
+  cluster: ClusterFacts,
+): Promise<Plan[]> {
   const plans: Plan[] = [];
   const { client: comparing } = sendAhead(
     context,
@@ -81,40 +129,65 @@ export async function apply(context: CommandContext): Promise<number> {
     const own = deriveContext(each.context, { client: comparing });
     plans.push(await planWanted({ ...each, context: own }, cluster));
   }
-  const signer = await signerOf(context);
-  const writes = plans.map((plan): Step => {
-    // Several operators may apply one file, each with a key that the cluster trusts.
-    const isTrusted = cluster.schedules.some(({ name, signer }) => name === plan.name && signer);
-    const members = stagedMembers(plan, cluster);
-    return { name: plan.name, plan: isTrusted ? plan : withSignature(plan, signer), members };
-  });
-  const unlisted = cluster.schedules.map(({ name }) => name)
-    .filter((name) => !plans.some((plan) => plan.name === name));
-  const removals: Step[] = [];
-  const remaining = plans.map(({ name, next }) => ({ name, ...next.present! }));
-  for (const name of unlisted) {
-    const stored = await readStored(context, name, cluster);
-    const { present } = stored.versions;
-    if (!prunes) {
-      if (present !== undefined) remaining.push({ name, ...present });
-      continue;
-    }
-    const version = stored.current.entry!.counter + 1;
-    const change = { schedule: name, version, change: "removed" } as const;
-    removals.push({ name, plan: { ...stored, context, change, next: {} }, members: [] });
-  }
-  const steps = withinLimit(writes, removals, cluster);
-  for (const warning of sharedPathWarnings(remaining, cluster.members)) warn(context, warning);
-  if (showsFiles && plans.some(({ current }) => current.hidden)) {
-    throw new UsageError("flag -diff needs a token of the role admin: leave it out");
-  }
+  return plans;
+}
 
-  // Also for an unchanged schedule: the members may have lost its content.
-  if (!dryRun) await uploadContents(context, wanted.flatMap(({ draft }) => draft.checks));
+function planRemoval(context: CommandContext, stored: Stored): Step {
+  const { name, current } = stored;
+  const change = {
+    schedule: name,
+    version: current.entry!.counter + 1,
+    change: "removed",
+  } as const;
+  return { name, plan: { ...stored, context, change, next: {} }, members: [] };
+}
 
-  // To send an unchanged entry only asks which members hold it, so that need not wait for its turn.
-  const unchanged = dryRun ? [] : steps.filter(({ plan }) => plan.change.change === "unchanged");
-  const { client: confirming } = sendAhead(
+function isUnchanged({ plan }: Step): boolean {
+  return plan.change.change === "unchanged";
+}
+
+/** Sends the steps in order, up to the first that fails. `Interrupted` names what was changed. */
+async function sendSteps(
+  context: CommandContext,
+  steps: readonly Step[],
+  signer: Signer | undefined,
+): Promise<ScheduleChange[]> {
+  const confirmed = await confirmUnchanged(context, steps, signer);
+  const changes: ScheduleChange[] = [];
+  for (const step of steps) {
+    const { name, plan, members } = step;
+    await printHeading(context, step);
+    const change = confirmed.get(name) ??
+      await carryOut(plan, { members, signer }).catch((error) => {
+        if (!(error instanceof Interrupted)) throw error;
+        const pending = error.message ||
+          `${name} may have been changed; repeat the command to go on`;
+        throw new Interrupted(`interrupted; ${describeChanged(changes)}; ${pending}`);
+      });
+    changes.push(change);
+    if (context.settings.output === "text") context.print(changeText(change, context));
+    if (change.failures) break;
+  }
+  return changes;
+}
+
+/** Such as `added: base, web; removed: old`. */
+function describeChanged(changes: readonly ScheduleChange[]): string {
+  const made = changes.filter(({ change }) => change !== "unchanged");
+  return Array.from(
+    Map.groupBy(made, ({ change }) => change.replace("_", " ")),
+    ([done, same]) => `${done}: ${same.map(({ schedule }) => schedule).join(", ")}`,
+  ).join("; ") || "no change is complete";
+}
+
+/** To send an unchanged entry only asks which members hold it, so that need not wait for its turn. */
+async function confirmUnchanged(
+  context: CommandContext,
+  steps: readonly Step[],
+  signer: Signer | undefined,
+): Promise<Map<string, ScheduleChange>> {
+  const unchanged = context.settings.dryRun ? [] : steps.filter(isUnchanged);
+  const { client } = sendAhead(
     context,
     (api) =>
       unchanged.map(({ plan }) =>
@@ -123,38 +196,48 @@ export async function apply(context: CommandContext): Promise<number> {
   );
   const confirmed = new Map<string, ScheduleChange>();
   for (const { name, plan } of unchanged) {
-    const early = { ...plan, context: deriveContext(plan.context, { client: confirming }) };
+    const early = { ...plan, context: deriveContext(plan.context, { client }) };
     confirmed.set(name, await writePlan(early, signer));
   }
+  return confirmed;
+}
 
-  const changes: ScheduleChange[] = [];
-  for (const { name, plan, members } of steps) {
-    const { change: planned, differences = [] } = plan.change;
-    if (differences.length > 0 && (dryRun || planned !== "added")) {
-      printLine(context, `schedule ${name}`);
-    }
-    if (showsFiles && differences.length > 0) {
-      context.print(
-        await fileDifferences(plan.versions.present?.checks, plan.next.present?.checks),
-      );
-    }
-    const change = confirmed.get(name) ?? await carryOut(plan, { members, signer });
-    changes.push(change);
-    if (output === "text") context.print(changeText(change, context));
-    if (change.failures) break;
+/** Names a schedule whose differences follow, and shows those of its files for `-diff`. */
+async function printHeading(context: CommandContext, { name, plan }: Step): Promise<void> {
+  const { dryRun, showsFiles } = context.settings;
+  const { change: planned, differences = [] } = plan.change;
+  if (differences.length > 0 && (dryRun || planned !== "added")) {
+    printLine(context, `schedule ${name}`);
   }
+  if (showsFiles && differences.length > 0) {
+    context.print(
+      await fileDifferences(plan.versions.present?.checks, plan.next.present?.checks),
+    );
+  }
+}
+
+/** Prints the record, and the schedules that were left alone. Returns the exit status. */
+function printResult(
+  context: CommandContext,
+  { steps, changes, unlisted }: {
+    readonly steps: readonly Step[];
+    readonly changes: readonly ScheduleChange[];
+    readonly unlisted: readonly string[];
+  },
+): number {
+  const { strict } = context.settings;
   const record: ApplyRecord = {
     schedules: changes.map(changeRecord),
-    skipped: steps.slice(changes.length).filter(({ plan }) => plan.change.change !== "unchanged")
+    skipped: steps.slice(changes.length).filter((step) => !isUnchanged(step))
       .map(({ name }) => name),
-    unlisted: prunes ? [] : unlisted,
+    unlisted,
   };
   printOutput(context, { text: () => notesOf(record), document: record });
   const hasDrift = changes.some(({ change }) => change !== "unchanged");
   const statuses = [
     ...changes.map(changeStatus),
     strict && hasDrift && EXIT_STATUS.failed,
-    strict && plans.some(({ isUnsure }) => isUnsure) && EXIT_STATUS.unanswered,
+    strict && steps.some(({ plan }) => plan.isUnsure) && EXIT_STATUS.unanswered,
   ];
   return [EXIT_STATUS.failed, EXIT_STATUS.unanswered].find((each) => statuses.includes(each)) ??
     EXIT_STATUS.ok;

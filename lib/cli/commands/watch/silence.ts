@@ -16,7 +16,7 @@ import {
 } from "../../../status/silence_model.ts";
 import { describeSilencedMembers, silenceText } from "../../../status/text/silences.ts";
 import { table, type TextOptions } from "../../../status/text/table.ts";
-import { printOutput } from "../../output.ts";
+import { type Output, printOutput } from "../../output.ts";
 import { receiptsStatus, receiptsText } from "../../schedule_output.ts";
 import { signerOf } from "../../signed_submission.ts";
 import { mistypedCondition, refuseOrWarn, warn } from "../../slips.ts";
@@ -24,30 +24,41 @@ import { timeZoneWarning } from "../../time_zones.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
 import { writerOf } from "../entries.ts";
+import type { PlannedChange } from "../planned_change.ts";
 import { sendAhead } from "../send_ahead.ts";
 
 const DAY_MS = 86_400_000;
 
 /** Carries out the step of `silence` that the argument names. Returns the exit status. */
-export function silence(context: CommandContext): Promise<number> {
-  const { argument: step, secondArgument: name = "" } = context.settings;
-  const { silencedSchedule: schedule, silencedCheck: check } = context.settings;
-  if (step === "add" && name) return addNamed(context, "silence", name);
-  if (step === "add") {
-    const ahead = sendAhead(
-      context,
-      (api) => [api.members(), (schedule || check) && api.schedules()],
-    );
-    return add(ahead, { kind: "silence", schedule, check });
+export async function silence(context: CommandContext): Promise<number> {
+  const { argument: step, secondArgument: start = "" } = context.settings;
+  if (step === "add") return await (await planSilence(context)).send();
+  if (step === "list") {
+    printOutput(context, silencesOutput(context, await apiOf(context).silences()));
+    return EXIT_STATUS.ok;
   }
-  return step === "list" ? list(context) : remove(sendAhead(context, (api) => api.members()), name);
+  const ahead = sendAhead(context, (api) => api.members());
+  return await (await planRemoval(ahead, findSilence(await apiOf(ahead).silences(), start))).send();
+}
+
+/** Plans `silence add`. Without `id`, the silence gets a new one. */
+export function planSilence(context: CommandContext, id?: string): Promise<PlannedChange> {
+  const { secondArgument: name, silencedSchedule: schedule, silencedCheck: check } =
+    context.settings;
+  if (name) return planNamed(context, "silence", name, id);
+  const ahead = sendAhead(
+    context,
+    (api) => [api.members(), (schedule || check) && api.schedules()],
+  );
+  return planOrder(ahead, { kind: "silence", schedule, check }, id);
 }
 
 /** Starts or ends maintenance. Returns the exit status. */
 export async function maintenance(context: CommandContext): Promise<number> {
   const { argument: step, target: { nodes, where: target } } = context.settings;
   if (step === "start") {
-    return await add(sendAhead(context, (api) => api.members()), { kind: "maintenance" });
+    const ahead = sendAhead(context, (api) => api.members());
+    return await (await planOrder(ahead, { kind: "maintenance" })).send();
   }
   // Maintenance that has run out is no error of the script that ends it.
   const ahead = sendAhead(context, (api) => [api.members(), api.silences(), api.status()]);
@@ -63,25 +74,30 @@ export async function maintenance(context: CommandContext): Promise<number> {
 }
 
 /** Acknowledges or accepts what the argument names: `SCHEDULE/CHECK`, a schedule or a check. */
-export function mark(context: CommandContext, kind: SilenceKind): Promise<number> {
-  return addNamed(context, kind, context.settings.argument);
+export async function mark(context: CommandContext, kind: SilenceKind): Promise<number> {
+  return await (await planNamed(context, kind, context.settings.argument)).send();
 }
 
-async function addNamed(
+async function planNamed(
   given: CommandContext,
   kind: SilenceKind,
   name: string | undefined,
-): Promise<number> {
+  id?: string,
+): Promise<PlannedChange> {
   const context = sendAhead(
     given,
     (api) => [api.members(), name && api.schedules(), kind === "ack" && api.status()],
   );
   const isSchedule = kind !== "accept" && name !== undefined &&
     (await apiOf(context).schedules()).some((schedule) => schedule.name === name);
-  return await add(context, { kind, [isSchedule ? "schedule" : "check"]: name });
+  return await planOrder(context, { kind, [isSchedule ? "schedule" : "check"]: name }, id);
 }
 
-async function add(context: CommandContext, given: SilenceOrder): Promise<number> {
+async function planOrder(
+  context: CommandContext,
+  given: SilenceOrder,
+  id?: string,
+): Promise<PlannedChange> {
   const { target: { nodes, where: target }, silenceMs, from, cron, timeZone } = context.settings;
   const { hold, comment } = context.settings;
   const times = { for: silenceMs, from, cron, time_zone: timeZone };
@@ -89,14 +105,20 @@ async function add(context: CommandContext, given: SilenceOrder): Promise<number
   checkOrder(order, (field) => `-${field.replace("_", "-")}`);
   const doubt = timeZone && timeZoneWarning(timeZone);
   if (doubt) warn(context, doubt);
-  const slip = target && mistypedCondition(target, await apiOf(context).members());
+  // A target for several clusters is compared with the members of all of them.
+  const slip = target && !context.collector &&
+    mistypedCondition(target, await apiOf(context).members());
   if (slip) refuseOrWarn(context, slip);
   const changes = await changesOf(context, (problem) => refuseOrWarn(context, problem));
-  return printChange(context, await changes.add(order));
+  const add = await changes.plan(order, id);
+  return { needs: "operator", send: async () => printChange(context, await add()) };
 }
 
-async function list(context: CommandContext): Promise<number> {
-  const silences = await apiOf(context).silences();
+/** The output of `silence list`. Silences of several clusters have a column for theirs. */
+export function silencesOutput(
+  context: CommandContext,
+  silences: readonly (SilenceInfo & { readonly cluster?: string })[],
+): Output {
   const until = (timeMs: number) => {
     const leftMs = Math.max(0, Math.round((timeMs - context.clock.wallMs()) / 1_000)) * 1_000;
     return leftMs > 3 * DAY_MS ? `${Math.round(leftMs / DAY_MS)}d` : formatDuration(leftMs);
@@ -107,10 +129,20 @@ async function list(context: CommandContext): Promise<number> {
     const { nextAtMs, endsAtMs, untilMs = endsAtMs, windows } = silence;
     const names = [nodes && foldNames(nodes).join(","), target].filter(Boolean).join("; ") || "*";
     const starts = [nextAtMs && until(nextAtMs), windows && `(${windows.cron})`].filter(Boolean);
-    return [id, kindText(silence), starts.join(" "), until(untilMs), names, schedule, check]
+    return [
+      ...context.clusters ? [silence.cluster ?? ""] : [],
+      id,
+      kindText(silence),
+      starts.join(" "),
+      until(untilMs),
+      names,
+      schedule,
+      check,
+    ]
       .concat(author, comment).map((text) => ({ text: printable(text) }));
   });
   const heads = [
+    ...context.clusters ? ["CLUSTER"] : [],
     "ID",
     "KIND",
     "STARTS IN",
@@ -122,12 +154,11 @@ async function list(context: CommandContext): Promise<number> {
     "COMMENT",
   ];
   const lines = silences.map(silenceRecord);
-  printOutput(context, {
+  return {
     text: (options) => rows.length === 0 ? "no silences\n" : table(heads, { ...options, rows }),
     document: { silences: lines },
     lines,
-  });
-  return EXIT_STATUS.ok;
+  };
 }
 
 /** The schedules or the checks that a silence covers; of many, the first. */
@@ -142,14 +173,28 @@ function kindText({ kind, hold }: SilenceInfo): string {
   return hold ? `only ${hold}` : kind ?? "";
 }
 
-async function remove(context: CommandContext, start: string): Promise<number> {
-  const silences = await apiOf(context).silences();
-  const [found, other] = silences.filter(({ id }) => id.startsWith(start));
+/** The silence whose id begins so. Raises `UsageError` unless that is one id. */
+export function findSilence(silences: readonly SilenceInfo[], start: string): SilenceInfo {
+  const matching = silences.filter(({ id }) => id.startsWith(start));
+  const [found] = matching;
+  const other = matching.find(({ id }) => id !== found?.id);
   if (found === undefined || other !== undefined) {
     const what = found ? "several silences begin with" : "there is no silence";
     throw new UsageError(`${what} ${JSON.stringify(start)}: "gcheck silence list" shows all`);
   }
-  return printChange(context, await (await changesOf(context, () => {})).remove(found));
+  return found;
+}
+
+/** Plans `silence remove`. */
+export async function planRemoval(
+  context: CommandContext,
+  silence: SilenceInfo,
+): Promise<PlannedChange> {
+  const changes = await changesOf(context, () => {});
+  return {
+    needs: "operator",
+    send: async () => printChange(context, await changes.remove(silence)),
+  };
 }
 
 async function changesOf(

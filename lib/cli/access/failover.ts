@@ -1,0 +1,96 @@
+/**
+ * The client of a cluster whose file lists several daemons.
+ * @module
+ */
+import type { Client, RequestSource } from "../../api/client.ts";
+import type { Reply } from "../../api/protocol.ts";
+import { REQUESTS } from "../../api/requests.ts";
+import { UnreachableError } from "../../base/errors.ts";
+import { onAbort } from "../../runtime/on_abort.ts";
+import type { Timers } from "../../runtime/runtime.ts";
+import type { ServerAddress } from "../flag_values.ts";
+
+/** How long a daemon is tried alone, before the next one is tried beside it (as in RFC 8305). */
+const HEAD_START_MS = 1_000;
+
+/** One of the daemons. */
+export interface ListedDaemon {
+  readonly server: ServerAddress;
+  readonly client: Pick<Client, "connect" | "request" | "close">;
+}
+
+/** A message without the advice to start a daemon or to give -server, which does not fit a cluster's file. */
+export function withoutAdvice(message: string): string {
+  return message.replace(/: (start one with|give -server) .*$/, "");
+}
+
+/**
+ * Asks the first daemon that accepts a connection, and another one when that is gone. No request is sent
+ * twice. After a request that may write, it stays with that daemon, which is the origin of the change.
+ */
+export class FailoverClient {
+  readonly #timers: Timers;
+  /** The one in use comes first. */
+  #daemons: readonly ListedDaemon[];
+  #choosing: Promise<ListedDaemon> | undefined;
+  #origin: ListedDaemon | undefined;
+
+  constructor(daemons: readonly ListedDaemon[], timers: Timers) {
+    this.#daemons = daemons;
+    this.#timers = timers;
+  }
+
+  /** The address of the daemon in use. */
+  get server(): ServerAddress {
+    return (this.#origin ?? this.#daemons[0]!).server;
+  }
+
+  /** As `Client.request`. */
+  async *request(source: RequestSource, options: { signal: AbortSignal }): AsyncGenerator<Reply> {
+    const daemon = this.#origin ?? await this.#choose(options.signal);
+    if (typeof source === "function" || REQUESTS[source.type].role !== "view") {
+      this.#origin = daemon;
+    }
+    yield* daemon.client.request(source, options);
+  }
+
+  /** Requests that are made together share one choice. */
+  #choose(signal: AbortSignal): Promise<ListedDaemon> {
+    signal.throwIfAborted();
+    this.#choosing ??= this.#connect().finally(() => this.#choosing = undefined);
+    const aborted = Promise.withResolvers<never>();
+    const removeListener = onAbort(signal, () => aborted.reject(signal.reason));
+    return Promise.race([this.#choosing, aborted.promise]).finally(removeListener);
+  }
+
+  async #connect(): Promise<ListedDaemon> {
+    const daemons = this.#daemons;
+    const ended = new AbortController();
+    const first = Promise.withResolvers<ListedDaemon>();
+    const errors = new Map<ListedDaemon, UnreachableError>();
+    let [started, cancelTimer] = [0, () => {}];
+    const tryNext = () => {
+      cancelTimer();
+      const daemon = daemons[started++];
+      if (daemon === undefined || ended.signal.aborted) return;
+      cancelTimer = this.#timers.after(HEAD_START_MS, tryNext);
+      daemon.client.connect(ended.signal).then(() => first.resolve(daemon), (error) => {
+        if (!(error instanceof UnreachableError)) return first.reject(error);
+        if (errors.set(daemon, error).size < daemons.length) return tryNext();
+        const reasons = daemons.map((each) => withoutAdvice(errors.get(each)!.message));
+        first.reject(
+          new UnreachableError(reasons.join("; "), { reason: error.reason, cause: error }),
+        );
+      });
+    };
+    tryNext();
+    const chosen = await first.promise.finally(() => {
+      cancelTimer();
+      ended.abort();
+    });
+    const others = daemons.filter((each) => each !== chosen);
+    for (const { client } of others) client.close();
+    this.#daemons = [chosen, ...others];
+    return chosen;
+  }
+}

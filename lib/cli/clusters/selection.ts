@@ -1,0 +1,105 @@
+/**
+ * Divides the target of a change among several clusters.
+ * @module
+ */
+import { UnreachableError, UsageError } from "../../base/errors.ts";
+import { isPattern, matchesPattern } from "../../model/node_patterns.ts";
+import { isTargeted, unknownName } from "../../status/member_selection.ts";
+import type { MemberInfo } from "../../status/read_model.ts";
+import { unjoinedLines } from "../../status/text/batch_status.ts";
+import type { CommandContext } from "../commands/context.ts";
+import { apiOf } from "../commands/daemon_replies.ts";
+import { deriveContext } from "../commands/derived_context.ts";
+import { refuseOrWarn } from "../slips.ts";
+import type { ClustersChange } from "./changes.ts";
+import { askAll, findMistyped, requireKnownMembers, type Site } from "./each_cluster.ts";
+
+/** The members of a cluster, and whether the target selects one of them. */
+interface Selection {
+  readonly members: MemberInfo[];
+  readonly isSelected: boolean;
+}
+
+/**
+ * Gives each cluster the names that it has, and leaves out those of which the target selects no member.
+ * Raises `UsageError` if it selects none at all, or is probably mistyped. With `dividesPatterns`, a
+ * cluster does not get a pattern that matches only in others.
+ */
+export async function selectSites(
+  context: CommandContext,
+  all: readonly Site[],
+  { dividesPatterns = false }: { readonly dividesPatterns?: boolean } = {},
+): Promise<Pick<ClustersChange<unknown>, "sites" | "unreached" | "selectLate">> {
+  const { where, nodes } = context.settings.target;
+  if ((where ?? nodes) === undefined) return { sites: all };
+  const parts = await askAll(all, readSelection);
+  const members = parts.map((part) => ({ ...part, report: part.report?.members }));
+  const unreached = parts.filter(({ gap }) => gap?.state === "unreached");
+  const selectsAny = parts.some(({ report }) => report?.isSelected);
+  const checkTarget = (checksConditions: boolean) => {
+    requireKnownMembers(context, members);
+    const mistyped = checksConditions ? findMistyped(context, members) : undefined;
+    if (mistyped !== undefined) refuseOrWarn(context, mistyped);
+  };
+  // A target that selects nobody here may be meant for a cluster that is not reached.
+  checkTarget(selectsAny || unreached.length === 0);
+  if (unreached.length === 0 && !selectsAny) {
+    throw new UsageError("the target names no member of any cluster; list-members shows them all");
+  }
+  const everyone = members.flatMap(({ report = [] }) => report);
+  return {
+    sites: all.map((site, index) =>
+      withSelection(site, parts[index]!.report, dividesPatterns ? everyone : [])
+    ),
+    unreached,
+    async selectLate(site) {
+      const { cluster } = site;
+      const selection = await readSelection(site.context!);
+      const index = members.findIndex((each) => each.cluster === cluster);
+      members[index] = { cluster, report: selection.members };
+      checkTarget(selection.isSelected && !selectsAny);
+      return withSelection(site, selection, []);
+    },
+  };
+}
+
+/** Raises `UnreachableError` if the daemon has not joined, and the target may mean members that it lacks. */
+async function readSelection(context: CommandContext): Promise<Selection> {
+  const [api, { target }] = [apiOf(context), context.settings];
+  const members = await api.members();
+  const isSelected = members.some((each) => each.runsGossipcheck && isTargeted(each, target));
+  // A daemon that knows a second member has joined.
+  if (!isSelected || (members.length === 1 && unknownName(target, members) !== undefined)) {
+    const [unjoined] = unjoinedLines((await api.status(target)).unjoinedPeers);
+    if (unjoined !== undefined) throw new UnreachableError(unjoined);
+  }
+  return { members, isSelected };
+}
+
+/**
+ * A site whose `-nodes` has only the patterns and the names of its own members, if those are known.
+ * It lacks the patterns that match only others of `everyone`.
+ */
+function withSelection(
+  site: Site,
+  selection: Selection | undefined,
+  everyone: readonly MemberInfo[],
+): Site {
+  const { cluster, context } = site;
+  if (selection?.isSelected === false) return { cluster };
+  if (selection === undefined || context?.settings.target.nodes === undefined) return site;
+  const { settings } = context;
+  const known = new Set(selection.members.map(({ name }) => name));
+  const matches = (pattern: string, members: readonly MemberInfo[]) =>
+    members.some(({ name }) => matchesPattern(pattern, name));
+  const nodes = settings.target.nodes!.filter((name) =>
+    isPattern(name) ? !matches(name, everyone) || matches(name, selection.members) : known.has(name)
+  );
+  const target = { ...settings.target, nodes };
+  return { cluster, context: deriveContext(context, { settings: { ...settings, target } }) };
+}
+
+/** A site whose `-nodes` has only the patterns, and the names of these members. */
+export function withOwnNames(site: Site, members: MemberInfo[]): Site {
+  return withSelection(site, { members, isSelected: true }, []);
+}
