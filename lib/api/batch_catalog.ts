@@ -172,6 +172,7 @@ export class BatchCatalog {
       refused: inState("refused"),
       notPassing: parts.filter((part) => part.state === "done" && !part.passed).length,
       repaired: parts.reduce((sum, part) => sum + repairCount(part), 0),
+      ...parts.some(hasActedInVain) && { hasActed: true },
       ...verdictCounts(parts),
     };
   }
@@ -213,6 +214,30 @@ function repairCount(progress: MemberProgress): number {
   const answered = nodeResults({ node: "", ...progress });
   const results = answered.state === "done" ? answered.results : [];
   return results.filter(({ outcome }) => outcome.status === "repaired").length;
+}
+
+/** The bytes of the ends of an action that has started. */
+const STARTED_ENDS = ["exited", "signaled", "timed_out", "aborted", "interrupted"]
+  .map((end) => new TextEncoder().encode(end));
+
+/** The answers of `hasActedInVain`, by report: each is searched once. */
+const HAS_ACTED = new WeakMap<Uint8Array, boolean>();
+
+/** Whether an action has started on a member that does not pass. */
+function hasActedInVain(progress: MemberProgress): boolean {
+  if (progress.state !== "done" || progress.passed) return false;
+  const { report } = progress;
+  const search = () => {
+    if (STARTED_ENDS.every((end) => indexOfNeedle(report, end) === -1)) return false;
+    const answered = nodeResults({ node: "", ...progress });
+    return answered.state === "done" &&
+      answered.results.some(({ action }) =>
+        action !== undefined && action.end.type !== "refused" && action.end.type !== "would_run"
+      );
+  };
+  const hasActed = HAS_ACTED.get(report) ?? search();
+  HAS_ACTED.set(report, hasActed);
+  return hasActed;
 }
 
 function shown(

@@ -196,6 +196,7 @@ const SUMMARY = tagged<BodySummary, "type">("type", {
   checks: {
     names: list(text({ min: 1, max: CHECK_NAME_MAX_BYTES })),
     dryRun: optional(boolean),
+    hasActions: optional(boolean),
   },
   keys: { step: optional(oneOf(["install", "use", "remove", "list"])) },
   unreadable: {},
@@ -213,6 +214,7 @@ export const BATCH_COUNTS = record<
   refused: count(),
   notPassing: count(),
   repaired: optional(count()),
+  hasActed: optional(boolean),
   provisional: optional(count()),
   skippedFor: optional(record<Partial<Record<SkipReason, number>>>({
     rollout_stopped: optional(count()),

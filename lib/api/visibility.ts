@@ -82,9 +82,10 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     open: `${BATCH.open} batchId issuedAtMs ranOn`,
     parts: { ...BATCH.parts, summary: "BodySummary", counts: "BatchCounts" },
   },
-  BodySummary: { open: "type names dryRun step" },
+  BodySummary: { open: "type names dryRun hasActions step" },
   BatchCounts: {
-    open: "targeted answered unreached owed skipped refused notPassing repaired provisional",
+    open: "targeted answered unreached owed skipped refused notPassing repaired provisional " +
+      "hasActed",
     parts: { skippedFor: "SkipCounts" },
   },
   SkipCounts: { open: "rollout_stopped cancelled expired not_targeted not_alive" },

@@ -43,14 +43,21 @@ export function printResults(context: CommandContext, arrived: readonly ArrivedR
 
 /** Prints a report whose results have been passed to `printResults`. Returns the exit status. */
 export function printReport(
-  { settings, print, color, terminal, columns, verbose, collector }: CommandContext,
+  { settings, print, color, terminal, columns, verbose, collector, clock }: CommandContext,
   report: BatchReport,
   shown: Omit<ReportOptions, keyof TextOptions>,
 ): number {
   collector?.report(report);
   if (collector) return report.exitStatus;
   const format = reportFormat(settings.output);
-  const options = { color, terminal, columns, verbose, ...shown };
+  const options = {
+    color,
+    terminal,
+    columns,
+    verbose,
+    ...terminal && { nowMs: clock.wallMs() },
+    ...shown,
+  };
   if (!settings.quiet) print(format.write(report, options));
   else if (report.verdict !== "pass") print(formatReport(format, report, options));
   return format.exitStatus?.(report) ?? report.exitStatus;

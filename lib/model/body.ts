@@ -122,7 +122,13 @@ export function decodeBody(bytes: Uint8Array): BatchBody {
 
 /** What a body holds, in short: the names of its checks, or the step of a change of keys. */
 export type BodySummary =
-  | { readonly type: "checks"; readonly names: readonly string[]; readonly dryRun?: boolean }
+  | {
+    readonly type: "checks";
+    readonly names: readonly string[];
+    readonly dryRun?: boolean;
+    /** Set if a check has an action or a repair. */
+    readonly hasActions?: boolean;
+  }
   | { readonly type: "keys"; readonly step?: KeyOperation["type"] }
   | { readonly type: "unreadable" };
 
@@ -132,7 +138,11 @@ export function summaryOf(body: ReadBody): BodySummary {
     case "unreadable":
       return { type: "unreadable" };
     case "checks":
-      return { type: "checks", names: body.checks.map(({ name }) => name) };
+      return {
+        type: "checks",
+        names: body.checks.map(({ name }) => name),
+        ...body.checks.some(({ action }) => action !== undefined) && { hasActions: true },
+      };
     case "dry_run":
       return { type: "checks", names: body.checks.map(({ name }) => name), dryRun: true };
     case "tags":

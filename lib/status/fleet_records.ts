@@ -136,6 +136,8 @@ export interface HistoryEventRecord extends Partial<OutcomeRecord> {
   readonly batch?: string;
   /** In words: the members that have run a `batch` if they are few, and its target. */
   readonly ran_on?: string;
+  /** The outcomes `repaired` of a `batch`; absent if there is none. */
+  readonly repaired?: Integer;
   /** Who made an `edit` or sent a `batch`, through `node`. */
   readonly author?: AuthorRecord;
   readonly signer?: string;
@@ -284,7 +286,8 @@ function eventRecord(event: TimelineEvent): HistoryEventRecord {
     const author = sender && authorRecord({ ...sender, atMs });
     const status = listedVerdict(batch);
     const subject = { batch: batchId, ...batchSubject(batch), ran_on: describeReach(batch) };
-    return { ...head, ...subject, status, author, signer };
+    const repaired = batch.counts?.repaired || undefined;
+    return { ...head, ...subject, status, repaired, author, signer };
   }
   return event.type === "member"
     ? { ...head, change: event.change, seen_by: event.seenBy }

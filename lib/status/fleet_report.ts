@@ -37,6 +37,8 @@ export interface NoteTimes {
   readonly lastKnown: (counts: string, timeMs: number) => string;
   /** After `from` and `until`. */
   readonly future: (timeMs: number) => string;
+  /** Set if the caller shows the members that have failed, so that they need no note. */
+  readonly omitsFailed?: true;
 }
 
 const DATES: NoteTimes = {
@@ -289,7 +291,10 @@ function notesOf({ members, schedules, silences = [] }: FleetStatus, time: NoteT
     });
   };
   const gaps = lines((member) =>
-    member.why !== undefined && isWatched(member) ? [gapText(member)] : []
+    member.why !== undefined && isWatched(member) &&
+      !(time.omitsFailed && member.standing === "failed")
+      ? [gapText(member)]
+      : []
   ).map(({ group, line }) => line + lastKnownText(group, time));
   const others = [
     lines(({ drain }) =>

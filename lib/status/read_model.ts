@@ -139,6 +139,8 @@ export interface BatchInfo extends BatchState {
     readonly notPassing: number;
     /** Outcomes `repaired` on all members; absent from release 0.1.0. */
     readonly repaired?: number;
+    /** Set if an action has started on a member that does not pass; absent before release 0.5.0. */
+    readonly hasActed?: boolean;
   };
 }
 

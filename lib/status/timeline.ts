@@ -70,8 +70,12 @@ function changesTags({ summary, command }: BatchInfo): boolean {
   return summary.type === "checks" && command === undefined && summary.names.some(isTagsLabel);
 }
 
+/** A member that has not reported may be in the middle of an action, or have died in it. */
 function mayChangeHosts(batch: BatchInfo): boolean {
   const { summary, command, rollout, held, counts } = batch;
-  return summary.type === "checks" && !summary.dryRun &&
-    Boolean(command || rollout || held || counts?.repaired || changesTags(batch));
+  if (summary.type !== "checks" || summary.dryRun) return false;
+  const isUnknown = counts === undefined ||
+    counts.answered + counts.skipped + counts.refused < counts.targeted;
+  const mayHaveActed = counts?.repaired || counts?.hasActed || summary.hasActions && isUnknown;
+  return Boolean(command || rollout || held || mayHaveActed || changesTags(batch));
 }

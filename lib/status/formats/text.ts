@@ -3,6 +3,7 @@
  * @module
  */
 import { printable } from "../../base/printable.ts";
+import type { CheckResult } from "../../model/check.ts";
 import type { BatchReport } from "../batch_report.ts";
 import type { ReportFormat, ReportOptions } from "../report_format.ts";
 import { actionOutputs, descriptions, validateOutputs } from "../text/action_output.ts";
@@ -12,7 +13,14 @@ import { commandOutputs } from "../text/command_output.ts";
 import { memberNoun } from "../text/counts.ts";
 import { groupOutcomes, outcomeTable } from "../text/outcome_rows.ts";
 import { outcomesOnScreen } from "../text/screen_rows.ts";
-import { batchLine, noteLines, senderLine, summaryText, verdictCell } from "../text/summary.ts";
+import {
+  batchLine,
+  noteLines,
+  screenVerdict,
+  senderLine,
+  summaryText,
+  verdictCell,
+} from "../text/summary.ts";
 import { paint, table } from "../text/table.ts";
 
 /** The format `text`: a table of results, and a summary line. */
@@ -28,7 +36,9 @@ function reportText(report: BatchReport, options: ReportOptions): string {
   const { nodes } = report;
   const { showPassing = false, color } = options;
   const { columns, rows } = outcomeTable(report, { ...options, showPassing });
-  const { text, style } = verdictCell(report);
+  const { text, style } = verdictCell(
+    options.terminal ? { verdict: screenVerdict(report) } : report,
+  );
   return [
     options.batchShown ? "" : linesText(batchLine(report)),
     options.terminal || options.verbose ? linesText(senderLine(report)) : "",
@@ -47,7 +57,9 @@ function reportOnScreen(report: BatchReport, options: ReportOptions & ScreenOpti
   const results = report.clusters ? "gcheck -cluster NAME results ID" : `gcheck results ${batchId}`;
   const { showPassing = false, seeLater = results } = options;
   const isLocal = batchId === undefined;
-  const checks = groupOutcomes(nodes, { showPassing });
+  const checks = groupOutcomes(nodes, { showPassing })
+    .map((groups) => groups.filter(({ result }) => report.isCompared || !isToldByOutput(result)))
+    .filter((groups) => groups.length > 0);
   const folded = new Set(showPassing ? [] : findFoldedWarnings(checks));
   const audit = `${countFindings([...folded])}; "${seeLater} -v" lists them`;
   return [
@@ -58,9 +70,18 @@ function reportOnScreen(report: BatchReport, options: ReportOptions & ScreenOpti
     commandOutputs(nodes, { ...options, isCompared: report.isCompared }),
     validateOutputs(nodes),
     ...noteLines(report, options).map((line) => wrappedText(line, options)),
-    labelledText(verdictCell(report), summaryText(report, "member"), options),
+    labelledText(
+      verdictCell({ verdict: screenVerdict(report) }),
+      summaryText(report, "member"),
+      options,
+    ),
     laterLine(options),
   ].join("");
+}
+
+/** Whether the output of a failed `run` shows its exit status and its error, so that it needs no row. */
+function isToldByOutput({ check, outcome, output, action }: CheckResult): boolean {
+  return check === "command" && outcome.status === "fail" && Boolean(output?.status) && !action;
 }
 
 function laterLine({ seeLater }: ReportOptions): string {

@@ -143,12 +143,18 @@ export function targetText({ where, nodes = [] }: Target): string {
 
 /**
  * The line that names the members that are still to run a batch, and until when, without a newline;
- * none if there are none.
+ * none if there are none. With the present Unix time, it says for how long.
  */
-export function owedLines(owed: ReadonlySet<string>, state: BatchState | undefined): string[] {
+export function owedLines(
+  owed: ReadonlySet<string>,
+  state: BatchState | undefined,
+  nowMs?: number,
+): string[] {
   if (owed.size === 0 || state?.expiresAtMs === undefined) return [];
   const until = state.expiresAtMs === 0
     ? ", which never expires"
+    : nowMs !== undefined && nowMs < state.expiresAtMs
+    ? `, for ${ageText(state.expiresAtMs - nowMs)} more`
     : `, until ${isoSeconds(state.expiresAtMs)}`;
   const names = foldNames([...owed].map(printable)).join(", ");
   return [`still to run the batch${until} (${owed.size}): ${names}`];

@@ -13,7 +13,7 @@ import { type Cell, table, type TextOptions } from "./table.ts";
 /** On a narrower terminal, only the start of each id is shown. */
 const WHOLE_IDS_MIN_COLUMNS = 132;
 /** The characters of an id that encode its time. */
-const ID_START_LENGTH = 10;
+export const ID_START_LENGTH = 10;
 
 const COLUMNS: readonly Column[] = [
   { head: "BATCH", fixed: true },

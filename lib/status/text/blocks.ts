@@ -22,7 +22,9 @@ export interface BlockRow {
   /** The rest of the first line. */
   readonly subject: string;
   /** The further lines; empty ones are left out. */
-  readonly details: readonly string[];
+  readonly details: readonly Cell[];
+  /** Whether the details stand in the first line if they fit there. */
+  readonly isCompact?: boolean;
 }
 
 /** Whether text is laid out for a terminal. A pipe and `-v` get the plain tables. */
@@ -37,7 +39,7 @@ export function tableOrBlocks(
   options: ScreenOptions,
 ): string {
   if (blocks.length === 0) return "";
-  const { columns, color } = options;
+  const { columns } = options;
   const rows = blocks.map(({ cells }) => cells);
   const widthAt = (index: number) =>
     rows.reduce(
@@ -47,14 +49,22 @@ export function tableOrBlocks(
   const width = usedColumns(rows).reduce((sum, at) => sum + widthAt(at) + COLUMN_GAP, -COLUMN_GAP);
   if (width <= columns) return table(heads, { ...options, rows });
   const isCut = rows.some((row) => row.some(({ text }) => text.endsWith("…")));
-  return blocks.map(({ label, subject, details }) =>
-    labelledText(label, subject, options) +
-    details.filter(Boolean).map((text, index) => {
-      const lines = wrapLines(text, columns - INDENT.length);
-      const style = index === 0 ? "plain" : "dim";
-      return lines.map((line) => `${INDENT}${paint(line, { style, color })}\n`).join("");
-    }).join("")
-  ).join("") + cutHint(isCut, []);
+  return blocks.map((block) => blockText(block, options)).join("") + cutHint(isCut, []);
+}
+
+function blockText(block: BlockRow, options: ScreenOptions): string {
+  const { label, subject, isCompact } = block;
+  const { columns, color } = options;
+  const details = block.details.filter(({ text }) => text !== "");
+  const line = [subject, ...details.map(({ text }) => text)].filter(Boolean).join(": ");
+  if (isCompact && displayWidth(`${label.text}  ${line}`) <= columns) {
+    return labelledText(label, line, options);
+  }
+  return labelledText(label, subject, options) +
+    details.flatMap(({ text, style = "plain" }) =>
+      wrapLines(text, columns - INDENT.length)
+        .map((part) => `${INDENT}${paint(part, { style, color })}\n`)
+    ).join("");
 }
 
 /** A painted label and a wrapped text after it: `FAIL  1 check fails on web-2`. */

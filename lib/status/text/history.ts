@@ -11,11 +11,12 @@ import { batchSubject, describeReach, editText, withPeriodTimes } from "../timel
 import type { TimelineEvent } from "../fleet_model.ts";
 import { describeNames, foldNames } from "../name_list.ts";
 import { blockOf, linesOf } from "./action_output.ts";
+import { ID_START_LENGTH } from "./batches.ts";
 import { type BlockRow, isForScreen, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
 import { actionLine } from "../../model/action_line.ts";
 import { printableCell } from "./cell_text.ts";
 import type { Column } from "./columns.ts";
-import { explainAction, explainResult, joinExplanation, membersOnScreen } from "./screen_rows.ts";
+import { explainAction, explainResult, membersOnScreen } from "./screen_rows.ts";
 import { type Cell, table, type TextOptions } from "./table.ts";
 import { ageText, timeText } from "./times.ts";
 
@@ -84,12 +85,12 @@ function blockRow({ first, nodes, cells }: Row, nowMs: number, count = 1): Block
   const age = ageText(nowMs - first.atMs);
   let [members, event] = [membersOnScreen(nodes), cells[1]!];
   let [name = "", , cause = "", action = ""] = cells.map(({ text }) => text);
-  let about = "";
   if ("result" in first && count > 1) {
     name = `${count} checks of ${first.schedule}`;
     [cause, action] = [`"gcheck history ${first.schedule}" lists them`, ""];
   } else if ("result" in first) {
-    [cause, about] = explainResult(first.result);
+    // "gcheck status" and -v show where the cause comes from.
+    [cause] = explainResult(first.result);
     action = explainAction(first.result);
   }
   // An edit concerns the members that its text names, not the one that has accepted it.
@@ -103,13 +104,21 @@ function blockRow({ first, nodes, cells }: Row, nowMs: number, count = 1): Block
       (atMs) => atMs < nowMs ? `${ageText(nowMs - atMs)} ago` : `${ageText(atMs - nowMs)} from now`,
     );
   }
+  if (first.type === "batch") name = name.slice(0, ID_START_LENGTH);
+  if (first.type === "edited" && first.kind === "schedule" && /^version \d+$/.test(cause)) {
+    [name, cause] = [`${name}, ${cause}`, ""];
+  }
   const place = first.type === "member" ? members : members && `on ${members}`;
   return {
-    cells: [age, members, name, event, joinExplanation([cause, about]), action]
+    cells: [age, members, name, event, cause, action]
       .map((cell) => typeof cell === "string" ? { text: cell } : cell),
     label: { ...event, text: `${age} ago  ${event.text}` },
     subject: `${name} ${place}`.trim(),
-    details: [cause, about, action && "result" in first ? `action: ${action}` : action],
+    details: [{
+      text: [cause, action && "result" in first ? `action: ${action}` : action].filter(Boolean)
+        .join("; "),
+    }],
+    isCompact: true,
   };
 }
 
@@ -158,7 +167,8 @@ function cellsOf(event: TimelineEvent, whole: { readonly whole: boolean }): Cell
   }
   if (event.type === "batch") {
     const { batch } = event;
-    const verdict = listedVerdict(batch);
+    const listed = listedVerdict(batch);
+    const verdict = listed === "pass" && batch.counts?.repaired ? "repaired" : listed;
     const { change, reason } = batchSubject(batch);
     const by = byText({ ...batch, author: { ...batch.sender, atMs: 0 } });
     return [

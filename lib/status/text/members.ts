@@ -16,11 +16,12 @@ const UNKNOWN_VERSION_HINT = "unknown: gossipcheckd 0.1.0 neither publishes nor 
 /** A row for each member, and a line that counts them by state. */
 export function membersText(members: readonly MemberInfo[], options: TextOptions): string {
   const whole = { whole: options.terminal !== true || options.verbose === true };
+  const saysYesToAll = !whole.whole && members.every((each) => gossipcheckCell(each) === "yes");
   const rows = members.map((member): Cell[] => [
     { text: printableCell(member.name, whole) },
     { text: printableCell(formatAddress(member.address)) },
     stateCell(member),
-    { text: gossipcheckCell(member) },
+    { text: saysYesToAll ? "" : gossipcheckCell(member) },
     versionCell(member),
     { text: printableCell(tagsText(member.tags), whole) },
     {
@@ -47,7 +48,7 @@ export function membersText(members: readonly MemberInfo[], options: TextOptions
     { head: "ADDRESS", weight: 2 },
     { head: "STATE", weight: 2 },
     { head: "GOSSIPCHECK", optional: foreign + unsupported === 0 },
-    { head: "VERSION", optional: new Set(members.map(({ version }) => version)).size === 1 },
+    { head: "VERSION", fixed: true },
     { head: "TAGS", weight: 2 },
     { head: "", fixed: true },
   ];

@@ -19,6 +19,8 @@ import {
 import { ageText } from "./times.ts";
 
 const HEADS = ["MEMBER", "CHECK", "OUTCOME", "REASON", "ACTION", "FOR"];
+/** The reason of a package that is not installed; scripts know it in these words. */
+const MISSING_PACKAGE = /^((?:last known: |flapping: )*package "[^"]+") does not exist$/;
 
 /** Options of `outcomesOnScreen`. */
 export interface OutcomesOptions extends ScreenOptions {
@@ -45,10 +47,10 @@ export function membersOnScreen(names: readonly string[]): string {
   return describeNames(names.map(printable), { maxColumns: NAMES_MAX_COLUMNS, terminal: true });
 }
 
-/** The cause of a result, and then its title and source. Both are printable, and may be empty. */
-export function explainResult({ title, outcome }: CheckResult): [cause: string, about: string] {
-  const { cause, source } = splitReason(outcome.reason ?? "");
-  return [printable(cause), printable([title, source].filter(Boolean).join(": "))];
+/** The cause of a result, and where it comes from. Both are printable, and may be empty. */
+export function explainResult({ outcome }: CheckResult): [cause: string, source: string] {
+  const { cause, source = "" } = splitReason(outcome.reason ?? "");
+  return [printable(cause.replace(MISSING_PACKAGE, "$1 is not installed")), printable(source)];
 }
 
 /** How the action of a result ended, with the line that names its error or else its last one. Printable. */
@@ -67,13 +69,15 @@ export function explainHold({ action }: CheckResult): string | undefined {
 }
 
 /** The parts of `explainResult` in one cell. */
-export function joinExplanation([cause, about]: readonly [string, string]): string {
+function joinExplanation([cause, about]: readonly [string, string]): string {
   return cause && about ? `${cause} (${about})` : cause + about;
 }
 
 function rowOf(group: OutcomeGroup, { isLocal, nowMs }: OutcomesOptions): BlockRow {
   const { result, nodes, sinceMs } = group;
-  const [members, check] = [isLocal ? "" : membersOnScreen(nodes), printable(result.check)];
+  const members = isLocal ? "" : membersOnScreen(nodes);
+  // A title such as "The shop answers" would read as an all-clear in a line of its own.
+  const check = printable(result.check + (result.title ? ` "${result.title}"` : ""));
   const [label, explanation] = [outcomeCell(result), explainResult(result)];
   const action = group.actionLines.size > 1
     ? printable(describeAction(group))
@@ -84,7 +88,11 @@ function rowOf(group: OutcomeGroup, { isLocal, nowMs }: OutcomesOptions): BlockR
       .map((cell) => typeof cell === "string" ? { text: cell } : cell),
     label,
     subject: check + (members && ` on ${members}`) + (age && `, for ${age}`),
-    details: [...explanation, action && `action: ${action}`],
+    details: [
+      { text: explanation[0] },
+      { text: explanation[1], style: "dim" },
+      { text: action && `action: ${action}` },
+    ],
   };
 }
 
@@ -96,6 +104,6 @@ function restRow(rest: readonly OutcomeGroup[]): BlockRow {
     cells: [members, check, "more", reasons, "", ""].map((text) => ({ text })),
     label: { text: "more" },
     subject: `${check} on ${members}`,
-    details: [reasons],
+    details: [{ text: reasons }],
   };
 }

@@ -5,7 +5,7 @@
 import { printable } from "../../base/printable.ts";
 import { type CheckResult, isSuccess } from "../../model/check.ts";
 import type { BatchReport } from "../batch_report.ts";
-import type { FleetStatus, MemberStatus, Repair } from "../fleet_model.ts";
+import { type FleetStatus, isWatched, type MemberStatus, type Repair } from "../fleet_model.ts";
 import { type MemberStatusRecord, memberStatusRecord } from "../fleet_records.ts";
 import { fleetReport } from "../fleet_report.ts";
 import { onlyWaits, statusHeadline } from "../headline.ts";
@@ -14,8 +14,8 @@ import { validateOutputs } from "./action_output.ts";
 import { type CheckGroups, countFindings, LISTED_MAX } from "./audits.ts";
 import { labelledText, type ScreenOptions, wrappedText } from "./blocks.ts";
 import { groupOutcomes } from "./outcome_rows.ts";
-import { explainAction, explainHold, outcomesOnScreen } from "./screen_rows.ts";
-import { summaryText, verdictCell } from "./summary.ts";
+import { explainAction, explainHold, membersOnScreen, outcomesOnScreen } from "./screen_rows.ts";
+import { screenVerdict, summaryText, verdictCell } from "./summary.ts";
 import { ageText } from "./times.ts";
 
 /** Of an audit with more than `LISTED_MAX` failures, the newest ones that are shown. */
@@ -45,7 +45,11 @@ export interface ScreenContent {
 export function statusOnScreen(status: FleetStatus, options: StatusScreenOptions): string {
   const content = screenContent(status, options.nowMs);
   const summary = { ...content, exit_status: content.report.exitStatus };
-  return screenText(content, statusHeadline(summary, status.passing?.members).text, options);
+  return screenText(
+    content,
+    statusHeadline(summary, status.passing?.members, { isDownFirst: true }).text,
+    options,
+  );
 }
 
 /** The content of a status at a Unix time. */
@@ -54,6 +58,7 @@ export function screenContent(status: FleetStatus, nowMs: number): ScreenContent
     // A member sends no summary while its results stay the same, so this is not the age of its failure.
     lastKnown: (counts, timeMs) => `last known: ${counts} (summary ${ageText(nowMs - timeMs)} old)`,
     future: (timeMs) => `${ageText(timeMs - nowMs)} from now`,
+    omitsFailed: true,
   });
   const notes = [...plain.fleet!.notes, ...suggestDrainEnd(status.members)];
   const report = { ...plain, fleet: { ...plain.fleet!, notes } };
@@ -80,12 +85,30 @@ export function screenText(
     ...Array.from(awaited, (name) => `"gcheck schedule run ${name}" runs ${name} now`),
     summaryText(report, "member"),
   ];
-  const head = labelledText(verdictCell(report), printable(headline), options);
-  const text = head +
+  const head = labelledText(
+    verdictCell({ verdict: screenVerdict(report) }),
+    printable(headline),
+    options,
+  );
+  const text = head + downText(nodes, options) +
     outcomesOnScreen(checks.filter((check) => !folded.has(check)), options) +
     validateOutputs(shown) +
     lines.map((line) => wrappedText(line, options)).join("");
   return text.split("\n").length > (options.rows ?? Infinity) ? text + head : text;
+}
+
+/** The watched members that have failed: `down  web-3 does not answer; last report 5m ago`. */
+function downText(nodes: readonly MemberStatusRecord[], options: StatusScreenOptions): string {
+  const down = nodes.filter((each) => each.standing === "failed" && isWatched(each));
+  if (down.length === 0) return "";
+  const heardAtMs = down.reduce(
+    (most, { heard_at }) => heard_at === undefined ? most : Math.max(most, Date.parse(heard_at)),
+    0,
+  );
+  const heard = heardAtMs > 0 ? `; last report ${ageText(options.nowMs - heardAtMs)} ago` : "";
+  const names = membersOnScreen(down.map(({ node }) => node));
+  const text = `${names} ${down.length === 1 ? "does" : "do"} not answer${heard}`;
+  return labelledText({ text: "down", style: "red" }, text, options);
 }
 
 /** A member whose held repairs also say how the last one ended, if that has failed. */

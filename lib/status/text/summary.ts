@@ -35,6 +35,18 @@ export function verdictCell(
   return { text: verdict.toUpperCase(), style: VERDICT_STYLES[verdict] };
 }
 
+/**
+ * The verdict as a terminal shows it. A failure stays `fail` if results are missing too, and a watched
+ * member that has failed is a failure: a worse outage must not look calmer.
+ */
+export function screenVerdict({ verdict, counts, fleet, clusters }: BatchReport): Verdict {
+  if (verdict !== "incomplete") return verdict;
+  const hasFailed = counts.failed + counts.errors > 0 ||
+    fleet?.gaps.values().some(({ standing }) => standing === "failed") ||
+    clusters?.parts.some(({ report }) => report && screenVerdict(report) === "fail");
+  return hasFailed ? "fail" : verdict;
+}
+
 /** The line that names the batch; none for a report without a batch. */
 export function batchLine({ batchId, state }: BatchReport): string[] {
   if (batchId === undefined) return [];
@@ -74,7 +86,7 @@ export function noteLines(
     ...provisionalLines(nodes, noun),
     ...orderLines(nodes),
     ...refusalLines(nodes, options),
-    ...owedLines(report.owed, state),
+    ...owedLines(report.owed, state, options.terminal ? options.nowMs : undefined),
     ...(state === undefined ? [] : standingLines(state, counts.unanswered > 0, noun)),
     ...(state === undefined ? [] : partialLines(state, batchId, noun)),
     ...(report.dryRun ? [dryRunLine(report)] : []),
@@ -88,7 +100,10 @@ function dryRunLine({ nodes }: BatchReport): string {
   return `dry run, nothing was changed; target (${targeted.length}): ${names}`;
 }
 
-/** The counts of a report, such as `3 nodes answered: 5 passed, 1 failed in 0.04s`. */
+/**
+ * The counts of a report, such as `3 nodes answered: 5 passed, 1 failed in 0.04s`. With the noun of a
+ * terminal, it says when it counts results: `3 members answered; 6 results: 5 passed, 1 failed`.
+ */
 export function summaryText(
   { batchId, counts, elapsedMs, fleet, clusters }: BatchReport,
   noun = "node",
@@ -107,8 +122,14 @@ export function summaryText(
     ...countIfAny(counts.unanswered, "not answered"),
     ...countIfAny(skippedCount(counts), "skipped"),
   ].join(", ");
+  const isForPeople = noun === "member";
+  const results = counts.passed + counts.repaired + counts.warnings + counts.failed +
+    counts.errors +
+    counts.skipped;
   const outcomes = [
-    `${counts.passed} passed`,
+    ...isForPeople && results > 0
+      ? countIfAny(counts.passed, "passed")
+      : [`${counts.passed} passed`],
     ...countIfAny(counts.repaired, "repaired"),
     ...countIfAny(counts.warnings, counts.warnings === 1 ? "warning" : "warnings"),
     ...countIfAny(counts.failed, "failed"),
@@ -119,5 +140,8 @@ export function summaryText(
     ...countIfAny(counts.tolerated ?? 0, "tolerated"),
   ].join(", ");
   const time = elapsedMs === undefined ? "" : ` in ${(elapsedMs / 1_000).toFixed(2)}s`;
-  return `${(batchId ?? fleet) === undefined ? "" : `${nodes}: `}${outcomes}${time}`;
+  if ((batchId ?? fleet) === undefined) return outcomes + time;
+  if (isForPeople && results === 0) return nodes + time;
+  const unit = isForPeople && results !== counts.answered ? `; ${plural(results, "result")}` : "";
+  return `${nodes}${unit}: ${outcomes}${time}`;
 }

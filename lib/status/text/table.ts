@@ -16,6 +16,8 @@ export interface TextOptions {
   readonly columns?: number | undefined;
   /** Whether to cut nothing, and to print the whole output of actions (`-v`). */
   readonly verbose?: boolean;
+  /** The present Unix time, for a terminal to show times as lengths. */
+  readonly nowMs?: number;
 }
 
 /** A color or weight of text. */
