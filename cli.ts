@@ -3,6 +3,7 @@
  * its outcome to the exit status. Help, the version and refused arguments load no more than this.
  * @module
  */
+import { overviewHelp } from "./lib/cli/client_help.ts";
 import { parseClientArguments } from "./lib/cli/client_settings.ts";
 import { formatFailure } from "./lib/cli/output.ts";
 import { printMessage, printOut } from "./lib/deno/write_all.ts";
@@ -44,6 +45,10 @@ export async function runGcheck(args: readonly string[]): Promise<never> {
       const { complete } = await import("./lib/cli/completion/complete.ts");
       printOut(await complete(args.slice(1)));
       Deno.exit(EXIT_STATUS.ok);
+    }
+    if (args.length === 0) {
+      printMessage(overviewHelp());
+      Deno.exit(EXIT_STATUS.usage);
     }
     const settings = parseClientArguments(args);
     if ("help" in settings) {

@@ -4,7 +4,12 @@
  */
 import { UsageError } from "../base/errors.ts";
 import { COMMIT, VERSION } from "../base/version.ts";
-import { firstArgument, parseFlags } from "../config/command_line.ts";
+import {
+  findNearFlag,
+  firstArgument,
+  parseFlags,
+  UnknownFlagError,
+} from "../config/command_line.ts";
 import { type HelpRequest, versionText } from "../config/help.ts";
 import {
   CLIENT_FLAGS,
@@ -26,10 +31,12 @@ import {
   checkStep,
   type ClientFlagTable,
   type Command,
+  flagsOfSteps,
   refuseReportFlags,
   type TypedLine,
 } from "./definitions/command.ts";
 import { failureCount, rolloutOptions } from "./flag_values.ts";
+import { suggestFlag } from "./synonyms.ts";
 
 /** A command line that was parsed with the flags of all commands. */
 interface Line extends TypedLine<typeof CLIENT_FLAGS> {
@@ -38,7 +45,7 @@ interface Line extends TypedLine<typeof CLIENT_FLAGS> {
 
 /** Parses the command line of `gcheck`. Raises `UsageError` that names the flag or argument. */
 export function parseClientArguments(words: readonly string[]): ClientSettings | HelpRequest {
-  const parsed = parseFlags(words, ...syntaxOf(words));
+  const parsed = parseLine(words);
   const [word, ...args] = parsed.positional;
   if (parsed.request !== undefined) {
     if (parsed.request === "version") return { help: versionText("gcheck") };
@@ -77,6 +84,34 @@ export function parseClientArguments(words: readonly string[]): ClientSettings |
     waitsForMissing: given.has("timeout"),
     ...combined(command, settings),
   };
+}
+
+/** Parses the flags. The error for an unknown one suggests only a flag of the line's command. */
+function parseLine(words: readonly string[]) {
+  try {
+    return parseFlags(words, ...syntaxOf(words));
+  } catch (error) {
+    if (!(error instanceof UnknownFlagError)) throw error;
+    // After a flag, a word may be its value: a command is sure only as the first word.
+    const name = words[0]!.startsWith("-")
+      ? words.map(findCommand).find(Boolean)
+      : readCommand(words[0]);
+    if (name === undefined) throw error;
+    const flags = flagsOfLine(name, words);
+    const hint = suggestFlag(error.flag, Object.keys(flags)) ?? findNearFlag(error.flag, flags);
+    throw new UnknownFlagError(error.flag, hint ?? `"gcheck help ${name}" shows its flags`);
+  }
+}
+
+/** The flags that a command takes with the step among some words, if there is one. */
+function flagsOfLine(name: string, words: readonly string[]): ClientFlagTable {
+  const { flags, steps = {} } = COMMANDS[name]!;
+  const step = words.find((word) => Object.hasOwn(steps, word));
+  if (step === undefined) return flags;
+  const ofSteps = flagsOfSteps(steps);
+  return Object.fromEntries(
+    Object.entries(flags).filter(([flag]) => !(flag in ofSteps) || steps[step]!.flags?.[flag]),
+  );
 }
 
 /** The flags of the line's command, and where they end. */
@@ -130,7 +165,9 @@ function checkLine(line: Line): void {
   );
   if (unused) {
     const isArgument = argument?.match(/\w+/)?.[0] === unused.toUpperCase();
-    const hint = isArgument ? `write "gcheck ${name} ${argument}"` : "leave it out";
+    const hint = isArgument
+      ? `write "gcheck ${name} ${argument}"`
+      : suggestFlag(unused, Object.keys(flagsOfLine(name, args))) ?? "leave it out";
     throw new UsageError(`flag -${unused} does not apply to ${name}: ${hint}`);
   }
   if (steps) checkStep(steps, line);

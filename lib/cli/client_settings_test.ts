@@ -422,7 +422,7 @@ const REFUSED: readonly [string[], string][] = [
   [["token", "ci"], 'unknown step "ci": expected create, list, revoke'],
   [["list-members", "-server", "5924"], 'flag -server: bad address "5924"'],
   [["list-members", "-sever", "a:1"], "unknown flag -sever: the nearest known one is -server"],
-  [["list-members", "-colour"], "unknown flag -colour: -help shows all"],
+  [["list-members", "-colour"], "unknown flag -colour: \"gcheck help list-members\" shows its flags"],
   [["cancel"], "command cancel needs ID: stop a batch on every node"],
   [["cancel", ""], "command cancel needs ID"],
   [["cancel", "a", "b"], 'unexpected argument "b" after cancel'],

@@ -14,10 +14,13 @@ import type { Target } from "../model/target.ts";
 import { isTargeted } from "../status/member_selection.ts";
 import type { MemberInfo } from "../status/read_model.ts";
 import { blockOf } from "../status/text/action_output.ts";
+import { paint, type Style } from "../status/text/table.ts";
 import { readContentName } from "../model/content.ts";
 
 /** A difference with more changed lines takes long to find, and nobody reads it. */
 const CHANGED_LINES_MAX = 5_000;
+
+const SIGN_STYLES: Readonly<Record<string, Style>> = { "+": "green", "-": "red" };
 
 /** A schedule as it will be. */
 interface KeepingSchedule {
@@ -50,6 +53,7 @@ export function sharedPathWarnings(
 export async function fileDifferences(
   before: readonly Check[] = [],
   after: readonly Check[] = [],
+  color = false,
 ): Promise<string> {
   const { structuredPatch } = await import("../std/diff.ts");
   return after.filter(({ type }) => type === "file_equals").map((check) => {
@@ -67,7 +71,9 @@ export async function fileDifferences(
     if (hunks === undefined) return `${head} over ${CHANGED_LINES_MAX} lines differ\n`;
     const lines = hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
       `@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`,
-      ...lines.map(printable),
+      ...lines.map((line) =>
+        paint(printable(line), { style: SIGN_STYLES[line[0]!] ?? "plain", color })
+      ),
     ]);
     return blockOf(head, lines);
   }).join("");

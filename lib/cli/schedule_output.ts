@@ -210,7 +210,8 @@ function shownDifference(change: ScheduleChange, color: boolean): string {
 function differenceText(differences: readonly DefinitionChange[], color: boolean): string {
   const line = (sign: "-" | "+", name: string, value: string | undefined) => {
     if (value === undefined) return "";
-    const style = sign === "+" ? "green" : "red";
+    // The line only stands for the content of a file, whose changed lines `-diff` shows.
+    const style = name === "content" ? "dim" : sign === "+" ? "green" : "red";
     return `${paint(printable(`${sign} ${name}: ${value}`), { style, color })}\n`;
   };
   return differences.map(({ check, name, before, after }, index) => {

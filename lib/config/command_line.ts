@@ -53,6 +53,17 @@ export interface CommandLineOptions {
   readonly verbatimAfter?: string;
 }
 
+/** A flag that the table lacks. */
+export class UnknownFlagError extends UsageError {
+  /** The flag as it was typed, without dashes. */
+  readonly flag: string;
+
+  constructor(flag: string, hint: string) {
+    super(`unknown flag -${flag}: ${hint}`);
+    this.flag = flag;
+  }
+}
+
 /** The flags that every program has. */
 const BUILT_IN: readonly string[] = ["h", "help", "version"];
 
@@ -137,7 +148,9 @@ function* partsOf(
     if (name === undefined) {
       throw new UsageError(`bad flag ${JSON.stringify(argument)}: expected -name or -name=value`);
     }
-    if (!isKnown(name, flags)) throw unknownFlag(name, flags);
+    if (!isKnown(name, flags)) {
+      throw new UnknownFlagError(name, findNearFlag(name, flags) ?? "-help shows all");
+    }
     const flag = Object.hasOwn(flags, name) ? flags[name] : undefined;
     if (value !== undefined) yield { flag: name, text: value };
     else if (flag === undefined || !("value" in flag)) yield { flag: name, text: "true" };
@@ -161,14 +174,14 @@ function isKnown(name: string, flags: FlagTable): boolean {
   return Object.hasOwn(flags, name) || BUILT_IN.includes(name);
 }
 
-function unknownFlag(name: string, flags: FlagTable): UsageError {
+/** What to type in place of an unknown flag; undefined if none of `flags` is near it. */
+export function findNearFlag(name: string, flags: FlagTable): string | undefined {
   // A value in place of its flag, or joined to it: `-json`, `-ojson`.
   for (const [known, flag] of Object.entries(flags).reverse()) {
     const choices = "value" in flag ? flag.value.choices : undefined;
     const value = choices?.find((choice) => name === choice || name === known + choice);
-    if (value) return new UsageError(`unknown flag -${name}: write -${known} ${value}`);
+    if (value) return `write -${known} ${value}`;
   }
   const nearest = nearWord(name, [...Object.keys(flags), "help", "version"]);
-  const hint = nearest === undefined ? "-help shows all" : `the nearest known one is -${nearest}`;
-  return new UsageError(`unknown flag -${name}: ${hint}`);
+  return nearest && `the nearest known one is -${nearest}`;
 }

@@ -5,6 +5,7 @@
  */
 import type { Check } from "../../model/check.ts";
 import type { LoadOptions } from "../../checks/files/load.ts";
+import type { SourceText } from "../../checks/files/source.ts";
 import { formatProblem } from "../../checks/parse.ts";
 import { CheckFileError, EXIT_STATUS, type Problem, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
@@ -27,9 +28,23 @@ import { SCHEDULE_MAX_BYTES } from "../../schedules/definition.ts";
 export async function readChecks(
   context: CommandContext,
 ): Promise<readonly Check[] | undefined> {
-  const { file, found, problems } = await read(context, context.loadChecks);
+  const { file, found, problems } = await readCheckFiles(context, context.loadChecks);
+  if (await findFleet(context, problems)) {
+    throw new UsageError(`${file} is a fleet file, not a check file: use "gcheck apply"`);
+  }
   printProblems(context, { file, problems });
   return found;
+}
+
+/** The text of the one file of `-file`, if it has errors only because it is a fleet file. */
+async function findFleet(
+  context: CommandContext,
+  problems: readonly Problem[],
+): Promise<SourceText | undefined> {
+  const [path, other] = context.settings.files ?? [];
+  if (other !== undefined || path === "-") return undefined;
+  if (!problems.some(({ check }) => check === "schedules")) return undefined;
+  return await (await import("./validate_fleet.ts")).readIfFleet(context, path!);
 }
 
 /** Ends a command after `readChecks` has printed errors. Returns the exit status. */
@@ -72,7 +87,21 @@ export function warnOfSame(context: CommandContext, checks: readonly Check[]): v
 
 /** The command `validate`: shows every error in the file. Returns the exit status. */
 export async function validate(context: CommandContext): Promise<number> {
-  const { file, found = [], problems: errors } = await read(context, context.loadChecks);
+  const { file, found = [], problems: errors } = await readCheckFiles(context, context.loadChecks);
+  const source = await findFleet(context, errors);
+  if (source !== undefined) {
+    const { validateFleet } = await import("./validate_fleet.ts");
+    const { schedules, checks, problems } = await validateFleet(
+      context,
+      context.settings.files![0]!,
+      source,
+    );
+    printOutput(
+      context,
+      validationOutput(file, problems.length > 0 ? [] : checks, problems, schedules),
+    );
+    return problems.length === 0 ? EXIT_STATUS.ok : EXIT_STATUS.usage;
+  }
   // What `convert` has made of a broken resource of a Goss file.
   const broken = found.filter(({ type, skip }) => type === "invalid" && !skip)
     .map(({ name, fields }) => ({ check: name, message: `is always an error: ${fields.reason}` }));
@@ -87,13 +116,15 @@ export function validationOutput(
   file: string,
   checks: readonly string[],
   problems: readonly Problem[],
+  schedules?: readonly string[],
 ): Output {
   const lines = problems.map(problemRecord);
   const valid = problems.length === 0;
   return {
     text({ color }) {
       const good = paint("good", { style: "green", color });
-      if (valid) return `${printable(file)}: ${good}, ${plural(checks.length, "check")}\n`;
+      const fleet = schedules ? `${plural(schedules.length, "schedule")} with ` : "";
+      if (valid) return `${printable(file)}: ${good}, ${fleet}${plural(checks.length, "check")}\n`;
       return problems.map((problem) =>
         `${printable(problem.file ?? file)}: ${printable(formatProblem(problem))}\n`
       ).join("");
@@ -105,7 +136,7 @@ export function validationOutput(
 
 /** The command `convert`: prints the checks as one file in YAML. Returns the exit status. */
 export async function convert(context: CommandContext): Promise<number> {
-  const { file, found, problems } = await read(context, context.convertChecks);
+  const { file, found, problems } = await readCheckFiles(context, context.convertChecks);
   printProblems(context, { file, problems });
   if (found === undefined) return EXIT_STATUS.usage;
   context.print(found);
@@ -113,13 +144,14 @@ export async function convert(context: CommandContext): Promise<number> {
 }
 
 /** What was read, or the errors of the files. */
-interface FileRead<T> {
+export interface FileRead<T> {
   readonly file: string;
   readonly found?: T;
   readonly problems: readonly Problem[];
 }
 
-async function read<T>(
+/** Loads the files of `-file`. Raises `UsageError` without that flag. */
+export async function readCheckFiles<T>(
   context: CommandContext,
   load: (options: LoadOptions) => Promise<T>,
 ): Promise<FileRead<T>> {

@@ -18,7 +18,8 @@ const QUOTED_MAX_LENGTH = 40;
 
 /**
  * Resolves `typed` to a batch id. A complete id is returned without asking the daemon; the first
- * characters of an id are looked up in the daemon's list. Case does not matter.
+ * characters of an id are looked up in the daemon's list. Case does not matter. For
+ * `results`, `last` is the newest batch of that list.
  * Raises `UsageError` if no id can begin with `typed` (before anything is sent), or if
  * no batch of the list, or more than one, begins with it.
  */
@@ -29,6 +30,11 @@ export async function batchIdOf(
   const start = upperCase(typed);
   if (isBatchId(start)) return start;
   const { command } = context.settings;
+  if (command === "results" && start === "LAST") {
+    const [newest] = (await apiOf(context).ask({ type: "batches" })).batches;
+    if (newest === undefined) throw new UsageError("this daemon knows no recent batch");
+    return newest.batchId;
+  }
   // Ids begin with a digit, and most names of schedules with a letter.
   if ((command === "pause" || command === "resume") && /^[a-z][\w.-]*$/i.test(typed)) {
     throw new UsageError(

@@ -36,9 +36,9 @@ export const CHECK_FILE_COMMANDS = {
   }),
   validate: defineCommand({
     brief: "find errors in a file",
-    summary: "show every error in a check file, with its position",
+    summary: "show every error in a check file or a fleet file, with its position",
     details: "Needs no daemon and sends nothing. Exit status: 0 the file is valid, 2 it is not.",
-    examples: ["validate web.yaml"],
+    examples: ["validate web.yaml", "validate fleet.yaml"],
     argument: "[FILE]",
     completes: "files",
     flags: { ...READING, ...OUTPUT },

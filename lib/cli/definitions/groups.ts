@@ -4,7 +4,7 @@
  * @module
  */
 import { UsageError } from "../../base/errors.ts";
-import { nearWord } from "../../base/near_word.ts";
+import { suggestCommand } from "../synonyms.ts";
 import { ACCESS_COMMANDS } from "./access.ts";
 import { BATCH_COMMANDS } from "./batches.ts";
 import { CHECK_FILE_COMMANDS } from "./check_files.ts";
@@ -54,8 +54,7 @@ export function readCommand(word: string | undefined): string {
   if (helps !== "") {
     throw new UsageError(`unknown command "${word}": it is a step of a command; see ${helps}`);
   }
-  const nearest = nearWord(word, Object.keys(COMMANDS));
-  const hint = nearest === undefined ? expected : `the nearest known one is ${nearest}`;
+  const hint = suggestCommand(word, Object.keys(COMMANDS)) ?? expected;
   throw new UsageError(`unknown command ${JSON.stringify(word)}: ${hint}`);
 }
 

@@ -211,7 +211,11 @@ async function printHeading(context: CommandContext, { name, plan }: Step): Prom
   }
   if (showsFiles && differences.length > 0) {
     context.print(
-      await fileDifferences(plan.versions.present?.checks, plan.next.present?.checks),
+      await fileDifferences(
+        plan.versions.present?.checks,
+        plan.next.present?.checks,
+        context.color,
+      ),
     );
   }
 }

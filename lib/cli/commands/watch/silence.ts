@@ -15,6 +15,7 @@ import {
   silenceRecord,
 } from "../../../status/silence_model.ts";
 import { describeSilencedMembers, silenceText } from "../../../status/text/silences.ts";
+import { ageText } from "../../../status/text/times.ts";
 import { table, type TextOptions } from "../../../status/text/table.ts";
 import { type Output, printOutput } from "../../output.ts";
 import { receiptsStatus, receiptsText } from "../../schedule_output.ts";
@@ -121,6 +122,7 @@ export function silencesOutput(
 ): Output {
   const until = (timeMs: number) => {
     const leftMs = Math.max(0, Math.round((timeMs - context.clock.wallMs()) / 1_000)) * 1_000;
+    if (context.terminal) return ageText(leftMs);
     return leftMs > 3 * DAY_MS ? `${Math.round(leftMs / DAY_MS)}d` : formatDuration(leftMs);
   };
   const rows = silences.map((silence) => {
@@ -143,14 +145,14 @@ export function silencesOutput(
   });
   const heads = [
     ...context.clusters ? ["CLUSTER"] : [],
-    "ID",
-    "KIND",
+    { head: "ID", fixed: true },
+    { head: "KIND", fixed: true },
     "STARTS IN",
-    "ENDS IN",
+    { head: "ENDS IN", fixed: true },
     "NODES",
     "SCHEDULE",
     "CHECK",
-    "BY",
+    { head: "BY", optional: true },
     "COMMENT",
   ];
   const lines = silences.map(silenceRecord);

@@ -1,0 +1,93 @@
+/**
+ * `validate` of a fleet file: all that `apply` can refuse without asking a daemon.
+ * @module
+ */
+import { type Problem, UsageError } from "../../base/errors.ts";
+import { withSource } from "../../base/flag_errors.ts";
+import { shownPath } from "../../base/paths.ts";
+import type { SourceNode, SourceText } from "../../checks/files/source.ts";
+import { parseDocument } from "../../config/config_file.ts";
+import { mustCompile } from "../../model/target.ts";
+import { parseFleetFile } from "../fleet_file.ts";
+import { sharedPathWarnings } from "../kept_files.ts";
+import { warn } from "../slips.ts";
+import { readCheckFiles } from "./check_file.ts";
+import type { CommandContext } from "./context.ts";
+import { deriveContext } from "./derived_context.ts";
+import { readSource } from "./watch/apply.ts";
+import { draftOf } from "./watch/schedule_add.ts";
+import type { Draft } from "./watch/schedule_plan.ts";
+
+/** What a fleet file has. */
+export interface FleetValidation {
+  readonly schedules: readonly string[];
+  /** As `SCHEDULE/CHECK`. */
+  readonly checks: readonly string[];
+  readonly problems: readonly Problem[];
+}
+
+/**
+ * The text of a file whose key `schedules` has schedules under it; undefined for any other file. A
+ * check of that name has a `type`, or at least no map with the keys of a schedule.
+ */
+export async function readIfFleet(
+  context: CommandContext,
+  path: string,
+): Promise<SourceText | undefined> {
+  try {
+    const source = await readSource(context, path);
+    const list = valuesByKey(await parseDocument(path, source)).get("schedules");
+    const entries = valuesByKey(list);
+    if (list?.type !== "object" || entries.get("type")?.type === "string") return undefined;
+    const isSchedule = (node: SourceNode | undefined) =>
+      ["file", "every", "cron"].some((key) => valuesByKey(node).has(key));
+    return entries.size === 0 || entries.values().some(isSchedule) ? source : undefined;
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    return undefined;
+  }
+}
+
+/** Finds the errors of a fleet file and of the check files that it names. */
+export async function validateFleet(
+  context: CommandContext,
+  path: string,
+  source: SourceText,
+): Promise<FleetValidation> {
+  const file = shownPath(path);
+  const problems: Problem[] = [];
+  const note = (error: unknown): never[] => {
+    if (!(error instanceof UsageError)) throw error;
+    const [, place = file, message = error.message] = /^(.*?:\d+): (.*)$/s.exec(error.message) ??
+      [];
+    const line = place.startsWith(`${file}:`) ? Number(place.slice(file.length + 1)) : undefined;
+    problems.push(line ? { file, line, message } : { file, message: error.message });
+    return [];
+  };
+  const listed = await parseFleetFile(file, source, (text) => warn(context, text)).catch(note);
+  const drafts: Draft[] = [];
+  for (const { name, place, settings } of listed) {
+    const own = deriveContext(context, {
+      settings: { ...context.settings, ...settings, command: "apply" },
+    });
+    await withSource(place, async () => {
+      mustCompile(own.settings.target);
+      const { file, found, problems: errors } = await readCheckFiles(own, own.loadChecks);
+      problems.push(...errors.map((each) => ({ file, ...each })));
+      const loaded = deriveContext(own, { loadChecks: () => Promise.resolve(found ?? []) });
+      drafts.push((await draftOf(loaded, name))!);
+    }).catch(note);
+  }
+  for (const warning of sharedPathWarnings(drafts, [])) warn(context, warning);
+  return {
+    schedules: drafts.map(({ name }) => name),
+    checks: drafts.flatMap(({ name, checks }) => checks.map((check) => `${name}/${check.name}`)),
+    // Several schedules may name one file.
+    problems: [...new Map(problems.map((each) => [JSON.stringify(each), each])).values()],
+  };
+}
+
+function valuesByKey(node: SourceNode | undefined): Map<unknown, SourceNode | undefined> {
+  const entries = node?.type === "object" ? node.children ?? [] : [];
+  return new Map(entries.map(({ children: [key, value] = [] }) => [key?.value, value]));
+}
