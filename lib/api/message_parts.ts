@@ -292,6 +292,7 @@ export const MEMBER_STATUS = record<Omit<MemberStatus, "stamp" | "repairNotes">>
   why: optional(FREE_TEXT),
   stale: boolean,
   heardAtMs: optional(TIME),
+  failedAtMs: optional(TIME),
   drain: optional(record<Drain>({
     isChanging: boolean,
     failure: optional(FREE_TEXT),

@@ -121,7 +121,8 @@ export const VISIBILITY: Readonly<Record<string, Shape>> = {
     parts: { address: "Address", conflict: "Address" },
   },
   MemberStatus: {
-    open: "name state tags version standing why stale heardAtMs schedules overdue waiting heldBy " +
+    open: "name state tags version standing why stale heardAtMs failedAtMs schedules overdue " +
+      "waiting heldBy " +
       "rollingOut",
     parts: {
       runs: "RunState",

@@ -42,6 +42,8 @@ export interface Peer extends NodeReference {
   readonly degraded?: "udp" | "tcp";
   /** Whether it is known from before a restart of this node only, and counts as failed until it joins. */
   readonly unheard?: true;
+  /** When this node found that it has failed, on the monotonic clock; absent in any other state. */
+  readonly deadSinceMs?: number;
   /** Whether nothing proves yet that it is at its address: it has not answered this node. */
   readonly unverified?: boolean;
 }

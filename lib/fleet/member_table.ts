@@ -113,12 +113,16 @@ export class MemberTable {
     member: TargetedMember,
     all: readonly ScheduleInfo[],
   ): MemberStatus {
-    const { calls, schedules } = this.#options;
-    return memberStatus({
+    const { calls, schedules, clock } = this.#options;
+    const status = memberStatus({
       ...evidence,
       isSupported: calls.supports(evidence.peer.name),
       schedules: all.filter(({ name }) => schedules.applies(name, member)),
     });
+    const { deadSinceMs } = evidence.peer;
+    if (deadSinceMs === undefined) return status;
+    const failedAtMs = Math.max(0, Math.floor(clock.wallMs() - (clock.nowMs() - deadSinceMs)));
+    return { ...status, failedAtMs };
   }
 }
 

@@ -23,6 +23,7 @@ export type FleetPeer = Pick<
   | "runsGossipcheck"
   | "unsupported"
   | "ephemeral"
+  | "deadSinceMs"
 >;
 
 /** The members. */

@@ -140,7 +140,11 @@ Deno.test("a body of no known type is unreadable, and the node says why", () => 
 
 Deno.test("a summary names the checks, or the step of a change of keys and not its key", () => {
   const cases: [BatchBody, BodySummary][] = [
-    [{ type: "checks", checks: CHECKS }, { type: "checks", names: ["resolv", "later"] }],
+    [{ type: "checks", checks: CHECKS }, {
+      type: "checks",
+      names: ["resolv", "later"],
+      hasActions: true,
+    }],
     ...BODIES.keys.map((body): [BatchBody, BodySummary] => [
       body,
       { type: "keys", step: body.operation.type },

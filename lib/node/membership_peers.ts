@@ -98,6 +98,7 @@ export class MembershipPeers implements PeerView {
       ...this.meta(member),
       // No message gets to a member that is `indirect`, and one in packets fails soonest.
       ...(degraded && { degraded: degraded === "indirect" ? "udp" as const : degraded }),
+      ...(state === "dead" && { deadSinceMs: member.stateSinceMs }),
       ...(incarnation === 0 ? { unheard: true as const } : {}),
     });
     this.#peers.set(member, peer);

@@ -30,5 +30,11 @@ export function fingerprintOf(
         .map(({ runs, flapping }) => [Math.min(runs, alertAfter(schedule)), flapping]),
     ]),
   ]);
-  return JSON.stringify({ ...state, runs, heardAtMs: undefined, stamp: undefined });
+  return JSON.stringify({
+    ...state,
+    runs,
+    heardAtMs: undefined,
+    failedAtMs: undefined,
+    stamp: undefined,
+  });
 }

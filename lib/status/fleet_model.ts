@@ -168,6 +168,8 @@ export interface MemberStatus extends OwnState {
   readonly stale: boolean;
   /** When its summary arrived, by the clock of a collector. */
   readonly heardAtMs?: number;
+  /** When the node that answers found that it has failed, by that node's clock. */
+  readonly failedAtMs?: number;
   /** The stamp of its summary. Clients do not get it. */
   readonly stamp?: SummaryStamp;
   /** Present if a roll-out has drained it. */

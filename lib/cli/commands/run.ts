@@ -35,6 +35,7 @@ export async function planRun(context: CommandContext): Promise<PlannedChange> {
   }
   const misplaced = settings.wordsAreVerbatim ? undefined : misplacedFlags(words);
   if (misplaced !== undefined) refuseOrWarn(context, misplaced);
+  await refuseMemberAsProgram(context);
   const shutdown = scriptFile === undefined ? shutdownWarning(words) : undefined;
   if (shutdown !== undefined) warn(context, shutdown);
   if (!sendsStdin && scriptFile !== "-" && settings.signKeyFile !== "-" && context.stdinIsFile()) {
@@ -60,6 +61,18 @@ export async function planRun(context: CommandContext): Promise<PlannedChange> {
   if (!settings.detaches) return await planCommand(context, check, input);
   const { overRestart } = await import("./reboot.ts");
   return await planCommand(await overRestart(context), { ...check, detach: true }, input);
+}
+
+/** Raises `UsageError` for a typed `run web-2 uptime`, which would run `web-2` on all members. */
+async function refuseMemberAsProgram(context: CommandContext): Promise<void> {
+  const { words: [first, second] = [], target, wordsAreVerbatim, scriptFile } = context.settings;
+  if (!context.isTyped || second === undefined || wordsAreVerbatim || scriptFile) return;
+  if (target.nodes !== undefined || target.where !== undefined) return;
+  if (!(await apiOf(context).members()).some(({ name }) => name === first)) return;
+  throw new UsageError(
+    `${first} is the name of a member: put "-nodes ${first}" before the command, or -- if it is ` +
+      "the program; nothing was sent",
+  );
 }
 
 async function readScript(context: CommandContext, path: string): Promise<string> {

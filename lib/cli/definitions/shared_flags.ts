@@ -75,6 +75,13 @@ const COMMENT: ValueKind<string> = textUpTo(COMMENT_MAX_BYTES, "TEXT");
 
 /** The conditions as they were typed. Regular expressions are compiled when the command runs. */
 function validTarget(text: string): string {
+  if (/^[\w.*?[\]-]+(,[\w.*?[\]-]+)*$/.test(text)) {
+    throw new UsageError(
+      `expected a condition such as role=web, not ${
+        JSON.stringify(text)
+      }: for names of members, use -nodes ${text}`,
+    );
+  }
   const where = withPlainSizes(text);
   parseExpression(where);
   return where.trim();

@@ -26,6 +26,9 @@ export function clustersOnScreen(
   const nodes = contents.flatMap(({ cluster, content }) =>
     content?.nodes.map((each) => ({ ...each, node: qualifyName(cluster, each.node) })) ?? []
   );
+  const down = contents.flatMap(({ cluster, content }) =>
+    content?.down.map((each) => ({ ...each, node: qualifyName(cluster, each.node) })) ?? []
+  );
   // Of the schedules with one name, a paused one wins: the notes say where it is.
   const all = contents.flatMap(({ content }) => content?.schedules ?? [])
     .sort((a, b) => Number(a.state === "paused") - Number(b.state === "paused"));
@@ -45,7 +48,10 @@ export function clustersOnScreen(
     ? []
     : [`elsewhere, ${text.replace(/^(All|No|Nothing|The) /, (word) => word.toLowerCase())}`];
   const headline = gaps.length === 0 ? text : [...gaps, ...rest].join("; ");
-  return { text: screenText({ report, nodes }, headline, options), exitStatus: report.exitStatus };
+  return {
+    text: screenText({ report, nodes, down }, headline, options),
+    exitStatus: report.exitStatus,
+  };
 }
 
 function sayOfClusters(

@@ -22,6 +22,8 @@ import { ageText } from "./times.ts";
 const NEWEST_MAX = 2;
 /** More drained members are not named in the command that ends their drain. */
 const DRAINED_MAX = 5;
+/** Members that went down at more different times share one line. */
+const DOWN_LINES_MAX = 5;
 const WORST_FIRST = ["fail", "error", "warning", "skipped"];
 
 /** Options of `statusOnScreen`. */
@@ -39,6 +41,8 @@ export interface ScreenContent {
   readonly report: BatchReport;
   readonly nodes: readonly MemberStatusRecord[];
   readonly schedules: readonly ScheduleRecord[];
+  /** The watched members that have failed, and since when if the daemon says that. */
+  readonly down: readonly { readonly node: string; readonly sinceMs: number | undefined }[];
 }
 
 /** The text of a status. */
@@ -65,12 +69,14 @@ export function screenContent(status: FleetStatus, nowMs: number): ScreenContent
   const nodes = status.members.map((each) =>
     memberStatusRecord(each, status.schedules, { passing: false })
   );
-  return { report, nodes, schedules: status.schedules.map(scheduleRecord) };
+  const down = status.members.filter((each) => each.standing === "failed" && isWatched(each))
+    .map(({ name, failedAtMs }) => ({ node: name, sinceMs: failedAtMs }));
+  return { report, nodes, down, schedules: status.schedules.map(scheduleRecord) };
 }
 
 /** The text of some content under a headline. */
 export function screenText(
-  { report, nodes }: Omit<ScreenContent, "schedules">,
+  { report, nodes, down }: Omit<ScreenContent, "schedules">,
   headline: string,
   options: StatusScreenOptions,
 ): string {
@@ -90,25 +96,25 @@ export function screenText(
     printable(headline),
     options,
   );
-  const text = head + downText(nodes, options) +
+  const text = head + downText(down, options) +
     outcomesOnScreen(checks.filter((check) => !folded.has(check)), options) +
     validateOutputs(shown) +
     lines.map((line) => wrappedText(line, options)).join("");
   return text.split("\n").length > (options.rows ?? Infinity) ? text + head : text;
 }
 
-/** The watched members that have failed: `down  web-3 does not answer; last report 5m ago`. */
-function downText(nodes: readonly MemberStatusRecord[], options: StatusScreenOptions): string {
-  const down = nodes.filter((each) => each.standing === "failed" && isWatched(each));
-  if (down.length === 0) return "";
-  const heardAtMs = down.reduce(
-    (most, { heard_at }) => heard_at === undefined ? most : Math.max(most, Date.parse(heard_at)),
-    0,
+/** A line for the members that have been down equally long: `down  web-3, for 31s`. */
+function downText(down: ScreenContent["down"], options: StatusScreenOptions): string {
+  const newest = down.toSorted((a, b) => (b.sinceMs ?? 0) - (a.sinceMs ?? 0));
+  const byAge = Map.groupBy(
+    newest,
+    ({ sinceMs }) => sinceMs === undefined ? "" : `, for ${ageText(options.nowMs - sinceMs)}`,
   );
-  const heard = heardAtMs > 0 ? `; last report ${ageText(options.nowMs - heardAtMs)} ago` : "";
-  const names = membersOnScreen(down.map(({ node }) => node));
-  const text = `${names} ${down.length === 1 ? "does" : "do"} not answer${heard}`;
-  return labelledText({ text: "down", style: "red" }, text, options);
+  const lines = byAge.size > DOWN_LINES_MAX ? [["", newest] as const] : [...byAge];
+  return lines.map(([age, same]) => {
+    const names = membersOnScreen(same.map(({ node }) => node));
+    return labelledText({ text: "down", style: "red" }, names + age, options);
+  }).join("");
 }
 
 /** A member whose held repairs also say how the last one ended, if that has failed. */

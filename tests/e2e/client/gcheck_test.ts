@@ -67,7 +67,7 @@ Deno.test("what goes wrong is one line on stderr and an exit status", async () =
     [["-timeout", "soon", "results"], 2, /^gcheck: flag -timeout: bad duration "soon"/],
     [["-server", "5924", "results"], 2, /^gcheck: flag -server: bad address "5924"/],
     [["check", "-file"], 2, /^gcheck: flag -file needs a value/],
-    [[], 2, /^gcheck: no command given/],
+    [["-v"], 2, /^gcheck: no command given/],
   ];
   for (const [args, code, message] of cases) {
     const result = await runCommand(gcheck(...args));

@@ -172,7 +172,7 @@ export const SCREEN_CASES = {
     memberOf("db-1", { database: 7_500 }),
     memberOf("web-1", { audit: 200_000, shop: 0 }),
     memberOf("web-2", { shop: 130 }),
-    memberOf("web-3", { shop: 0 }, { ...FAILED, heardAtMs: ago(300) }),
+    memberOf("web-3", { shop: 0 }, { ...FAILED, heardAtMs: ago(400), failedAtMs: ago(300) }),
   ], [{
     id: "5f0c",
     kind: "maintenance",

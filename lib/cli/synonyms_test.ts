@@ -1,0 +1,42 @@
+import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { CLIENT_FLAGS } from "./client_flags.ts";
+import { parseClientArguments } from "./client_settings.ts";
+import { COMMANDS, findCommand } from "./definitions/groups.ts";
+import { COMMAND_SYNONYMS, FLAG_SYNONYMS } from "./synonyms.ts";
+
+const errorOf = (line: string) => assertThrows(() => parseClientArguments(line.split(" "))).message;
+
+Deno.test("a guess gets a suggestion that is valid for its command, and no change for a question", () => {
+  for (
+    const [line, hint] of [
+      ["nodes", 'use "gcheck list-members"'],
+      ["logs -f", 'use "gcheck history"'],
+      ["exec uptime", 'use "gcheck run"'],
+      ["watch", 'use "gcheck status -watch"'],
+      ["cp a b", 'use "gcheck copy"'],
+      ["match", '"gcheck help" lists the commands'],
+      ["fun", '"gcheck help" lists the commands'],
+      ["ptach", "the nearest known one is patch"],
+      ["check -f a", "use -file"],
+      ["-f a check", "use -file"],
+      ["status -f", "use -watch"],
+      ["status -follow", "use -watch"],
+      ["status --verbose", "use -v"],
+      ["reboot -f", '"gcheck help reboot" shows its flags'],
+      ["history -forc", '"gcheck help history" shows its flags'],
+      ["schedule list -evry 1m", '"gcheck help schedule" shows its flags'],
+      ["schedule add a -evry 1m", "the nearest known one is -every"],
+      ["status -target web-2", "use -nodes web-2"],
+    ]
+  ) assertStringIncludes(errorOf(line), hint);
+});
+
+Deno.test("each synonym stands for a command, step or flag that exists, and hides none", () => {
+  for (const [line, words] of Object.entries(COMMAND_SYNONYMS)) {
+    const [name, next] = line.split(" ");
+    const { flags, steps } = COMMANDS[name];
+    assert(next === undefined || steps?.[next] || flags[next.slice(1)], line);
+    assertEquals(words.filter(findCommand), []);
+  }
+  assertEquals(Object.values(FLAG_SYNONYMS).flat().filter((flag) => !(flag in CLIENT_FLAGS)), []);
+});
