@@ -3,6 +3,7 @@
  * replaces a text that does not fit it.
  * @module
  */
+import { UsageError } from "../../base/errors.ts";
 import { formatDuration } from "../../base/duration.ts";
 import {
   ACTION_TIMEOUT_DEFAULT_MS,

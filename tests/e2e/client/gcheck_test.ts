@@ -77,6 +77,9 @@ Deno.test("what goes wrong is one line on stderr and an exit status", async () =
     assertEquals(result.stdout, "");
   }
   (await greeting).close();
+  const plain = await runCommand(gcheck());
+  assertEquals([plain.code, plain.stdout], [2, ""]);
+  assertMatch(plain.stderr, /^Usage: gcheck [^]* list-members /);
 });
 
 Deno.test("a bad file is refused with all that is wrong, nothing is sent", async () => {

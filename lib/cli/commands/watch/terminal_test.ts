@@ -150,3 +150,14 @@ Deno.test("on a terminal, the history of a check has the commands of its members
   assertStringIncludes((await gcheck("history web/app", TALL, TERMINAL)).stdout, "deploy");
   assertNotMatch((await gcheck("history web/app", TALL)).stdout, /deploy/);
 });
+
+Deno.test("a member that is down makes the status red, comes first, and keeps exit status 3", async () => {
+  const down = { state: "failed", standing: "failed", stale: true, why: "it does not answer" };
+  const status = member([FAILED], { ...down, failedAtMs: 0 });
+  const shown = await gcheck("status", status, { ...TERMINAL, color: true });
+  const [headline, first] = shown.stdout.split("\n");
+  assertEquals(headline, "\x1b[31mFAIL\x1b[0m  web-2 has failed");
+  assert(first.startsWith("\x1b[31mdown\x1b[0m  web-2, for "), first);
+  assertEquals(shown.exitStatus, 3);
+  assertMatch((await gcheck("status", status)).stdout, /^INCOMPLETE /m);
+});
