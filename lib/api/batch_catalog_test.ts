@@ -15,6 +15,8 @@ import { type BodySummary, encodeBody } from "../model/body.ts";
 import type { MemberProgress } from "../model/progress.ts";
 import { encodeReport, type Report } from "../model/report.ts";
 import type { BatchInfo } from "../status/read_model.ts";
+import { historyText } from "../status/text/history.ts";
+import { timelineOf } from "../status/timeline.ts";
 import { listedVerdict } from "../status/verdict.ts";
 import { BATCH_LINES_MAX_CHECKS, CHECKS_MAX } from "../base/limits.ts";
 
@@ -130,4 +132,23 @@ Deno.test("batches: provisional results and an unjoined cluster make a batch inc
   assertEquals(await verdict(), "pass");
   unjoined.push({ hostname: "192.0.2.9", port: 3505 });
   assertEquals(await verdict(), "incomplete");
+});
+
+Deno.test("the history has a batch whose action has started, and calls a repair by its name", async () => {
+  const historyAfter = async (status: string, end?: object) => {
+    const action = end && { end, output: "", droppedBytes: 0, durationMs: 1 };
+    const results = [{ check: "a", outcome: { status, reason: "exited" }, durationMs: 1, action }];
+    const report = encodeReport({ type: "checks", results });
+    const bench = new HandlerBench();
+    const progress = { state: "done", passed: status === "repaired", report };
+    bench.collected.set("01JGFJJZ00ABCDEFGHJKMNPQRS", new Map([["me", progress]]));
+    const history = { events: [], unanswered: [], more: false };
+    const { events } = timelineOf(history, await linesOf(bench), {});
+    return /run: \w+|no events/.exec(historyText(events, { color: false, nowMs: 0 }))![0];
+  };
+  assertEquals(await historyAfter("fail", { type: "exited", code: 1 }), "run: fail");
+  assertEquals(await historyAfter("fail", { type: "timed_out" }), "run: fail");
+  assertEquals(await historyAfter("repaired", { type: "exited", code: 0 }), "run: repaired");
+  assertEquals(await historyAfter("fail", { type: "refused", reason: "policy" }), "no events");
+  assertEquals(await historyAfter("fail"), "no events");
 });

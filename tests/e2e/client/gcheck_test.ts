@@ -291,3 +291,23 @@ Deno.test("version and help need nothing and nobody", async () => {
   assertStringIncludes(help.stdout, "Usage: gcheck [flags] COMMAND");
   assertEquals([version.code, help.code, help.stderr], [0, 0, ""]);
 });
+
+Deno.test("validate takes a fleet file, and a check named schedules stays a check", () =>
+  inTemporaryFolder(async (folder) => {
+    const validate = (text: string) => {
+      Deno.writeTextFileSync(`${folder}/fleet.yaml`, text);
+      return runCommand(gcheck("validate", `${folder}/fleet.yaml`));
+    };
+    Deno.writeTextFileSync(`${folder}/web.json`, FILE);
+    Deno.writeTextFileSync(`${folder}/bad.json`, '{"a": {"type": "file_exist"}}');
+    const good = await validate("schedules:\n  web: { file: web.json, every: 30s }\n");
+    assertMatch(good.stdout, /: good, 1 schedule with 1 check\n$/);
+    assertEquals(good.code, 0);
+    const bad = await validate(
+      "schedules:\n  a: { file: bad.json, every: 30s }\n  b: { file: web.json, cron: x }\n",
+    );
+    assertMatch(bad.stdout, /bad.json: .*"file_exist".*\n.*fleet.yaml: line 3.*schedule b: /);
+    assertEquals(bad.code, 2);
+    const check = await validate("schedules: { type: file_exists, path: /etc/hosts }\n");
+    assertMatch(check.stdout, /: good, 1 check\n$/);
+  }));

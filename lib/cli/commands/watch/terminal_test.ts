@@ -158,6 +158,6 @@ Deno.test("a member that is down makes the status red, comes first, and keeps ex
   const [headline, first] = shown.stdout.split("\n");
   assertEquals(headline, "\x1b[31mFAIL\x1b[0m  web-2 has failed");
   assert(first.startsWith("\x1b[31mdown\x1b[0m  web-2, for "), first);
-  assertEquals(shown.exitStatus, 3);
+  assertEquals(shown.status, 3);
   assertMatch((await gcheck("status", status)).stdout, /^INCOMPLETE /m);
 });
