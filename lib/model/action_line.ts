@@ -21,7 +21,7 @@ export function actionLine({ end, output }: ActionResult): string {
 /** Whether an output ends as that of a failed `patch`: with a package manager's error, or a repeated line. */
 function endsWithCause(output: string): boolean {
   const [before, last = ""] = output.trim().replace(/ +/g, " ").split(/ ?\n ?/).slice(-2);
-  return last === before || /^(?:dpkg: error|E:|[Ee]rror|Problem)/.test(last);
+  return last === before || /^(?:dpkg: (?:error|dependency)|E:|[Ee]rror|Problem)/.test(last);
 }
 
 /** The last line of an output that is not blank; empty if there is none. */

@@ -23,6 +23,7 @@ Deno.test("the line of a failed action names its error, and a patch ends with it
     [0, "cp: cannot write\ndone", "done"],
     [1, "one\ntwo", "two"],
     [100, "fail2ban 1 -> 2\nE: dpkg failed\ndpkg: error in app: 1", "dpkg: error in app: 1"],
+    [1, "dpkg: error in lib:\nx\ndpkg: dependency of app", "dpkg: dependency of app"],
     [1, "fail2ban 1 -> 2\nno room\nno room", "no room"],
   ];
   for (const [code, output, expected] of cases) {
