@@ -92,18 +92,21 @@ containerTest("repairs set up a host, mend it, and then change nothing", async (
   await host.sh(
     `${UNIT}; systemctl stop shop; unit broken 'ExecStartPre=/bin/false\nExecStart=/bin/true'
     unit masked; mv /etc/systemd/system/masked.service /lib/systemd/system; systemctl mask -q masked
+    unit dies 'ExecStart=/bin/timeout 1 sleep 600'
     unit gossipcheck; unit edited; systemctl enable -q edited gossipcheck; unit edited 'ExecStart=/bin/sleep 7777'`,
   );
   const service = (name: string, fields = {}) => ({ type: "service", name, ...fields });
   await assertRole(host, {
     edited: service("edited"),
     broken: service("broken"),
+    dies: service("dies", { recheck: "1s" }),
     masked: service("masked"),
     own: service("gossipcheck", { enabled: false }),
     invalid: { type: "kernel_param", name: "net.ipv4.ip_default_ttl", value: 999 },
   }, {
     edited: "repaired: reloaded the units of systemd, started edited",
     broken: /^fail: Job for broken.service failed/,
+    dies: "fail: started dies",
     masked: /^refused: masked.service is masked/,
     own: "refused: a repair never stops or disables gossipcheck",
     invalid: /^fail: .* was not set: Invalid argument$/,

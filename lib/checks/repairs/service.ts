@@ -16,13 +16,16 @@ import { RepairRefusal, type RepairStep, type RepairType } from "./repair.ts";
 import { wording } from "./steps.ts";
 import { OWES_AFTER_CHANGE, unrepairable } from "./wanted.ts";
 
-/** A unit that has failed too often refuses a start until it is reset. The journal says why it fails. */
+/**
+ * A unit that has failed too often refuses a start until it is reset. The journal says why it fails.
+ * systemctl succeeds once a simple service is forked, so the recheck must not come at once.
+ */
 const START = {
   name: "start-unit",
   text: `${TOOL_ENVIRONMENT}
 ! systemctl -q is-failed -- "$1" || systemctl reset-failed -- "$1"
 since=$(date +%s)
-problem=$(systemctl --no-ask-password start -- "$1" 2>&1) && exit
+problem=$(systemctl --no-ask-password start -- "$1" 2>&1) && exec sleep 3
 journalctl -q -o cat -n 10 --since "@$since" --unit="$1" 2>/dev/null
 printf '%s\\n' "$problem" | head -n 1
 exit 1`,
