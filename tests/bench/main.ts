@@ -6,7 +6,7 @@
  *
  * With executables in `GOSSIPCHECKD` and `GCHECK` it measures those, otherwise the bundles.
  * `DENO_COMPILE` names the Deno that made the executables, if it is not the one that runs this.
- * With `--release`, the sections `release` and `bursts` compare the executables with those in that
+ * With `--release`, the sections `release`, `bursts` and `transfer` compare the executables with those in that
  * folder. `--nodes` limits `bursts` to the clusters of that size. `--hosts` is the size of the section
  * `peers`, by default 20; `--tools` limits it to some of `pdsh`, `ansible` and `salt`, and `--rounds`
  * replaces its 9 rounds. `--members` is the size of the section `scale`; default 10,000.
@@ -35,6 +35,7 @@ import { SCHEDULES } from "./schedules.ts";
 import { SITES } from "./sites.ts";
 import { SPREAD } from "./spread.ts";
 import { STATUS } from "./status.ts";
+import { transfer } from "./transfer.ts";
 
 const {
   release,
@@ -78,6 +79,7 @@ const SECTIONS = [
   ROLES,
   NETWORKS,
   SPREAD,
+  transfer(release),
   REPAIR,
   FILES,
   LOGS,

@@ -68,7 +68,7 @@ function missingExecutables(): Promise<string | undefined> {
 }
 
 /** Changes a command line so that it runs the program of the release in this folder. */
-function ofRelease(release: string): (line: CommandLine) => CommandLine {
+export function ofRelease(release: string): (line: CommandLine) => CommandLine {
   return (line) => ({ ...line, program: join(Deno.realPathSync(release), basename(line.program)) });
 }
 
