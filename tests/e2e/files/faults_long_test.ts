@@ -4,25 +4,53 @@ import { print } from "../../../scripts/print.ts";
 import { SmallDisk } from "../../support/faults/small_disk.ts";
 import { missingForNetwork } from "../../support/hosts/namespaces.ts";
 import { startSlowHosts } from "../../support/hosts/slow_hosts.ts";
+import { TestProcess } from "../../support/process.ts";
 import { describeTree, put, randomBytes, storedBytes, until } from "../../support/trees.ts";
 
 const BYTES = 6_000_000;
+/** A webhook that prints each alert as a line. */
+const RECEIVER = `Deno.serve({ port: 8080, onListen() {} }, async (request) => {
+  for (const alert of (await request.json()).alerts) console.log(JSON.stringify(alert));
+  return new Response();
+})`;
 const lack = await missingForNetwork();
 if (lack !== undefined) print(`skipped: this machine lacks ${lack}`);
 
 Deno.test(
-  "a copy ends whole amid faults, and no member is taken for failed",
+  "a copy ends whole amid faults, and only killed members are suspected or alerted",
   { ignore: !!lack },
   async (t) => {
     await using stack = new AsyncDisposableStack();
     const folder = Deno.makeTempDirSync();
     stack.defer(() => Deno.removeSync(folder, { recursive: true }));
+    const configs = Deno.makeTempDirSync();
+    stack.defer(() => Deno.removeSync(configs, { recursive: true }));
     const disk = stack.use(await SmallDisk.mount(folder, BYTES * 1.5));
-    const { cluster } = await startSlowHosts(stack, {
+    const config = `${configs}/config.yaml`;
+    const { cluster, on } = await startSlowHosts(stack, {
       size: 5,
       mbits: 30,
+      flags: (network) => {
+        const notify = [{ name: "ops", webhook: `http://${network.host(1).address}:8080` }];
+        put(config, JSON.stringify({ "notify-wait": "1s", notify }), 0o600);
+        return [`-config=${config}`];
+      },
       wrap: (index, line) => index === 4 ? disk.on(line) : line,
     });
+    const receiver = stack.use(
+      new TestProcess(on(1, { program: Deno.execPath(), args: ["eval", RECEIVER] })),
+    );
+    const checks = cluster.writeChecks("base.json", { root: { type: "file_exists", path: "/" } });
+    const added = await cluster.origin.gcheck([
+      "schedule",
+      "add",
+      "base",
+      "-file",
+      checks,
+      "-every",
+      "5s",
+    ]);
+    assertEquals(added.code, 0, added.stderr);
     const stored = (name: string) => storedBytes(cluster.path(`state/${name}`));
     const copy = (name: string) => {
       put(cluster.path(`${name}/film`), randomBytes(BYTES));
@@ -82,6 +110,9 @@ Deno.test(
       await ended;
     });
 
+    const alerted = () => new Set(receiver.stdout.all.join().match(/\bn0\d\b/g));
+    await until(() => alerted().has(cluster.origin.name));
+    assert(alerted().isSubsetOf(killed), receiver.stdout.all.join("\n"));
     for (const { name, lines } of cluster.nodes) {
       const accused = (line: string) =>
         /member_(?:suspected|failed)/.test(line) &&

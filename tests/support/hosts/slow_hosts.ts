@@ -21,9 +21,11 @@ export interface SlowHosts {
 /** Starts the hosts. `wrap` changes the command line of the daemon with a number. */
 export async function startSlowHosts(
   stack: AsyncDisposableStack,
-  { size, mbits, wrap = (_index, line) => line }: {
+  { size, mbits, flags = () => [], wrap = (_index, line) => line }: {
     readonly size: number;
     readonly mbits: number;
+    /** Further flags of all daemons. */
+    readonly flags?: (network: TestNetwork) => readonly string[];
     readonly wrap?: (index: number, line: CommandLine) => CommandLine;
   },
 ): Promise<SlowHosts> {
@@ -34,6 +36,7 @@ export async function startSlowHosts(
   Deno.writeTextFileSync(cluster.path("key"), formatKeyringFile([randomBytes(32)]), {
     mode: 0o600,
   });
+  const allFlags = [`-keyring-file=${cluster.path("key")}`, ...flags(network)];
   await startAll(names, async (name) => {
     const index = names.indexOf(name);
     const args = `qdisc add dev eth0 root tbf rate ${mbits}mbit burst 128k latency 50ms`.split(" ");
@@ -41,7 +44,7 @@ export async function startSlowHosts(
     Deno.mkdirSync(cluster.path(name));
     await cluster.add(name, {
       bind: `${network.host(index).address}:7946`,
-      flags: [`-keyring-file=${cluster.path("key")}`],
+      flags: allFlags,
       wrap: (line) => on(index, wrap(index, line)),
     });
   });
