@@ -28,13 +28,13 @@ const BUNDLES = [
   ["--format=cjs", ...LIBRARIES.map((path) => `lib/${path}.ts`)],
   ["--format=cjs", ...LIBRARIES.map(external), "lib/http/server.ts"],
   ["lib/deno/startup/bundled_script.ts"],
-  ["--format=cjs", "worker.ts"],
+  ["--format=cjs", "worker.ts", "folder_worker.ts"],
   ["--external=./main.ts", "--external=./cli.ts", "gossipcheck.ts"],
 ];
 
 const NAMES = ["main", "cli", ...LAZY_LIBRARIES];
-// The worker has no code cache: few checks start it.
-const SCRIPTS = [...NAMES, "worker"].map((name) => `${name}.js`);
+// The workers have no code cache: few checks start them.
+const SCRIPTS = [...NAMES, "worker", "folder_worker"].map((name) => `${name}.js`);
 const CACHES = NAMES.map((name) => `${name}.cache`);
 
 /** The scripts of a bundle and their code caches. */
@@ -51,7 +51,7 @@ const exportsOf = (script) => runBundledScript(new URL(script, import.meta.url))
   return {
     "main.mjs": `${head}export const { runDaemon } = exportsOf("main");\n`,
     "cli.mjs": `${head}export const { runGcheck } = exportsOf("cli");\n`,
-    "worker.mjs": `${head}exportsOf("worker");\n`,
+    "worker.mjs": `${head}exportsOf(self.name);\n`,
     "gossipcheckd.js": 'import { runDaemon } from "./main.mjs";\nawait runDaemon(Deno.args);\n',
     "gcheck.js": 'import { runGcheck } from "./cli.mjs";\nawait runGcheck(Deno.args);\n',
   };

@@ -10,6 +10,7 @@ import { mustRun, runCommand, TestProcess } from "../support/process.ts";
 import { describeTree, put, randomBytes } from "../support/trees.ts";
 import { SETTLE_MS } from "./bursts.ts";
 import type { Section } from "./figure.ts";
+import { meanProcessorMs } from "./programs.ts";
 
 const [HOSTS, MBITS, RELEASE_BYTES] = [16, 100, 50e6];
 const [PAGES, PAGE_BYTES] = [10_000, 2_000];
@@ -37,11 +38,14 @@ export const SPREAD: Section = {
       const [before, startMs] = [await sentBytes(), performance.now()];
       await work();
       const [ms, bytes] = [performance.now() - startMs, await sentBytes() - before];
-      assertEquals(describeTree(cluster.path(`n15/${copied}`)), describeTree(cluster.path(name)));
+      const last = cluster.path(`${cluster.names.at(-1)}/${copied}`);
+      assertEquals(describeTree(last), describeTree(cluster.path(name)));
       return { ms, bytes };
     };
     const compare = async (what: string, name: string, tool: string, line: string) => {
+      const beforeMs = meanProcessorMs(cluster);
       const ours = await timed(name, name, copy(name));
+      const processorMs = meanProcessorMs(cluster) - beforeMs;
       const theirs = await timed(name, `${name}.2`, () => toAll(line, `${name}.2`));
       const floor = (value: number) => ({ what: `${tool} to all at once`, value });
       tell({
@@ -52,6 +56,8 @@ export const SPREAD: Section = {
       });
       const sent = { value: ours.bytes / 1e6, floor: floor(theirs.bytes / 1e6) };
       tell({ what: "  sent by the first host", unit: "MB", ...sent });
+      const note = "without its helpers; all hosts share this machine";
+      tell({ what: "  processor time of a daemon", value: processorMs, unit: "ms", note });
     };
     put(cluster.path("release"), randomBytes(RELEASE_BYTES));
     for (let page = 0; page < PAGES; page++) {

@@ -17,7 +17,15 @@ export interface Patch {
 }
 
 /** The files and folders to copy. */
-const SOURCES = ["main.ts", "cli.ts", "worker.ts", "deno.json", "deno.lock", "lib"];
+const SOURCES = [
+  "main.ts",
+  "cli.ts",
+  "worker.ts",
+  "folder_worker.ts",
+  "deno.json",
+  "deno.lock",
+  "lib",
+];
 
 /** A patched copy of the programs in a temporary folder. Disposing of it removes the folder. */
 export class TestBuild implements Disposable {

@@ -54,7 +54,10 @@ testRelease("0.4.0", "a member of %s gets small files, and refuses the rest", as
       repair: true,
     },
   });
-  assertMatch(await gcheck([checks, "check"]), /^1 [^]*old +app +error[^]*old +site +error/);
+  assertMatch(
+    await gcheck([checks, "check"]),
+    /^1 [^]*old +site +error[^]*old +app +error[^]*0\.5\.0/,
+  );
   assertEquals(describeTree(at("new/app")), describeTree(at("large")));
   assertEquals([...describeTree(at("old")).keys()], ["small"]);
   fleet.assertAllRead();

@@ -11,8 +11,6 @@ import { makeFolderReader } from "../storage/folder_reader.ts";
 import { type FileIdentity, listLockedFiles } from "./locked_files.ts";
 import { startWorker } from "./worker_queue.ts";
 
-/** The name of these workers. */
-export const FOLDER_WORKER = "folders";
 /** Jobs that run at once. */
 const THREADS_MAX = 3;
 /** A thread without a job ends after this time, and frees its memory. */
@@ -56,7 +54,7 @@ export class DenoFolderThread implements FolderThread {
 
   async #start(message: JobMessage): Promise<JobReply> {
     this.#idle?.cancelEnd();
-    const worker = this.#idle?.worker ?? startWorker(FOLDER_WORKER);
+    const worker = this.#idle?.worker ?? startWorker("folder_worker");
     this.#idle = undefined;
     const reply = await new Promise<JobReply>((resolve, reject) => {
       worker.onmessage = ({ data }) => resolve(data);

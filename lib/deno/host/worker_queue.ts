@@ -72,7 +72,7 @@ export class WorkerQueue {
   }
 
   #start(): Worker {
-    const worker = startWorker("checks");
+    const worker = startWorker("worker");
     worker.onmessage = ({ data: reply }: MessageEvent<WorkerReply>) => {
       // An interrupted computation may have left the caches of a library half written.
       if (reply.type === "timed_out") this.#stop();
@@ -92,10 +92,10 @@ export class WorkerQueue {
   }
 }
 
-/** Starts a thread of `worker.ts`, which chooses its work by the name. Raises the errors of Deno. */
-export function startWorker(name: string): Worker {
+/** Starts a thread of `worker.ts` or `folder_worker.ts`. Raises the errors of Deno. */
+export function startWorker(name: "worker" | "folder_worker"): Worker {
   mustHaveFreeDescriptors();
-  return new Worker(workerUrl(), { type: "module", name });
+  return new Worker(workerUrl(name), { type: "module", name });
 }
 
 /** Raises the error of Deno if they are lacking: the start of a worker would abort the process. */
@@ -109,7 +109,7 @@ function mustHaveFreeDescriptors(): void {
 }
 
 /** The worker's module: that of the bundle, which `scripts/build/bundle.ts` sets, or else the source. */
-function workerUrl(): string {
+function workerUrl(name: string): string {
   return (globalThis as { gossipcheckWorker?: string }).gossipcheckWorker ??
-    new URL("../../../worker.ts", import.meta.url).href;
+    new URL(`../../../${name}.ts`, import.meta.url).href;
 }
