@@ -106,6 +106,7 @@ export class HttpService {
     this.#server = new HttpServer({
       ...parts,
       node,
+      cluster: settings.clusterName,
       settings: reached,
       needsSignatures: settings.trustedKeysFile !== undefined,
       watch(changed) {

@@ -194,7 +194,7 @@ export const AVAILABILITY_ROW: Codec<AvailabilityRow> = row<AvailabilityRow>({
 });
 
 /** The period of a bar. */
-export const PERIOD: Codec<Period> = oneOf(["day", "week", "month"]);
+export const PERIOD: Codec<Period> = oneOf(["day", "week", "month", "hour"]);
 
 /** The first items that together take at most `maxBytes`. */
 export function fitting<T>(items: Iterable<T>, codec: Codec<T>, maxBytes: number): T[] {

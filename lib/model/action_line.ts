@@ -13,7 +13,12 @@ const GAP = "…\n";
 /** The line that stands for the output of an action: the one that names its error, or else the last. */
 export function actionLine({ end, output }: ActionResult): string {
   const hasRun = end.type === "exited" && end.code === 0;
-  if (hasRun || endsWithCause(output)) return lastLine(output);
+  return hasRun ? lastLine(output) : failureLine(output);
+}
+
+/** The line that stands for the output of an action that has failed. */
+export function failureLine(output: string): string {
+  if (endsWithCause(output)) return lastLine(output);
   const error = findErrorLine(withoutDifference(output));
   return namesError(error) ? error : lastLine(output);
 }

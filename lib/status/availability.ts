@@ -9,6 +9,7 @@ const HOUR_MS = 3_600_000;
 
 /** The steps of each period. They begin at multiples of their length, and the last is under way. */
 export const PERIODS = {
+  hour: { stepMs: HOUR_MS / 30, steps: 30 },
   day: { stepMs: HOUR_MS, steps: 24 },
   week: { stepMs: 6 * HOUR_MS, steps: 28 },
   month: { stepMs: 24 * HOUR_MS, steps: 30 },
@@ -67,7 +68,7 @@ export interface ScheduleAvailabilityRecord extends FiguresRecord {
 
 /** The availability of the schedules in a period. */
 export interface AvailabilityRecord {
-  readonly period: "day" | "week" | "month";
+  readonly period: "hour" | "day" | "week" | "month";
   /** The start of the first step. */
   readonly from: Time;
   readonly step_ms: Integer;

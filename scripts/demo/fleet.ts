@@ -17,7 +17,8 @@ export const FLEET_NODES: readonly DemoNode[] = Object.entries(ROLES).flatMap(([
   Array.from({ length: count }, (_, index) => {
     const name = `${role}-${index + 1}`;
     const page = name === "web-1" ? ["-http", "127.0.0.1:0"] : [];
-    return { name, flags: ["-tags", `role=${role},zone=${"abc"[index % 3]}`, ...page] };
+    const tags = `role=${role},zone=${"abc"[index % 3]}`;
+    return { name, flags: ["-cluster-name", "production", "-tags", tags, ...page] };
   })
 );
 

@@ -3,6 +3,7 @@
  * `deno task demo -serve`. Needs Debian's `chromium`, `pngquant` and `fonts-inter`.
  * @module
  */
+import type { AvailabilityRecord } from "../../lib/status/availability.ts";
 import { startBrowser } from "../../tests/support/browser.ts";
 import { withDemoCluster } from "../demo/cluster.ts";
 import {
@@ -16,6 +17,28 @@ import { print } from "../print.ts";
 
 const PATH = "docs/page.png";
 
+/** The steps of a schedule's bar in which a share of its time has failed. */
+const OUTAGES: Readonly<Record<string, Readonly<Record<number, number>>>> = {
+  shop: { 6: 0.03, 15: 0.1 },
+  database: { 10: 0.2 },
+};
+
+/** The demo is a minute old, so the picture gets a made-up day before the present step. */
+function withPast(record: AvailabilityRecord): AvailabilityRecord {
+  const seconds = record.step_ms / 1_000;
+  const schedules = record.schedules.map(({ schedule, bar: real }) => {
+    const past = real.slice(0, -1).map((_, step) => {
+      const failing = seconds * (OUTAGES[schedule]?.[step] ?? 0);
+      return schedule === "audit" ? [0, seconds, 0, 0] : [seconds - failing, 0, failing, 0];
+    });
+    const bar = [...past, real.at(-1)!];
+    const sum = (kinds: number) =>
+      bar.flatMap((step) => step.slice(0, kinds)).reduce((a, b) => a + b);
+    return { schedule, bar, availability: sum(2) / sum(4) };
+  });
+  return { ...record, schedules };
+}
+
 await withDemoCluster(
   { nodes: FLEET_NODES, interrupted: new AbortController().signal },
   async (demo) => {
@@ -27,6 +50,9 @@ await withDemoCluster(
       deviceScaleFactor: 1.5,
     });
     page.setDefaultTimeout(120_000);
+    await page.route(/\/availability\?/, async (route) => {
+      await route.fulfill({ json: withPast(await (await route.fetch()).json()) });
+    });
     await page.goto(await loginLink(demo));
     for (const text of [/ has (failed|left);/, "Repaired", "20 findings", "replica is over"]) {
       await page.getByText(text).waitFor();

@@ -60,7 +60,7 @@ const PARAMETERS: { readonly [K in keyof Query]-?: (text: string, nowMs: number)
   },
   period(text) {
     if (Object.hasOwn(PERIODS, text)) return text as Period;
-    throw new UsageError(`bad value ${quote(text)}: expected day, week or month`);
+    throw new UsageError(`bad value ${quote(text)}: expected hour, day, week or month`);
   },
   schedule: (text) => textUpTo(text, NAME_MAX_BYTES),
   check: (text) => textUpTo(text, CHECK_FILTER_MAX_BYTES),

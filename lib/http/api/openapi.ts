@@ -24,8 +24,8 @@ const PARAMETERS: Readonly<Record<keyof Query, readonly [object, string]>> = {
     "Only this many of the newest events, and others of the same millisecond.",
   ],
   period: [
-    { enum: ["day", "week", "month"] },
-    "24 hours, 28 times 6 hours, or 30 days. Default day.",
+    { enum: ["hour", "day", "week", "month"] },
+    "30 times 2 minutes, 24 hours, 28 times 6 hours, or 30 days. Default day.",
   ],
   schedule: [TEXT, "Only this schedule."],
   check: [

@@ -228,11 +228,12 @@ export const ROUTES: readonly ApiRoute[] = [
 
 /** The document of `/session`. */
 export function sessionRecord(client: CallerClient, { expiresAtMs }: Visitor): SessionRecord {
-  const { caller, context: { node, clock } } = client;
+  const { caller, context: { node, cluster, clock } } = client;
   const reasons = (Object.keys(ROLE_OF) as Ability[])
     .map((ability) => [ability, whyNot(client, ability)] as const);
   return {
     node,
+    cluster,
     version: VERSION,
     name: caller.token ?? OWNER_NAME,
     role: caller.role,

@@ -13,6 +13,8 @@ export type Ability = "silence" | "schedules" | "pause" | "cancel";
 /** The daemon, and what the caller may do with it. */
 export interface SessionRecord {
   readonly node: string;
+  /** The setting `cluster-name`, if it is set. */
+  readonly cluster?: string;
   readonly version: string;
   /** The name of the token; `owner` for the daemon's own. */
   readonly name: string;

@@ -10,6 +10,7 @@ import { describeError } from "./data/request.ts";
 import { href, parseRoute, type Route } from "./data/route.ts";
 import { SHELL, type Shell, useConnectionState, useShell } from "./data/shell.ts";
 import { FleetStatus } from "./data/status.tsx";
+import { useClusterTitle } from "./data/tab.ts";
 import { toggleTheme } from "./data/theme.ts";
 import { Empty, Heading } from "./parts/layout.tsx";
 import { Mark } from "./parts/marks.tsx";
@@ -19,8 +20,8 @@ import { BatchesView } from "./views/batches.tsx";
 import { CheckView } from "./views/check.tsx";
 import { GridView } from "./views/grid.tsx";
 import { HistoryView } from "./views/history.tsx";
-import { MapView } from "./views/map.tsx";
 import { MemberView } from "./views/member.tsx";
+import { MembersView } from "./views/members.tsx";
 import { Overview } from "./views/overview.tsx";
 import { ScheduleView } from "./views/schedule.tsx";
 import { SchedulesView } from "./views/schedules.tsx";
@@ -33,7 +34,7 @@ const CONNECTION_LABELS = { live: "Live from", waiting: "Connecting to", lost: "
 /** The tabs. The filter is kept between those that have one. */
 const TABS = [
   { view: "", label: "Overview", hasFilter: true },
-  { view: "members", label: "Map", hasFilter: true },
+  { view: "members", label: "Members", hasFilter: true },
   { view: "grid", label: "Grid", hasFilter: true },
   { view: "schedules", label: "Schedules", hasFilter: false },
   { view: "batches", label: "Batches", hasFilter: false },
@@ -100,11 +101,15 @@ function Header({ route, onLogOut }: { route: Route; onLogOut: () => void }): VN
   const { session, connection } = useShell();
   const state = useConnectionState(connection);
   const { target, nodes, text } = route.query;
+  useClusterTitle(session.cluster);
   return (
     <header>
       <div class="bar">
         <a class="brand" href="#/">
-          <img src="assets/icon.svg" alt="" width="24" height="24" />gossipcheck
+          <img src="assets/icon.svg" alt="" width="24" height="24" />
+          <span title={session.cluster && `The cluster ${session.cluster}`}>
+            {session.cluster ?? "gossipcheck"}
+          </span>
         </a>
         <nav aria-label="Views">
           {TABS.map(({ view, label, hasFilter }) => (
@@ -147,7 +152,7 @@ function viewOf(route: Route): VNode {
     case "":
       return <Overview route={route} />;
     case "members":
-      return name ? <MemberView name={name} route={route} /> : <MapView route={route} />;
+      return name ? <MemberView name={name} route={route} /> : <MembersView route={route} />;
     case "grid":
       return <GridView route={route} />;
     case "schedules":

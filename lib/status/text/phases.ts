@@ -6,7 +6,6 @@ import { printable } from "../../base/printable.ts";
 import type { Phase } from "../../model/progress.ts";
 import { nameOrCount } from "../headline.ts";
 import { sortNames } from "../name_list.ts";
-import type { NodeProgress } from "../read_model.ts";
 import { ageText } from "./times.ts";
 
 const PHASE_TEXTS: Readonly<Record<Phase, string>> = {
@@ -28,7 +27,7 @@ export interface MemberPhase {
 
 /** The phase of a running member in words; undefined if it has told none. A later release may have others. */
 export function describePhase(
-  { phase }: Extract<NodeProgress, { state: "running" }>,
+  { phase }: { readonly phase?: string | undefined },
 ): string | undefined {
   return phase !== undefined && Object.hasOwn(PHASE_TEXTS, phase)
     ? PHASE_TEXTS[phase as Phase]

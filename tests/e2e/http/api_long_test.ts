@@ -194,7 +194,7 @@ Deno.test("the API shows and steers a cluster", (t) =>
         ["GET /members?nodes=a&nodes=b", undefined, 400, /nodes is given twice/],
         ["GET /status?check=data", undefined, 400, /check needs the parameter schedule/],
         ["GET /availability?schedule=base&check=a", undefined, 404, /has no check "a"/],
-        ["GET /availability?period=year", undefined, 400, /expected day, week or month/],
+        ["GET /availability?period=year", undefined, 400, /expected hour, day, week or month/],
         ["GET /history?limit=0", undefined, 400, /^parameter limit: /],
         ["GET /history?since=soon", undefined, 400, /^parameter since: bad value "soon"/],
         ["GET /members/n%0A%2F%", undefined, 404, /^no member is named "n/],

@@ -14,7 +14,7 @@ const ICONS = {
 } as const;
 
 /** What the tab shows; a page has only one. */
-const TAB: { view: string; state?: Headline } = { view: "" };
+const TAB: { view: string; cluster?: string | undefined; state?: Headline } = { view: "" };
 
 /** Sets the name of the view in the title. */
 export function useTitle(title: string): void {
@@ -24,10 +24,18 @@ export function useTitle(title: string): void {
   }, [title]);
 }
 
+/** Sets the name of the cluster. It begins the title, of which a tab shows only the start. */
+export function useClusterTitle(cluster: string | undefined): void {
+  useEffect(() => {
+    TAB.cluster = cluster;
+    showState(TAB.state);
+  }, [cluster]);
+}
+
 /** Shows a headline in the title and as the icon, unless all is well. */
 export function showState(headline: Headline | undefined): void {
   const state = TAB.state = headline?.tone === "pass" ? undefined : headline;
-  document.title = [state?.text, TAB.view, "gossipcheck"].flatMap((text) =>
+  document.title = [TAB.cluster, state?.text, TAB.view, "gossipcheck"].flatMap((text) =>
     text ? shownText(text) : []
   ).join(" · ");
   const link = document.querySelector("link[rel=icon]")!;

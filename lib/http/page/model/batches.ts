@@ -9,9 +9,10 @@ import type {
   ReportRecord,
   StateRecord,
 } from "../../../status/json_types.ts";
+import { describePhase } from "../../../status/text/phases.ts";
 import type { Verdict } from "../../../status/verdict.ts";
 import { compareTones, outcomeTone, type Tone, TONES } from "./tones.ts";
-import { groupsOf } from "./words.ts";
+import { groupsOf, listText } from "./words.ts";
 
 /** Outputs that differ in more lines are shown whole. */
 const DIFFERENCES_MAX_LINES = 200;
@@ -61,8 +62,10 @@ export function reportState(report: ReportRecord): BatchPhase {
 }
 
 /** The state of one member in a batch. */
-export function nodeState({ state, results = [], skip_reason, running }: NodeRecord): Labelled {
-  if (running) return { tone: "busy", label: "running" };
+export function nodeState(node: NodeRecord): Labelled {
+  const { state, results = [], skip_reason, running, waits_for } = node;
+  const phase = waits_for === undefined ? describePhase(node) : `waiting for ${waits_for}`;
+  if (running || phase) return { tone: "busy", label: phase ?? "running" };
   if (state === "unanswered") return { tone: "unknown", label: "waiting" };
   if (state === "unreached") return { tone: "down", label: "unreached" };
   if (state === "refused") return { tone: "error", label: "refused" };
@@ -73,6 +76,14 @@ export function nodeState({ state, results = [], skip_reason, running }: NodeRec
   const tones = results.filter(({ planned }) => !planned).map(outcomeTone);
   const tone = tones.sort(compareTones)[0] ?? (state === "done" ? "pass" : "unknown");
   return { tone, label: tone === "pass" ? "passed" : tone === "fail" ? "failed" : TONES[tone] };
+}
+
+/** What the busy members of a batch do, such as `web-1, web-2: draining`. */
+export function listPhases(nodes: readonly NodeRecord[]): string[] {
+  const busy = nodes.map((each) => ({ node: each.node, ...nodeState(each) }))
+    .filter(({ tone }) => tone === "busy");
+  return groupsOf(busy, ({ label }) => [label])
+    .map((same) => `${listText(same.map(({ node }) => node))}: ${same[0].label}`);
 }
 
 /** One result of a batch. */

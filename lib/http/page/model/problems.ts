@@ -10,12 +10,13 @@ import { silenceOf } from "./silences.ts";
 import {
   compareTones,
   isRepairing,
+  memberLabel,
   memberTone,
   outcomeTone,
   succeeded,
   type Tone,
 } from "./tones.ts";
-import { groupsOf } from "./words.ts";
+import { groupsOf, numberText } from "./words.ts";
 
 /** A check that does not succeed on one member. */
 export interface MemberFailure {
@@ -71,6 +72,18 @@ export function failingChecks(
         causes: groupsOf(failures, ({ result }) => [result.reason]),
       };
     }).sort(compareUrgency);
+}
+
+/** The label of a member, and its worst check: `failing: nginx and 2 more`. */
+export function describeMember(member: MemberStatusRecord): string {
+  const label = memberLabel(member);
+  if (member.standing !== "failing") return label;
+  const [worst, ...others] = member.results.filter((result) => !succeeded(result))
+    .sort((a, b) => compareTones(outcomeTone(a), outcomeTone(b)));
+  if (worst?.check === undefined) return label;
+  return `${label}: ${worst.check}${
+    others.length > 0 ? ` and ${numberText(others.length)} more` : ""
+  }`;
 }
 
 /** Whether a failure waits for someone. A skipped check does not: its cause is another failure. */

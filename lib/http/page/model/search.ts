@@ -33,6 +33,7 @@ interface Findable {
   readonly check?: string;
   readonly title?: string;
   readonly reason?: string;
+  readonly ran_on?: string;
 }
 
 /**
@@ -41,9 +42,9 @@ interface Findable {
  */
 export function finds(text: string | undefined, item: Findable): boolean {
   if (!text) return true;
-  const { node, schedule = "", check = "", title, reason } = item;
+  const { node, schedule = "", check = "", title, reason, ran_on } = item;
   const sought = text.toLowerCase();
-  return [node, `${schedule}/${check}`, title, reason].some((part = "") =>
+  return [node, ran_on, `${schedule}/${check}`, title, reason].some((part = "") =>
     isPattern(sought)
       ? matchesPattern(`*${sought}*`, part.toLowerCase())
       : part.toLowerCase().includes(sought)

@@ -2,6 +2,7 @@
  * Numbers, times and actions as text, and the order of names and groups.
  * @module
  */
+import { failureLine } from "../../../model/action_line.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import { printable } from "../../../base/printable.ts";
 import type { ActionRecord, PerformanceRecord } from "../../../status/json_types.ts";
@@ -74,6 +75,14 @@ export function clockText(timeMs: number, nowMs: number): string {
   return `${time.toDateString().slice(4, 10)}, ${clock.slice(0, 5)}`;
 }
 
+/** The start of a step of a bar in the local zone: `14:02`, `Mon 14:00` or `Jan 31`. */
+export function stepText(timeMs: number, period: string): string {
+  const time = new Date(timeMs);
+  const [date, clock] = [time.toDateString(), time.toTimeString().slice(0, 5)];
+  if (period === "month") return date.slice(4, 10);
+  return period === "hour" ? clock : `${date.slice(0, 3)} ${clock}`;
+}
+
 /** A measured value with its unit; bytes in the largest binary unit that fits. */
 export function valueText({ value, unit = "" }: PerformanceRecord): string {
   if (value === undefined) return "unknown";
@@ -93,6 +102,12 @@ export function describeActionEnd(
   if (reason?.startsWith("held: ")) return reason;
   const detail = reason ?? command ?? (survivors && `still running: ${survivors}`);
   return end.replace("_", " ") + (detail ? `: ${detail}` : "");
+}
+
+/** How an action has ended, and if it has failed, the line with its error: `exit 1: no such unit`. */
+export function describeAction(action: ActionRecord): string {
+  const line = action.code === 0 ? "" : failureLine(action.output ?? "");
+  return describeActionEnd(action) + (line && `: ${line}`);
 }
 
 /** When a schedule runs. */

@@ -8,7 +8,7 @@ import { type ApiResource, useResource } from "../data/resource.ts";
 import { type PageQuery, type Route, withQuery } from "../data/route.ts";
 import { useShell } from "../data/shell.ts";
 import { TONES } from "../model/tones.ts";
-import { clockText, listText, percentText } from "../model/words.ts";
+import { clockText, listText, percentText, stepText } from "../model/words.ts";
 import { rangeOf } from "./history.tsx";
 
 /** The availability asks each member, so it is read at most this often. */
@@ -61,6 +61,13 @@ export function Bar(
         })}
       </div>
       <b>{figure}</b>
+      <div class="times">
+        {[0, 0.5].map((share) => {
+          const atMs = Date.parse(data.from) + share * row.bar.length * data.step_ms;
+          return <span key={share}>{stepText(atMs, data.period)}</span>;
+        })}
+        <span>now</span>
+      </div>
     </div>
   );
 }

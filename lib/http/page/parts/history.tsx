@@ -28,6 +28,7 @@ import {
   clockText,
   compareNaturally,
   counted,
+  describeAction,
   describeActionEnd,
   listText,
 } from "../model/words.ts";
@@ -39,7 +40,7 @@ import { Clock } from "./time.tsx";
 const HOUR_MS = 3_600_000;
 /** The times that a history may reach back, by the value of the parameter `since`. */
 const RANGES = [
-  { since: "1h", label: "hour", durationMs: HOUR_MS, period: "day" },
+  { since: "1h", label: "hour", durationMs: HOUR_MS, period: "hour" },
   { since: "24h", label: "24 hours", durationMs: 24 * HOUR_MS, period: "day" },
   { since: "7d", label: "7 days", durationMs: 7 * 24 * HOUR_MS, period: "week" },
   { since: "30d", label: "30 days", durationMs: 30 * 24 * HOUR_MS, period: "month" },
@@ -65,9 +66,9 @@ export function useHistory(route: Route, query: PageQuery): ApiResource<HistoryR
   return useResource(path, ["status", "batches"], HISTORY_PAUSE_MS);
 }
 
-/** Chooses how far a history reaches back. The bars of availability have no hour. */
-export function Range({ route, hasHour }: { route: Route; hasHour?: boolean }): VNode {
-  const options = RANGES.slice(hasHour ? 0 : 1).map(({ since, label }) => [since, label] as const);
+/** Chooses how far a history and the bars reach back. */
+export function Range({ route }: { route: Route }): VNode {
+  const options = RANGES.map(({ since, label }) => [since, label] as const);
   const value = rangeOf(route).since;
   return (
     <Choice
@@ -157,7 +158,7 @@ function Event({ row: { first: event, nodes }, ofOne }: { row: EventRow; ofOne?:
           ? <p class="muted">Action: {describeActionEnd(event.action)}</p>
           : (
             <details>
-              <summary>Action: {describeActionEnd(event.action)}</summary>
+              <summary>Action: {describeAction(event.action)}</summary>
               <Output text={event.action.output} />
             </details>
           ))}

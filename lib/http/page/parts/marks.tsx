@@ -4,7 +4,7 @@
  */
 import { h, type VNode } from "../../../std/preact.ts";
 import { countTones, type Tone, TONES } from "../model/tones.ts";
-import { numberText } from "../model/words.ts";
+import { counted, numberText } from "../model/words.ts";
 
 /** The shape of a tone. It needs a label unless a text beside it says the same. */
 export function Mark({ tone, label }: { tone: Tone; label?: string }): VNode {
@@ -25,16 +25,17 @@ export function Badge({ tone, label = TONES[tone] }: { tone: Tone; label?: strin
 /** Labels in place of those of `TONES`. */
 type Labels = Partial<Record<Tone, string>>;
 
-/** How often each tone occurs.  */
+/** How often each tone occurs. The first count has the `unit`. */
 export function Counts(
-  { tones, labels }: { tones: readonly Tone[]; labels?: Labels },
+  { tones, labels, unit }: { tones: readonly Tone[]; labels?: Labels; unit?: string },
 ): VNode {
   return (
     <span class="counts">
-      {countTones(tones).map(([tone, count]) => (
+      {countTones(tones).map(([tone, count], index) => (
         <span key={tone}>
           <Mark tone={tone} />
-          <b>{numberText(count)}</b> {labels?.[tone] ?? TONES[tone]}
+          <b>{unit && index === 0 ? counted(count, unit) : numberText(count)}</b>{" "}
+          {labels?.[tone] ?? (unit && tone === "warning" ? "with a warning" : TONES[tone])}
         </span>
       ))}
     </span>

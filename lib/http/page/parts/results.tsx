@@ -9,7 +9,13 @@ import { useShell } from "../data/shell.ts";
 import { eventLabel } from "../model/events.ts";
 import type { MemberFailure } from "../model/problems.ts";
 import type { Tone } from "../model/tones.ts";
-import { describeActionEnd, groupsOf, listText, valueText } from "../model/words.ts";
+import {
+  describeAction,
+  describeActionEnd,
+  groupsOf,
+  listText,
+  valueText,
+} from "../model/words.ts";
 import { Card, CheckName, Members, Some } from "./layout.tsx";
 import { Mark } from "./marks.tsx";
 import { Elapsed } from "./time.tsx";
@@ -60,9 +66,7 @@ function remedyOf({ isRepairing, result: { action, held } }: MemberFailure): str
   if (isRepairing) return "A repair is under way";
   if (action === undefined) return held ? `Repair held: ${held.replace("_", " ")}` : "";
   if (action.end === "refused") return `Repair ${describeActionEnd(action)}`;
-  return action.code === 0
-    ? "The repair did not help"
-    : `Repair failed: ${describeActionEnd(action)}`;
+  return action.code === 0 ? "The repair did not help" : `Repair failed: ${describeAction(action)}`;
 }
 
 /** The repairs under way, and then those that have ended, the newest first. */

@@ -5,7 +5,8 @@
 import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
 import { h, type VNode } from "../../../std/preact.ts";
 import { href } from "../data/route.ts";
-import { memberLabel, memberTone, type Tone } from "../model/tones.ts";
+import { describeMember } from "../model/problems.ts";
+import { memberTone, type Tone } from "../model/tones.ts";
 import { widestPx } from "../model/words.ts";
 import { Mark } from "./marks.tsx";
 
@@ -19,9 +20,9 @@ export interface Tile {
   readonly label: string;
 }
 
-/** The tile of a member's status. */
+/** The tile of a member's status, which names what fails. */
 export function memberTile(member: MemberStatusRecord): Tile {
-  return { name: member.node, tone: memberTone(member), label: memberLabel(member) };
+  return { name: member.node, tone: memberTone(member), label: describeMember(member) };
 }
 
 /** Links to members. `total` is the number of members in the whole view. */

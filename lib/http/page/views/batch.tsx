@@ -3,7 +3,7 @@
  * @module
  */
 import { withCauseFirst } from "../../../status/cause.ts";
-import type { ReportRecord, RolloutRecord } from "../../../status/json_types.ts";
+import type { BatchesRecord, ReportRecord, RolloutRecord } from "../../../status/json_types.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../std/preact.ts";
 import { useResource } from "../data/resource.ts";
 import {
@@ -47,10 +47,19 @@ export function BatchView({ id }: { id: string }): VNode {
   const resource = useResource<ReportRecord>(`batches/${encodeURIComponent(id)}`, ["batches"]);
   const report = resource.data;
   const state = report && reportState(report);
+  // A report names a check only with its first result.
+  const listed = useResource<BatchesRecord>("batches", []).data?.batches
+    .find(({ batch }) => batch === id);
+  const subject = shorten(report?.command ?? "") || listText(listed?.checks ?? []);
+  const kind = report?.dry_run ? "Dry run" : report?.rollout ? "Roll-out" : "Batch";
   const badge = state && !resource.stale && <Badge {...state} />;
   return (
     <>
-      <Heading kind={report?.dry_run ? "Dry run" : "Batch"} title={id} {...badge && { badge }}>
+      <Heading
+        kind={subject ? `${kind} ${id}` : kind}
+        title={subject || id}
+        {...badge && { badge }}
+      >
         {report && state?.isOpen && <Steps report={report} state={state} />}
       </Heading>
       <Loaded resource={resource}>
@@ -77,6 +86,12 @@ export function BatchView({ id }: { id: string }): VNode {
       </Loaded>
     </>
   );
+}
+
+/** The start of a command's first line. */
+function shorten(command: string): string {
+  const start = /^.{0,60}/u.exec(command)![0];
+  return start === command ? start : `${start}…`;
 }
 
 function cautionsOf(report: ReportRecord): string[] {

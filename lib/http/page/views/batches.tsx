@@ -2,15 +2,23 @@
  * The list of batches, and the roll-outs of the overview.
  * @module
  */
-import type { BatchesRecord, BatchRecord, StateRecord } from "../../../status/json_types.ts";
+import type {
+  BatchesRecord,
+  BatchRecord,
+  ReportRecord,
+  StateRecord,
+} from "../../../status/json_types.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useResource } from "../data/resource.ts";
 import { href } from "../data/route.ts";
-import { batchState } from "../model/batches.ts";
+import { batchState, listPhases } from "../model/batches.ts";
 import { counted, describeTarget, listText, numberText } from "../model/words.ts";
 import { Card, Caution, Heading, Loaded, Some } from "../parts/layout.tsx";
 import { Badge, Mark } from "../parts/marks.tsx";
 import { Elapsed } from "../parts/time.tsx";
+
+/** A report has all outputs, so the overview reads it at most this often. */
+const PHASES_PAUSE_MS = 3_000;
 
 /** The view `#/batches`. */
 export function BatchesView(): VNode {
@@ -55,9 +63,11 @@ export function Rollouts(): VNode | null {
                   <h3 class="one-line">
                     <BatchLink batch={batch} />
                   </h3>
+                  <p class="muted">On {describeTarget(batch.target)}</p>
                   <p class="muted sentence">
                     {label}, {numberText(answered)} of {numberText(targeted)} answered
                   </p>
+                  {tone === "busy" && <Phases id={batch.batch} />}
                   <span class="shares">
                     <span class={tone} style={{ flexGrow: answered }} />
                     <span class="unknown" style={{ flexGrow: targeted - answered }} />
@@ -70,6 +80,13 @@ export function Rollouts(): VNode | null {
       </div>
     </Card>
   );
+}
+
+/** What the members of a roll-out do now. */
+function Phases({ id }: { id: string }): VNode {
+  const { nodes = [] } =
+    useResource<ReportRecord>(`batches/${id}`, ["batches"], PHASES_PAUSE_MS).data ?? {};
+  return <>{listPhases(nodes).map((line) => <p key={line}>{line}</p>)}</>;
 }
 
 function BatchLink({ batch: { batch, command, checks } }: { batch: BatchRecord }): VNode {

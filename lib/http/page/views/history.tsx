@@ -33,7 +33,7 @@ export function HistoryView({ route }: { route: Route }): VNode {
     <>
       <Heading title="History" kind={kind}>
         <Choice route={route} name="show" label="Show" value={show} options={KINDS} />
-        <Range route={route} hasHour />
+        <Range route={route} />
         <Filter route={route} />
       </Heading>
       {route.query.target ? <OfTarget route={route} /> : <List route={route} />}
@@ -51,7 +51,11 @@ function OfTarget({ route }: { route: Route }): VNode {
 }
 
 function List({ route, only }: { route: Route; only?: ReadonlySet<string> }): VNode {
-  const { nodes, check, text, show } = route.query;
+  const { check, show } = route.query;
+  const members = useStatus({}).data?.nodes ?? [];
+  // The event of a command has the name of its origin; only the daemon knows all who ran it.
+  const isName = members.some(({ node }) => node === route.query.text);
+  const { nodes, text } = isName ? { nodes: route.query.text, text: undefined } : route.query;
   const isShown = (event: HistoryEventRecord) =>
     finds(text, event) && (isChange(event) || !show && (only?.has(event.node) ?? true));
   return (

@@ -256,7 +256,7 @@ function quoted(text: string): string {
 function History({ member, route }: { member: MemberStatusRecord; route: Route }): VNode {
   const resource = useHistory(route, { nodes: member.node });
   return (
-    <Card title="Timeline" aside={<Range route={route} hasHour />}>
+    <Card title="Timeline" aside={<Range route={route} />}>
       <Loaded resource={resource}>
         {(history) => {
           const periods = Map.groupBy(periodsOf(history.events, [member]), (each) => each.subject);

@@ -17,7 +17,7 @@ import { flappingTexts, type Section, sectionsOf } from "../model/overview.ts";
 import { absences, type FailingCheck, openAbsences } from "../model/problems.ts";
 import { finds, foundMembers } from "../model/search.ts";
 import { memberLabel, memberTone, type Tone, TONES } from "../model/tones.ts";
-import { counted, groupsOf, numberText, timingText } from "../model/words.ts";
+import { counted, groupsOf, timingText } from "../model/words.ts";
 import { Bar, Legend, useAvailability } from "../parts/availability.tsx";
 import { Filter } from "../parts/controls.tsx";
 import { Range } from "../parts/history.tsx";
@@ -100,7 +100,7 @@ function Headline({ status, stale }: { status: StatusRecord; stale: boolean }): 
       {tone !== "pass" && status.schedules.length > 0 && (
         <div class="lines">
           <Shares tones={tones} />
-          <Counts tones={tones} labels={{ skipped: "without a schedule" }} />
+          <Counts tones={tones} unit="member" labels={{ skipped: "without a schedule" }} />
         </div>
       )}
     </section>
@@ -160,11 +160,11 @@ function Schedule(
               <span class="muted">
                 {counted(checks.length, "check")} on {counted(tones.length, "member")},{" "}
                 {timingText(schedule)}
-                {accepted > 0 && `, ${numberText(accepted)} accepted`}
-                {tolerated > 0 && `, ${numberText(tolerated)} tolerated`}
+                {accepted > 0 && `, ${counted(accepted, "check")} accepted`}
+                {tolerated > 0 && `, ${counted(tolerated, "check")} with tolerated failures`}
               </span>
             </div>
-            {failing.length === 0 && tone !== "pass" && <Counts tones={tones} />}
+            {failing.length === 0 && tone !== "pass" && <Counts tones={tones} unit="member" />}
             {(failing.length === 0 || isFound) && others.length > 0 && (
               <span class="chips checks">
                 <Some of={others} first={6}>
@@ -192,6 +192,7 @@ function Schedule(
             tones={rest.map(({ tone, isKnown }): Tone =>
               isKnown && tone !== "skipped" ? "paused" : tone
             )}
+            unit="check"
             labels={{ paused: "silenced" }}
           />
           <button

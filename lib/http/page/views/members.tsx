@@ -1,5 +1,5 @@
 /**
- * The map: all members, grouped by a tag.
+ * All members, grouped by a tag.
  * @module
  */
 import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
@@ -20,7 +20,7 @@ const NO_TAG = "=";
 const LABELS = { skipped: "without a schedule" };
 
 /** The view `#/members`. */
-export function MapView({ route }: { route: Route }): VNode {
+export function MembersView({ route }: { route: Route }): VNode {
   const resource = useStatus(route.query);
   const keys = (resource.data?.nodes ?? []).flatMap(({ tags }) => Object.keys(tags));
   const tags = groupsOf(keys, (key) => [key]).map(([key]) => key);
@@ -29,7 +29,7 @@ export function MapView({ route }: { route: Route }): VNode {
     .map((tag) => [tag, tag === NO_TAG ? "nothing" : tag] as const);
   return (
     <>
-      <Heading title="Map">
+      <Heading title="Members">
         <Choice route={route} name="by" label="Group by" value={by} options={options} />
         <Filter route={route} />
       </Heading>
