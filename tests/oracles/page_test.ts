@@ -27,7 +27,10 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
   await using cluster = new TestCluster();
   const address = `127.0.0.1:${freePort()}`;
   const origin = `http://${address}/`;
-  await cluster.add("web-1", { flags: [`-http=${address}`], tags: { role: "web" } });
+  await cluster.add("web-1", {
+    flags: [`-http=${address}`, "-cluster-name=staging"],
+    tags: { role: "web" },
+  });
   await cluster.add("web-2", { tags: { role: "web" } });
   await cluster.add(ODD_NODE, { tags: { role: MARKUP } });
   await cluster.together();
@@ -66,6 +69,8 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await page.goto(link);
     await see(page, "Nothing is checked yet");
     assertEquals(page.url(), `${origin}#/`);
+    await page.locator("header").getByText("staging").waitFor();
+    await eventually(async () => assertStringIncludes(await page.title(), "staging · "));
     await audit(page);
     const other = await newPage();
     await other.goto(link);
@@ -193,7 +198,8 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await open("batches", "stage 1 of 3");
     await audit(page);
     await page.getByRole("link", { name: "echo >>" }).click();
-    await page.locator(".tile.busy").getByText("running").waitFor();
+    await page.getByRole("heading", { name: "echo >>", level: 1 }).waitFor();
+    await page.locator(".tile.busy").getByText(/running|changing/).waitFor();
     assertEquals(await page.locator(".tile").getByText("waiting").count(), 2);
     await open("", "stage 1 of 3, 0 of 3 answered");
     await page.getByRole("link", { name: "echo >>" }).click();
@@ -210,6 +216,24 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await press(page, "Cancel batch", "dialog");
     await page.locator(".badge").getByText("cancelled").waitFor();
   });
+
+  await step(
+    "the history finds a command by its member, and a failed repair has its error",
+    async () => {
+      await gcheck("-nodes=web-2", "run", "echo culprit");
+      await open("history?text=web-2", "echo culprit");
+      const action = "echo starting; echo 'error: no such unit' >&2; exit 5";
+      const file = cluster.writeChecks("unit.json", {
+        unit: { type: "file_exists", path: cluster.path("none"), action },
+      });
+      await gcheck("schedule", "add", "unit", "-every=2s", "-nodes=web-2", `-file=${file}`);
+      await open("?since=1h", "Repair failed: exit 5: error: no such unit");
+      await page.getByRole("img", { name: /Availability in the last hour/ }).first().waitFor();
+      await page.locator(".times").getByText(/^\d\d:\d\d$/).first().waitFor();
+      await open("members", /failing: (data|unit)/);
+      await gcheck("schedule", "remove", "unit");
+    },
+  );
 
   await step("a member is killed and shows so", async () => {
     await open("grid", "3 members, 2 checks");

@@ -16,6 +16,8 @@ const POLL_MS = 1_000;
 const POLL_MS_PER_MEMBER = 0.5;
 /** How often changes of mere times count, and batches are polled if none is under way. */
 const SLOW_MS = 10_000;
+/** How often a running roll-out counts as changed: the list of batches lacks its phases. */
+const PHASES_MS = 3_000;
 
 /** The result of a poll. */
 export interface Poll {
@@ -32,6 +34,7 @@ export class Changes {
   /** What the daemon has reported since the last poll. */
   readonly #reported = new Set<Topic>();
   #slowAtMs = -Infinity;
+  #phasesAtMs = -Infinity;
   #isUnderWay = false;
 
   /** Ends the subscription to the daemon's events. */
@@ -70,6 +73,9 @@ export class Changes {
     if (batches !== undefined) {
       compare("batches", batches);
       this.#isUnderWay = batches.batches.some(isUnderWay);
+      const isRolling = batches.batches.some((batch) => batch.rollout && isUnderWay(batch));
+      if (isRolling && nowMs - this.#phasesAtMs >= PHASES_MS) topics.add("batches");
+      if (topics.has("batches")) this.#phasesAtMs = nowMs;
     }
     if (isSlow && schedules.length > 0) topics.add("status").add("schedules");
     const delayMs = Math.max(POLL_MS, members.length * POLL_MS_PER_MEMBER);

@@ -28,6 +28,7 @@ export function eventLabel(
   }
   if (event === "batch") {
     const hasFailed = record.status === "fail";
+    if (record.repaired && !hasFailed) return { tone: "repaired", label: "repaired" };
     return { tone: hasFailed ? "fail" : "edit", label: `${change}${hasFailed ? " failed" : ""}` };
   }
   if (event === "edit_lost") return { tone: "warning", label: "edit lost" };
