@@ -8,7 +8,7 @@ import { mustCompile } from "../model/target.ts";
 import { type CommandName, takesFlag } from "./definitions/groups.ts";
 import type { CommandContext } from "./commands/context.ts";
 import { Interrupted } from "./commands/interrupted.ts";
-import type { Planner } from "./commands/planned_change.ts";
+import type { ChangePlanner } from "./commands/planned_change.ts";
 
 type Run = (context: CommandContext) => Promise<number>;
 
@@ -23,7 +23,7 @@ const PLANNERS = {
   reboot: async (context) => (await import("./commands/reboot.ts")).planReboot(context),
   patch: async (context) => (await import("./commands/patch.ts")).planPatch(context),
   apply: async (context) => (await import("./commands/watch/apply.ts")).planApply(context),
-} satisfies Partial<Record<CommandName, Planner>>;
+} satisfies Partial<Record<CommandName, ChangePlanner>>;
 
 /** The other commands. The parser answers `version`, and `help` on a command, itself. */
 const CODE: Readonly<Record<string, Run>> = {
@@ -65,7 +65,7 @@ const CODE: Readonly<Record<string, Run>> = {
 export async function dispatchCommand(context: CommandContext): Promise<number> {
   const { command, target } = context.settings;
   inFlag("-target", () => mustCompile(target));
-  const planner = (PLANNERS as Readonly<Record<string, Planner>>)[command];
+  const planner = (PLANNERS as Readonly<Record<string, ChangePlanner>>)[command];
   try {
     if (context.clusters) {
       const { runOnClusters } = await import("./clusters/commands.ts");

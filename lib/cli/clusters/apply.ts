@@ -5,7 +5,7 @@
 import { invalidChecks } from "../commands/check_file.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { readFleet, readSource } from "../commands/watch/apply.ts";
-import type { Planner } from "../commands/planned_change.ts";
+import type { ChangePlanner } from "../commands/planned_change.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import { listSites } from "./each_cluster.ts";
 import { changeWithOutputs, indentBelow, printWithVerdict } from "./outputs.ts";
@@ -13,7 +13,7 @@ import { changeWithOutputs, indentBelow, printWithVerdict } from "./outputs.ts";
 /** Applies the file to each cluster. Returns the exit status. */
 export async function applyToClusters(
   context: CommandContext,
-  planner: Planner,
+  planner: ChangePlanner,
 ): Promise<number> {
   const { argument = "", dryRun } = context.settings;
   const shown = new Set<string>();

@@ -28,12 +28,15 @@ import { ProgressLine } from "../progress_line.ts";
 import { changeClusters, type ChangeCollector } from "./changes.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import { listSites, type Site } from "./each_cluster.ts";
-import type { Planner } from "../commands/planned_change.ts";
+import type { ChangePlanner } from "../commands/planned_change.ts";
 import { changeWithOutputs, printOutputs } from "./outputs.ts";
 import { selectSites } from "./selection.ts";
 
 /** Sends the batch to each cluster. Returns the exit status. */
-export async function sendToClusters(context: CommandContext, planner: Planner): Promise<number> {
+export async function sendToClusters(
+  context: CommandContext,
+  planner: ChangePlanner,
+): Promise<number> {
   const { clock, settings: { command, failedOf, rollout, wait } } = context;
   if (failedOf !== undefined) {
     throw new UsageError("flag -failed-of names a batch of one cluster: give -cluster that one");

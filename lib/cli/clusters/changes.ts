@@ -18,7 +18,7 @@ import type { Verdict } from "../../status/verdict.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { ifInterrupted, Interrupted } from "../commands/interrupted.ts";
 import { deriveContext } from "../commands/derived_context.ts";
-import type { PlannedChange, Planner } from "../commands/planned_change.ts";
+import type { ChangePlanner, PlannedChange } from "../commands/planned_change.ts";
 import { allClusters, attempt, printShared, requireNoRefusal, type Site } from "./each_cluster.ts";
 import { identifyClusters, type Identity, readCaller } from "./identity.ts";
 
@@ -33,7 +33,7 @@ export interface ChangeCollector<T> {
 /** A change on several clusters. */
 export interface ClustersChange<T> {
   readonly sites: readonly Site[];
-  readonly planner: Planner;
+  readonly planner: ChangePlanner;
   /** Called for each plan, with the context of its cluster. */
   readonly collect: (context: CommandContext) => ChangeCollector<T>;
   /** The clusters that an earlier question has not reached. */

@@ -3,10 +3,10 @@
  * @module
  */
 import type { CommandContext } from "../commands/context.ts";
-import type { Planner } from "../commands/planned_change.ts";
+import type { ChangePlanner } from "../commands/planned_change.ts";
 import { readingOnce } from "./each_cluster.ts";
 
-type Run = (context: CommandContext, planner: Planner) => Promise<number>;
+type Run = (context: CommandContext, planner: ChangePlanner) => Promise<number>;
 
 const send: Run = async (...args) => (await import("./batches.ts")).sendToClusters(...args);
 const lists = () => import("./lists.ts");
@@ -31,7 +31,7 @@ const CODE: Readonly<Record<string, Run>> = {
 /** Runs the command on all of `context.clusters`, with its planner if it has one. Returns the exit status. */
 export function runOnClusters(
   context: CommandContext,
-  planner: Planner | undefined,
+  planner: ChangePlanner | undefined,
 ): Promise<number> {
   return CODE[context.settings.command]!(readingOnce(context), planner!);
 }

@@ -5,7 +5,7 @@
 import type { DownloadFolder } from "../../runtime/downloads.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { deriveContext } from "../commands/derived_context.ts";
-import type { Planner } from "../commands/planned_change.ts";
+import type { ChangePlanner } from "../commands/planned_change.ts";
 import { listSites } from "./each_cluster.ts";
 import { changeWithOutputs, indentBelow, printWithVerdict } from "./outputs.ts";
 import { selectSites } from "./selection.ts";
@@ -13,14 +13,14 @@ import { selectSites } from "./selection.ts";
 /** Fetches from all clusters at once. Returns the exit status. */
 export async function fetchFromClusters(
   context: CommandContext,
-  planner: Planner,
+  planner: ChangePlanner,
 ): Promise<number> {
   const { secondArgument: path = "" } = context.settings;
   // The command says that the folder is missing.
   if (path === "") return await (await planner(context)).send();
   const selection = await selectSites(context, listSites(context));
   const folder = await context.openDownloadFolder(path);
-  const planInFolder: Planner = (own) => {
+  const planInFolder: ChangePlanner = (own) => {
     const cluster = own.settings.cluster!;
     return planner(deriveContext(own, {
       settings: { ...own.settings, secondArgument: `${path.replace(/\/+$/, "")}/${cluster}` },

@@ -8,7 +8,7 @@ import type { ClusterPart } from "../../status/clusters/cluster_part.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
 import type { CommandContext } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
-import type { Planner } from "../commands/planned_change.ts";
+import type { ChangePlanner } from "../commands/planned_change.ts";
 import {
   findSilence,
   planRemoval,
@@ -34,7 +34,7 @@ export async function silenceClusters(context: CommandContext): Promise<number> 
   if (step === "add") {
     const id = newSilenceId(context.random);
     const selection = await selectSites(context, sites, { dividesPatterns: true });
-    const planner: Planner = (own) => planSilence(own, id);
+    const planner: ChangePlanner = (own) => planSilence(own, id);
     const parts = await changeWithOutputs(context, { ...selection, planner }, indentBelow);
     return printWithVerdict(context, parts);
   }
@@ -57,7 +57,7 @@ export async function silenceClusters(context: CommandContext): Promise<number> 
 function removalPlanner(
   lists: readonly ClusterPart<SilenceInfo[]>[],
   id: string | undefined,
-): Planner {
+): ChangePlanner {
   return (own) => {
     const silence = lists.find(({ cluster }) => cluster === own.settings.cluster)
       ?.report?.find((each) => each.id === id);

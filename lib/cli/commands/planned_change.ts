@@ -20,7 +20,7 @@ export interface PlannedChange {
 }
 
 /** Plans a command. Raises `UsageError`, and as `repliesTo` does. */
-export type Planner = (context: CommandContext) => Promise<PlannedChange>;
+export type ChangePlanner = (context: CommandContext) => Promise<PlannedChange>;
 
 /** The plan of a command that has said why it sends nothing. */
 export function planNothing(exitStatus: number): PlannedChange {
