@@ -148,7 +148,7 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
     await press(page, "Start maintenance", "dialog");
     await see(page, "The maintenance has started.");
     await page.locator(".heading").getByText("in maintenance").waitFor();
-    await open("members", "failing, in maintenance");
+    await open("members", "failing: data, in maintenance");
     await open("", "In maintenance");
     await press(page, "End maintenance");
     await press(page, "End maintenance", "dialog");
@@ -228,6 +228,8 @@ Deno.test({ name: "the page in Chromium", ignore: !hasChromium() }, async (t) =>
       });
       await gcheck("schedule", "add", "unit", "-every=2s", "-nodes=web-2", `-file=${file}`);
       await open("?since=1h", "Repair failed: exit 5: error: no such unit");
+      await see(page, "Repair held");
+      await see(page, "Repair failed: exit 5: error: no such unit");
       await page.getByRole("img", { name: /Availability in the last hour/ }).first().waitFor();
       await page.locator(".times").getByText(/^\d\d:\d\d$/).first().waitFor();
       await open("members", /failing: (data|unit)/);

@@ -5,6 +5,7 @@
 import { isWatched } from "../../../status/fleet_model.ts";
 import type { CheckStateRecord, MemberStatusRecord } from "../../../status/fleet_records.ts";
 import { onlyWaits } from "../../../status/headline.ts";
+import type { ActionRecord } from "../../../status/json_types.ts";
 import type { SilenceRecord } from "../../../status/silence_model.ts";
 import { silenceOf } from "./silences.ts";
 import {
@@ -23,6 +24,8 @@ export interface MemberFailure {
   readonly node: string;
   readonly result: CheckStateRecord;
   readonly isRepairing: boolean;
+  /** The action of its last repair, if that has failed during this failure. */
+  readonly failedAction: ActionRecord | undefined;
   /** Present if someone knows of it. */
   readonly silence: SilenceRecord | undefined;
 }
@@ -54,6 +57,7 @@ export function failingChecks(
         node: member.node,
         result,
         isRepairing: isRepairing(member, result),
+        failedAction: findFailedAction(member, result),
         silence: silenceOf(silences, { node: member.node, ...result }),
       }))
   );
@@ -72,6 +76,16 @@ export function failingChecks(
         causes: groupsOf(failures, ({ result }) => [result.reason]),
       };
     }).sort(compareUrgency);
+}
+
+function findFailedAction(
+  { repairs }: MemberStatusRecord,
+  { schedule, check, since = "" }: CheckStateRecord,
+): ActionRecord | undefined {
+  const action = repairs
+    .filter((each) => each.schedule === schedule && each.check === check && each.at >= since)
+    .sort((a, b) => Date.parse(b.at) - Date.parse(a.at))[0]?.action;
+  return action?.code === 0 || action?.end === "refused" ? undefined : action;
 }
 
 /** The label of a member, and its worst check: `failing: nginx and 2 more`. */

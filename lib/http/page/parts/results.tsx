@@ -23,6 +23,8 @@ import { Elapsed } from "./time.tsx";
 /** Repairs that ended longer ago are only in the history. */
 const RECENT_MS = 24 * 3_600_000;
 
+const FAILED = "Repair failed: ";
+
 /** What a check has measured. */
 export function Values(
   { values }: { values: readonly PerformanceRecord[] | undefined },
@@ -49,24 +51,37 @@ export function Values(
 
 /** What was done about failures with one cause. */
 export function Remedies({ failures }: { failures: readonly MemberFailure[] }): VNode {
+  const all = failures.flatMap((failure) =>
+    listRemedies(failure).map((text) => ({ node: failure.node, text }))
+  );
   return (
-    <Some of={groupsOf(failures.filter(remedyOf), (failure) => [remedyOf(failure)])} first={3}>
+    <Some of={groupsOf(all, ({ text }) => [text])} first={3}>
       {(same) => (
-        <p class="muted remedy" key={same[0].node}>
-          {remedyOf(same[0])}
-          {same.length < failures.length && ` (${listText(same.map(({ node }) => node))})`}
+        <p class={same[0].text.startsWith(FAILED) ? "remedy" : "muted remedy"} key={same[0].text}>
+          {same[0].text}
+          {same.length < failures.length && ` (${
+            listText(same.map(({ node }) => node))
+          })`}
         </p>
       )}
     </Some>
   );
 }
 
-/** What was done about a failure; empty if its check has no action. */
-function remedyOf({ isRepairing, result: { action, held } }: MemberFailure): string {
-  if (isRepairing) return "A repair is under way";
-  if (action === undefined) return held ? `Repair held: ${held.replace("_", " ")}` : "";
-  if (action.end === "refused") return `Repair ${describeActionEnd(action)}`;
-  return action.code === 0 ? "The repair did not help" : `Repair failed: ${describeAction(action)}`;
+/** What was done about a failure. The error of a repair stays while the next one is held. */
+function listRemedies(
+  { isRepairing, failedAction, result: { action, held } }: MemberFailure,
+): string[] {
+  if (isRepairing) return ["A repair is under way"];
+  if (action !== undefined && action.end !== "refused") {
+    return [action.code === 0 ? "The repair did not help" : FAILED + describeAction(action)];
+  }
+  return [
+    failedAction && FAILED + describeAction(failedAction),
+    action
+      ? `Repair ${describeActionEnd(action)}`
+      : held && `Repair held: ${held.replace("_", " ")}`,
+  ].flatMap((text) => text || []);
 }
 
 /** The repairs under way, and then those that have ended, the newest first. */

@@ -161,7 +161,7 @@ function Schedule(
                 {counted(checks.length, "check")} on {counted(tones.length, "member")},{" "}
                 {timingText(schedule)}
                 {accepted > 0 && `, ${counted(accepted, "check")} accepted`}
-                {tolerated > 0 && `, ${counted(tolerated, "check")} with tolerated failures`}
+                {tolerated > 0 && `, ${counted(tolerated, "check")} tolerated`}
               </span>
             </div>
             {failing.length === 0 && tone !== "pass" && <Counts tones={tones} unit="member" />}
