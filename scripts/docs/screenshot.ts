@@ -62,6 +62,8 @@ await withDemoCluster(
     crashApplication(demo, "web-5");
     await page.getByText("A repair is under way").waitFor();
     await page.screenshot({ path: PATH, fullPage: true });
+    // A repair that still runs would write to the folder while it is removed.
+    await page.getByText("A repair is under way").waitFor({ state: "detached" });
   },
 );
 const args = ["--force", "--strip", "--nofs", `--output=${PATH}`, "128", PATH];
