@@ -113,6 +113,7 @@ const GOOD: readonly [string[], Partial<ClientSettings>][] = [
     from: { delayMs: 7_200_000 },
     hold: "repairs",
   }],
+  [["join", "-http=:3507"], { command: "join", nodeHttp: { hostname: "", port: 3507 } }],
   [["token", "create", "ci", "-role=check", "-paths=/a,/b"], {
     command: "token",
     argument: "create",

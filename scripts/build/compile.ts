@@ -26,6 +26,8 @@ export interface CrossTarget {
   readonly triple: string;
   /** The variable that names a copy of its runtime. */
   readonly variable: string;
+  /** `e_machine` of its executables, see elf(5). */
+  readonly elfMachine: number;
 }
 
 /** Explains a failed compilation in one line if the cause is known, else with the compiler's output. */
@@ -45,8 +47,8 @@ function explain(output: string, variable: string): BuildError {
   return new BuildError(`deno compile failed: ${output}`);
 }
 
-/** Compiles the bundle that `compile` has written to the executable `path`. Raises `BuildError`. */
-export async function compileBundle(path: string, cross?: CrossTarget): Promise<void> {
+/** Compiles the bundle of `writeBundle` to the executable `path`. Raises `BuildError`. */
+async function compileBundle(path: string, cross?: CrossTarget): Promise<void> {
   const variable = cross?.variable ?? "DENORT_BIN";
   const runtime = Deno.env.get(variable);
   // V8's code caches are for this processor.
@@ -65,23 +67,47 @@ export async function compileBundle(path: string, cross?: CrossTarget): Promise<
   if (!ok) throw explain(output, variable);
 }
 
-/** Builds the bundle, and the executable for this platform. Raises `BuildError`. */
-export async function compile(): Promise<void> {
-  for (const path of [BUNDLE, EXECUTABLE, ...PROGRAMS]) {
-    await Deno.remove(path, { recursive: true }).catch(() => {});
+/** With a denort of another version the compiler creates a file that does not start. */
+async function requireStart(path: string): Promise<void> {
+  if ((await run(path, ["-help"])).ok) return;
+  throw new BuildError(
+    `${path} does not start; DENORT_BIN must name denort of exactly Deno ${Deno.version.deno}`,
+  );
+}
+
+/** Compiles the bundle for a platform, which may be this one. Raises `NoRuntimeError`. */
+export async function compileFor(path: string, target: CrossTarget): Promise<void> {
+  if (target.triple === Deno.build.target) {
+    await compileBundle(path);
+    return await requireStart(path);
   }
+  // Deno would take DENORT_BIN for any target.
+  if (Deno.env.has("DENORT_BIN") && !Deno.env.has(target.variable)) {
+    throw new NoRuntimeError(`DENORT_BIN is for this processor; set ${target.variable} as well`);
+  }
+  await compileBundle(path, target);
+  // The low byte of e_machine, see elf(5).
+  if ((await Deno.readFile(path))[18] === target.elfMachine) return;
+  throw new BuildError(`the file in ${target.variable} is not a runtime for ${target.triple}`);
+}
+
+/** Writes the bundle that executables are compiled from. */
+export async function writeBundle(): Promise<void> {
+  await Deno.remove(BUNDLE, { recursive: true }).catch(() => {});
   await bundlePrograms(BUNDLE);
   for (const path of SCRIPT_FILES.map((name) => `${BUNDLE}/${name}`)) {
     await Deno.writeFile(`${path}.gz`, gzipSync(await Deno.readFile(path), { level: 9 }));
   }
+}
+
+/** Builds the bundle, and the executable for this platform. Raises `BuildError`. */
+export async function compile(): Promise<void> {
+  for (const path of [EXECUTABLE, ...PROGRAMS]) await Deno.remove(path).catch(() => {});
+  await writeBundle();
   await compileBundle(EXECUTABLE);
   for (const path of PROGRAMS) {
     await Deno.link(EXECUTABLE, path);
-    // With a denort of another version the compiler creates a file that does not start.
-    if ((await run(`./${path}`, ["-help"])).ok) continue;
-    throw new BuildError(
-      `${path} does not start; DENORT_BIN must name denort of exactly Deno ${Deno.version.deno}`,
-    );
+    await requireStart(`./${path}`);
   }
   await writeChecksums("dist", ["gossipcheck"]);
 }

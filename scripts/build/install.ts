@@ -30,20 +30,20 @@ exec "$folder/deno" run --quiet --no-prompt --no-lock --no-code-cache \\
 `;
 
 /** Writes a folder that runs the bundle and needs nothing else. */
-async function writeLaunched(): Promise<void> {
-  await Deno.remove(LAUNCHED, { recursive: true }).catch(() => {});
-  await Deno.mkdir(LAUNCHED);
+export async function writeLaunched(folder: string): Promise<void> {
+  await Deno.remove(folder, { recursive: true }).catch(() => {});
+  await Deno.mkdir(folder);
   const unused = SCRIPT_FILES.map((name) => `${name}.gz`);
   for await (const { name, isFile } of Deno.readDir(BUNDLE)) {
     if (!isFile || name.endsWith(".map") || unused.includes(name)) continue;
-    await Deno.copyFile(join(BUNDLE, name), join(LAUNCHED, name));
+    await Deno.copyFile(join(BUNDLE, name), join(folder, name));
   }
   // The code caches are for this version of Deno, and npx keeps its copy only in a cache.
-  await Deno.copyFile(Deno.execPath(), join(LAUNCHED, "deno"));
+  await Deno.copyFile(Deno.execPath(), join(folder, "deno"));
   const { unstable, permissions: { gossipcheckd, gcheck } } = configuration;
   const settings = { unstable, permissions: { gossipcheckd, gcheck } };
-  await Deno.writeTextFile(join(LAUNCHED, "deno.json"), JSON.stringify(settings, null, 2));
-  await Deno.writeTextFile(join(LAUNCHED, "launcher"), LAUNCHER, { mode: 0o755 });
+  await Deno.writeTextFile(join(folder, "deno.json"), JSON.stringify(settings, null, 2));
+  await Deno.writeTextFile(join(folder, "launcher"), LAUNCHER, { mode: 0o755 });
 }
 
 /** Builds the programs, and returns the path of the executable or of the folder with the launcher. */
@@ -54,7 +54,7 @@ async function build(): Promise<string> {
   } catch (error) {
     if (!(error instanceof NoRuntimeError)) throw error;
     printError(`install: using the bundle with a launcher, because ${error.message}`);
-    await writeLaunched();
+    await writeLaunched(LAUNCHED);
     return LAUNCHED;
   }
 }

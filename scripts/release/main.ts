@@ -7,8 +7,8 @@
  */
 import { join, resolve } from "@std/path";
 import { VERSION } from "../../lib/base/version.ts";
-import { compile, compileBundle, EXECUTABLE, NoRuntimeError } from "../build/compile.ts";
-import { BuildError, outputOf, runTask, writeChecksums } from "../build/steps.ts";
+import { compile, compileFor, EXECUTABLE, NoRuntimeError } from "../build/compile.ts";
+import { outputOf, runTask, writeChecksums } from "../build/steps.ts";
 import { print, printError } from "../print.ts";
 import { writeTree } from "./contents.ts";
 import { thirdPartyLicences } from "./licences.ts";
@@ -22,15 +22,9 @@ const NOTICES = ["LICENSE", "third-party-licences"];
 /** Compiles for a target and returns the executable's path. Raises `NoRuntimeError`. */
 async function executableOf(target: Target, work: string): Promise<string> {
   if (target.triple === Deno.build.target) return EXECUTABLE;
-  // Deno would take DENORT_BIN for any target.
-  if (Deno.env.has("DENORT_BIN") && !Deno.env.has(target.variable)) {
-    throw new NoRuntimeError(`DENORT_BIN is for this processor; set ${target.variable} as well`);
-  }
   const path = join(work, target.triple);
-  await compileBundle(path, target);
-  // The low byte of e_machine, see elf(5).
-  if ((await Deno.readFile(path))[18] === target.elfMachine) return path;
-  throw new BuildError(`the file in ${target.variable} is not a runtime for ${target.triple}`);
+  await compileFor(path, target);
+  return path;
 }
 
 /** Writes the files of a target, and returns their paths within the release. */

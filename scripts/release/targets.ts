@@ -8,8 +8,6 @@ import type { CrossTarget } from "../build/compile.ts";
 export interface Target extends CrossTarget {
   readonly deb: string;
   readonly rpm: string;
-  /** `e_machine` of its executables, see elf(5). */
-  readonly elfMachine: number;
 }
 
 /** The Linux platforms for which Deno has a runtime. */

@@ -6,34 +6,15 @@ import { assertEquals, assertStringIncludes } from "@std/assert";
 import { dirname, join } from "@std/path";
 import { freePort } from "../support/free_port.ts";
 import { bootHosts, testRelease } from "../support/hosts/service_hosts.ts";
-import { type CommandLine, mustRun, runCommand, TestProcess } from "../support/process.ts";
+import { mustRun, runCommand, TestProcess } from "../support/process.ts";
 import { PROJECT } from "../support/programs.ts";
+import { copySources, shell } from "../support/sources.ts";
 import { inTemporaryFolder } from "../support/temporary_folder.ts";
 
 const OLDEST_DENO = "npx -y deno@2.6.8";
 const LONG = { timeoutMs: 400_000 };
 const CHECKS = JSON.stringify({ daemon: { type: "process_running", check: "gossipcheckd" } });
 const lacking = Deno.env.has("DENORT_BIN") ? undefined : "DENORT_BIN";
-
-/** A script of `sh -e` in a folder, with this Deno on its PATH. */
-function shell(directory: string, script: string): CommandLine {
-  const environment = {
-    PATH: `${dirname(Deno.execPath())}:${Deno.env.get("PATH")}`,
-    DENO_NO_UPDATE_CHECK: "1",
-    DENO_TLS_CA_STORE: "system,mozilla",
-  };
-  // The task that runs the tests has set INIT_CWD; a user's shell has not.
-  return { program: "sh", args: ["-ec", `unset INIT_CWD; ${script}`], directory, environment };
-}
-
-/** Copies the working tree to `source` in a folder: a build there leaves this `dist/` alone. */
-function copySources(folder: string): Promise<string> {
-  return mustRun(shell(
-    folder,
-    `mkdir source
-    tar -c -C '${PROJECT}' --exclude=./dist --exclude=./.git . | tar -x -C source`,
-  ));
-}
 
 /** Runs a batch with relative paths, and loads the page; `prefix` precedes the names of both programs. */
 async function assertRunsBatch(directory: string, prefix: string): Promise<void> {

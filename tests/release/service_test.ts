@@ -44,7 +44,6 @@ testRelease("three hosts with the .deb become a cluster of services", async (tes
   const install = `dpkg --install /${name}`;
   await serve(web, RELEASE);
 
-  // The quick start of the README.
   const startedMs = performance.now();
   const download = `curl -fsSO http://192.0.2.1:8000/${name}; apt install ./${name}`;
   const installed = await Promise.all(hosts.all.map((host) => host.sh(download)));

@@ -189,7 +189,7 @@ async function keepRunning(
   present: PresentCluster,
   tokenPeers: readonly string[],
 ): Promise<number> {
-  const { nodeName, nodeTags, advertise, ephemeral } = context.settings;
+  const { nodeName, nodeTags, advertise, nodeHttp, ephemeral } = context.settings;
   const { settings } = present.configuration;
   const differences = {
     "-node-name": nodeName !== undefined &&
@@ -197,6 +197,8 @@ async function keepRunning(
     "-tags": nodeTags?.entries().some(([name, value]) => settings.tags.get(name) !== value),
     "-advertise": advertise !== undefined &&
       formatAddress(advertise) !== (settings.advertise && formatAddress(settings.advertise)),
+    "-http": nodeHttp !== undefined &&
+      formatAddress(nodeHttp) !== (settings.http && formatAddress(settings.http)),
     "-ephemeral": ephemeral && !settings.ephemeral,
   };
   const [flag] = Object.entries(differences).find(([, differs]) => differs) ?? [];
@@ -355,7 +357,7 @@ async function requireReached(
 
 /** The text of the configuration: YAML whose values are JSON. */
 function clusterFile({ settings }: CommandContext, { peers, label, id }: JoinToken): string {
-  const { nodeName, nodeTags, advertise, ephemeral } = settings;
+  const { nodeName, nodeTags, advertise, nodeHttp, ephemeral } = settings;
   return Object.entries({
     "keyring-file": KEYRING_FILE,
     peers: peers.length === 0 ? undefined : peers,
@@ -363,6 +365,7 @@ function clusterFile({ settings }: CommandContext, { peers, label, id }: JoinTok
     "cluster-id": id,
     name: nodeName,
     advertise: advertise && formatAddress(advertise),
+    http: nodeHttp && formatAddress(nodeHttp),
     tags: nodeTags && Object.fromEntries(nodeTags),
     ephemeral: ephemeral || undefined,
   }).filter(([, value]) => value !== undefined)

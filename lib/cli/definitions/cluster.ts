@@ -2,7 +2,13 @@
  * The commands that show and change the members, and those that set up the service of this host.
  * @module
  */
-import { LABEL, NODE_NAME_SETTING, REMOTE_ADDRESS, TAGS } from "../../config/value_kinds.ts";
+import {
+  LABEL,
+  LISTEN_ADDRESS,
+  NODE_NAME_SETTING,
+  REMOTE_ADDRESS,
+  TAGS,
+} from "../../config/value_kinds.ts";
 import { COLUMNS } from "../inventory_columns.ts";
 import { defineCommand } from "./command.ts";
 import { ASKING, shared, SHARED_FLAGS } from "./shared_flags.ts";
@@ -26,6 +32,12 @@ const NODE = {
     value: REMOTE_ADDRESS,
     unset: "as for gossipcheckd",
     meaning: "For init and join: the address that other nodes use to reach this node.",
+  },
+  http: {
+    field: "nodeHttp",
+    value: LISTEN_ADDRESS,
+    unset: "none",
+    meaning: "For init and join: the address of this node's page, API and health routes.",
   },
   ephemeral: {
     field: "ephemeral",

@@ -42,6 +42,7 @@ const USUAL: Readonly<Record<string, string>> = {
   "healthy": "schedules that a changed member must pass",
   "healthy-timeout": "how long it may take to pass them",
   "hold": "hold only alerts, or only repairs",
+  "http": "address of this member's web page",
   "if-required": "only members that need a reboot",
   "job": "the repairs are planned work, such as patching",
   "key-file": "file with a cluster key; - is stdin",

@@ -378,7 +378,12 @@ Deno.test(
   },
   async () => {
     const { success, stdout } = await new Deno.Command("shellcheck", {
-      args: [SCRIPT, ".ci/run", ...PACKAGE_SCRIPTS.map((name) => `packaging/${name}.sh`)],
+      args: [
+        SCRIPT,
+        "scripts/install-ssh.sh",
+        ".ci/run",
+        ...PACKAGE_SCRIPTS.map((name) => `packaging/${name}.sh`),
+      ],
       cwd: PROJECT,
     }).output();
     assertEquals(success, true, new TextDecoder().decode(stdout));

@@ -48,11 +48,12 @@ export interface Hosts<Names extends readonly string[]> extends AsyncDisposable 
 export async function bootHosts<const Names extends readonly string[]>(
   names: Names,
   shared: readonly string[] = [],
+  root?: () => Promise<string>,
 ): Promise<Hosts<Names>> {
   await using starting = new AsyncDisposableStack();
   const all: Container[] = [];
   for (const name of names) {
-    const host = starting.use(await Container.start({ boot: true, shared }));
+    const host = starting.use(await Container.start({ boot: true, shared, root }));
     await host.sh(`echo ${name} >/etc/hostname; hostname ${name}`);
     all.push(host);
     await connect(all, host);

@@ -1,0 +1,51 @@
+/**
+ * `deno task build`: writes an archive for each Linux platform to `dist/servers/`, which
+ * `scripts/install-ssh.sh` sends to a server. It holds `install.sh` and `build`: the executable, or
+ * for this platform the folder with the launcher if the runtime cannot be had.
+ * @module
+ */
+import { join } from "@std/path";
+import { print, printError } from "../print.ts";
+import { type Target, TARGETS } from "../release/targets.ts";
+import { compileFor, NoRuntimeError, writeBundle } from "./compile.ts";
+import { writeLaunched } from "./install.ts";
+import { BuildError, outputOf, runTask } from "./steps.ts";
+
+const SERVERS = "dist/servers";
+
+/** Writes the archive of a target, and returns its path. Raises `NoRuntimeError`. */
+async function writeArchive(target: Target): Promise<string> {
+  await using cleanUp = new AsyncDisposableStack();
+  const work = await Deno.makeTempDir({ prefix: "gossipcheck-build-" });
+  cleanUp.defer(() => Deno.remove(work, { recursive: true }));
+  try {
+    await compileFor(join(work, "build"), target);
+  } catch (error) {
+    if (!(error instanceof NoRuntimeError) || target.triple !== Deno.build.target) throw error;
+    printError(`build: using the bundle with a launcher, because ${error.message}`);
+    await writeLaunched(join(work, "build"));
+  }
+  await Deno.copyFile("scripts/install.sh", join(work, "install.sh"));
+  const archive = join(SERVERS, `${target.triple}.tar.gz`);
+  await outputOf("tar", ["-czf", archive, "-C", work, "install.sh", "build"]);
+  return archive;
+}
+
+async function build(): Promise<void> {
+  await Deno.remove(SERVERS, { recursive: true }).catch(() => {});
+  await writeBundle();
+  await Deno.mkdir(SERVERS);
+  const archives: string[] = [];
+  for (const target of TARGETS) {
+    try {
+      archives.push(await writeArchive(target));
+    } catch (error) {
+      if (!(error instanceof NoRuntimeError)) throw error;
+      printError(`build: ${target.triple} is left out: ${error.message}`);
+    }
+  }
+  if (archives.length === 0) throw new BuildError("no platform could be built");
+  print(archives.join("\n"));
+}
+
+if (import.meta.main) await runTask("build", build);

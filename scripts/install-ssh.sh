@@ -1,0 +1,122 @@
+#!/bin/sh
+# Installs gossipcheck on a server over SSH, and makes the server a member of a cluster:
+#
+#   scripts/install-ssh.sh SERVER init [FLAG...]          starts a new cluster
+#   scripts/install-ssh.sh SERVER join MEMBER [FLAG...]   joins the cluster of MEMBER
+#   scripts/install-ssh.sh SERVER                         only installs
+#
+# SERVER and MEMBER are destinations of ssh, such as web-1 or admin@192.0.2.1. The account is root, or
+# may use sudo. The flags are those of "gcheck init" and "gcheck join". Run "deno task build" first.
+#
+# The join token and a password for sudo travel on stdin, so no process list and no file shows them.
+set -eu
+
+usage() {
+  echo 'usage: install-ssh.sh SERVER [init [FLAG...] | join MEMBER [FLAG...]]' >&2
+  exit 2
+}
+
+fail() {
+  printf 'install-ssh.sh: %s\n' "$1" >&2
+  exit 1
+}
+
+# quote WORD: prints it as one word of a shell
+quote() {
+  printf "'%s'" "$(printf '%s\n' "$1" | sed "s/'/'\\\\''/g")"
+}
+
+# remote HOST COMMAND: all commands for a host share one connection, so ssh asks for a password once
+remote() {
+  ssh -T -o ControlMaster=auto -o ControlPath="$work/%C" -o ControlPersist=60 -- "$1" "$2"
+}
+
+clean_up() {
+  [ -z "$terminal" ] || stty "$terminal" </dev/tty
+  for socket in "$work"/*; do
+    [ ! -S "$socket" ] || ssh -o ControlPath="$socket" -O exit any 2>/dev/null || :
+  done
+  rm -rf "$work"
+}
+
+# log_in HOST: sets $host for as_root, with the $sudo and the $password that it needs
+log_in() {
+  host=$1 sudo='' password=''
+  user=$(remote "$host" 'id -u' </dev/null) || fail "cannot log in to $host with ssh"
+  [ "$user" != 0 ] || return 0
+  sudo='sudo -n'
+  if remote "$host" 'sudo -k -n true' </dev/null 2>/dev/null; then return; fi
+  remote "$host" 'command -v sudo' </dev/null >/dev/null ||
+    fail "$host has no sudo: log in as root"
+  terminal=$(stty -g 2>/dev/null </dev/tty) ||
+    fail "sudo on $host needs a password, and there is no terminal to ask for it: log in as root"
+  stty -echo </dev/tty
+  printf 'password for sudo on %s: ' "$host" >/dev/tty
+  IFS= read -r password </dev/tty || :
+  stty "$terminal" </dev/tty
+  echo >/dev/tty
+  sudo="sudo -k -S -p ''"
+  if [ -z "$password" ] || ! as_root true </dev/null; then
+    fail "sudo on $host has refused the password, or this account: nothing was installed"
+  fi
+}
+
+# as_root SCRIPT: runs it on $host. The PATH of sudo may lack /usr/local/bin.
+as_root() {
+  {
+    [ -z "$password" ] || printf '%s\n' "$password"
+    cat
+  } | remote "$host" "$sudo sh -ec $(quote "PATH=/usr/local/bin:\$PATH; $1")"
+}
+
+# Unpacks the archive on stdin, and runs its install.sh.
+# shellcheck disable=SC2016 # the server expands it
+INSTALL='work=$(mktemp -d); trap "rm -rf $work" EXIT; tar -xzo -C "$work" -f -; GOSSIPCHECK_BUILD=$work/build sh "$work/install.sh"'
+# shellcheck disable=SC2016
+IS_OUTDATED='pid=$(systemctl show --value -p MainPID gossipcheck 2>/dev/null); [ "${pid:-0}" != 0 ] && ! cmp -s "/proc/$pid/exe" /usr/local/bin/gossipcheck'
+
+server=${1:-} step=${2:-} member=''
+case $server in '' | -*) usage ;; esac
+case $step in
+  '') shift ;;
+  init) shift 2 ;;
+  join)
+    member=${3:-}
+    case $member in '' | -*) usage ;; esac
+    shift 3
+    ;;
+  *) usage ;;
+esac
+flags=''
+for flag in "$@"; do flags="$flags $(quote "$flag")"; done
+
+builds=$(dirname "$0")/../dist/servers
+[ -d "$builds" ] || fail 'nothing is built: run "deno task build" first'
+
+# The path of a socket is limited to about 100 bytes, which $TMPDIR may exceed.
+work=$(mktemp -d /tmp/gossipcheck-ssh.XXXXXX)
+terminal=''
+trap clean_up EXIT
+trap 'exit 130' INT
+trap 'exit 143' TERM HUP
+
+token=''
+if [ -n "$member" ]; then
+  log_in "$member"
+  token=$(as_root 'gcheck join-token' </dev/null) ||
+    fail "$member gives no join token: name a server that is in the cluster; nothing was installed"
+fi
+
+log_in "$server"
+platform=$(remote "$server" 'uname -sm' </dev/null)
+case $platform in
+  'Linux x86_64' | 'Linux aarch64') archive=$builds/${platform#Linux }-unknown-linux-gnu.tar.gz ;;
+  *) fail "$server is $platform: expected Linux on x86_64 or aarch64" ;;
+esac
+[ -f "$archive" ] || fail "$server is $platform, which \"deno task build\" has left out: see its output"
+as_root "$INSTALL" <"$archive"
+if as_root "$IS_OUTDATED" </dev/null; then
+  echo "the daemon on $server keeps its earlier build until \"systemctl restart gossipcheck\"" >&2
+fi
+
+[ -z "$step" ] || printf '%s\n' "$token" | as_root "gcheck $step$flags"
