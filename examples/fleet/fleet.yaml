@@ -1,13 +1,39 @@
 # yaml-language-server: $schema=../../docs/fleet.schema.json
-# The schedules of a cluster. Their keys are the flags of "gcheck schedule add".
+# The schedules of a small company: web servers behind a load balancer. Their keys are the flags of
+# "gcheck schedule add".
 schedules:
   base:
     file: checks/base.yaml
+    vars: values.yaml
     every: 5m
+  # The load balancer asks each web server for the result of this schedule.
   web:
     file: checks/web.yaml
-    var: { port: 8080 }
+    vars: values.yaml
     every: 30s
     target: role=web
-    max-repairing: 1
     max-failures: 2
+  lb:
+    file: checks/lb.yaml
+    vars: values.yaml
+    every: 30s
+    target: role=lb
+  logs:
+    file: checks/logs.yaml
+    every: 1m
+    target: role=web
+  drift:
+    file: checks/drift.yaml
+    every: 5m
+  patch-web:
+    file: checks/patch_web.yaml
+    job: true
+    cron: 0 3 * * sun
+    target: role=web
+    drain: 10s
+    healthy: web
+  patch-lb:
+    file: checks/patch_lb.yaml
+    job: true
+    cron: 0 5 * * sun
+    target: role=lb

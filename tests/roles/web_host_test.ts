@@ -1,4 +1,4 @@
-/** A bare host joins a cluster that has the schedules of examples/fleet. */
+/** A bare host joins a cluster that has the web role of examples/fleet. */
 import { assertEquals, assertLess, assertLessOrEqual, assertMatch } from "@std/assert";
 import { print } from "../../scripts/print.ts";
 import { type Container, missingForContainer } from "../support/hosts/container.ts";
@@ -42,7 +42,8 @@ Deno.test(`a bare host joins with a tag, serves, and pages nobody${because}`, {
     `echo '${CONFIGURATION}' >/config.json; chmod 600 /config.json; touch /heard-all /heard-pager`,
   );
   await startDaemon(admin, "-bind=192.0.2.1:3505", "-config=/config.json");
-  await gcheck(admin, "apply", `${FLEET}/fleet.yaml`);
+  const role = [`-file=${FLEET}/checks/web.yaml`, `-vars=${FLEET}/values.yaml`, "-target=role=web"];
+  await gcheck(admin, "schedule", "add", "web", ...role, "-every=30s", "-max-repairing=1");
   // The root has the real nginx. A stand-in for the one package that it lacks takes as long as a download.
   await web.sh(`${MAKE_DEBS} postinst='sleep 15' make_deb iproute2 1
     cp /opt/debs/nginx*.deb /repository; publish
@@ -51,7 +52,7 @@ Deno.test(`a bare host joins with a tag, serves, and pages nobody${because}`, {
   const startedMs = performance.now();
   await startDaemon(web, "-bind=192.0.2.2:3505", "-peers=192.0.2.1:3505", "-tags=role=web");
   await eventually(async () => {
-    assertEquals(await admin.sh("curl -fsS 192.0.2.2:8080"), "<h1>The shop on web-1</h1>");
+    assertEquals(await admin.sh("curl -fsS 192.0.2.2:8080"), "<h1>The shop</h1>");
   }, { ...WAIT, intervalMs: 500 });
   const seconds = (performance.now() - startedMs) / 1_000;
   print(`from the start of the daemon to the first page: ${seconds.toFixed(1)} s`);

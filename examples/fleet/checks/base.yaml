@@ -1,5 +1,11 @@
 # yaml-language-server: $schema=../../../docs/checks.schema.json
-root_has_space:
-  type: disk
-  path: /
-  free: ">5%"
+# For every member: its disks, and the receivers of alerts.
+disks: { type: disk, all: true, free: ">5%", inodes_free: ">5%", warn: { free: ">15%" } }
+alerts:
+  type: file_equals
+  path: /etc/gossipcheck/config.d/alerts.yaml
+  template: ../files/alerts.yaml
+  mode: "0600"
+  secret: true
+  repair: true
+  action: systemctl reload gossipcheck

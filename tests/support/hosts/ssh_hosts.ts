@@ -53,7 +53,7 @@ export async function bootSshHosts<const Names extends readonly string[]>(
   const addresses = names.map((name, index) => `192.0.2.${index + 1} ${name}`).join("\n");
   await Promise.all(all.map((host) =>
     host.sh(`echo '127.0.0.1 localhost\n${addresses}' >/etc/hosts
-      useradd --create-home admin; mkdir -p ~admin/.ssh ~root/.ssh
+      useradd --create-home --shell /bin/bash admin; mkdir -p ~admin/.ssh ~root/.ssh
       echo '${key}' | tee ~admin/.ssh/authorized_keys >~root/.ssh/authorized_keys
       echo 'admin ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/admin
       systemctl start ssh`)

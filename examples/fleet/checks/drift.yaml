@@ -1,0 +1,9 @@
+# yaml-language-server: $schema=../../../docs/checks.schema.json
+# What no role manages must still be the same on the members of a role.
+nginx_conf:
+  type: file_exists
+  path: /etc/nginx/nginx.conf
+  same: role
+  severity: warning
+  only_if: { type: package, name: nginx }
+sshd_config: { type: file_exists, path: /etc/ssh/sshd_config, same: true, severity: warning }

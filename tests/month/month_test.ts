@@ -1,0 +1,195 @@
+/**
+ * A month of the company of examples/fleet, from bare hosts on, under steady requests. The test shortens
+ * the month by `gcheck schedule run`. It needs `deno task build`.
+ */
+import { assert, assertEquals, assertGreater, assertMatch } from "@std/assert";
+import { setTimeout as delay } from "node:timers/promises";
+import { exists } from "../../lib/deno/storage/exists.ts";
+import { print } from "../../scripts/print.ts";
+import { missingForContainer } from "../support/hosts/container.ts";
+import { MAKE_DEBS } from "../support/hosts/packages.ts";
+import { makeKernel, makeLibrary, OLD_CODE, preload } from "../support/hosts/patching.ts";
+import { connect } from "../support/hosts/service_hosts.ts";
+import { bootSshHosts } from "../support/hosts/ssh_hosts.ts";
+import { eventually } from "../support/process.ts";
+import { PROJECT } from "../support/programs.ts";
+
+/** All that the pager gets. */
+const PAGES = [
+  "firing web/runs web-2",
+  "resolved web/runs web-2",
+  "firing logs/nginx web-3",
+  "resolved logs/nginx web-3",
+];
+
+const WAIT = { timeoutMs: 240_000, intervalMs: 2_000 };
+/** A host as its provider delivers it: with a repository, a kernel, and a library for nginx. */
+const DELIVERED = `${MAKE_DEBS}
+  ${makeLibrary("web", 1)}; ${makeKernel(0)}; publish
+  echo 'deb [trusted=yes] copy:/repository ./' >/etc/apt/sources.list
+  dpkg -i /repository/libweb.deb /repository/linux-image-*.deb; rm /run/reboot-required
+  apt-mark auto linux-image-1.0.0-mock
+  ${preload("nginx", "web")}`;
+/** Prints how often HAProxy has tried a request again since its last reload. */
+const RETRIES = `python3 -c '
+import csv, socket
+stats = socket.socket(socket.AF_UNIX)
+stats.connect("/run/haproxy/admin.sock")
+stats.send(b"show stat shop 2 -1\\n")
+row = next(csv.DictReader(stats.makefile()))
+print(int(row["wretr"]) + int(row["wredis"]))'`;
+
+const missing = await missingForContainer() ??
+  (exists(`${PROJECT}dist/servers`) ? undefined : "deno task build");
+
+Deno.test(`a month loses no request, and pages twice${missing ? ` (needs ${missing})` : ""}`, {
+  ignore: missing !== undefined,
+}, async (test) => {
+  await using hosts = await bootSshHosts(["laptop", "lb-1", "web-1", "web-2", "web-3", "web-4"]);
+  const [laptop, lb, ...webs] = hosts.all;
+  await Promise.all([lb, ...webs].map((host) => host.sh(DELIVERED)));
+  await laptop.sh(`touch /pager /chat /answers
+    systemd-run --quiet ${Deno.execPath()} run -A --no-config ${PROJECT}tests/month/office.ts`);
+  await lb.sh(`cp -r ${PROJECT}examples/fleet /fleet; cd /fleet
+    sed -Ei 's,https://(pager|chat).example.com/hook,http://laptop:9000/\\1,' values.yaml
+    sed -i 's/within: 15m/within: 40s/' checks/logs.yaml`);
+
+  const gcheck = (words) => lb.sh(`cd /fleet; gcheck ${words}`);
+  const install = (words) => laptop.sh(`${PROJECT}scripts/install-ssh.sh ${words}`);
+  const addWebServer = (name) => install(`${name} join lb-1 -tags role=web -http :3507`);
+  const lines = async (path) =>
+    (await Deno.readTextFile(`/proc/${laptop.pid}/root${path}`)).split("\n").filter(Boolean);
+  const messages = async (path) => (await lines(path)).map((line) => JSON.parse(line));
+  const chat = async () => (await messages("/chat")).map(({ text }) => text).join("\n");
+  const pages = async () =>
+    (await messages("/pager")).flatMap(({ alerts }) => alerts).map((alert) =>
+      `${alert.state} ${
+        alert.check ? `${alert.schedule}/${alert.check}` : alert.kind
+      } ${alert.node}`
+    );
+  /** Runs a schedule now and again, as its interval would, until an assertion holds. */
+  const runUntil = (schedule, assertion) =>
+    eventually(async () => {
+      await assertion().catch(async (error) => {
+        await gcheck(`schedule run ${schedule}`);
+        throw error;
+      });
+    }, { ...WAIT, intervalMs: 5_000 });
+  const isPaged = (count) => async () => assertGreater((await pages()).length, count - 1);
+  const chatHas = (pattern) => async () => assertMatch(await chat(), pattern);
+  const balances = (names) =>
+    eventually(async () => {
+      const listed = `awk '$1 == "server" {print $2}' /etc/haproxy/haproxy.cfg | xargs`;
+      assertEquals(await lb.sh(listed), names);
+    }, WAIT);
+
+  /** Each day ends green, with so many of `PAGES`, and without a lost request. */
+  const day = async (name, pageCount, events) => {
+    const passed = await test.step(name, async () => {
+      try {
+        await events();
+        await eventually(() => gcheck("status"), WAIT);
+        assertEquals(await pages(), PAGES.slice(0, pageCount));
+        assertEquals((await lines("/answers")).filter((line) => !line.startsWith("200 <h1>")), []);
+      } catch (error) {
+        print(`${await gcheck("status || :; gcheck history || :")}\n${await chat()}`);
+        throw error;
+      }
+    });
+    assert(passed, "the further days build on this one");
+  };
+
+  await day("bare hosts become a shop", 0, async () => {
+    await install("lb-1 init -tags role=lb -http 127.0.0.1:3507");
+    await Promise.all(["web-1", "web-2", "web-3"].map(addWebServer));
+    await gcheck("apply fleet.yaml");
+    await balances("web-1 web-2 web-3");
+    await eventually(() => gcheck("status"), WAIT);
+    await eventually(() => laptop.sh("curl -fsS lb-1 && touch /open"), WAIT);
+  });
+
+  await day("a release", 0, async () => {
+    const retries = await lb.sh(RETRIES);
+    await lb.sh("echo '<h1>The new shop</h1>' >/fleet/site/index.html");
+    await gcheck("apply fleet.yaml -batch-size 1 -comment 'new shop'");
+    for (const web of webs.slice(0, 3)) {
+      assertMatch(await web.sh("curl 127.0.0.1:8080"), /new shop/);
+    }
+    assertEquals(await lb.sh(RETRIES), retries);
+  });
+
+  await day("a patch day", 0, async () => {
+    const retries = await lb.sh(RETRIES);
+    const serving = webs.slice(0, 3);
+    const updates = `${MAKE_DEBS} ${makeLibrary("web", 2)}; publish`;
+    await Promise.all([lb, ...serving].map((host) => host.sh(updates)));
+    await webs[1].sh(`${MAKE_DEBS} ${makeKernel(1)}; publish`);
+    await gcheck("schedule run patch-web; gcheck schedule run patch-lb");
+    await eventually(() => assertEquals(webs[1].boots, 2), { ...WAIT, intervalMs: 200 });
+    await webs[1].rebooted(1);
+    await connect(hosts.all, webs[1]);
+    await eventually(async () => {
+      for (const host of [lb, ...serving]) {
+        assertEquals(await host.sh(`dpkg-query -W libweb; ${OLD_CODE}`), "libweb\t2");
+      }
+      for (const web of serving) await web.sh("curl -fsS 127.0.0.1:3507/healthz/web");
+    }, WAIT);
+    assertEquals([await lb.sh(RETRIES), serving.map(({ boots }) => boots)], [retries, [1, 2, 1]]);
+  });
+
+  await day("a service that stops is started again", 0, async () => {
+    await webs[0].sh("systemctl stop nginx");
+    await gcheck("schedule run web");
+    await eventually(() => webs[0].sh("systemctl is-active nginx"), WAIT);
+  });
+
+  await day("a service that cannot start pages", 2, async () => {
+    await webs[1].sh("echo typo >/etc/nginx/conf.d/extra.conf; systemctl stop nginx");
+    await runUntil("web", isPaged(1));
+    await gcheck("ack web/runs");
+    await gcheck("run -nodes web-2 rm /etc/nginx/conf.d/extra.conf");
+    await gcheck("schedule run web -retry");
+    await eventually(isPaged(2), WAIT);
+  });
+
+  await day("an error in a log pages", 4, async () => {
+    await gcheck("schedule run logs");
+    await delay(3_000);
+    await webs[2].sh(`echo '[crit] 7#7: accept4() failed (24: Too many open files)' \\
+      >>/var/log/nginx/error.log`);
+    await runUntil("logs", isPaged(3));
+    assertMatch((await messages("/pager"))[2].text, /Too many open files/);
+    await runUntil("logs", isPaged(4));
+  });
+
+  await day("an edit by hand is undone, or told in the chat", 4, async () => {
+    await webs[0].sh("echo '<h1>Edited</h1>' >/srv/shop/index.html");
+    await gcheck("schedule run web");
+    await eventually(() => webs[0].sh("grep 'new shop' /srv/shop/index.html"), WAIT);
+    await webs[2].sh("echo '# edited' >>/etc/nginx/nginx.conf");
+    await runUntil("drift", chatHas(/WARNING.*drift\/nginx_conf.*web-3/));
+    await gcheck("run -nodes web-3 \"sed -i '/^# edited/d' /etc/nginx/nginx.conf\"");
+    await runUntil("drift", chatHas(/RESOLVED.*drift\/nginx_conf/));
+  });
+
+  await day("a new host sets itself up", 4, async () => {
+    await addWebServer("web-4");
+    await balances("web-1 web-2 web-3 web-4");
+    await eventually(() => webs[3].sh("grep -q 'GET / .* 200 ' /var/log/nginx/access.log"), WAIT);
+    assertMatch(await webs[3].sh("curl 127.0.0.1:8080"), /new shop/);
+  });
+
+  await day("a host is retired", 4, async () => {
+    await gcheck("maintenance start -nodes web-1 -for 30m -comment retired");
+    await laptop.sh("ssh web-1 sudo gcheck leave");
+    await balances("web-2 web-3 web-4");
+    await webs[0].sh("systemctl stop nginx");
+    await gcheck("apply fleet.yaml -dry-run -strict");
+    // Longer than a failed member takes to alert.
+    await delay(30_000);
+  });
+
+  const { length } = await lines("/answers");
+  print(`${await chat()}\n${length} requests`);
+  assertGreater(length, 1_000);
+});
