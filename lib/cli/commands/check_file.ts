@@ -1,5 +1,5 @@
 /**
- * Reads the check files of `-file`, and the commands `check`, `validate` and `convert`. Files with
+ * Reads the check files of `-file`, and the commands `check` and `convert`. Files with
  * any error are refused with all errors.
  * @module
  */
@@ -14,7 +14,7 @@ import { problemRecord } from "../../status/json_records.ts";
 import type { ValidationRecord } from "../../status/json_types.ts";
 import { plural } from "../../status/text/counts.ts";
 import { paint } from "../../status/text/table.ts";
-import { type Output, printFailure, printOutput } from "../output.ts";
+import { type Output, printFailure } from "../output.ts";
 import type { CommandContext } from "./context.ts";
 import { type PlannedChange, planNothing } from "./planned_change.ts";
 import { sameOf } from "../../model/same.ts";
@@ -37,14 +37,14 @@ export async function readChecks(
 }
 
 /** The text of the one file of `-file`, if it has errors only because it is a fleet file. */
-async function findFleet(
+export async function findFleet(
   context: CommandContext,
   problems: readonly Problem[],
 ): Promise<SourceText | undefined> {
   const [path, other] = context.settings.files ?? [];
   if (other !== undefined || path === "-") return undefined;
   if (!problems.some(({ check }) => check === "schedules")) return undefined;
-  return await (await import("./validate_fleet.ts")).readIfFleet(context, path!);
+  return await (await import("./fleet_source.ts")).readIfFleet(context, path!);
 }
 
 /** Ends a command after `readChecks` has printed errors. Returns the exit status. */
@@ -83,32 +83,6 @@ export function warnOfSame(context: CommandContext, checks: readonly Check[]): v
     }: only a schedule compares members by the field same; ` +
       'to compare them once, use "gcheck run -same"',
   );
-}
-
-/** The command `validate`: shows every error in the file. Returns the exit status. */
-export async function validate(context: CommandContext): Promise<number> {
-  const { file, found = [], problems: errors } = await readCheckFiles(context, context.loadChecks);
-  const source = await findFleet(context, errors);
-  if (source !== undefined) {
-    const { validateFleet } = await import("./validate_fleet.ts");
-    const { schedules, checks, problems } = await validateFleet(
-      context,
-      context.settings.files![0]!,
-      source,
-    );
-    printOutput(
-      context,
-      validationOutput(file, problems.length > 0 ? [] : checks, problems, schedules),
-    );
-    return problems.length === 0 ? EXIT_STATUS.ok : EXIT_STATUS.usage;
-  }
-  // What `convert` has made of a broken resource of a Goss file.
-  const broken = found.filter(({ type, skip }) => type === "invalid" && !skip)
-    .map(({ name, fields }) => ({ check: name, message: `is always an error: ${fields.reason}` }));
-  const problems = [...errors, ...broken];
-  const names = problems.length > 0 ? [] : found.map(({ name }) => name);
-  printOutput(context, validationOutput(file, names, problems));
-  return problems.length === 0 ? EXIT_STATUS.ok : EXIT_STATUS.usage;
 }
 
 /** The output of `validate`; `checks` are the names of the checks, empty if there are problems. */

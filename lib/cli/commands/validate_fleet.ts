@@ -5,8 +5,7 @@
 import { type Problem, UsageError } from "../../base/errors.ts";
 import { withSource } from "../../base/flag_errors.ts";
 import { shownPath } from "../../base/paths.ts";
-import type { SourceNode, SourceText } from "../../checks/files/source.ts";
-import { parseDocument } from "../../config/config_file.ts";
+import type { SourceText } from "../../checks/files/source.ts";
 import { mustCompile } from "../../model/target.ts";
 import { parseFleetFile } from "../fleet_file.ts";
 import { sharedPathWarnings } from "../kept_files.ts";
@@ -14,7 +13,6 @@ import { warn } from "../slips.ts";
 import { readCheckFiles } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 import { deriveContext } from "./derived_context.ts";
-import { readSource } from "./watch/apply.ts";
 import { draftOf } from "./watch/schedule_add.ts";
 import type { Draft } from "./watch/schedule_plan.ts";
 
@@ -24,28 +22,6 @@ export interface FleetValidation {
   /** As `SCHEDULE/CHECK`. */
   readonly checks: readonly string[];
   readonly problems: readonly Problem[];
-}
-
-/**
- * The text of a file whose key `schedules` has schedules under it; undefined for any other file. A
- * check of that name has a `type`, or at least no map with the keys of a schedule.
- */
-export async function readIfFleet(
-  context: CommandContext,
-  path: string,
-): Promise<SourceText | undefined> {
-  try {
-    const source = await readSource(context, path);
-    const list = valuesByKey(await parseDocument(path, source)).get("schedules");
-    const entries = valuesByKey(list);
-    if (list?.type !== "object" || entries.get("type")?.type === "string") return undefined;
-    const isSchedule = (node: SourceNode | undefined) =>
-      ["file", "every", "cron"].some((key) => valuesByKey(node).has(key));
-    return entries.size === 0 || entries.values().some(isSchedule) ? source : undefined;
-  } catch (error) {
-    if (!(error instanceof UsageError)) throw error;
-    return undefined;
-  }
 }
 
 /** Finds the errors of a fleet file and of the check files that it names. */
@@ -85,9 +61,4 @@ export async function validateFleet(
     // Several schedules may name one file.
     problems: [...new Map(problems.map((each) => [JSON.stringify(each), each])).values()],
   };
-}
-
-function valuesByKey(node: SourceNode | undefined): Map<unknown, SourceNode | undefined> {
-  const entries = node?.type === "object" ? node.children ?? [] : [];
-  return new Map(entries.map(({ children: [key, value] = [] }) => [key?.value, value]));
 }

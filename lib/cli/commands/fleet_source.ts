@@ -1,0 +1,37 @@
+/**
+ * Tells a fleet file from a check file.
+ * @module
+ */
+import { CheckFileError, UsageError } from "../../base/errors.ts";
+import { type SourceNode, SourceText } from "../../checks/files/source.ts";
+import { parseDocument } from "../../config/config_file.ts";
+import type { CommandContext } from "./context.ts";
+
+/**
+ * The text of a file whose key `schedules` has schedules under it; undefined for any other file. A
+ * check of that name has a `type`, or at least no map with the keys of a schedule.
+ */
+export async function readIfFleet(
+  context: CommandContext,
+  path: string,
+): Promise<SourceText | undefined> {
+  try {
+    const content = await context.checkFile.read(path);
+    if (content === undefined) return undefined;
+    const source = SourceText.decode(content);
+    const list = valuesByKey(await parseDocument(path, source)).get("schedules");
+    const entries = valuesByKey(list);
+    if (list?.type !== "object" || entries.get("type")?.type === "string") return undefined;
+    const isSchedule = (node: SourceNode | undefined) =>
+      ["file", "every", "cron"].some((key) => valuesByKey(node).has(key));
+    return entries.size === 0 || entries.values().some(isSchedule) ? source : undefined;
+  } catch (error) {
+    if (!(error instanceof UsageError || error instanceof CheckFileError)) throw error;
+    return undefined;
+  }
+}
+
+function valuesByKey(node: SourceNode | undefined): Map<unknown, SourceNode | undefined> {
+  const entries = node?.type === "object" ? node.children ?? [] : [];
+  return new Map(entries.map(({ children: [key, value] = [] }) => [key?.value, value]));
+}
