@@ -5,7 +5,6 @@
  * @module
  */
 import { checkFileSchema } from "../../lib/checks/schema.ts";
-import { referenceFlags } from "../../lib/cli/client_help.ts";
 import { COMMAND_GROUPS } from "../../lib/cli/definitions/groups.ts";
 import { fleetSchema } from "../../lib/cli/fleet_file.ts";
 import { DAEMON_SETTINGS } from "../../lib/config/settings_table.ts";
@@ -13,6 +12,7 @@ import { configSchema } from "../../lib/config/schema.ts";
 import { commandTableMarkdown, flagListMarkdown } from "../../lib/config/help.ts";
 import { fromFileUrl, join } from "@std/path";
 import { checkIndex, checkReference, commonFields, matcherReference } from "./check_reference.ts";
+import { flagReference } from "./flag_reference.ts";
 import { apiSchemasText, outputReference } from "./json_records.ts";
 import { pagesIn } from "./pages.ts";
 import { metricBounds, metricsReference } from "./metrics_reference.ts";
@@ -34,7 +34,7 @@ const GENERATED: Readonly<Record<string, () => string>> = {
     Object.entries(COMMAND_GROUPS).map(([heading, commands]) =>
       `### ${heading}\n\n${commandTableMarkdown(commands)}`
     ).join("\n"),
-  "flags of gcheck": () => flagListMarkdown(referenceFlags()),
+  "flags of gcheck": flagReference,
   "index of check types": checkIndex,
   "fields of every check": commonFields,
   "matchers": matcherReference,

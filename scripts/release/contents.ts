@@ -67,7 +67,7 @@ export async function writeTree(
     const file = await place(path);
     const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
     await Deno.writeFile(file, bytes);
-    await Deno.chmod(file, 0o644);
+    await Deno.chmod(file, path.endsWith(".sh") ? 0o755 : 0o644);
   }
   for (const [path, name] of Object.entries(LINKS)) await Deno.symlink(name, await place(path));
   return paths.sort();

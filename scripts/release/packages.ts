@@ -16,8 +16,8 @@ const REVISION = "1";
 const GLIBC_MIN = "2.27";
 const SUMMARY = "checks and repairs on every machine of a cluster, without a server";
 const DESCRIPTION = `Gossip carries a file of checks from any node to all others. Each node runs
-the checks, repairs what fails with the shell command of the check, and
-reports. Schedules repeat the checks, and send alerts.
+the checks, repairs what fails, and reports. Schedules repeat the checks, and
+send alerts.
 
 The package has the daemon gossipcheckd and the client gcheck.`;
 
@@ -51,7 +51,9 @@ function debianChangelog(): string {
 
 /** The entries of nfpm's `contents` for the files of the tree, and for the folders that are its own. */
 function contentsOf({ tree, paths }: PackageSource): object[] {
-  const folders = [...new Set(paths.map(dirname))].filter((path) => path.includes("gossipcheck"));
+  const ownFolders = (path: string): string[] =>
+    dirname(path).includes("gossipcheck") ? [...ownFolders(dirname(path)), dirname(path)] : [];
+  const folders = [...new Set(paths.flatMap(ownFolders))];
   const files = paths.flatMap((path): object[] => {
     const [src, dst] = [join(tree, path), `/usr/${path}`];
     if (Deno.lstatSync(src).isSymlink) {
