@@ -51,7 +51,7 @@ function headOf(bytes: Uint8Array, maxBytes: number): Uint8Array {
 }
 
 /** At most `maxBytes` from the end of UTF-8, from the start of a line or else of a character. */
-function tailOf(bytes: Uint8Array, maxBytes: number): Uint8Array {
+export function tailOf(bytes: Uint8Array, maxBytes: number): Uint8Array {
   if (bytes.length <= maxBytes) return bytes;
   let start = bytes.length - maxBytes;
   const line = bytes.indexOf(LINE_FEED, start - 1) + 1;

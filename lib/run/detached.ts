@@ -3,10 +3,11 @@
  * for its end.
  * @module
  */
-import { type ActionResult, type Check, type CheckResult, isDetached } from "../model/check.ts";
+import { type Check, type CheckResult, isDetached } from "../model/check.ts";
 import { refusedAction } from "../checks/outcomes.ts";
 import type { DetachedActions } from "../runtime/host.ts";
 import { ACTION_OUTPUT_MAX_BYTES } from "../base/limits.ts";
+import type { EndedAction } from "./ended_action.ts";
 
 /** A check whose action is detached. */
 export interface DetachedCheck {
@@ -63,7 +64,7 @@ export class DetachedRunner {
     runId: string,
     { check, index }: DetachedCheck,
     signal: AbortSignal | undefined,
-  ): Promise<ActionResult | undefined> {
+  ): Promise<EndedAction | undefined> {
     const result = await this.#actions?.wait(detachedId(runId, index), {
       timeoutMs: check.actionTimeoutMs,
       outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,

@@ -13,14 +13,9 @@ import type { Probe, Prober } from "../checks/probe.ts";
 import { INPUT, readInputBytes, SCRIPT } from "../checks/probes/command_input.ts";
 import { OutputCapture } from "../checks/probes/output_capture.ts";
 import type { Revealed } from "../checks/secrets/secrets.ts";
-import {
-  type ActionResult,
-  type CheckResult,
-  endText,
-  type Outcome,
-  resultOf,
-} from "../model/check.ts";
+import { type CheckResult, endText, type Outcome, resultOf } from "../model/check.ts";
 import type { DetachedStart } from "../runtime/host.ts";
+import { type EndedAction, resultOfAction } from "./ended_action.ts";
 
 const FIELDS = ["command", "script", "stdin", "output"];
 
@@ -52,7 +47,7 @@ export async function prepareCommand(
 }
 
 /** The result of a command that has ended so. */
-export function commandResult(revealed: Revealed, ended: ActionResult): CheckResult {
+export function commandResult(revealed: Revealed, ended: EndedAction): CheckResult {
   const { check } = revealed;
   const { end, durationMs } = ended;
   if (end.type === "refused") {
@@ -76,7 +71,8 @@ export function commandResult(revealed: Revealed, ended: ActionResult): CheckRes
       return { status: "error", reason };
     }
     if (end.code === 0) return { status: "pass" };
-    const status = statusText({ status: end.code, stdout: text, stderr: "" });
+    const stdout = ended.lastOutput ? resultOfAction(ended, revealed).output : text;
+    const status = statusText({ status: end.code, stdout, stderr: "" });
     return { status: "fail", reason: `${command}: status is ${status}, expected 0` };
   };
   return resultOf(check, {

@@ -22,16 +22,17 @@ export async function renewLists(
 ): Promise<Outcome | undefined> {
   try {
     options.beforeCommand?.(REFRESH.name);
-    const { end, output } = await host.runShell(REFRESH.shell(check.fields), {
+    const { end, output, lastOutput = output } = await host.runShell(REFRESH.shell(check.fields), {
       id: actionId({ ...options, check: check.name }),
       environment: environmentOf({ check, options }),
       timeoutMs: Math.min(check.actionTimeoutMs, REFRESH_TIMEOUT_MS),
       outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
+      keepsLastOutput: true,
       signal: stopping,
     });
     if (end.type === "exited" && end.code === 0) return undefined;
     if (end.type === "aborted") return { status: "skipped", reason: abortReason(stopping) };
-    const cause = end.type === "exited" && output.trimEnd().split("\n").at(-1) || endText(end);
+    const cause = end.type === "exited" && lastOutput.trimEnd().split("\n").at(-1) || endText(end);
     const reason = `cannot renew the lists of packages: ${cause}`;
     return withShortReason({ status: "error", reason });
   } catch (error) {

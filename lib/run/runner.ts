@@ -61,6 +61,7 @@ import { type ActionPolicy, actionRefusal, checkProblem } from "./authorize.ts";
 import type { CheckMemories } from "./check_memories.ts";
 import { DetachedRunner, type ResumedCheck } from "./detached.ts";
 import { commandResult, prepareCommand } from "./detached_command.ts";
+import { type EndedAction, resultOfAction } from "./ended_action.ts";
 import { FileTemplates, type ListMembers } from "./file_templates.ts";
 import { type HostChange, HostChanges, type HostTurn } from "./host_changes.ts";
 import { OwedActions } from "./owed_actions.ts";
@@ -578,7 +579,7 @@ export class Runner {
     probe: Probe,
     plan: RepairPlan | undefined,
     found: FailedResult,
-  ): Promise<ActionResult | undefined> {
+  ): Promise<EndedAction | undefined> {
     const { run, check, revealed, index, stopping, variables, share } = task;
     const { options } = probe;
     const { host, clock } = this.#options;
@@ -615,6 +616,7 @@ export class Runner {
           environment,
           timeoutMs: Math.max(1, check.actionTimeoutMs - Math.round(clock.nowMs() - startMs)),
           outputLimitBytes: ACTION_OUTPUT_MAX_BYTES,
+          keepsLastOutput: true,
           signal,
         });
       const [step, second] = plan?.steps ?? [];
@@ -662,9 +664,9 @@ export class Runner {
   #actionEnded(
     { run, check, revealed }: Task,
     found: CheckResult,
-    ended: ActionResult,
+    ended: EndedAction,
   ): CheckResult {
-    const action = revealed.action(ended);
+    const action = resultOfAction(ended, revealed);
     const { end } = action;
     run.audit?.after({
       event: end.type === "refused" ? "action_refused" : "action_ended",
@@ -673,7 +675,8 @@ export class Runner {
       outcome: end.type === "refused" ? end.reason : endText(end),
     });
     const result = { ...found, action };
-    return findRepair(check)?.explain?.(result, revealed.output(ended.output)) ?? result;
+    const output = ended.lastOutput ? action.output : revealed.output(ended.output);
+    return findRepair(check)?.explain?.(result, output) ?? result;
   }
 
   /** Step 5; `undefined` if it is left to the next session. */

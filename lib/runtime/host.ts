@@ -102,6 +102,9 @@ export interface ProcessList {
 /** One of the two outputs of a command. */
 export type OutputStream = "stdout" | "stderr";
 
+/** Size of `lastOutput` in the result of a command. */
+export const LAST_OUTPUT_BYTES = 48 * 1024;
+
 /** Options of a shell command. */
 export interface ShellOptions {
   /** Unique on this host: all that the command starts is found by it. */
@@ -112,6 +115,8 @@ export interface ShellOptions {
   readonly timeoutMs: number;
   /** Further output (stdout and stderr together, in order of arrival) is read and dropped. */
   readonly outputLimitBytes: number;
+  /** If true, the result has `lastOutput`. */
+  readonly keepsLastOutput?: boolean;
   /** If true, stderr is kept apart from stdout, with a limit of its own. */
   readonly separateErrors?: boolean;
   /** Files without a name that the command can read, by descriptor. */
@@ -137,6 +142,8 @@ export interface ShellResult {
   readonly output: string;
   /** Number of bytes of output that were dropped. */
   readonly droppedBytes: number;
+  /** With `keepsLastOutput`, if output was dropped: its last `LAST_OUTPUT_BYTES`. */
+  readonly lastOutput?: string;
   /** With `separateErrors`: the same of stderr, which `output` then lacks. */
   readonly errors?: Pick<ShellResult, "output" | "droppedBytes">;
 }
@@ -324,6 +331,8 @@ export type DetachedResult =
     readonly output: string;
     /** Number of bytes of output that were dropped, as far as it is known. */
     readonly droppedBytes: number;
+    /** As in `ShellResult`. Absent while a process holds the output open. */
+    readonly lastOutput?: string;
     /** From its start to its end. */
     readonly durationMs: number;
   };

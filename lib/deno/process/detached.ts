@@ -6,11 +6,12 @@
  */
 import { join } from "@std/path";
 import { errorText, HostError } from "../../base/errors.ts";
-import type {
-  DetachedActions,
-  DetachedResult,
-  DetachedStart,
-  DetachedWait,
+import {
+  type DetachedActions,
+  type DetachedResult,
+  type DetachedStart,
+  type DetachedWait,
+  LAST_OUTPUT_BYTES,
 } from "../../runtime/host.ts";
 import { isShellOf, runHelper, spawnSession } from "../host/helper.ts";
 import { endMarked, markOf, markScript } from "./marked_processes.ts";
@@ -69,8 +70,11 @@ ln process.new process || exit
 } | {
   exec 3<&0
   { trap "" HUP INT TERM XFSZ
-    (ulimit -f ${OUTPUT_MAX_BLOCKS}; exec cat >output 2>/dev/null)
-    wc -c >rest.new && mv rest.new rest
+    { tee /dev/fd/4 2>/dev/null | {
+      (ulimit -f ${OUTPUT_MAX_BLOCKS}; exec cat >output 2>/dev/null)
+      wc -c >rest.new
+    }; } 4>&1 | { tail -c ${LAST_OUTPUT_BYTES} >last || cat >/dev/null; }
+    mv rest.new rest
   } <&3 3<&- &
 }
 `;
@@ -247,15 +251,19 @@ async function resultOf(
     readonly options: DetachedWait;
     readonly endedMs?: number;
   },
-): Promise<{ type: "ended"; output: string; droppedBytes: number; durationMs: number }> {
+): Promise<Omit<Extract<DetachedResult, { type: "ended" }>, "end">> {
   const limit = options.outputLimitBytes;
   const output = await readOwnFile(join(folder, "output"), limit);
   const rest = /^\s*(\d{1,15})\n$/.exec((await readRecord(join(folder, "rest")))?.text ?? "")?.[1];
   const { bytes = new Uint8Array(), size = 0 } = output ?? {};
+  const last = size > limit
+    ? await readOwnFile(join(folder, "last"), LAST_OUTPUT_BYTES)
+    : undefined;
   return {
     type: "ended",
     output: new TextDecoder().decode(bytes),
     droppedBytes: Math.max(0, size - limit) + Number(rest ?? 0),
+    ...(last && last.size > 0 && { lastOutput: new TextDecoder().decode(last.bytes) }),
     durationMs: process === undefined ? 0 : durationOf(process, endedMs),
   };
 }

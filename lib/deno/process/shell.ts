@@ -2,7 +2,8 @@
  * Runs the commands of actions with `/bin/sh`. Needs `--allow-run=/bin/sh`.
  * @module
  */
-import type { ShellOptions, ShellResult } from "../../runtime/host.ts";
+import { concat } from "@std/bytes";
+import { LAST_OUTPUT_BYTES, type ShellOptions, type ShellResult } from "../../runtime/host.ts";
 import { encodeUtf8 } from "../../base/utf8.ts";
 import type { ActionShells } from "./action_shells.ts";
 import { BoundedOutput } from "./bounded_output.ts";
@@ -45,10 +46,14 @@ export async function runAction(
   // Output that could begin the mark is held back, so the mark begins with a rare character.
   const endMark = encodeUtf8(`\x1e${crypto.randomUUID()}`);
   const limitBytes = options.outputLimitBytes;
+  const last = options.keepsLastOutput ? new LastBytes() : undefined;
   const output = new BoundedOutput(child.stdout, {
     limitBytes,
     endMark,
-    onChunk: (chunk) => onOutput?.(chunk, "stdout"),
+    onChunk: (chunk) => {
+      last?.write(chunk);
+      onOutput?.(chunk, "stdout");
+    },
   });
   const errors = separateErrors
     ? new BoundedOutput(child.stderr, {
@@ -70,7 +75,12 @@ export async function runAction(
       : endOf(first);
     if (typeof first !== "string") await readToMark(drain, outputs, endMark);
     await close();
-    return { end, ...textOf(output), ...(errors && { errors: textOf(errors) }) };
+    return {
+      end,
+      ...textOf(output),
+      ...(last && output.droppedBytes > 0 && { lastOutput: last.text() }),
+      ...(errors && { errors: textOf(errors) }),
+    };
   } finally {
     cancelTimer();
     signal?.removeEventListener("abort", onAbort);
@@ -79,6 +89,24 @@ export async function runAction(
       await drain.write(Uint8Array.of(LINE_FEED)).catch(() => {});
     }
     await drain.close().catch(() => {});
+  }
+}
+
+/** Keeps the last `LAST_OUTPUT_BYTES` of a stream. */
+class LastBytes {
+  #chunks: Uint8Array[] = [];
+  #sizeBytes = 0;
+
+  write(chunk: Uint8Array): void {
+    this.#chunks.push(chunk.slice(-LAST_OUTPUT_BYTES));
+    this.#sizeBytes += chunk.length;
+    if (this.#sizeBytes < 4 * LAST_OUTPUT_BYTES) return;
+    this.#chunks = [concat(this.#chunks).subarray(-LAST_OUTPUT_BYTES)];
+    this.#sizeBytes = LAST_OUTPUT_BYTES;
+  }
+
+  text(): string {
+    return new TextDecoder().decode(concat(this.#chunks).subarray(-LAST_OUTPUT_BYTES));
   }
 }
 
