@@ -11,7 +11,13 @@ import type { Drains } from "../drains/drains.ts";
 import { GuardedChange } from "../drains/guarded_change.ts";
 import type { ServiceGuard } from "../drains/service_guard.ts";
 import { isUnderWay } from "../drains/states.ts";
-import { type Check, type CheckResult, isSuccess, type Outcome, resultOf } from "../model/check.ts";
+import {
+  type Check,
+  type CheckResult,
+  isAtMostWarning,
+  type Outcome,
+  resultOf,
+} from "../model/check.ts";
 import type { Guard } from "../model/guard.ts";
 import type { BatchId } from "../model/id.ts";
 import type { Phase } from "../model/progress.ts";
@@ -200,7 +206,7 @@ export class GuardedRuns {
   ): Promise<Outcome | undefined> {
     const { drain } = this.#options.service;
     if (drain === undefined || guard.drainMs === undefined) return drain && STAYS_DRAINED;
-    const at = results.findIndex(({ outcome }) => !isPassing(outcome));
+    const at = results.findIndex(({ outcome }) => !isAtMostWarning(outcome));
     const { failure, storeError } = await change.end({
       failure: results[at] && `roll-out ${id} failed: ${describeFailure(results[at])}`,
       isChanged: checks.some((check, index) =>
@@ -215,10 +221,6 @@ export class GuardedRuns {
 
 function holderOf({ id }: GuardedRun): string {
   return `roll-out ${id}`;
-}
-
-function isPassing(outcome: Outcome): boolean {
-  return isSuccess(outcome) || outcome.status === "warning";
 }
 
 function notChanged(checks: readonly Check[], why: string): Report {
