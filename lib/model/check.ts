@@ -243,7 +243,7 @@ export type ActionEnd =
 export interface ActionResult {
   /** How it ended. */
   readonly end: ActionEnd;
-  /** The first 64 KiB of its output. */
+  /** The first 64 KiB of its output. After a failure, up to 16 KiB of these are its last lines, after a line `…`. */
   readonly output: string;
   /** How many bytes of output were cut. */
   readonly droppedBytes: number;

@@ -31,7 +31,7 @@ export interface ActionRecord {
    * still run.
    */
   readonly survivors?: string;
-  /** The first 64 KiB of its output. */
+  /** The first 64 KiB of its output. After a failure, up to 16 KiB of these are its last lines, after a line `…`. */
   readonly output: string;
   /** Number of bytes of output that were cut. */
   readonly dropped_bytes: Integer;

@@ -224,3 +224,11 @@ Deno.test("its records follow its folder, whose path a renamed machine changes, 
     assertEquals(shown(result), [{ type: "exited", code: 6 }, `${Deno.cwd()}\n`, 0]);
   });
 });
+
+Deno.test("a detached action keeps the end of a long output", async () => {
+  await withActions(async ({ start, wait }) => {
+    await start("seq 200000; echo fatal >&2; exit 1");
+    const { lastOutput } = await wait();
+    assertEquals([lastOutput.length, lastOutput.slice(-13)], [48 * 1024, "200000\nfatal\n"]);
+  });
+});

@@ -200,3 +200,8 @@ Deno.test("if the spare shell was killed, the next action starts another one", a
   await runHelper(script, { args: [spare], outputLimitBytes: 0 });
   assertEquals((await run("echo runs", { shells })).output, "runs\n");
 });
+
+Deno.test("an action keeps the end of a long output if it is asked to", async () => {
+  const { lastOutput } = await run("seq 200000; echo fatal >&2", { keepsLastOutput: true });
+  assertEquals([lastOutput?.length, lastOutput?.slice(-13)], [48 * 1024, "200000\nfatal\n"]);
+});

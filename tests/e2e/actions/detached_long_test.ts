@@ -1,5 +1,6 @@
 /** Actions that outlive the daemon, shown with real programs. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { utf8Length } from "../../../lib/base/utf8.ts";
 import { type Answer, PATIENCE_MS, TestCluster } from "../../support/cluster.ts";
 import { eventually, isRunning } from "../../support/process.ts";
 import { RestartingCluster } from "../../support/restarting_cluster.ts";
@@ -172,8 +173,9 @@ Deno.test("a detached action ends while no daemon runs, and is found with its ex
     assertEquals(states, { done: ["two"] });
   });
   const ended = answer.result("two", "wait")?.action;
-  assertEquals([ended?.end, ended?.code, ended?.output.length], ["exited", 3, 65_536]);
-  assertEquals(ended?.dropped_bytes, 100_007 - 65_536);
+  const gapBytes = utf8Length("\n…\n");
+  assertEquals([ended?.end, ended?.code, utf8Length(ended?.output)], ["exited", 3, 65_536]);
+  assertEquals(ended?.dropped_bytes, 100_007 - 65_536 + gapBytes);
 });
 
 Deno.test("the next daemon checks again after a detached action that has ended with 0, and says repaired", async () => {
