@@ -88,12 +88,13 @@ containerTest("log reads the journal, and it and succeeded outlast a reboot", as
     container.sh(`printf '${text}\\n' >/said; systemctl start app; journalctl --sync`);
   const checks = {
     words: { type: "log", unit: "app", regex: "ERROR" },
-    priority: { type: "log", unit: "app", priority: "err" },
+    priority: { type: "log", unit: "alias", priority: "err" },
     typo: { type: "log", unit: "ap" },
     job: { type: "service", name: "app", succeeded: "<1h" },
   };
   await container.sh(`
     printf '%s\\n' '[Service]' Type=oneshot 'ExecStart=sh -c "cat /said; sleep 0.3"' >/etc/systemd/system/app.service
+    ln -s app.service /etc/systemd/system/alias.service; systemctl daemon-reload
     mkdir -p /var/log/journal; journalctl --flush
     echo '${JSON.stringify(checks)}' >/checks.json
   `);

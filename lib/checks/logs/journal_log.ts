@@ -21,7 +21,8 @@ const ENTRIES_SCRIPT = `
   shift
   journalctl --quiet --no-pager --all --output=json "$@" | head -c "$bytes"
 `;
-const LOAD_STATE_SCRIPT = 'systemctl show -p LoadState -- "$1"';
+const SHOW_SCRIPT = 'systemctl show -p Id,LoadState -- "$1"';
+const WILDCARD = /[*?[]/;
 
 /** The place in the journal. */
 export interface JournalPlace {
@@ -51,7 +52,11 @@ export async function readJournalLog(
 ): Promise<LogReading<JournalPlace>> {
   // The host refuses this to a confined check whose token lacks the path.
   const isPersistent = await context.host.fileStatus(JOURNAL_DIRECTORY, context) !== undefined;
-  if (context.isConfined && /[*?[]|^gossipcheck/.test(unit)) {
+  const { names, isNotFound } = await findUnit(unit, context);
+  if (
+    context.isConfined &&
+    names.some((name) => WILDCARD.test(name) || name.startsWith("gossipcheck"))
+  ) {
     throw new HostError(`unit ${unit} may be the daemon's own: its log needs the role admin`);
   }
   const isSpent = startBudget(context);
@@ -63,7 +68,8 @@ export async function readJournalLog(
   }
   const matches = new MatchCounter(filter, context);
   const finish = async (cursor: string, loss?: Loss) => {
-    const isMissing = matches.count === 0 && await isUnknown(unit, context);
+    const isMissing = matches.count === 0 && isNotFound &&
+      await firstCursor([`--unit=${unit}`, "--lines=1"], context) === undefined;
     return { place: { cursor }, matches, isBehind: false, loss, isMissing };
   };
   if (from === "end") return await finish(end);
@@ -77,7 +83,10 @@ export async function readJournalLog(
       }
       : { reason: "the journal has dropped entries that were not read" };
   }
-  const selection = [`--unit=${unit}`, ...priority ? [`--priority=${priority}`] : []];
+  const selection = [
+    ...names.map((name) => `--unit=${name}`),
+    ...priority ? [`--priority=${priority}`] : [],
+  ];
   const since = "lastMs" in from ? `--since=-${Math.ceil(from.lastMs / 1_000)}s` : "";
   for (;;) {
     // With `--after-cursor`, some versions skip an entry if that of the cursor is not selected.
@@ -131,11 +140,17 @@ async function firstCursor(
   return entries[0]?.cursor;
 }
 
-/** Whether neither systemd nor the journal knows a unit, as for a mistyped name. */
-async function isUnknown(unit: string, context: ProbeContext): Promise<boolean> {
-  const { output } = await context.host.inspect(LOAD_STATE_SCRIPT, { ...context, args: [unit] });
-  return output.includes("LoadState=not-found") &&
-    await firstCursor([`--unit=${unit}`, "--lines=1"], context) === undefined;
+/** What systemd knows of a unit. The journal has the messages of an alias under the main name. */
+async function findUnit(
+  unit: string,
+  context: ProbeContext,
+): Promise<{ names: string[]; isNotFound: boolean }> {
+  const { output } = await context.host.inspect(SHOW_SCRIPT, { ...context, args: [unit] });
+  const id = WILDCARD.test(unit) ? undefined : /^Id=(.+)$/m.exec(output)?.[1];
+  return {
+    names: id === undefined ? [unit] : [unit, id],
+    isNotFound: output.includes("LoadState=not-found"),
+  };
 }
 
 /** The start of a cursor changes when the entry is moved from memory to the disk. */
