@@ -250,3 +250,9 @@ export class WireError extends GossipcheckError {
     this.reason = reason;
   }
 }
+
+/**
+ * How the refusal of an unsigned change begins. A refusal travels as text, also between releases, and
+ * `gcheck` adds its advice by these words: they must stay.
+ */
+export const NOT_SIGNED_BY = "it is not signed by";

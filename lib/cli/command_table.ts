@@ -2,7 +2,7 @@
  * The code of each command of `gcheck`, which is loaded when the command runs.
  * @module
  */
-import { EXIT_STATUS } from "../base/errors.ts";
+import { EXIT_STATUS, NOT_SIGNED_BY } from "../base/errors.ts";
 import { inFlag } from "../base/flag_errors.ts";
 import { mustCompile } from "../model/target.ts";
 import { type CommandName, takesFlag } from "./definitions/groups.ts";
@@ -73,7 +73,7 @@ export async function dispatchCommand(context: CommandContext): Promise<number> 
     }
     return await (planner ? (await planner(context)).send() : CODE[command]!(context));
   } catch (error) {
-    const isUnsigned = error instanceof Error && error.message.includes("it is not signed by ");
+    const isUnsigned = error instanceof Error && error.message.includes(NOT_SIGNED_BY);
     if (isUnsigned && takesFlag(command, "sign") && !context.clusters) {
       error.message += ": give -sign KEYFILE";
     }

@@ -3,6 +3,7 @@
  * one of them and be valid by this node's clock.
  * @module
  */
+import { NOT_SIGNED_BY } from "../base/errors.ts";
 import { equals } from "@std/bytes";
 import { formatDuration } from "../base/duration.ts";
 import type { Batch } from "../model/batch.ts";
@@ -76,8 +77,8 @@ export class TrustGate {
     const keys = `a key in this node's trusted keys (${file})`;
     const trusted = "a key that this node trusts";
     if (batch.signature.length === 0) {
-      const reason = `it is not signed by ${keys}`;
-      return { refusal: { reason, toOrigin: `it is not signed by ${trusted}` } };
+      const reason = `${NOT_SIGNED_BY} ${keys}`;
+      return { refusal: { reason, toOrigin: `${NOT_SIGNED_BY} ${trusted}` } };
     }
     const read = readBatchSignature(batch.signature);
     if (read === undefined) return told("its signature is of a form that is not known here");
