@@ -8,7 +8,7 @@ import { weightOf } from "../../base/rendezvous.ts";
 import type { LogFields } from "../../runtime/runtime.ts";
 import type { ReceiverState } from "../../status/receiver_model.ts";
 import type { Alert } from "../alert.ts";
-import { findRules } from "../kinds.ts";
+import { findRules, isEvent } from "../kinds.ts";
 import { compareAlerts, type ComparedAlert, type IncidentGroup } from "../log/comparison.ts";
 import { isOwed } from "../log/deliveries.ts";
 import { recordAcceptance, recordAttempt, recordUnsent } from "../log/delivery_edits.ts";
@@ -163,7 +163,10 @@ export class Dispatcher {
     const hadDue = this.#due.some(({ compared }) => !this.#refusals.has(compared.key));
     if (ripe.length === changes.length || hadDue) return;
     this.#findDue();
-    if (this.#nextNotification().length > 0) this.#log.edit(findChanges());
+    // The end of an event tells nothing, so no change goes early with it.
+    const tells = ({ compared, reported }: DueMessage) =>
+      reported.length > 0 || !isEvent(compared.subject);
+    if (this.#nextNotification().some(tells)) this.#log.edit(findChanges());
   }
 
   /** Alertmanager groups incidents itself. */
@@ -245,6 +248,7 @@ export class Dispatcher {
     const { turns } = this.#host;
     if (this.#isSending) return;
     this.#isSending = true;
+    await this.#takeOver();
     if (this.#nextNotification().length > 0) {
       // The turn is kept, so that the other senders follow Retry-After too.
       if (health.isAskedToWait) await turns.take(name);
@@ -330,14 +334,22 @@ export class Dispatcher {
     }
   }
 
-  /** Takes over what fires in an Alertmanager, and keeps that from expiring. */
+  /** Takes over what fires in an Alertmanager. A message needs that to end the alerts that it replaces. */
+  async #takeOver(): Promise<void> {
+    const receiver = this.#receiver;
+    if (receiver.kind !== "alertmanager" || this.#rank === undefined || !this.#round) return;
+    const adopt = await this.#poster.adopt(receiver, this.#ledger.serial > 0);
+    if (adopt === undefined) return;
+    this.#log.edit(adopt(readLog(this.#log.log)));
+    this.#tracked = undefined;
+  }
+
+  /** Keeps what fires in an Alertmanager from expiring. */
   async #keepPosted(): Promise<void> {
     const receiver = this.#receiver;
     if (receiver.kind !== "alertmanager" || this.#rank === undefined) return;
-    const adopt = this.#round && await this.#poster.adopt(receiver, this.#ledger.serial > 0);
-    if (adopt) this.#log.edit(adopt(readLog(this.#log.log)));
     const view = this.#view();
-    if (view && (adopt || this.#placed !== this.#tracked)) this.#poster.track(view);
+    if (view && this.#placed !== this.#tracked) this.#poster.track(view);
     this.#tracked = this.#placed;
     await this.#poster.repeat(receiver, () => this.#view());
   }

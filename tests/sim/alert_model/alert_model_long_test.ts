@@ -101,10 +101,13 @@ Deno.test("the receivers get what the model says, and nothing else", async (t) =
 
 for (
   const [seed, rule] of [
+    [22, "a silenced repair is told at the end of the silence, also if its schedule is gone"],
+    [23, "a sender that has just started ends the warning of an incident that it raises"],
     [47, "a second sender does not repeat a warning that has just become critical"],
     [72, "a suspect keeps its vote, and the ack of a warning at a brake ends with a failure"],
     [148, "the end of a severity is not repeated when that severity returns"],
     [189, "other words of a log that flaps are no update"],
+    [199, "no change goes early with the end of a repair's alert in Alertmanager"],
     [225, "a first run that waits for its repair is no change"],
     [226, "a member that fails again is news, also if the others flap"],
     [347, "a member that joins as critical is told once, and hides no later incident"],

@@ -164,6 +164,7 @@ class AlertAudit {
       const repairs = this.#trace.facts
         .filter((each) => each.type === "repair" && each.node === node && each.check === check);
       const told = this.#messages.filter((each) => names(each, node));
+      const holds = line.spans(({ is }) => is === "undecided");
       for (const { atMs } of repairs) {
         const dueMs = this.#deadline(atMs, (UPDATE_WAITS + 1) * this.#story.waitMs);
         const isOwed = dueMs < this.#trace.endMs && line.during(atMs, dueMs).every(isDue);
@@ -176,10 +177,13 @@ class AlertAudit {
         const recent = line.during(this.#seenFrom(atMs), atMs);
         // What has happened is told, also if its check is removed while the message waits.
         const hasWaited = recent.some(isDeliberate) &&
-          earlier.some((each) =>
-            atMs <= this.#deadline(each.atMs, (UPDATE_WAITS + 1) * this.#story.waitMs) &&
-            line.during(each.atMs, atMs).some(isDue)
-          );
+          earlier.some((each) => {
+            const hold = holds.find((it) => it.fromMs <= each.atMs && each.atMs < it.untilMs);
+            const freeMs = hold?.untilMs ?? each.atMs;
+            return freeMs < atMs &&
+              atMs <= this.#deadline(freeMs, (UPDATE_WAITS + 1) * this.#story.waitMs) &&
+              !line.during(each.atMs, atMs).every(isOver);
+          });
         if (earlier.length <= index) {
           yield [atMs, "is told more often than it ran", node];
         } else if (!recent.some(isDue) && !hasWaited) {

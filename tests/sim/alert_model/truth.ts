@@ -158,12 +158,10 @@ export class Truth {
   judge(receiver: Receiver, subject: string, node: string): Verdict {
     const [kind, check] = subject.split(" ") as [string, string?];
     const member = this.#members.get(node);
-    if (member === undefined || !this.#selects(check)) return REMOVED;
+    if (member === undefined) return REMOVED;
+    if (kind === "repair") return this.#judgeRepair(receiver, node, check!);
+    if (!this.#selects(check)) return REMOVED;
     if (check === undefined) return this.#judgeMember(kind, node, member);
-    if (kind === "repair") {
-      if (receiver.level === 2 || scheduleOf(check) === JOB) return ENDED;
-      return this.#isHeld(node, check) ? UNDECIDED : { is: "due", level: 1 };
-    }
     const { alertAfter, isPaused } = this.#schedules.get(scheduleOf(check))!;
     const state = member.checks.get(check);
     if (state === undefined) return UNDECIDED;
@@ -226,13 +224,23 @@ export class Truth {
   }
 
   /** An alert about a member is selected if one of its schedules is. */
+  /** A repair has happened, so it waits for the end of a hold also if its check is removed meanwhile. */
+  #judgeRepair(receiver: Receiver, node: string, check: string): Verdict {
+    if (receiver.level === 2 || scheduleOf(check) === JOB) return ENDED;
+    if (this.#matches(check) && this.#isHeld(node, check)) return UNDECIDED;
+    return this.#selects(check) ? { is: "due", level: 1 } : REMOVED;
+  }
+
+  #matches(check: string): boolean {
+    const [schedule, name = ""] = check.split("/");
+    return schedule === (this.match.schedule ?? schedule) &&
+      name.startsWith(this.match.check?.replace("*", "") ?? "");
+  }
+
   #selects(check: string | undefined): boolean {
-    const selected = [...this.#schedules].flatMap(([schedule, { checks }]) =>
-      checks.filter((name) =>
-        schedule === (this.match.schedule ?? schedule) &&
-        name.startsWith(this.match.check?.replace("*", "") ?? "")
-      ).map((name) => `${schedule}/${name}`)
-    );
+    const selected = [...this.#schedules]
+      .flatMap(([schedule, { checks }]) => checks.map((name) => `${schedule}/${name}`))
+      .filter((each) => this.#matches(each));
     if (check !== undefined) return selected.includes(check);
     return selected.length > 0 || Object.keys(this.match).length === 0;
   }
