@@ -89,6 +89,7 @@ interface Instance {
   readonly item?: Scope["item"];
 }
 
+const EXPECTED_TYPE = 'expected a type such as "command"; "gcheck help types" lists all';
 const TYPE_NAMES = CHECK_TYPES.map((type) => type.name);
 
 /** Gets a warning: something in a file that is accepted, but probably not what its author meant. */
@@ -467,7 +468,7 @@ class CheckFileReader {
     if (isOpen) return undefined;
     const type = typeof value === "string" ? checkType(value) : undefined;
     if (type !== undefined) return type;
-    let message = `is missing; expected one of ${TYPE_NAMES.join(", ")}`;
+    let message = `is missing; ${EXPECTED_TYPE}`;
     if (value !== undefined) {
       message = valueProblem(TEXT, value) ?? unknownType(String(value));
     }
@@ -523,9 +524,7 @@ function instancesOf({ source, property, items }: Definition): readonly Instance
 
 function unknownType(name: string): string {
   const nearest = nearWord(name, TYPE_NAMES);
-  const hint = nearest === undefined
-    ? `expected one of ${TYPE_NAMES.join(", ")}`
-    : `the nearest known type is "${nearest}"`;
+  const hint = nearest === undefined ? EXPECTED_TYPE : `the nearest known type is "${nearest}"`;
   return `is unknown: ${quote(name)}; ${hint}`;
 }
 

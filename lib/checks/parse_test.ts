@@ -3,7 +3,6 @@ import { CheckFileError } from "../base/errors.ts";
 import { CHECK_FILE_MAX_BYTES } from "../base/limits.ts";
 import { formatProblem } from "./parse.ts";
 import { parseCheckFile } from "../../tests/support/samples/check_file.ts";
-import { CHECK_TYPES } from "./registry.ts";
 
 function parse(text: string): ReturnType<typeof parseCheckFile> {
   return parseCheckFile(new TextEncoder().encode(text));
@@ -114,14 +113,12 @@ Deno.test("a file in UTF-16 is read", () => {
   assertEquals(parseCheckFile(bytes).map(({ name }) => name), ["ü"]);
 });
 
-const TYPE_NAMES = CHECK_TYPES.map(({ name }) => name).join(", ");
-
 /** The value of a check in the file, and the expected problem. */
 const BAD_CHECKS: readonly (readonly [string, string])[] = [
   ["5", 'column 7: check "a": must be an object with at least a "type", not a number'],
   [
     "{}",
-    `column 2: check "a": field "type": is missing; expected one of ${TYPE_NAMES}`,
+    'column 2: check "a": field "type": is missing; expected a type such as "command"; "gcheck help types" lists all',
   ],
   [
     '{"type": "file_exist", "path": "/x"}',
