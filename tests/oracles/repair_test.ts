@@ -152,6 +152,7 @@ containerTest("repairs refuse what would do harm", async (host) => {
     ln /private/file /home/eve/hard; ln -s /private /tmp/planted; chown -h eve /tmp/planted
     mkdir /home/ida/.ssh; ln -s /private/file /home/ida/.ssh/authorized_keys
     mkdir /real; ln -s real /ours; ln -s /private /home/eve/old; echo x >/home/eve/own
+    install -m 4755 /dev/null /tool
     echo 'remote:x:5000:5000::/:/bin/sh' >/var/lib/extrausers/passwd
     echo 'remote:x:5000:' >/var/lib/extrausers/group
     sed -i -E 's/^(passwd|group):.*/& extrausers/' /etc/nsswitch.conf
@@ -170,6 +171,7 @@ containerTest("repairs refuse what would do harm", async (host) => {
     [path("/.config/a", { home: "~hal", filetype: "directory", owner: "hal" }), /^repaired/],
     [path("/full", { absent: true }), /^refused: \/full is not empty/],
     [path("/etc/passwd", { filetype: "directory" }), /^refused: \/etc\/passwd is a file/],
+    [path("/tool", { group: "hal" }), /^refused: \/tool has the mode 4755, .* add the "mode"/],
     [path("/nothing", { mode: "0644" }), /^refused: a repair creates only/],
     [path("/full/of", { owner: "nobody-here" }), "fail: no such user: nobody-here"],
     [{ type: "user", name: "eve", ssh_keys: sshKey(1) }, /^error: .*\.ssh is a symbolic link/],

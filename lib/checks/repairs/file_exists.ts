@@ -21,6 +21,8 @@ import {
 
 const OWNER = textRule("one name; for an id, use uid or gid", /^(?!\d+$)[^\p{Cc}:-][^\p{Cc}:]*$/u);
 
+const SET_ID_BITS = 0o6000;
+
 const RULES = {
   path: textRule("a path without control characters", /^\P{Cc}+$/u),
   filetype: textRule(
@@ -116,6 +118,12 @@ export const FILE_EXISTS_REPAIR: RepairType = {
     const changes = await attributeChanges(fields, made ? undefined : file, context);
     const steps = made ? [made] : [];
     if (changes.length === 0) return { steps };
+    if (file?.type === "file" && file.mode & SET_ID_BITS && !("mode" in fields)) {
+      throw new RepairRefusal(
+        `${path} has the mode ${file.mode.toString(8)}, and a new owner or group would clear ` +
+          'its set-ID bits; add the "mode" that it must have',
+      );
+    }
     const { owner = fields.uid ?? "", group = fields.gid ?? "" } = fields;
     const values = [owner, group, wantedMode(fields) ?? ""].map(String);
     const set = {
