@@ -164,8 +164,9 @@ class Player implements Disposable {
   #define(schedule: string, version: Version): Promise<unknown> {
     const { checks, everyMs, alertAfter, alertWhen, failWhen } = version;
     if (schedule === JOB) {
+      // A story begins on a Wednesday, so the job runs only when it is told to.
       const line =
-        `schedule add ${JOB} -file checks.json -job -cron @monthly -drain 6s -arbiters n0`;
+        `schedule add ${JOB} -file checks.json -job -cron @weekly -drain 6s -arbiters n0`;
       return this.#gcheck(line, { type: "define", schedule, version }, repaired(JOB_CHECK));
     }
     const sizes = { size: `<${2 * WARNING_BYTES}`, warn: { size: `<${WARNING_BYTES}` } };
