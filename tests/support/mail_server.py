@@ -4,6 +4,7 @@ Prints a line for each login and each mail, and "ready" when all servers listen.
 starttls requires STARTTLS and a login, smtps requires a login, plain offers a login without TLS,
 and optional offers STARTTLS and requires nothing.
 """
+import os
 import ssl
 import sys
 import threading
@@ -14,18 +15,23 @@ from aiosmtpd.smtp import AuthResult
 LOGIN = (b"ops@example.com", b"p@ss:w/rd")
 
 
+def tell(*words):
+    """Each server has a thread of its own, and print() would mix the words of their lines."""
+    os.write(1, (" ".join(words) + "\n").encode())
+
+
 class Server:
     def __init__(self, kind):
         self.kind = kind
 
     def authenticate(self, server, session, envelope, mechanism, data):
         success = (data.login, data.password) == LOGIN
-        print(self.kind, "login", "accepted" if success else "refused", flush=True)
+        tell(self.kind, "login", "accepted" if success else "refused")
         return AuthResult(success=success, handled=False)
 
     async def handle_DATA(self, server, session, envelope):
         way = "encrypted" if server.transport.get_extra_info("ssl_object") else "plain"
-        print(self.kind, "mail", way, *envelope.rcpt_tos, flush=True)
+        tell(self.kind, "mail", way, *envelope.rcpt_tos)
         return "250 ok"
 
 
@@ -42,5 +48,5 @@ for kind, port in (each.split(":") for each in servers):
     server = Server(kind)
     Controller(server, "127.0.0.1", int(port), ready_timeout=60, server_hostname="mail.test",
                authenticator=server.authenticate, **OPTIONS[kind]).start()
-print("ready", flush=True)
+tell("ready")
 threading.Event().wait()
