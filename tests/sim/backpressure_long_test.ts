@@ -1,10 +1,10 @@
 /** More batches than a cluster can take, as fast as a client can send them. */
 import { assert, assertEquals, assertGreater, assertLess } from "@std/assert";
-import { BusyError } from "../../../lib/base/errors.ts";
-import { DEFAULT_GOSSIP_SETTINGS, type GossipSettings } from "../../../lib/batches/settings.ts";
-import type { GossipEvent } from "../../../lib/batches/types.ts";
-import { GossipWorld } from "../../sim/simulator/gossip_world.ts";
-import { memoryInUseBytes } from "../../support/heap.ts";
+import { BusyError } from "../../lib/base/errors.ts";
+import { DEFAULT_GOSSIP_SETTINGS, type GossipSettings } from "../../lib/batches/settings.ts";
+import type { GossipEvent } from "../../lib/batches/types.ts";
+import { GossipWorld } from "./simulator/gossip_world.ts";
+import { memoryInUseBytes } from "../support/heap.ts";
 
 const NODES = 20;
 
