@@ -62,7 +62,7 @@ import { TARGET } from "../model/target.ts";
 import { SILENCE_INFO_FIELDS } from "../silences/codec.ts";
 import type { Address } from "../runtime/runtime.ts";
 import { SCHEDULE_NAME, TOKEN } from "../model/schedule_codec.ts";
-import { SETTINGS_FIELDS } from "../status/schedule_settings.ts";
+import { SETTINGS_FIELDS } from "../model/schedule_settings.ts";
 import { type Drain, type MemberStatus, STANDINGS } from "../status/fleet_model.ts";
 import type {
   BatchEnd,

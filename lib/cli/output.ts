@@ -5,7 +5,7 @@
 import type { BatchReport } from "../status/batch_report.ts";
 import { csvText } from "../status/csv_text.ts";
 import { reportFormat } from "../status/formats/registry.ts";
-import { jsonDocument, jsonLines } from "../status/json_records.ts";
+import { jsonDocument, jsonLines } from "../status/records/json_records.ts";
 import {
   type ArrivedResults,
   type FormatFailure,

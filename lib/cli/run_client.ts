@@ -296,7 +296,7 @@ export async function runClient(settings: ClientSettings): Promise<number> {
   } catch (error) {
     if (!(error instanceof UnreachableError) || error.reason !== "no_daemon") throw error;
     if (formatAddress(context.settings.server) !== CLIENT_FLAGS.server.default) throw error;
-    const { isInNoCluster } = await import("./commands/host_service.ts");
+    const { isInNoCluster } = await import("./commands/members/host_service.ts");
     if (!await isInNoCluster()) throw error;
     const hint =
       'this host is in no cluster yet: "gcheck init" starts one, "gcheck join" joins one';

@@ -17,7 +17,7 @@ import {
 import { type DefinitionVersions, sharedDefinition } from "../schedules/versions.ts";
 import { authorText } from "../status/author.ts";
 import { compareNames, describeNames } from "../status/name_list.ts";
-import { withOldNames } from "../status/old_names.ts";
+import { withOldNames } from "../status/records/old_names.ts";
 import { lacksMajority, type ScheduleInfo } from "../status/schedule_model.ts";
 import {
   blockedText,
@@ -27,7 +27,7 @@ import {
   scheduleRecord,
   type StageFailureRecord,
   stageNotes,
-} from "../status/schedule_records.ts";
+} from "../status/records/schedule_records.ts";
 import { plural } from "../status/text/counts.ts";
 import { timeText } from "../status/text/times.ts";
 import { paint, type Style, table, type TextOptions } from "../status/text/table.ts";

@@ -12,14 +12,14 @@ import type { Outcome } from "../model/check.ts";
 import type { TagChange } from "../model/tag_change.ts";
 import type { Silences } from "../silences/silences.ts";
 import { coversMember } from "../status/silence_model.ts";
-import { type BatchOrder, startBatchOrder } from "./batch_order.ts";
-import { BatchRuns } from "./batch_runs.ts";
+import { type BatchOrder, startBatchOrder } from "./batches/batch_order.ts";
+import { BatchRuns } from "./batches/batch_runs.ts";
 import type { Core } from "./core.ts";
-import { EarlierBatches } from "./earlier_batches.ts";
+import { EarlierBatches } from "./batches/earlier_batches.ts";
 import { logBatches } from "./events.ts";
-import type { GuardedRuns } from "./guarded_runs.ts";
-import { OriginClocks } from "./origin_clocks.ts";
-import { OrphanedRollouts } from "./orphaned_rollouts.ts";
+import type { GuardedRuns } from "./batches/guarded_runs.ts";
+import { OriginClocks } from "./batches/origin_clocks.ts";
+import { OrphanedRollouts } from "./batches/orphaned_rollouts.ts";
 import type { Running } from "./running.ts";
 
 /** The parts of a daemon that its batches use. */

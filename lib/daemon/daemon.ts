@@ -32,7 +32,7 @@ import { chooseState, type ChosenState } from "./cluster.ts";
 import { Core, type Resources } from "./core.ts";
 import type { DaemonEvents } from "./events.ts";
 import { FactWatch } from "./fact_watch.ts";
-import { GuardedRuns } from "./guarded_runs.ts";
+import { GuardedRuns } from "./batches/guarded_runs.ts";
 import { serveHealth } from "../drains/member_health.ts";
 import { ServiceGuard } from "../drains/service_guard.ts";
 import { guardStages } from "../drains/stage_guard.ts";

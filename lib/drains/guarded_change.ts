@@ -1,6 +1,6 @@
 /**
  * The steps of a guarded change on its member: drain, change, verify and return. Roll-outs
- * (`lib/daemon/guarded_runs.ts`) and schedules (`lib/schedules/repair_drain.ts`) decide only when
+ * (`lib/daemon/batches/guarded_runs.ts`) and schedules (`lib/schedules/repair_drain.ts`) decide only when
  * each step is due. Each step is durable before it takes effect, so a later session continues.
  * @module
  */

@@ -1,7 +1,7 @@
 import { assertEquals, assertLess } from "@std/assert";
 import { largeFleet } from "../../tests/support/samples/large_fleet.ts";
 import type { FleetStatus, MemberStatus } from "../status/fleet_model.ts";
-import { fleetReport } from "../status/fleet_report.ts";
+import { fleetReport } from "../status/fleet/fleet_report.ts";
 import { TEXT_FORMAT } from "../status/formats/text.ts";
 import { statusOnScreen } from "../status/text/status_screen.ts";
 import { briefStatus } from "./brief_status.ts";

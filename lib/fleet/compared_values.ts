@@ -3,7 +3,7 @@
  * @module
  */
 import type { Clock } from "../runtime/runtime.ts";
-import { comparedKey } from "../status/differences.ts";
+import { comparedKey } from "../status/fleet/differences.ts";
 import type { ComparedValue } from "../status/fleet_model.ts";
 import type { ScheduleInfo, ScheduleRan } from "../status/schedule_model.ts";
 

@@ -7,7 +7,7 @@ import { CHECKS_MAX } from "../base/limits.ts";
 import type { PeerCalls } from "../cluster/transport/peer_calls.ts";
 import { isSuccess } from "../model/check.ts";
 import type { Timers } from "../runtime/runtime.ts";
-import { fingerprintOf } from "../status/fingerprint.ts";
+import { fingerprintOf } from "../status/fleet/fingerprint.ts";
 import type { FleetStatus, MemberStatus, RunState } from "../status/fleet_model.ts";
 import { findingsOf, isFinding } from "../status/outcomes.ts";
 import type { ScheduleInfo } from "../status/schedule_model.ts";

@@ -20,7 +20,7 @@ import type {
   OwnState,
   RunState,
 } from "../status/fleet_model.ts";
-import { fingerprintOf } from "../status/fingerprint.ts";
+import { fingerprintOf } from "../status/fleet/fingerprint.ts";
 import {
   type ScheduleEvent,
   type ScheduleInfo,
@@ -33,7 +33,7 @@ import { TimerSet } from "../runtime/timer_set.ts";
 import type { Edited } from "../status/author.ts";
 import type { Availability, AvailabilityQuery } from "../status/availability.ts";
 import { BARS, gatherAvailability, ownBars } from "./availability.ts";
-import { withAccepted } from "../status/accepted.ts";
+import { withAccepted } from "../status/fleet/accepted.ts";
 import { SUMMARY } from "./codec.ts";
 import { Collector } from "./collector.ts";
 import { OwnRollouts } from "./compared_values.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { FleetStatus, FleetView, MemberStatus, RunState } from "../status/fleet_model.ts";
-import { type FleetVerdict, isJudgedAcross, judgeFleet } from "../status/fleet_verdict.ts";
+import { type FleetVerdict, isJudgedAcross, judgeFleet } from "../status/fleet/fleet_verdict.ts";
 import { excuseFailures, excuseResult } from "../status/outcomes.ts";
 import { isStagedVersion, scheduleOn, type ScheduleView } from "../status/schedule_model.ts";
 import type { SilenceInfo } from "../status/silence_model.ts";

@@ -21,7 +21,7 @@ import type {
   ScheduleInfo,
   ScheduleRan,
 } from "../status/schedule_model.ts";
-import { dueResult } from "../status/due.ts";
+import { dueResult } from "../status/fleet/due.ts";
 import { criticalSeries, isCritical } from "../status/outcomes.ts";
 import { cutResult, REPAIRS, RUN_STATE } from "./codec.ts";
 import { nextCompared } from "./compared_values.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { isSuccess } from "../model/check.ts";
-import { listAwaited } from "../status/awaited_runs.ts";
+import { listAwaited } from "../status/fleet/awaited_runs.ts";
 import type {
   Drain,
   MemberStatus,

@@ -26,8 +26,7 @@ import {
   type ValueType,
 } from "../base/msgpack_codec.ts";
 import { exactRow, MEMBER, TOKEN } from "../model/schedule_codec.ts";
-import type { ScheduleSettings } from "../status/schedule_model.ts";
-import { storedFields } from "../status/schedule_settings.ts";
+import { type ScheduleSettings, storedFields } from "../model/schedule_settings.ts";
 
 /** The collection of definitions. */
 export const DEFINITIONS = "schedules";

@@ -1,5 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
-import { SETTINGS_FIELDS } from "../status/schedule_settings.ts";
+import { SETTINGS_FIELDS } from "../model/schedule_settings.ts";
 import { decodeDefinition, encodeDefinition } from "./definition.ts";
 import { diffDefinitions } from "./difference.ts";
 

@@ -5,8 +5,7 @@
 import type { Check, FieldName } from "../model/check.ts";
 import { hiddenCheck, withheldCheck } from "../model/passwords.ts";
 import { formatDuration } from "../base/duration.ts";
-import type { ScheduleSettings } from "../status/schedule_model.ts";
-import { describeSettings } from "../status/schedule_settings.ts";
+import { describeSettings, type ScheduleSettings } from "../model/schedule_settings.ts";
 import { type Definition, hasNamedArbiters } from "./definition.ts";
 
 /** One value that differs. It was added if it has no `before`, and removed if it has no `after`. */

@@ -19,7 +19,7 @@ import {
   row,
 } from "../base/msgpack_codec.ts";
 import { MEMBER } from "../model/schedule_codec.ts";
-import { withStagedSettings } from "../status/schedule_settings.ts";
+import { withStagedSettings } from "../model/schedule_settings.ts";
 import {
   decodeDefinition,
   DEFINITION,

@@ -5,7 +5,7 @@
 import { isSuccess, isTolerated, type Severity } from "../model/check.ts";
 import { matchesPattern } from "../model/node_patterns.ts";
 import type { FleetStatus, MemberStatus } from "../status/fleet_model.ts";
-import { awaitsFirstRun } from "../status/fleet_verdict.ts";
+import { awaitsFirstRun } from "../status/fleet/fleet_verdict.ts";
 import { isTargeted } from "../status/member_selection.ts";
 import { type Finding, findingsOf } from "../status/outcomes.ts";
 import { isUp, type MemberInfo } from "../status/read_model.ts";

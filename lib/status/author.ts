@@ -3,7 +3,7 @@
  * @module
  */
 import type { Author } from "../model/sender.ts";
-import type { SenderRecord, Time } from "./json_types.ts";
+import type { SenderRecord, Time } from "./records/json_types.ts";
 import { isoTime } from "./text/times.ts";
 
 /** By the first word of an edit's detail: what it means that such a silence is added, and removed. */

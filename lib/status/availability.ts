@@ -2,7 +2,7 @@
  * Availability: for how long schedules and checks were good, in the steps of a period.
  * @module
  */
-import type { Integer, Time } from "./json_types.ts";
+import type { Integer, Time } from "./records/json_types.ts";
 import { isoTime } from "./text/times.ts";
 
 const HOUR_MS = 3_600_000;

@@ -2,7 +2,7 @@
  * The state of receivers, as clients and the status of the fleet see it.
  * @module
  */
-import type { Integer } from "./json_types.ts";
+import type { Integer } from "./records/json_types.ts";
 import { foldNames } from "./name_list.ts";
 import type { ScheduleInfo } from "./schedule_model.ts";
 

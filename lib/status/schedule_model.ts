@@ -2,32 +2,14 @@
  * Schedules as clients, the status of the fleet and notifications see them.
  * @module
  */
-import type { Amount } from "../model/amount.ts";
 import { type CheckResult, isAtMostWarning, type Severity } from "../model/check.ts";
-import type { Guard } from "../model/guard.ts";
 import type { Brakes, Timing } from "../model/schedule_codec.ts";
+import type { ScheduleSettings } from "../model/schedule_settings.ts";
 import type { Same } from "../model/same.ts";
 import type { Author } from "../model/sender.ts";
-import type { Target, TargetedMember } from "../model/target.ts";
+import type { TargetedMember } from "../model/target.ts";
 
 export type { Brakes, Timing };
-
-/** What an operator sets of a schedule, besides its checks. */
-export interface ScheduleSettings {
-  readonly timing: Timing;
-  readonly target: Target;
-  readonly brakes: Brakes;
-  /** Consecutive failing runs before a check alerts. */
-  readonly alertAfter: number;
-  /** Members on which a check must fail before it alerts. Default: one. */
-  readonly alertWhen?: Amount;
-  /** Present if a member drains itself for its repairs. */
-  readonly guard?: Guard;
-  /** Members on which a check must fail before it fails in the status, or alerts. Default: one. */
-  readonly failWhen?: Amount;
-  /** True if its repairs are planned work: a check that awaits one is due, which is no problem. */
-  readonly job?: boolean;
-}
 
 /** One check of a schedule, in short. */
 export interface ScheduledCheck {

@@ -4,9 +4,9 @@
  */
 import type { Severity } from "../model/check.ts";
 import { matchesNames, matchesPattern } from "../model/node_patterns.ts";
-import type { ReceiptRecord, Time } from "./json_types.ts";
+import type { ReceiptRecord, Time } from "./records/json_types.ts";
 import { compareNames } from "./name_list.ts";
-import { withOldNames } from "./old_names.ts";
+import { withOldNames } from "./records/old_names.ts";
 import { isoTime } from "./text/times.ts";
 
 /** The purposes of a silence. */

@@ -8,7 +8,7 @@ import { ROLE_OF } from "../../lib/http/api/writes.ts";
 import { ERROR_STATUS } from "../../lib/http/errors.ts";
 import { FETCH_STATUSES } from "../../lib/model/fetch.ts";
 import { STANDINGS } from "../../lib/status/fleet_model.ts";
-import { newNameOf, OLD_NAMES } from "../../lib/status/old_names.ts";
+import { newNameOf, OLD_NAMES } from "../../lib/status/records/old_names.ts";
 import { RECEIVER_KINDS } from "../../lib/status/receiver_model.ts";
 import { HOLDS, SILENCE_KINDS } from "../../lib/status/silence_model.ts";
 import { EXIT_STATUS_OF } from "../../lib/status/verdict.ts";
@@ -17,13 +17,13 @@ import { interfacesIn, table } from "./references.ts";
 
 /** The files that declare records. */
 const SOURCES = [
-  "lib/status/json_types.ts",
+  "lib/status/records/json_types.ts",
   "lib/base/errors.ts",
-  "lib/status/fleet_records.ts",
-  "lib/status/fetch_records.ts",
+  "lib/status/records/fleet_records.ts",
+  "lib/status/records/fetch_records.ts",
   "lib/status/availability.ts",
   "lib/status/author.ts",
-  "lib/status/schedule_records.ts",
+  "lib/status/records/schedule_records.ts",
   "lib/status/silence_model.ts",
   "lib/status/receiver_model.ts",
   "lib/status/clusters/cluster_records.ts",

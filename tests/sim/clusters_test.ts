@@ -8,8 +8,8 @@ import { INPUT_IN_BATCH_MAX_BYTES } from "../../lib/base/limits.ts";
 // gcheck would load them while virtual time passes.
 import "../../lib/cli/commands/check_file.ts";
 import "../../lib/cli/commands/guard.ts";
-import "../../lib/cli/commands/patch.ts";
-import "../../lib/cli/commands/run.ts";
+import "../../lib/cli/commands/batches/patch.ts";
+import "../../lib/cli/commands/batches/run.ts";
 import { check, DaemonWorld, repaired } from "./simulator/daemons.ts";
 import { startCommand } from "./simulator/gcheck.ts";
 import { WorldPackages } from "./simulator/packages.ts";

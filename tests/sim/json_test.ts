@@ -1,6 +1,6 @@
 /** All JSON has one style, and is what its reference says. */
 import { assert, assertEquals, assertMatch } from "@std/assert";
-import { newNameOf, OLD_NAMES } from "../../lib/status/old_names.ts";
+import { newNameOf, OLD_NAMES } from "../../lib/status/records/old_names.ts";
 import { Ajv2020 } from "../../lib/std/ajv.ts";
 import { jsonRecords, recordSchema } from "../../scripts/docs/json_records.ts";
 import { DaemonWorld, notifying, repaired } from "./simulator/daemons.ts";

@@ -9,7 +9,7 @@ import { PARALLEL_REQUESTS_MAX } from "../../lib/api/multiplexing.ts";
 import { DEFAULT_CLIENT_PORT, INPUT_IN_BATCH_MAX_BYTES } from "../../lib/base/limits.ts";
 import type { CommandContext } from "../../lib/cli/commands/context.ts";
 // Commands load these after their first request, while virtual time would pass.
-import "../../lib/cli/commands/failed_of.ts";
+import "../../lib/cli/commands/batches/failed_of.ts";
 import "../../lib/cli/commands/guard.ts";
 import { COMMANDS } from "../../lib/cli/definitions/groups.ts";
 import { formatKeyringFile } from "../../lib/cluster/wire/keyring.ts";

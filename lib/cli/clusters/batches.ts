@@ -16,13 +16,13 @@ import {
   missingRecords,
   reportRecord,
   resultRecord,
-} from "../../status/json_records.ts";
+} from "../../status/records/json_records.ts";
 import type { ArrivedResults } from "../../status/report_format.ts";
 import { isForScreen } from "../../status/text/blocks.ts";
 import { lacksNodes } from "../../status/verdict.ts";
 import { invalidChecks, readChecks } from "../commands/check_file.ts";
 import type { CommandContext, Requester } from "../commands/context.ts";
-import { seeLater } from "../commands/find_batch.ts";
+import { seeLater } from "../commands/batches/find_batch.ts";
 import { formatOutput, type Output } from "../output.ts";
 import { ProgressLine } from "../progress_line.ts";
 import { changeClusters, type ChangeCollector } from "./changes.ts";

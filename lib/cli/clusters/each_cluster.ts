@@ -19,7 +19,7 @@ import type { CommandContext } from "../commands/context.ts";
 import { apiOf, Forbidden } from "../commands/daemon_replies.ts";
 import { deriveContext } from "../commands/derived_context.ts";
 import { Interrupted } from "../commands/interrupted.ts";
-import { requireKnownNames } from "../commands/list_members.ts";
+import { requireKnownNames } from "../commands/members/list_members.ts";
 import { mistypedCondition } from "../slips.ts";
 
 /** One of several clusters. */

@@ -11,7 +11,7 @@ import {
   clustersRecord,
 } from "../../status/clusters/cluster_records.ts";
 import type { TimelineEvent } from "../../status/fleet_model.ts";
-import { historyRecord } from "../../status/fleet_records.ts";
+import { historyRecord } from "../../status/records/fleet_records.ts";
 import { csvText } from "../../status/csv_text.ts";
 import type { InventoryRecord } from "../../status/inventory.ts";
 import type { MemberInfo } from "../../status/read_model.ts";
@@ -23,7 +23,7 @@ import { isoTime } from "../../status/text/times.ts";
 import type { CommandContext, Output } from "../commands/context.ts";
 import { apiOf } from "../commands/daemon_replies.ts";
 import { readTimeline, warnOfUnknownName } from "../commands/watch/status.ts";
-import { factsOutput, membersOutput } from "../commands/list_members.ts";
+import { factsOutput, membersOutput } from "../commands/members/list_members.ts";
 import { listOutput } from "../schedule_output.ts";
 import { warn } from "../slips.ts";
 import { deriveContext } from "../commands/derived_context.ts";
@@ -57,7 +57,9 @@ export async function showClustersFacts(context: CommandContext): Promise<number
   if (inventoryColumns === undefined && output !== "csv") {
     return printJoined(context, passingParts(parts, factsOutput), factsOutput(joinNamed(parts)));
   }
-  const { inventoryOutput, listColumns, readInventory } = await import("../commands/inventory.ts");
+  const { inventoryOutput, listColumns, readInventory } = await import(
+    "../commands/members/inventory.ts"
+  );
   const read = await allClusters(parts.map(({ report: members, ...part }, index) => {
     if (members === undefined) return Promise.resolve(part as ClusterPart<InventoryRecord[]>);
     return attempt(withOwnNames(sites[index]!, members), (own) => readInventory(own, members));

@@ -8,8 +8,8 @@ import { clustersLines, clustersRecord } from "../../status/clusters/cluster_rec
 import { clustersOnScreen } from "../../status/clusters/clusters_screen.ts";
 import { joinReports } from "../../status/clusters/joined_report.ts";
 import type { FleetStatus } from "../../status/fleet_model.ts";
-import { statusLines, statusRecord } from "../../status/fleet_records.ts";
-import { fleetReport } from "../../status/fleet_report.ts";
+import { statusLines, statusRecord } from "../../status/records/fleet_records.ts";
+import { fleetReport } from "../../status/fleet/fleet_report.ts";
 import { reportFormat } from "../../status/formats/registry.ts";
 import { isForScreen } from "../../status/text/blocks.ts";
 import type { CommandContext } from "../commands/context.ts";

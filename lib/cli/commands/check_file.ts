@@ -10,8 +10,8 @@ import { formatProblem } from "../../checks/parse.ts";
 import { CheckFileError, EXIT_STATUS, type Problem, UsageError } from "../../base/errors.ts";
 import { printable } from "../../base/printable.ts";
 import { shownPath } from "../../base/paths.ts";
-import { problemRecord } from "../../status/json_records.ts";
-import type { ValidationRecord } from "../../status/json_types.ts";
+import { problemRecord } from "../../status/records/json_records.ts";
+import type { ValidationRecord } from "../../status/records/json_types.ts";
 import { plural } from "../../status/text/counts.ts";
 import { paint } from "../../status/text/table.ts";
 import { type Output, printFailure } from "../output.ts";
@@ -69,7 +69,7 @@ export async function planCheck(context: CommandContext): Promise<PlannedChange>
   const checks = await readChecks(context);
   if (checks === undefined) return planNothing(invalidChecks(context));
   warnOfSame(context, checks);
-  return await (await import("./send_batch.ts")).planChecks(context, checks);
+  return await (await import("./batches/send_batch.ts")).planChecks(context, checks);
 }
 
 /** Warns that a batch and `local-check` compare no members. */

@@ -10,7 +10,7 @@ import { BATCH_EXPIRES_DEFAULT_MS, PATH_MAX_BYTES } from "../../base/limits.ts";
 import { literalPath, unexpandedPart } from "../../base/paths.ts";
 import { utf8Length } from "../../base/utf8.ts";
 import { encodeWantedFile, type WantedFile } from "../../model/fetch.ts";
-import { fetchRecord, fetchText } from "../../status/fetch_records.ts";
+import { fetchRecord, fetchText } from "../../status/records/fetch_records.ts";
 import { countIfAny } from "../../status/text/counts.ts";
 import { FetchedFiles } from "../fetched_files.ts";
 import { printOutput } from "../output.ts";

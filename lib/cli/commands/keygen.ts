@@ -8,7 +8,7 @@ import { EXIT_STATUS } from "../../base/errors.ts";
 import { formatAllowedSigner } from "../../trust/allowed_signers.ts";
 import { generateSigningKey, parseSigningKey } from "../../trust/signing.ts";
 import { printable } from "../../base/printable.ts";
-import type { KeyRecord } from "../../status/json_types.ts";
+import type { KeyRecord } from "../../status/records/json_types.ts";
 import { type Output, printOutput } from "../output.ts";
 import type { CommandContext } from "./context.ts";
 

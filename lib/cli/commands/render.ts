@@ -18,8 +18,8 @@ import { printFailure, printOutput } from "../output.ts";
 import { invalidChecks, readChecks } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 import { apiOf } from "./daemon_replies.ts";
-import { requireKnownNames } from "./list_members.ts";
-import { readSchedules } from "./watch/schedule_plan.ts";
+import { requireKnownNames } from "./members/list_members.ts";
+import { readSchedules } from "./schedules/schedule_plan.ts";
 
 /** Prints the filled template of a check. Returns the exit status; raises `UsageError`. */
 export async function render(context: CommandContext): Promise<number> {

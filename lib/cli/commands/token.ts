@@ -14,8 +14,8 @@ import { encodeStoredToken, sentGrant, TOKENS } from "../../access/token_entry.t
 import { EXIT_STATUS, UsageError } from "../../base/errors.ts";
 import { firstReleaseWith, supports } from "../../base/features.ts";
 import { printable } from "../../base/printable.ts";
-import { tokenRecord } from "../../status/json_records.ts";
-import type { TokenChangeRecord } from "../../status/json_types.ts";
+import { tokenRecord } from "../../status/records/json_records.ts";
+import type { TokenChangeRecord } from "../../status/records/json_types.ts";
 import { table } from "../../status/text/table.ts";
 import { printOutput } from "../output.ts";
 import { receiptsStatus, receiptsText } from "../schedule_output.ts";

@@ -13,8 +13,8 @@ import { warn } from "../slips.ts";
 import { readCheckFiles } from "./check_file.ts";
 import type { CommandContext } from "./context.ts";
 import { deriveContext } from "./derived_context.ts";
-import { draftOf } from "./watch/schedule_add.ts";
-import type { Draft } from "./watch/schedule_plan.ts";
+import { draftOf } from "./schedules/schedule_add.ts";
+import type { Draft } from "./schedules/schedule_plan.ts";
 
 /** What a fleet file has. */
 export interface FleetValidation {

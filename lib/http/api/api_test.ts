@@ -3,7 +3,7 @@ import { settle, VirtualTime } from "../../../tests/support/fakes/virtual_time.t
 import { largeFleet } from "../../../tests/support/samples/large_fleet.ts";
 import { OWNER } from "../../access/caller.ts";
 import { statusPages } from "../../api/paged_replies.ts";
-import { statusRecord } from "../../status/fleet_records.ts";
+import { statusRecord } from "../../status/records/fleet_records.ts";
 import { Unsent } from "../unsent.ts";
 import { EVENT_STREAMS_MAX } from "../limits.ts";
 import { Api } from "./api.ts";

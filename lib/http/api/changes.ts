@@ -3,7 +3,7 @@
  * do not tell this node of their changes; so are the batches of other origins.
  * @module
  */
-import { fingerprintOf } from "../../status/fingerprint.ts";
+import { fingerprintOf } from "../../status/fleet/fingerprint.ts";
 import type { FleetStatus } from "../../status/fleet_model.ts";
 import type { BatchInfo } from "../../status/read_model.ts";
 import type { CallerClient } from "./client.ts";

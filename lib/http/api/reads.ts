@@ -19,9 +19,9 @@ import {
   historyRecord,
   memberStatusRecord,
   statusHead,
-} from "../../status/fleet_records.ts";
-import { batchRecord, memberRecord, reportRecord } from "../../status/json_records.ts";
-import type { BatchesRecord, MembersRecord } from "../../status/json_types.ts";
+} from "../../status/records/fleet_records.ts";
+import { batchRecord, memberRecord, reportRecord } from "../../status/records/json_records.ts";
+import type { BatchesRecord, MembersRecord } from "../../status/records/json_types.ts";
 import { isTargeted, unknownName } from "../../status/member_selection.ts";
 import { compareNames } from "../../status/name_list.ts";
 import type { NodeResults } from "../../status/node_results.ts";
@@ -34,7 +34,7 @@ import {
   type ScheduleRecord,
   scheduleRecord,
   type SchedulesRecord,
-} from "../../status/schedule_records.ts";
+} from "../../status/records/schedule_records.ts";
 import { Body } from "../answers.ts";
 import { HttpError } from "../errors.ts";
 import type { CallerClient } from "./client.ts";

@@ -3,8 +3,8 @@
  * @module
  */
 import type { Role } from "../../access/caller.ts";
-import type { MemberStatusRecord } from "../../status/fleet_records.ts";
-import type { MemberRecord, Time } from "../../status/json_types.ts";
+import type { MemberStatusRecord } from "../../status/records/fleet_records.ts";
+import type { MemberRecord, Time } from "../../status/records/json_types.ts";
 import type { Hold, SilenceKind, SilenceScope } from "../../status/silence_model.ts";
 
 /** What a caller may change. `pause` includes resuming a roll-out. */

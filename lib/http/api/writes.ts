@@ -9,9 +9,9 @@ import { SilenceChanges } from "../../api/silence_changes.ts";
 import { type NeededRole, PAUSING, roleRefusal } from "../../access/caller.ts";
 import { quote } from "../../base/quote.ts";
 import { type ControlStep, DEFINITIONS } from "../../schedules/definition.ts";
-import { cancelRecord } from "../../status/json_records.ts";
+import { cancelRecord } from "../../status/records/json_records.ts";
 import { compareNames } from "../../status/name_list.ts";
-import { pauseWarning, type ScheduleChangeRecord } from "../../status/schedule_records.ts";
+import { pauseWarning, type ScheduleChangeRecord } from "../../status/records/schedule_records.ts";
 import {
   type SilenceChangeRecord,
   silenceChangeRecord,

@@ -4,7 +4,7 @@
  */
 import type { CheckResult } from "../../model/check.ts";
 import type { CheckState, OwnState, RunState } from "../../status/fleet_model.ts";
-import { withResultsOf } from "../../status/fleet_report.ts";
+import { withResultsOf } from "../../status/fleet/fleet_report.ts";
 import {
   healthProblem,
   type ScheduledCheck,

@@ -9,14 +9,18 @@ import { withoutContent, withoutDifference } from "../../model/file_contents.ts"
 import { findNews } from "../../model/log_reason.ts";
 import { findHold } from "../../silences/holds.ts";
 import { describeFailure } from "../../status/failure_text.ts";
-import { describeRetry } from "../../status/due.ts";
+import { describeRetry } from "../../status/fleet/due.ts";
 import {
   type FleetStatus,
   type MemberStatus,
   type Repair,
   REPAIR_NEWS_MS,
 } from "../../status/fleet_model.ts";
-import type { CheckVerdict, FleetVerdict, MemberFinding } from "../../status/fleet_verdict.ts";
+import type {
+  CheckVerdict,
+  FleetVerdict,
+  MemberFinding,
+} from "../../status/fleet/fleet_verdict.ts";
 import { isCritical } from "../../status/outcomes.ts";
 import {
   allChecks,
@@ -26,7 +30,7 @@ import {
   type ScheduleInfo,
   scheduleOn,
 } from "../../status/schedule_model.ts";
-import { blockedText } from "../../status/schedule_records.ts";
+import { blockedText } from "../../status/records/schedule_records.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
 import { type Alert, type AlertSubject, hashIncident, type Incident } from "../alert.ts";
 import { findRules } from "../kinds.ts";

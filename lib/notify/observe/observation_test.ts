@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { MEMBER_SAMPLE } from "../../../tests/support/samples/fleet_samples.ts";
-import { judgeFleet } from "../../status/fleet_verdict.ts";
+import { judgeFleet } from "../../status/fleet/fleet_verdict.ts";
 import { findAlerts } from "./observation.ts";
 
 Deno.test("the alert of a failed repair has its error line, and no difference of a file", () => {

@@ -5,9 +5,9 @@
 import { BoundedMap } from "../../base/bounded_map.ts";
 import type { Clock } from "../../runtime/runtime.ts";
 import { findHold } from "../../silences/holds.ts";
-import { fingerprintOf } from "../../status/fingerprint.ts";
+import { fingerprintOf } from "../../status/fleet/fingerprint.ts";
 import type { FleetStatus, FleetView, MemberStatus } from "../../status/fleet_model.ts";
-import { judgeFleet } from "../../status/fleet_verdict.ts";
+import { judgeFleet } from "../../status/fleet/fleet_verdict.ts";
 import { isUp } from "../../status/read_model.ts";
 import { checkOf } from "../../status/schedule_model.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";

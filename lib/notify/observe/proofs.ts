@@ -6,7 +6,7 @@
 import { weightOf } from "../../base/rendezvous.ts";
 import { isSuccess, type Severity } from "../../model/check.ts";
 import type { FleetStatus, MemberStatus, RunState } from "../../status/fleet_model.ts";
-import type { FleetVerdict } from "../../status/fleet_verdict.ts";
+import type { FleetVerdict } from "../../status/fleet/fleet_verdict.ts";
 import { type Finding, findingsOf, isCritical } from "../../status/outcomes.ts";
 import { checkOf, type ScheduleInfo, scheduleOn } from "../../status/schedule_model.ts";
 import { type AlertSubject, hashIncident } from "../alert.ts";

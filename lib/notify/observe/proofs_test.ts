@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { judgeFleet } from "../../status/fleet_verdict.ts";
+import { judgeFleet } from "../../status/fleet/fleet_verdict.ts";
 import { Proofs } from "./proofs.ts";
 
 const VERSION = { counter: 1, hash: "v1" };

@@ -2,7 +2,7 @@
  * Turns a message that is due into its JSON. A pure function.
  * @module
  */
-import { NAMED_MEMBERS_MAX } from "../../status/headline.ts";
+import { NAMED_MEMBERS_MAX } from "../../status/fleet/headline.ts";
 import { sortNames } from "../../status/name_list.ts";
 import { type AlertNews, type Incident, isFlapping, pickSubject } from "../alert.ts";
 import { findRules, isEvent } from "../kinds.ts";

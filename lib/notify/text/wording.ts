@@ -10,7 +10,7 @@ import {
   type HeadlineSubject,
   nameOrCount,
   type Problems,
-} from "../../status/headline.ts";
+} from "../../status/fleet/headline.ts";
 import { ageText } from "../../status/text/times.ts";
 import { foldNames, sortNames } from "../../status/name_list.ts";
 import { truncateUtf8 } from "../../base/utf8.ts";

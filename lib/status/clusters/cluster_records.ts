@@ -2,7 +2,7 @@
  * The JSON records of a command on several clusters.
  * @module
  */
-import type { Integer } from "../json_types.ts";
+import type { Integer } from "../records/json_types.ts";
 import { EXIT_STATUS_OF, type Verdict } from "../verdict.ts";
 import { type ClusterPart, clusterVerdict, worstVerdict } from "./cluster_part.ts";
 

@@ -3,7 +3,7 @@
  * @module
  */
 import type { FleetStatus } from "../fleet_model.ts";
-import { statusHeadline } from "../headline.ts";
+import { statusHeadline } from "../fleet/headline.ts";
 import { plural } from "../text/counts.ts";
 import { screenContent, screenText, type StatusScreenOptions } from "../text/status_screen.ts";
 import { type ClusterPart, qualifyName } from "./cluster_part.ts";

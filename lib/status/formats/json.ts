@@ -9,7 +9,7 @@ import {
   missingRecords,
   reportRecord,
   resultRecord,
-} from "../json_records.ts";
+} from "../records/json_records.ts";
 import type { ReportFormat } from "../report_format.ts";
 
 /** The format `json`: one document, printed when the batch is complete or the wait ends. */

@@ -3,7 +3,7 @@
  * @module
  */
 import { isAccepted, isTolerated } from "../../model/check.ts";
-import { nameOrCount } from "../headline.ts";
+import { nameOrCount } from "../fleet/headline.ts";
 import { countIfAny } from "./counts.ts";
 import type { OutcomeGroup } from "./outcome_rows.ts";
 

@@ -4,7 +4,7 @@
  */
 import { printable } from "../../base/printable.ts";
 import type { Phase } from "../../model/progress.ts";
-import { nameOrCount } from "../headline.ts";
+import { nameOrCount } from "../fleet/headline.ts";
 import { sortNames } from "../name_list.ts";
 import { ageText } from "./times.ts";
 

@@ -4,7 +4,7 @@
  */
 import { expandRanges } from "../../../lib/model/node_patterns.ts";
 import type { Notification } from "../../../lib/notify/alert.ts";
-import type { StatusRecord } from "../../../lib/status/fleet_records.ts";
+import type { StatusRecord } from "../../../lib/status/records/fleet_records.ts";
 import type { Notice, StatusView } from "./evidence.ts";
 
 /** The alerts of a notification that a webhook or a command has got. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import type { ReportRecord } from "../../../lib/status/json_types.ts";
+import type { ReportRecord } from "../../../lib/status/records/json_types.ts";
 import { PATIENCE_MS, startCluster, TestCluster } from "../../support/cluster.ts";
 import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";
 import { eventually, mustRun } from "../../support/process.ts";

@@ -3,7 +3,11 @@
  * run it, its results at its origin and at other nodes, and its end.
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import type { BatchRecord, NodeRecord, ReportRecord } from "../../../lib/status/json_types.ts";
+import type {
+  BatchRecord,
+  NodeRecord,
+  ReportRecord,
+} from "../../../lib/status/records/json_types.ts";
 import { nodeName, PATIENCE_MS, startCluster, type TestCluster } from "../../support/cluster.ts";
 import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";
 import { eventually } from "../../support/process.ts";

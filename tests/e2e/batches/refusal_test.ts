@@ -1,6 +1,6 @@
 /** Nodes that refuse a batch: the origin learns of it at once, and why, with real programs. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import type { BatchRecord } from "../../../lib/status/json_types.ts";
+import type { BatchRecord } from "../../../lib/status/records/json_types.ts";
 import { PATIENCE_MS } from "../../support/cluster.ts";
 import { missingForHook, shiftedClock, withCode } from "../../support/faults/hooked_node.ts";
 import { SignedCluster } from "../../support/signed_cluster.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
-import type { BatchRecord } from "../../../lib/status/json_types.ts";
+import type { BatchRecord } from "../../../lib/status/records/json_types.ts";
 import { nodeName, PATIENCE_MS, TestCluster } from "../../support/cluster.ts";
 import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";
 import { eventually } from "../../support/process.ts";

@@ -3,7 +3,7 @@
  * known from before a restart of the origin, and those that return.
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import type { NodeRecord, ResultRecord } from "../../../lib/status/json_types.ts";
+import type { NodeRecord, ResultRecord } from "../../../lib/status/records/json_types.ts";
 import { nodeName, PATIENCE_MS, TestCluster } from "../../support/cluster.ts";
 import { eventually } from "../../support/process.ts";
 

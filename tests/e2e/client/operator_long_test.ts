@@ -4,7 +4,7 @@
  * @module
  */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import type { BatchRecord, ReportRecord } from "../../../lib/status/json_types.ts";
+import type { BatchRecord, ReportRecord } from "../../../lib/status/records/json_types.ts";
 import { PATIENCE_MS, TestCluster } from "../../support/cluster.ts";
 import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";
 import { eventually, mustRun, runCommand } from "../../support/process.ts";

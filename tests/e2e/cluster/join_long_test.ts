@@ -1,6 +1,6 @@
 /** How real daemons find each other, lose each other and say so. */
 import { assertEquals, assertStringIncludes } from "@std/assert";
-import type { MemberRecord } from "../../../lib/status/json_types.ts";
+import type { MemberRecord } from "../../../lib/status/records/json_types.ts";
 import { VERSION } from "../../../lib/base/version.ts";
 import { PATIENCE_MS, TestCluster, withCluster } from "../../support/cluster.ts";
 import { freePort } from "../../support/free_port.ts";

@@ -1,7 +1,7 @@
 /** What daemons remember over restarts, and what they do where they cannot. */
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { dirname, join } from "@std/path";
-import type { ReportRecord } from "../../../lib/status/json_types.ts";
+import type { ReportRecord } from "../../../lib/status/records/json_types.ts";
 import { PATIENCE_MS, type TestCluster, withCluster } from "../../support/cluster.ts";
 import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";
 import { OTHER_USER_ID } from "../../support/hosts/other_user.ts";

@@ -1,6 +1,6 @@
 /** `gcheck status` and `gcheck history` with real daemons. */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import type { StatusRecord } from "../../../lib/status/fleet_records.ts";
+import type { StatusRecord } from "../../../lib/status/records/fleet_records.ts";
 import { withCluster } from "../../support/cluster.ts";
 import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";
 import { eventually } from "../../support/process.ts";

@@ -4,7 +4,7 @@
  * its deadline, until all members have confirmed its end, or until no status shows it.
  * @module
  */
-import type { StatusRecord } from "../../../lib/status/fleet_records.ts";
+import type { StatusRecord } from "../../../lib/status/records/fleet_records.ts";
 import type { Effect, Hold } from "../../drill/judge/evidence.ts";
 import type { Trial } from "../trial.ts";
 

@@ -2,7 +2,7 @@
  * An operator who runs `gcheck` against any member, and notes which holds may follow from that.
  * @module
  */
-import type { StatusRecord } from "../../../lib/status/fleet_records.ts";
+import type { StatusRecord } from "../../../lib/status/records/fleet_records.ts";
 import type { Effect } from "../../drill/judge/evidence.ts";
 import type { WorldDaemon } from "../simulator/daemons.ts";
 import type { CommandParts, CommandResult } from "../simulator/gcheck.ts";

@@ -7,9 +7,9 @@ import { loadChecks } from "../../../lib/checks/files/load.ts";
 import { parseClientArguments } from "../../../lib/cli/client_settings.ts";
 import type { CommandContext, Requester } from "../../../lib/cli/commands/context.ts";
 // Commands load these after their first request, while virtual time would pass.
-import "../../../lib/cli/commands/failed_of.ts";
+import "../../../lib/cli/commands/batches/failed_of.ts";
 import "../../../lib/cli/commands/guard.ts";
-import "../../../lib/cli/commands/inventory.ts";
+import "../../../lib/cli/commands/members/inventory.ts";
 import { dispatchCommand } from "../../../lib/cli/command_table.ts";
 import type { DownloadFolder } from "../../../lib/runtime/downloads.ts";
 import "../../../lib/cli/commands/upload.ts";

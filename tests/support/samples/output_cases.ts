@@ -12,12 +12,12 @@ import type {
   ReportOptions,
 } from "../../../lib/status/report_format.ts";
 import type { TextOptions } from "../../../lib/status/text/table.ts";
-import { cancelOutput } from "../../../lib/cli/commands/cancel.ts";
+import { cancelOutput } from "../../../lib/cli/commands/batches/cancel.ts";
 import { validationOutput } from "../../../lib/cli/commands/check_file.ts";
 import { type GeneratedKey, keyOutput } from "../../../lib/cli/commands/keygen.ts";
-import { factsOutput, membersOutput } from "../../../lib/cli/commands/list_members.ts";
-import { batchesOutput } from "../../../lib/cli/commands/results.ts";
-import { sentOutput } from "../../../lib/cli/commands/send_batch.ts";
+import { factsOutput, membersOutput } from "../../../lib/cli/commands/members/list_members.ts";
+import { batchesOutput } from "../../../lib/cli/commands/batches/results.ts";
+import { sentOutput } from "../../../lib/cli/commands/batches/send_batch.ts";
 import { formatOutput, type Output } from "../../../lib/cli/output.ts";
 import type { Problem } from "../../../lib/base/errors.ts";
 import {

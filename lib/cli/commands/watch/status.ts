@@ -6,8 +6,8 @@ import { EXIT_STATUS, UnreachableError, UsageError } from "../../../base/errors.
 import { CHECK_FILTER_MAX_BYTES } from "../../../fleet/codec.ts";
 import { printable } from "../../../base/printable.ts";
 import type { History, TimelineEvent } from "../../../status/fleet_model.ts";
-import { historyRecord, statusLines, statusRecord } from "../../../status/fleet_records.ts";
-import { fleetReport } from "../../../status/fleet_report.ts";
+import { historyRecord, statusLines, statusRecord } from "../../../status/records/fleet_records.ts";
+import { fleetReport } from "../../../status/fleet/fleet_report.ts";
 import { reportFormat } from "../../../status/formats/registry.ts";
 import { foldNames } from "../../../status/name_list.ts";
 import { timelineOf } from "../../../status/timeline.ts";
@@ -24,7 +24,7 @@ import { periodOf } from "../../../status/since.ts";
 import { mistypedCondition, warn } from "../../slips.ts";
 import type { CommandContext } from "../context.ts";
 import { apiOf } from "../daemon_replies.ts";
-import { requireKnownNames } from "../list_members.ts";
+import { requireKnownNames } from "../members/list_members.ts";
 import { sendAhead } from "../send_ahead.ts";
 import { readStatus, suggestNodesFlag } from "./read_status.ts";
 

@@ -2,8 +2,8 @@
  * The status of the fleet. It is read once for the browser's tab and for the view.
  * @module
  */
-import type { StatusRecord } from "../../../status/fleet_records.ts";
-import { statusHeadline } from "../../../status/headline.ts";
+import type { StatusRecord } from "../../../status/records/fleet_records.ts";
+import { statusHeadline } from "../../../status/fleet/headline.ts";
 import {
   type ComponentChildren,
   createContext,

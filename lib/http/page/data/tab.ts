@@ -2,7 +2,7 @@
  * The title and the icon of the browser's tab, which name the view and show the state of the fleet.
  * @module
  */
-import type { Headline } from "../../../status/headline.ts";
+import type { Headline } from "../../../status/fleet/headline.ts";
 import { useEffect } from "../../../std/preact.ts";
 import { shownText } from "../model/words.ts";
 

@@ -8,7 +8,7 @@ import type {
   NodeRecord,
   ReportRecord,
   StateRecord,
-} from "../../../status/json_types.ts";
+} from "../../../status/records/json_types.ts";
 import { describePhase } from "../../../status/text/phases.ts";
 import type { Verdict } from "../../../status/verdict.ts";
 import { compareTones, outcomeTone, type Tone, TONES } from "./tones.ts";

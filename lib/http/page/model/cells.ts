@@ -2,8 +2,14 @@
  * The state of each check on each member, from a status that leaves out the checks that pass.
  * @module
  */
-import type { CheckStateRecord, MemberStatusRecord } from "../../../status/fleet_records.ts";
-import type { ScheduledCheckRecord, ScheduleRecord } from "../../../status/schedule_records.ts";
+import type {
+  CheckStateRecord,
+  MemberStatusRecord,
+} from "../../../status/records/fleet_records.ts";
+import type {
+  ScheduledCheckRecord,
+  ScheduleRecord,
+} from "../../../status/records/schedule_records.ts";
 import { compareTones, isRepairing, outcomeTone, succeeded, type Tone, TONES } from "./tones.ts";
 
 /** One check of a schedule. */

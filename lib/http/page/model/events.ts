@@ -3,7 +3,10 @@
  * @module
  */
 import { editLabel } from "../../../status/author.ts";
-import type { HistoryEventRecord, MemberStatusRecord } from "../../../status/fleet_records.ts";
+import type {
+  HistoryEventRecord,
+  MemberStatusRecord,
+} from "../../../status/records/fleet_records.ts";
 import { outcomeTone, succeeded, type Tone, TONES } from "./tones.ts";
 
 /** More changes of a schedule in one second are folded. */

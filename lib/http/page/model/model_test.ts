@@ -2,10 +2,10 @@
 import { assertEquals } from "@std/assert";
 import { MEMBER_SAMPLE, RUN_SAMPLE } from "../../../../tests/support/samples/fleet_samples.ts";
 import type { MemberStatus } from "../../../status/fleet_model.ts";
-import { type HistoryEventRecord, statusRecord } from "../../../status/fleet_records.ts";
-import { statusHeadline } from "../../../status/headline.ts";
+import { type HistoryEventRecord, statusRecord } from "../../../status/records/fleet_records.ts";
+import { statusHeadline } from "../../../status/fleet/headline.ts";
 import { ReportBuilder } from "../../../status/batch_report.ts";
-import { batchRecord, reportRecord } from "../../../status/json_records.ts";
+import { batchRecord, reportRecord } from "../../../status/records/json_records.ts";
 import { type ScheduleInfo, stagedVersion } from "../../../status/schedule_model.ts";
 import { skippedCount, verdictCounts } from "../../../status/verdict.ts";
 import { href, parseRoute } from "../data/route.ts";

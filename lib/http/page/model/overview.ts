@@ -2,8 +2,11 @@
  * The overview: each schedule with its problems, the most urgent first.
  * @module
  */
-import type { CheckStateRecord, StatusRecord } from "../../../status/fleet_records.ts";
-import type { ScheduledCheckRecord, ScheduleRecord } from "../../../status/schedule_records.ts";
+import type { CheckStateRecord, StatusRecord } from "../../../status/records/fleet_records.ts";
+import type {
+  ScheduledCheckRecord,
+  ScheduleRecord,
+} from "../../../status/records/schedule_records.ts";
 import { checksOf, scheduleTone } from "./cells.ts";
 import { compareUrgency, type FailingCheck, failingChecks } from "./problems.ts";
 import { finds } from "./search.ts";

@@ -3,9 +3,12 @@
  * @module
  */
 import { isWatched } from "../../../status/fleet_model.ts";
-import type { CheckStateRecord, MemberStatusRecord } from "../../../status/fleet_records.ts";
-import { onlyWaits } from "../../../status/headline.ts";
-import type { ActionRecord } from "../../../status/json_types.ts";
+import type {
+  CheckStateRecord,
+  MemberStatusRecord,
+} from "../../../status/records/fleet_records.ts";
+import { onlyWaits } from "../../../status/fleet/headline.ts";
+import type { ActionRecord } from "../../../status/records/json_types.ts";
 import type { SilenceRecord } from "../../../status/silence_model.ts";
 import { silenceOf } from "./silences.ts";
 import {

@@ -3,7 +3,7 @@
  * @module
  */
 import { isPattern, matchesPattern, parseNodePatterns } from "../../../model/node_patterns.ts";
-import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
+import type { MemberStatusRecord } from "../../../status/records/fleet_records.ts";
 import type { PageQuery } from "../data/route.ts";
 
 /** The parameters for a filter: conditions as in `-target`, names of `members` as in `-nodes`, or a text. */

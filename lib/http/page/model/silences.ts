@@ -3,8 +3,8 @@
  * @module
  */
 import { matchesPattern } from "../../../model/node_patterns.ts";
-import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
-import type { ScheduleRecord } from "../../../status/schedule_records.ts";
+import type { MemberStatusRecord } from "../../../status/records/fleet_records.ts";
+import type { ScheduleRecord } from "../../../status/records/schedule_records.ts";
 import {
   covers,
   coversMember,

@@ -3,8 +3,8 @@
  * @module
  */
 import { isWatched } from "../../../status/fleet_model.ts";
-import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
-import type { OutcomeRecord } from "../../../status/json_types.ts";
+import type { MemberStatusRecord } from "../../../status/records/fleet_records.ts";
+import type { OutcomeRecord } from "../../../status/records/json_types.ts";
 
 /** The tones with their labels, the worst first. */
 export const TONES = {

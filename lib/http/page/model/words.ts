@@ -5,8 +5,8 @@
 import { failureLine } from "../../../model/action_line.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import { printable } from "../../../base/printable.ts";
-import type { ActionRecord, PerformanceRecord } from "../../../status/json_types.ts";
-import type { ScheduleRecord } from "../../../status/schedule_records.ts";
+import type { ActionRecord, PerformanceRecord } from "../../../status/records/json_types.ts";
+import type { ScheduleRecord } from "../../../status/records/schedule_records.ts";
 import type { SilenceRecord } from "../../../status/silence_model.ts";
 
 const NUMBERS = new Intl.NumberFormat("en", { maximumFractionDigits: 3 });
@@ -53,7 +53,7 @@ export function percentText(share: number): string {
   return `${Math.floor(share * 1e4 + 1e-7) / 100} %`;
 }
 
-export { counted } from "../../../status/headline.ts";
+export { counted } from "../../../status/fleet/headline.ts";
 
 /** A length of time in its largest unit, and in the next one from an hour on: `40 s`, `2 h 5 min`. */
 export function spanText(durationMs: number): string {

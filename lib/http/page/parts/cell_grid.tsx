@@ -4,7 +4,7 @@
  * @module
  */
 import { withCauseFirst } from "../../../status/cause.ts";
-import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
+import type { MemberStatusRecord } from "../../../status/records/fleet_records.ts";
 import {
   Fragment,
   h,

@@ -8,7 +8,7 @@ import type {
   HistoryEventRecord,
   HistoryRecord,
   MemberStatusRecord,
-} from "../../../status/fleet_records.ts";
+} from "../../../status/records/fleet_records.ts";
 import { withPeriodTimes } from "../../../status/timeline.ts";
 import { Fragment, h, useState, type VNode } from "../../../std/preact.ts";
 import { type ApiResource, useResource } from "../data/resource.ts";

@@ -2,8 +2,8 @@
  * The parts of results that several views show: measured values, and repairs.
  * @module
  */
-import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
-import type { PerformanceRecord } from "../../../status/json_types.ts";
+import type { MemberStatusRecord } from "../../../status/records/fleet_records.ts";
+import type { PerformanceRecord } from "../../../status/records/json_types.ts";
 import { h, type VNode } from "../../../std/preact.ts";
 import { useShell } from "../data/shell.ts";
 import { eventLabel } from "../model/events.ts";

@@ -2,7 +2,7 @@
  * Members as tiles.
  * @module
  */
-import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
+import type { MemberStatusRecord } from "../../../status/records/fleet_records.ts";
 import { h, type VNode } from "../../../std/preact.ts";
 import { href } from "../data/route.ts";
 import { describeMember } from "../model/problems.ts";

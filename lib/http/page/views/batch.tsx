@@ -3,7 +3,11 @@
  * @module
  */
 import { withCauseFirst } from "../../../status/cause.ts";
-import type { BatchesRecord, ReportRecord, RolloutRecord } from "../../../status/json_types.ts";
+import type {
+  BatchesRecord,
+  ReportRecord,
+  RolloutRecord,
+} from "../../../status/records/json_types.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../std/preact.ts";
 import { useResource } from "../data/resource.ts";
 import {

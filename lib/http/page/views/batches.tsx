@@ -7,7 +7,7 @@ import type {
   BatchRecord,
   ReportRecord,
   StateRecord,
-} from "../../../status/json_types.ts";
+} from "../../../status/records/json_types.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useResource } from "../data/resource.ts";
 import { href } from "../data/route.ts";

@@ -3,8 +3,8 @@
  * @module
  */
 import { withCauseFirst } from "../../../status/cause.ts";
-import type { MemberStatusRecord, StatusRecord } from "../../../status/fleet_records.ts";
-import type { ScheduleRecord } from "../../../status/schedule_records.ts";
+import type { MemberStatusRecord, StatusRecord } from "../../../status/records/fleet_records.ts";
+import type { ScheduleRecord } from "../../../status/records/schedule_records.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useResource } from "../data/resource.ts";
 import { href, type Route } from "../data/route.ts";

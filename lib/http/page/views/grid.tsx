@@ -2,8 +2,8 @@
  * The grid of members by checks.
  * @module
  */
-import type { StatusRecord } from "../../../status/fleet_records.ts";
-import type { ScheduleRecord } from "../../../status/schedule_records.ts";
+import type { StatusRecord } from "../../../status/records/fleet_records.ts";
+import type { ScheduleRecord } from "../../../status/records/schedule_records.ts";
 import { Fragment, h, useMemo, type VNode } from "../../../std/preact.ts";
 import { useStatus } from "../data/status.tsx";
 import type { Route } from "../data/route.ts";

@@ -2,7 +2,7 @@
  * The history of the fleet: failures, repairs, batches, and changes of schedules and silences.
  * @module
  */
-import type { HistoryEventRecord } from "../../../status/fleet_records.ts";
+import type { HistoryEventRecord } from "../../../status/records/fleet_records.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useStatus } from "../data/status.tsx";
 import { hrefWith, type Route } from "../data/route.ts";

@@ -7,8 +7,8 @@ import type {
   CheckStateRecord,
   MemberStatusRecord,
   RunRecord,
-} from "../../../status/fleet_records.ts";
-import type { MemberRecord } from "../../../status/json_types.ts";
+} from "../../../status/records/fleet_records.ts";
+import type { MemberRecord } from "../../../status/records/json_types.ts";
 import { receiverProblems } from "../../../status/receiver_model.ts";
 import { coversMember, type SilenceRecord } from "../../../status/silence_model.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";

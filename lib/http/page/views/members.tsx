@@ -2,7 +2,7 @@
  * All members, grouped by a tag.
  * @module
  */
-import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
+import type { MemberStatusRecord } from "../../../status/records/fleet_records.ts";
 import type { SilenceRecord } from "../../../status/silence_model.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useStatus } from "../data/status.tsx";

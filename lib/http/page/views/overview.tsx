@@ -4,8 +4,8 @@
  */
 import { withCauseFirst } from "../../../status/cause.ts";
 import type { AvailabilityRecord } from "../../../status/availability.ts";
-import type { MemberStatusRecord, StatusRecord } from "../../../status/fleet_records.ts";
-import { statusHeadline } from "../../../status/headline.ts";
+import type { MemberStatusRecord, StatusRecord } from "../../../status/records/fleet_records.ts";
+import { statusHeadline } from "../../../status/fleet/headline.ts";
 import { receiverProblems } from "../../../status/receiver_model.ts";
 import { Fragment, h, useMemo, useState, type VNode } from "../../../std/preact.ts";
 import { describeError } from "../data/request.ts";

@@ -3,8 +3,8 @@
  * @module
  */
 import { formatDuration } from "../../../base/duration.ts";
-import type { MemberStatusRecord } from "../../../status/fleet_records.ts";
-import type { ScheduleRecord } from "../../../status/schedule_records.ts";
+import type { MemberStatusRecord } from "../../../status/records/fleet_records.ts";
+import type { ScheduleRecord } from "../../../status/records/schedule_records.ts";
 import { Fragment, h, type VNode } from "../../../std/preact.ts";
 import { useStatus } from "../data/status.tsx";
 import { href, type Route } from "../data/route.ts";

@@ -1,0 +1,53 @@
+/**
+ * The command `cancel ID`: stops a batch on every node.
+ * @module
+ */
+import { EXIT_STATUS } from "../../../base/errors.ts";
+import { printable } from "../../../base/printable.ts";
+import { cancelRecord } from "../../../status/records/json_records.ts";
+import type { BatchEnd } from "../../../status/read_model.ts";
+import { type Output, printOutput } from "../../output.ts";
+import { memberNoun } from "../../../status/text/counts.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { batchIdOf, seeLater } from "./find_batch.ts";
+
+/** A cancellation that the daemon has accepted. */
+export interface Cancellation {
+  readonly batchId: string;
+  /** Why there was nothing to stop; absent if there was. */
+  readonly ended?: BatchEnd;
+  /** The origin, if it is another node; only the origin knows whether the batch had ended. */
+  readonly origin?: string;
+  /** The command that shows the results. */
+  readonly seeLater: string;
+}
+
+/** Cancels the batch whose id begins with the argument. Returns the exit status. */
+export async function cancel(context: CommandContext): Promise<number> {
+  const batchId = await batchIdOf(context, context.settings.argument ?? "");
+  const done = await apiOf(context).ask({ type: "cancel", batchId });
+  printOutput(context, cancelOutput({ ...done, batchId, seeLater: seeLater(context, batchId) }));
+  return EXIT_STATUS.ok;
+}
+
+/** The output of `cancel`. */
+export function cancelOutput(cancellation: Cancellation): Output {
+  return {
+    text: (options) => cancelText(cancellation, memberNoun(options)),
+    document: cancelRecord(cancellation),
+  };
+}
+
+function cancelText({ batchId, ended, origin, seeLater }: Cancellation, noun: string): string {
+  const batch = `batch ${printable(batchId)}`;
+  if (origin !== undefined) {
+    const see = `run "gcheck results ${printable(batchId)}" there`;
+    return `${batch} is cancelled, unless it had ended: only ${printable(origin)} knows: ${see}\n`;
+  }
+  const see = `see it with "${printable(seeLater)}"`;
+  if (ended === undefined) return `${batch} is cancelled: ${see}\n`;
+  if (ended.reason === "expired") return `${batch} had ended: it had expired: ${see}\n`;
+  const nodes = ended.reported === 1 ? `the only ${noun}` : `all ${ended.reported} ${noun}s`;
+  return `${batch} had ended: ${nodes} had reported; members that join later do not start it: ${see}\n`;
+}

@@ -1,0 +1,160 @@
+/**
+ * The command `copy`: sends a command that writes its stdin to a file, or for a folder the check
+ * `directory_equals` with its repair.
+ * @module
+ */
+import { COMMAND_LINE } from "../../../checks/command_line.ts";
+import {
+  COPY_SCRIPT,
+  LARGE_COPY_SCRIPT,
+  NEW_FILE_MODE,
+  VALIDATING_COPY_SCRIPT,
+} from "../../../checks/copy_script.ts";
+import { validateWarning } from "../../../checks/validation.ts";
+import { fillIn } from "../../../checks/variables/fill.ts";
+import { clientNames, NO_VARIABLES } from "../../../checks/variables/names.ts";
+import { UsageError } from "../../../base/errors.ts";
+import { INPUT_MAX_BYTES, RECHECK_DEFAULT_MS } from "../../../base/limits.ts";
+import { warn } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import type { PlannedChange } from "../planned_change.ts";
+import { nameOf, planCommand } from "./run.ts";
+import { planChecks } from "./send_batch.ts";
+import { escapedPath } from "../../../base/paths.ts";
+import { NO_COMMAND } from "../../../checks/repairs/repair.ts";
+import { refuseDeletion } from "../../../checks/system_folders.ts";
+import { timeToCompare } from "../../../model/content.ts";
+import type { SourceListing } from "../../../content/source_listing.ts";
+import { join } from "@std/path";
+import { PATH } from "../../../checks/kinds.ts";
+
+/** Plans to put a local file or folder on the members. */
+export async function planCopy(context: CommandContext): Promise<PlannedChange> {
+  const { argument: source = "", secondArgument: destination = "", ...settings } = context.settings;
+  const { mode, owner, group, validateCommand, dryRun } = settings;
+  requireDestination(destination, source);
+  const warning = validateCommand && validateWarning(validateCommand);
+  if (warning) warn(context, `flag -validate ${warning}`);
+  const listing = await readLargeSource(context, source);
+  if (listing?.type === "folder") return await planFolder(context, listing, destination);
+  const { bytes, mode: sourceMode = NEW_FILE_MODE } = listing
+    ? { bytes: undefined, mode: listing.mode }
+    : await context.readInput(source, Math.min(INPUT_MAX_BYTES, settings.maxFileBytes));
+  // As cp with the usual umask: a private file stays private.
+  const newMode = sourceMode & 0o755;
+  const words = [
+    "copy",
+    ...(listing ? ["-pieces"] : []),
+    ...(dryRun ? ["-dry-run"] : []),
+    ...(mode === undefined ? [] : [`-mode=${mode}`]),
+    ...(mode !== undefined || newMode === NEW_FILE_MODE ? [] : [`-new=${newMode.toString(8)}`]),
+    ...(owner === undefined ? [] : [`-owner=${owner}`]),
+    ...(group === undefined ? [] : [`-group=${group}`]),
+    ...(validateCommand === undefined ? [] : [`-validate=${validateCommand}`]),
+    nameOf(source),
+    destination,
+  ];
+  const { value: command, later } = fillIn(words, { names: NODE_NAMES, kind: COMMAND_LINE });
+  const templates = later === undefined ? {} : { templates: ["command"] };
+  const script = validateCommand === undefined ? COPY_SCRIPT : VALIDATING_COPY_SCRIPT;
+  if (settings.isTemplate && bytes) {
+    const { templateInput } = await import("./copy_template.ts");
+    const stdin = await templateInput(context, source, bytes);
+    return await planCommand(
+      context,
+      { fields: { command, script, stdin }, ...templates },
+      undefined,
+    );
+  }
+  const large = listing && { script: LARGE_COPY_SCRIPT, stdin: listing.name };
+  return await planCommand(
+    context,
+    { fields: { command, script, ...large }, ...templates },
+    bytes,
+  );
+}
+
+/** Reads a folder or a large file; undefined for a small one. Raises `UsageError`. */
+async function readLargeSource(
+  context: CommandContext,
+  source: string,
+): Promise<SourceListing | undefined> {
+  const { deletes, excluded: exclude, maxFileBytes: maxBytes, mode, validateCommand } =
+    context.settings;
+  const sources = await context.sourceFiles();
+  const found = source === "-" ? undefined : sources.describe(source);
+  if (context.settings.isTemplate && !found?.isFolder) return undefined;
+  const misplaced = found?.isFolder
+    ? context.settings.isTemplate && "-template" || mode !== undefined && "-mode" ||
+      validateCommand !== undefined && "-validate"
+    : (found || source === "-") && (deletes && "-delete" || exclude !== undefined && "-exclude");
+  if (misplaced) {
+    const [is, needs] = found?.isFolder ? ["a folder", "a file"] : ["no folder", "a folder"];
+    throw new UsageError(
+      `flag ${misplaced} is for ${needs}, and ${JSON.stringify(source)} is ${is}`,
+    );
+  }
+  if (!found || !found.isFolder && found.sizeBytes <= INPUT_MAX_BYTES) return undefined;
+  return sources.read(source, {
+    exclude: exclude ?? [],
+    deletes,
+    maxBytes,
+    remedy: "raise -max-size",
+  });
+}
+
+async function planFolder(
+  context: CommandContext,
+  { name: content }: SourceListing,
+  destination: string,
+): Promise<PlannedChange> {
+  const { deletes, excluded: exclude, owner, group, killAfterMs } = context.settings;
+  const normal = join(destination).replace(/(?<=.)\/$/, "");
+  const refusal = deletes ? refuseDeletion(normal) : undefined;
+  if (refusal !== undefined) throw new UsageError(`flag -delete: ${refusal}`);
+  if (normal === "/") {
+    throw new UsageError("the destination is the root directory: name a folder in it");
+  }
+  const escaped = destination.split(/(\{\{.*?\}\})/)
+    .map((part, index) => index % 2 === 0 ? escapedPath(part) : part).join("");
+  const { value: path, later } = fillIn(escaped, { names: NODE_NAMES, kind: PATH });
+  const timeoutMs = timeToCompare(content);
+  return await planChecks(context, [{
+    name: "folder",
+    type: "directory_equals",
+    fields: {
+      path,
+      content,
+      repair: true,
+      ...(deletes && { delete: true }),
+      ...(exclude && { exclude }),
+      ...(owner !== undefined && { owner }),
+      ...(group !== undefined && { group }),
+    },
+    ...(later !== undefined && { templates: ["path"] }),
+    action: NO_COMMAND,
+    timeoutMs,
+    actionTimeoutMs: killAfterMs ?? 2 * timeoutMs,
+    recheckMs: RECHECK_DEFAULT_MS,
+  }]);
+}
+
+const NODE_NAMES = clientNames({ variables: NO_VARIABLES });
+
+/** Raises `UsageError` unless the destination is an absolute path whose names a node can fill in. */
+function requireDestination(destination: string, source: string): void {
+  if (destination === "") throw new UsageError("command copy needs SOURCE DESTINATION");
+  const what = `the destination ${JSON.stringify(destination)}`;
+  if (!destination.startsWith("/")) {
+    throw new UsageError(`${what} is not absolute: expected a path that begins with /`);
+  }
+  if (source === "-" && destination.endsWith("/")) {
+    throw new UsageError(`${what} is a directory, and stdin has no name: add the file's name`);
+  }
+  try {
+    fillIn(destination, { names: NODE_NAMES });
+  } catch (cause) {
+    if (!(cause instanceof UsageError)) throw cause;
+    throw new UsageError(`${what} ${cause.message}`, { cause });
+  }
+}

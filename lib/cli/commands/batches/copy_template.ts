@@ -1,0 +1,38 @@
+/**
+ * The source of `copy -template`.
+ * @module
+ */
+import { CheckFileError, UsageError } from "../../../base/errors.ts";
+import { CHECK_FILE_MAX_BYTES } from "../../../base/limits.ts";
+import { shownPath } from "../../../base/paths.ts";
+import { packTemplate } from "../../../checks/file_templates/packed.ts";
+import { readTemplate } from "../../../checks/file_templates/read.ts";
+import { formatProblem } from "../../../checks/parse.ts";
+import { loadVariables } from "../../../checks/variables/load.ts";
+import type { FieldValue } from "../../../model/check.ts";
+import type { CommandContext } from "../context.ts";
+
+/** The field `stdin` for a template, with the variables of the flags. Raises `UsageError`. */
+export async function templateInput(
+  context: CommandContext,
+  source: string,
+  bytes: Uint8Array,
+): Promise<FieldValue> {
+  const { variables, variableFiles, inlineVariables } = context.settings;
+  const read = async (path: string) => (await context.readInput(path, CHECK_FILE_MAX_BYTES)).bytes;
+  try {
+    const loaded = await loadVariables({ variables, variableFiles, inlineVariables }, { read });
+    const { template, variableNames } = readTemplate(shownPath(source), bytes, {
+      variables: loaded,
+    });
+    const unused = Object.keys(variables ?? {}).find((name) => !variableNames.has(name));
+    if (unused === undefined) return packTemplate(template);
+    throw new UsageError(
+      `the template does not use vars.${unused}: leave out -var ${unused}, or correct it`,
+    );
+  } catch (cause) {
+    if (!(cause instanceof CheckFileError)) throw cause;
+    const problem = cause.problems[0]!;
+    throw new UsageError(`${problem.file}: ${formatProblem(problem)}`, { cause });
+  }
+}

@@ -1,0 +1,113 @@
+/**
+ * The command `reboot`: sends one check whose detached action reboots the host, and which passes in
+ * the next boot (`lib/run/reboots.ts`).
+ * @module
+ */
+import type { Reply } from "../../../api/protocol.ts";
+import { UnreachableError, UsageError } from "../../../base/errors.ts";
+import { printable } from "../../../base/printable.ts";
+import type { Check } from "../../../model/check.ts";
+import { pause } from "../../../runtime/on_abort.ts";
+import type { MemberInfo } from "../../../status/read_model.ts";
+import type { CommandContext, Requester } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { seeLater } from "./find_batch.ts";
+import { planChecks } from "./send_batch.ts";
+import type { PlannedChange } from "../planned_change.ts";
+import { sendAhead } from "../send_ahead.ts";
+
+const RECONNECT_MS = 2_000;
+
+/** Plans to reboot the members. */
+export async function planReboot(context: CommandContext): Promise<PlannedChange> {
+  return await planForHosts(context, [rebootCheck(context.settings)]);
+}
+
+/** The check that reboots a member. */
+export function rebootCheck(settings: CommandContext["settings"]): Check {
+  const { bootTimeoutMs, forcesReboot, ifRequired, rebootCommand } = settings;
+  const required = { type: "reboot_required", fields: { required: true } };
+  return {
+    name: "reboot",
+    type: "reboot",
+    fields: forcesReboot ? { force: true } : {},
+    action: rebootCommand,
+    detach: true,
+    actionTimeoutMs: bootTimeoutMs,
+    recheckMs: bootTimeoutMs,
+    ...(ifRequired && { onlyIf: { type: "check", check: required } as const }),
+  };
+}
+
+/**
+ * Plans checks that may take their hosts down, the origin's too, unless `vet` raises an error for the
+ * members.
+ */
+export async function planForHosts(
+  context: CommandContext,
+  checks: readonly Check[],
+  vet?: (members: readonly MemberInfo[]) => void,
+): Promise<PlannedChange> {
+  const { command, target, failedOf, limit, dryRun } = context.settings;
+  const isForAll = (target.where ?? target.nodes ?? failedOf ?? limit) === undefined;
+  if (context.isTyped && isForAll && !dryRun) {
+    throw new UsageError(
+      `${command} without a target would ${command} every member: give -target or -nodes, or ` +
+        "-nodes '*' for all; nothing was sent",
+    );
+  }
+  return await planChecks(await overRestart(context, vet), checks);
+}
+
+/** A context that follows a batch over a restart of its origin. */
+export async function overRestart(
+  context: CommandContext,
+  vet?: (members: readonly MemberInfo[]) => void,
+): Promise<CommandContext> {
+  const { healthy } = context.settings;
+  const ahead = sendAhead(context, (api) => [api.members(), healthy && api.schedules()]);
+  const members = await apiOf(ahead).members();
+  vet?.(members);
+  const origin = members.find(({ self }) => self)!.name;
+  return { ...ahead, client: overReboot(ahead, origin) };
+}
+
+/** A client that follows a batch again when its origin is back from its own reboot. */
+function overReboot(context: CommandContext, origin: string): Requester {
+  const { client, clock, printError, settings: { bootTimeoutMs, dryRun, quiet, wait }, timers } =
+    context;
+  async function* request(...[source, options]: Parameters<Requester["request"]>) {
+    let batchId: string | undefined;
+    let lostMs: number | undefined;
+    for (;;) {
+      try {
+        const again = batchId && { type: "results", batchId, wait: true } as const;
+        for await (const reply of client.request(again || source, options)) {
+          if (batchId === undefined) batchId = rebootOfOrigin(reply);
+          lostMs = undefined;
+          yield reply;
+        }
+        return;
+      } catch (error) {
+        if (!(error instanceof UnreachableError) || batchId === undefined) throw error;
+        if (clock.nowMs() - (lostMs ??= clock.nowMs()) >= bootTimeoutMs) throw error;
+        await pause(RECONNECT_MS, timers, options.signal);
+      }
+    }
+  }
+  /** The id of the batch if this reply says that the origin may restart; it warns of a reboot. */
+  function rebootOfOrigin(reply: Reply): string | undefined {
+    if (reply.type !== "accepted" || !reply.nodes.includes(origin) || dryRun) return undefined;
+    const { command, reboots } = context.settings;
+    if (wait && !quiet && (command === "reboot" || reboots)) {
+      printError(
+        `gcheck: ${
+          printable(origin)
+        }, which leads this roll-out, is its last member; if that ends ` +
+          `this command, "${seeLater(context, reply.batchId)}" shows the results\n`,
+      );
+    }
+    return reply.batchId;
+  }
+  return { request };
+}

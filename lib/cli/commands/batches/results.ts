@@ -1,0 +1,80 @@
+/**
+ * The commands `results` and `resume`: list batches, or show the results of one.
+ * @module
+ */
+import { EXIT_STATUS } from "../../../base/errors.ts";
+import { batchRecord } from "../../../status/records/json_records.ts";
+import type { BatchInfo } from "../../../status/read_model.ts";
+import { batchesText } from "../../../status/text/batches.ts";
+import { type Output, printOutput } from "../../output.ts";
+import { warn } from "../../slips.ts";
+import { sinceTimeMs } from "../../../status/since.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { listFailed } from "./failed_of.ts";
+import { batchIdOf, findResults, pauseCommand } from "./find_batch.ts";
+import { requireKnownNames } from "../members/list_members.ts";
+import { showBatch, untilRolloutEnds } from "./show_batch.ts";
+import { printable } from "../../../base/printable.ts";
+import { sendAhead } from "../send_ahead.ts";
+
+/** Lists batches, or shows the one whose id begins with the argument. Returns the exit status. */
+export async function results(context: CommandContext): Promise<number> {
+  const { argument, waitsForMissing, since, target: { nodes } } = context.settings;
+  if (argument !== undefined && waitsForMissing) {
+    const batchId = await batchIdOf(context, argument);
+    return await showBatch(context, { type: "results", batchId, wait: true });
+  }
+  if (argument !== undefined) {
+    const { batchId, context: found } = await findResults(context, argument);
+    return await showBatch(found, { type: "results", batchId });
+  }
+  const ahead = sendAhead(context, (api) => nodes && api.members());
+  const nowMs = context.clock.wallMs();
+  const filter = { ...(since && { sinceMs: sinceTimeMs(since, nowMs) }), ...(nodes && { nodes }) };
+  const reply = await apiOf(context).ask({ type: "batches", ...filter });
+  if (nodes !== undefined && reply.batches.length === 0) {
+    const members = await apiOf(ahead).members();
+    requireKnownNames({ nodes }, members);
+  }
+  printOutput(context, batchesOutput(reply.batches, nowMs));
+  if (reply.more && (since !== undefined || context.terminal)) {
+    const hint = since === undefined ? "-since" : "-nodes";
+    const listed = `only the newest ${reply.batches.length} batches are listed`;
+    context.printError(`gcheck: ${listed}: ${hint} can select older ones\n`);
+  }
+  return EXIT_STATUS.ok;
+}
+
+/** The output of `results` without an id. `nowMs` is the present Unix time. */
+export function batchesOutput(batches: readonly BatchInfo[], nowMs: number): Output {
+  const lines = batches.map(batchRecord);
+  return {
+    text: (options) => batchesText(batches, nowMs, options),
+    document: { batches: lines },
+    lines,
+  };
+}
+
+/** Resumes the roll-out whose id begins with the argument, and shows it. Returns the exit status. */
+export async function resume(context: CommandContext): Promise<number> {
+  const { batchId, context: found } = await findResults(context, context.settings.argument ?? "");
+  const failed = await listFailed(found, batchId);
+  await apiOf(context).ask({ type: "resume", batchId });
+  if (failed !== "") {
+    const pause = pauseCommand(context, batchId);
+    warn(
+      context,
+      `the roll-out has failed on ${failed}, and goes on without asking whether that is repaired; ` +
+        `"${pause}" starts no further stage`,
+    );
+  }
+  if (context.settings.wait) {
+    return await showBatch(untilRolloutEnds(context), { type: "results", batchId, wait: true });
+  }
+  printOutput(context, {
+    text: () => `${printable(batchId)}\n`,
+    document: { batch: batchId, resumed: true },
+  });
+  return EXIT_STATUS.ok;
+}

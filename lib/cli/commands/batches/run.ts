@@ -1,0 +1,135 @@
+/**
+ * The command `run`: sends one check of type `command` that keeps its output.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import type { Check, FieldValue, Probed } from "../../../model/check.ts";
+import { UsageError } from "../../../base/errors.ts";
+import {
+  ACTION_TIMEOUT_DEFAULT_MS,
+  ACTION_TIMEOUT_MAX_MS,
+  INPUT_IN_BATCH_MAX_BYTES,
+  INPUT_MAX_BYTES,
+  INPUT_PART_BYTES,
+  SCRIPT_MAX_BYTES,
+} from "../../../base/limits.ts";
+import { passwordWarnings } from "../../../model/passwords.ts";
+import { decodeUtf8 } from "../../../base/utf8.ts";
+import type { ClientSettings } from "../../client_flags.ts";
+import { misplacedFlags, refuseOrWarn, shutdownWarning, warn } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import type { PlannedChange } from "../planned_change.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { planChecks } from "./send_batch.ts";
+import { sendAhead } from "../send_ahead.ts";
+
+/** With `-timeout`, the command is killed this long before it, so that its nodes can report. */
+const REPORT_MS = 2_000;
+
+/** Plans to run a command or a script, and to show its output. */
+export async function planRun(context: CommandContext): Promise<PlannedChange> {
+  const { settings } = context;
+  const { words = [], scriptFile, sendsStdin, isPlugin, follows, dryRun } = settings;
+  if (scriptFile === undefined && words.join("").trim() === "") {
+    throw new UsageError("the command of run is blank");
+  }
+  const misplaced = settings.wordsAreVerbatim ? undefined : misplacedFlags(words);
+  if (misplaced !== undefined) refuseOrWarn(context, misplaced);
+  await refuseMemberAsProgram(context);
+  const shutdown = scriptFile === undefined ? shutdownWarning(words) : undefined;
+  if (shutdown !== undefined) warn(context, shutdown);
+  if (!sendsStdin && scriptFile !== "-" && settings.signKeyFile !== "-" && context.stdinIsFile()) {
+    warn(context, "stdin is a file, but the command does not get it: give -stdin, or -script FILE");
+  }
+  const program: Probed["fields"] = scriptFile === undefined
+    ? { command: words.length === 1 ? words[0]! : words }
+    : { command: [nameOf(scriptFile), ...words], script: await readScript(context, scriptFile) };
+  const fields = {
+    ...program,
+    ...(isPlugin && { plugin: true }),
+    ...(follows && { follow: true }),
+  };
+  const [password] = passwordWarnings([{ name: "", type: "command", fields, actionTimeoutMs: 0 }]);
+  if (password !== undefined) {
+    warn(
+      context,
+      `the ${password.field} has a password, which every member gets and stores; let it read a file in the secrets-dir of the nodes`,
+    );
+  }
+  const input = sendsStdin ? (await context.readInput("-", INPUT_MAX_BYTES)).bytes : undefined;
+  const check = { fields, ...(dryRun && { skip: true }) };
+  if (!settings.detaches) return await planCommand(context, check, input);
+  const { overRestart } = await import("./reboot.ts");
+  return await planCommand(await overRestart(context), { ...check, detach: true }, input);
+}
+
+/** Raises `UsageError` for a typed `run web-2 uptime`, which would run `web-2` on all members. */
+async function refuseMemberAsProgram(context: CommandContext): Promise<void> {
+  const { words: [first, second] = [], target, wordsAreVerbatim, scriptFile } = context.settings;
+  if (!context.isTyped || second === undefined || wordsAreVerbatim || scriptFile) return;
+  if (target.nodes !== undefined || target.where !== undefined) return;
+  if (!(await apiOf(context).members()).some(({ name }) => name === first)) return;
+  throw new UsageError(
+    `${first} is the name of a member: put "-nodes ${first}" before the command, or -- if it is ` +
+      "the program; nothing was sent",
+  );
+}
+
+async function readScript(context: CommandContext, path: string): Promise<string> {
+  const { valueProblem } = await import("../../../checks/fields.ts");
+  const { SCRIPT } = await import("../../../checks/probes/command_input.ts");
+  const script = decodeUtf8((await context.readInput(path, SCRIPT_MAX_BYTES)).bytes);
+  const problem = script === undefined ? "is not text in UTF-8" : valueProblem(SCRIPT, script);
+  if (script !== undefined && problem === undefined) return script;
+  throw new UsageError(`flag -script: ${JSON.stringify(path)} ${problem}`);
+}
+
+/** Plans to send the check, with `input` as the stdin of its command. */
+export async function planCommand(
+  context: CommandContext,
+  check: Pick<Check, "fields" | "skip" | "templates" | "detach">,
+  input: Uint8Array | undefined,
+): Promise<PlannedChange> {
+  const fields: Record<string, FieldValue> = { ...check.fields, output: true };
+  const isLarge = input !== undefined && input.length > INPUT_IN_BATCH_MAX_BYTES;
+  const sha256 = isLarge ? createHash("sha256").update(input).digest("hex") : "";
+  if (input !== undefined) {
+    fields.stdin = isLarge ? { sha256, size: input.length } : { base64: input.toBase64() };
+  }
+  const timeoutMs = killAfterMs(context.settings);
+  const plan = await planChecks(context, [
+    { ...check, name: "command", type: "command", fields, actionTimeoutMs: timeoutMs, timeoutMs },
+  ]);
+  if (!isLarge || plan.isUnchanged) return plan;
+  return { ...plan, send: () => storeInput(context, input, sha256).then(() => plan.send()) };
+}
+
+/** Stores a large input at the daemon. */
+async function storeInput(
+  context: CommandContext,
+  input: Uint8Array,
+  sha256: string,
+): Promise<void> {
+  const requests = Array.from(
+    { length: Math.ceil(input.length / INPUT_PART_BYTES) },
+    (_, index) => {
+      const part = input.subarray(index * INPUT_PART_BYTES, (index + 1) * INPUT_PART_BYTES);
+      return { type: "put_input", sha256, index, part } as const;
+    },
+  );
+  const ahead = sendAhead(context, (api) => requests.map((request) => api.ask(request)));
+  for (const request of requests) await apiOf(ahead).ask(request);
+}
+
+function killAfterMs(
+  { killAfterMs, waitsForMissing: hasTimeout, timeoutMs }: ClientSettings,
+): number {
+  if (killAfterMs !== undefined) return killAfterMs;
+  if (!hasTimeout) return ACTION_TIMEOUT_DEFAULT_MS;
+  return Math.min(Math.max(Math.ceil(timeoutMs / 2), timeoutMs - REPORT_MS), ACTION_TIMEOUT_MAX_MS);
+}
+
+/** The last part of a path; `-` for stdin. */
+export function nameOf(path: string): string {
+  return path.slice(path.lastIndexOf("/") + 1);
+}

@@ -1,0 +1,213 @@
+/**
+ * Sends the batch of `check`, `run` or `copy`, and shows its results.
+ * @module
+ */
+import { isOlder } from "../../../base/features.ts";
+import { type BatchBody, encodeBody } from "../../../model/body.ts";
+import type { Check } from "../../../model/check.ts";
+import type { Target } from "../../../model/target.ts";
+import type { RequestSource } from "../../../api/client.ts";
+import { EXIT_STATUS } from "../../../base/errors.ts";
+import {
+  ACTIONS_EXPIRE_DEFAULT_MS,
+  BATCH_EXPIRES_DEFAULT_MS,
+  ROLLOUT_EXPIRES_DEFAULT_MS,
+} from "../../../base/limits.ts";
+import { printable } from "../../../base/printable.ts";
+import { owedNodes } from "../../../status/batch_report.ts";
+import { missingRecords, sentRecord } from "../../../status/records/json_records.ts";
+import { type NodeResults, nodeResults } from "../../../status/node_results.ts";
+import type { BatchState } from "../../../status/read_model.ts";
+import {
+  leftLines,
+  missingLines,
+  owedLines,
+  unjoinedLines,
+} from "../../../status/text/batch_status.ts";
+import { lacksNodes } from "../../../status/verdict.ts";
+import { type Output, printOutput } from "../../output.ts";
+import {
+  batchRequest,
+  type Signer,
+  signerOf,
+  type UnsignedBatch,
+} from "../../signed_submission.ts";
+import { mistypedCondition, refuseOrWarn, warn } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf, repliesIfKnown, repliesTo, silent } from "../daemon_replies.ts";
+import { warnOfExpiry } from "./pause.ts";
+import { interruptedEarly, showBatch, untilRolloutEnds } from "./show_batch.ts";
+import { ifInterrupted } from "../interrupted.ts";
+import { releaseNeededBy } from "../../../api/compatibility.ts";
+import { type PlannedChange, planNothing } from "../planned_change.ts";
+import { sendAhead } from "../send_ahead.ts";
+import { listContents } from "../../../model/content.ts";
+
+/** Sends checks and, without `-no-wait`, waits for their results. Returns the exit status. */
+export async function sendChecks(
+  context: CommandContext,
+  checks: readonly Check[],
+): Promise<number> {
+  return await (await planChecks(context, checks)).send();
+}
+
+/** The plan of `sendChecks`. */
+export async function planChecks(
+  given: CommandContext,
+  checks: readonly Check[],
+): Promise<PlannedChange> {
+  const { settings, collector } = given;
+  const { failedOf, healthy, rollout, expiresInMs, signKeyFile } = settings;
+  // A target for several clusters is compared with the members of all of them.
+  const where = collector === undefined ? settings.target.where : undefined;
+  const needsMembers = Boolean(failedOf ?? healthy ?? (rollout && expiresInMs));
+  const context = sendAhead(
+    given,
+    (api) => [needsMembers && api.members(), healthy && api.schedules()],
+  );
+  // Nothing must be signed for a mistyped target.
+  const checksFirst = needsMembers || signKeyFile !== undefined;
+  if (where !== undefined && checksFirst) await checkCondition(context, where);
+  const chosen = failedOf === undefined
+    ? settings
+    : await (await import("./failed_of.ts")).failedTarget(context, failedOf);
+  if ("exitStatus" in chosen) return planNothing(chosen.exitStatus);
+  const guard = settings.healthy === undefined
+    ? undefined
+    : await (await import("../guard.ts")).guardFor(context, checks, chosen.target);
+  const body: BatchBody = settings.dryRun
+    ? { type: "dry_run", checks }
+    : { type: "checks", checks, ...(guard && { guard }) };
+  await warnOfExpiry(context, checks, chosen.target);
+  const batch = unsignedBatch(context, body, chosen.target);
+  const signer = await signerOf(context);
+  const hasContents = listContents(checks).length > 0;
+  const show = (request: RequestSource) =>
+    settings.wait
+      ? showBatch(rollout?.delayMs || guard ? untilRolloutEnds(context) : context, request, checks)
+      : sendWithoutWaiting(context, request);
+  return {
+    needs: hasContents ? "admin" : { type: "check", ...batch },
+    stageDelayMs: rollout?.delayMs,
+    async send() {
+      if (hasContents) await (await import("../upload.ts")).uploadContents(given, checks);
+      const isOrdered = signer && mayAct(context, checks) && !settings.dryRun;
+      const request = batchRequest(
+        batch,
+        isOrdered ? await withPrecedence(context, signer) : signer,
+      );
+      if (where === undefined || checksFirst) return await show(request);
+      if (context.isTyped) return await show(refusingMistyped(context, request, where));
+      // A script only gets a warning, for which the batch need not wait. If the daemon fails, `show` says so.
+      const warned = checkCondition(context, where).catch(() => {});
+      return await show(request).finally(() => warned);
+    },
+  };
+}
+
+/** Refuses a condition of `-target` that is probably mistyped, or warns of it. */
+async function checkCondition(context: CommandContext, where: string): Promise<void> {
+  const mistyped = mistypedCondition(where, await apiOf(context).members());
+  if (mistyped !== undefined) refuseOrWarn(context, mistyped);
+}
+
+/** Leaves `checkCondition` to a daemon that is able to do it, which saves a round trip. */
+function refusingMistyped(
+  context: CommandContext,
+  source: RequestSource,
+  where: string,
+): RequestSource {
+  return async (daemon) => {
+    const request = typeof source === "function" ? await source(daemon) : source;
+    const refusing = { ...request, refusesMistyped: true };
+    if (!isOlder(daemon.release, releaseNeededBy(refusing))) return refusing;
+    await checkCondition(context, where);
+    return request;
+  };
+}
+
+/**
+ * Sends a batch, and names the members that cannot get it now. Returns the exit status: 3 if there
+ * are such members.
+ */
+async function sendWithoutWaiting(
+  context: CommandContext,
+  request: RequestSource,
+): Promise<number> {
+  const [accepted] = await ifInterrupted(repliesTo(context, request), interruptedEarly(context));
+  if (accepted?.type !== "accepted") throw silent(context);
+  const { batchId, state, warnings = [] } = accepted;
+  for (const warning of warnings) warn(context, warning);
+  const missing = (accepted.missing ?? []).map(nodeResults);
+  printOutput(context, sentOutput(batchId, missing, state));
+  const lines = [
+    ...missingLines(missing),
+    ...leftLines(state),
+    ...owedLines(owedNodes(missing, state), state),
+    ...unjoinedLines(state?.unjoinedPeers),
+  ];
+  for (const line of lines) context.printError(`gcheck: ${line}\n`);
+  const isWhole = missing.every((node) => node.state !== "unreached") &&
+    (state === undefined || !lacksNodes(state));
+  return isWhole ? EXIT_STATUS.ok : EXIT_STATUS.unanswered;
+}
+
+/** The output of `-no-wait`; `missing` are the members that were not alive. */
+export function sentOutput(
+  batchId: string,
+  missing: readonly NodeResults[],
+  state?: BatchState,
+): Output {
+  const batch = {
+    batchId,
+    nodes: missing,
+    owed: owedNodes(missing, state),
+    state,
+  };
+  return {
+    text: () => `${printable(batchId)}\n`,
+    document: sentRecord(batch),
+    lines: [{ batch: batchId }, ...missingRecords(batch)],
+  };
+}
+
+function mayAct({ settings }: CommandContext, checks: readonly Check[]): boolean {
+  return settings.command !== "check" || checks.some(({ action }) => action !== undefined);
+}
+
+/** The body is encoded here, and these bytes are signed and sent. */
+function unsignedBatch(
+  context: CommandContext,
+  sent: BatchBody & { readonly checks: readonly Check[] },
+  target: Target,
+): UnsignedBatch {
+  const { limit, rollout, expiresInMs, wait, aliveOnly } = context.settings;
+  const body = encodeBody(sent);
+  // A node that returns later should not repair or change anything unexpectedly.
+  const defaultMs = mayAct(context, sent.checks)
+    ? ACTIONS_EXPIRE_DEFAULT_MS
+    : BATCH_EXPIRES_DEFAULT_MS;
+  return {
+    order: {
+      type: "unsigned",
+      body,
+      target,
+      expiresInMs: expiresInMs ?? (rollout === undefined ? defaultMs : ROLLOUT_EXPIRES_DEFAULT_MS),
+      sender: { user: context.user() },
+    },
+    ...(limit === undefined ? {} : { limit }),
+    ...(rollout === undefined ? {} : { rollout }),
+    ...(aliveOnly ? { aliveOnly } : {}),
+    wait,
+    ...(context.settings.follows && { follow: true }),
+  };
+}
+
+/**
+ * The signer with the precedence of the next batch, which the daemon cannot add to signed content.
+ * It is unchanged if the daemon's release has none.
+ */
+async function withPrecedence(context: CommandContext, signer: Signer): Promise<Signer> {
+  const [reply] = await repliesIfKnown(context, { type: "precedence" }) ?? [];
+  return reply?.type === "precedence" ? { ...signer, precedence: reply.precedence } : signer;
+}

@@ -1,0 +1,261 @@
+/**
+ * Follows a batch at the daemon: streams its results, draws the progress line, prints its report.
+ * @module
+ */
+import { addReply, replyAbout, requireParts } from "../../../api/batch_replies.ts";
+import type { RequestSource } from "../../../api/client.ts";
+import { firstReleaseWith } from "../../../base/features.ts";
+import type { Check } from "../../../model/check.ts";
+import { UnreachableError } from "../../../base/errors.ts";
+import { STAGE_DELAY_MAX_MS } from "../../../base/limits.ts";
+import { printable } from "../../../base/printable.ts";
+import { type BatchReport, mayChange, ReportBuilder } from "../../../status/batch_report.ts";
+import { foldNames } from "../../../status/name_list.ts";
+import type { NodeProgress } from "../../../status/read_model.ts";
+import { describePhase } from "../../../status/text/phases.ts";
+import { batchLine } from "../../../status/text/summary.ts";
+import { runLimitMs } from "../../patience.ts";
+import { printReport, printResults } from "../../output.ts";
+import { ProgressLine } from "../../progress_line.ts";
+import { warn } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import { follow, silent } from "../daemon_replies.ts";
+import { cancelCommand, seeLater } from "./find_batch.ts";
+import { pauseAfterInterrupt } from "./pause.ts";
+import { Interrupted } from "../interrupted.ts";
+import type { LinesReply } from "../../../api/followed_lines.ts";
+import { linesOf } from "../../../status/text/action_output.ts";
+import { plural } from "../../../status/text/counts.ts";
+import { withComparedOutputs } from "../../../status/compared_outputs.ts";
+import { listContents } from "../../../model/content.ts";
+
+/**
+ * Sends a `check` or `results` request and shows the batch. `sentChecks` are its checks if
+ * the request sends the batch. Returns the exit status.
+ */
+export async function showBatch(
+  context: CommandContext,
+  request: RequestSource,
+  sentChecks?: readonly Check[],
+): Promise<number> {
+  const { clock, settings: { strict, dryRun } } = context;
+  const sends = sentChecks !== undefined;
+  const builder = new ReportBuilder({ checks: sentChecks?.map(({ name }) => name) ?? [], strict });
+  const startMs = clock.nowMs();
+  const { batchShown, followed } = await streamResults(context, request, builder, sentChecks)
+    .catch(async (error) => {
+      throw error instanceof Interrupted ? await interruptionOf(context, builder) : error;
+    });
+  if (builder.batchId === undefined) throw silent(context);
+  const see = seeLater(context, builder.batchId);
+  const report = builder.report(sends ? { elapsedMs: clock.nowMs() - startMs, dryRun } : {});
+  const { command, target } = context.settings;
+  if (command === "results") requireParts(report, target.nodes, "flag -nodes");
+  if (sends && command === "check") explainUnknownRepairs(context, report);
+  else if (sends) explainOldMembers(context, report, sentChecks);
+  const later = mayChange(report) ? { seeLater: see } : {};
+  if (context.settings.comparesOutputs) {
+    const compared = withComparedOutputs(report);
+    const { batchId, nodes } = compared;
+    printResults(
+      context,
+      nodes.flatMap((node) => node.state === "done" ? { ...node, batchId } : []),
+    );
+    return printReport(context, compared, { ...later, batchShown });
+  }
+  return printReport(context, withoutShownOutput(report, followed), { ...later, batchShown });
+}
+
+/** Says what to do about members whose release lacks what `run`, `copy` or `tags` has sent. */
+function explainOldMembers(
+  { printError, settings }: CommandContext,
+  { nodes }: BatchReport,
+  checks: readonly Check[],
+): void {
+  const [refusal, needs, feature] = listContents(checks).length > 0
+    ? [
+      /^(?:field \w+ (?:must be|is unknown)|unsupported: )/,
+      "a folder or a file over 4 MiB needs",
+      "contents",
+    ] as const
+    : settings.command === "tags"
+    ? [/^unsupported: this node cannot read the batch/, "tags needs", "tag_changes"] as const
+    : settings.command === "reboot"
+    ? [/^field force is unknown/, "leave out -force, which needs", "patching"] as const
+    : settings.detaches
+    ? [/^unsupported: the check has a setting/, "-detach needs", "detached_commands"] as const
+    : [
+      /^field \w+ is unknown for type command/,
+      "copy, -script, -stdin and -follow need",
+      "command_inputs",
+    ] as const;
+  const old = nodes.filter((node) =>
+    node.state === "done" && refusal.test(node.results[0]?.outcome.reason ?? "")
+  );
+  if (old.length === 0) return;
+  const names = foldNames(old.map(({ node }) => printable(node))).join(", ");
+  printError(
+    `gcheck: nothing ran on ${names}: ${needs} gossipcheckd ${
+      firstReleaseWith(feature)
+    } or later; upgrade it there\n`,
+  );
+}
+
+/** Names the members whose release has refused `repair`, `ssh_keys` or a template in a check. */
+function explainUnknownRepairs({ printError }: CommandContext, { nodes }: BatchReport): void {
+  const refusal =
+    /field (?:(?:repair|ssh_keys) is unknown for type (?:package|service|user|group|file_exists|kernel_param)\b|(?:content|stdin) must be a text, or an object)/;
+  const old = nodes.filter((node) =>
+    node.state === "done" && node.results.some(({ outcome }) => refusal.test(outcome.reason ?? ""))
+  );
+  if (old.length === 0) return;
+  const names = foldNames(old.map(({ node }) => printable(node))).join(", ");
+  const release = firstReleaseWith("host_repairs");
+  printError(
+    `gcheck: ${names} refused checks whose repair, ssh_keys, template or large file needs ` +
+      `gossipcheckd ${release} or later; upgrade it there\n`,
+  );
+}
+
+/** What was printed during the wait. */
+interface Streamed {
+  readonly batchShown: boolean;
+  /** The nodes whose output was printed whole. */
+  readonly followed: ReadonlySet<string>;
+}
+
+/** The context of a command that waits for the end of a roll-out, unless `-timeout` is given. */
+export function untilRolloutEnds(context: CommandContext): CommandContext {
+  const { settings } = context;
+  if (settings.waitsForMissing) return context;
+  const timeoutMs = STAGE_DELAY_MAX_MS;
+  return { ...context, settings: { ...settings, timeoutMs, waitsForMissing: true } };
+}
+
+/** Adds the daemon's replies to `builder`; prints what can be shown at once. */
+async function streamResults(
+  context: CommandContext,
+  request: RequestSource,
+  builder: ReportBuilder,
+  sentChecks: readonly Check[] | undefined,
+): Promise<Streamed> {
+  const { live, clock, timers, printError } = context;
+  const { command, target, output, quiet, timeoutMs, waitsForMissing: hasTimeout } =
+    context.settings;
+  const sends = sentChecks !== undefined;
+  const isText = output === "text";
+  const limitMs = runLimitMs(sentChecks ?? []);
+  const patienceMs = () => timeoutMs + (builder.isRunning ? limitMs : 0);
+  const followed = new Set<string>();
+  const waits = new Map<string, string | undefined>();
+  let batchShown = false;
+  const nodes = command === "results" ? target.nodes : undefined;
+  const pulls = live && !quiet && listContents(sentChecks ?? []).length > 0
+    ? (await import("../upload.ts")).watchPulls(context, sentChecks!)
+    : undefined;
+  const line = new ProgressLine({
+    details: pulls?.lines,
+    live: live && !context.settings.quiet,
+    clock,
+    timers,
+    write: printError,
+    counts: () => builder.counts(),
+    rollout: () => builder.state?.rollout,
+    columns: context.columns,
+  });
+  try {
+    await follow(context, request, (reply) => {
+      const added = addReply(builder, nodes ? replyAbout(nodes, reply) : reply);
+      // With `-same`, an outcome is known only when all have answered.
+      const arrived = context.settings.comparesOutputs ? [] : added;
+      if (isText || arrived.length === 0) printResults(context, arrived);
+      else line.above(() => printResults(context, arrived));
+      if (reply.type === "accepted") reply.warnings?.forEach((each) => warn(context, each));
+      if (reply.type === "accepted" && (sends || hasTimeout)) line.start();
+      // The first state follows `accepted` at once, and names the signer.
+      if (reply.type === "state" && sends && isText && !quiet && !batchShown) {
+        batchShown = true;
+        line.above(() => context.print(`${batchLine(builder.report()).join("")}\n`));
+      }
+      if (reply.type === "progress" && !quiet && (sends || hasTimeout)) {
+        for (const each of reply.members) line.setPhase(each.node, ...findPhase(each, command));
+        const text = newWaits(reply.members, waits);
+        if (text !== "") line.above(() => printError(text));
+      }
+      if (reply.type !== "lines") return;
+      line.above(() => (isText ? context.print : printError)(followedText(reply)));
+      if (reply.complete && isText) followed.add(reply.node);
+    }, sends && !hasTimeout ? patienceMs : undefined);
+    return { batchShown, followed };
+  } catch (error) {
+    const { batchId } = builder;
+    if (!(error instanceof UnreachableError) || batchId === undefined) throw error;
+    const message = `batch ${batchId} was sent, but the daemon stopped answering; ` +
+      `when it is up again run "${seeLater(context, batchId)}": ${error.message}`;
+    throw new UnreachableError(message, { cause: error, reason: error.reason });
+  } finally {
+    line.stop();
+    pulls?.stop();
+  }
+}
+
+/** What a member that runs the batch does, and for how long if its origin knows that. */
+function findPhase(progress: NodeProgress, command: string): [phase?: string, ageMs?: number] {
+  if (progress.state !== "running") return [];
+  if (progress.waitsFor !== undefined) return ["waiting"];
+  const told = describePhase(progress);
+  if (told !== undefined) return [told, progress.phaseMs];
+  return [progress.awayMs && command === "reboot" ? "rebooting" : "running"];
+}
+
+/** The lines about what members have begun to wait for. `shown` has the last wait of each. */
+function newWaits(
+  members: readonly NodeProgress[],
+  shown: Map<string, string | undefined>,
+): string {
+  const waiting = members.flatMap((each) => {
+    if (each.state !== "running" || each.waitsFor === shown.get(each.node)) return [];
+    shown.set(each.node, each.waitsFor);
+    return each.waitsFor === undefined ? [] : { node: each.node, what: each.waitsFor };
+  });
+  return Array.from(Map.groupBy(waiting, ({ what }) => what), ([what, same]) => {
+    const names = foldNames(same.map(({ node }) => node)).join(", ");
+    return `${printable(`gcheck: ${names}: waiting for ${what}`)}\n`;
+  }).join("");
+}
+
+/** Says what becomes of the batch after Control-C. A roll-out may be paused first. */
+async function interruptionOf(
+  context: CommandContext,
+  { batchId, state }: ReportBuilder,
+): Promise<Interrupted> {
+  if (batchId === undefined) return new Interrupted(interruptedEarly(context));
+  const paused = await pauseAfterInterrupt(context, batchId, state);
+  const continues = `batch ${printable(batchId)} continues: show it with ` +
+    `"${seeLater(context, batchId)}", cancel it with "${cancelCommand(context, batchId)}"`;
+  return new Interrupted(`interrupted; ${paused ?? continues}`);
+}
+
+/** The message of a Control-C before the daemon's first reply, when the batch may or may not run. */
+export function interruptedEarly(context: CommandContext): string {
+  const see = seeLater(context, undefined);
+  return `interrupted before the daemon accepted the batch: see whether it has it with "${see}"`;
+}
+
+/** The lines of a reply, each after the name of its node. */
+function followedText({ node, skipped, lines }: LinesReply): string {
+  const name = printable(node);
+  const gap = skipped === 0 ? "" : `${name} (${plural(skipped, "line")} not shown)\n`;
+  return gap + lines.flatMap((line) => linesOf(`${line}\n`)).map((line) => `${name}: ${line}\n`)
+    .join("");
+}
+
+/** The report without the outputs of the nodes whose lines were all shown. */
+function withoutShownOutput(report: BatchReport, shown: ReadonlySet<string>): BatchReport {
+  const nodes = report.nodes.map((node) =>
+    node.state === "done" && shown.has(node.node)
+      ? { ...node, results: node.results.map(({ output: _, ...result }) => result) }
+      : node
+  );
+  return { ...report, nodes };
+}

@@ -1,0 +1,127 @@
+/**
+ * The command `forget`: removes failed and left members on all nodes.
+ * @module
+ */
+import type { MemberReceipt } from "../../../api/message_parts.ts";
+import { UsageError } from "../../../base/errors.ts";
+import { firstReleaseWith, supports } from "../../../base/features.ts";
+import { encodeMessage } from "../../../base/msgpack_codec.ts";
+import { nearWord } from "../../../base/near_word.ts";
+import { printable } from "../../../base/printable.ts";
+import { explainNotForgettable, FORGET_RECORD, FORGOTTEN } from "../../../members/forgotten.ts";
+import { isPattern, matchesPattern, parseNodePatterns } from "../../../model/node_patterns.ts";
+import { isTargeted } from "../../../status/member_selection.ts";
+import { compareNames, sortNames } from "../../../status/name_list.ts";
+import type { MemberInfo } from "../../../status/read_model.ts";
+import { lacksMajority, type ScheduleInfo } from "../../../status/schedule_model.ts";
+import { blockedText } from "../../../status/records/schedule_records.ts";
+import { printOutput } from "../../output.ts";
+import { receiptsStatus, receiptsText } from "../../schedule_output.ts";
+import { signerOf } from "../../signed_submission.ts";
+import { warn } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { writerOf } from "../entries.ts";
+import { sendAhead } from "../send_ahead.ts";
+
+/** Maximum receipts of one command. Beyond it, only the last name is confirmed by each member. */
+const RECEIPTS_MAX = 1_000_000;
+
+/** Forgets the members that the words name. Returns the exit status; raises `UsageError`. */
+export async function forget(context: CommandContext): Promise<number> {
+  const patterns = (context.settings.words ?? []).flatMap(parseNodePatterns);
+  const signer = await signerOf(context);
+  const api = apiOf(context);
+  const [schedules, members] = await Promise.all([api.schedules(), api.members()]);
+  const names = sortNames(new Set(patterns.flatMap((pattern) => namesOf(pattern, members))));
+  const ahead = sendAhead(context, (api) => names.map((name) => api.entry(FORGOTTEN, name)));
+  const known = new Set(members.map(({ name }) => name));
+  // All are awaited here: the first change would wait behind them, with one -timeout for all.
+  for (const name of names) {
+    const current = await apiOf(ahead).entry(FORGOTTEN, name);
+    // A name may be forgotten again, for the members that lacked or refused the entry.
+    if (current.entry === undefined && !known.has(name)) throw unknownMember(name, members);
+  }
+  const atMs = Math.floor(context.clock.wallMs());
+  const value = encodeMessage(FORGET_RECORD, { atMs, user: context.user() });
+  const lines: { node: string; members: MemberReceipt[] }[] = [];
+  const forgotten = new Set(names);
+  const confirmsAll = names.length * members.length <= RECEIPTS_MAX;
+  const isConfirmed = (name: string) => confirmsAll || name === names.at(-1);
+  if (!confirmsAll) {
+    warn(context, `these are ${names.length} names: the members confirm only the last one`);
+  }
+  try {
+    for (const key of names) {
+      const current = await apiOf(ahead).entry(FORGOTTEN, key);
+      const change = { collection: FORGOTTEN, key, value };
+      const written = await writerOf(context, signer).write(current, change, {
+        confirm: isConfirmed(key),
+      });
+      const others = written.receipts.filter(({ node }) => !forgotten.has(node));
+      lines.push({ node: key, members: others.sort((a, b) => compareNames(a.node, b.node)) });
+    }
+  } finally {
+    // Also those before an error: they are forgotten.
+    if (lines.length > 0) {
+      printOutput(context, {
+        text: (options) =>
+          lines.map(({ node, members }) =>
+            isConfirmed(node)
+              ? receiptsText(`${node} forgotten`, members, options)
+              : `${printable(node)} forgotten\n`
+          )
+            .join(""),
+        document: { forgotten: lines },
+        lines,
+      });
+    }
+  }
+  for (const each of schedules) warnOfArbiters(context, each, { forgotten: names, members });
+  return receiptsStatus(lines.flatMap(({ members }) => members));
+}
+
+/** A name as it is, or the failed and left members that a pattern matches. */
+function namesOf(pattern: string, members: readonly MemberInfo[]): string[] {
+  const matched = members.filter(({ name }) => matchesPattern(pattern, name));
+  const down = matched.filter(({ state }) => state === "failed" || state === "left");
+  if (down.length > 0) return down.map(({ name }) => name);
+  if (isPattern(pattern)) {
+    throw new UsageError(`no member that is failed or has left matches ${JSON.stringify(pattern)}`);
+  }
+  if (matched[0] !== undefined) throw new UsageError(explainNotForgettable(matched[0]));
+  return [pattern];
+}
+
+function unknownMember(name: string, members: readonly MemberInfo[]): UsageError {
+  const nearest = nearWord(name, members.map((member) => member.name));
+  const hint = nearest === undefined
+    ? '"gcheck list-members" shows all'
+    : `the nearest known one is ${JSON.stringify(nearest)}`;
+  return new UsageError(`no member is named ${JSON.stringify(name)}: ${hint}`);
+}
+
+/** Says so if forgotten arbiters are not replaced. */
+export function warnOfArbiters(
+  context: CommandContext,
+  schedule: ScheduleInfo,
+  { forgotten, members }: { forgotten: readonly string[]; members: readonly MemberInfo[] },
+): void {
+  const { name, arbitersNamed, brakes: { arbiters }, target } = schedule;
+  const lost = arbiters.filter((arbiter) => forgotten.includes(arbiter));
+  if (lost.length === 0) return;
+  // A daemon without `arbiter_succession` does not say which arbiters are missing.
+  const info = { missingArbiters: lost, ...schedule };
+  if (lacksMajority(info)) return warn(context, blockedText(info));
+  const keeps = `schedule ${name} keeps ${lost.join(", ")} among its arbiters`;
+  const hasOldMember = members.some((member) =>
+    !supports(member, "arbiter_succession") && member.state === "alive" &&
+    (arbiters.includes(member.name) || isTargeted(member, target))
+  );
+  if (arbitersNamed) {
+    warn(context, `${keeps}: name others with "gcheck schedule add ${name} -arbiters"`);
+  } else if (hasOldMember) {
+    const needed = firstReleaseWith("arbiter_succession");
+    warn(context, `${keeps} until its members run ${needed} or later`);
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * The files and the configuration of this host's service, for `init`, `join` and `leave`.
+ * @module
+ */
+import { UsageError } from "../../../base/errors.ts";
+import { parseKeyringFile } from "../../../cluster/wire/keyring.ts";
+import { type Configuration, loadConfiguration } from "../../../config/configuration.ts";
+import { defaultName } from "../../../config/daemon_settings.ts";
+import { DEFAULT_CONFIG_FOLDER } from "../../../config/settings_table.ts";
+import { SETUP_MACHINE } from "../../../deno/host/setup_machine.ts";
+import { hostname } from "../../../deno/host/systemd_unit.ts";
+import { CONFIG_MACHINE } from "../../../deno/startup/config_machine.ts";
+import { exists } from "../../../deno/storage/exists.ts";
+import { readSecretFile } from "../../../deno/storage/secret_file.ts";
+
+/** The folder of further configuration files. */
+export const PARTS_FOLDER = `${DEFAULT_CONFIG_FOLDER}/config.d`;
+/** The configuration that `init` and `join` write. */
+export const CLUSTER_FILE = `${PARTS_FOLDER}/cluster.yaml`;
+/** A folder of its own: a daemon without privileges must own it to replace its keys. */
+export const KEYS_FOLDER = `${DEFAULT_CONFIG_FOLDER}/keys`;
+/** The keys that `init` and `join` write. */
+export const KEYRING_FILE = `${KEYS_FOLDER}/keyring.json`;
+
+/** The configuration that the service reads; it does not have the variables of this program. */
+export async function configuration(): Promise<Configuration> {
+  return await loadConfiguration([], {
+    ...CONFIG_MACHINE,
+    variable: () => undefined,
+  }) as Configuration;
+}
+
+/** The cluster keys of a configuration; undefined if it has none. Raises `UsageError`. */
+export function keysOf({ settings }: Configuration): readonly Uint8Array[] | undefined {
+  const { keyringFile, encryptionKey } = settings;
+  const keyring = keyringFile ? readSecretFile(keyringFile, { rootReadsAll: true }) : encryptionKey;
+  return keyring === undefined ? undefined : parseKeyringFile(keyring);
+}
+
+/** The name of the node that the service runs. */
+export async function configuredNodeName({ settings }: Configuration): Promise<string> {
+  return settings.name ?? defaultName(await hostname(), (settings.advertise ?? settings.bind).port);
+}
+
+/** Where a configuration names a key, peers or an id; undefined if it is for no cluster. */
+export function clusterSource({ given }: Configuration): string | undefined {
+  return given.find(({ name, texts }) =>
+    /^(keyring-file|encrypt|peers|cluster-id)$/.test(name) && texts.join("")
+  )?.source;
+}
+
+/** Whether the configuration names no cluster; false if it cannot be read. */
+export async function isInNoCluster(): Promise<boolean> {
+  return await configuration().then((found) => clusterSource(found) === undefined, () => false);
+}
+
+/** Raises `UsageError` unless this program may change services. */
+export function requireRoot(): void {
+  if (SETUP_MACHINE.isRoot()) return;
+  throw new UsageError("this command sets up a service: run it as root");
+}
+
+/** Raises `UsageError` with a remedy unless systemd runs. */
+export function requireSystemd(remedy: string): void {
+  if (!exists("/run/systemd/system")) throw new UsageError(`systemd does not run here: ${remedy}`);
+}

@@ -1,0 +1,95 @@
+/**
+ * The command `leave`: retires this host. It undoes `init` or `join`, and the cluster forgets the node.
+ * @module
+ */
+import { formatAddress, isLoopback } from "../../../base/address.ts";
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { encodeMessage } from "../../../base/msgpack_codec.ts";
+import { printable } from "../../../base/printable.ts";
+import { SETUP_MACHINE } from "../../../deno/host/setup_machine.ts";
+import { runsInUnit, systemctl, unitProperty } from "../../../deno/host/systemd_unit.ts";
+import { exists } from "../../../deno/storage/exists.ts";
+import { FORGET_RECORD, FORGOTTEN } from "../../../members/forgotten.ts";
+import { receiptsText } from "../../schedule_output.ts";
+import { signerOf } from "../../signed_submission.ts";
+import { warn } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { writerOf } from "../entries.ts";
+import { warnOfArbiters } from "./forget.ts";
+import {
+  CLUSTER_FILE,
+  clusterSource,
+  configuration,
+  configuredNodeName,
+  KEYRING_FILE,
+  requireRoot,
+  requireSystemd,
+} from "./host_service.ts";
+import { handOverSeats } from "./seat_handover.ts";
+
+/** Returns the exit status: 3 if no other member was told. Raises `UsageError` and `HostError`. */
+export async function leave(context: CommandContext): Promise<number> {
+  const { server } = context.settings;
+  requireRoot();
+  requireSystemd('stop gossipcheckd, and run "gcheck forget NAME" on another member');
+  if (!isLoopback(server.hostname) && server.hostname !== "localhost") {
+    throw new UsageError(
+      `-server is ${
+        formatAddress(server)
+      }; leave retires this host, and needs its daemon on loopback`,
+    );
+  }
+  const files = [CLUSTER_FILE, KEYRING_FILE].filter((path) => exists(path));
+  const state = await unitProperty("ActiveState");
+  const isStopped = state === "inactive" || state === "failed";
+  if (isStopped && files.length === 0 && await unitProperty("UnitFileState") !== "enabled") {
+    context.print("this host has left already: its service is stopped and disabled\n");
+    return EXIT_STATUS.ok;
+  }
+  if (!isStopped && await runsInUnit()) {
+    throw new UsageError(
+      "the daemon runs this command, and would end it halfway: run leave on the host, as by ssh",
+    );
+  }
+  const name = await configuration().then(configuredNodeName, () => "NAME");
+  const isTold = state === "active" && await announce(context);
+  if (await unitProperty("LoadState") === "loaded") await systemctl("disable", "--now");
+  for (const path of files) SETUP_MACHINE.remove(path);
+  const removed = files.length === 0 ? "" : `; removed ${files.join(" and ")}`;
+  context.print(`stopped and disabled the service${removed}\n`);
+  const source = await configuration().then(clusterSource, () => undefined);
+  if (source !== undefined) {
+    warn(context, `${source} still has a cluster key, peers or a cluster-id: remove them`);
+  }
+  if (isTold) return EXIT_STATUS.ok;
+  const why = state === "active" ? "no other member has the change" : "the daemon did not run";
+  warn(context, `${why}: run "gcheck forget ${printable(name)}" on another member`);
+  return EXIT_STATUS.unanswered;
+}
+
+/** Tells the members to forget this node. Resolves with whether one has that, or none needs it. */
+async function announce(context: CommandContext): Promise<boolean> {
+  const signer = await signerOf(context);
+  const members = await apiOf(context).members();
+  const own = members.find(({ self }) => self)!;
+  const { name: key } = own;
+  const atMs = Math.floor(context.clock.wallMs());
+  const value = encodeMessage(FORGET_RECORD, { atMs, user: context.user(), leaving: true });
+  const current = await apiOf(context).entry(FORGOTTEN, key);
+  const change = { collection: FORGOTTEN, key, value };
+  const written = await writerOf(context, signer).write(current, change);
+  const others = written.receipts.filter(({ node }) => node !== key);
+  if (members.every(({ self, runsGossipcheck }) => self || !runsGossipcheck)) {
+    context.print(`${printable(key)} was the last member of its cluster\n`);
+    return true;
+  }
+  // The receipts would say that the change follows later, but this daemon is about to stop.
+  if (others.every(({ state }) => state === "unreached")) return false;
+  context.print(receiptsText(`${printable(key)} forgotten`, others, context));
+  for (const schedule of await handOverSeats(context, own)) {
+    const missingArbiters = [...schedule.missingArbiters ?? [], key];
+    warnOfArbiters(context, { ...schedule, missingArbiters }, { forgotten: [key], members });
+  }
+  return others.some(({ state }) => state === "held");
+}

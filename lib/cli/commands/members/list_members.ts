@@ -1,0 +1,75 @@
+/**
+ * The commands `list-members` and `facts`: show the members of the cluster as the daemon sees them.
+ * @module
+ */
+import { isTargeted, unknownName } from "../../../status/member_selection.ts";
+import type { Target } from "../../../model/target.ts";
+import type { MemberInfo } from "../../../status/read_model.ts";
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { memberRows } from "../../../status/inventory.ts";
+import { memberRecord } from "../../../status/records/json_records.ts";
+import { compareNames } from "../../../status/name_list.ts";
+import { factsText } from "../../../status/text/facts.ts";
+import { membersText } from "../../../status/text/members.ts";
+import { type Output, printOutput } from "../../output.ts";
+import { mistypedCondition, warn } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+
+/**
+ * Shows the members that `-target` and `-nodes` select, sorted by name. Returns the exit status;
+ * raises `UsageError` if a name without wildcards is not that of a member.
+ */
+export async function listMembers(context: CommandContext): Promise<number> {
+  printOutput(context, membersOutput(await selectMembers(context)));
+  return EXIT_STATUS.ok;
+}
+
+/** Shows the facts of the members that `listMembers` selects. */
+export async function facts(context: CommandContext): Promise<number> {
+  const members = await selectMembers(context);
+  const { inventoryColumns, output } = context.settings;
+  if (inventoryColumns !== undefined || output === "csv") {
+    return await (await import("./inventory.ts")).showInventory(context, members);
+  }
+  printOutput(context, factsOutput(members));
+  return EXIT_STATUS.ok;
+}
+
+/** The output of `list-members`. */
+export function membersOutput(members: readonly MemberInfo[]): Output {
+  const lines = members.map(memberRecord);
+  return {
+    text: (options) => membersText(members, options),
+    document: { members: lines },
+    lines,
+    rows: () => memberRows(members),
+  };
+}
+
+/** The output of `facts`, without members that left or have published no facts. */
+export function factsOutput(all: readonly MemberInfo[]): Output {
+  const members = all.filter(({ state, facts }) => state !== "left" && facts !== undefined);
+  return { ...membersOutput(members), text: (options) => factsText(members, options) };
+}
+
+async function selectMembers(context: CommandContext): Promise<MemberInfo[]> {
+  const all = await apiOf(context).members();
+  const { target } = context.settings;
+  requireKnownNames(target, all);
+  const mistyped = target.where && mistypedCondition(target.where, all);
+  if (mistyped) warn(context, mistyped);
+  return all
+    .filter((member) => isTargeted(member, target))
+    .toSorted((a, b) => compareNames(a.name, b.name));
+}
+
+/** Raises `UsageError` for a name that no member has: it must not look like an empty list. */
+export function requireKnownNames(target: Target, members: readonly MemberInfo[]): void {
+  const unknown = unknownName(target, members);
+  if (unknown === undefined) return;
+  const shown = JSON.stringify(unknown);
+  throw new UsageError(
+    `no member is named ${shown}; list-members without -nodes shows all names`,
+  );
+}

@@ -1,0 +1,33 @@
+/**
+ * The wait of `leave` until other members have taken this node's seats as an arbiter. Without it, hosts
+ * that leave together could take the majority along that must agree on their successors.
+ * @module
+ */
+import { supports } from "../../../base/features.ts";
+import { pause } from "../../../runtime/on_abort.ts";
+import type { MemberInfo } from "../../../status/read_model.ts";
+import type { ScheduleInfo } from "../../../status/schedule_model.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+
+/** The longest wait: a few reviews of the arbiters, and less than a leaving member has to stop. */
+const HANDOVER_MS = 20_000;
+const POLL_MS = 500;
+
+/** Resolves with the schedules as they are when the wait has ended. `self` must be forgotten already. */
+export async function handOverSeats(
+  context: CommandContext,
+  self: MemberInfo,
+): Promise<readonly ScheduleInfo[]> {
+  const { clock, interrupted, timers } = context;
+  const untilMs = clock.nowMs() + (supports(self, "seat_handover") ? HANDOVER_MS : 0);
+  const hasSeat = ({ arbitersNamed, brakes }: ScheduleInfo) =>
+    !arbitersNamed && brakes.arbiters.includes(self.name);
+  let schedules = await apiOf(context).schedules();
+  while (schedules.some(hasSeat) && clock.nowMs() < untilMs && !interrupted.aborted) {
+    schedules = await apiOf(context).schedules();
+    // Also after the last answer: this node may have to pass on who the new arbiters are.
+    await pause(POLL_MS, timers, interrupted);
+  }
+  return schedules;
+}

@@ -1,0 +1,406 @@
+/**
+ * The commands `init`, `join-token` and `join`: configure and start the service of this host.
+ * @module
+ */
+import { equals } from "@std/bytes";
+import { formatAddress, isLoopback } from "../../../base/address.ts";
+import { supports } from "../../../base/features.ts";
+import type { Configuration } from "../../../config/configuration.ts";
+import { DEFAULT_CONFIG_FOLDER } from "../../../config/settings_table.ts";
+import { readCheckFile } from "../../../deno/storage/check_file.ts";
+import { exists } from "../../../deno/storage/exists.ts";
+import { SETUP_MACHINE } from "../../../deno/host/setup_machine.ts";
+import {
+  daemonLog,
+  reloadUnits,
+  systemctl,
+  UNIT,
+  unitProperty,
+} from "../../../deno/host/systemd_unit.ts";
+import { formatDuration } from "../../../base/duration.ts";
+import {
+  errorText,
+  EXIT_STATUS,
+  HostError,
+  UnreachableError,
+  UsageError,
+} from "../../../base/errors.ts";
+import { printable } from "../../../base/printable.ts";
+import type { MemberInfo } from "../../../status/read_model.ts";
+import { decodeText } from "../../../base/text_encoding.ts";
+import { formatKeyringFile } from "../../../cluster/wire/keyring.ts";
+import { formatJoinToken, type JoinToken, parseJoinToken } from "../../join_token.ts";
+import {
+  NEEDRESTART_FILE,
+  NEEDRESTART_FOLDER,
+  NEEDRESTART_TEXT,
+  UNIT_TEXT,
+} from "../../service_unit.ts";
+import { warn } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf, follow } from "../daemon_replies.ts";
+import {
+  CLUSTER_FILE,
+  clusterSource,
+  configuration,
+  configuredNodeName,
+  KEYRING_FILE,
+  KEYS_FOLDER,
+  keysOf,
+  PARTS_FOLDER,
+  requireRoot,
+  requireSystemd,
+} from "./host_service.ts";
+import { Interrupted } from "../interrupted.ts";
+
+const UNIT_FILE = `/etc/systemd/system/${UNIT}`;
+/** Where systemd looks for the program of the unit. */
+const PROGRAM_FOLDERS = ["/usr/local/bin", "/usr/bin"];
+/** AES-256. */
+const CLUSTER_KEY_BYTES = 32;
+const CLUSTER_ID_BYTES = 8;
+/** The default of `state-dir` for the service. */
+const STATE_DIRECTORY = "/var/lib/gossipcheck";
+const TOKEN_PEERS_MAX = 5;
+const POLL_MS = 250;
+/** The members that are asked to answer a new node, and how often; a call takes up to 5 s. */
+const [ASKED_MAX, REACH_ATTEMPTS] = [3, 2];
+
+/** Starts a new cluster. Returns the exit status; raises `UsageError` and `HostError`. */
+export async function init(context: CommandContext): Promise<number> {
+  const present = await presentCluster();
+  const { label = "" } = context.settings;
+  if (present === undefined) {
+    const keys = [context.random.bytes(CLUSTER_KEY_BYTES)];
+    return await setUp(context, { peers: [], label, keys, id: await makeClusterId(context) });
+  }
+  const { settings } = present.configuration;
+  if (settings.peers.length > 0) {
+    throw configuredAlready(present, "it has joined one", 'run "gcheck join" in place of init');
+  }
+  if (label !== settings.label) {
+    const stay = settings.label
+      ? `give -label ${JSON.stringify(settings.label)}`
+      : "give no -label";
+    throw configuredAlready(present, "its label is another", stay);
+  }
+  return await keepRunning(context, present, []);
+}
+
+/**
+ * The id of a new cluster; undefined on a host that has state. Under a new id the daemon would set that
+ * state aside, and stop the schedules of a host that has run alone so far.
+ */
+async function makeClusterId(context: CommandContext): Promise<string | undefined> {
+  const { stateDirectory = STATE_DIRECTORY } = (await configuration()).settings;
+  if (stateDirectory === "none" || !SETUP_MACHINE.hasFiles(stateDirectory)) {
+    return context.random.bytes(CLUSTER_ID_BYTES).toHex();
+  }
+  warn(
+    context,
+    `${
+      printable(stateDirectory)
+    } holds earlier state, so no cluster-id is written: the node keeps ` +
+      'its schedules unless it has left their cluster, and logs its id with "this node knows its cluster"',
+  );
+  return undefined;
+}
+
+/** Joins the cluster of the token on stdin. Returns the exit status; raises as `init` does. */
+export async function join(context: CommandContext): Promise<number> {
+  const present = await presentCluster();
+  if (SETUP_MACHINE.readsTerminal()) {
+    context.printError("Paste the join token, then press Control-D.\n");
+  }
+  const token = parseJoinToken(decodeText(await readCheckFile("-")).text);
+  if (present === undefined) return await setUp(context, token);
+  const { label, clusterId = token.id } = present.configuration.settings;
+  const isSame = token.label === label && (token.id === undefined || token.id === clusterId) &&
+    present.keys.some((key) => token.keys.some((other) => equals(key, other)));
+  if (isSame) return await keepRunning(context, present, token.peers);
+  const difference = "the token is of another one, or older than its key";
+  throw configuredAlready(present, difference, "get a new token from a member");
+}
+
+/** Prints a join token. Returns the exit status; raises `UsageError` and `UnreachableError`. */
+export async function joinToken(context: CommandContext): Promise<number> {
+  const configured = await configuration();
+  // An id that the members have only agreed on may still change, so no new host may fix it.
+  const { label, clusterId: id, trustedKeysFile } = configured.settings;
+  const keys = keysOf(configured);
+  if (keys === undefined) {
+    throw new UsageError(
+      `${DEFAULT_CONFIG_FOLDER} has no cluster key: run this on a member, or gcheck init first`,
+    );
+  }
+  const members = await apiOf(context).members();
+  const addresses = members.filter(({ state }) => state === "alive")
+    .sort((a, b) => Number(b.self) - Number(a.self)).slice(0, TOKEN_PEERS_MAX)
+    .map(({ address }) => address);
+  if (addresses.every(({ host }) => isLoopback(host))) {
+    warn(context, "the members have only loopback addresses, which no other host can reach");
+  }
+  if (trustedKeysFile !== undefined) {
+    warn(context, "the token does not hold trusted-keys: set that on the new host before it joins");
+  }
+  const peers = addresses.map(formatAddress);
+  context.print(`${formatJoinToken({ peers, label, keys, id })}\n`);
+  return EXIT_STATUS.ok;
+}
+
+/** The cluster that this host is configured for. */
+interface PresentCluster {
+  readonly configuration: Configuration;
+  /** The file that says so. */
+  readonly source: string;
+  readonly keys: readonly Uint8Array[];
+}
+
+/** Undefined if this host is free. Raises `UsageError` if it cannot have the service. */
+async function presentCluster(): Promise<PresentCluster | undefined> {
+  requireRoot();
+  const configured = await configuration();
+  const source = [CLUSTER_FILE, KEYRING_FILE].find((path) => exists(path)) ??
+    clusterSource(configured);
+  const present = source === undefined
+    ? undefined
+    : { configuration: configured, source, keys: keysOf(configured) ?? [] };
+  if (present?.keys.length === 0) throw configuredAlready(present, "it uses no key", "do nothing");
+  requireSystemd("start gossipcheckd with -keyring-file");
+  return present;
+}
+
+/** `stay` is what to do if the host is to stay in its cluster. */
+function configuredAlready(
+  { source }: PresentCluster,
+  difference: string,
+  stay: string,
+): UsageError {
+  const isOwn = source === CLUSTER_FILE || source === KEYRING_FILE;
+  return new UsageError(
+    `this host is configured for a cluster already (${source}), and ${difference}: to stay in it, ` +
+      `${stay}; else run "gcheck leave" ${isOwn ? "first" : "and remove that setting"}`,
+  );
+}
+
+/** For a host that is configured as the flags say: starts and enables its service if that is not so. */
+async function keepRunning(
+  context: CommandContext,
+  present: PresentCluster,
+  tokenPeers: readonly string[],
+): Promise<number> {
+  const { nodeName, nodeTags, advertise, nodeHttp, ephemeral } = context.settings;
+  const { settings } = present.configuration;
+  const differences = {
+    "-node-name": nodeName !== undefined &&
+      nodeName !== await configuredNodeName(present.configuration),
+    "-tags": nodeTags?.entries().some(([name, value]) => settings.tags.get(name) !== value),
+    "-advertise": advertise !== undefined &&
+      formatAddress(advertise) !== (settings.advertise && formatAddress(settings.advertise)),
+    "-http": nodeHttp !== undefined &&
+      formatAddress(nodeHttp) !== (settings.http && formatAddress(settings.http)),
+    "-ephemeral": ephemeral && !settings.ephemeral,
+  };
+  const [flag] = Object.entries(differences).find(([, differs]) => differs) ?? [];
+  if (flag !== undefined) {
+    throw new UsageError(
+      `this host is in the cluster already, but ${flag} differs from its configuration: change ` +
+        `${present.source} and restart the service`,
+    );
+  }
+  await provideUnit(context);
+  exemptFromNeedrestart(context);
+  const isEnabled = await unitProperty("UnitFileState") === "enabled";
+  const isUnchanged = isEnabled && await unitProperty("ActiveState") === "active";
+  const isFirst = settings.peers.length === 0;
+  if (!isUnchanged) await start(context, { step: "start", isFirst });
+  if (isFirst && tokenPeers.length > 0) await requireOthers(context, present, tokenPeers);
+  if (!isUnchanged) await systemctl("enable");
+  const change = isUnchanged ? "nothing was changed" : "its service now runs, and is enabled";
+  context.print(`this host is in the cluster already: ${change}\n`);
+  return EXIT_STATUS.ok;
+}
+
+/**
+ * Raises `HostError` if a node without peers knows none of the members that a token names, as on a copy
+ * of the host that ran `init`.
+ */
+async function requireOthers(
+  context: CommandContext,
+  { source }: PresentCluster,
+  tokenPeers: readonly string[],
+): Promise<void> {
+  const members = await apiOf(context).members();
+  const peers = tokenPeers.filter((peer) => peer !== formatAddress(members[0]!.address));
+  if (members.length > 1 || peers.length === 0) return;
+  throw new HostError(
+    "this node has not joined: it has the cluster's key, but no peers, and knows no member; add " +
+      `'peers: ${JSON.stringify(peers)}' to ${source}, and restart the service`,
+  );
+}
+
+/** Installs the unit if the host has none. Raises `UsageError` if systemd could not start it. */
+async function provideUnit(context: CommandContext): Promise<void> {
+  const state = await unitProperty("LoadState");
+  if (state === "loaded") return;
+  if (state === "masked") throw new UsageError(`${UNIT} is masked: run systemctl unmask ${UNIT}`);
+  if (!PROGRAM_FOLDERS.some((folder) => exists(`${folder}/gossipcheckd`))) {
+    throw new UsageError(
+      `the service needs gossipcheckd in ${PROGRAM_FOLDERS.join(" or ")}: install the package, ` +
+        'or run install.sh or "deno task install" as root',
+    );
+  }
+  if (state !== "not-found") {
+    throw new UsageError(`${UNIT} cannot be loaded (${state}): see systemctl status ${UNIT}`);
+  }
+  if (!exists(UNIT_FILE)) {
+    SETUP_MACHINE.createFile(UNIT_FILE, UNIT_TEXT);
+    context.printError(`installed ${UNIT_FILE}\n`);
+  }
+  await reloadUnits();
+}
+
+/** Tells needrestart not to restart the service. The service works without that. */
+function exemptFromNeedrestart(context: CommandContext): void {
+  if (exists(NEEDRESTART_FILE)) return;
+  try {
+    SETUP_MACHINE.makeFolder(NEEDRESTART_FOLDER, 0o755);
+    SETUP_MACHINE.createFile(NEEDRESTART_FILE, NEEDRESTART_TEXT);
+  } catch (error) {
+    warn(context, `${errorText(error)}; needrestart may restart the daemon during an upgrade`);
+  }
+}
+
+/** Writes key and configuration and starts the service; removes both if the node does not come up. */
+async function setUp(context: CommandContext, cluster: JoinToken): Promise<number> {
+  await provideUnit(context);
+  const wasActive = await unitProperty("ActiveState") === "active";
+  await using undo = new AsyncDisposableStack();
+  if (wasActive) undo.defer(async () => void await systemctl("start", "--no-block"));
+  SETUP_MACHINE.makeFolder(PARTS_FOLDER, 0o755);
+  SETUP_MACHINE.makeFolder(KEYS_FOLDER, 0o700);
+  context.createSecret(KEYRING_FILE, formatKeyringFile(cluster.keys));
+  undo.defer(() => SETUP_MACHINE.remove(KEYRING_FILE));
+  SETUP_MACHINE.createFile(CLUSTER_FILE, clusterFile(context, cluster));
+  undo.defer(() => SETUP_MACHINE.remove(CLUSTER_FILE));
+  await configuration();
+  undo.defer(async () => void await systemctl("stop"));
+  const isFirst = cluster.peers.length === 0;
+  const members = await start(context, { step: "restart", isFirst });
+  undo.move();
+  exemptFromNeedrestart(context);
+  await systemctl("enable");
+  const name = printable(members.find(({ self }) => self)?.name ?? "");
+  context.print(
+    isFirst
+      ? `${name} has started a new cluster. On each other host, run:\n` +
+        `  ssh ${name} sudo gcheck join-token | sudo gcheck join\n` +
+        "Root on any member can command all others, unless they accept only signed work: see -trusted-keys.\n"
+      : `${name} has joined the cluster: ${members.length} members are alive\n`,
+  );
+  return EXIT_STATUS.ok;
+}
+
+/** Starts the service, and returns the alive members. Raises `HostError`. */
+async function start(
+  context: CommandContext,
+  { step, isFirst }: { step: "start" | "restart"; isFirst: boolean },
+): Promise<readonly MemberInfo[]> {
+  const startedMs = context.clock.wallMs();
+  let members: readonly MemberInfo[];
+  try {
+    await systemctl(step);
+    members = await awaitMembers(context, isFirst ? 1 : 2);
+  } catch (cause) {
+    if (context.interrupted.aborted) throw new Interrupted();
+    const reason = reasonIn(await daemonLog(startedMs).catch(() => [])) ?? errorText(cause);
+    const what = isFirst ? "the service did not start" : "this node has not joined";
+    throw new HostError(`${what}: ${reason}`, { cause });
+  }
+  if (!isFirst) await requireReached(context, members);
+  if (context.interrupted.aborted) throw new Interrupted();
+  return members;
+}
+
+/**
+ * Raises `HostError` unless a member can connect to the address that this node advertises. A join needs
+ * only a connection from here.
+ */
+async function requireReached(
+  context: CommandContext,
+  members: readonly MemberInfo[],
+): Promise<void> {
+  const asked = members.filter((member) => !member.self && supports(member, "calls")).slice(
+    0,
+    ASKED_MAX,
+  );
+  const isAnswered = async ({ name: node }: MemberInfo) => {
+    try {
+      return await follow(context, { type: "connect_back", node }, () => {});
+    } catch (error) {
+      if (error instanceof UnreachableError) return false;
+      throw error;
+    }
+  };
+  for (let attempt = 0; attempt < REACH_ATTEMPTS; attempt++) {
+    if (asked.length === 0 || (await Promise.all(asked.map(isAnswered))).includes(true)) return;
+  }
+  const { name, address } = members.find(({ self }) => self)!;
+  throw new HostError(
+    `this node has not joined: it reaches the members, but they do not reach it at ` +
+      `${
+        formatAddress(address)
+      }; open that port for TCP and UDP, or behind NAT forward it and give ` +
+      `-advertise. To give up, run "gcheck forget ${printable(name)}" on a member`,
+  );
+}
+
+/** The text of the configuration: YAML whose values are JSON. */
+function clusterFile({ settings }: CommandContext, { peers, label, id }: JoinToken): string {
+  const { nodeName, nodeTags, advertise, nodeHttp, ephemeral } = settings;
+  return Object.entries({
+    "keyring-file": KEYRING_FILE,
+    peers: peers.length === 0 ? undefined : peers,
+    label: label || undefined,
+    "cluster-id": id,
+    name: nodeName,
+    advertise: advertise && formatAddress(advertise),
+    http: nodeHttp && formatAddress(nodeHttp),
+    tags: nodeTags && Object.fromEntries(nodeTags),
+    ephemeral: ephemeral || undefined,
+  }).filter(([, value]) => value !== undefined)
+    .map(([name, value]) => `${name}: ${JSON.stringify(value)}\n`).join("");
+}
+
+/** Waits until `count` members are alive, and returns them. */
+async function awaitMembers(
+  context: CommandContext,
+  count: number,
+): Promise<MemberInfo[]> {
+  const { clock, timers, settings: { timeoutMs } } = context;
+  const deadlineMs = clock.nowMs() + timeoutMs;
+  let problem = `no member has answered within -timeout ${formatDuration(timeoutMs)}`;
+  do {
+    if (await unitProperty("ActiveState") !== "active") throw new HostError("the daemon has ended");
+    try {
+      const alive = (await apiOf(context).members()).filter(({ state }) => state === "alive");
+      if (alive.length >= count) return alive;
+    } catch (error) {
+      if (!(error instanceof UnreachableError)) throw error;
+      problem = error.message;
+    }
+    await new Promise<void>((resolve) => timers.after(POLL_MS, resolve));
+  } while (clock.nowMs() < deadlineMs);
+  throw new HostError(problem);
+}
+
+/** The line of the daemon's log that says why it has ended, or else why it cannot join. */
+function reasonIn(log: readonly string[]): string | undefined {
+  for (
+    const pattern of [/^(?:\S*\/)?gossipcheckd: (.*)/, /cannot join through this peer yet: (.*)/]
+  ) {
+    const reason = log.map((line) => pattern.exec(line)?.[1]).findLast(Boolean);
+    if (reason !== undefined) return reason.replace("another -name", "another -node-name");
+  }
+  return undefined;
+}

@@ -1,0 +1,93 @@
+/**
+ * The command `tags`: sets and removes tags of members, by a batch.
+ * @module
+ */
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { ACTIONS_EXPIRE_DEFAULT_MS, META_MAX_BYTES } from "../../../base/limits.ts";
+import { utf8Length } from "../../../base/utf8.ts";
+import { TAGS } from "../../../config/value_kinds.ts";
+import { encodeBody } from "../../../model/body.ts";
+import { matchesNames } from "../../../model/node_patterns.ts";
+import { type TagChange, tagsLabel } from "../../../model/tag_change.ts";
+import { describeNames } from "../../../status/name_list.ts";
+import type { MemberInfo } from "../../../status/read_model.ts";
+import { batchRequest, signerOf } from "../../signed_submission.ts";
+import { warn } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { showBatch } from "../batches/show_batch.ts";
+
+const POLL_MS = 100;
+const POLLS_MAX = 50;
+
+/** Sends the change to the members of `-nodes`, or to the daemon's node. Returns the exit status. */
+export async function tags(context: CommandContext): Promise<number> {
+  const { words = [], target, aliveOnly, expiresInMs = ACTIONS_EXPIRE_DEFAULT_MS } =
+    context.settings;
+  const changes = changesOf(words);
+  const signer = await signerOf(context);
+  // Also without a signer: a daemon without `tag_changes` is then named as too old.
+  const api = apiOf(context);
+  const [place, members] = await Promise.all([api.ask({ type: "precedence" }), api.members()]);
+  const nodes = target.nodes ?? members.filter(({ self }) => self).map(({ name }) => name);
+  const request = batchRequest({
+    order: {
+      type: "unsigned",
+      body: encodeBody({ type: "tags", changes }),
+      target: { nodes },
+      expiresInMs,
+      sender: { user: context.user() },
+    },
+    ...(aliveOnly && { aliveOnly }),
+    wait: true,
+  }, signer && { ...signer, precedence: place.precedence });
+  const asCheck = { name: tagsLabel(changes), type: "tags", fields: {}, actionTimeoutMs: 0 };
+  const status = await showBatch(context, request, [asCheck]);
+  if (status === EXIT_STATUS.ok) await untilSeen(context, nodes, changes);
+  return status;
+}
+
+/** Reads `set KEY=VALUE…` or `unset KEY…`. Raises `UsageError`. */
+function changesOf([step, ...words]: readonly string[]): TagChange[] {
+  const list = words.join(",");
+  const keys = list.split(",").map((key) => key.trim()).filter((key) => key !== "");
+  if (keys.length === 0) {
+    throw new UsageError(
+      `tags ${step} needs a tag, such as ${step === "set" ? "role=web" : "role"}`,
+    );
+  }
+  const bytes = utf8Length(list);
+  if (bytes > META_MAX_BYTES) {
+    throw new UsageError(`the tags are ${bytes} bytes long; maximum ${META_MAX_BYTES}`);
+  }
+  if (step === "set") {
+    return Array.from(TAGS.parse(list, undefined as never), ([key, value]) => ({ key, value }));
+  }
+  const withValue = keys.find((key) => key.includes("="));
+  if (withValue === undefined) return keys.map((key) => ({ key }));
+  throw new UsageError(
+    `bad key ${JSON.stringify(withValue)}: tags unset takes keys without values`,
+  );
+}
+
+/** Waits until gossip has brought the new tags to the daemon: it selects the next target by them. */
+async function untilSeen(
+  context: CommandContext,
+  nodes: readonly string[],
+  changes: readonly TagChange[],
+): Promise<void> {
+  const lags = ({ name, state, runsGossipcheck, tags }: MemberInfo) =>
+    state === "alive" && runsGossipcheck && matchesNames(nodes, name) &&
+    changes.some(({ key, value }) => new Map(Object.entries(tags)).get(key) !== value);
+  for (let polls = 1;; polls++) {
+    const late = (await apiOf(context).members()).filter(lags).map(({ name }) => name);
+    if (late.length === 0) return;
+    if (polls === POLLS_MAX) {
+      return warn(
+        context,
+        `the daemon does not see the new tags of ${describeNames(late, {})} yet`,
+      );
+    }
+    await new Promise<void>((resolve) => context.timers.after(POLL_MS, resolve));
+  }
+}

@@ -1,0 +1,341 @@
+/**
+ * The command `apply`: makes the schedules of the cluster those of a file.
+ * @module
+ */
+import { CheckFileError, EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { withSource } from "../../../base/flag_errors.ts";
+import { shownPath } from "../../../base/paths.ts";
+import { SourceText } from "../../../checks/files/source.ts";
+import { matchesPattern } from "../../../model/node_patterns.ts";
+import { SCHEDULES_MAX } from "../../../schedules/definition.ts";
+import type { ApplyRecord } from "../../../status/records/schedule_records.ts";
+import { parseFleetFile } from "../../fleet_file.ts";
+import { fileDifferences, sharedPathWarnings } from "../../kept_files.ts";
+import { printOutput } from "../../output.ts";
+import {
+  changeRecord,
+  changeStatus,
+  changeText,
+  printLine,
+  type ScheduleChange,
+} from "../../schedule_output.ts";
+import { type Signer, signerOf } from "../../signed_submission.ts";
+import { warn } from "../../slips.ts";
+import { invalidChecks } from "../check_file.ts";
+import type { CommandContext } from "../context.ts";
+import { checkScheduleGuard } from "../guard.ts";
+import { checkSameTags, checkTarget, draftOf } from "./schedule_add.ts";
+import {
+  type ClusterFacts,
+  compareHidden,
+  type Draft,
+  type Plan,
+  planChange,
+  readCluster,
+  readStored,
+  type Stored,
+  withSignature,
+  writePlan,
+} from "./schedule_plan.ts";
+import { carryOut, stagedMembers } from "./schedule_rollout.ts";
+import { deriveContext } from "../derived_context.ts";
+import { Interrupted } from "../interrupted.ts";
+import { type PlannedChange, planNothing } from "../planned_change.ts";
+import { sendAhead } from "../send_ahead.ts";
+import { uploadContents } from "../upload.ts";
+
+/** A schedule of a fleet file, with its checks. */
+export interface Wanted {
+  /** Has the keys of the schedule as its flags. */
+  readonly context: CommandContext;
+  /** For messages. */
+  readonly place: string;
+  readonly draft: Draft;
+}
+
+/** The change of one schedule; `members` get it in stages. */
+interface Step {
+  readonly name: string;
+  readonly plan: Plan;
+  readonly members: string[];
+}
+
+/** Plans to apply the file that the argument names. */
+export async function planApply(context: CommandContext): Promise<PlannedChange> {
+  const { argument = "", prunes, dryRun, showsFiles } = context.settings;
+  const wanted = await readFleet(context, argument, await readSource(context, argument));
+  if (wanted === undefined) return planNothing(invalidChecks(context));
+  const names = wanted.map(({ draft }) => draft.name);
+  const cluster = await readCluster(context, { names, all: true });
+  const kept = prunes ? [] : cluster.schedules;
+  const schedules = [...wanted.map(({ draft }) => draft), ...kept];
+  for (const { place, draft } of wanted) {
+    withSource(place, () => checkScheduleGuard(draft, schedules, cluster.members));
+  }
+  const plans = await planSchedules(context, wanted, cluster);
+  const signer = await signerOf(context);
+  const writes = plans.map((plan): Step => {
+    // Several operators may apply one file, each with a key that the cluster trusts.
+    const isTrusted = cluster.schedules.some(({ name, signer }) => name === plan.name && signer);
+    const members = stagedMembers(plan, cluster);
+    return { name: plan.name, plan: isTrusted ? plan : withSignature(plan, signer), members };
+  });
+  const unlisted: Stored[] = [];
+  for (const { name } of cluster.schedules) {
+    if (!names.includes(name)) unlisted.push(await readStored(context, name, cluster));
+  }
+  const removals = prunes ? unlisted.map((stored) => planRemoval(context, stored)) : [];
+  const steps = withinLimit(writes, removals, cluster);
+  const staying = prunes ? [] : unlisted;
+  const remaining = [
+    ...plans.map(({ name, next }) => ({ name, ...next.present! })),
+    ...staying.flatMap(({ name, versions: { present } }) => present ? { name, ...present } : []),
+  ];
+  for (const warning of sharedPathWarnings(remaining, cluster.members)) warn(context, warning);
+  if (showsFiles && plans.some(({ current }) => current.hidden)) {
+    throw new UsageError("flag -diff needs a token of the role admin: leave it out");
+  }
+  const staged = steps.filter(({ members }) => members.length > 0);
+  return {
+    needs: dryRun ? undefined : "admin",
+    isUnchanged: steps.every(isUnchanged),
+    stageDelayMs: Math.max(
+      0,
+      ...staged.map(({ plan }) => plan.context.settings.rollout?.delayMs ?? 0),
+    ),
+    async send() {
+      // Also for an unchanged schedule: the members may have lost its content.
+      if (!dryRun) await uploadContents(context, wanted.flatMap(({ draft }) => draft.checks));
+      const changes = await sendSteps(context, steps, signer);
+      return printResult(context, { steps, changes, unlisted: staying.map(({ name }) => name) });
+    },
+  };
+}
+
+async function planSchedules(
+  context: CommandContext,
+  wanted: readonly Wanted[],
+  cluster: ClusterFacts,
+): Promise<Plan[]> {
+  const plans: Plan[] = [];
+  const { client: comparing } = sendAhead(
+    context,
+    (api) =>
+      wanted.map(({ draft }) =>
+        compareHidden(api, draft, cluster.members, cluster.entries.get(draft.name))
+      ),
+  );
+  for (const each of wanted) {
+    const own = deriveContext(each.context, { client: comparing });
+    plans.push(await planWanted({ ...each, context: own }, cluster));
+  }
+  return plans;
+}
+
+function planRemoval(context: CommandContext, stored: Stored): Step {
+  const { name, current } = stored;
+  const change = {
+    schedule: name,
+    version: current.entry!.counter + 1,
+    change: "removed",
+  } as const;
+  return { name, plan: { ...stored, context, change, next: {} }, members: [] };
+}
+
+function isUnchanged({ plan }: Step): boolean {
+  return plan.change.change === "unchanged";
+}
+
+/** Sends the steps in order, up to the first that fails. `Interrupted` names what was changed. */
+async function sendSteps(
+  context: CommandContext,
+  steps: readonly Step[],
+  signer: Signer | undefined,
+): Promise<ScheduleChange[]> {
+  const confirmed = await confirmUnchanged(context, steps, signer);
+  const changes: ScheduleChange[] = [];
+  for (const step of steps) {
+    const { name, plan, members } = step;
+    await printHeading(context, step);
+    const change = confirmed.get(name) ??
+      await carryOut(plan, { members, signer }).catch((error) => {
+        if (!(error instanceof Interrupted)) throw error;
+        const pending = error.message ||
+          `${name} may have been changed; repeat the command to go on`;
+        throw new Interrupted(`interrupted; ${describeChanged(changes)}; ${pending}`);
+      });
+    changes.push(change);
+    if (context.settings.output === "text") context.print(changeText(change, context));
+    if (change.failures) break;
+  }
+  return changes;
+}
+
+/** Such as `added: base, web; removed: old`. */
+function describeChanged(changes: readonly ScheduleChange[]): string {
+  const made = changes.filter(({ change }) => change !== "unchanged");
+  return Array.from(
+    Map.groupBy(made, ({ change }) => change.replace("_", " ")),
+    ([done, same]) => `${done}: ${same.map(({ schedule }) => schedule).join(", ")}`,
+  ).join("; ") || "no change is complete";
+}
+
+/** To send an unchanged entry only asks which members hold it, so that need not wait for its turn. */
+async function confirmUnchanged(
+  context: CommandContext,
+  steps: readonly Step[],
+  signer: Signer | undefined,
+): Promise<Map<string, ScheduleChange>> {
+  const unchanged = context.settings.dryRun ? [] : steps.filter(isUnchanged);
+  const { client } = sendAhead(
+    context,
+    (api) =>
+      unchanged.map(({ plan }) =>
+        api.ask({ type: "put_entry", entry: plan.current.entry!, confirm: true })
+      ),
+  );
+  const confirmed = new Map<string, ScheduleChange>();
+  for (const { name, plan } of unchanged) {
+    const early = { ...plan, context: deriveContext(plan.context, { client }) };
+    confirmed.set(name, await writePlan(early, signer));
+  }
+  return confirmed;
+}
+
+/** Names a schedule whose differences follow, and shows those of its files for `-diff`. */
+async function printHeading(context: CommandContext, { name, plan }: Step): Promise<void> {
+  const { dryRun, showsFiles } = context.settings;
+  const { change: planned, differences = [] } = plan.change;
+  if (differences.length > 0 && (dryRun || planned !== "added")) {
+    printLine(context, `schedule ${name}`);
+  }
+  if (showsFiles && differences.length > 0) {
+    context.print(
+      await fileDifferences(
+        plan.versions.present?.checks,
+        plan.next.present?.checks,
+        context.color,
+      ),
+    );
+  }
+}
+
+/** Prints the record, and the schedules that were left alone. Returns the exit status. */
+function printResult(
+  context: CommandContext,
+  { steps, changes, unlisted }: {
+    readonly steps: readonly Step[];
+    readonly changes: readonly ScheduleChange[];
+    readonly unlisted: readonly string[];
+  },
+): number {
+  const { strict } = context.settings;
+  const record: ApplyRecord = {
+    schedules: changes.map(changeRecord),
+    skipped: steps.slice(changes.length).filter((step) => !isUnchanged(step))
+      .map(({ name }) => name),
+    unlisted,
+  };
+  printOutput(context, { text: () => notesOf(record), document: record });
+  const hasDrift = changes.some(({ change }) => change !== "unchanged");
+  const statuses = [
+    ...changes.map(changeStatus),
+    strict && hasDrift && EXIT_STATUS.failed,
+    strict && steps.some(({ plan }) => plan.isUnsure) && EXIT_STATUS.unanswered,
+  ];
+  return [EXIT_STATUS.failed, EXIT_STATUS.unanswered].find((each) => statuses.includes(each)) ??
+    EXIT_STATUS.ok;
+}
+
+/**
+ * The order of the steps: removals come last, but for those that must make room for a new schedule.
+ * Raises `UsageError` if there is no room.
+ */
+function withinLimit(writes: Step[], removals: Step[], { schedules }: ClusterFacts): Step[] {
+  const isNew = ({ name }: Step) => !schedules.some((each) => each.name === name);
+  const [steps, left] = [[] as Step[], [...removals]];
+  let count = schedules.length;
+  for (const step of writes) {
+    for (count += Number(isNew(step)); isNew(step) && count > SCHEDULES_MAX; count--) {
+      const removal = left.shift();
+      if (removal !== undefined) steps.push(removal);
+      else {
+        const total = schedules.length + writes.filter(isNew).length;
+        throw new UsageError(
+          `the cluster would have ${total} schedules; maximum ${SCHEDULES_MAX}: give -prune to ` +
+            "remove those that the file lacks; nothing was sent",
+        );
+      }
+    }
+    steps.push(step);
+  }
+  return [...steps, ...left];
+}
+
+function notesOf({ skipped, unlisted }: ApplyRecord): string {
+  const line = (head: string, names: readonly string[]) =>
+    names.length === 0 ? "" : `${head}: ${names.join(", ")}\n`;
+  return line("not changed after that failure", skipped) +
+    line("not in the file, and kept without -prune", unlisted);
+}
+
+/**
+ * Validates a fleet file and all its checks. Returns undefined after it has printed the errors of
+ * check files. Raises `UsageError`.
+ */
+export async function readFleet(
+  context: CommandContext,
+  path: string,
+  source: SourceText,
+): Promise<Wanted[] | undefined> {
+  const listed = await parseFleetFile(shownPath(path), source, (text) => warn(context, text));
+  const wanted: Wanted[] = [];
+  for (const { name, place, settings } of listed) {
+    const { rollout = settings.rollout } = context.settings;
+    const own = deriveContext(context, { settings: { ...context.settings, ...settings, rollout } });
+    const draft = await withSource(place, () => draftOf(own, name));
+    if (draft !== undefined) wanted.push({ context: own, place, draft });
+  }
+  return wanted.length === listed.length ? wanted : undefined;
+}
+
+/** Compares a schedule of the file with the cluster. Raises `UsageError`. */
+export async function planWanted(
+  { context, place, draft }: Wanted,
+  cluster: ClusterFacts,
+): Promise<Plan> {
+  const facts = { ...cluster, ...await readStored(context, draft.name, cluster) };
+  return await withSource(place, () => {
+    refuseClusterNames(context, cluster);
+    checkTarget(context, cluster.members, `schedule ${facts.name}: `);
+    checkSameTags(context, draft, cluster.members, `schedule ${facts.name}: `);
+    return planChange(context, draft, facts);
+  });
+}
+
+/** Raises `UsageError` for `CLUSTER/NAME` in `nodes`, which would select nobody. */
+function refuseClusterNames({ settings }: CommandContext, { members }: ClusterFacts): void {
+  const qualified = settings.cluster &&
+    settings.target.nodes?.find((name) =>
+      name.includes("/") && !members.some((member) => matchesPattern(name, member.name))
+    );
+  if (!qualified) return;
+  throw new UsageError(
+    `nodes has ${JSON.stringify(qualified)}, but a fleet file names members without their ` +
+      "cluster: write the name alone, or select the members by a tag",
+  );
+}
+
+/** Reads the text of a fleet file. Raises `UsageError`. */
+export async function readSource({ checkFile }: CommandContext, path: string): Promise<SourceText> {
+  const content = await checkFile.read(path);
+  if (content === undefined) {
+    throw new UsageError(`cannot read ${JSON.stringify(path)}: no such file`);
+  }
+  try {
+    return SourceText.decode(content);
+  } catch (cause) {
+    if (!(cause instanceof CheckFileError)) throw cause;
+    throw new UsageError(`${path}: ${cause.problems[0]!.message}`, { cause });
+  }
+}

@@ -1,0 +1,65 @@
+/**
+ * The command `schedule`: lists, shows, pauses, resumes, runs and removes schedules, and passes
+ * the other steps on.
+ * @module
+ */
+import { STEP_DONE } from "../../../api/entry_changes.ts";
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { nameProblem } from "../../../model/schedule_codec.ts";
+import type { ControlStep } from "../../../schedules/definition.ts";
+import { pauseWarning } from "../../../status/records/schedule_records.ts";
+import { decodeVersions } from "../../../schedules/versions.ts";
+import { printOutput } from "../../output.ts";
+import { listOutput, printChange, showOutput } from "../../schedule_output.ts";
+import { signerOf } from "../../signed_submission.ts";
+import { warn } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { removeEntry, writerOf } from "../entries.ts";
+import { unknownSchedule } from "../../../fleet/selection.ts";
+import { addSchedule } from "./schedule_add.ts";
+import { readSchedules } from "./schedule_plan.ts";
+import { rollBack } from "./schedule_rollback.ts";
+import { runSchedule } from "./schedule_run.ts";
+
+/** Carries out the step that the argument names. Returns the exit status. */
+export async function schedule(context: CommandContext): Promise<number> {
+  const { argument, secondArgument: name = "" } = context.settings;
+  const step = argument as ControlStep | "add" | "list" | "show" | "remove" | "rollback" | "export";
+  if (step === "list") return await list(context);
+  if (step === "export") {
+    return await (await import("./schedule_export.ts")).exportSchedules(context, name);
+  }
+  const problem = nameProblem(name);
+  if (problem !== undefined) throw new UsageError(problem);
+  if (step === "add") return await addSchedule(context, name);
+  if (step === "rollback") return await rollBack(context, name);
+  const { schedules, entries } = await readSchedules(context, { names: [name] });
+  const current = entries.get(name)!;
+  const { entry } = current;
+  if (step === "remove" && entry !== undefined) {
+    const removed = await removeEntry(context, { ...current, entry }, await signerOf(context));
+    const { receipts, entry: { counter: version } } = removed;
+    return printChange(context, { schedule: name, version, change: "removed", receipts });
+  }
+  const info = schedules.find((each) => each.name === name);
+  if (entry?.value === undefined || info === undefined || step === "remove") {
+    throw unknownSchedule(name, schedules);
+  }
+  if (step === "run") return await runSchedule(context, info, entry);
+  if (step !== "show") {
+    const writer = writerOf(context, await signerOf(context));
+    const { receipts } = await writer.controlSchedule(entry, step, context.clock.wallMs());
+    if (step === "pause") warn(context, pauseWarning(name));
+    const change = STEP_DONE[step];
+    return printChange(context, { schedule: name, version: entry.counter, change, receipts });
+  }
+  printOutput(context, showOutput(info, decodeVersions(entry.value)));
+  return EXIT_STATUS.ok;
+}
+
+async function list(context: CommandContext): Promise<number> {
+  const schedules = await apiOf(context).schedules();
+  printOutput(context, listOutput(schedules));
+  return EXIT_STATUS.ok;
+}

@@ -1,0 +1,144 @@
+/**
+ * The command `schedule add`: adds a schedule or replaces it, and shows the difference.
+ * @module
+ */
+import { SCHEDULE_COUNT_MAX } from "../../../base/limits.ts";
+import type { Check } from "../../../model/check.ts";
+import { HEALTHY_TIMEOUT_MS } from "../../../model/guard.ts";
+import { UsageError } from "../../../base/errors.ts";
+import { inFlag } from "../../../base/flag_errors.ts";
+import { sameOf } from "../../../model/same.ts";
+import { CRON_MAX_BYTES } from "../../../model/schedule_codec.ts";
+import { zoneOffsets } from "../../../schedules/cron.ts";
+import { defaultAlertAfter, makeTimetable } from "../../../schedules/timing.ts";
+import type { MemberInfo } from "../../../status/read_model.ts";
+import type { ScheduleSettings } from "../../../model/schedule_settings.ts";
+import type { Timing } from "../../../status/schedule_model.ts";
+import { SCHEDULE_DEFAULTS } from "../../definitions/schedules.ts";
+import { printChange } from "../../schedule_output.ts";
+import { signerOf } from "../../signed_submission.ts";
+import { mistypedCondition, refuseOrWarn, warn } from "../../slips.ts";
+import { timeZoneWarning } from "../../time_zones.ts";
+import { invalidChecks, readChecks } from "../check_file.ts";
+import type { CommandContext } from "../context.ts";
+import { checkScheduleGuard } from "../guard.ts";
+import { type Draft, planChange, readFacts, withSignature } from "./schedule_plan.ts";
+import { carryOut, stagedMembers } from "./schedule_rollout.ts";
+import { isTargeted } from "../../../status/member_selection.ts";
+import { uploadContents } from "../upload.ts";
+
+/** Adds the schedule `name`. Returns the exit status. */
+export async function addSchedule(context: CommandContext, name: string): Promise<number> {
+  const draft = await draftOf(context, name);
+  if (draft === undefined) return invalidChecks(context);
+  const signer = await signerOf(context);
+  const facts = await readFacts(context, name);
+  checkTarget(context, facts.members);
+  checkSameTags(context, draft, facts.members);
+  checkScheduleGuard(draft, facts.schedules, facts.members);
+  const plan = withSignature(await planChange(context, draft, facts), signer);
+  const members = stagedMembers(plan, facts);
+  await uploadContents(context, draft.checks);
+  return printChange(context, await carryOut(plan, { members, signer }));
+}
+
+/** The schedule of the flags; undefined after its check files had errors. Raises `UsageError`. */
+export async function draftOf(context: CommandContext, name: string): Promise<Draft | undefined> {
+  const settings = settingsOf(context, name);
+  const checks = await readChecks(context);
+  checks?.forEach(requireSchedulable);
+  return checks && { ...settings, name, checks };
+}
+
+/** The settings of the flags, without arbiters. Raises `UsageError`. */
+function settingsOf(context: CommandContext, name: string): ScheduleSettings {
+  const given = { ...SCHEDULE_DEFAULTS, ...context.settings };
+  const { target, maxRepairing, maxRepairs, repairWindowMs, alertWhen, failWhen } = given;
+  const { haltAfter: maxFailures, everyMs, cron = "", timeZone: zone } = given;
+  if (maxFailures !== undefined && (maxFailures < 1 || maxFailures > SCHEDULE_COUNT_MAX)) {
+    throw new UsageError(
+      `flag -max-failures is ${maxFailures}; for a schedule expected 1 to ${SCHEDULE_COUNT_MAX}: ` +
+        "the number of members with a failed repair at which all repairs halt",
+    );
+  }
+  const timing: Timing = everyMs ? { type: "every", everyMs } : { type: "cron", cron, zone };
+  if (timing.type === "cron") {
+    inFlag("-time-zone", () => zoneOffsets(zone));
+    inFlag("-cron", () => requireRuns(timing, context.clock.wallMs()));
+  }
+  const ambiguity = timeZoneWarning(zone);
+  if (ambiguity !== undefined) warn(context, `flag -time-zone: ${ambiguity}`);
+  const { drainMs, healthy: schedule = name, healthyTimeoutMs: timeoutMs = HEALTHY_TIMEOUT_MS } =
+    given;
+  const guard = drainMs === undefined ? undefined : { schedule, timeoutMs, drainMs };
+  const brakes = {
+    maxRepairing: maxRepairing ?? (guard && { type: "count", count: 1 } as const),
+    maxRepairs,
+    repairWindowMs,
+    maxFailures,
+    arbiters: [],
+  };
+  const alertAfter = given.alertAfter ?? defaultAlertAfter(timing, given.isJob);
+  return {
+    timing,
+    target,
+    brakes,
+    alertAfter,
+    alertWhen,
+    guard,
+    failWhen,
+    job: given.isJob || undefined,
+  } satisfies Record<keyof ScheduleSettings, unknown>;
+}
+
+function requireRuns(timing: Timing & { type: "cron" }, wallMs: number): void {
+  const { cron } = timing;
+  if (cron.length > CRON_MAX_BYTES) {
+    throw new UsageError(`the expression is ${cron.length} bytes long; maximum ${CRON_MAX_BYTES}`);
+  }
+  if (makeTimetable(timing).next(wallMs, 0) !== undefined) return;
+  throw new UsageError(`${JSON.stringify(cron)} names no time in the future`);
+}
+
+function requireSchedulable({ name, type, fields }: Check): void {
+  if (type !== "clock" || fields.server !== undefined) return;
+  throw new UsageError(
+    `check ${
+      JSON.stringify(name)
+    } compares the clock with that of the origin, and a schedule has ` +
+      "none: give it a server",
+  );
+}
+
+/** A schedule may be for members that join later, so a target that selects nobody is allowed. */
+export function checkTarget(
+  context: CommandContext,
+  members: readonly MemberInfo[],
+  head = "",
+): void {
+  const { target } = context.settings;
+  const mistyped = target.where && mistypedCondition(target.where, members);
+  if (!members.some((member) => isTargeted(member, target))) {
+    warn(context, head + (mistyped || "the target selects none of the present members"));
+  } else if (mistyped) refuseOrWarn(context, head + mistyped);
+}
+
+/** Warns of a `same` whose tag no targeted member has. Members may get the tag later. */
+export function checkSameTags(
+  context: CommandContext,
+  { checks, target }: Draft,
+  members: readonly MemberInfo[],
+  head = "",
+): void {
+  const targeted = members.filter((member) => isTargeted(member, target));
+  if (targeted.length === 0) return;
+  for (const check of checks) {
+    const tag = sameOf(check)?.tag;
+    if (tag === undefined || targeted.some(({ tags }) => Object.hasOwn(tags, tag))) continue;
+    warn(
+      context,
+      `${head}check ${JSON.stringify(check.name)} has same: ${tag}, but no targeted member has ` +
+        "that tag, so all are compared with each other",
+    );
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * The command `schedule export`: writes the schedules as `fleet.yaml` and check files, and proves that
+ * `apply` of these changes nothing.
+ * @module
+ */
+import { join } from "@std/path";
+import { EXIT_STATUS, UsageError } from "../../../base/errors.ts";
+import { printable } from "../../../base/printable.ts";
+import { yamlOf } from "../../../checks/files/extend.ts";
+import { SourceText } from "../../../checks/files/source.ts";
+import { writtenCheck } from "../../../checks/files/written.ts";
+import { writeYaml } from "../../../checks/files/yaml.ts";
+import { isGossFile } from "../../../checks/goss/recognize.ts";
+import { type Definition, hasNamedArbiters } from "../../../schedules/definition.ts";
+import { diffDefinitions, settingValues } from "../../../schedules/difference.ts";
+import { defaultAlertAfter } from "../../../schedules/timing.ts";
+import { type ExportRecord, stageNotes } from "../../../status/records/schedule_records.ts";
+import { plural } from "../../../status/text/counts.ts";
+import { formatDuration } from "../../../base/duration.ts";
+import { printOutput } from "../../output.ts";
+import { warn } from "../../slips.ts";
+import { SCHEDULE_DEFAULTS } from "../../definitions/schedules.ts";
+import type { CommandContext } from "../context.ts";
+import { planWanted, readFleet } from "./apply.ts";
+import { type ClusterFacts, readCluster, readStored } from "./schedule_plan.ts";
+
+/** Exports to a directory. Returns the exit status: 1 if the files do not hold all of a schedule. */
+export async function exportSchedules(context: CommandContext, directory: string): Promise<number> {
+  const texts = new Map<string, string>();
+  const listed = new Map<string, object>();
+  const cluster = await readCluster(context, { all: true });
+  for (const info of cluster.schedules) {
+    const { name } = info;
+    const { current, versions: { present } } = await readStored(context, name, cluster);
+    if (current.hidden) {
+      throw new UsageError(
+        `schedule ${name} has values that are hidden from this token: export it with the role admin`,
+      );
+    }
+    for (const note of stageNotes(info)) warn(context, `${note}; that version is not exported`);
+    if (present === undefined) continue;
+    if (info.paused) warn(context, `schedule ${name} is paused, which the file does not say`);
+    const [file, text] = [`checks/${name}.yaml`, await yamlOf(present.checks.map(writtenCheck))];
+    texts.set(join(directory, file), text);
+    listed.set(name, { file, ...(isGossFile(text) && { format: "yaml" }), ...keysOf(present) });
+  }
+  const file = join(directory, "fleet.yaml");
+  for (const path of [...texts.keys(), file]) {
+    if (await context.checkFile.read(path) === undefined) continue;
+    throw new UsageError(`${path} exists, and is not overwritten: name a new directory`);
+  }
+  context.createFolder(join(directory, "checks"));
+  // A check may hold a password.
+  for (const [path, text] of texts) context.createSecret(path, text);
+
+  const inexact: string[] = [];
+  for (const [name, keys] of listed) {
+    try {
+      const lost = await lostValues(context, { file, name, keys }, cluster);
+      if (lost.length === 0) continue;
+      warn(context, `the export of ${name} differs in ${lost.join(", ")}`);
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      listed.delete(name);
+      warn(
+        context,
+        `schedule ${name} is left out of ${file}, so "apply -prune" would remove it: ${error.message}`,
+      );
+    }
+    inexact.push(name);
+  }
+  context.createSecret(file, writeYaml({ schedules: listed }));
+  const effect = inexact.length === 0 ? "" : `; not exact: ${inexact.join(", ")}`;
+  printOutput(context, {
+    text: () => `${printable(`wrote ${plural(listed.size, "schedule")} to ${file}${effect}`)}\n`,
+    document: { file, schedules: [...listed.keys()], inexact } satisfies ExportRecord,
+  });
+  return inexact.length === 0 ? EXIT_STATUS.ok : EXIT_STATUS.failed;
+}
+
+/**
+ * The values of a schedule that `apply` of its export would change. Raises `UsageError` if `apply`
+ * would refuse it, as it does some schedules that an earlier release has stored.
+ */
+async function lostValues(
+  context: CommandContext,
+  { file, name, keys }: { readonly file: string; readonly name: string; readonly keys: object },
+  cluster: ClusterFacts,
+): Promise<string[]> {
+  const source = new SourceText(writeYaml({ schedules: new Map([[name, keys]]) }));
+  const [wanted] = await readFleet(context, file, source) ?? [];
+  if (wanted === undefined) throw new UsageError("correct its check file, and add it again");
+  const { versions, next } = await planWanted(wanted, cluster);
+  return diffDefinitions(versions.present, next.present!)
+    .map((each) => [each.check, each.name].filter(Boolean).join("/"));
+}
+
+/** The flags that differ from their defaults. */
+function keysOf(definition: Definition): object {
+  const defaults: Readonly<Record<string, unknown>> = {
+    "time-zone": SCHEDULE_DEFAULTS.timeZone,
+    "max-repairs": SCHEDULE_DEFAULTS.maxRepairs,
+    "repair-window": formatDuration(SCHEDULE_DEFAULTS.repairWindowMs),
+    "alert-after": defaultAlertAfter(definition.timing, definition.job),
+  };
+  // Numbers, switches, and texts that need quotes, are in JSON.
+  const flags = Array.from(
+    settingValues(definition),
+    ([flag, text]) => [flag, /^"|^(?:\d+|true)$/.test(text) ? JSON.parse(text) : text],
+  );
+  return Object.fromEntries(
+    flags.filter(([flag, value]) =>
+      flag === "arbiters" ? hasNamedArbiters(definition) : value !== defaults[flag]
+    ),
+  );
+}

@@ -1,0 +1,251 @@
+/**
+ * Compares a wanted schedule with the one that the cluster has, and writes the change: the common part
+ * of `schedule add`, `schedule rollback` and `apply`.
+ * @module
+ */
+import type { ApiClient } from "../../../api/api_client.ts";
+import type { ReplyOf } from "../../../api/protocol.ts";
+import { ENTRY_NAMES_MAX } from "../../../api/requests.ts";
+import { supports } from "../../../base/features.ts";
+import type { Check } from "../../../model/check.ts";
+import { HIDDEN, withheldCheck } from "../../../model/passwords.ts";
+import { decodeDefinition, DEFINITIONS, encodeDefinition } from "../../../schedules/definition.ts";
+import { diffDefinitions } from "../../../schedules/difference.ts";
+import {
+  decodeVersions,
+  type DefinitionVersions,
+  encodeVersions,
+  sharedDefinition,
+} from "../../../schedules/versions.ts";
+import type { MemberInfo } from "../../../status/read_model.ts";
+import { needsArbiters } from "../../../model/schedule_codec.ts";
+import type { ScheduleSettings } from "../../../model/schedule_settings.ts";
+import type { ScheduleInfo } from "../../../status/schedule_model.ts";
+import { readBatchSignature } from "../../../trust/batch_signature.ts";
+import { verifySignature } from "../../../trust/signing.ts";
+import type { ScheduleChange } from "../../schedule_output.ts";
+import type { Signer } from "../../signed_submission.ts";
+import { warn } from "../../slips.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf, repliesIfKnown } from "../daemon_replies.ts";
+import { needsSignature, writerOf } from "../entries.ts";
+import { arbitersOf } from "./schedule_arbiters.ts";
+
+/** A schedule as an operator wants it; its arbiters are not chosen yet. */
+export interface Draft extends ScheduleSettings {
+  readonly name: string;
+  readonly checks: readonly Check[];
+}
+
+/** What a command reads once for all its schedules. */
+export interface ClusterFacts {
+  readonly members: readonly MemberInfo[];
+  readonly schedules: readonly ScheduleInfo[];
+  /** The entries that were read with them, by name. */
+  readonly entries: ReadonlyMap<string, ReplyOf<"entry">>;
+}
+
+/** The entries to read with the schedules. */
+export interface WantedEntries {
+  /** These schedules need not exist. */
+  readonly names?: readonly string[];
+  /** Also those of all other schedules, if the daemon sends them in the same reply. */
+  readonly all?: boolean;
+}
+
+/** The entry of a schedule as the daemon holds it. */
+export interface Stored {
+  readonly name: string;
+  readonly current: ReplyOf<"entry">;
+  /** Empty if there is no such schedule. */
+  readonly versions: DefinitionVersions;
+}
+
+/** A change that is not written yet. */
+export interface Plan extends Stored {
+  /** Has the flags of this schedule. */
+  readonly context: CommandContext;
+  readonly change: ScheduleChange;
+  /** The versions afterwards; without `present` if the schedule is removed. */
+  readonly next: DefinitionVersions;
+  /** Whether values that are hidden from the token may differ too: the daemon cannot compare them. */
+  readonly isUnsure?: boolean | undefined;
+}
+
+/** Reads the members, and the schedules as `readSchedules` does, in one round trip. */
+export async function readCluster(
+  context: CommandContext,
+  wanted: WantedEntries = {},
+): Promise<ClusterFacts> {
+  const [members, stored] = await Promise.all([
+    apiOf(context).members(),
+    readSchedules(context, wanted),
+  ]);
+  return { members, ...stored };
+}
+
+/** Reads the schedules with some of their entries. The list is not older than the entries. */
+export async function readSchedules(
+  context: CommandContext,
+  { names = [], all = false }: WantedEntries,
+): Promise<Omit<ClusterFacts, "members">> {
+  const api = apiOf(context);
+  const entriesOf = names.slice(0, ENTRY_NAMES_MAX);
+  const replies = await repliesIfKnown(context, { type: "schedules", entriesOf, allEntries: all });
+  if (replies === undefined) {
+    const entries = new Map<string, ReplyOf<"entry">>();
+    for (const name of names) entries.set(name, await api.entry(DEFINITIONS, name));
+    return { schedules: await api.schedules(), entries };
+  }
+  const entries = replies.filter((reply) => reply.type === "entry");
+  return {
+    schedules: replies.flatMap((reply) => reply.type === "schedule" ? [reply.schedule] : []),
+    entries: new Map(entries.map((each, index) => [entriesOf[index] ?? each.entry!.key, each])),
+  };
+}
+
+/** Reads the entry of a schedule, unless `known` has it. */
+export async function readStored(
+  context: CommandContext,
+  name: string,
+  known?: Pick<ClusterFacts, "entries">,
+): Promise<Stored> {
+  const current = known?.entries.get(name) ?? await apiOf(context).entry(DEFINITIONS, name);
+  const value = current.entry?.value;
+  return { name, current, versions: value ? decodeVersions(value) : {} };
+}
+
+/** Reads the cluster and the entry of one schedule, in one round trip. */
+export async function readFacts(
+  context: CommandContext,
+  name: string,
+): Promise<ClusterFacts & Stored> {
+  const cluster = await readCluster(context, { names: [name] });
+  return { ...cluster, ...await readStored(context, name, cluster) };
+}
+
+/** As `planOf`; the daemon compares the values that it hides from the token, if it is able to. */
+export async function planChange(
+  context: CommandContext,
+  draft: Draft,
+  facts: ClusterFacts & Stored,
+): Promise<Plan> {
+  const compared = await compareHidden(apiOf(context), draft, facts.members, facts.current);
+  return planOf(context, draft, facts, compared?.fields);
+}
+
+/** Asks the daemon for the hidden values that differ; undefined if there are none, or it cannot. */
+export function compareHidden(
+  api: ApiClient,
+  { name, checks }: Draft,
+  members: readonly MemberInfo[],
+  current: ReplyOf<"entry"> | undefined,
+): Promise<ReplyOf<"hidden_differences">> | undefined {
+  const isAble = members.some((each) => each.self && supports(each, "hidden_comparisons"));
+  if (!current?.hidden || !isAble) return undefined;
+  return api.ask({ type: "compare_hidden", schedule: name, checks });
+}
+
+/** The change from what is stored to a draft. Raises `UsageError`. */
+export function planOf(
+  context: CommandContext,
+  { name, ...draft }: Draft,
+  facts: ClusterFacts & Stored,
+  hiddenChanges?: ReplyOf<"hidden_differences">["fields"],
+): Plan {
+  const { members, current, versions } = facts;
+  const { present, stage } = versions;
+  const info = facts.schedules.find((each) => each.name === name);
+  const before = current.entry?.value && sharedDefinition(versions);
+  const version = (current.entry?.counter ?? 0) + 1;
+  const { arbiters, ...choice } = needsArbiters(draft.brakes)
+    ? arbitersOf(context, { name, version, members, before, info })
+    : { arbiters: [] };
+  const brakes = { ...draft.brakes, arbiters };
+  // Such a token can only see the difference, and writes nothing.
+  const checks = current.hidden ? draft.checks.map(withheldCheck) : draft.checks;
+  const definition = decodeDefinition(encodeDefinition({ ...draft, ...choice, brakes, checks }));
+  // Arbiters that give way to others are shown as they are now, not as they were at first.
+  const isKept = arbiters.join() === before?.brakes.arbiters.join();
+  const isMoved = present?.brakes.arbiters.length && info && !isKept;
+  const found = diffDefinitions(
+    isMoved ? { ...present, brakes: info.brakes } : present,
+    definition,
+  );
+  const isUnsure = current.hidden && hiddenChanges === undefined;
+  if (isUnsure) {
+    warn(context, `schedule ${name}: values that are hidden from this token are not compared`);
+  }
+  for (const field of hiddenChanges ?? []) {
+    const isShown = found.some((each) => each.check === field.check && each.name === field.name);
+    if (!isShown) found.push({ ...field, before: HIDDEN, after: HIDDEN });
+  }
+  if (found.length === 0 && stage !== undefined) return planToEndStage(context, facts);
+  const plan = { context, name, current, versions, isUnsure };
+  if (found.length === 0) {
+    const change = { schedule: name, version: version - 1, differences: found };
+    return { ...plan, change: { ...change, change: "unchanged" }, next: versions };
+  }
+  return {
+    ...plan,
+    change: {
+      schedule: name,
+      version,
+      change: present ? "replaced" : "added",
+      differences: found,
+    },
+    next: { present: definition, previous: present && encodeDefinition(present) },
+  };
+}
+
+/** The change that takes the members of a stage back to the present version. */
+export function planToEndStage(context: CommandContext, { name, current, versions }: Stored): Plan {
+  const { present, previous, stage } = versions;
+  const change = {
+    schedule: name,
+    version: current.entry!.counter + 1,
+    change: present ? "rolled_back" : "removed",
+    differences: present ? diffDefinitions(stage!.definition, present) : [],
+  } as const;
+  const next = { present, previous, isRollback: true };
+  return { context, name, current, versions, change, next };
+}
+
+/** An unchanged schedule gets a new version if the key of `-sign` has not signed it. */
+export function withSignature(plan: Plan, signer: Signer | undefined): Plan {
+  const { change, current: { entry }, next } = plan;
+  if (change.change !== "unchanged" || !needsSignature(entry!, signer)) return plan;
+  return {
+    ...plan,
+    change: { ...change, change: "replaced", version: change.version + 1 },
+    next: { ...next, isRollback: false },
+  };
+}
+
+/** Writes a change for all members at once. To send an unchanged entry shows which members hold it. */
+export async function writePlan(plan: Plan, signer: Signer | undefined): Promise<ScheduleChange> {
+  const { context, name, current, change, next } = plan;
+  if (context.settings.dryRun) return { ...change, dryRun: true };
+  const writer = writerOf(context, signer);
+  const value = next.present && encodeVersions(next);
+  const { receipts } = change.change === "unchanged"
+    ? await writer.put(current.entry!)
+    : await writer.write(current, { collection: DEFINITIONS, key: name, value });
+  if (value && next.previous && !decodeVersions(value).previous) {
+    warn(context, `schedule ${name} is too large to keep the version before for a rollback`);
+  }
+  return { ...change, receipts };
+}
+
+/** Warns if the key of `-sign` is to sign a stored version that only the daemon vouches for. */
+export function warnOfForeignVersion({ context, name, current }: Plan, signer?: Signer): void {
+  const { entry } = current;
+  if (signer === undefined || entry?.value === undefined) return;
+  const isOwn = !needsSignature(entry, signer) &&
+    verifySignature(entry.content, readBatchSignature(entry.signature)!);
+  if (isOwn) return;
+  warn(
+    context,
+    `your key has not signed the stored schedule ${name}, and now signs it as the daemon shows it`,
+  );
+}

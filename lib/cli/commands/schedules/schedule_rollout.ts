@@ -1,0 +1,169 @@
+/**
+ * `-batch-size` for a schedule: gives a new version to the members stage by stage, and takes it back
+ * from all if it fails on one. Each step is one entry, so a roll-out that was killed can go on.
+ * @module
+ */
+import { UsageError } from "../../../base/errors.ts";
+import { firstReleaseWith, supports } from "../../../base/features.ts";
+import { rendezvous } from "../../../base/rendezvous.ts";
+import { resolveRollout, sizeOfStage } from "../../../model/stage_sizes.ts";
+import { pause } from "../../../runtime/on_abort.ts";
+import { DEFINITIONS } from "../../../schedules/definition.ts";
+import { diffDefinitions } from "../../../schedules/difference.ts";
+import { encodeVersions } from "../../../schedules/versions.ts";
+import { isTargeted } from "../../../status/member_selection.ts";
+import { describeNames } from "../../../status/name_list.ts";
+import { findingsOf } from "../../../status/outcomes.ts";
+import { isStagedVersion } from "../../../status/schedule_model.ts";
+import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
+import { printDifference, printLine, type ScheduleChange } from "../../schedule_output.ts";
+import type { Signer } from "../../signed_submission.ts";
+import { warn } from "../../slips.ts";
+import { apiOf } from "../daemon_replies.ts";
+import { writerOf } from "../entries.ts";
+import { ifInterrupted } from "../interrupted.ts";
+import {
+  type ClusterFacts,
+  type Plan,
+  planToEndStage,
+  readStored,
+  warnOfForeignVersion,
+  writePlan,
+} from "./schedule_plan.ts";
+import { judgeStage, stopsRollout } from "./stage_verdict.ts";
+
+/** The width of a list of members in a line. */
+const NAMES = { maxColumns: 60 };
+
+/**
+ * The members that get a change in stages; none if all get it at once. Raises `UsageError` if
+ * `-batch-size` is given and the change cannot be tried.
+ */
+export function stagedMembers(plan: Plan, { members, schedules }: ClusterFacts): string[] {
+  const { context, name, change, versions, next: { present: definition, isRollback } } = plan;
+  const isNew = definition && !isRollback && change.differences?.length;
+  if (context.settings.rollout === undefined || !isNew) return [];
+  const targeted = members.filter((each) =>
+    each.runsGossipcheck && each.state !== "left" && isTargeted(each, definition.target)
+  );
+  const able = targeted.filter((each) =>
+    each.state === "alive" && supports(each, "schedule_stages")
+  );
+  const needed = firstReleaseWith("schedule_stages");
+  const isPaused = schedules.some((each) => each.name === name && each.paused);
+  if (isPaused || able.length === 0) {
+    const why = isPaused
+      ? "it is paused: resume it"
+      : `its target has no alive member of release ${needed} or later: correct that`;
+    throw new UsageError(
+      `no member can try schedule ${name}, since ${why}, or leave out -batch-size; nothing was sent`,
+    );
+  }
+  const nodes = able.map((each) => each.name);
+  // Raises now what the last stage would raise.
+  encodeVersions({ ...versions, stage: { definition, nodes } });
+  const others = [...new Set(targeted).difference(new Set(able))].map((each) => each.name);
+  if (others.length > 0) {
+    warn(
+      context,
+      `members that are not alive or older than ${needed} are in no stage, and get the new ` +
+        `version of ${name} only when all others have passed: ${
+          describeNames(others, { ...NAMES, terminal: context.terminal })
+        }`,
+    );
+  }
+  return nodes;
+}
+
+/** Writes a change, in stages if `members` are given. Raises `UsageError` if someone else changes it. */
+export function carryOut(
+  plan: Plan,
+  { members, signer }: { readonly members: readonly string[]; readonly signer: Signer | undefined },
+): Promise<ScheduleChange> {
+  if (members.length === 0 || plan.context.settings.dryRun) return writePlan(plan, signer);
+  const hint = `the roll-out of ${plan.name} has not ended: repeat the command, or run ` +
+    `"gcheck schedule rollback ${plan.name}"`;
+  return ifInterrupted(rollOut(plan, members, signer), hint);
+}
+
+async function rollOut(
+  plan: Plan,
+  members: readonly string[],
+  signer: Signer | undefined,
+): Promise<ScheduleChange> {
+  const { context, name, versions: { present, previous, stage: earlier } } = plan;
+  const definition = plan.next.present!;
+  const rollout = resolveRollout(context.settings.rollout!, members.length);
+  const failedBefore = await failuresBefore(plan);
+  const changed = new Set(plan.change.differences?.map(({ check }) => check));
+  const isKnownFailure = (node: string, check: string) =>
+    !changed.has(check) && failedBefore.get(node)?.has(check) === true;
+  // A correction reaches first those that the faulty version has reached.
+  const reached = new Set(earlier?.nodes);
+  const rank = (node: string) => reached.has(node) ? 0 : failedBefore.get(node)?.size ? 2 : 1;
+  const order = rendezvous(name, members).sort((a, b) => rank(a) - rank(b));
+  const isResumed = earlier && diffDefinitions(earlier.definition, definition).length === 0;
+
+  warnOfForeignVersion(plan, signer);
+  printDifference(context, plan.change);
+  let stored: Pick<Plan, "name" | "current" | "versions"> = plan;
+  let failures: StageFailureRecord[] = [];
+  let nodes: readonly string[] = [];
+  for (let number = 1, size = 0; size < order.length && failures.length === 0; number++) {
+    size += sizeOfStage(rollout, number);
+    if (isResumed && size < Math.min(reached.size, order.length)) continue;
+    const added = order.slice(nodes.length, size);
+    // A member of the interrupted stage that has gone down since counts against the version.
+    nodes = [...new Set([...isResumed ? reached : [], ...order.slice(0, size)])];
+    const value = encodeVersions({ present, previous, stage: { definition, nodes } });
+    const { entry, receipts } = await writerOf(context, signer)
+      .write(stored.current, { collection: DEFINITIONS, key: name, value });
+    printLine(
+      context,
+      `stage ${number} of ${name}: ${
+        describeNames(added, { ...NAMES, terminal: context.terminal })
+      }`,
+    );
+    const judge = () =>
+      judgeStage(context, {
+        name,
+        definition,
+        version: entry,
+        nodes,
+        members,
+        isKnownFailure,
+      });
+    failures = receipts.filter(({ state }) => state === "refused")
+      .map(({ node, reason }) => ({ node, reason: `it refuses the version: ${reason}` }));
+    if (failures.length === 0) failures = await judge();
+    if (failures.length === 0 && rollout.delayMs && size < order.length) {
+      await pause(rollout.delayMs, context.timers, context.interrupted);
+      failures = await judge();
+    }
+    stored = await readStored(context, name);
+    if (stored.current.entry?.hash !== entry.hash) {
+      throw new UsageError(
+        `schedule ${name} was changed through ${stored.current.entry?.writer} during its ` +
+          `roll-out, which has stopped: see "gcheck history ${name}"`,
+      );
+    }
+  }
+  const last = failures.length > 0 ? planToEndStage(context, stored) : { ...plan, ...stored };
+  const version = stored.current.entry!.counter + 1;
+  const { change, receipts } = await writePlan(last, signer);
+  const result = { ...plan.change, change, version, receipts, isDifferenceShown: true } as const;
+  return failures.length > 0 ? { ...result, failures } : result;
+}
+
+/** The checks that do not pass with the present version, by member. */
+async function failuresBefore({ context, name }: Plan): Promise<Map<string, Set<string>>> {
+  const { members, schedules } = await apiOf(context).status();
+  const info = schedules.find((each) => each.name === name);
+  return new Map(members.map((member) => {
+    const run = member.runs.find((each) =>
+      each.schedule === name && !isStagedVersion(each.version)
+    );
+    const findings = run ? findingsOf(run, info).findings.filter(stopsRollout) : [];
+    return [member.name, new Set(findings.map(({ check }) => check))];
+  }));
+}

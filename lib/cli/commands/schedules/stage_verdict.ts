@@ -1,0 +1,153 @@
+/**
+ * Waits until the members of a stage have run a schedule's new version, and judges their results.
+ * @module
+ */
+import { formatDuration } from "../../../base/duration.ts";
+import { UnreachableError } from "../../../base/errors.ts";
+import { type CheckResult, endText, isAtMostWarning, isSuccess } from "../../../model/check.ts";
+import { pause } from "../../../runtime/on_abort.ts";
+import type { Definition } from "../../../schedules/definition.ts";
+import { runMs } from "../../../schedules/timing.ts";
+import type { FleetStatus, MemberStatus, RunState } from "../../../status/fleet_model.ts";
+import { type CheckVerdict, judgeFleet } from "../../../status/fleet/fleet_verdict.ts";
+import { isUp } from "../../../status/read_model.ts";
+import { type ScheduleVersion, stagedVersion } from "../../../status/schedule_model.ts";
+import type { StageFailureRecord } from "../../../status/records/schedule_records.ts";
+import { printableCell } from "../../../status/text/cell_text.ts";
+import type { CommandContext } from "../context.ts";
+import { apiOf } from "../daemon_replies.ts";
+
+const POLL_MS = 250;
+/** For each member of the cluster: a poll reads all of them. */
+const POLL_MS_PER_MEMBER = 2;
+/** The last lines of a failed action that a failure quotes. */
+const ACTION_LINES = 3;
+
+/** A stage that was written. */
+export interface WrittenStage {
+  readonly name: string;
+  readonly definition: Definition;
+  /** Of the entry. */
+  readonly version: ScheduleVersion;
+  readonly nodes: readonly string[];
+  /** The members of all stages, over which `-fail-when` counts. */
+  readonly members: readonly string[];
+  /** Whether a check is unchanged, and did not pass on that member before. */
+  isKnownFailure(node: string, check: string): boolean;
+}
+
+/**
+ * The failures of a stage, as soon as one counts; none if all its members have passed, or if the
+ * schedule was changed by someone else. It gives up if no member is decided within `-timeout` plus
+ * the time that a run may take.
+ */
+export async function judgeStage(
+  context: CommandContext,
+  stage: WrittenStage,
+): Promise<StageFailureRecord[]> {
+  const { clock, timers, interrupted, settings } = context;
+  const patienceMs = settings.timeoutMs + runMs(stage.definition.checks);
+  const open = new Set(stage.nodes);
+  const failures: StageFailureRecord[] = [];
+  for (let deadlineMs = clock.nowMs() + patienceMs;;) {
+    const status = await apiOf(context).status();
+    const { members, schedules } = status;
+    const info = schedules.find(({ name }) => name === stage.name);
+    if (info?.version.hash !== stage.version.hash) return [];
+    const byName = new Map(members.map((member) => [member.name, member]));
+    for (const node of open) {
+      const found = await judgeMember(context, stage, { node, member: byName.get(node) });
+      if (found === undefined) continue;
+      failures.push(...found);
+      open.delete(node);
+      deadlineMs = clock.nowMs() + patienceMs;
+    }
+    const checks = judgeVersion(stage, { ...status, schedules: [info] }, open);
+    const counting = failures.filter(({ check = "" }) => !checks.get(check)?.tolerated);
+    if (counting.length > 0 || open.size === 0) return counting;
+    if (clock.nowMs() >= deadlineMs) {
+      const reason = `no result of the new version within ${formatDuration(patienceMs)}`;
+      return Array.from(open, (node) => ({ node, reason }));
+    }
+    await pause(POLL_MS + POLL_MS_PER_MEMBER * members.length, timers, interrupted);
+  }
+}
+
+/** The verdict on the new version alone. A member that is `open`, or in a later stage, has not run it. */
+function judgeVersion(
+  { name, definition: { failWhen }, version, members: names }: WrittenStage,
+  status: FleetStatus,
+  open: ReadonlySet<string>,
+): ReadonlyMap<string, CheckVerdict> {
+  if (failWhen === undefined) return new Map();
+  const [isTried, { hash }] = [new Set(names), stagedVersion(version)];
+  const members = status.members.filter((each) => isTried.has(each.name)).map((member) => ({
+    ...member,
+    schedules: [name],
+    runs: open.has(member.name) ? [] : member.runs.filter((run) => run.version.hash === hash),
+  }));
+  const schedules = status.schedules.map((info) => ({ ...info, failWhen }));
+  return judgeFleet({ ...status, members, schedules }, status.silences ?? []).checks(name);
+}
+
+/** Undefined while the member has not run the version after its repairs, or a repair may still help. */
+async function judgeMember(
+  context: CommandContext,
+  stage: WrittenStage,
+  { node, member }: { readonly node: string; readonly member: MemberStatus | undefined },
+): Promise<StageFailureRecord[] | undefined> {
+  if (member === undefined || !isUp(member)) {
+    return [{ node, reason: member?.why ?? "it is no member any more" }];
+  }
+  const { hash } = stagedVersion(stage.version);
+  const runOf = ({ stale, runs }: MemberStatus) =>
+    runs.find((run) => !stale && run.schedule === stage.name && run.version.hash === hash);
+  const isRepairing = member.repairing.some(({ schedule }) => schedule === stage.name);
+  const run = runOf(member)?.omitted
+    ? runOf(await apiOf(context).withDetails(member, (error) => error instanceof UnreachableError))
+    : runOf(member);
+  if (run === undefined || run.provisional || isRepairing) return undefined;
+  const failing = run.checks.filter(({ result }) =>
+    stopsRollout(result) && !stage.isKnownFailure(node, result.check)
+  );
+  if (failing.length > 0 && awaitsRepair(run, stage.definition)) return undefined;
+  const isRetried = failing.some(({ held }) => held === "back_off" || held === "max_repairs");
+  const sinceMs = Math.max(0, run.atMs - runMs(stage.definition.checks));
+  const query = { sinceMs, nodes: [node], check: stage.name };
+  const { events } = isRetried ? await apiOf(context).history(query) : { events: [] };
+  const repairs = events.toSorted((a, b) => a.atMs - b.atMs)
+    .flatMap((event) => event.type === "repair" ? event.result : []);
+  return failing.map(({ result, held }) => {
+    const repair = held && repairs.findLast(({ check }) => check === result.check);
+    const shown = repair && !isSuccess(repair.outcome) ? repair : result;
+    return { node, check: result.check, reason: failureText(shown) };
+  });
+}
+
+/** The reason of a failure, with the end of its action and what that said last. */
+function failureText({ outcome: { reason = "" }, action, validateOutput }: CheckResult): string {
+  if (validateOutput) return `${reason}: ${printableCell(validateOutput)}`;
+  if (action === undefined) return reason;
+  if (action.end.type === "refused") return `${reason}; no repair: ${action.end.reason}`;
+  const lines = action.output.split(/[\r\n]+/).map((line) => line.trim())
+    .filter((line) => line !== "" && !reason.includes(line)).slice(-ACTION_LINES);
+  const words = lines.length === 0
+    ? ""
+    : `: ${lines.map((line) => printableCell(line)).join("; ")}`;
+  return `${reason}; its action ended with ${endText(action.end)}${words}`;
+}
+
+/** Whether a result counts against a new version. As for a batch, a warning does not. */
+export function stopsRollout({ outcome }: Pick<CheckResult, "outcome">): boolean {
+  return !isAtMostWarning(outcome);
+}
+
+/** The first run of a cron schedule repairs nothing. */
+function awaitsRepair(run: RunState, { timing, checks }: Definition): boolean {
+  const repairable = new Set(checks.filter(({ action }) => action).map(({ name }) => name));
+  return timing.type === "every" &&
+    run.checks.some(({ result: { check, outcome, action }, held }) =>
+      ["fail", "warning"].includes(outcome.status) && repairable.has(check) &&
+      (action === undefined || held === "no_lease" || held === "not_synced")
+    );
+}

@@ -1,0 +1,66 @@
+/**
+ * Reports to the origin of a batch for how long this node may be away, and what the batch waits for.
+ *
+ * An upgrade may take hours, and the origin must not wait as long for a host that has died
+ * meanwhile. So its report names a short time, and is renewed while the daemon runs.
+ * @module
+ */
+import { RETURN_GRACE_MS, WAIT_REASON_MAX_BYTES } from "../../base/limits.ts";
+import { truncateUtf8 } from "../../base/utf8.ts";
+import type { LocalReport } from "../../batches/types.ts";
+import { type Check, installsUpdates, isDetached } from "../../model/check.ts";
+import { REBOOT_TYPE } from "../../run/reboots.ts";
+import type { Timers } from "../../runtime/runtime.ts";
+
+/** An upgrade may restart the daemon, or let a reboot start that has waited for it. */
+const UPGRADE_AWAY_MS = 10 * 60_000;
+const RENEWAL_MS = 60_000;
+
+/** The reports of one batch before its last one. */
+export class AwayReports {
+  readonly #send: (report: LocalReport) => void;
+  readonly #timers: Timers;
+  /** What each check waits for. */
+  readonly #waits = new Map<string, string>();
+  #awayMs = 0;
+  #cancelRenewal: (() => void) | undefined;
+
+  constructor(send: (report: LocalReport) => void, timers: Timers) {
+    this.#send = send;
+    this.#timers = timers;
+  }
+
+  /** Reports that this node may be away while the detached actions of these checks run. */
+  announce(checks: readonly Check[]): void {
+    this.#awayMs = Math.max(0, ...checks.map(awayMsOf));
+    this.#cancelRenewal?.();
+    const renew = () => this.announce(checks);
+    if (checks.some(installsUpdates)) this.#cancelRenewal = this.#timers.after(RENEWAL_MS, renew);
+    this.#report();
+  }
+
+  /** Reports what a check waits for; `undefined` after its wait. */
+  waits(check: Check, what: string | undefined): void {
+    if (what === undefined) this.#waits.delete(check.name);
+    else this.#waits.set(check.name, truncateUtf8(what, WAIT_REASON_MAX_BYTES).text);
+    // The report on the end of the wait may arrive after the announcement of the action.
+    if (isDetached(check)) this.#awayMs = Math.max(this.#awayMs, awayMsOf(check));
+    this.#report();
+  }
+
+  /** Ends the renewal. */
+  close(): void {
+    this.#cancelRenewal?.();
+  }
+
+  #report(): void {
+    const [waitsFor] = this.#waits.values();
+    this.#send({ state: "detached", awayMs: this.#awayMs, ...(waitsFor && { waitsFor }) });
+  }
+}
+
+function awayMsOf(check: Check): number {
+  if (installsUpdates(check)) return UPGRADE_AWAY_MS;
+  // The timeout of a reboot is the time for the return itself.
+  return check.actionTimeoutMs + (check.type === REBOOT_TYPE ? 0 : RETURN_GRACE_MS);
+}

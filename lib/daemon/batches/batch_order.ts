@@ -1,0 +1,87 @@
+/**
+ * Assembles the ordering of batches that change hosts: their precedence at issue, and their queue.
+ * @module
+ */
+import type { Batch } from "../../model/batch.ts";
+import { type ReadBody, readBody } from "../../model/body.ts";
+import { BATCH_ID, type BatchId } from "../../model/id.ts";
+import { changesHost, compareRanks } from "../../model/precedence.ts";
+import type { Dissemination } from "../../batches/dissemination.ts";
+import { isSettled } from "../../batches/stages.ts";
+import type { PeerView } from "../../batches/types.ts";
+import type { Method, PeerCalls } from "../../cluster/transport/peer_calls.ts";
+import { boolean, count, decodeMessage, encodeMessage, row } from "../../base/msgpack_codec.ts";
+import type { OpenRecords } from "../../runtime/records.ts";
+import { BatchQueue, type Cutoff } from "../../run/batch_queue.ts";
+import { Predecessors } from "../../run/predecessors.ts";
+import type { Clock, Timers } from "../../runtime/runtime.ts";
+import type { DaemonEvents } from "../events.ts";
+
+/** Asks the origin of a batch whether it has yet to end on the alive members. */
+const IS_UNDERWAY: Method<BatchId, boolean> = {
+  name: "batch.underway",
+  request: BATCH_ID,
+  response: boolean,
+};
+
+const CUTOFF = row<Cutoff>({ by: BATCH_ID, rank: count(), wallMs: count() });
+
+/** Options of `startBatchOrder`. */
+export interface BatchOrderOptions {
+  readonly node: {
+    readonly dissemination: Dissemination;
+    readonly peers: PeerView;
+    readonly calls: PeerCalls;
+  };
+  readonly events: DaemonEvents;
+  readonly records: OpenRecords;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+/** The ordering of one node. */
+export interface BatchOrder {
+  readonly predecessors: Predecessors;
+  readonly queue: BatchQueue;
+}
+
+/** Starts the ordering. It must subscribe to `events` before the runs do. */
+export function startBatchOrder(options: BatchOrderOptions): BatchOrder {
+  const { node: { dissemination: batches, peers, calls }, events, clock, timers } = options;
+  const records = options.records("order");
+  const predecessors = new Predecessors({
+    clock,
+    awaitsAliveMember: (id) =>
+      batches.progress(id)?.entries().some(([name, progress]) =>
+        !isSettled(progress) && peers.peer(name)?.state === "alive"
+      ) ?? false,
+    allAlive: () => Iterator.from(peers.peers()).every(({ state }) => state === "alive"),
+  });
+  const [saved] = records.list();
+  const queue = new BatchQueue({
+    clock,
+    timers,
+    batches,
+    isUnderway: async ({ id, origin }) => {
+      const result = await calls.call(origin.name, IS_UNDERWAY, id);
+      // An origin without `calls` orders no batches: if its batch started on time, later ones may overlap.
+      return result.ok ? result.response : result.failure === "unsupported";
+    },
+    cutoff: saved && decodeMessage(saved[1], { codec: CUTOFF, what: "the order of batches" }),
+    saveCutoff: (cutoff) => void records.put("cutoff", encodeMessage(CUTOFF, cutoff)),
+  });
+  calls.serve(IS_UNDERWAY, (id) => predecessors.isUnderway(id));
+
+  const add = (batch: Batch, body: () => ReadBody): boolean => {
+    if (batch.precedence === undefined && !changesHost(body())) return false;
+    predecessors.add(batch, batches.ageMs(batch.id) ?? 0);
+    queue.accepted(batch);
+    return true;
+  };
+  for (const batch of batches.batches().sort(compareRanks)) add(batch, () => readBody(batch.body));
+  events.on("batch_accepted", ({ batch, body }) => {
+    if (add(batch, () => body) && batches.progress(batch.id)) predecessors.issued(batch);
+  });
+  events.on("batch_settled", ({ batchId }) => predecessors.ended(batchId));
+  return { predecessors, queue };
+}

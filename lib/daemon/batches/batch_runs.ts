@@ -1,0 +1,478 @@
+/**
+ * Runs the batches of this node, from acceptance to report.
+ * @module
+ */
+import type { Batch } from "../../model/batch.ts";
+import { guardOf, type ReadBody, readBody } from "../../model/body.ts";
+import {
+  type Check,
+  type CheckResult,
+  isDetached,
+  type Outcome,
+  resultOf,
+} from "../../model/check.ts";
+import type { BatchId } from "../../model/id.ts";
+import type { KeyOperation } from "../../model/key_operation.ts";
+import { changesHost, compareRanks } from "../../model/precedence.ts";
+import type { DoneProgress, Phase } from "../../model/progress.ts";
+import { encodeReport, type Report, reportPassed } from "../../model/report.ts";
+import { type TagChange, tagsReport } from "../../model/tag_change.ts";
+import type { OriginView } from "../../checks/check_type.ts";
+import { fillChecks, type NodeValues } from "../../checks/variables/node.ts";
+import { HostError, StoreError } from "../../base/errors.ts";
+import type { LocalReport } from "../../batches/types.ts";
+import type { DetachedActions } from "../../runtime/host.ts";
+import type { BatchStore, JournalRecord } from "../../journal/batch_store.ts";
+import type { ResumableRun } from "../../journal/interrupted.ts";
+import { ANNOUNCE_TIMEOUT_MS, STATE_GRACE_MS } from "../../base/limits.ts";
+import type { BatchQueue } from "../../run/batch_queue.ts";
+import { detachedId } from "../../run/detached.ts";
+import { REBOOT_TYPE } from "../../run/reboots.ts";
+import type { Runner } from "../../run/runner.ts";
+import type { Run, RunContext } from "../../run/types.ts";
+import type { Clock, Timers } from "../../runtime/runtime.ts";
+import type { Trust } from "../../trust/trust.ts";
+import { AwayReports } from "./away_reports.ts";
+import type { DaemonEvents } from "../events.ts";
+import type { EarlierBatches } from "./earlier_batches.ts";
+import type { SilenceInfo } from "../../status/silence_model.ts";
+import { withSilenceNotes } from "../../silences/report_notes.ts";
+import type { GuardedRun, GuardedRuns } from "./guarded_runs.ts";
+import type { OrphanedRollouts } from "./orphaned_rollouts.ts";
+import { UnstoredReports } from "./unstored_reports.ts";
+import { within } from "../../runtime/on_abort.ts";
+
+/** Why a run is ended early: the reason in its results. */
+type StopReason = "the batch was cancelled" | "this node is stopping";
+
+/** Options of `BatchRuns`. */
+export interface BatchRunsOptions {
+  readonly events: DaemonEvents;
+  /** The nodes that sent the batches, as checks see them. */
+  readonly origins: { of(batch: Batch): OriginView };
+  readonly runner: Pick<Runner, "run" | "resume">;
+  /** Orders the batches that change this host. Default: each starts at once. */
+  readonly queue?: Pick<BatchQueue, "enter" | "resume">;
+  /** Objects to batches from before this session. Default: all of them run. */
+  readonly earlier?: Pick<EarlierBatches, "objection">;
+  /** Default: no origin is forgotten. */
+  readonly orphans?: Pick<OrphanedRollouts, "cancelIfOrphaned">;
+  /** Runs the batches that have a guard. */
+  readonly guarded: Pick<GuardedRuns, "run" | "resume">;
+  /** The silences that hold repairs on this node now, for the notes of reports. Default: none. */
+  readonly silences?: () => readonly SilenceInfo[];
+  /** The values of this node that are filled into checks. Default: none. */
+  readonly values?: () => NodeValues;
+  /** The records of detached actions; absent without a state directory. */
+  readonly detached?: Pick<DetachedActions, "remove" | "keepOnly"> | undefined;
+  /** Runs key operations on this node's keyring. */
+  readonly keys: { run(operation: KeyOperation, batchId: BatchId): Promise<Report> };
+  /** Changes the tags of this node. */
+  readonly changeTags: (batch: Batch, changes: readonly TagChange[]) => Promise<Outcome>;
+  readonly trust: Pick<Trust, "authorize" | "contextOf">;
+  /** Whether this node's own client sent a batch. */
+  readonly isOwn: (batchId: BatchId) => boolean;
+  readonly store: Pick<BatchStore, "keep">;
+  /** Passes a report of this node to dissemination. */
+  readonly report: (batchId: BatchId, report: LocalReport) => void;
+  /** Tells the origin of a roll-out what this node does now. Default: nothing is told. */
+  readonly enterPhase?: (batch: Batch, phase: Phase) => void;
+  readonly clock: Clock;
+  readonly timers: Timers;
+}
+
+/** Why a batch must not run, if that is in question. */
+type Objection = ReturnType<EarlierBatches["objection"]>;
+
+/** Makes the report on a batch; `undefined` if it is left to the next session of the daemon. */
+type Work = (signal: AbortSignal) => Promise<Report | undefined>;
+
+/**
+ * Runs each batch that dissemination accepts for this node or releases, and reports on it. The queue
+ * orders those that change the host; the runner limits how many checks run at once.
+ */
+export class BatchRuns {
+  readonly #options: BatchRunsOptions;
+  readonly #runs = new Map<BatchId, { abort: AbortController; ended: Promise<void> }>();
+  /** Batches whose reports the origin has not acknowledged. */
+  readonly #unsettled = new Set<BatchId>();
+  /** By batch, the last check that runs again after an action that is not detached. */
+  readonly #rechecked = new Map<BatchId, Check>();
+  readonly #away = new Map<BatchId, AwayReports>();
+  readonly #unstored: UnstoredReports;
+  #allSettled: (() => void) | undefined;
+
+  constructor(options: BatchRunsOptions) {
+    this.#options = options;
+    this.#unstored = new UnstoredReports(options);
+    const { events } = options;
+    events.on("batch_accepted", ({ batch, body, targeted, cancelled }) => {
+      if (targeted) this.#begin(batch, body, cancelled);
+    });
+    events.on("batch_released", ({ batch, cancelled }) => {
+      const isCancelled = cancelled || options.orphans?.cancelIfOrphaned(batch) === true;
+      this.#begin(batch, readBody(batch.body), isCancelled);
+    });
+    events.on("batch_cancelled", ({ batchId }) => this.#stop(batchId, "the batch was cancelled"));
+    events.on("report_confirmed", ({ batchId }) => this.#settled(batchId));
+    events.on("report_abandoned", ({ batchId }) => this.#settled(batchId));
+  }
+
+  /** Number of batches that are running. */
+  get running(): number {
+    return this.#runs.size;
+  }
+
+  /**
+   * Waits for the detached actions that an earlier session of the daemon started, and reports on
+   * their batches. Starts nothing of them. Removes the records of all other detached actions
+   * except `otherIds`.
+   */
+  resume(
+    runs: readonly ResumableRun[],
+    isCancelled: (batchId: BatchId) => boolean,
+    otherIds: readonly string[] = [],
+  ): void {
+    const { events, detached } = this.#options;
+    const ids = runs.flatMap((run) =>
+      run.detached.map(({ index }) => detachedId(run.batch.id, index))
+    );
+    void detached?.keepOnly(new Set([...ids, ...otherIds]));
+    for (const run of runs) {
+      const { batch } = run;
+      events.publish({ type: "batch_resumed", batchId: batch.id, actions: run.detached.length });
+      this.#awayReports(batch.id).announce(run.detached.map(({ check }) => check));
+      const body = readBody(batch.body);
+      const work: Work = (signal) => this.#resumeInOrder(run, body, signal);
+      this.#track(batch, body, isCancelled(batch.id), work);
+    }
+  }
+
+  /** Queues the batches that waited in an earlier session. To be called after `resume`. */
+  requeue(
+    queued: readonly Batch[],
+    batches: { isCancelled(id: BatchId): boolean; batch(id: BatchId): Batch | undefined },
+  ): void {
+    for (const batch of queued.toSorted(compareRanks)) {
+      const body = readBody(batch.body);
+      const reason = "the batch expired before this node could start it";
+      const work: Work = (signal) =>
+        batches.batch(batch.id) === undefined
+          ? Promise.resolve(uniformReport(body, { status: "skipped", reason }))
+          : this.#executeInOrder(batch, body, signal, {
+            wasQueued: true,
+            objection: this.#options.earlier?.objection(batch, body, { wasQueued: true }),
+          });
+      this.#options.report(batch.id, { state: "running" });
+      this.#track(batch, body, batches.isCancelled(batch.id), work);
+    }
+  }
+
+  /** The report on a batch that has ended here, if the journal could not store it yet. */
+  unstored(batchId: BatchId): DoneProgress | undefined {
+    return this.#unstored.get(batchId);
+  }
+
+  /**
+   * Waits until all runs have ended. Runs that take longer than `graceMs` are stopped; what the
+   * journal has not recorded `STATE_GRACE_MS` later is waited for no longer.
+   */
+  async drain(graceMs: number): Promise<void> {
+    const { timers } = this.#options;
+    const cancelStop = timers.after(graceMs, () => {
+      for (const batchId of this.#runs.keys()) this.#stop(batchId, "this node is stopping");
+    });
+    const allEnded = async () => {
+      while (this.#runs.size > 0) await Promise.all(this.#runs.values().map((run) => run.ended));
+    };
+    await within(allEnded(), graceMs + STATE_GRACE_MS, timers);
+    cancelStop();
+    this.#unstored.close();
+  }
+
+  /** Waits until all reports are settled, at most `timeoutMs`. */
+  async reportsSettled(timeoutMs: number): Promise<void> {
+    if (this.#unsettled.size === 0) return;
+    const settled = new Promise<void>((resolve) => this.#allSettled = resolve);
+    await within(settled, timeoutMs, this.#options.timers);
+  }
+
+  /** If the batch was cancelled already, its checks are reported as skipped. */
+  #begin(batch: Batch, body: ReadBody, cancelled: boolean): void {
+    const objection = this.#options.earlier?.objection(batch, body);
+    const reportStart = () => this.#options.report(batch.id, { state: "running" });
+    // The origin must not take this report for that of an earlier session.
+    if (objection === undefined) reportStart();
+    else void objection.then(reportStart);
+    const work: Work = (signal) => this.#executeInOrder(batch, body, signal, { objection });
+    this.#track(batch, body, cancelled, work);
+  }
+
+  #track(batch: Batch, body: ReadBody, cancelled: boolean, work: Work): void {
+    const abort = new AbortController();
+    if (cancelled) abort.abort("the batch was cancelled" satisfies StopReason);
+    this.#runs.set(batch.id, {
+      abort,
+      ended: this.#complete(batch, body, () => work(abort.signal)),
+    });
+  }
+
+  /** Kills the running actions of a batch, and starts no more of its checks. */
+  #stop(batchId: BatchId, reason: StopReason): void {
+    this.#runs.get(batchId)?.abort.abort(reason);
+  }
+
+  #settled(batchId: BatchId): void {
+    this.#unsettled.delete(batchId);
+    if (this.#unsettled.size === 0) this.#allSettled?.();
+  }
+
+  /** Does the work of a batch, then stores its report and sends it. */
+  async #complete(batch: Batch, body: ReadBody, work: () => ReturnType<Work>): Promise<void> {
+    const { clock, events, report } = this.#options;
+    const { id: batchId } = batch;
+    const startedMs = clock.nowMs();
+    const worked = await work();
+    const found = worked && withSilenceNotes(worked, body, this.#options.silences?.() ?? []);
+    const durationMs = Math.round(clock.nowMs() - startedMs);
+    if (found === undefined) {
+      // An action that is not detached may take the host down, too.
+      const check = this.#rechecked.get(batchId);
+      const detached = "checks" in body ? body.checks.filter(isDetached) : [];
+      if (check) await this.#announceAbsence(batchId, [check, ...detached]);
+      this.#endAwayReports(batchId);
+      this.#runs.delete(batchId);
+      return events.publish({ type: "batch_handed_over", batchId });
+    }
+    this.#endAwayReports(batchId);
+    this.#rechecked.delete(batchId);
+    const passed = reportPassed(found);
+    const ended = { batch, passed, report: encodeReport(found) };
+    const stored = async () => {
+      await this.#removeDetached(batchId, body);
+      report(batchId, { state: "done", passed, report: ended.report });
+    };
+    this.#unsettled.add(batchId);
+    const failure = await this.#record({ type: "finished", ...ended });
+    if (failure === undefined) await stored();
+    else {
+      // After a crash now, the node would run the batch again, or report on it as interrupted.
+      report(batchId, { state: "provisional", passed, report: ended.report });
+      this.#unstored.add(ended, () => void stored());
+    }
+    this.#runs.delete(batchId);
+    events.publish({ type: "batch_done", batchId, report: found, durationMs });
+  }
+
+  /** Executes a batch; one that changes the host first waits for its turn. */
+  async #executeInOrder(
+    batch: Batch,
+    body: ReadBody,
+    signal: AbortSignal,
+    { wasQueued = false, objection }: { wasQueued?: boolean; objection: Objection },
+  ): Promise<Report | undefined> {
+    const { events, queue, store } = this.#options;
+    if (queue === undefined || !changesHost(body)) {
+      const outcome = objection && await objection;
+      return outcome ? uniformReport(body, outcome) : await this.#execute(batch, body, signal);
+    }
+    const { id: batchId } = batch;
+    using place = queue.enter(batch, signal);
+    if (place.waits) {
+      // In the same commit as the acceptance.
+      store.keep({ type: "waiting", batchId });
+      events.publish({ type: "batch_waiting", batchId });
+    }
+    const turn = await place.turn;
+    if (turn.type === "closed") return undefined;
+    const outcome = objection && await objection;
+    if (outcome !== undefined) return uniformReport(body, outcome);
+    // While the journal says that the batch waits, a restart would run it again.
+    const why = place.waits || wasQueued
+      ? await this.#record({ type: "begun", batchId })
+      : undefined;
+    if (why !== undefined) {
+      const reason = `not started: this node could not record the start: ${why}`;
+      return uniformReport(body, { status: "error", reason });
+    }
+    if (turn.type === "skip") {
+      return uniformReport(body, { status: "skipped", reason: turn.reason });
+    }
+    const report = await this.#execute(batch, body, signal);
+    const { notes } = turn;
+    return report?.type === "checks" && notes.length > 0 ? { ...report, notes } : report;
+  }
+
+  async #execute(batch: Batch, body: ReadBody, signal: AbortSignal): Promise<Report | undefined> {
+    const { keys, runner, trust } = this.#options;
+    try {
+      trust.authorize(batch);
+    } catch (error) {
+      if (!(error instanceof HostError)) throw error;
+      return uniformReport(body, { status: "error", reason: error.message });
+    }
+    switch (body.type) {
+      case "unreadable":
+        return uniformReport(body, {
+          status: "error",
+          reason: `unsupported: this node cannot read the batch: ${body.reason}`,
+        });
+      case "keys":
+        if (!signal.aborted) return await keys.run(body.operation, batch.id);
+        return uniformReport(body, { status: "skipped", reason: String(signal.reason) });
+      case "tags":
+        if (signal.aborted) {
+          return uniformReport(body, { status: "skipped", reason: String(signal.reason) });
+        }
+        return uniformReport(body, await this.#options.changeTags(batch, body.changes));
+      case "checks":
+      case "dry_run": {
+        const checks = this.#filled(body.checks);
+        const mode = body.type === "checks" ? "repair" : "dry_run";
+        const run = { ...this.#contextOf(batch, signal), checks, mode } as const;
+        const work = async (hooks?: Pick<Run, "hold">): Promise<Report | undefined> => {
+          const results = await runner.run({ ...run, ...hooks });
+          return results.length === checks.length ? { type: "checks", results } : undefined;
+        };
+        const guard = guardOf(body);
+        if (guard === undefined) return await work();
+        const guarded = { ...run, ...this.#guardedPart(batch), guard, signal };
+        return await this.#options.guarded.run(guarded, (hold) => work({ hold }));
+      }
+      default:
+        return body satisfies never;
+    }
+  }
+
+  async #resumeInOrder(run: ResumableRun, body: ReadBody, signal: AbortSignal): ReturnType<Work> {
+    using _place = this.#options.queue?.resume(run.batch);
+    const work = () => this.#resumeChecks(run, signal);
+    if (body.type !== "checks" || body.guard === undefined) return await work();
+    const { checks, guard } = body;
+    const guarded = { ...this.#guardedPart(run.batch), checks, guard, signal };
+    return await this.#options.guarded.resume(guarded, work);
+  }
+
+  #guardedPart(batch: Batch): Pick<GuardedRun, "id" | "target" | "enter"> {
+    const { id, target } = batch;
+    return { id, target, enter: (phase) => this.#options.enterPhase?.(batch, phase) };
+  }
+
+  async #resumeChecks(run: ResumableRun, signal: AbortSignal): Promise<Report | undefined> {
+    const context = this.#contextOf(run.batch, signal);
+    const { following } = run;
+    const body = readBody(run.batch.body);
+    const checks = following !== undefined && body.type === "checks" ? body.checks : [];
+    const ended = await Promise.all(run.detached.map((detached) => {
+      const [check = detached.check] = this.#filled([detached.check]);
+      return this.#options.runner.resume({ ...detached, check }, context, checks);
+    }));
+    if (ended.includes(undefined)) return undefined;
+    const final = (result: CheckResult) =>
+      ended.find((one) => one?.check === result.check) ?? result;
+    const results = run.results.map(final);
+    if (following === undefined || body.type !== "checks") return { type: "checks", results };
+    const all = await this.#options.runner.run({
+      ...context,
+      checks: this.#filled(body.checks),
+      mode: "repair",
+      decided: results.filter(({ check }) => !following.includes(check)),
+    });
+    return all.length === results.length ? { type: "checks", results: all } : undefined;
+  }
+
+  #filled(checks: readonly Check[]): readonly Check[] {
+    return fillChecks(checks, this.#options.values?.() ?? {});
+  }
+
+  #contextOf(batch: Batch, signal: AbortSignal): RunContext {
+    const { enterPhase, isOwn, origins, store, trust } = this.#options;
+    const actionStarting = async (check: Check, found: CheckResult) => {
+      if (batch.held) enterPhase?.(batch, check.type === REBOOT_TYPE ? "rebooting" : "changing");
+      const outlives = isDetached(check) && this.#options.detached !== undefined;
+      if (outlives) await this.#announceAbsence(batch.id, [check]);
+      const detached = (outlives || !!check.recheckMs) && { detached: found };
+      const why = await this.#record({
+        type: "action_starting",
+        batch,
+        check: check.name,
+        ...detached,
+      });
+      if (why === undefined) return;
+      throw new StoreError(`not started: this node could not record the start: ${why}`);
+    };
+    const keep = (result: CheckResult) =>
+      store.keep({ type: "check_ended", batchId: batch.id, result });
+    const actionEnded = (check: Check, result: CheckResult) => {
+      this.#rechecked.set(batch.id, check);
+      store.keep({ type: "action_ended", batchId: batch.id, result });
+    };
+    return {
+      ...trust.contextOf(batch, isOwn(batch.id)),
+      id: batch.id,
+      origin: origins.of(batch),
+      journal: { actionStarting, keep, ...(this.#options.detached && { actionEnded }) },
+      onWait: (check, what) => this.#awayReports(batch.id).waits(check, what),
+      signal,
+    };
+  }
+
+  /** Reports that this node may be away; resolves when the origin acknowledges that, or at a timeout. */
+  async #announceAbsence(batchId: BatchId, checks: readonly Check[]): Promise<void> {
+    const { events, timers } = this.#options;
+    const known = Promise.withResolvers<void>();
+    const unsubscribe = events.on("detached_confirmed", (event) => {
+      if (event.batchId === batchId) known.resolve();
+    });
+    this.#awayReports(batchId).announce(checks);
+    await within(known.promise, ANNOUNCE_TIMEOUT_MS, timers);
+    unsubscribe();
+  }
+
+  #awayReports(batchId: BatchId): AwayReports {
+    const { report, timers } = this.#options;
+    const reports = this.#away.get(batchId) ??
+      new AwayReports((each) => report(batchId, each), timers);
+    this.#away.set(batchId, reports);
+    return reports;
+  }
+
+  #endAwayReports(batchId: BatchId): void {
+    this.#away.get(batchId)?.close();
+    this.#away.delete(batchId);
+  }
+
+  /** Writes a record; resolves with the reason if it could not be written. */
+  #record(record: JournalRecord): Promise<string | undefined> {
+    const answer = Promise.withResolvers<string | undefined>();
+    this.#options.store.keep(record, (error) => answer.resolve(error?.message));
+    return answer.promise;
+  }
+
+  async #removeDetached(batchId: BatchId, body: ReadBody): Promise<void> {
+    if (body.type !== "checks") return;
+    for (const [index, check] of body.checks.entries()) {
+      if (isDetached(check)) await this.#options.detached?.remove(detachedId(batchId, index));
+    }
+  }
+}
+
+/** A report with the same outcome for all checks of a batch. */
+function uniformReport(body: ReadBody, outcome: Outcome): Report {
+  switch (body.type) {
+    case "unreadable":
+      return { type: "batch", outcome };
+    case "keys":
+      return { type: "keys", outcome };
+    case "tags":
+      return tagsReport(body.changes, outcome);
+    case "checks":
+    case "dry_run":
+      return {
+        type: "checks",
+        results: body.checks.map((check) => resultOf(check, { outcome, durationMs: 0 })),
+      };
+    default:
+      return body satisfies never;
+  }
+}

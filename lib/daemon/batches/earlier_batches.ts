@@ -1,0 +1,126 @@
+/**
+ * Decides whether this node runs a batch that was issued before its start. Its journal may have been
+ * wiped or restored since, so it asks the origin whether it has reported on that batch.
+ * @module
+ */
+import { RESULTS_COUNTS } from "../../api/origin_results.ts";
+import { count, decodeMessage, encodeMessage, oneOf } from "../../base/msgpack_codec.ts";
+import type { Dissemination } from "../../batches/dissemination.ts";
+import type { PeerView } from "../../batches/types.ts";
+import type { Method, PeerCalls } from "../../cluster/transport/peer_calls.ts";
+import type { Batch } from "../../model/batch.ts";
+import type { ReadBody } from "../../model/body.ts";
+import type { Outcome } from "../../model/check.ts";
+import { BATCH_ID, type BatchId } from "../../model/id.ts";
+import type { Records } from "../../runtime/records.ts";
+import type { Clock } from "../../runtime/runtime.ts";
+import { isUp } from "../../status/read_model.ts";
+
+/** Timeout of the call to an origin that is up, and to one that is not. */
+const [UP_TIMEOUT_MS, DOWN_TIMEOUT_MS] = [15_000, 2_000];
+
+const REPORTS = ["nothing", "start", "end"] as const;
+type Reported = typeof REPORTS[number];
+
+/** Asks the origin of a batch what the caller has reported on it. */
+const REPORTED: Method<BatchId, Reported> = {
+  name: "batch.reported",
+  request: BATCH_ID,
+  response: oneOf(REPORTS),
+};
+
+const TOO_OLD: Outcome = {
+  status: "skipped",
+  reason: "the batch was sent before the first start of this ephemeral node",
+  planned: true,
+};
+const NOT_AGAIN: Readonly<Record<Reported | "unknown", Outcome | undefined>> = {
+  nothing: undefined,
+  start: {
+    status: "error",
+    reason: "not run again: this node had started the batch, and has lost its record of that",
+  },
+  end: { status: "skipped", reason: "not run again: the origin has the report of this node" },
+  unknown: {
+    status: "error",
+    reason: "not run: this node has lost its state, and the origin does not say whether the " +
+      "batch has run here; send it again if it must",
+  },
+};
+
+/** Options of `EarlierBatches`. */
+export interface EarlierBatchesOptions {
+  readonly node: {
+    readonly dissemination: Pick<Dissemination, "ageMs" | "progress">;
+    readonly peers: PeerView;
+    readonly calls: PeerCalls;
+  };
+  /** Whether the cluster knew this node's name, while its state is new. */
+  readonly hasLostState: () => boolean;
+  /** For the time of the first start; given only if this node is ephemeral. */
+  readonly firstStart?: Records | undefined;
+  readonly clock: Clock;
+}
+
+/** Asks the origins for this node, and answers as an origin. */
+export class EarlierBatches {
+  readonly #options: EarlierBatchesOptions;
+  readonly #startMs: number;
+  /** The time since the first start of an ephemeral node; `Infinity` for any other. */
+  readonly #lifeMs: () => number;
+
+  /** Raises `StoreError` and `WireError`. */
+  constructor(options: EarlierBatchesOptions) {
+    const { node: { calls, dissemination }, firstStart, clock } = options;
+    this.#options = options;
+    this.#startMs = clock.nowMs();
+    const [stored] = firstStart?.list() ?? [];
+    if (firstStart === undefined) this.#lifeMs = () => Infinity;
+    else if (stored === undefined) {
+      // The wall clock of a new machine may be about to step.
+      this.#lifeMs = () => clock.nowMs() - this.#startMs;
+      void firstStart.put("at", encodeMessage(count(), Math.floor(clock.wallMs())));
+    } else {
+      const atMs = decodeMessage(stored[1], { codec: count(), what: "the first start" });
+      this.#lifeMs = () => clock.wallMs() - atMs;
+    }
+    calls.serve(REPORTED, (id, from) => {
+      const progress = dissemination.progress(id)?.get(from);
+      if (progress?.state === "done") return progress.provisional ? "nothing" : "end";
+      return progress?.state === "running" ? "start" : "nothing";
+    });
+  }
+
+  /**
+   * Undefined for a batch of this session's time. Otherwise it resolves with the outcome of all checks
+   * if the batch must not run. `wasQueued`: the journal says that it has not started.
+   */
+  objection(
+    batch: Batch,
+    body: ReadBody,
+    { wasQueued = false } = {},
+  ): Promise<Outcome | undefined> | undefined {
+    const { node: { dissemination }, clock } = this.#options;
+    const ageMs = dissemination.ageMs(batch.id) ?? 0;
+    // The origin starts a held batch only on members without a report. Every node needs the keys.
+    if (ageMs <= clock.nowMs() - this.#startMs || batch.held || body.type === "keys") return;
+    if (ageMs > this.#lifeMs()) return Promise.resolve(TOO_OLD);
+    if (body.type !== "checks") return;
+    return this.#ask(batch).then((reported) =>
+      wasQueued && reported === "start" ? undefined : NOT_AGAIN[reported]
+    );
+  }
+
+  async #ask({ id, origin: { name } }: Batch): Promise<Reported | "unknown"> {
+    const { node: { calls, peers }, hasLostState } = this.#options;
+    const timeoutMs = isUp(peers.peer(name)) ? UP_TIMEOUT_MS : DOWN_TIMEOUT_MS;
+    const asked = await calls.call(name, REPORTED, id, timeoutMs);
+    if (asked.ok) return asked.response;
+    if (asked.failure === "unsupported") {
+      const request = { batchIds: [id], nodes: [peers.self.name] };
+      const counted = await calls.call(name, RESULTS_COUNTS, request, timeoutMs);
+      if (counted.ok) return counted.response[0]?.counts?.answered ? "end" : "nothing";
+    }
+    return hasLostState() ? "unknown" : "nothing";
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * The roll-outs of forgotten origins. If such an origin returned, its next stage would undo the changes
+ * that were made since. So each member notes the batches that wait for the origin's `start` when it
+ * forgets the origin, and cancels one as soon as that `start` comes. To cancel at once would also kill
+ * the actions that are still running.
+ * @module
+ */
+import type { Dissemination } from "../../batches/dissemination.ts";
+import type { Batch } from "../../model/batch.ts";
+import type { BatchId } from "../../model/id.ts";
+import type { Records } from "../../runtime/records.ts";
+import type { Log } from "../../runtime/runtime.ts";
+import type { DaemonEvents } from "../events.ts";
+
+/** Options of `OrphanedRollouts`. */
+export interface OrphanedRolloutsOptions {
+  readonly events: DaemonEvents;
+  readonly dissemination: Pick<Dissemination, "batch" | "batches" | "cancel">;
+  /** Whether this node lists a member, in any state. */
+  readonly isMember: (name: string) => boolean;
+  /** Whether an operator has forgotten a member, and it has not returned. */
+  readonly isForgotten: (name: string) => boolean;
+  readonly records: Records;
+  readonly log: Log;
+}
+
+/** The orphaned roll-outs that one node holds. They are durable. */
+export class OrphanedRollouts {
+  readonly #options: OrphanedRolloutsOptions;
+  readonly #ids: Set<BatchId>;
+
+  constructor(options: OrphanedRolloutsOptions) {
+    const { events, dissemination, isForgotten, isMember, records } = options;
+    this.#options = options;
+    this.#ids = new Set(records.list().map(([id]) => id));
+    for (const id of this.#ids) if (dissemination.batch(id) === undefined) this.#drop(id);
+    events.on("member_changed", ({ name }) => {
+      if (isMember(name)) return;
+      for (const batch of dissemination.batches()) if (batch.origin.name === name) this.#add(batch);
+    });
+    events.on("batch_accepted", ({ batch }) => {
+      const { name } = batch.origin;
+      if (!isMember(name) && isForgotten(name)) this.#add(batch);
+    });
+    events.on("batch_expired", ({ batchId }) => this.#drop(batchId));
+  }
+
+  /** To be called when a held batch is to start here. Returns whether it was cancelled for that. */
+  cancelIfOrphaned({ id, origin }: Batch): boolean {
+    if (!this.#ids.has(id)) return false;
+    const { dissemination, log } = this.#options;
+    const fields = { batch: id, origin: origin.name };
+    log.write(
+      "warn",
+      "rollout_orphaned",
+      "cancelled a roll-out whose origin was forgotten",
+      fields,
+    );
+    dissemination.cancel(id);
+    return true;
+  }
+
+  #add({ id, held }: Batch): void {
+    if (!held || this.#ids.has(id)) return;
+    this.#ids.add(id);
+    void this.#options.records.put(id, new Uint8Array(1));
+  }
+
+  #drop(id: BatchId): void {
+    if (this.#ids.delete(id)) void this.#options.records.put(id, undefined, { lazy: true });
+  }
+}

@@ -1,0 +1,17 @@
+/**
+ * The schedules of which a member has no current run.
+ * @module
+ */
+import type { OwnState } from "../fleet_model.ts";
+import type { ScheduleInfo } from "../schedule_model.ts";
+
+/** The names of those of `schedules` that are neither paused nor jobs, and lack a recent run of their version. */
+export function listAwaited(
+  { runs, waiting }: OwnState,
+  schedules: readonly ScheduleInfo[],
+): string[] {
+  return schedules.filter(({ name, version, paused, job }) =>
+    !paused && !job && (waiting.includes(name) ||
+      !runs.some((run) => run.schedule === name && run.version.hash === version.hash))
+  ).map(({ name }) => name);
+}

@@ -1,0 +1,204 @@
+/**
+ * The rule of `same`: a check fails on the members whose value differs from that of the majority.
+ *
+ * Only the verdict has such a failure. The member itself has passed, so it starts no repair and stays
+ * healthy. A difference is lasting, so that it alerts, only while the members are not being changed.
+ * @module
+ */
+import { REASON_MAX_BYTES } from "../../base/limits.ts";
+import { weightOf } from "../../base/rendezvous.ts";
+import { truncateUtf8 } from "../../base/utf8.ts";
+import { DIGEST_MARK, findMajority } from "../../model/same.ts";
+import { withAccepted } from "./accepted.ts";
+import type {
+  CheckState,
+  ComparedValue,
+  FleetStatus,
+  MemberStatus,
+  RunState,
+} from "../fleet_model.ts";
+import { foldNames } from "../name_list.ts";
+import { allChecks, type ScheduledCheck, type ScheduleInfo } from "../schedule_model.ts";
+import { type SilenceInfo, withEffect } from "../silence_model.ts";
+
+/** What the check types compare. */
+const NOUNS: Readonly<Record<string, string>> = {
+  file_exists: "content",
+  package: "version",
+  command: "output",
+};
+/** The groups that a reason names, and the names or ranges of names of each. */
+const GROUPS_MAX = 4;
+const NAMES_MAX = 3;
+
+/** The value of one check on one member. */
+interface Ballot {
+  readonly member: MemberStatus;
+  readonly compared: ComparedValue;
+  /** False if the member is down, stale or in maintenance: it is only compared with the others. */
+  readonly votes: boolean;
+}
+
+/** The failures that the comparison adds, by member and then by schedule. */
+export type Differences = ReadonlyMap<string, ReadonlyMap<string, readonly CheckState[]>>;
+
+/** Stands for the name of a check in a summary. It is part of the protocol between nodes. */
+export function comparedKey(check: string): number {
+  return weightOf("same", check) * 2 ** 32;
+}
+
+/** The differences in a status of all members. */
+export function findDifferences(
+  { members, schedules }: FleetStatus,
+  isInMaintenance: (member: MemberStatus) => boolean,
+): Differences {
+  const found = new Map<string, Map<string, CheckState[]>>();
+  for (const info of schedules) {
+    const checks = allChecks(info).filter(({ same }) => same);
+    if (checks.length === 0) continue;
+    const ballots = new Map(checks.map(({ name }) => [comparedKey(name), [] as Ballot[]]));
+    for (const member of members) {
+      if (!member.schedules.includes(info.name)) continue;
+      // A suspicion is often refuted, and must not take the majority from the others.
+      const votes = (!member.stale || member.state === "suspect") &&
+        !member.overdue.includes(info.name) &&
+        !isInMaintenance(member);
+      for (const compared of runOf(member, info)?.compared ?? []) {
+        ballots.get(compared.key)?.push({ member, compared, votes });
+      }
+    }
+    const isQuiet = !isBeingChanged(info, members);
+    for (const check of checks) {
+      const { tag } = check.same!;
+      const peers = Map.groupBy(
+        ballots.get(comparedKey(check.name))!,
+        ({ member: { tags } }) =>
+          tag !== undefined && Object.hasOwn(tags, tag) ? tags[tag] : undefined,
+      );
+      for (const [value, group] of peers) {
+        const scope = tag === undefined
+          ? ""
+          : value === undefined
+          ? ` without the tag ${tag}`
+          : ` with ${tag}=${value}`;
+        for (const [node, state] of compare(group, { info, check, scope, isQuiet })) {
+          const ofMember = found.get(node) ?? new Map<string, CheckState[]>();
+          found.set(node, ofMember.set(info.name, [...ofMember.get(info.name) ?? [], state]));
+        }
+      }
+    }
+  }
+  return found;
+}
+
+/** A run of a member, in which the checks that differ fail, unless that is accepted. */
+export function withDifferences(
+  run: RunState,
+  node: string,
+  differences: Differences,
+  silences: readonly SilenceInfo[],
+): RunState {
+  const found = differences.get(node)?.get(run.schedule);
+  if (found === undefined) return run;
+  const counts = { ...run.counts };
+  const checks = [...run.checks];
+  for (const state of found) {
+    const index = checks.findIndex(({ result }) => result.check === state.result.check);
+    const own = checks[index];
+    // A run that is newer than the compared one may have a failure of its own.
+    if (counts.pass === 0 || own !== undefined && own.result.outcome.status !== "pass") continue;
+    counts.pass--;
+    counts[state.result.outcome.status]++;
+    if (own === undefined) checks.push(state);
+    else if (own.flapping) checks[index] = { ...own, result: { ...own.result, ...state.result } };
+    else checks[index] = { ...state, result: { ...own.result, ...state.result } };
+  }
+  return withAccepted([{ ...run, counts, checks }], node, withEffect(silences, "accept"))[0]!;
+}
+
+function runOf({ runs }: MemberStatus, { name }: ScheduleInfo): RunState | undefined {
+  return runs.find(({ schedule }) => schedule === name);
+}
+
+/** Whether a roll-out is under way, or a member has yet to run the present version of the schedule. */
+function isBeingChanged(info: ScheduleInfo, members: readonly MemberStatus[]): boolean {
+  return info.stage !== undefined ||
+    members.some(({ stale, rollingOut, waiting, runs }) =>
+      !stale && (rollingOut?.includes(info.name) ||
+        waiting.includes(info.name) &&
+          !runs.some((run) => run.schedule === info.name && run.version.hash === info.version.hash))
+    );
+}
+
+/** One check among the members that should agree. */
+interface Comparison {
+  readonly info: ScheduleInfo;
+  readonly check: ScheduledCheck;
+  /** Those members, in words that follow "members". */
+  readonly scope: string;
+  readonly isQuiet: boolean;
+}
+
+/** The members that differ, with their failures. */
+function compare(ballots: readonly Ballot[], comparison: Comparison): [string, CheckState][] {
+  if (ballots.every(({ compared }) => compared.value === ballots[0]!.compared.value)) return [];
+  const { info, check: { name: check, severity, title, description }, isQuiet } = comparison;
+  const voting = ballots.filter(({ votes }) => votes);
+  const byValue = Map.groupBy(voting.length > 0 ? voting : ballots, (each) => each.compared.value);
+  const groups = [...byValue.values()].sort((a, b) => b.length - a.length);
+  const majority = findMajority(groups);
+  // A value that spreads may become the majority. One that a single member has delays only its alert.
+  const isSpreading = groups.some((group) =>
+    (majority === undefined || group.length > 1) && group.some((each) => each.compared.settling > 0)
+  );
+  const majoritySinceS = (majority ?? [])
+    .reduce((first, { compared }) => Math.min(first, compared.sinceS), majority ? Infinity : 0);
+  const explain = explainer(groups, majority, comparison);
+  return ballots.filter(({ compared }) => compared.value !== majority?.[0]?.compared.value)
+    .map(({ member, compared, votes }) => {
+      const isLasting = votes && isQuiet && !isSpreading && compared.settling === 0;
+      const status = severity === "warning" ? "warning" : "fail";
+      const outcome = { status, reason: explain(compared.value) } as const;
+      const about = { ...(title && { title }), ...(description && { description }) };
+      return [member.name, {
+        result: { check, outcome, durationMs: 0, ...about },
+        sinceMs: 1_000 * Math.max(compared.sinceS, majoritySinceS),
+        runs: isLasting ? info.alertAfter : 0,
+        recent: 0,
+        flapping: false,
+        repairs: 0,
+        failedRepairs: 0,
+      }];
+    });
+}
+
+/** Gives the reason for a value. No reason has a digest, against which a file could be guessed. */
+function explainer(
+  groups: readonly (readonly Ballot[])[],
+  majority: readonly Ballot[] | undefined,
+  { check, scope }: Comparison,
+): (value: string) => string {
+  const noun = NOUNS[check.type] ?? "value";
+  const total = groups.reduce((sum, { length }) => sum + length, 0);
+  const quoted = (value: string) => value.startsWith(DIGEST_MARK) ? "" : JSON.stringify(value);
+  const short = (reason: string) => truncateUtf8(reason, REASON_MAX_BYTES).text;
+  if (majority !== undefined) {
+    const { member, compared } = majority[0]!;
+    const usual = `${quoted(compared.value) || "that"} on ${majority.length} of ${total} members`;
+    return (value) =>
+      short(
+        `${
+          `${noun} ${quoted(value)}`.trim()
+        } differs from ${usual}${scope}, such as ${member.name}`,
+      );
+  }
+  const named = groups.slice(0, GROUPS_MAX).map((group) => {
+    const names = foldNames(group.map(({ member }) => member.name));
+    const more = names.length > NAMES_MAX ? `, … (${group.length} members)` : "";
+    const value = quoted(group[0]!.compared.value);
+    return `${value && `${value} on `}${names.slice(0, NAMES_MAX).join(", ")}${more}`;
+  });
+  if (groups.length > GROUPS_MAX) named.push(`and ${groups.length - GROUPS_MAX} more`);
+  const reason = short(`no ${noun} has a majority of the members${scope}: ${named.join(" | ")}`);
+  return () => reason;
+}

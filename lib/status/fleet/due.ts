@@ -1,0 +1,61 @@
+/**
+ * The checks of jobs that are due, and the members that stay drained, for the status and for alerts.
+ * @module
+ */
+import { type CheckResult, isDue } from "../../model/check.ts";
+import type { FleetStatus, MemberStatus } from "../fleet_model.ts";
+import { describeNames } from "../name_list.ts";
+import { timeText } from "../text/times.ts";
+
+/** A failure as planned work: a planned skip, which readers of all releases count as a success. */
+export function dueResult(result: CheckResult): CheckResult {
+  const { status, reason: found = "" } = result.outcome;
+  // Only a check that depends on a due one is skipped, and that one has not failed.
+  const reason = status === "skipped" ? "it waits for a check that is due" : found;
+  return { ...result, outcome: { status: "skipped", reason, planned: true, due: true } };
+}
+
+/** The number of due checks in the current runs, if there are any. */
+export function dueCount({ members }: FleetStatus): { due?: number } {
+  const { length } = members.flatMap(({ stale, runs }) => stale ? [] : runs)
+    .flatMap(({ checks }) => checks).filter(({ result }) => isDue(result.outcome));
+  return length === 0 ? {} : { due: length };
+}
+
+/** A line for each job, with its last and its next run. `future` formats the time of that one. */
+export function describeJobs(
+  { members, schedules }: FleetStatus,
+  future: (timeMs: number) => string,
+): string[] {
+  return schedules.filter(({ job }) => job).map(({ name, nextRunAtMs }) => {
+    const lastMs = members.reduce(
+      (latest, { runs }) =>
+        Math.max(latest, runs.find(({ schedule }) => schedule === name)?.atMs ?? 0),
+      0,
+    );
+    const last = lastMs === 0 ? "has not run yet" : `last ran at ${timeText(lastMs)}`;
+    return `job ${name} ${last}${
+      nextRunAtMs === undefined ? "" : `; next run: ${future(nextRunAtMs)}`
+    }`;
+  });
+}
+
+/** What follows the failure of a member that stays drained: who waits behind it, and how to retry. */
+export function describeRetry(
+  { name, drain }: MemberStatus,
+  { members, schedules }: Pick<FleetStatus, "members" | "schedules">,
+): string {
+  const info = schedules.find((each) => each.name === drain?.schedule);
+  if (info === undefined) {
+    return `repeat the roll-out, or end the drain with "gcheck maintenance end -nodes ${name}"`;
+  }
+  const waiting = members.filter((member) =>
+    member.drain === undefined &&
+    member.runs.some(({ schedule, awaitsTurn }) => schedule === info.name && awaitsTurn)
+  ).map((member) => member.name);
+  const resume = info.haltedBy ? `"gcheck schedule resume ${info.name}" and ` : "";
+  const behind = waiting.length > 0
+    ? `waiting behind it: ${describeNames(waiting, { maxColumns: 60 })}; `
+    : "";
+  return `${behind}retry with ${resume}"gcheck schedule run ${info.name} -retry"`;
+}

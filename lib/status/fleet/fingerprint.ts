@@ -1,0 +1,40 @@
+/**
+ * Distinguishes a change of a member's state from a repetition of it.
+ * @module
+ */
+import type { MemberStatus, OwnState } from "../fleet_model.ts";
+import { criticalSeries } from "../outcomes.ts";
+
+/**
+ * A text that differs if two summaries differ in more than times and durations. Runs in a row count up
+ * to the number that a schedule alerts after.
+ */
+export function fingerprintOf(
+  state: OwnState | MemberStatus,
+  alertAfter: (schedule: string) => number,
+): string {
+  const runs = state.runs.map(({ schedule, version, counts, checks, outcomes, ...run }) => [
+    schedule,
+    version.hash,
+    run.provisional,
+    run.isRestored,
+    run.compared?.map(({ key, value, settling }) => [key, value, settling > 0]),
+    counts,
+    outcomes?.toBase64(),
+    run.criticals?.toBase64(),
+    checks.map((state) => [
+      state.result.check,
+      state.result.outcome,
+      state.held,
+      ...[state, criticalSeries(state)]
+        .map(({ runs, flapping }) => [Math.min(runs, alertAfter(schedule)), flapping]),
+    ]),
+  ]);
+  return JSON.stringify({
+    ...state,
+    runs,
+    heardAtMs: undefined,
+    failedAtMs: undefined,
+    stamp: undefined,
+  });
+}

@@ -1,0 +1,191 @@
+/**
+ * The verdict across members: which failures count. The status, the page, `ack`, the stages of a
+ * schedule and the alerts all ask `judgeFleet`. Health routes and `-healthy` do not: they are local.
+ * @module
+ */
+import { supports } from "../../base/features.ts";
+import { type Amount, resolveAmount } from "../../model/amount.ts";
+import { isSuccess } from "../../model/check.ts";
+import { findDifferences, withDifferences } from "./differences.ts";
+import type { FleetStatus, MemberStatus, RunState } from "../fleet_model.ts";
+import { withRepairs } from "./fleet_report.ts";
+import { type Finding, findingsOf } from "../outcomes.ts";
+import { isUp } from "../read_model.ts";
+import { allChecks, type ScheduleInfo } from "../schedule_model.ts";
+import { amountText } from "../../model/schedule_settings.ts";
+import { coversMember, type SilenceInfo, withEffect } from "../silence_model.ts";
+
+/** One check that flaps or does not succeed on one member. */
+export interface MemberFinding {
+  readonly member: MemberStatus;
+  readonly finding: Finding;
+}
+
+/** One check across the members of its schedule. */
+export interface CheckVerdict {
+  /** Without the members that have left. */
+  readonly found: readonly MemberFinding[];
+  /** Present if its failures stay below `-fail-when`: the reason that the status gives. */
+  readonly tolerated?: string;
+  /**
+   * Whether it fails on enough members for `-fail-when` and `-alert-when`; if not, it has no incident.
+   * A member that waits for its first run is left out, so it ends no alert.
+   */
+  readonly staysOpen: boolean;
+  /** Whether an alert may begin, if `due` of the findings are lasting and not held. */
+  mayBegin(due: number): boolean;
+}
+
+/** The verdict on a status. */
+export interface FleetVerdict {
+  /** The status in which the checks that differ from the majority fail. A tolerated failure keeps its outcome. */
+  readonly status: FleetStatus;
+  /** Any run of a member, with the failures of the checks that differ. */
+  withDifferences(node: string, run: RunState): RunState;
+  /** The checks of a schedule that flap or do not succeed on some member, by their names. */
+  checks(schedule: string): ReadonlyMap<string, CheckVerdict>;
+}
+
+/** One check in numbers of members, for `-fail-when`. */
+interface Tally {
+  /** Those that count for it. */
+  total: number;
+  /** Those on which it does not succeed. */
+  failing: number;
+  /** Those on which it has not succeeded in `-alert-after` runs. */
+  lasting: number;
+}
+
+/** Whether a member is in maintenance, or drained for a change. */
+type IsInMaintenance = (member: MemberStatus) => boolean;
+
+/** Judges the status of all members. A pure function; each schedule is counted when it is asked for. */
+export function judgeFleet(
+  collected: FleetStatus,
+  silences: readonly (SilenceInfo & { readonly hasEnded?: true })[],
+): FleetVerdict {
+  const maintenance = withEffect(silences.filter(({ hasEnded }) => !hasEnded), "drain");
+  const isInMaintenance: IsInMaintenance = ({ name, drain }) =>
+    drain?.isChanging === true || maintenance.some((each) => coversMember(each, name));
+  const differences = findDifferences(collected, isInMaintenance);
+  const differing = (node: string, run: RunState) =>
+    withDifferences(run, node, differences, silences);
+  const members = differences.size === 0
+    ? collected.members
+    : collected.members.map((member) =>
+      differences.has(member.name)
+        ? { ...member, runs: member.runs.map((run) => differing(member.name, run)) }
+        : member
+    );
+  const status = { ...collected, members };
+  const judged = new Map<string, ReadonlyMap<string, CheckVerdict>>();
+  return {
+    status,
+    withDifferences: differing,
+    checks(schedule) {
+      const info = status.schedules.find(({ name }) => name === schedule);
+      const checks = judged.get(schedule) ??
+        (info ? judgeSchedule(info, status.members, isInMaintenance) : new Map());
+      judged.set(schedule, checks);
+      return checks;
+    },
+  };
+}
+
+/** Whether the status of one member depends on the others for a schedule. */
+export function isJudgedAcross(info: ScheduleInfo): boolean {
+  return info.failWhen !== undefined || allChecks(info).some(({ same }) => same);
+}
+
+/** Whether a member is up, and has not run a schedule yet. */
+export function awaitsFirstRun({ stale, waiting, runs }: MemberStatus, schedule: string): boolean {
+  return !stale && waiting.includes(schedule) && !runs.some((run) => run.schedule === schedule);
+}
+
+function judgeSchedule(
+  info: ScheduleInfo,
+  all: readonly MemberStatus[],
+  isInMaintenance: IsInMaintenance,
+): Map<string, CheckVerdict> {
+  const { name: schedule, alertWhen, failWhen } = info;
+  const targeted = all.filter(({ schedules }) => schedules.includes(schedule));
+  const members = targeted.filter(({ state }) => state !== "left");
+  const awaited = members.filter((member) => awaitsFirstRun(member, schedule)).length;
+  const tallies = failWhen && tallyFailures(info, targeted, isInMaintenance);
+  const found = Map.groupBy(findFailures(info, members), ({ finding }) => finding.check);
+  const verdicts = new Map<string, CheckVerdict>();
+  for (const { name: check } of allChecks(info)) {
+    const [ofCheck = [], tally] = [found.get(check), tallies?.get(check)];
+    if (ofCheck.length === 0 && !tally?.failing) continue;
+    const fails = (count: "failing" | "lasting", leftOut = 0) =>
+      tally === undefined || reaches(tally[count], failWhen, tally.total - leftOut);
+    const isTolerated = tally !== undefined && tally.failing > 0 && !fails("failing");
+    verdicts.set(check, {
+      found: ofCheck,
+      ...(isTolerated && {
+        tolerated: `fails on ${tally.failing} of ${tally.total}, ` +
+          `below -fail-when ${amountText(failWhen!)}`,
+      }),
+      staysOpen: reaches(ofCheck.length, alertWhen, members.length - awaited) &&
+        fails("failing", awaited),
+      mayBegin: (due) => reaches(due, alertWhen, members.length) && fails("lasting"),
+    });
+  }
+  return verdicts;
+}
+
+/** Whether some of `total` members are an amount, by default one. All of them always are. */
+function reaches(count: number, amount: Amount | undefined, total: number): boolean {
+  return count >= (amount === undefined ? 1 : Math.max(1, resolveAmount(amount, total)));
+}
+
+function findFailures(info: ScheduleInfo, members: readonly MemberStatus[]): MemberFinding[] {
+  return members.flatMap((member) =>
+    findingsOn(member, info).filter(({ flapping, outcome }) => flapping || !isSuccess(outcome))
+      .map((finding) => ({ member, finding }))
+  );
+}
+
+function findingsOn({ runs }: MemberStatus, info: ScheduleInfo): readonly Finding[] {
+  const run = runs.find(({ schedule }) => schedule === info.name);
+  return run ? findingsOf(run, info).findings : [];
+}
+
+/**
+ * The tallies of the checks of a schedule, by their names. Only a member that may pass a check speaks
+ * for it: one that skips it, has left or cannot run the schedule does not count, and one that is down
+ * counts only where it failed. In maintenance it counts with its last result, up or not.
+ */
+function tallyFailures(
+  info: ScheduleInfo,
+  targeted: readonly MemberStatus[],
+  isInMaintenance: IsInMaintenance,
+): Map<string, Tally> {
+  const hasRun = ({ runs }: MemberStatus) => runs.some(({ schedule }) => schedule === info.name);
+  const speaks = (member: MemberStatus) =>
+    hasRun(member) ? isUp(member) || isInMaintenance(member) : isUp(member) && canRun(member);
+  const speaking = new Set(targeted.filter(speaks));
+  const tallies = new Map(
+    allChecks(info).map(({ name }) => [name, { total: speaking.size, failing: 0, lasting: 0 }]),
+  );
+  for (const member of targeted) {
+    const isSpeaking = speaking.has(member);
+    if (!isSpeaking && member.state === "left") continue;
+    const present = member.repairing.length > 0 ? withRepairs(member) : member;
+    for (const { check, outcome, isLasting } of findingsOn(present, info)) {
+      const tally = tallies.get(check);
+      if (tally === undefined) continue;
+      if (!isSuccess(outcome)) {
+        tally.failing++;
+        if (isLasting) tally.lasting++;
+        if (!isSpeaking) tally.total++;
+      } else if (outcome.status === "skipped" && isSpeaking) tally.total--;
+    }
+  }
+  return tallies;
+}
+
+/** Whether a member's release accepts a schedule with `-fail-when`. */
+function canRun({ standing, version }: MemberStatus): boolean {
+  return standing !== "too_old" && (version === undefined || supports({ version }, "fail_when"));
+}

@@ -1,0 +1,150 @@
+/**
+ * The report of `gcheck fetch`: its JSON records, its verdict and its text.
+ * @module
+ */
+import { bytesText } from "../../base/byte_size.ts";
+import { printable } from "../../base/printable.ts";
+import type { FetchStatus } from "../../model/fetch.ts";
+import type { Integer } from "./json_types.ts";
+import { compareNames, foldNames } from "../name_list.ts";
+import type { BatchState } from "../read_model.ts";
+import { conflictText, leftLines, unjoinedLines } from "../text/batch_status.ts";
+import { countIfAny, plural } from "../text/counts.ts";
+import { verdictCell } from "../text/summary.ts";
+import { paint, table, type TextOptions } from "../text/table.ts";
+import { EXIT_STATUS_OF, lacksNodes, type Verdict } from "../verdict.ts";
+
+/** What `fetch` has brought from one member. */
+export interface FetchedFileRecord {
+  /** The member. */
+  readonly node: string;
+  /** Only with `fetched` were all files written. `left_out` is for `-alive-only`. */
+  readonly status: FetchStatus;
+  /** Why no file was written; with `fetched`, that the file grew or was replaced meanwhile. */
+  readonly reason?: string;
+  /** The path of the copy, or of the folder with the copies. */
+  readonly file?: string;
+  /** Its size. */
+  readonly bytes?: Integer;
+  /** For a folder or a pattern: how many files were written. */
+  readonly files?: Integer;
+  /** Its SHA-256, which the member and `gcheck` have both computed. */
+  readonly sha256?: string;
+  /** The path of a copy from an earlier fetch, which stays since no new one came. */
+  readonly stale_file?: string;
+}
+
+/** The result of `fetch`. */
+export interface FetchRecord {
+  /** The id of the fetch, which the audit logs have as `batch`. */
+  readonly id: string;
+  /** The path on the members. */
+  readonly path: string;
+  /** `incomplete` if a member was not reached, `fail` if another one has given no file. */
+  readonly verdict: Verdict;
+  /** The exit status of `gcheck`. */
+  readonly exit_status: Integer;
+  /** The time that the fetch took. */
+  readonly elapsed_ms: Integer;
+  /** The targeted members, in the order of their names. */
+  readonly nodes: readonly FetchedFileRecord[];
+  /** Members that the target selects, and that have left the cluster. */
+  readonly left?: readonly string[];
+  /** Names that two live nodes have; only one of them was asked. */
+  readonly name_conflicts?: readonly string[];
+  /** The peers that the daemon has not reached, if it is not in its cluster. */
+  readonly unjoined_peers?: readonly string[];
+}
+
+/** Without `-v`, a terminal shows no more files than this. */
+const ROWS_MAX = 20;
+
+const FAILURES = ["missing", "refused", "error", "unreached", "left_out"] as const;
+
+/** The record of a fetch that has ended. */
+export function fetchRecord(fetch: {
+  readonly id: string;
+  readonly path: string;
+  readonly nodes: readonly FetchedFileRecord[];
+  readonly state: BatchState;
+  readonly elapsedMs: number;
+}): FetchRecord {
+  const { id, path, nodes, state, elapsedMs } = fetch;
+  const has = (...statuses: FetchStatus[]) => nodes.some(({ status }) => statuses.includes(status));
+  const answered = has("missing", "refused", "error") ? "fail" : "pass";
+  const verdict = has("unreached") || lacksNodes(state) ? "incomplete" : answered;
+  return {
+    id,
+    path,
+    verdict,
+    exit_status: EXIT_STATUS_OF[verdict],
+    elapsed_ms: Math.round(elapsedMs),
+    nodes: nodes.toSorted((a, b) => compareNames(a.node, b.node)),
+    left: state.left,
+    name_conflicts: state.conflicts?.map(({ name }) => name),
+    unjoined_peers: state.unjoinedPeers,
+  };
+}
+
+/** The files, a line for each reason why members have given none, and a summary. */
+export function fetchText(fetch: FetchRecord, state: BatchState, options: TextOptions): string {
+  const { nodes } = fetch;
+  const { text: verdict, style } = verdictCell(fetch);
+  const byStatus = Map.groupBy(nodes, ({ status }) => status);
+  const fetched = byStatus.get("fetched") ?? [];
+  const isCut = options.terminal && !options.verbose;
+  const shown = fetched.filter(({ reason }, index) => !isCut || index < ROWS_MAX || reason);
+  const rows = shown.map(({ node, bytes = 0, sha256 = "", file = "", reason = "", files }) =>
+    [
+      node,
+      bytesText(bytes),
+      options.verbose ? sha256 : sha256.slice(0, 12),
+      files === undefined ? file : `${file}/ (${plural(files, "file")})`,
+      reason,
+    ]
+      .map((text) => ({ text: printable(text) }))
+  );
+  const heads = [
+    { head: "NODE", names: true },
+    { head: "SIZE", fixed: true },
+    { head: "SHA-256", fixed: true, optional: true },
+    "FILE",
+    "NOTE",
+  ];
+  const stale = nodes.filter(({ stale_file }) => stale_file !== undefined);
+  const written = nodes.reduce(
+    (sum, { file, files = Number(file !== undefined) }) => sum + files,
+    0,
+  );
+  const bytes = nodes.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+  const counts = FAILURES.flatMap((status) =>
+    countIfAny(byStatus.get(status)?.length ?? 0, status === "error" ? "failed" : headOf(status))
+  );
+  const total = `${plural(written, "file")} (${bytesText(bytes)})`;
+  const lines = [
+    ...countIfAny(fetched.length - shown.length, "more: -v shows all"),
+    ...FAILURES.flatMap((status) =>
+      Array.from(
+        Map.groupBy(byStatus.get(status) ?? [], ({ reason = "" }) => reason),
+        ([reason, same]) => `${listNames(headOf(status), same)}: ${printable(reason)}`,
+      )
+    ),
+    ...(stale.length > 0 ? [listNames("the copy of an earlier fetch stays", stale)] : []),
+    ...leftLines(state),
+    ...(state.conflicts ?? []).map((conflict) => printable(conflictText(conflict))),
+    ...unjoinedLines(state.unjoinedPeers),
+    `${paint(verdict, { ...options, style })}  ` +
+    `${plural(nodes.length, "node")}: ${[`fetched ${total}`, ...counts].join(", ")} in ` +
+    `${(fetch.elapsed_ms / 1_000).toFixed(2)}s`,
+  ];
+  return (rows.length > 0 ? table(heads, { ...options, rows }) : "") + `${lines.join("\n")}\n`;
+}
+
+function headOf(status: FetchStatus): string {
+  return status.replace("_", " ");
+}
+
+function listNames(head: string, nodes: readonly FetchedFileRecord[]): string {
+  const names = foldNames(nodes.map(({ node }) => printable(node)));
+  return `${head} (${nodes.length}): ${names.join(", ")}`;
+}
