@@ -145,7 +145,7 @@ export class Proofs {
     if (member === undefined || !["result", "repair", "run"].includes(findRules(subject).endedBy)) {
       return undefined;
     }
-    const resolution = this.#resolveRun(subject, member);
+    const resolution = this.#resolveRun(subject, member, incident);
     // The other members or the receiver may have changed, so that this one sends no new summary.
     const isOfOthers = resolution !== "passed" ||
       checkOf(this.#status.schedules, subject.schedule, subject.check)?.same !== undefined;
@@ -228,6 +228,7 @@ export class Proofs {
   #resolveRun(
     subject: AlertSubject,
     member: MemberStatus,
+    { stamp }: OpenIncident,
   ): Resolution | undefined {
     const [{ schedule, check = "" }, { endedBy }] = [subject, findRules(subject)];
     const info = scheduleOn(this.#schedules.get(schedule!)!, member.name);
@@ -243,6 +244,8 @@ export class Proofs {
     const finding = findings.get(check);
     const outcome = finding?.outcome;
     if (outcome?.status === "skipped") {
+      // The next turn of a job may have come before a sender saw the check pass.
+      if (outcome.due && stamp && wasRepaired(member, subject, stamp.runAtMs)) return "passed";
       return outcome.accepted ? "accepted" : outcome.planned ? "skipped" : undefined;
     }
     if (finding === undefined) return "passed";
@@ -271,6 +274,14 @@ export class Proofs {
 export function isFinal(resolution: Resolution): boolean {
   return ["forgotten", "schedule_removed", "check_removed", "not_targeted", "not_matched"]
     .includes(resolution);
+}
+
+/** Whether a repair has made a check pass since a time, by the clock of its member. */
+function wasRepaired({ repairs }: MemberStatus, subject: AlertSubject, sinceMs: number): boolean {
+  return repairs.some(({ schedule, atMs, result: { check, outcome } }) =>
+    schedule === subject.schedule && check === subject.check && atMs >= sinceMs &&
+    outcome.status === "repaired"
+  );
 }
 
 /** Whether the repair of a check that still fails has run. A hold on repairs only hides their brakes. */
