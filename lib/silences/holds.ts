@@ -25,6 +25,8 @@ export const DRAIN_ID = "drain";
 /** One incident: of a member itself, of its runs of a schedule, or of one check. */
 export interface HeldProblem extends Silenced {
   readonly severity: Severity;
+  /** Whether it is something that has happened, so that it waits for no further run. */
+  readonly isEvent?: boolean;
 }
 
 /** A silence, or a hold that has just ended. */
@@ -53,7 +55,7 @@ export function findHold(
   let held: "reminders" | undefined;
   for (const hold of holds) {
     const isInEffect = hold.hasEnded
-      ? isOfSchedule && member?.heldBy?.includes(hold.id)
+      ? isOfSchedule && !problem.isEvent && member?.heldBy?.includes(hold.id)
       : hold.nextAtMs === undefined;
     if (!isInEffect || !covers(hold, problem)) continue;
     const effects = effectsOf(hold);

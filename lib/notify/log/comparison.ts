@@ -38,7 +38,7 @@ export interface IncidentGroup {
   readonly record: IncidentRecord;
   /**
    * - `shown`: the status has them, and nothing holds them.
-   * - `held`: a hold covers them, or they have not lasted.
+   * - `held`: a hold covers them, they have not lasted, or they are events that are no longer selected.
    * - `ending`: they are over, and their record is still open.
    * - `unknown`: the status neither has them nor proves their end.
    * - `closed`: their record is closed.
@@ -176,7 +176,9 @@ function judgeAbsent(
     const mayReturn = found && isEvent(subject) && isFinal(found) && found !== "forgotten" &&
       ageMs < REPAIR_NEWS_MS;
     const resolution = mayReturn ? "" : found ?? "";
-    return node !== undefined && isHeld(subject, node) ? `${resolution} held` : resolution;
+    const isKeptBack = mayReturn && found === "not_matched" ||
+      node !== undefined && isHeld(subject, node);
+    return isKeptBack ? `${resolution} held` : resolution;
   });
   return Array.from(byVerdict, ([verdict, ids]) => {
     const [resolution, held] = verdict.split(" ") as [Resolution | "", string?];

@@ -33,7 +33,7 @@ import {
 import { blockedText } from "../../status/records/schedule_records.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
 import { type Alert, type AlertSubject, hashIncident, type Incident } from "../alert.ts";
-import { findRules } from "../kinds.ts";
+import { findRules, isEvent } from "../kinds.ts";
 import type { Proofs } from "./proofs.ts";
 
 /** The time over which members spread the runs of a cron schedule. */
@@ -210,11 +210,12 @@ class AlertFinder {
     // No change explains that a member is up and stays unheard, so its drain does not hold that.
     const late = new Set(kind === "member_overdue" ? this.#listLate(schedule!) : []);
     const mayHold = silences.length > 0 || this.#hasDrain;
+    const about = { schedule, check, isEvent: isEvent(subject) };
     const incidents: Incident[] = [];
     for (const incident of found) {
       const { node, severity } = incident;
       const member = mayHold && !late.has(node) ? this.#byName.get(node) : undefined;
-      const hold = mayHold && findHold(silences, member, { node, schedule, check, severity });
+      const hold = mayHold && findHold(silences, member, { ...about, node, severity });
       if (isDoubtful || hold === "alerts") held.push(incident);
       else incidents.push(hold === "reminders" ? { ...incident, isAcknowledged: true } : incident);
     }

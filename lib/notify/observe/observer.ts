@@ -12,6 +12,7 @@ import { isUp } from "../../status/read_model.ts";
 import { checkOf } from "../../status/schedule_model.ts";
 import type { SilenceInfo } from "../../status/silence_model.ts";
 import { type Alert, alertKey, type Incident } from "../alert.ts";
+import { isEvent } from "../kinds.ts";
 import type { Isolation } from "./isolation.ts";
 import { type AlertContext, findAlerts, type Observation } from "./observation.ts";
 import { Proofs } from "./proofs.ts";
@@ -118,8 +119,9 @@ export class Observer {
         latest: () => made.members,
       }),
       status,
-      isHeld({ schedule, check }, node) {
-        const problem = { node, schedule, check, severity: "critical" } as const;
+      isHeld(subject, node) {
+        const about = { schedule: subject.schedule, check: subject.check, node };
+        const problem = { ...about, severity: "critical", isEvent: isEvent(subject) } as const;
         return findHold(context.silences, byName.get(node), problem) === "alerts";
       },
       isIsolated,
