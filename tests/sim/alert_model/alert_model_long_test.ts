@@ -38,6 +38,18 @@ Deno.test("one bad run beside a lasting warning pages nobody", async () => {
   assertEquals(pages(trace), []);
 });
 
+Deno.test("a member counts anew for a schedule that was removed while it was down", async () => {
+  const story = twoMembers(3, [0, "n1", "f"]);
+  const steps = [
+    ...story.steps,
+    { type: "shut down", node: "n1", afterMs: 90_000 },
+    { type: "remove", schedule: "base", afterMs: 10_000 },
+    { type: "boot", node: "n1", afterMs: 10_000 },
+    { type: "define", schedule: "base", version: story.schedules.base, afterMs: 20_000 },
+  ];
+  assertEquals(pages(await assertAgrees({ ...story, steps })), ["firing", "resolved", "firing"]);
+});
+
 Deno.test("other words in a log are an update, and other numbers are none", async () => {
   const story = twoMembers(1, [0, "n1", "fffwwwp"]);
   const trace = await assertAgrees({
@@ -106,10 +118,13 @@ for (
     [47, "a second sender does not repeat a warning that has just become critical"],
     [72, "a suspect keeps its vote, and the ack of a warning at a brake ends with a failure"],
     [148, "the end of a severity is not repeated when that severity returns"],
+    [181, "a repair is told when its silence ends, also if its member is down by then"],
     [189, "other words of a log that flaps are no update"],
     [199, "no change goes early with the end of a repair's alert in Alertmanager"],
     [225, "a first run that waits for its repair is no change"],
     [226, "a member that fails again is news, also if the others flap"],
+    [239, "a job that is due again has recovered, if its repair has helped"],
+    [326, "a held repair is not told to a receiver that no longer selects it"],
     [347, "a member that joins as critical is told once, and hides no later incident"],
     [412, "a member that was shut down keeps no other one above -alert-when"],
     [442, "a repair is not told again when its schedule comes back"],

@@ -165,8 +165,9 @@ class AlertAudit {
         .filter((each) => each.type === "repair" && each.node === node && each.check === check);
       const told = this.#messages.filter((each) => names(each, node));
       const holds = line.spans(({ is }) => is === "undecided");
+      const deadline = (ms: number) => this.#deadline(ms, (UPDATE_WAITS + 1) * this.#story.waitMs);
       for (const { atMs } of repairs) {
-        const dueMs = this.#deadline(atMs, (UPDATE_WAITS + 1) * this.#story.waitMs);
+        const dueMs = deadline(atMs);
         const isOwed = dueMs < this.#trace.endMs && line.during(atMs, dueMs).every(isDue);
         if (isOwed && !told.some((each) => each.atMs > atMs && each.atMs <= dueMs)) {
           yield [dueMs, "a repair is not told", node];
@@ -178,10 +179,12 @@ class AlertAudit {
         // What has happened is told, also if its check is removed while the message waits.
         const hasWaited = recent.some(isDeliberate) &&
           earlier.some((each) => {
-            const hold = holds.find((it) => it.fromMs <= each.atMs && each.atMs < it.untilMs);
-            const freeMs = hold?.untilMs ?? each.atMs;
-            return freeMs < atMs &&
-              atMs <= this.#deadline(freeMs, (UPDATE_WAITS + 1) * this.#story.waitMs) &&
+            // A hold that begins before the message is due keeps it back until its end.
+            const freeMs = holds.filter((it) => it.fromMs < atMs).reduce(
+              (ms, it) => it.fromMs <= deadline(ms) ? Math.max(ms, it.untilMs) : ms,
+              each.atMs,
+            );
+            return freeMs < atMs && atMs <= deadline(freeMs) &&
               !line.during(each.atMs, atMs).every(isOver);
           });
         if (earlier.length <= index) {

@@ -118,7 +118,10 @@ export class Truth {
     const member = "node" in fact ? this.#members.get(fact.node) : undefined;
     switch (fact.type) {
       case "started": {
-        const checks = member?.checks ?? new Map();
+        // It learns of the schedules that were removed while it was down, and drops their runs.
+        const checks = new Map(
+          member?.checks.entries().filter(([check]) => this.#schedules.has(scheduleOf(check))),
+        );
         // The results of a job and its drain outlast a boot.
         const current = new Set(member?.current.has(JOB) ? [JOB] : []);
         const fresh = { current, rechecking: new Set<string>(), drain: member?.drain };
@@ -223,11 +226,12 @@ export class Truth {
     return isEarly || this.#isHeld(node, undefined) ? UNDECIDED : { is: "due", level: 2 };
   }
 
-  /** An alert about a member is selected if one of its schedules is. */
   /** A repair has happened, so it waits for the end of a hold also if its check is removed meanwhile. */
   #judgeRepair(receiver: Receiver, node: string, check: string): Verdict {
     if (receiver.level === 2 || scheduleOf(check) === JOB) return ENDED;
-    if (this.#matches(check) && this.#isHeld(node, check)) return UNDECIDED;
+    const isHeld = this.#covering(node, check, HOLDS_ALERTS) ||
+      this.#members.get(node)!.drain?.isChanging;
+    if (this.#matches(check) && isHeld) return UNDECIDED;
     return this.#selects(check) ? { is: "due", level: 1 } : REMOVED;
   }
 
@@ -237,6 +241,7 @@ export class Truth {
       name.startsWith(this.match.check?.replace("*", "") ?? "");
   }
 
+  /** An alert about a member is selected if one of its schedules is. */
   #selects(check: string | undefined): boolean {
     const selected = [...this.#schedules]
       .flatMap(([schedule, { checks }]) => checks.map((name) => `${schedule}/${name}`))
