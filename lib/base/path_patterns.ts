@@ -4,8 +4,22 @@
  * stands for any number of folders. No pattern takes more than quadratic time.
  * @module
  */
+import { literalPath } from "./paths.ts";
 
 const TOKENS = /\\.|\[[!^]?\]?[^\]]*\]|./gsu;
+
+/** What other tools give a meaning, and what to write instead. `\0` stands for an escaped character. */
+const FOREIGN_SYNTAX: readonly (readonly [RegExp, string])[] = [
+  [/[{}|]/, "has alternatives, which are not expanded: give each as a pattern of its own"],
+  [/,/, "has a comma: write a list of patterns, or \\, for a comma in a name"],
+  [/^!/, "is a negation, which is not supported: name what is to be left alone"],
+  [/^\^|\$$/, "looks like a regular expression: expected wildcards, such as *.log"],
+  [/^~[\w.-]*(?:\/|$)|\$[\w(]/, "has a ~ or a variable, which is not expanded: write it out"],
+  [/(?:^|\/)\.\.(?:\/|$)/, 'has "..": expected a path inside the folder, such as /uploads'],
+  [/[^/]\*\*|\*\*[^/]/, "has ** inside a name: write it between slashes, as in media/**/*.jpg"],
+  [/\\/, "has a backslash before no special character: write / between names"],
+  [/^\s|\s$|\n/, "has a line break, or a space at one end: remove it, or write ? for it"],
+];
 
 /** Whether a name matches a pattern without a slash. */
 export function matchesName(pattern: string, name: string): boolean {
@@ -17,17 +31,83 @@ export function hasWildcard(text: string): boolean {
   return (text.match(TOKENS) ?? []).some((token) => /^(?:[*?]|\[.+)$/su.test(token));
 }
 
+/** Splits an absolute pattern into the folder before its first wildcard, and the names from there on. */
+export function splitAtWildcard(pattern: string): { folder: string; names: string[] } {
+  const names = pattern.split("/").filter(Boolean);
+  const first = Math.max(0, names.findIndex(hasWildcard));
+  return { folder: literalPath(`/${names.slice(0, first).join("/")}`), names: names.slice(first) };
+}
+
 /**
  * Returns the test whether a path from the top of a folder is excluded. As in `.gitignore`, a pattern
  * with a slash at its start or in its middle begins at the top, and any other one matches a name at any
  * depth. The caller does not look into an excluded folder.
  */
 export function compileExclusions(patterns: readonly string[]): (path: string) => boolean {
-  const compiled = patterns.map((pattern) => {
-    const names = pattern.split("/").filter((name) => name !== "" && name !== ".");
-    return /\/[^/]/.test(pattern) ? names : ["**", ...names];
-  });
+  const compiled = patterns.map((pattern) =>
+    isAnchored(pattern) ? splitNames(pattern) : ["**", ...splitNames(pattern)]
+  );
   return (path) => compiled.some((names) => matchesAll(names, path.split("/"), "**", matchesName));
+}
+
+/** Splits a text at the commas that are not escaped, and are in no brackets or braces. */
+export function splitPatterns(text: string): string[] {
+  return (text.match(/(?:\\.|\[[^\][]*\]|\{[^{}]*\}|[^,])+/gsu) ?? [])
+    .map((pattern) => pattern.trim()).filter((pattern) => pattern !== "");
+}
+
+/**
+ * Why an exclusion would not match what it seems to name, in words that begin with the pattern; undefined
+ * if it would. `folders` are absolute paths of the folder that it is for, such as source and destination.
+ */
+export function findExclusionProblem(
+  patterns: readonly string[],
+  folders: readonly string[] = [],
+): string | undefined {
+  for (const pattern of patterns) {
+    const problem = findSyntaxProblem(pattern) ??
+      folders.map((folder) => findFolderPrefix(pattern, splitNames(folder))).find(Boolean);
+    if (problem !== undefined) return `${JSON.stringify(pattern)} ${problem}`;
+  }
+  return undefined;
+}
+
+function findSyntaxProblem(pattern: string): string | undefined {
+  if (/\[:[a-z]+:\]/.test(pattern)) return "has a named class: write a range, such as [0-9]";
+  const bare = pattern.replace(TOKENS, (token) => /^(?:\\[^\w/]|\[.)/su.test(token) ? "\0" : token);
+  const foreign = FOREIGN_SYNTAX.find(([syntax]) => syntax.test(bare));
+  if (foreign !== undefined) return foreign[1];
+  const matchesEveryName = ["", "*"].includes(splitNames(bare).filter((n) => n !== "**").join("/"));
+  return matchesEveryName ? "excludes everything: name what is to be left alone" : undefined;
+}
+
+/**
+ * Finds the path of the folder, or the end of that path, at the start of a pattern. The folder may hold a
+ * path of the same name, so the intent is unknown; `/./` in front says that this one is meant.
+ */
+function findFolderPrefix(pattern: string, folder: readonly string[]): string | undefined {
+  if (!isAnchored(pattern) || pattern.startsWith("/./")) return undefined;
+  const names = splitNames(pattern);
+  for (let count = names.length; count > 0; count--) {
+    const [start, rest] = [names.slice(0, count), names.slice(count)];
+    const isWhole = matchesAll(start, folder, "**", matchesName);
+    const isPrefix = start.some(hasWildcard)
+      ? isWhole && rest.length > 0 && pattern.startsWith("/") && !hasWildcard(start[0]!)
+      : isWhole || rest.length > 0 && matchesAll(["**", ...start], folder, "**", matchesName);
+    if (!isPrefix) continue;
+    const inner = [...start.at(-1) === "**" ? ["**"] : [], ...rest].join("/") || "NAME";
+    return `begins with the folder itself, but a pattern starts inside it: write /${inner}, ` +
+      `or /./${names.join("/")} if the folder holds that path`;
+  }
+  return undefined;
+}
+
+function isAnchored(pattern: string): boolean {
+  return /\/[^/]/.test(pattern);
+}
+
+function splitNames(path: string): string[] {
+  return path.split("/").filter((name) => name !== "" && name !== ".");
 }
 
 function matchesCharacter(token: string, character: string): boolean {

@@ -3,6 +3,7 @@
  * @module
  */
 import { HostError, UsageError } from "../base/errors.ts";
+import { findExclusionProblem } from "../base/path_patterns.ts";
 import { quote } from "../base/quote.ts";
 import { type ContentName, joinEntryPath, readContentName } from "../model/content.ts";
 import {
@@ -41,7 +42,8 @@ export const DIRECTORY_FIELDS = {
   content: optional(CONTENT, "The checksum and the size that `gcheck` sends in place of `source`."),
   exclude: optional(
     listOf(TEXT),
-    "Patterns of paths that are neither sent, compared nor removed, such as `*.log` or `/uploads`.",
+    "Patterns of paths inside the folder that are neither sent, compared nor removed, such as " +
+      "`*.log` or `/uploads`.",
   ),
   delete: withDefault(BOOLEAN, {
     default: false,
@@ -95,5 +97,8 @@ export async function readFolderRequest(
   if (typeof userId === "string") return userId;
   if (typeof groupId === "string") return groupId;
   const whole = status ? real : joinEntryPath(real, path.slice(slash + 1));
+  // Only the node knows where the links in the path lead.
+  const problem = findExclusionProblem(exclude, [whole]);
+  if (problem !== undefined) throw new HostError(`exclude ${problem}`);
   return { content, path: whole, exclude, deletes, owner: { userId, groupId }, isConfined };
 }

@@ -2,6 +2,8 @@
  * The local files and folders that a command sends as contents.
  * @module
  */
+import { isAbsolute, join } from "@std/path";
+import { findExclusionProblem } from "../base/path_patterns.ts";
 import { SourceListing, type SourceOptions } from "../content/source_listing.ts";
 import type { FolderReader } from "../runtime/folders.ts";
 import { UsageError } from "../base/errors.ts";
@@ -31,6 +33,9 @@ export class SourceFiles {
 
   /** Reads a source. With `deletes`, it must have a file. Raises `UsageError`. */
   read(path: string, options: SourceOptions & { readonly deletes?: boolean }): SourceListing {
+    const problem = options.exclude?.length &&
+      findExclusionProblem(options.exclude, this.#absolutePaths(path));
+    if (problem) throw new UsageError(`cannot send ${JSON.stringify(path)}: exclude ${problem}`);
     const key = JSON.stringify([path, options.exclude, options.maxBytes]);
     const listing = this.#listings.get(key) ?? new SourceListing(this.#reader, path, options);
     this.#listings.set(key, listing);
@@ -56,5 +61,16 @@ export class SourceFiles {
   /** The source that was read as a content; undefined if none was. */
   find(list: string): SourceListing | undefined {
     return this.#listings.values().find(({ name }) => name.list === list);
+  }
+
+  /** A path from the root directory: as it was typed, and without links. */
+  #absolutePaths(path: string): string[] {
+    try {
+      const typed = isAbsolute(path) ? join(path) : join(this.#reader.realPath(".") ?? "/", path);
+      return [typed, this.#reader.realPath(path) ?? typed];
+    } catch {
+      // Reading it says what is wrong.
+      return [];
+    }
   }
 }

@@ -110,11 +110,16 @@ export const PEER_LIST: ValueKind<readonly PeerEntry[]> = {
 };
 
 /** Words separated by commas, at least one. */
-export function wordList(options: { readonly placeholder: string }): ValueKind<readonly string[]> {
+export function wordList(
+  { placeholder, split = listEntries }: {
+    readonly placeholder: string;
+    readonly split?: (text: string) => readonly string[];
+  },
+): ValueKind<readonly string[]> {
   return {
-    placeholder: options.placeholder,
+    placeholder,
     parse: (text) => {
-      const entries = listEntries(text);
+      const entries = split(text);
       if (entries.length > 0) return entries;
       throw new UsageError("the list is empty: expected at least one entry");
     },

@@ -8,8 +8,7 @@ import { bytesText } from "../base/byte_size.ts";
 import { HostError } from "../base/errors.ts";
 import { freeBytes } from "../base/free_bytes.ts";
 import { REASON_MAX_BYTES } from "../base/limits.ts";
-import { compileExclusions, hasWildcard, matchesName } from "../base/path_patterns.ts";
-import { literalPath } from "../base/paths.ts";
+import { compileExclusions, matchesName, splitAtWildcard } from "../base/path_patterns.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import { OwnFileError } from "../checks/confined_host.ts";
 import { FOLDER_ENTRIES_MAX, joinEntryPath } from "../model/content.ts";
@@ -96,11 +95,11 @@ export class ArchiveReader {
 
   async #list(): Promise<void> {
     const { path: whole, isPattern } = this.#wanted;
-    const names = whole.split("/").filter(Boolean);
-    if (!isPattern) return await this.#visit({ from: whole, path: names.at(-1) ?? "root" }, "");
-    const first = Math.max(0, names.findIndex(hasWildcard));
-    let found: Listed[] = [{ from: literalPath(`/${names.slice(0, first).join("/")}`), path: "" }];
-    for (const pattern of names.slice(first)) {
+    const last = whole.split("/").findLast(Boolean) ?? "root";
+    if (!isPattern) return await this.#visit({ from: whole, path: last }, "");
+    const { folder, names } = splitAtWildcard(whole);
+    let found: Listed[] = [{ from: folder, path: "" }];
+    for (const pattern of names) {
       const next: Listed[] = [];
       for (const { from, path } of found) {
         const isDirectory = (await this.#status(from, true))?.type === "directory";

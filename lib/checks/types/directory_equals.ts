@@ -2,6 +2,7 @@
  * Check type `directory_equals`: compares a folder with a content that the members spread.
  * @module
  */
+import { findExclusionProblem } from "../../base/path_patterns.ts";
 import { type CheckType, defineCheckType } from "../check_type.ts";
 import { type FolderFindings, requireContents } from "../content_access.ts";
 import { DIRECTORY_FIELDS, readFolderRequest } from "../folder_fields.ts";
@@ -17,6 +18,11 @@ export const DIRECTORY_EQUALS: CheckType = defineCheckType({
     "one. Results name the first paths that differ, and show no content.",
   fields: DIRECTORY_FIELDS,
   atLeastOneOf: ["source", "content"],
+  conflictIn({ path, exclude = [] }) {
+    const patterns = [exclude].flat().filter((each) => typeof each === "string");
+    const message = findExclusionProblem(patterns, typeof path === "string" ? [path] : []);
+    return message === undefined ? undefined : { field: "exclude", message };
+  },
   example: { path: "/srv/site", source: "site", exclude: "/uploads", delete: true },
   async probe(fields, context) {
     const request = await readFolderRequest(fields, context);

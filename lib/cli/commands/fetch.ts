@@ -23,7 +23,7 @@ import { apiOf, follow, silent } from "./daemon_replies.ts";
 import { Interrupted } from "./interrupted.ts";
 import { freeBytes } from "../../base/free_bytes.ts";
 import { supports } from "../../base/features.ts";
-import { hasWildcard } from "../../base/path_patterns.ts";
+import { findExclusionProblem, hasWildcard, splitAtWildcard } from "../../base/path_patterns.ts";
 
 /** The daemon gives up a member after `-timeout`; `gcheck` waits this much longer for the daemon. */
 const DAEMON_GRACE_MS = 5_000;
@@ -34,6 +34,9 @@ export async function planFetch(context: CommandContext): Promise<PlannedChange>
   const { argument = "", secondArgument: folderPath = "", maxFileBytes: maxBytes } = settings;
   if (folderPath === "") throw new UsageError("command fetch needs PATH FOLDER");
   const wanted = { ...readPath(argument), maxBytes, exclude: settings.excluded };
+  const top = wanted.isPattern ? splitAtWildcard(wanted.path).folder : wanted.path;
+  const problem = findExclusionProblem(wanted.exclude ?? [], [top]);
+  if (problem !== undefined) throw new UsageError(`flag -exclude: ${problem}`);
   const request = await fetchRequest(context, wanted);
   return { needs: "admin", send: () => fetchInto(context, request, wanted) };
 }

@@ -9,14 +9,15 @@ import { PACKAGE_PATTERN_SYNTAX, suggestWildcards } from "../../checks/packages/
 import { durationBetween, INPUT_FILE, SIZE, wordList } from "../../config/value_kinds.ts";
 import { AMOUNT_FLAG, anyText, matching } from "../flag_values.ts";
 import { defineCommand, refuseReportFlags, requireChecks } from "./command.ts";
+import { splitPatterns } from "../../base/path_patterns.ts";
 import { ASKING, READING, shared, SHARED_FLAGS } from "./shared_flags.ts";
 
 const EXCLUDE = {
   field: "excluded",
-  value: wordList({ placeholder: "PATTERN,…" }),
+  value: wordList({ placeholder: "PATTERN,…", split: splitPatterns }),
   unset: "none",
   meaning: "For a folder: leave alone the paths that match. A pattern with a slash, such as " +
-    "/uploads, begins at the top, and one such as *.log matches at any depth.",
+    "/uploads, begins at the top of the folder, and one such as *.log matches at any depth.",
 } as const;
 
 const ACCOUNT = /^[^\s:{}-][^\s:{}]*$/;
@@ -328,6 +329,7 @@ export const BATCH_COMMANDS = {
       },
       exclude: {
         ...EXCLUDE,
+        value: wordList({ placeholder: "PATTERN,…" }),
         meaning: "Leave these packages as they are, and list their updates; * and ? are wildcards.",
       },
       "skip-unavailable": {

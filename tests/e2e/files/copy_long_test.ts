@@ -63,6 +63,25 @@ Deno.test("members spread folders and large files", (t) =>
       assertEquals([...describeTree(at("n02/site/gone")).keys()], ["uploads", "uploads/photo"]);
     });
 
+    await t.step("a pattern that would protect nothing is refused", async () => {
+      const to = at("n02/site");
+      const copy = (pattern: string, destination = to) =>
+        gcheck(["-nodes", "n02", "copy", "-delete", "-exclude", pattern, at("site"), destination]);
+      for (const folder of [to, at("site")]) {
+        assertMatch(await copy(`${folder}/gone`), /^2 .*folder itself.*write \/gone,/);
+      }
+      assertMatch(await copy("{gone,b}"), /^2 .*-exclude: "{gone,b}" has alternatives/);
+      Deno.symlinkSync(at("n02"), at("alias"));
+      assertMatch(await copy(`${to}/gone`, at("alias/site")), /^1 [^]*write \/gone,/);
+      for (const exclude of [`${to}/gone`, `${at("site")}/gone`, "gone,b", ["b", "!x"]]) {
+        const site = { type: "directory_equals", path: to, source: "site", delete: true, exclude };
+        const file = cluster.writeChecks("bad.json", { site: { ...site, repair: true } });
+        assertMatch(await gcheck(["check", "-file", file]), /^2 .*exclude/);
+      }
+      assertMatch(await gcheck(["fetch", "-exclude", `${to}/gone`, `${to}/*`, at("got")]), /^2 /);
+      assertEquals(Deno.readTextFileSync(`${to}/gone/uploads/photo`), "kept");
+    });
+
     await t.step("what could do harm is refused", async () => {
       assertMatch(
         await gcheck(["copy", "-delete", at("site/empty"), each("site")]),

@@ -20,6 +20,7 @@ import type { CommandContext } from "../context.ts";
 import type { PlannedChange } from "../planned_change.ts";
 import { nameOf, planCommand } from "./run.ts";
 import { planChecks } from "./send_batch.ts";
+import { findExclusionProblem } from "../../../base/path_patterns.ts";
 import { escapedPath } from "../../../base/paths.ts";
 import { NO_COMMAND } from "../../../checks/repairs/repair.ts";
 import { refuseDeletion } from "../../../checks/system_folders.ts";
@@ -35,7 +36,7 @@ export async function planCopy(context: CommandContext): Promise<PlannedChange> 
   requireDestination(destination, source);
   const warning = validateCommand && validateWarning(validateCommand);
   if (warning) warn(context, `flag -validate ${warning}`);
-  const listing = await readLargeSource(context, source);
+  const listing = await readLargeSource(context, source, destination);
   if (listing?.type === "folder") return await planFolder(context, listing, destination);
   const { bytes, mode: sourceMode = NEW_FILE_MODE } = listing
     ? { bytes: undefined, mode: listing.mode }
@@ -78,6 +79,7 @@ export async function planCopy(context: CommandContext): Promise<PlannedChange> 
 async function readLargeSource(
   context: CommandContext,
   source: string,
+  destination: string,
 ): Promise<SourceListing | undefined> {
   const { deletes, excluded: exclude, maxFileBytes: maxBytes, mode, validateCommand } =
     context.settings;
@@ -94,6 +96,8 @@ async function readLargeSource(
       `flag ${misplaced} is for ${needs}, and ${JSON.stringify(source)} is ${is}`,
     );
   }
+  const problem = findExclusionProblem(exclude ?? [], [join(destination)]);
+  if (problem !== undefined) throw new UsageError(`flag -exclude: ${problem}`);
   if (!found || !found.isFolder && found.sizeBytes <= INPUT_MAX_BYTES) return undefined;
   return sources.read(source, {
     exclude: exclude ?? [],
