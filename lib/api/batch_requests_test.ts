@@ -67,6 +67,7 @@ class Node {
         send: (outgoing) => this.sent.push(outgoing) > 0,
         sendDatagram: () => false,
         timeoutMs: () => 100,
+        isSlow: () => false,
         roundTripMs: 0,
         pending: 0,
         busy: false,

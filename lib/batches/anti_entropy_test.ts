@@ -25,6 +25,7 @@ function make(options: { random?: number; maxBatches?: number } = {}) {
     send: (outgoing: OutgoingMessage) => sent.push(outgoing) > 0,
     sendDatagram: () => false,
     timeoutMs: () => 100,
+    isSlow: () => false,
     roundTripMs: 0,
     pending: 0,
     busy: false,

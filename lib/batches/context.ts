@@ -106,7 +106,7 @@ export function deliveryRuntime(
 /** The plan of a message that is sent until the receiver answers it. */
 export function untilAnswered(
   { settings }: GossipContext,
-  ways: Pick<DeliveryPlan, "send" | "sendDatagram" | "minDelayMs">,
+  ways: Pick<DeliveryPlan, "send" | "sendDatagram" | "minDelayMs" | "isSlow">,
 ): DeliveryPlan {
   return {
     answerTimeoutMs: settings.confirmTimeoutMs,

@@ -199,7 +199,7 @@ export class Outbox {
   }
 
   #planOf(addressed: Addressed): DeliveryPlan {
-    const { peers, random } = this.#context;
+    const { peers, random, transport } = this.#context;
     let pooledAttempts = 0;
     return untilAnswered(this.#context, {
       sendDatagram: () => this.#sendDatagram(addressed),
@@ -220,6 +220,7 @@ export class Outbox {
           done: (ok) => ok || failed(),
         });
       },
+      isSlow: () => transport.isSlow(collectorOf(peers, addressed.origin).name),
       minDelayMs: () =>
         isGone(peers.peer(collectorOf(peers, addressed.origin).name))
           ? withJitter(GONE_RETRY_MS, random)

@@ -35,6 +35,7 @@ function pushFrom(
     send: (outgoing: OutgoingMessage) => requests.push(outgoing) > 0,
     sendDatagram: () => false,
     timeoutMs: () => 100,
+    isSlow: () => false,
     roundTripMs: 0,
     pending: 0,
     busy: false,

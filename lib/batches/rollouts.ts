@@ -280,7 +280,7 @@ export class Rollouts {
         done: (ok) => ok || failed(),
       });
     };
-    const plan = untilAnswered(context, { send });
+    const plan = untilAnswered(context, { send, isSlow: () => context.transport.isSlow(name) });
     const delivery = new Delivery(plan, deliveryRuntime(context, "start_retry"));
     delivery.send();
     return delivery;

@@ -78,8 +78,8 @@ export class DisseminationHost {
       // A user message has one byte for its type in front of the payload.
       packetRoomBytes: () => envelope.packetRoomBytes() - envelope.partOverheadBytes - 1,
       versionOf: messageVersion,
-      openStream: async (send, ended) => {
-        const end = await this.#exchange(send);
+      openStream: async (send, ended, connected) => {
+        const end = await this.#exchange(send, connected);
         if (!timers.closed) ended(end);
       },
       // In a microtask: the ack is sent first, and the membership has finished with the packet.
@@ -134,7 +134,7 @@ export class DisseminationHost {
   }
 
   /** Each message has its own connection and deadline: a peer that does not read delays no other. */
-  async #exchange(send: StreamSend): Promise<StreamEnd> {
+  async #exchange(send: StreamSend, connected: () => void): Promise<StreamEnd> {
     const { network, timers, envelope, drops } = this.#options;
     const { to: { address: to, name }, timeoutMs, connectTimeoutMs } = send;
     const sealed = this.#seal(concat([send.header, send.message]), { reply: false });
@@ -146,6 +146,7 @@ export class DisseminationHost {
         async (stream) => {
           // Timers stand still while the machine is suspended.
           if (this.#ages.nowMs() > untilMs) throw new StreamError("connected after the deadline");
+          connected();
           await stream.write(sealed);
           const reader = new StreamReader({ envelope, reply: true });
           const answer = await readMessage(stream, { reader });

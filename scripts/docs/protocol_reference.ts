@@ -168,6 +168,7 @@ export function settingsReference(): string {
     "link",
     "fragment_sender",
     "round_trip",
+    "slow_peers",
     "congestion",
     "reassembly",
     "calls",

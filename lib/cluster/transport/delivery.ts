@@ -6,6 +6,9 @@
 import { backoffMs } from "../../runtime/backoff.ts";
 import type { Random, Timers } from "../../runtime/runtime.ts";
 
+/** An attempt that waits for a slow receiver looks at this interval whether it still is slow. */
+const SLOW_RECHECK_MS = 1_000;
+
 /** How one message is sent, and when it is sent again. */
 export interface DeliveryPlan {
   /**
@@ -23,6 +26,11 @@ export interface DeliveryPlan {
   readonly maxDelayMs: number;
   /** A lower bound of the next delay, such as while the receiver is down. Default 0. */
   readonly minDelayMs?: () => number;
+  /**
+   * Whether the receiver is slow, so that earlier copies probably wait there. The attempts after the
+   * first two, which try both ways, then are `maxDelayMs` apart. Default: it is not.
+   */
+  readonly isSlow?: () => boolean;
 }
 
 /** What a `Delivery` needs of the runtime. */
@@ -83,6 +91,16 @@ export class Delivery {
   #backOff(attempt: number, firstMs: number): void {
     const { maxDelayMs: maxMs, minDelayMs } = this.#plan;
     const delayMs = backoffMs({ attempt, firstMs, maxMs, random: this.#runtime.random });
-    this.sendAfter(Math.max(delayMs, minDelayMs?.() ?? 0));
+    this.#retryAfter(Math.max(delayMs, minDelayMs?.() ?? 0), 0);
+  }
+
+  #retryAfter(delayMs: number, waitedMs: number): void {
+    const { isSlow, maxDelayMs } = this.#plan;
+    this.stop();
+    this.#cancelTimer = this.#runtime.timers.after(delayMs, () => {
+      const isHeld = this.#attempt >= 2 && waitedMs + delayMs < maxDelayMs && isSlow?.();
+      if (isHeld) this.#retryAfter(SLOW_RECHECK_MS, waitedMs + delayMs);
+      else this.send();
+    });
   }
 }

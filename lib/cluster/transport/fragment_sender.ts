@@ -14,12 +14,14 @@ import {
   fragmentCount,
 } from "./fragments.ts";
 import { type LinkHeader, linkHeaderBytes } from "./header.ts";
-import { RoundTrip } from "./round_trip.ts";
+import { RoundTrip, TIMEOUT_MAX_MS } from "./round_trip.ts";
 
 /** A message fails if nothing more of it is acknowledged within this time. */
 const NEXT_ACK_TIMEOUT_MS = 15_000;
 /** A message fails if it is not complete after this time. */
 const MESSAGE_TIMEOUT_MS = 300_000;
+/** If this many packets of a message time out before its first ack, it keeps only one in flight. */
+const UNANSWERED_MAX = 8;
 /** Members without a message in progress whose round-trip time is remembered. */
 const MAX_REMEMBERED = 1_000;
 
@@ -59,6 +61,8 @@ export interface FragmentedMessage {
   readonly roomBytes: number;
   /** The message fails if nothing of it is acknowledged within this time. */
   readonly firstAckTimeoutMs: number;
+  /** Whether the receiver is slow: until the first ack, it gets one packet in the longest timeout. */
+  readonly isSlow?: boolean;
 }
 
 /** A message in progress. */
@@ -75,6 +79,8 @@ interface Transfer {
   readonly startedMs: number;
   /** The first index that was never sent. */
   next: number;
+  /** Packets that have timed out. */
+  timedOut: number;
   /** When something new was last acknowledged. */
   lastAckMs: number | undefined;
 }
@@ -131,6 +137,7 @@ export class FragmentSender {
       lost: [],
       startedMs: this.#clock.nowMs(),
       next: 0,
+      timedOut: 0,
       lastAckMs: undefined,
     });
     this.#sendMore(receiver);
@@ -188,11 +195,13 @@ export class FragmentSender {
     const failed: Transfer[] = [];
     for (const transfer of receiver.transfers.values()) {
       if (this.#hasFailed(transfer, nowMs)) failed.push(transfer);
+      const isPatient = transfer.request.isSlow && transfer.lastAckMs === undefined;
       for (const [index, { sentMs }] of transfer.inFlight) {
         // Timers have a resolution of a millisecond.
-        if (nowMs - sentMs <= timeoutMs - 1) continue;
+        if (nowMs - sentMs <= (isPatient ? TIMEOUT_MAX_MS : timeoutMs) - 1) continue;
         transfer.inFlight.delete(index);
         transfer.lost.push(index);
+        transfer.timedOut++;
         lost++;
       }
     }
@@ -231,6 +240,7 @@ export class FragmentSender {
   #sendMore(receiver: Receiver): void {
     for (const [sequence, transfer] of receiver.transfers) {
       if (receiver.inFlight >= receiver.congestion.window) return;
+      if (isUnanswered(transfer) && transfer.inFlight.size > 0) continue;
       const next = nextFragment(transfer);
       if (next === undefined) continue;
       this.#sendFragment(receiver, transfer, next);
@@ -269,6 +279,11 @@ export class FragmentSender {
     const timer = { type: "retransmit", to: name, token } as const;
     receiver.cancelTimer = this.#effects.setTimer(delayMs, timer);
   }
+}
+
+/** Whether the receiver is down or does not read: random loss rarely hits so many packets in a row. */
+function isUnanswered({ request, lastAckMs, timedOut }: Transfer): boolean {
+  return lastAckMs === undefined && (request.isSlow === true || timedOut >= UNANSWERED_MAX);
 }
 
 /** The fragment to send next: a lost one, or else the first that was never sent. */

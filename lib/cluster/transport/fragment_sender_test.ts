@@ -278,12 +278,12 @@ Deno.test("a late ack of a fragment that counted as lost prevents its retransmis
   bench.send(40 * FRAGMENT_BYTES);
   bench.sent();
   bench.pass(100);
-  // All 16 were lost: the window is halved, and the others wait for their retransmission.
-  assertEquals(bench.sent(), range(0, 8).map((index) => `1:${index}`));
+  // All 16 were lost: the window is halved, and only one is sent again until an ack comes.
+  assertEquals(bench.sent(), ["1:0"]);
   bench.ack(1, range(0, 15));
   const next = bench.sent();
   assertEquals(next.slice(0, 2), ["1:15", "1:16"]);
-  // 8 in flight and 7 late ones were acknowledged: the window is 8 + 15/2.
+  // 1 in flight and 14 late ones were acknowledged: the window is 8 + 15/2.
   assertEquals(next.length, 15);
 });
 

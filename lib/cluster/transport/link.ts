@@ -1,6 +1,7 @@
 /**
  * The link machine: sends a message to another node as fragments in packets or over a stream, and the
- * other way if the first fails or is slow. It delivers each received message at most once.
+ * other way if the first fails or is slow. It delivers each received message at most once. A slow peer
+ * (`slow_peers.ts`) gets only one packet of a message until it acknowledges that.
  *
  * `sessions.ts` decides whether to accept a message, `fragment_sender.ts` and `reassembly.ts` carry
  * it in packets. Input are the methods of `Link`; everything that it causes leaves through
@@ -23,6 +24,7 @@ import {
 } from "./header.ts";
 import { Reassembly } from "./reassembly.ts";
 import { type Rejection, Sessions } from "./sessions.ts";
+import { SlowPeers } from "./slow_peers.ts";
 import type { LinkEffects, LinkPeers, LinkTimer, SendRequest, StreamEnd } from "./types.ts";
 
 /** Connect timeout if packets can be tried instead; TCP sends three SYNs in this time. */
@@ -86,6 +88,7 @@ export class Link {
   readonly #sessions: Sessions;
   readonly #fragmentSender: FragmentSender;
   readonly #reassembly: Reassembly;
+  readonly #slowPeers: SlowPeers;
   /** Messages whose stream has not ended, by id. */
   readonly #streams = new Map<number, Outgoing>();
   /** Messages in packets that are sent on a stream if that fails, by id. */
@@ -98,6 +101,7 @@ export class Link {
     const sessionChanged = (session: Session) => effects.sessionChanged(session);
     const sessions = new Sessions({ ...options, sessionChanged });
     this.#sessions = sessions;
+    this.#slowPeers = new SlowPeers(clock);
     this.#fragmentSender = new FragmentSender({
       clock,
       effects: {
@@ -136,6 +140,12 @@ export class Link {
   /** The retransmission timeout of a member. */
   timeoutMs(to: string): number {
     return this.#fragmentSender.timeoutMs(to);
+  }
+
+  /** Whether a member accepts connections, but takes seconds to answer. */
+  isSlow(to: string): boolean {
+    const session = this.#options.peers.peer(to)?.session;
+    return session !== undefined && this.#slowPeers.has(session);
   }
 
   /** Sends a message: a small one in packets, a large one on a stream, and by the other way if that fails. */
@@ -188,8 +198,19 @@ export class Link {
     return header && withLinkHeader(header, body);
   }
 
+  /** Notes that a stream is open, and how long it took to connect. */
+  streamConnected(id: number, connectMs: number): void {
+    const stream = this.#streams.get(id);
+    if (stream === undefined) return;
+    const { request: { to, message }, header } = stream;
+    // After a late handshake or with a large message, the path may be what is slow.
+    if (connectMs > this.timeoutMs(to.name) || message.length > PACKETS_FIRST_MAX_BYTES) return;
+    this.#slowPeers.connected(id, header.toSession);
+  }
+
   /** Handles the end of a stream. */
   streamEnded(id: number, end: StreamEnd): void {
+    this.#slowPeers.ended(id);
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
     this.#streams.delete(id);
@@ -299,6 +320,7 @@ export class Link {
       message,
       roomBytes,
       firstAckTimeoutMs,
+      isSlow: this.isSlow(to.name),
       header: { ...header, kind: "fragment" },
     });
   }

@@ -26,6 +26,8 @@ export interface MessageSender {
   sendDatagram(to: string, message: Uint8Array): boolean;
   /** The retransmission timeout of a member. */
   timeoutMs(to: string): number;
+  /** Whether a member accepts connections, but takes seconds to answer. */
+  isSlow(to: string): boolean;
   /** The smoothed round-trip time of all members; 0 before the first ack. */
   readonly roundTripMs: number;
   /** Number of messages that are in flight or wait. */
@@ -55,8 +57,12 @@ export interface TransportOptions
   readonly settings: SendLimits & { readonly sendTimeoutMs: number };
   readonly members: TransportMembers;
   readonly timers: Timers;
-  /** Writes a message to a new stream, and calls back later with how the stream has ended. */
-  readonly openStream: (send: StreamSend, ended: (end: StreamEnd) => void) => void;
+  /** Writes a message to a new stream. Calls back later when it is open, and with how it has ended. */
+  readonly openStream: (
+    send: StreamSend,
+    ended: (end: StreamEnd) => void,
+    connected: () => void,
+  ) => void;
   /** The protocol version that a receiver must read to understand a message. */
   readonly versionOf: (message: Uint8Array) => number;
   /** Whether no message may be sent to a member, or taken from it. Default: all may. */
@@ -81,7 +87,11 @@ export class Transport implements MessageSender {
       drop,
     });
     const effects: LinkEffects = {
-      openStream: (send) => openStream(send, (end) => this.#link.streamEnded(send.id, end)),
+      openStream: (send) => {
+        const openedMs = clock.nowMs();
+        const connected = () => this.#link.streamConnected(send.id, clock.nowMs() - openedMs);
+        openStream(send, (end) => this.#link.streamEnded(send.id, end), connected);
+      },
       sendPacket: (to, payload) => members.sendUserPacket(to, payload),
       setTimer: (delayMs, timer) => timers.after(delayMs, () => this.#link.fire(timer)),
       sent: (id, ok) => this.#sent(id, ok),
@@ -109,6 +119,10 @@ export class Transport implements MessageSender {
 
   timeoutMs(to: string): number {
     return this.#link.timeoutMs(to);
+  }
+
+  isSlow(to: string): boolean {
+    return this.#link.isSlow(to);
   }
 
   send(outgoing: OutgoingMessage): boolean {

@@ -27,6 +27,8 @@ export class HostQueues {
   received = 0;
   /** Packets that were lost because the buffer was full. */
   overflows = 0;
+  /** What the process of this host needs on top for all that it handles, as when it is starved. */
+  extraMs = 0;
 
   /** Sends a packet after those before it; returns how long it takes to leave the host. */
   leaveMs(nowMs: number, { bytes, capacity }: { bytes: number; capacity: Capacity }): number {
@@ -55,7 +57,7 @@ export class HostQueues {
 
   /** How long it takes until the process has handled something more, which takes `tookMs`. */
   handleMs(nowMs: number, tookMs: number): number {
-    this.#handledAtMs = Math.max(this.#handledAtMs, nowMs) + tookMs;
+    this.#handledAtMs = Math.max(this.#handledAtMs, nowMs) + tookMs + this.extraMs;
     return this.#handledAtMs - nowMs;
   }
 }

@@ -40,6 +40,8 @@ export interface GossipWorldOptions {
   readonly runMs?: (node: string) => number;
   /** Whether a run on a node passes. Default: yes. */
   readonly passes?: (node: string) => boolean;
+  /** Length of each report. Default: a few bytes. */
+  readonly reportBytes?: number;
   /** Probability that a message is delivered twice. */
   readonly duplicate?: number;
   /** Why a node refuses a batch. */
@@ -382,9 +384,10 @@ export class GossipNode {
   }
 
   #end(batch: Batch, how: "ran" | "refused" | "cancelled"): void {
-    const { options: { passes, runMs }, random } = this.#world;
+    const { options: { passes, runMs, reportBytes = 0 }, random } = this.#world;
     const passed = passes?.(this.name) ?? true;
-    const end = { passed, report: new TextEncoder().encode(`${this.name} ${how}`) };
+    const text = `${this.name} ${how}`.padEnd(reportBytes);
+    const end = { passed, report: new TextEncoder().encode(text) };
     const done = (error?: Error) =>
       this.machine?.report(batch.id, { state: error ? "provisional" : "done", ...end });
     const keep = () => this.#store?.keep({ type: "finished", batch, ...end }, done);

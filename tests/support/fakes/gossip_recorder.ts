@@ -150,6 +150,7 @@ export class GossipRecorder {
           return this.datagrams?.push({ to, message }) !== undefined;
         },
         timeoutMs: () => 100,
+        isSlow: () => false,
         get roundTripMs() {
           return roundTripMs();
         },
