@@ -18,6 +18,7 @@ const RELOADABLE: readonly string[] = [
   "allow-commands",
   "exact-commands",
   "log-level",
+  "cluster-name",
   "notify",
   "notify-wait",
   "alert-left-after",

@@ -275,7 +275,7 @@ export class Daemon {
     await Promise.all([access.reload(), http?.reload()]);
   }
 
-  /** Applies new tags, peers, policy, keys and receivers. Rejects with `UsageError`; nothing has changed then. */
+  /** Applies the settings that a reload may change. Rejects with `UsageError`; nothing has changed then. */
   async reconfigure(settings: DaemonOptions): Promise<void> {
     const { node, tags, resources: { trust, runtime: { readRulesFile } } } = this.#core;
     const policy = nodePolicy(settings, { readRulesFile, knownTypes: CHECK_TYPES });
@@ -283,6 +283,7 @@ export class Daemon {
     await node.reconfigure(settings);
     tags.configure(settings.tags);
     trust.policy.replace(policy);
+    this.cluster.givenName = settings.clusterName;
     this.notifier.configure(settings);
     this.#core.publishTags();
   }

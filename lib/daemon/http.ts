@@ -39,7 +39,7 @@ export interface HttpOptions {
 
 /** The parts of a daemon that exist only after the address is open. */
 export interface HttpParts
-  extends Pick<HttpContext, "requests" | "tokens" | "sessions" | "metrics"> {
+  extends Pick<HttpContext, "requests" | "tokens" | "sessions" | "metrics" | "cluster"> {
   readonly events: DaemonEvents;
 }
 
@@ -106,7 +106,6 @@ export class HttpService {
     this.#server = new HttpServer({
       ...parts,
       node,
-      cluster: settings.clusterName,
       settings: reached,
       needsSignatures: settings.trustedKeysFile !== undefined,
       watch(changed) {

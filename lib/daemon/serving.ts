@@ -113,6 +113,7 @@ export class Serving {
     const { schedules, fleet, silences, notifier, tokens } = this.#served;
     http?.serve({
       requests: this.requests,
+      cluster: this.#core.cluster,
       tokens,
       sessions: this.#core.common.records("http.sessions"),
       events,

@@ -31,8 +31,8 @@ export interface HttpSettings {
 export interface HttpContext {
   /** The name of this node. */
   readonly node: string;
-  /** The setting `cluster-name`. */
-  readonly cluster?: string | undefined;
+  /** `givenName` is the present value of the setting `cluster-name`. */
+  readonly cluster?: { readonly givenName: string | undefined };
   readonly settings: HttpSettings;
   readonly requests: Pick<RequestHandler, "handle" | "denial">;
   readonly tokens: Pick<Tokens, "callerOf" | "stamped" | "isCatchingUp">;

@@ -72,11 +72,14 @@ export class ClusterIdentity {
   #isDue = false;
   #isPolling = false;
 
+  /** The setting `cluster-name`, which a reload replaces. */
+  givenName: string | undefined;
   /** Resolves if the state turns out to be of another cluster. All members are excluded from then on. */
   readonly moved: Promise<ClusterMove> = this.#moved.promise;
 
   constructor(options: IdentityOptions) {
     this.#options = options;
+    this.givenName = options.name;
     this.#own = options.own;
     this.#timers = new TimerSet(options.timers);
   }
@@ -88,7 +91,7 @@ export class ClusterIdentity {
 
   /** What people call the cluster: the setting `cluster-name`, else the start of the id. */
   get name(): string {
-    return this.#options.name ?? this.id.slice(0, SHORT_ID_DIGITS);
+    return this.givenName ?? this.id.slice(0, SHORT_ID_DIGITS);
   }
 
   /** Begins to compare the claims of the members. */

@@ -233,7 +233,7 @@ export function sessionRecord(client: CallerClient, { expiresAtMs }: Visitor): S
     .map((ability) => [ability, whyNot(client, ability)] as const);
   return {
     node,
-    cluster,
+    cluster: cluster?.givenName,
     version: VERSION,
     name: caller.token ?? OWNER_NAME,
     role: caller.role,

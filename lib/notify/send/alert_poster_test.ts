@@ -65,6 +65,18 @@ Deno.test("each member has an alert of its own, which any sender ends", async ()
   assertEquals(world.firing().at(-1).labels.tag_rack_id, "7");
 });
 
+Deno.test("an open alert goes on under the cluster-name of a reload", async () => {
+  using world = await started(2, 1);
+  const [n0, n1] = world.daemons;
+  n1.break("a");
+  assertEquals(await world.after(30_000), ["firing: a n1"]);
+  await n0.reload({ clusterName: "prod" });
+  assertEquals(await world.after(70_000), ["firing: a n1", "it continues with other labels: a n1"]);
+  assertEquals(world.firing().map(({ labels }) => labels.cluster), ["prod"]);
+  n1.mend("a");
+  assertEquals(await world.after(30_000), ["resolved: a n1"]);
+});
+
 Deno.test("a pause, a silence and a member that is off are no recovery, also after a restart", async () => {
   using world = await started(3, 1);
   const [n0, n1, n2] = world.daemons;

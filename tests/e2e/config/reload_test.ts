@@ -2,6 +2,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { TestCluster } from "../../support/cluster.ts";
 import type { GossipcheckNode } from "../../support/gossipcheck_node.ts";
+import { ApiClient, ownToken } from "../../support/http_client.ts";
 import { eventually, runCommand } from "../../support/process.ts";
 import { commandOf } from "../../support/programs.ts";
 
@@ -61,6 +62,17 @@ Deno.test("a daemon that has revoked the permission for processes needs a restar
   write(cluster, "one.yaml", "tags: {role: db}");
   assertStringIncludes(await reload(one), "change only at a restart: checks, no-actions");
   assertEquals((await one.members()).get("one")?.tags, { role: "db" });
+});
+
+Deno.test("SIGHUP applies a new cluster-name", async () => {
+  await using cluster = new TestCluster();
+  const config = write(cluster, "one.yaml", "cluster-name: staging");
+  const one = await cluster.add("one", { flags: [`-config=${config}`, "-http=127.0.0.1:0"] });
+  const api = new ApiClient(one, ownToken(one, cluster.path("state")));
+  assertEquals((await api.ok("GET", "/session")).cluster, "staging");
+  write(cluster, "one.yaml", "cluster-name: production");
+  await reload(one);
+  assertEquals((await api.ok("GET", "/session")).cluster, "production");
 });
 
 Deno.test("-check-config reads the files that the settings name", async () => {

@@ -254,8 +254,8 @@ export class WorldDaemon {
   }
 
   /** Applies its settings and its keyring file again, as SIGHUP does. */
-  async reload(): Promise<void> {
-    await this.#daemon?.reconfigure(this.#settingsWith({}));
+  async reload(options: Partial<DaemonOptions> = {}): Promise<void> {
+    await this.#daemon?.reconfigure(this.#settingsWith(options));
   }
 
   #settingsWith(options: Partial<DaemonOptions>): DaemonOptions {
