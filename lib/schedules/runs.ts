@@ -14,21 +14,13 @@
  * undo what the withdrawn version has done.
  * @module
  */
-import {
-  type Check,
-  type CheckResult,
-  isSettled,
-  isSuccess,
-  isUpgradeStep,
-  resultOf,
-} from "../model/check.ts";
-import { dependencyOrder } from "../model/dependencies.ts";
+import { type CheckResult, isSuccess, isUpgradeStep } from "../model/check.ts";
 import type { HeldRepair, ScheduleRan } from "../status/schedule_model.ts";
 import type { Boot } from "./boot.ts";
 import type { Schedule } from "./catalog.ts";
-import { findDue } from "./jobs.ts";
 import type { RepairHold } from "./repair_log.ts";
 import { type DrainHost, RepairDrain } from "./repair_drain.ts";
+import { RunState, UndecidedChecks } from "./run_state.ts";
 import { recoverRepairs, type RunHost, ScheduledRun } from "./scheduled_run.ts";
 import { type KeptShare, type LeaseUser, SharedLease } from "./shared_lease.ts";
 
@@ -60,41 +52,12 @@ export interface RunOptions {
   readonly looksOnly?: boolean;
 }
 
-/** The newest result of a check. */
-interface LatestResult {
-  readonly result: CheckResult;
-  /** `pending` and `repeated` are as in `ScheduleRan`. */
-  state: "new" | "pending" | "repeated";
-  readonly held?: HeldRepair["why"] | undefined;
-  /** Whether the check has run without its action. */
-  readonly isLookOnly?: boolean;
-}
-
-/** One run. */
-interface RunState {
-  readonly schedule: Schedule;
-  readonly atMs: number;
-  durationMs: number;
-  /** The newest results by check; all runs of a version share this map. */
-  readonly latest: Map<string, LatestResult>;
-  /** The checks whose actions have run; all runs of a version share this set. */
-  readonly repaired: Set<string>;
-  /** Whether the run began before the end of the first repair of a check. */
-  isEarly: boolean;
-  isPublished: boolean;
-}
-
 /** The runs of the schedule with one name, through all its versions. */
 export class Runs {
   readonly #name: string;
   readonly #host: RunsHost;
   readonly #listener: RunsListener;
-  /** The checks that a run has not decided yet. */
-  readonly #undecided = new Set<string>();
-  /** The failing results of the checks whose actions have started, by check. */
-  readonly #acting = new Map<string, CheckResult>();
-  /** The results that say what checks wait for on this host. */
-  readonly #waiting = new Map<string, CheckResult>();
+  readonly #undecided = new UndecidedChecks();
   readonly #unfinished = new Set<Promise<void>>();
   #lease: { readonly of: string; readonly shared: SharedLease } | undefined;
   readonly #drain: RepairDrain;
@@ -113,7 +76,7 @@ export class Runs {
     this.#host = host;
     this.#listener = listener;
     const interrupted = host.repairs.interrupted.filter(({ schedule }) => schedule === name);
-    for (const { check, found } of interrupted) this.#acting.set(check.name, found);
+    for (const { check, found } of interrupted) this.#undecided.acting.set(check.name, found);
     const rebooted = interrupted.find(({ check, hasRebooted }) => hasRebooted && check.recheckMs);
     const lease = host.leases.keep(name, rebooted?.check.name);
     const shared = new SharedLease(host.leases);
@@ -128,7 +91,7 @@ export class Runs {
         (isRecovered) => {
           this.#isRecovered = isRecovered;
           this.reviewLease();
-          for (const { check } of interrupted) this.#acting.delete(check.name);
+          for (const { check } of interrupted) this.#undecided.acting.delete(check.name);
           // An upgrade may have restarted the daemon before the checks that depend on it have run.
           const hasUpgraded = interrupted.some(({ check }) => isUpgradeStep(check));
           if (this.#kept || hasUpgraded || interrupted.length > 0 && this.#last) {
@@ -192,12 +155,9 @@ export class Runs {
 
   /** The newest results, unless a check or a repair is still to decide one. */
   #decided(): CheckResult[] | undefined {
-    if (!this.#isRecovered || this.#undecided.size > 0) return undefined;
+    if (!this.#isRecovered || this.#undecided.names.size > 0) return undefined;
     if (!this.#host.applies(this.#name)) return [];
-    const all = this.#last?.isPublished ? [...this.#last.latest.values()] : undefined;
-    return all?.some(({ state, held }) => state === "pending" || held === "postponed")
-      ? undefined
-      : all?.map(({ result }) => result);
+    return this.#last?.decidedResults;
   }
 
   #track(work: Promise<void>): void {
@@ -207,110 +167,63 @@ export class Runs {
 
   async #run(
     schedule: Schedule,
-    { lease, looksOnly }: Required<RunOptions>,
+    options: Required<RunOptions>,
     onPublished: (ran?: ScheduleRan) => void,
   ): Promise<void> {
     const { boot, catalog, clock, repairs, signal, timers } = this.#host;
+    const { looksOnly } = options;
     const isBooting = await boot.isBooting();
-    const [round, startMs] = [this.#begin(schedule), clock.nowMs()];
-    const { latest } = round;
-    const pending = (result: CheckResult, held?: LatestResult["held"]) =>
-      latest.set(result.check, { result, state: "pending", held });
-    const blocked = withDependents(schedule.definition.checks, this.#acting);
-    for (const result of blocked.values()) pending(result);
-    const checks = schedule.definition.checks.filter(({ name }) => !blocked.has(name))
-      .map((check) => looksOnly || this.#undecided.has(check.name) ? withoutAction(check) : check);
-    const open = new Set(checks.map(({ name }) => name));
-    const own = looksOnly ? new Set<string>() : open.difference(this.#undecided);
-    for (const name of own) this.#undecided.add(name);
-    const inRepair = new Map<string, CheckResult>();
-    let disarm: (() => void) | undefined;
-    const publish = () => {
-      disarm?.();
-      disarm = undefined;
-      if (round === this.#last) round.durationMs = Math.round(clock.nowMs() - startMs);
-      round.isPublished = true;
+    const [atMs, startMs] = [Math.floor(clock.wallMs()), clock.nowMs()];
+    const shared = { undecided: this.#undecided, previous: this.#last };
+    const run = this.#last = new RunState(schedule, { atMs, isBooting, looksOnly, ...shared });
+    const publication = new Publication(run, timers, () => {
+      if (run === this.#last) run.durationMs = Math.round(clock.nowMs() - startMs);
       onPublished(this.#publish());
-    };
-    const publishUnlessChecking = () => {
-      const waiting = withDependents(checks, inRepair);
-      if (!open.isSubsetOf(waiting)) {
-        return void (disarm = timers.after(REPAIR_WAIT_MS, publishUnlessChecking));
-      }
-      // A hold lasts while the arbiters are asked again.
-      for (const name of open) pending(waiting.get(name)!, latest.get(name)?.held);
-      publish();
-    };
-    const onRepair = (found: CheckResult) => {
-      inRepair.set(found.check, found);
-      if (!round.isPublished) disarm ??= timers.after(REPAIR_WAIT_MS, publishUnlessChecking);
-    };
-    await new ScheduledRun(schedule, this.#host, {
-      checks,
-      lease,
-      drain: this.#drain,
-      isBooting,
-      hasSucceeded: (name) => isSettled(latest.get(name)!.result.outcome),
-      onRepair,
-      onWait: (found) => {
-        this.#waiting.set(found.check, found);
-        onRepair(found);
-        if (!round.isPublished) return;
-        pending(found);
-        disarm ??= timers.after(0, publish);
-      },
-      onAction: (found) => {
-        this.#acting.set(found.check, found);
-        pending(found);
-      },
-      onResult: (result, held) => {
-        const { check, outcome, action } = result;
-        if (action && action.end.type !== "refused" && !round.repaired.has(check)) {
-          round.repaired.add(check);
-          this.#last!.isEarly = true;
-        }
-        open.delete(check);
-        inRepair.delete(check);
-        if (own.has(check)) {
-          for (const all of [this.#undecided, this.#acting, this.#waiting]) all.delete(check);
-        }
-        if (this.#acting.has(check)) return void pending(this.#acting.get(check)!);
-        const state = isBooting && !isSuccess(outcome) ? "pending" : "new";
-        if (!own.has(check) && !isSuccess(outcome)) held = latest.get(check)?.held;
-        const wait = isSuccess(outcome) ? undefined : this.#waiting.get(check)?.action;
-        latest.set(check, {
-          result: wait ? { ...result, action: wait } : result,
-          state,
-          held,
-          isLookOnly: !own.has(check),
-        });
-        if (state === "pending") this.#runAfterBoot(looksOnly);
-        if (round.isPublished) disarm ??= timers.after(0, publish);
-      },
-    }).run(signal);
+    });
+    await this.#prepare(run, options, publication).run(signal);
     if (catalog.get(this.#name) === undefined) repairs.update(this.#name, undefined, []);
-    if (!round.isPublished || disarm !== undefined) publish();
+    publication.finish();
     const last = this.#last!;
-    const leavesChecks = round !== last && (latest !== last.latest || this.#hasOrphans(latest));
-    if (leavesChecks || last.isEarly && rerunsAfterRepair(last.schedule)) {
+    if (run.leavesChecks(last) || last.isEarly && rerunsAfterRepair(last.schedule)) {
       this.#listener.undecided(looksOnly);
     }
     this.#drain.review();
   }
 
-  #begin(schedule: Schedule): RunState {
-    const { latest, repaired } = this.#last?.schedule.entry === schedule.entry
-      ? this.#last
-      : { latest: new Map(), repaired: new Set<string>() };
-    const atMs = Math.floor(this.#host.clock.wallMs());
-    const start = { durationMs: 0, isEarly: false, isPublished: false };
-    return this.#last = { schedule, atMs, latest, repaired, ...start };
-  }
-
-  /** Whether a check was left out for a repair, and no run is going to decide it. */
-  #hasOrphans(latest: RunState["latest"]): boolean {
-    return latest.entries()
-      .some(([name, { state }]) => state === "pending" && !this.#undecided.has(name));
+  /** Connects the pipeline of a run with its state. */
+  #prepare(
+    run: RunState,
+    { lease, looksOnly }: Required<RunOptions>,
+    publication: Publication,
+  ): ScheduledRun {
+    const onRepair = (found: CheckResult) => {
+      run.markInRepair(found);
+      publication.repairBegan();
+    };
+    return new ScheduledRun(run.schedule, this.#host, {
+      checks: run.checks,
+      lease,
+      drain: this.#drain,
+      isBooting: run.isBooting,
+      hasSucceeded: (name) => run.hasSucceeded(name),
+      onRepair,
+      onWait: (found) => {
+        this.#undecided.waiting.set(found.check, found);
+        onRepair(found);
+        if (run.isPublished) run.markPending(found);
+        publication.resultChanged();
+      },
+      onAction: (found) => {
+        this.#undecided.acting.set(found.check, found);
+        run.markPending(found);
+      },
+      onResult: (result, held) => {
+        if (run.countRepair(result)) this.#last!.isEarly = true;
+        const state = run.record(result, held);
+        if (state === "pending") this.#runAfterBoot(looksOnly);
+        if (state !== "acting") publication.resultChanged();
+      },
+    });
   }
 
   #runAfterBoot(looksOnly: boolean): void {
@@ -322,51 +235,78 @@ export class Runs {
   /** Publishes the newest results. While the last run is still checking, late results wait for it. */
   #publish(): ScheduleRan | undefined {
     const { active, boot, publish, repairs } = this.#host;
-    const { schedule, atMs, durationMs, latest, isEarly, isPublished } = this.#last!;
-    const { name, version, definition: { checks } } = schedule;
+    const last = this.#last!;
+    const { schedule, atMs, durationMs, isEarly, isPublished } = last;
+    const { name, version } = schedule;
     // The results of a node that stops are incomplete.
     if (!isPublished || active(name) === undefined) return;
-    const all = checks.map((check) => latest.get(check.name)!);
-    const results = all.map(({ result }) => result);
-    const held = all.flatMap(({ result, held }) => held ? { check: result.check, why: held } : []);
-    const namesInState = (wanted: LatestResult["state"]) =>
-      new Set(all.filter(({ state }) => state === wanted).map(({ result }) => result.check));
-    const [pending, repeated] = [namesInState("pending"), namesInState("repeated")];
-    for (const each of all) if (each.state === "new") each.state = "repeated";
+    const joint = last.takeResults();
+    const { results, held, pending, due } = joint;
     repairs.update(name, active(name), results);
-    const due = schedule.definition.job && findDue(checks, results, (check) => {
-      const { held, isLookOnly } = latest.get(check)!;
-      return pending.has(check) || (held === undefined ? !!isLookOnly : isWaiting(held));
-    });
     if (due && due.size + pending.size === 0) this.#host.jobs.close(name);
-    const run = {
-      version,
-      atMs,
-      durationMs,
-      results,
-      held,
-      pending,
-      repeated,
-      ...(due && { due }),
-    };
     const provisional = repairsInStage(schedule) && (isEarly || pending.size > 0);
     const ran = {
       type: "schedule_ran",
       schedule: name,
-      ...run,
+      version,
+      atMs,
+      durationMs,
+      ...joint,
       ...(provisional && { provisional }),
     } as const;
     publish(ran);
     boot.recordRun(name);
     this.reviewLease(results);
-    this.#listener.published(schedule, held.filter(({ check }) => !this.#undecided.has(check)));
+    this.#listener.published(
+      schedule,
+      held.filter(({ check }) => !this.#undecided.names.has(check)),
+    );
     return ran;
   }
 }
 
-/** Whether a held repair is tried again before the next run. */
-export function isWaiting(why: HeldRepair["why"]): boolean {
-  return why === "no_lease" || why === "not_synced" || why === "postponed";
+/** Decides when the results of one run are published: first, and again after each late result. */
+class Publication {
+  readonly #run: RunState;
+  readonly #timers: RunsHost["timers"];
+  readonly #onDue: () => void;
+  /** Present while a publication is planned. */
+  #cancel: (() => void) | undefined;
+
+  constructor(run: RunState, timers: RunsHost["timers"], onDue: () => void) {
+    this.#run = run;
+    this.#timers = timers;
+    this.#onDue = onDue;
+  }
+
+  /** Plans the first publication for the case that a repair lasts. */
+  repairBegan(): void {
+    if (!this.#run.isPublished) this.#cancel ??= this.#waitForRepairs();
+  }
+
+  /** Plans a further publication, if there was a first one. */
+  resultChanged(): void {
+    if (this.#run.isPublished) this.#cancel ??= this.#timers.after(0, () => this.#publish());
+  }
+
+  /** Publishes what is left when the run has ended. */
+  finish(): void {
+    if (!this.#run.isPublished || this.#cancel !== undefined) this.#publish();
+  }
+
+  #waitForRepairs(): () => void {
+    return this.#timers.after(REPAIR_WAIT_MS, () => {
+      if (this.#run.deferOpenChecks()) this.#publish();
+      else this.#cancel = this.#waitForRepairs();
+    });
+  }
+
+  #publish(): void {
+    this.#cancel?.();
+    this.#cancel = undefined;
+    this.#run.isPublished = true;
+    this.#onDue();
+  }
 }
 
 /** Whether the first repair of each check is followed by a further run of all checks. */
@@ -378,32 +318,4 @@ function rerunsAfterRepair(schedule: Schedule): boolean {
 /** Whether this node repairs as part of a stage. A stage of a cron schedule runs no actions. */
 function repairsInStage({ isStaged, definition }: Schedule): boolean {
   return isStaged && definition.timing.type === "every";
-}
-
-/** The results of those checks that are in repair, and one for each check that waits for them. */
-function withDependents(
-  checks: readonly Check[],
-  inRepair: ReadonlyMap<string, CheckResult>,
-): Map<string, CheckResult> {
-  const results = new Map<string, CheckResult>();
-  for (const index of inRepair.size === 0 ? [] : dependencyOrder(checks).order) {
-    const check = checks[index]!;
-    const found = inRepair.get(check.name);
-    const awaited = check.dependsOn?.find((name) => results.has(name));
-    if (found !== undefined) results.set(check.name, found);
-    else if (awaited !== undefined) {
-      const how = inRepair.has(awaited) ? "is being repaired" : "waits for a repair";
-      const reason = `it depends on ${JSON.stringify(awaited)}, which ${how}`;
-      const outcome = { status: "skipped", reason } as const;
-      results.set(check.name, resultOf(check, { outcome, durationMs: 0 }));
-    }
-  }
-  return results;
-}
-
-/** Returns a copy of the check without its action. */
-function withoutAction(
-  { action: _, serial: _serial, detach: _detach, ...check }: Check,
-): Check {
-  return check;
 }

@@ -1,0 +1,231 @@
+/**
+ * The state of one run of a schedule, and what it shares with the runs that overlap it. `runs.ts` has
+ * the rules of that overlap, and the timers.
+ * @module
+ */
+import { type Check, type CheckResult, isSettled, isSuccess, resultOf } from "../model/check.ts";
+import { dependencyOrder } from "../model/dependencies.ts";
+import type { HeldRepair } from "../status/schedule_model.ts";
+import type { Schedule } from "./catalog.ts";
+import { findDue } from "./jobs.ts";
+
+/** The checks of a schedule that its runs have not decided yet. */
+export class UndecidedChecks {
+  /** The checks that belong to a run. */
+  readonly names: Set<string> = new Set();
+  /** The failing results of the checks whose actions have started, by check. */
+  readonly acting: Map<string, CheckResult> = new Map();
+  /** The results that say what checks wait for on this host. */
+  readonly waiting: Map<string, CheckResult> = new Map();
+
+  /** Frees a decided check for the next run. */
+  release(check: string): void {
+    for (const all of [this.names, this.acting, this.waiting]) all.delete(check);
+  }
+}
+
+/** The newest result of a check. */
+interface LatestResult {
+  readonly result: CheckResult;
+  /** `pending` and `repeated` are as in `ScheduleRan`. */
+  state: "new" | "pending" | "repeated";
+  readonly held?: HeldRepair["why"] | undefined;
+  /** Whether the check has run without its action. */
+  readonly isLookOnly?: boolean;
+}
+
+/** Options of `RunState`. */
+export interface RunStateOptions {
+  /** The start, as a Unix time. */
+  readonly atMs: number;
+  /** Whether a failure is only pending, because the machine still boots. */
+  readonly isBooting: boolean;
+  /** Whether the run starts no actions. */
+  readonly looksOnly: boolean;
+  readonly undecided: UndecidedChecks;
+  /** The run that has started before this one. */
+  readonly previous: RunState | undefined;
+}
+
+/** The newest results of all checks, with the fields of `ScheduleRan` that qualify them. */
+export interface JointResults {
+  readonly results: readonly CheckResult[];
+  readonly held: readonly HeldRepair[];
+  readonly pending: ReadonlySet<string>;
+  readonly repeated: ReadonlySet<string>;
+  /** Present for a job. */
+  readonly due?: ReadonlySet<string>;
+}
+
+/** One run. */
+export class RunState {
+  readonly #undecided: UndecidedChecks;
+  /** The newest results by check; all runs of a version share this map. */
+  readonly #latest: Map<string, LatestResult>;
+  /** The checks whose actions have run; all runs of a version share this set. */
+  readonly #repaired: Set<string>;
+  /** The checks that this run decides. It runs the others without their actions. */
+  readonly #own: ReadonlySet<string>;
+  /** The checks that have no result of this run yet. */
+  readonly #open: Set<string>;
+  /** The failing results of the open checks that are in repair, or wait for it. */
+  readonly #inRepair = new Map<string, CheckResult>();
+
+  readonly schedule: Schedule;
+  readonly atMs: number;
+  readonly isBooting: boolean;
+  /** The checks to run: all but those whose actions have started, and their dependents. */
+  readonly checks: readonly Check[];
+  durationMs = 0;
+  /** Whether the run began before the end of the first repair of a check. */
+  isEarly = false;
+  isPublished = false;
+
+  /** Claims the checks that belong to no other run. */
+  constructor(
+    schedule: Schedule,
+    { atMs, isBooting, looksOnly, undecided, previous }: RunStateOptions,
+  ) {
+    this.schedule = schedule;
+    this.atMs = atMs;
+    this.isBooting = isBooting;
+    this.#undecided = undecided;
+    const isSameVersion = previous?.schedule.entry === schedule.entry;
+    this.#latest = isSameVersion ? previous.#latest : new Map();
+    this.#repaired = isSameVersion ? previous.#repaired : new Set();
+    const blocked = withDependents(schedule.definition.checks, undecided.acting);
+    for (const result of blocked.values()) this.markPending(result);
+    this.checks = schedule.definition.checks.filter(({ name }) => !blocked.has(name))
+      .map((check) => looksOnly || undecided.names.has(check.name) ? withoutAction(check) : check);
+    this.#open = new Set(this.checks.map(({ name }) => name));
+    this.#own = looksOnly ? new Set() : this.#open.difference(undecided.names);
+    for (const name of this.#own) undecided.names.add(name);
+  }
+
+  /** The newest results, unless the run is not published or one of them is still to be decided. */
+  get decidedResults(): CheckResult[] | undefined {
+    if (!this.isPublished) return undefined;
+    const all = [...this.#latest.values()];
+    const isOpen = all.some(({ state, held }) => state === "pending" || held === "postponed");
+    return isOpen ? undefined : all.map(({ result }) => result);
+  }
+
+  /** Whether the newest result of a check lets its dependents run. */
+  hasSucceeded(check: string): boolean {
+    return isSettled(this.#latest.get(check)!.result.outcome);
+  }
+
+  /** Shows a result that does not decide its check. */
+  markPending(result: CheckResult, held?: HeldRepair["why"]): void {
+    this.#latest.set(result.check, { result, state: "pending", held });
+  }
+
+  /** Lets the run be published without the final result of a check. */
+  markInRepair(found: CheckResult): void {
+    this.#inRepair.set(found.check, found);
+  }
+
+  /**
+   * Marks the open checks as pending. Returns false, and changes nothing, if one of them is neither in
+   * repair nor depends on one that is.
+   */
+  deferOpenChecks(): boolean {
+    const waiting = withDependents(this.checks, this.#inRepair);
+    if (!this.#open.isSubsetOf(waiting)) return false;
+    // A hold lasts while the arbiters are asked again.
+    for (const name of this.#open) {
+      this.markPending(waiting.get(name)!, this.#latest.get(name)?.held);
+    }
+    return true;
+  }
+
+  /** Notes the repair in a result. Returns whether it is the first of its check in this version. */
+  countRepair({ check, action }: CheckResult): boolean {
+    if (!action || action.end.type === "refused" || this.#repaired.has(check)) return false;
+    this.#repaired.add(check);
+    return true;
+  }
+
+  /**
+   * Records the result of a check. Returns `acting` if it is dropped because another run has started the
+   * check's action, and `pending` for a failure during the boot.
+   */
+  record(result: CheckResult, held: HeldRepair["why"] | undefined): "new" | "pending" | "acting" {
+    const { check, outcome } = result;
+    const [isOwn, fails] = [this.#own.has(check), !isSuccess(outcome)];
+    this.#open.delete(check);
+    this.#inRepair.delete(check);
+    if (isOwn) this.#undecided.release(check);
+    const acting = this.#undecided.acting.get(check);
+    if (acting !== undefined) {
+      this.markPending(acting);
+      return "acting";
+    }
+    const state = this.isBooting && fails ? "pending" : "new";
+    const wait = fails ? this.#undecided.waiting.get(check)?.action : undefined;
+    this.#latest.set(check, {
+      result: wait ? { ...result, action: wait } : result,
+      state,
+      held: fails && !isOwn ? this.#latest.get(check)?.held : held,
+      isLookOnly: !isOwn,
+    });
+    return state;
+  }
+
+  /** Whether the newest run has left out a check for a repair of this one, and no run will decide it. */
+  leavesChecks(newest: RunState): boolean {
+    if (newest === this) return false;
+    return newest.#latest !== this.#latest || this.#latest.entries()
+      .some(([name, { state }]) => state === "pending" && !this.#undecided.names.has(name));
+  }
+
+  /** The results to publish. From then on the new ones count as repeated. */
+  takeResults(): JointResults {
+    const { checks, job } = this.schedule.definition;
+    const all = checks.map((check) => this.#latest.get(check.name)!);
+    const results = all.map(({ result }) => result);
+    const held = all.flatMap(({ result, held }) => held ? { check: result.check, why: held } : []);
+    const namesInState = (wanted: LatestResult["state"]) =>
+      new Set(all.filter(({ state }) => state === wanted).map(({ result }) => result.check));
+    const [pending, repeated] = [namesInState("pending"), namesInState("repeated")];
+    for (const each of all) if (each.state === "new") each.state = "repeated";
+    const due = job && findDue(checks, results, (check) => {
+      const { held, isLookOnly } = this.#latest.get(check)!;
+      return pending.has(check) || (held === undefined ? !!isLookOnly : isWaiting(held));
+    });
+    return { results, held, pending, repeated, ...(due && { due }) };
+  }
+}
+
+/** Whether a held repair is tried again before the next run. */
+export function isWaiting(why: HeldRepair["why"]): boolean {
+  return why === "no_lease" || why === "not_synced" || why === "postponed";
+}
+
+/** The results of those checks that are in repair, and one for each check that waits for them. */
+function withDependents(
+  checks: readonly Check[],
+  inRepair: ReadonlyMap<string, CheckResult>,
+): Map<string, CheckResult> {
+  const results = new Map<string, CheckResult>();
+  for (const index of inRepair.size === 0 ? [] : dependencyOrder(checks).order) {
+    const check = checks[index]!;
+    const found = inRepair.get(check.name);
+    const awaited = check.dependsOn?.find((name) => results.has(name));
+    if (found !== undefined) results.set(check.name, found);
+    else if (awaited !== undefined) {
+      const how = inRepair.has(awaited) ? "is being repaired" : "waits for a repair";
+      const reason = `it depends on ${JSON.stringify(awaited)}, which ${how}`;
+      const outcome = { status: "skipped", reason } as const;
+      results.set(check.name, resultOf(check, { outcome, durationMs: 0 }));
+    }
+  }
+  return results;
+}
+
+/** Returns a copy of the check without its action. */
+function withoutAction(
+  { action: _, serial: _serial, detach: _detach, ...check }: Check,
+): Check {
+  return check;
+}
