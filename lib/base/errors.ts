@@ -149,6 +149,14 @@ export class HostError extends GossipcheckError {
   }
 }
 
+/** The host does not let this process read a file or a folder. */
+export class DeniedError extends HostError {
+  /** The message names `path`. */
+  constructor(path: string, options: ErrorOptions = {}) {
+    super(`${path} cannot be read: permission denied`, options);
+  }
+}
+
 /** The request exceeds a limit on concurrent work. Nothing was done; a retry may succeed. */
 export class BusyError extends GossipcheckError {
   /** `message` names the limit. */

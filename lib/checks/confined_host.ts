@@ -7,7 +7,7 @@
  * whether or not a name exists in a protected directory.
  * @module
  */
-import { HostError } from "../base/errors.ts";
+import { DeniedError, HostError } from "../base/errors.ts";
 import { isWithin } from "../base/paths.ts";
 import type { Host, HostCall, ProcessList } from "../runtime/host.ts";
 import { RESOLV_CONF } from "./probes/dns_lookup.ts";
@@ -164,7 +164,7 @@ export class Confinement {
     };
     // What the daemon cannot read, such as the credentials of other units, no check can read.
     const unlessDenied = (error: unknown) => {
-      if (error instanceof HostError && error.message.endsWith("permission denied")) return;
+      if (error instanceof DeniedError) return;
       throw new HostError("this node cannot tell which files are the daemon's own", {
         cause: error,
       });

@@ -34,6 +34,7 @@ import {
   resultOf,
 } from "../model/check.ts";
 import { dependencyOrder } from "../model/dependencies.ts";
+import { heldReason } from "../model/held_reason.ts";
 import type { TargetedMember } from "../model/target.ts";
 import { validateExpressions } from "../checks/comparison.ts";
 import { environmentOf } from "../checks/environment.ts";
@@ -769,7 +770,7 @@ function changeOf(
     const reason = `waiting for ${what}`;
     const result = found === undefined
       ? resultOf(check, { outcome: withShortReason({ status: "skipped", reason }), durationMs: 0 })
-      : { ...found, action: refusedAction(`held: ${reason}`) };
+      : { ...found, action: refusedAction(heldReason(reason)) };
     run.onWait?.(check, what, result);
   };
   return { check, name: `${JSON.stringify(check.name)} of ${of}`, stopping, onWait };

@@ -12,6 +12,7 @@ import {
   isSettled,
   resultOf,
 } from "../model/check.ts";
+import { heldReason } from "../model/held_reason.ts";
 import { newBatchId } from "../model/id.ts";
 import type { Entry } from "../cluster/replication/entry.ts";
 import { HostError } from "../base/errors.ts";
@@ -160,11 +161,11 @@ export class ScheduledRun {
   async #hold(check: Check): Promise<string | undefined> {
     if (this.#isOutdated()) {
       if (this.#schedule.definition.job) this.#held.set(check.name, "postponed");
-      return "held: the schedule was changed during this run";
+      return heldReason("the schedule was changed during this run");
     }
     const broken = check.dependsOn?.find((name) => !this.#plan.hasSucceeded(name));
     if (broken !== undefined) {
-      return `held: it depends on ${JSON.stringify(broken)}, which has failed meanwhile`;
+      return heldReason(`it depends on ${JSON.stringify(broken)}, which has failed meanwhile`);
     }
     const sent = this.#schedule.definition.checks.find(({ name }) => name === check.name);
     if (sent && templateField(sent) === "content") {
@@ -176,7 +177,7 @@ export class ScheduledRun {
       await drain.begin(this.#schedule, lease) ?? this.#localHold(check);
     if (hold === undefined) return undefined;
     this.#held.set(check.name, hold.why);
-    return `held: ${hold.reason}`;
+    return heldReason(hold.reason);
   }
 
   /** Whether the schedule was replaced, removed, paused or resumed since the run began. */

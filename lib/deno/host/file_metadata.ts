@@ -4,7 +4,7 @@
  * process can be killed and a thread cannot. A path through /proc/self refers to the helper.
  * @module
  */
-import { HostError } from "../../base/errors.ts";
+import { DeniedError } from "../../base/errors.ts";
 import type { FileStatus, FileSystem } from "../../runtime/host.ts";
 import { fileStatusOf } from "./file_status.ts";
 import { type HelperOptions, runHelper } from "./helper.ts";
@@ -91,7 +91,7 @@ export async function fileStatusThroughHelper(
     new TextDecoder().decode(stdout).match(
       /^([0-9a-f]+) (\d+) (\d+) (\d+) (-?\d+) (\d+) (\d+)\n(?:(.*)\n)?$/s,
     ) ?? [];
-  if (code !== 0 || mode === undefined) throw denied(path);
+  if (code !== 0 || mode === undefined) throw new DeniedError(path);
   return fileStatusOf({
     mode: parseInt(mode, 16),
     uid: Number(userId),
@@ -116,7 +116,7 @@ export async function fileSystemThroughHelper(
   const text = new TextDecoder().decode(stdout);
   const numbers = text.match(/^(\d+) (\d+) (\d+) (\d+) (\d+) (\d+)\n/)?.slice(1).map(Number);
   const mountPoint = text.match(/ (?:\d+%|-) +(\/.*)\n$/s)?.[1];
-  if (code !== 0 || numbers === undefined || mountPoint === undefined) throw denied(path);
+  if (code !== 0 || numbers === undefined || mountPoint === undefined) throw new DeniedError(path);
   const [blockBytes = 0, total = 0, free = 0, available = 0, totalInodes = 0, freeInodes = 0] =
     numbers;
   return {
@@ -149,7 +149,7 @@ export async function realPathThroughHelper(
   );
   if (code === 0) return new TextDecoder().decode(stdout).replace(/\n$/, "");
   if (code === MISSING) return undefined;
-  throw denied(path);
+  throw new DeniedError(path);
 }
 
 function helperOptions(
@@ -163,8 +163,4 @@ function helperOptions(
     outputLimitBytes: PRINTED_PATH_MAX_BYTES,
     signal,
   };
-}
-
-function denied(path: string): HostError {
-  return new HostError(`${path} cannot be read: permission denied`);
 }

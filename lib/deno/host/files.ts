@@ -4,7 +4,7 @@
  * @module
  */
 import { resolve } from "@std/path";
-import { HostError } from "../../base/errors.ts";
+import { DeniedError, HostError } from "../../base/errors.ts";
 import type {
   FileStatus,
   FileStatusCall,
@@ -213,7 +213,7 @@ function hostError(path: string, cause: unknown): HostError {
     return new HostError(`${path} cannot be read: grant --allow-read`, { cause });
   }
   if (cause instanceof Deno.errors.PermissionDenied) {
-    return new HostError(`${path} cannot be read: permission denied`, { cause });
+    return new DeniedError(path, { cause });
   }
   const reason = cause instanceof Error ? cause.message.split("\n")[0] : String(cause);
   return new HostError(`${path} cannot be read: ${reason}`, { cause });

@@ -4,6 +4,7 @@
  */
 import { printable } from "../../base/printable.ts";
 import { type CheckResult, endText } from "../../model/check.ts";
+import { isHeldReason } from "../../model/held_reason.ts";
 import { splitReason } from "../cause.ts";
 import { describeNames } from "../name_list.ts";
 import { type BlockRow, type ScreenOptions, tableOrBlocks } from "./blocks.ts";
@@ -65,7 +66,7 @@ export function explainAction(result: CheckResult): string {
 /** Why a brake or a silence has held the action of a result, if one has. */
 export function explainHold({ action }: CheckResult): string | undefined {
   const end = action?.end;
-  return end?.type === "refused" && end.reason.startsWith("held: ") ? end.reason : undefined;
+  return end?.type === "refused" && isHeldReason(end.reason) ? end.reason : undefined;
 }
 
 /** The parts of `explainResult` in one cell. */

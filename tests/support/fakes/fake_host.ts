@@ -3,7 +3,7 @@
  * @module
  */
 import { parseGroups, parseUsers } from "../../../lib/runtime/accounts.ts";
-import { HostError } from "../../../lib/base/errors.ts";
+import { DeniedError, HostError } from "../../../lib/base/errors.ts";
 import type { Services, ServiceStream } from "../../../lib/runtime/services.ts";
 import type {
   Accounts,
@@ -136,11 +136,9 @@ export class FakeHost implements Host {
     if (file === undefined) return Promise.resolve(undefined);
     if (typeof file !== "string" && !(file instanceof Uint8Array)) {
       return Promise.reject(
-        new HostError(
-          file.kind === "denied"
-            ? `${path} cannot be read: permission denied`
-            : `${path} is of another kind; expected a regular file`,
-        ),
+        file.kind === "denied"
+          ? new DeniedError(path)
+          : new HostError(`${path} is of another kind; expected a regular file`),
       );
     }
     let rest = typeof file === "string" ? new TextEncoder().encode(file) : file;

@@ -3,6 +3,7 @@
  * @module
  */
 import { failureLine } from "../../../model/action_line.ts";
+import { isHeldReason } from "../../../model/held_reason.ts";
 import { formatDuration } from "../../../base/duration.ts";
 import { printable } from "../../../base/printable.ts";
 import type { ActionRecord, PerformanceRecord } from "../../../status/records/json_types.ts";
@@ -99,7 +100,7 @@ export function describeActionEnd(
   if (end === "exited") return `exit ${code}`;
   if (end === "signaled") return `signal ${signal}`;
   // The reason of a brake says so itself.
-  if (reason?.startsWith("held: ")) return reason;
+  if (reason !== undefined && isHeldReason(reason)) return reason;
   const detail = reason ?? command ?? (survivors && `still running: ${survivors}`);
   return end.replace("_", " ") + (detail ? `: ${detail}` : "");
 }
