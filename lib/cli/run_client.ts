@@ -42,6 +42,7 @@ import { inFlag, withSource } from "../base/flag_errors.ts";
 import { CLIENT_HANDSHAKE_TIMEOUT_MS, PARALLEL_PER_CORE } from "../base/limits.ts";
 import { inSecretPath } from "../base/secret_paths.ts";
 import { decodeText } from "../base/text_encoding.ts";
+import type { Inspect } from "../base/undecodable_names.ts";
 import type { SourceFiles } from "./source_files.ts";
 import type { FileAccess } from "../checks/files/paths.ts";
 
@@ -50,7 +51,12 @@ function openSourceFiles(): CommandContext["sourceFiles"] {
   let sources: Promise<SourceFiles> | undefined;
   const open = async () => {
     const { makeFolderReader } = await import("../deno/storage/folder_reader.ts");
-    return new (await import("./source_files.ts")).SourceFiles(makeFolderReader());
+    return new (await import("./source_files.ts")).SourceFiles(makeFolderReader(), inspect);
+  };
+  const inspect: Inspect = async (script, args) => {
+    const { runHelper } = await import("../deno/host/helper.ts");
+    const { code, stdout } = await runHelper(script, { args, outputLimitBytes: 16 * 1024 * 1024 });
+    return { code, output: new TextDecoder().decode(stdout) };
   };
   return () => sources ??= open();
 }
@@ -96,26 +102,14 @@ function localRunner(
   };
 }
 
-/**
- * Reads a key, which needs a process to inspect its mount. Once no other key is `unread`, it keeps only
- * the permissions of `needs`.
- */
-async function readSecret(
-  path: string,
-  needs: { readonly processes: boolean; readonly files: boolean },
-  unread: Set<string | undefined>,
-): Promise<string> {
-  try {
-    if (path === "-") return decodeText(await readCheckFile(path)).text;
-    return inSecretPath(path, () => {
-      const text = readSecretFile(path);
-      if (text === undefined) throw new UsageError(`${path} does not exist`);
-      return text;
-    });
-  } finally {
-    unread.delete(path);
-    if (unread.size === 0) revokePermissions(needs);
-  }
+/** Reads a key, which needs a process to inspect its mount. */
+async function readSecret(path: string): Promise<string> {
+  if (path === "-") return decodeText(await readCheckFile(path)).text;
+  return inSecretPath(path, () => {
+    const text = readSecretFile(path);
+    if (text === undefined) throw new UsageError(`${path} does not exist`);
+    return text;
+  });
 }
 
 /** Connects to the daemon as `-server` says. Raises `UsageError` for a bad `-ca-file`. */
@@ -208,13 +202,18 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
   let interrupted: AbortSignal | undefined;
   const { processes = false, files = false } = COMMANDS[command]!.permissions ?? {};
   const needs = { processes, files: files || settings.outFile !== undefined };
-  const keys = new Set(
+  // What still needs a process: each key, and the names in a source folder.
+  const unread = new Set<string | undefined | typeof sourceFiles>(
     accesses.flatMap(({ settings }) => [settings.signKeyFile, settings.keyFile])
       .filter((path) => path && !path.endsWith(".pub")),
   );
+  if (command === "copy" || settings.files?.length) unread.add(sourceFiles);
+  const markRead = (input: string | typeof sourceFiles) => {
+    if (unread.delete(input) && unread.size === 0) revokePermissions(needs);
+  };
   const isTyped = terminal.interactive &&
     (await import("../deno/host/foreground.ts")).leadsForeground();
-  revokePermissions({ ...needs, processes: processes || keys.size > 0 });
+  revokePermissions({ ...needs, processes: processes || unread.size > 0 });
   return {
     settings,
     print: printOut,
@@ -262,9 +261,10 @@ export async function contextOf(typed: ClientSettings): Promise<CommandContext> 
       extend: extendCheckFile,
     },
     sourceFiles,
+    onSourcesRead: () => markRead(sourceFiles),
     readInput,
     stdinIsFile,
-    readSecret: (path) => readSecret(path, needs, keys),
+    readSecret: (path) => readSecret(path).finally(() => markRead(path)),
     agent,
     createSecret: createSecretFile,
     createFolder,

@@ -6,16 +6,21 @@ import { isAbsolute, join } from "@std/path";
 import { findExclusionProblem } from "../base/path_patterns.ts";
 import { SourceListing, type SourceOptions } from "../content/source_listing.ts";
 import type { FolderReader } from "../runtime/folders.ts";
-import { UsageError } from "../base/errors.ts";
+import { HostError, UsageError } from "../base/errors.ts";
+import { type Inspect, requireDecodableNames } from "../base/undecodable_names.ts";
 import type { WantedSource } from "../checks/files/paths.ts";
 import { CONTENT_DEFAULT_MAX_BYTES, type ContentName } from "../model/content.ts";
 
 /** Reads each source once, however many clusters or checks name it. */
 export class SourceFiles {
   readonly #reader: FolderReader;
+  readonly #inspect: Inspect;
   readonly #listings = new Map<string, SourceListing>();
+  /** By the same keys: whether all names of the source are UTF-8. */
+  readonly #verified = new Map<string, Promise<void>>();
 
-  constructor(reader: FolderReader) {
+  constructor(reader: FolderReader, inspect: Inspect) {
+    this.#inspect = inspect;
     this.#reader = reader;
   }
 
@@ -31,14 +36,23 @@ export class SourceFiles {
     }
   }
 
-  /** Reads a source. With `deletes`, it must have a file. Raises `UsageError`. */
-  read(path: string, options: SourceOptions & { readonly deletes?: boolean }): SourceListing {
+  /** Reads a source. With `deletes`, it must have a file. Rejects with `UsageError`. */
+  async read(
+    path: string,
+    options: SourceOptions & { readonly deletes?: boolean },
+  ): Promise<SourceListing> {
     const problem = options.exclude?.length &&
       findExclusionProblem(options.exclude, this.#absolutePaths(path));
     if (problem) throw new UsageError(`cannot send ${JSON.stringify(path)}: exclude ${problem}`);
     const key = JSON.stringify([path, options.exclude, options.maxBytes]);
     const listing = this.#listings.get(key) ?? new SourceListing(this.#reader, path, options);
     this.#listings.set(key, listing);
+    const verified = this.#verified.get(key) ?? requireDecodableNames(listing.tree, this.#inspect);
+    this.#verified.set(key, verified);
+    await verified.catch((cause) => {
+      if (!(cause instanceof HostError)) throw cause;
+      throw new UsageError(`cannot send ${JSON.stringify(path)}: ${cause.message}`, { cause });
+    });
     if (!options.deletes || listing.files > 0) return listing;
     throw new UsageError(
       `${JSON.stringify(path)} has no file, so all would be deleted: name the right folder`,
@@ -46,7 +60,7 @@ export class SourceFiles {
   }
 
   /** Implements `FileAccess.readContent`. */
-  readForCheck(path: string, wanted: WantedSource): ContentName | undefined {
+  async readForCheck(path: string, wanted: WantedSource): Promise<ContentName | undefined> {
     const found = this.describe(path);
     if (!wanted.isFolder && (!found || found.isFolder || found.sizeBytes <= wanted.inlineBytes)) {
       return undefined;
@@ -55,7 +69,7 @@ export class SourceFiles {
       throw new UsageError(`${JSON.stringify(path)} is no folder: use file_equals`);
     }
     const remedy = "divide it, or use gcheck copy -max-size";
-    return this.read(path, { ...wanted, maxBytes: CONTENT_DEFAULT_MAX_BYTES, remedy }).name;
+    return (await this.read(path, { ...wanted, maxBytes: CONTENT_DEFAULT_MAX_BYTES, remedy })).name;
   }
 
   /** The source that was read as a content; undefined if none was. */

@@ -4,6 +4,7 @@
  */
 import { BoundedMap } from "../base/bounded_map.ts";
 import { HostError, WireError } from "../base/errors.ts";
+import { requireDecodableNames } from "../base/undecodable_names.ts";
 import { encodeUtf8 } from "../base/utf8.ts";
 import { readBlocks } from "../checks/content/file_blocks.ts";
 import type { ContentAccess, FolderFindings, FolderRequest } from "../checks/content_access.ts";
@@ -114,6 +115,10 @@ export class NodeContents implements ContentAccess {
     const result = await thread.run(job, { key: request.path, signal }) as FolderJobResult;
     if (result.equalAt === undefined) this.#equalAt.delete(key);
     else this.#equalAt.set(key, result.equalAt);
+    await requireDecodableNames(
+      { top: wanted.path, folders: result.listed ?? [], exclude: wanted.exclude },
+      (script, args) => this.#options.host.inspect(script, { args, signal }),
+    );
     return result;
   }
 

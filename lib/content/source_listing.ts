@@ -11,6 +11,7 @@ import { HostError, UsageError } from "../base/errors.ts";
 import { PATH_MAX_BYTES } from "../base/limits.ts";
 import { compileExclusions } from "../base/path_patterns.ts";
 import { weightOf } from "../base/rendezvous.ts";
+import type { ListedTree } from "../base/undecodable_names.ts";
 import { utf8Length } from "../base/utf8.ts";
 import {
   CONTENT_MAX_BYTES,
@@ -67,6 +68,8 @@ export class SourceListing {
   readonly files: number;
   /** The encoded entries. */
   readonly list: Uint8Array;
+  /** What was listed. Names that are not UTF-8 are missing from the content. */
+  readonly tree: ListedTree;
 
   /** Reads all files. Raises `UsageError`. */
   constructor(reader: FolderReader, path: string, options: SourceOptions) {
@@ -74,6 +77,9 @@ export class SourceListing {
     try {
       this.#top = reader.realPath(path) ?? path;
       const found = this.#walk(options);
+      const folders = found.filter(({ status }) => status.type === "directory")
+        .map(({ path }) => joinEntryPath(this.#top, path));
+      this.tree = { top: this.#top, folders, exclude: options.exclude ?? [] };
       const size = found.reduce((sum, { status }) => sum + sizeOfFile(status), 0);
       const maxBytes = Math.min(options.maxBytes, CONTENT_MAX_BYTES);
       if (size > maxBytes) {
@@ -134,9 +140,9 @@ export class SourceListing {
     const visit = (path: string) => {
       const whole = joinEntryPath(this.#top, path);
       const status = this.#reader.status(whole);
-      if (status === undefined) {
-        throw new HostError(path ? `${path} is gone, or its name is not UTF-8` : "no such file");
-      }
+      // `requireDecodableNames` reports such a name, whether the listing has it or not.
+      if (status === undefined && path.includes("\ufffd")) return;
+      if (status === undefined) throw new HostError(path ? `${path} is gone` : "no such file");
       if (!["file", "directory", "symlink"].includes(status.type)) {
         throw new HostError(`${path || "it"} is a ${status.type}: remove it, or exclude it`);
       }

@@ -9,9 +9,10 @@ import { HostError } from "../base/errors.ts";
 import { freeBytes } from "../base/free_bytes.ts";
 import { REASON_MAX_BYTES } from "../base/limits.ts";
 import { compileExclusions, matchesName, splitAtWildcard } from "../base/path_patterns.ts";
+import { describeUndecodable, findUndecodablePaths } from "../base/undecodable_names.ts";
 import { truncateUtf8 } from "../base/utf8.ts";
 import { OwnFileError } from "../checks/confined_host.ts";
-import { FOLDER_ENTRIES_MAX, joinEntryPath } from "../model/content.ts";
+import { FOLDER_ENTRIES_MAX, joinEntryPath, splitEntryPath } from "../model/content.ts";
 import type { FetchEnd, WantedFile } from "../model/fetch.ts";
 import { type ArchiveRecord, encodeArchiveRecord } from "../model/fetch_archive.ts";
 import type { FileStatus, HostCall } from "../runtime/host.ts";
@@ -34,6 +35,8 @@ export class ArchiveReader {
   readonly #isExcluded: (path: string) => boolean;
   readonly #hash = createHash("sha256");
   readonly #listed: (Listed & { readonly isDirectory: boolean })[] = [];
+  /** The folders whose names were read, each with the test for the wanted ones. */
+  readonly #folders = new Map<string, (name: string) => boolean>();
   readonly #failures: string[] = [];
   readonly #notes: string[] = [];
   readonly #records = this.#readAll();
@@ -54,6 +57,7 @@ export class ArchiveReader {
   ): Promise<ArchiveReader | undefined> {
     const reader = new ArchiveReader(hostFor, wanted, call);
     await reader.#list();
+    await reader.#noteUndecodable();
     const isEmpty = reader.#listed.length + reader.#failures.length + reader.#notes.length === 0;
     return isEmpty ? undefined : reader;
   }
@@ -103,12 +107,11 @@ export class ArchiveReader {
       const next: Listed[] = [];
       for (const { from, path } of found) {
         const isDirectory = (await this.#status(from, true))?.type === "directory";
-        for (const name of isDirectory ? await this.#names(from) : []) {
-          const isHidden = name.startsWith(".") && !pattern.startsWith(".");
-          const inner = { from: joinEntryPath(from, name), path: joinEntryPath(path, name) };
-          if (!isHidden && matchesName(pattern, name) && !this.#isExcluded(inner.path)) {
-            next.push(inner);
-          }
+        const isWanted = (name: string) =>
+          (!name.startsWith(".") || pattern.startsWith(".")) && matchesName(pattern, name) &&
+          !this.#isExcluded(joinEntryPath(path, name));
+        for (const name of isDirectory ? await this.#names(from, isWanted) : []) {
+          next.push({ from: joinEntryPath(from, name), path: joinEntryPath(path, name) });
         }
       }
       found = next;
@@ -126,9 +129,9 @@ export class ArchiveReader {
     }
     this.#listed.push({ from, path, isDirectory });
     if (!isDirectory) return this.#requireRoom(this.#listedBytes += status.sizeBytes);
-    for (const name of await this.#names(from)) {
+    const isWanted = (name: string) => !this.#isExcluded(joinEntryPath(inner, name));
+    for (const name of await this.#names(from, isWanted)) {
       const below = joinEntryPath(inner, name);
-      if (this.#isExcluded(below)) continue;
       await this.#visit({ from: joinEntryPath(from, name), path: `${path}/${name}` }, below);
     }
   }
@@ -145,8 +148,24 @@ export class ArchiveReader {
     );
   }
 
-  async #names(path: string): Promise<string[]> {
-    return [...await this.#attempt(path, this.#hostFor(path).list(path, this.#call)) ?? []].sort();
+  async #names(path: string, isWanted: (name: string) => boolean): Promise<string[]> {
+    const names = await this.#attempt(path, this.#hostFor(path).list(path, this.#call));
+    if (names !== undefined) this.#folders.set(path, isWanted);
+    return names?.filter(isWanted).sort() ?? [];
+  }
+
+  /** A wanted name that is not UTF-8 is a file that cannot be read. */
+  async #noteUndecodable(): Promise<void> {
+    const { path: whole } = this.#wanted;
+    const finding = findUndecodablePaths(
+      this.#folders.keys(),
+      (script, args) => this.#hostFor(whole).inspect(script, { ...this.#call, args }),
+    );
+    for (const path of await this.#attempt(whole, finding) ?? []) {
+      const { folder, name } = splitEntryPath(path);
+      if (this.#folders.get(folder)?.(name) ?? true) this.#failures.push(describeUndecodable(path));
+    }
+    this.#folders.clear();
   }
 
   async *#readAll(): AsyncGenerator<ArchiveRecord, void, undefined> {

@@ -13,7 +13,7 @@ import type { FetchEnd, WantedFile } from "../model/fetch.ts";
 import type { FileStatus, Host, HostCall, OpenFile } from "../runtime/host.ts";
 
 /** The part of a host that a fetch reads. */
-export type ReadableHost = Pick<Host, "fileStatus" | "openFile" | "realPath" | "list">;
+export type ReadableHost = Pick<Host, "fileStatus" | "openFile" | "realPath" | "list" | "inspect">;
 
 const BLOCK_BYTES = 256 * 1024;
 /** How often a file is opened if it is replaced at that moment. */

@@ -16,6 +16,12 @@ export function put(path: string, content: string | Uint8Array, mode = 0o644): v
   Deno.chmodSync(path, mode);
 }
 
+/** Creates an empty file whose name has bytes in octal, such as `caf\351`. */
+export function putRawName(folder: string, name: string): void {
+  const args = ["-c", ': > "$1/$(printf "$2")"', "sh", folder, name];
+  if (!new Deno.Command("/bin/sh", { args }).outputSync().success) throw new Error(`no ${name}`);
+}
+
 /** Bytes that neither repeat nor compress. */
 export function randomBytes(length: number): Uint8Array {
   return makeRandom(length);

@@ -129,6 +129,8 @@ export interface CommandContext {
   ) => Promise<{ readonly bytes: Uint8Array; readonly mode?: number }>;
   /** The large files and folders of this command. */
   readonly sourceFiles: () => Promise<SourceFiles>;
+  /** Gives up the permission that reading a further source folder would need. */
+  readonly onSourcesRead?: () => void;
   /** Whether stdin is redirected from a file that is not empty. */
   readonly stdinIsFile: () => boolean;
   /** Reads a file with a secret, or stdin for `-`. Raises `UsageError`. */

@@ -23,6 +23,7 @@ export async function uploadContents(
   context: CommandContext,
   checks: readonly Check[],
 ): Promise<void> {
+  context.onSourcesRead?.();
   for (const list of new Set(listContents(checks).map(({ list }) => list))) {
     const listing = (await context.sourceFiles()).find(list);
     if (listing !== undefined) await upload(context, listing);

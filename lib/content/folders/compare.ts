@@ -59,6 +59,8 @@ export interface FolderDifferences {
   readonly extra: ExtraPath[];
   /** Why the folder cannot be made equal. */
   readonly obstacles: string[];
+  /** The absolute paths of the folders whose names were read. */
+  readonly listed: string[];
   /** Changes with any entry that was looked at. */
   readonly fingerprint: string;
   /** The last change of such an entry, in Unix milliseconds. */
@@ -85,6 +87,7 @@ class FolderComparison {
   readonly #isExcluded: (path: string) => boolean;
   readonly #buffer = new Uint8Array(PIECE_BYTES);
   readonly #fingerprint = createHash("sha256");
+  readonly #listed: string[] = [];
   #changedMs = 0;
 
   constructor(wanted: WantedFolder, options: CompareOptions) {
@@ -135,7 +138,8 @@ class FolderComparison {
       }
     }
     const fingerprint = this.#fingerprint.digest("hex");
-    return { entries, inTheWay, extra, obstacles, fingerprint, changedMs: this.#changedMs };
+    const [listed, changedMs] = [this.#listed, this.#changedMs];
+    return { entries, inTheWay, extra, obstacles, listed, fingerprint, changedMs };
   }
 
   /** Adds what may be removed at a path and below it. Returns whether that is all. */
@@ -179,7 +183,9 @@ class FolderComparison {
   }
 
   #names(path: string): string[] {
-    return this.#options.reader.names(joinEntryPath(this.#wanted.path, path));
+    const folder = joinEntryPath(this.#wanted.path, path);
+    this.#listed.push(folder);
+    return this.#options.reader.names(folder);
   }
 
   #status(path: string): EntryStatus | undefined {

@@ -39,8 +39,10 @@ function prepare(disk: MemoryFolders, more = {}) {
   const compare = () => compareFolder(wanted, { reader: disk, proceed() {} });
   const readPiece = (digest, buffer) => listing.read(digest, buffer);
   const install = () => installFolder(wanted, compare(), { root: disk.directory(), readPiece });
-  const differs = () =>
-    Object.values(compare()).some((each) => Array.isArray(each) && each.length > 0);
+  const differs = () => {
+    const { entries, inTheWay, extra, obstacles } = compare();
+    return [entries, inTheWay, extra, obstacles].some((each) => each.length > 0);
+  };
   return { listing, compare, install, differs };
 }
 

@@ -30,6 +30,8 @@ export interface FolderJobResult extends FolderFindings {
   readonly partlyThere: readonly FileEntry[];
   /** Present if the files are equal, and stay so for as long as they have this fingerprint. */
   readonly equalAt?: string;
+  /** With `deletes`: the folders that were listed. */
+  readonly listed?: readonly string[];
 }
 
 /** What a job needs of its thread. */
@@ -41,7 +43,8 @@ export interface FolderJobHost {
 
 /** Runs a job. Raises `HostError`. */
 export function runFolderJob(job: FolderJob, host: FolderJobHost): FolderJobResult {
-  return summarize(findDifferences(job, host), job.nowMs);
+  const found = findDifferences(job, host);
+  return { ...summarize(found, job.nowMs), ...(job.wanted.deletes && { listed: found.listed }) };
 }
 
 /** Compares the folder of a job. Raises `HostError`. */

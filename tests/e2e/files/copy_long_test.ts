@@ -1,7 +1,14 @@
 /** Folders and large files on real daemons: `copy`, `directory_equals` and a large `source`. */
 import { assert, assertEquals, assertMatch, assertNotMatch } from "@std/assert";
 import { withCluster } from "../../support/cluster.ts";
-import { describeTree, put, randomBytes, storedBytes, until } from "../../support/trees.ts";
+import {
+  describeTree,
+  put,
+  putRawName,
+  randomBytes,
+  storedBytes,
+  until,
+} from "../../support/trees.ts";
 
 Deno.test("members spread folders and large files", (t) =>
   withCluster({ size: 4 }, async (cluster) => {
@@ -80,6 +87,22 @@ Deno.test("members spread folders and large files", (t) =>
       }
       assertMatch(await gcheck(["fetch", "-exclude", `${to}/gone`, `${to}/*`, at("got")]), /^2 /);
       assertEquals(Deno.readTextFileSync(`${to}/gone/uploads/photo`), "kept");
+    });
+
+    await t.step("a name that is not UTF-8 is never passed over", async () => {
+      const copy = (...flags: string[]) =>
+        gcheck(["-nodes", "n01", "copy", ...flags, at("latin"), at("n01/latin")]);
+      put(at("latin/img/a"), "");
+      assertMatch(await copy(), /^0 /);
+      putRawName(at("n01/latin/img"), "old\\351");
+      assertMatch(await copy(), /^0 /);
+      assertMatch(await copy("-delete"), /^1 [^]*n01\/latin\/img holds a name that is not UTF-8/);
+      putRawName(at("latin/img"), "caf\\351");
+      assertMatch(await copy(), /^2 .*latin\/img holds a name that is not UTF-8 \("caf/);
+      const site = { type: "directory_equals", path: at("n01/latin"), source: "latin" };
+      const file = cluster.writeChecks("latin.json", { site });
+      assertMatch(await gcheck(["check", "-file", file]), /^2 .*not UTF-8/);
+      assertMatch(await copy("-delete", "-exclude", "caf*,/img/old*"), /^0 /);
     });
 
     await t.step("what could do harm is refused", async () => {

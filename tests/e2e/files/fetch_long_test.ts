@@ -1,7 +1,7 @@
 /** `gcheck fetch` of folders and patterns, on real daemons. */
 import { assertEquals, assertMatch } from "@std/assert";
 import { withCluster } from "../../support/cluster.ts";
-import { describeTree, put, randomBytes } from "../../support/trees.ts";
+import { describeTree, put, putRawName, randomBytes } from "../../support/trees.ts";
 
 Deno.test("fetch brings a folder or a pattern, and nothing of the daemon", () =>
   withCluster({ size: 2 }, async (cluster) => {
@@ -36,4 +36,12 @@ Deno.test("fetch brings a folder or a pattern, and nothing of the daemon", () =>
     assertMatch(await fetch("log", "none", "-max-size", "1M"), /^1 .*raise -max-size/);
     assertMatch(await fetch("log/*", "own", "-exclude", "a"), /^1 .*link is the daemon's own/);
     assertEquals(paths("own/n01"), "b b/error.log b/old.gz empty");
+
+    putRawName(at("log/b"), "caf\\351.txt");
+    for (const path of ["log/b", "log/*/*.txt"]) {
+      assertMatch(await fetch(path, "latin"), /^1 [^]*log\/b holds a name that is not UTF-8/);
+    }
+    assertEquals(paths("latin/n01/b"), "error.log old.gz");
+    assertMatch(await fetch("log/b/*.log", "latin"), /^0 /);
+    assertMatch(await fetch("log/b", "latin", "-exclude", "caf*"), /^0 /);
   }));

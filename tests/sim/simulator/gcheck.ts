@@ -55,7 +55,10 @@ export async function startCommand(
   const printed = { stdout: "", stderr: "" };
   const read = (content: object) =>
     Promise.resolve(new TextEncoder().encode(JSON.stringify(content)));
-  const sources = new SourceFiles(makeSources(input));
+  const sources = new SourceFiles(
+    makeSources(input),
+    () => Promise.resolve({ code: 1, output: "" }),
+  );
   const access = {
     read: () => read(file),
     list: () => Promise.resolve(undefined),

@@ -117,7 +117,10 @@ export class CommandBench {
         if (path in this.created) throw new UsageError(`${path} cannot be made`);
         this.created[path] = text;
       },
-      sourceFiles: () => Promise.resolve(new SourceFiles(new MemoryFolders())),
+      sourceFiles: () =>
+        Promise.resolve(
+          new SourceFiles(new MemoryFolders(), () => Promise.resolve({ code: 1, output: "" })),
+        ),
       readInput: () => Promise.resolve({ bytes: new TextEncoder().encode(file) }),
       stdinIsFile: () => false,
       user: () => "ada",

@@ -99,7 +99,7 @@ async function readLargeSource(
   const problem = findExclusionProblem(exclude ?? [], [join(destination)]);
   if (problem !== undefined) throw new UsageError(`flag -exclude: ${problem}`);
   if (!found || !found.isFolder && found.sizeBytes <= INPUT_MAX_BYTES) return undefined;
-  return sources.read(source, {
+  return await sources.read(source, {
     exclude: exclude ?? [],
     deletes,
     maxBytes,

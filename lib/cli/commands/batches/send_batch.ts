@@ -90,6 +90,7 @@ export async function planChecks(
     needs: hasContents ? "admin" : { type: "check", ...batch },
     stageDelayMs: rollout?.delayMs,
     async send() {
+      given.onSourcesRead?.();
       if (hasContents) await (await import("../upload.ts")).uploadContents(given, checks);
       const isOrdered = signer && mayAct(context, checks) && !settings.dryRun;
       const request = batchRequest(

@@ -1,0 +1,87 @@
+/**
+ * Finds the names in directories that are not UTF-8. Deno cannot open such a file, and its listing of a
+ * directory leaves the name out (2.6.8) or replaces bytes of it (2.9.6). So a shell has to look.
+ * @module
+ */
+import { HostError } from "./errors.ts";
+import { compileExclusions } from "./path_patterns.ts";
+import { printable } from "./printable.ts";
+import { utf8Length } from "./utf8.ts";
+
+/** The bytes of one character, in octal (RFC 3629, section 4). */
+const CHARACTER = String.raw`[\001-\177]|[\302-\337]T|\340[\240-\277]T|[\341-\354\356\357]TT|` +
+  String.raw`\355[\200-\237]T|\360[\220-\277]TT|[\361-\363]TTT|\364[\200-\217]TT`;
+
+/** Prints a line for each such path. In its arguments, backslashes and line feeds are escaped. */
+const SCRIPT = String.raw`command -v tr >/dev/null || exit 127
+for folder; do
+  case $folder in *\\*) folder=$(printf '%b/' "$folder"); folder=${"${folder%/}"} ;; esac
+  printf '%s\0' "$folder"/*[!\ -~]* "$folder"/.*[!\ -~]*
+done | tr '\n\000' '?\n' |
+  grep -avE "$(printf '^(${CHARACTER.replaceAll("T", String.raw`[\200-\277]`)})*$')"`;
+
+/** Half of what Linux allows for one argument, in which an inspection gets them all. */
+const ARGUMENTS_MAX_BYTES = 64 * 1024;
+
+/** Runs a script of `/bin/sh` in the C locale, as `Host.inspect` does. */
+export type Inspect = (
+  script: string,
+  args: readonly string[],
+) => Promise<{ readonly code: number; readonly output: string }>;
+
+/**
+ * The paths of such names directly in `folders`, which are absolute. They have U+FFFD for bad bytes, and
+ * `?` for a line feed. Rejects with `HostError`.
+ */
+export async function findUndecodablePaths(
+  folders: Iterable<string>,
+  inspect: Inspect,
+): Promise<string[]> {
+  const groups: string[][] = [];
+  let room = 0;
+  for (const folder of folders) {
+    const argument = folder.replaceAll("\\", "\\\\").replaceAll("\n", "\\n");
+    const bytes = utf8Length(argument) + 1;
+    if (bytes > room) {
+      groups.push([]);
+      room = ARGUMENTS_MAX_BYTES;
+    }
+    groups.at(-1)!.push(argument);
+    room -= bytes;
+  }
+  const found: string[][] = [];
+  for (const group of groups) {
+    const { code, output } = await inspect(SCRIPT, group);
+    if (code > 1) {
+      throw new HostError(`cannot look for names that are not UTF-8: tr or grep exited ${code}`);
+    }
+    found.push(output.split("\n").filter(Boolean));
+  }
+  return found.flat();
+}
+
+/** What is wrong with such a path, and what to do. */
+export function describeUndecodable(path: string): string {
+  const slash = path.lastIndexOf("/");
+  const [folder, name] = [path.slice(0, slash) || "/", path.slice(slash + 1)];
+  return printable(`${folder} holds a name that is not UTF-8 ("${name}"): rename or exclude it`);
+}
+
+/** The folders that a walk has listed. */
+export interface ListedTree {
+  readonly top: string;
+  /** Absolute paths: `top`, and folders below it. */
+  readonly folders: readonly string[];
+  readonly exclude: readonly string[];
+}
+
+/** Rejects with `HostError` if one of the folders has such a name that is not excluded. */
+export async function requireDecodableNames(
+  { top, folders, exclude }: ListedTree,
+  inspect: Inspect,
+): Promise<void> {
+  const paths = await findUndecodablePaths(folders, inspect);
+  const isExcluded = compileExclusions(exclude);
+  const path = paths.find((path) => !isExcluded(path.slice(top.length + 1)));
+  if (path !== undefined) throw new HostError(describeUndecodable(path));
+}
