@@ -6,7 +6,7 @@ import { backoffMs } from "../runtime/backoff.ts";
 import { weightOf } from "../base/rendezvous.ts";
 import type { HeldRepair, ScheduleRan } from "../status/schedule_model.ts";
 import { isStillWanted, type Schedule } from "./catalog.ts";
-import { isWaiting } from "./run_state.ts";
+import { isWaiting } from "./run_progress.ts";
 import { type RunOptions, Runs, type RunsHost } from "./runs.ts";
 import { repairMs } from "./timing.ts";
 

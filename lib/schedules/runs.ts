@@ -20,7 +20,7 @@ import type { Boot } from "./boot.ts";
 import type { Schedule } from "./catalog.ts";
 import type { RepairHold } from "./repair_log.ts";
 import { type DrainHost, RepairDrain } from "./repair_drain.ts";
-import { RunState, UndecidedChecks } from "./run_state.ts";
+import { RunProgress, UndecidedChecks } from "./run_progress.ts";
 import { recoverRepairs, type RunHost, ScheduledRun } from "./scheduled_run.ts";
 import { type KeptShare, type LeaseUser, SharedLease } from "./shared_lease.ts";
 
@@ -66,7 +66,7 @@ export class Runs {
   /** What was published last under the kept lease. */
   #keptResults: readonly CheckResult[] | undefined;
   #isRecovered = false;
-  #last: RunState | undefined;
+  #last: RunProgress | undefined;
   /** Present if a run is due when the boot has finished. */
   #afterBoot: { looksOnly: boolean } | undefined;
 
@@ -175,7 +175,7 @@ export class Runs {
     const isBooting = await boot.isBooting();
     const [atMs, startMs] = [Math.floor(clock.wallMs()), clock.nowMs()];
     const shared = { undecided: this.#undecided, previous: this.#last };
-    const run = this.#last = new RunState(schedule, { atMs, isBooting, looksOnly, ...shared });
+    const run = this.#last = new RunProgress(schedule, { atMs, isBooting, looksOnly, ...shared });
     const publication = new Publication(run, timers, () => {
       if (run === this.#last) run.durationMs = Math.round(clock.nowMs() - startMs);
       onPublished(this.#publish());
@@ -192,7 +192,7 @@ export class Runs {
 
   /** Connects the pipeline of a run with its state. */
   #prepare(
-    run: RunState,
+    run: RunProgress,
     { lease, looksOnly }: Required<RunOptions>,
     publication: Publication,
   ): ScheduledRun {
@@ -267,13 +267,13 @@ export class Runs {
 
 /** Decides when the results of one run are published: first, and again after each late result. */
 class Publication {
-  readonly #run: RunState;
+  readonly #run: RunProgress;
   readonly #timers: RunsHost["timers"];
   readonly #onDue: () => void;
   /** Present while a publication is planned. */
   #cancel: (() => void) | undefined;
 
-  constructor(run: RunState, timers: RunsHost["timers"], onDue: () => void) {
+  constructor(run: RunProgress, timers: RunsHost["timers"], onDue: () => void) {
     this.#run = run;
     this.#timers = timers;
     this.#onDue = onDue;

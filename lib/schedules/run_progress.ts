@@ -34,8 +34,8 @@ interface LatestResult {
   readonly isLookOnly?: boolean;
 }
 
-/** Options of `RunState`. */
-export interface RunStateOptions {
+/** Options of `RunProgress`. */
+export interface RunProgressOptions {
   /** The start, as a Unix time. */
   readonly atMs: number;
   /** Whether a failure is only pending, because the machine still boots. */
@@ -44,7 +44,7 @@ export interface RunStateOptions {
   readonly looksOnly: boolean;
   readonly undecided: UndecidedChecks;
   /** The run that has started before this one. */
-  readonly previous: RunState | undefined;
+  readonly previous: RunProgress | undefined;
 }
 
 /** The newest results of all checks, with the fields of `ScheduleRan` that qualify them. */
@@ -58,7 +58,7 @@ export interface JointResults {
 }
 
 /** One run. */
-export class RunState {
+export class RunProgress {
   readonly #undecided: UndecidedChecks;
   /** The newest results by check; all runs of a version share this map. */
   readonly #latest: Map<string, LatestResult>;
@@ -84,7 +84,7 @@ export class RunState {
   /** Claims the checks that belong to no other run. */
   constructor(
     schedule: Schedule,
-    { atMs, isBooting, looksOnly, undecided, previous }: RunStateOptions,
+    { atMs, isBooting, looksOnly, undecided, previous }: RunProgressOptions,
   ) {
     this.schedule = schedule;
     this.atMs = atMs;
@@ -173,7 +173,7 @@ export class RunState {
   }
 
   /** Whether the newest run has left out a check for a repair of this one, and no run will decide it. */
-  leavesChecks(newest: RunState): boolean {
+  leavesChecks(newest: RunProgress): boolean {
     if (newest === this) return false;
     return newest.#latest !== this.#latest || this.#latest.entries()
       .some(([name, { state }]) => state === "pending" && !this.#undecided.names.has(name));
