@@ -65,11 +65,11 @@ export type Handshake =
     readonly proof?: Uint8Array;
     /** Only beside a proof: the path of the token's file, at most `TOKEN_PATH_MAX_BYTES`. */
     readonly tokenFile?: string;
-    /** The name of the client's named token. A daemon repeats it, unless it is of 0.1.0. */
+    /** The name of the client's named token. A daemon repeats it, unless it lacks `named_tokens`. */
     readonly token?: string;
     /**
-     * The sender's release, by which it offers to multiplex; absent before 0.4.0. A daemon states it
-     * only if the client has, and its proof then covers it.
+     * The sender's release, by which it offers to multiplex; absent without `multiplexing`. A daemon
+     * states it only if the client has, and its proof then covers it.
      */
     readonly release?: string;
     /** Only from a daemon with `-token-group`: the file of the group's token, and its proof of that. */

@@ -249,9 +249,9 @@ export const REQUESTS = {
       "0.2.0": {
         /** Absent for all members. */
         target: optional(TARGET),
-        /** Also the silences that `gcheck` 0.2.0 would misread. A daemon of 0.2.0 has none. */
+        /** Also the silences that a client without `silence_kinds` would misread. Such a daemon has none. */
         allKinds: optional(boolean),
-        /** Whether members that pass may only be counted. Before 0.4.0, a daemon sends them all. */
+        /** Whether members that pass may only be counted. A daemon without `brief_status` sends them all. */
         brief: optional(boolean),
         /** With `brief`: the `SCHEDULE` or `SCHEDULE/CHECK` that the client shows; absent for all. */
         name: optional(FREE_TEXT),
@@ -300,7 +300,7 @@ export const REQUESTS = {
     role: "view",
     fields: {
       "0.2.0": {
-        /** Also the silences that `gcheck` 0.2.0 would misread. A daemon of 0.2.0 has none. */
+        /** Also the silences that a client without `silence_kinds` would misread. Such a daemon has none. */
         allKinds: optional(boolean),
       },
     },

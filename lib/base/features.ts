@@ -32,6 +32,12 @@ const FEATURES = {
   tag_changes: { since: "0.2.0" },
   /** Runs `gcheck copy`, and commands with `-script`, `-stdin` or `-follow`. */
   command_inputs: { since: "0.2.0" },
+  /** States who has sent a batch. */
+  batch_senders: { since: "0.2.0" },
+  /** Orders the batches that change hosts, and reads the notes of a report. */
+  batch_order: { since: "0.2.0" },
+  /** Reads every spelling of an amount or a bound in a check. */
+  free_spellings: { since: "0.2.0" },
   /** Enforces the roles and limits that a token has in `later`; see `lib/access/token_entry.ts`. */
   scoped_tokens: { since: "0.3.0", isAssumed: true },
   /** Marks the checks of the role `check` that could reach a daemon's files, and confines them. */
@@ -46,6 +52,14 @@ const FEATURES = {
   silence_kinds: { since: "0.3.0" },
   /** Sends and reads the outcomes of all checks in a summary, also of those without details. */
   summary_outcomes: { since: "0.3.0", isAssumed: true },
+  /** States the author and the ancestors of a replicated entry. */
+  entry_authors: { since: "0.3.0" },
+  /** Has the edits of schedules in the history, and reads a history up to a time. */
+  timelines: { since: "0.3.0" },
+  /** Carries the requests of a command on one connection. */
+  multiplexing: { since: "0.4.0" },
+  /** Only counts the members that pass, if a client asks for that. */
+  brief_status: { since: "0.4.0" },
   /** Runs `gcheck patch`, and makes a reboot wait for other changes. */
   patching: { since: "0.4.0" },
   /** Gives its files to `gcheck fetch`. An older member answers the call as `unsupported`. */

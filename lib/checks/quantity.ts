@@ -64,7 +64,7 @@ const HOLDS: Readonly<Record<string, (one: number, other: number) => boolean>> =
   "<=": (one, other) => one <= other,
 };
 
-/** The amounts that nodes of 0.1.0 read. */
+/** The amounts that nodes without `free_spellings` read. */
 const PORTABLE: Readonly<Record<Unit, RegExp>> = {
   number: /^\d/,
   percent: /^\d/,
@@ -98,7 +98,7 @@ export function parseQuantity(text: string, units: readonly Unit[]): Quantity {
   };
 }
 
-/** Valid comparisons in the spelling that nodes of 0.1.0 read: `<1h30m` becomes `<90m`. */
+/** Valid comparisons in the spelling that nodes without `free_spellings` read: `<1h30m` becomes `<90m`. */
 export function portableQuantity(text: string, units: readonly Unit[]): string {
   const comparisons = comparisonsOf(text, units);
   const isPortable = ({ operator, amount, unit }: Comparison) =>

@@ -149,7 +149,8 @@ function detailed(
   );
   if (omitted === 0 || source === undefined) return run;
   const { findings, isComplete } = findingsOf(run, info);
-  // The outcomes of another version, and those of a member of 0.2.0, are known only from the answer.
+  // The outcomes of another version, and those of a member without `summary_outcomes`, are known
+  // only from the answer.
   if (!isComplete) return { ...source, checks: source.checks.filter(isFinding) };
   const byName = new Map(findings.map((finding) => [finding.check, finding]));
   const checks = findingsOf(source, info).findings.flatMap(({ check, outcome, ...later }) => {

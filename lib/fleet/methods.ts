@@ -68,7 +68,10 @@ export interface ChecksRequest {
   readonly schedule?: string;
   /** The number of its checks to skip. */
   readonly skip: number;
-  /** Whether to leave out the checks that pass, and measured values. Release 0.2.0 ignores it. */
+  /**
+   * Whether to leave out the checks that pass, and measured values. A member without
+   * `summary_outcomes` ignores it.
+   */
   readonly findings?: boolean;
 }
 

@@ -1,5 +1,6 @@
 /**
- * Selects one schedule or check of a status by its name. Clients do so, since a daemon of 0.2.0 has no such filter.
+ * Selects one schedule or check of a status by its name. Clients do so, since a daemon without
+ * `brief_status` has no such filter.
  * @module
  */
 import { UsageError } from "../base/errors.ts";

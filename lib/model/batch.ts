@@ -54,9 +54,9 @@ export interface BatchContent {
   readonly held: boolean;
   /** What the nodes are to do, encoded (`body.ts`). */
   readonly body: Uint8Array;
-  /** Absent from release 0.1.0, which passes it on unread. */
+  /** A node without `batch_senders` sets none, and passes it on unread. */
   readonly sender?: Sender;
-  /** Present if the batch changes hosts; absent from release 0.1.0, which passes it on unread. */
+  /** Present if the batch changes hosts. A node without `batch_order` sets none, and passes it on unread. */
   readonly precedence?: Precedence;
 }
 

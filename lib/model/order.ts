@@ -25,7 +25,7 @@ export type Order =
     readonly target: Target;
     /** How long the batch lives; 0 for ever. */
     readonly expiresInMs: number;
-    /** A daemon of release 0.1.0 ignores it. */
+    /** A daemon without `batch_senders` ignores it. */
     readonly sender?: Sender;
   }
   | {

@@ -48,7 +48,7 @@ export type Report =
   | {
     readonly type: "checks";
     readonly results: readonly CheckResult[];
-    /** A line for each earlier batch that the node skipped, and for each silence that it acted under. Release 0.1.0 ignores them. */
+    /** A line for each earlier batch that the node skipped, and for each silence that it acted under. An origin without `batch_order` ignores them. */
     readonly notes?: readonly string[];
   }
   | { readonly type: "keys"; readonly outcome: Outcome; readonly listing?: KeyListing }

@@ -35,11 +35,11 @@ export interface LeaseRequest {
   /** The index of the slot, from 0; absent without `maxRepairing`. */
   readonly slot?: number;
   readonly durationMs: number;
-  /** The id of the roster whose votes are counted; absent from release 0.2.0. */
+  /** The id of the roster whose votes are counted; absent without `arbiter_succession`. */
   readonly roster?: string;
 }
 
-/** An arbiter's answer. Release 0.2.0 sends only the first three fields. */
+/** An arbiter's answer. One without `arbiter_succession` sends only the first three fields. */
 export interface LeaseResponse {
   /** Whether the lease is durable at the arbiter. */
   readonly granted: boolean;
@@ -120,7 +120,7 @@ export const END: Method<Release & { readonly roster?: string | undefined }, Rel
   response: row<ReleaseResponse>({ failed: FAILED, changing: boolean }),
 };
 
-/** `END` as release 0.2.0 has it; the response has the members whose repairs have failed. */
+/** `END` for an arbiter without `arbiter_succession`. It answers with the members whose repairs failed. */
 export const RELEASE: Method<Release, readonly string[]> = {
   name: "repair.release",
   request: row<Release>(RELEASE_FIELDS),

@@ -2,8 +2,9 @@
  * The versions in the entry of a schedule: the present one, the one before, and a new one that only
  * some members run so far.
  *
- * `gcheck` writes and signs each stage of a roll-out, so no daemon leads it. Release 0.2.0 reads only
- * the present version, and so keeps running that until the roll-out has ended.
+ * `gcheck` writes and signs each stage of a roll-out, so no daemon leads it. A member without
+ * `schedule_stages` reads only the present version, and so keeps running that until the roll-out
+ * has ended.
  * @module
  */
 import { UsageError } from "../base/errors.ts";

@@ -33,7 +33,7 @@ export const SILENCE_FIELDS: Fields<Silence> = {
   endsAtMs: TIME,
   author: text({ max: NAME_MAX_BYTES }),
   comment: text({ max: COMMENT_MAX_BYTES }),
-  // Release 0.2.0 ignores the rest.
+  // A member without `silence_kinds` ignores the rest.
   kind: optional(oneOf(SILENCE_KINDS)),
   hold: optional(oneOf(HOLDS)),
   target: optional(text({ min: 1, max: TARGET_MAX_BYTES })),

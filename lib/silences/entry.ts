@@ -1,7 +1,8 @@
 /**
- * A silence as the value of a replicated entry, and the map that it belongs in. Release 0.2.0 ignores
- * the fields that it does not know, and holds alerts and repairs from the start. So it gets only the
- * silences that do at least that; the others are in a map that it does not have.
+ * A silence as the value of a replicated entry, and the map that it belongs in. A member without
+ * `silence_kinds` ignores the fields that it does not know, and holds alerts and repairs from the
+ * start. So it gets only the silences that do at least that; the others are in a map that it does
+ * not have.
  * @module
  */
 import { UsageError, WireError } from "../base/errors.ts";
@@ -15,7 +16,7 @@ import { cronTimes } from "../schedules/cron.ts";
 import { SILENCE_FIELDS } from "./codec.ts";
 import { effectsOf, HOLDS, type Silence } from "../status/silence_model.ts";
 
-/** The collection that release 0.2.0 has too. */
+/** The collection that a member without `silence_kinds` has too. */
 export const SILENCES = "silences";
 /** All collections of silences. */
 export const SILENCE_COLLECTIONS = [SILENCES, "silences2"] as const;

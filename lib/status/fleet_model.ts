@@ -65,7 +65,7 @@ export interface RunState {
   readonly checks: readonly CheckState[];
   /** For how many of those the summary had no room. */
   readonly omitted?: number;
-  /** If some are omitted, the outcomes of all checks; see `findingsOf`. Release 0.2.0 sends none. */
+  /** If some are omitted, the outcomes of all checks; see `findingsOf`. Absent without `summary_outcomes`. */
   readonly outcomes?: Uint8Array;
   /** As in `ScheduleRan`. */
   readonly provisional?: boolean;
@@ -251,15 +251,15 @@ export type TimelineEvent =
 /** Selects events. */
 export interface HistoryQuery {
   readonly sinceMs: number;
-  /** Only events before this time. Release 0.2.0 ignores it. */
+  /** Only events before this time. A member without `timelines` ignores it. */
   readonly untilMs?: number;
   /** Names or patterns. Default: all members. */
   readonly nodes?: readonly string[];
   /** `CHECK`, `SCHEDULE` or `SCHEDULE/CHECK`. Default: all, and the events of members. */
   readonly check?: string;
-  /** Whether to include `edit_lost`, which release 0.2.0 cannot decode. */
+  /** Whether to include `edit_lost`, which a reader without `timelines` cannot decode. */
   readonly edits?: boolean;
-  /** Whether to include `edited`, which release 0.2.0 cannot decode. */
+  /** Whether to include `edited`, which a reader without `timelines` cannot decode. */
   readonly timeline?: boolean;
 }
 

@@ -76,7 +76,7 @@ export interface BatchState {
   readonly originUnreached?: boolean;
   /** The command of `gcheck run`; absent for a check file. */
   readonly command?: string;
-  /** Who sent it; absent if its client or its origin is of release 0.1.0. */
+  /** Who sent it; absent if its client or its origin lacks `batch_senders`. */
   readonly sender?: Sender;
   /** Whether members wait for the origin before they start: a sample, or stages. Default false. */
   readonly held?: boolean;

@@ -16,7 +16,7 @@ export function fieldValueOf(
     // A mode is compared digit by digit.
     if (field === "mode" && /^0o[0-7]+$/.test(written)) return written.slice(2).padStart(4, "0");
     if (BOUND_NAMES.includes(key)) {
-      // As a text, nodes of 0.1.0 would refuse it.
+      // As a text, nodes without `free_spellings` would refuse it.
       if (isLongInteger(written) && BigInt(written) !== BigInt(value as number)) {
         warn?.(`has ${written}, which is rounded; put it in quotes to compare it exactly`);
       }

@@ -1,7 +1,7 @@
 /**
  * The client's last look at the valid fields of a check: it refuses patterns that never match and
- * thresholds that never warn,
- * warns of values that are hardly meant so, and rewrites spellings that nodes of 0.1.0 would refuse or misread.
+ * thresholds that never warn, warns of values that are hardly meant so, and rewrites spellings that
+ * nodes without `free_spellings` would refuse or misread.
  * @module
  */
 import { quote } from "../../base/quote.ts";

@@ -1,5 +1,5 @@
 /**
- * The ledger, in which senders up to release 0.3.0 record what a receiver was sent. A newer sender
+ * The ledger, in which senders without `notify_log` record what a receiver was sent. A newer sender
  * copies what they have sent into its notification log, and derives a ledger from its log. So senders of
  * both kinds can share a receiver, and an upgrade loses no open alert. No other file knows this format.
  * Release 0.7.0 drops this file, and the ledger in `turns.ts`.

@@ -1,6 +1,6 @@
 /**
  * Accepted findings. A member shows them as planned skips, so that every reader of its state counts
- * them as successes, also one of release 0.2.0. What it stores stays as it was found.
+ * them as successes, also one without `silence_kinds`. What it stores stays as it was found.
  * @module
  */
 import { printable } from "../../base/printable.ts";
