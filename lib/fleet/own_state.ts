@@ -242,7 +242,8 @@ export class OwnChecks {
       const state = { ...nextState(before, result, run), ...counted };
       const type = eventType(before, state);
       if (type !== undefined) {
-        record({ type, atMs, node, schedule, result: withoutRepair(result) });
+        const checkedAtMs = event.resumedAtMs?.get(check) ?? atMs;
+        record({ type, atMs: checkedAtMs, node, schedule, result: withoutRepair(result) });
       }
       isChanged ||= type !== undefined || state.runs === 1 || state.critical?.runs === 1;
       return state;

@@ -32,6 +32,8 @@ interface LatestResult {
   readonly held?: HeldRepair["why"] | undefined;
   /** Whether the check has run without its action. */
   readonly isLookOnly?: boolean;
+  /** The end of the last repair that the check has waited for, as a Unix time; 0 without one. */
+  readonly resumedAtMs?: number;
 }
 
 /** Options of `RunProgress`. */
@@ -55,6 +57,7 @@ export interface JointResults {
   readonly repeated: ReadonlySet<string>;
   /** Present for a job. */
   readonly due?: ReadonlySet<string>;
+  readonly resumedAtMs?: ReadonlyMap<string, number>;
 }
 
 /** One run. */
@@ -70,6 +73,8 @@ export class RunProgress {
   readonly #open: Set<string>;
   /** The failing results of the open checks that are in repair, or wait for it. */
   readonly #inRepair = new Map<string, CheckResult>();
+  /** By check: the end of its repair in this run, or else of the last one that it has waited for. */
+  readonly #repairedAtMs = new Map<string, number>();
 
   readonly schedule: Schedule;
   readonly atMs: number;
@@ -140,8 +145,10 @@ export class RunProgress {
   }
 
   /** Notes the repair in a result. Returns whether it is the first of its check in this version. */
-  countRepair({ check, action }: CheckResult): boolean {
-    if (!action || action.end.type === "refused" || this.#repaired.has(check)) return false;
+  countRepair({ check, action }: CheckResult, nowMs: number): boolean {
+    if (!action || action.end.type === "refused") return false;
+    this.#repairedAtMs.set(check, nowMs);
+    if (this.#repaired.has(check)) return false;
     this.#repaired.add(check);
     return true;
   }
@@ -156,6 +163,10 @@ export class RunProgress {
     this.#open.delete(check);
     this.#inRepair.delete(check);
     if (isOwn) this.#undecided.release(check);
+    const resumedAtMs = this.#findResumption(check);
+    if (resumedAtMs > 0 && !this.#repairedAtMs.has(check)) {
+      this.#repairedAtMs.set(check, resumedAtMs);
+    }
     const acting = this.#undecided.acting.get(check);
     if (acting !== undefined) {
       this.markPending(acting);
@@ -168,8 +179,15 @@ export class RunProgress {
       state,
       held: fails && !isOwn ? this.#latest.get(check)?.held : held,
       isLookOnly: !isOwn,
+      resumedAtMs,
     });
     return state;
+  }
+
+  #findResumption(check: string): number {
+    if (this.#repairedAtMs.size === 0) return 0;
+    const { dependsOn = [] } = this.checks.find(({ name }) => name === check) ?? {};
+    return dependsOn.reduce((last, name) => Math.max(last, this.#repairedAtMs.get(name) ?? 0), 0);
   }
 
   /** Whether the newest run has left out a check for a repair of this one, and no run will decide it. */
@@ -193,7 +211,17 @@ export class RunProgress {
       const { held, isLookOnly } = this.#latest.get(check)!;
       return pending.has(check) || (held === undefined ? !!isLookOnly : isWaiting(held));
     });
-    return { results, held, pending, repeated, ...(due && { due }) };
+    const resumed = all.flatMap(({ result, resumedAtMs = 0 }) =>
+      resumedAtMs > this.atMs ? [[result.check, resumedAtMs] as const] : []
+    );
+    return {
+      results,
+      held,
+      pending,
+      repeated,
+      ...(due && { due }),
+      ...(resumed.length > 0 && { resumedAtMs: new Map(resumed) }),
+    };
   }
 }
 

@@ -218,7 +218,9 @@ export class Runs {
         run.markPending(found);
       },
       onResult: (result, held) => {
-        if (run.countRepair(result)) this.#last!.isEarly = true;
+        if (run.countRepair(result, Math.floor(this.#host.clock.wallMs()))) {
+          this.#last!.isEarly = true;
+        }
         const state = run.record(result, held);
         if (state === "pending") this.#runAfterBoot(looksOnly);
         if (state !== "acting") publication.resultChanged();

@@ -228,3 +228,23 @@ Deno.test("a schedule beyond a limit is refused with the limit", async () => {
   await world.pass(1_000);
   await refused(add({}, "more"), "there are 100 schedules; maximum 100");
 });
+
+Deno.test("the history has a dependent after the repair that it has waited for", async () => {
+  using world = await DaemonWorld.of(1);
+  const [node] = world.daemons;
+  const check = (name, more) => ({ [name]: { type: "file_exists", path: `/${name}`, ...more } });
+  node.machine.repairMs = () => 500;
+  node.break("cache", "app", "disk");
+  await node.addSchedule("base", "-every 24h", {
+    ...check("cache", { action: "repair cache" }),
+    ...check("app", { depends_on: ["cache"] }),
+    ...check("disk"),
+  });
+  await world.pass(MINUTE);
+  const { events } = await node.history();
+  assertEquals(
+    events.filter(({ result }) => result).map(({ type, result }) => `${type} ${result.check}`)
+      .filter((each) => each !== "change cache"),
+    ["change disk", "repair cache", "change app"],
+  );
+});

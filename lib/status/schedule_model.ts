@@ -197,6 +197,8 @@ export interface ScheduleRan {
   readonly due?: ReadonlySet<string>;
   /** The checks whose results an earlier event had. */
   readonly repeated?: ReadonlySet<string>;
+  /** For each check that has waited for the repair of a dependency: the Unix time of its end. */
+  readonly resumedAtMs?: ReadonlyMap<string, number>;
   /** Set in a stage if a repair may have outdated the results; newer ones follow. */
   readonly provisional?: boolean;
 }
