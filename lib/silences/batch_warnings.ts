@@ -18,7 +18,7 @@ export function silenceWarnings(
   const covered = (silence: SilenceInfo) => nodes.filter((node) => coversMember(silence, node));
   const holding = withEffect(silences, "repairs").filter((each) => covered(each).length > 0);
   const body = holding.length > 0 ? readBody(batch.body) : undefined;
-  const checks = body && "checks" in body ? body.checks : [];
+  const checks = body?.type === "checks" ? body.checks : [];
   const warnings = silenceNotes(
     holding,
     checks.filter(mayChangeHost).map(({ name }) => name),

@@ -45,6 +45,10 @@ Deno.test("maintenance drains and holds, is named by batches, and ends for each 
   assertEquals(world.having("drain"), ["n1", "n2"]);
   const batch = await n0.gcheck("-file checks.json -nodes n0,n2 check", { file: repaired("x") });
   assertMatch(batch.stderr, /warning: this batch may change n2: silence \w+ keeps role=db.*deploy/);
+  assertEquals(
+    (await n0.gcheck("-file checks.json -dry-run check", { file: repaired("x") })).stderr,
+    "",
+  );
   n2.break("x");
   const report = await n0.gcheck("-file checks.json check", { file: repaired("x") });
   assertMatch(report.stdout, /acted although silence \w+ .*deploy \(1\): n2\n/);
