@@ -152,3 +152,12 @@ Deno.test("the history has a batch whose action has started, and calls a repair 
   assertEquals(await historyAfter("fail", { type: "refused", reason: "policy" }), "no events");
   assertEquals(await historyAfter("fail"), "no events");
 });
+
+Deno.test("batches: a row names only the members that its counts cover", async () => {
+  const bench = new HandlerBench();
+  await answerTo(bench.handler, { ...CHECK, wait: false });
+  bench.move("me", done(PASS));
+  bench.move("b", done(FAIL));
+  const [{ batches: [row] }] = await answerTo(bench.handler, { type: "batches", nodes: ["me"] });
+  assertEquals([listedVerdict(row), row.ranOn], ["pass", "me"]);
+});

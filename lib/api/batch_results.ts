@@ -8,6 +8,7 @@ import type { Batch } from "../model/batch.ts";
 import type { BatchId } from "../model/id.ts";
 import type { DoneProgress, MemberProgress } from "../model/progress.ts";
 import { decodeReport, reportPassed } from "../model/report.ts";
+import { matchesNames } from "../model/node_patterns.ts";
 import { matchesTarget, namesAll, type Target } from "../model/target.ts";
 import type { ReplyOf, ReplyTo, Request } from "./protocol.ts";
 import type { BatchEnd, BatchState, NameConflict, NodeProgress } from "../status/read_model.ts";
@@ -82,7 +83,7 @@ export class BatchResults {
       counts: (batchId, nodes) => {
         const counts = this.catalog.counts(batchId, nodes);
         return counts &&
-          { ...counts, ...this.#originFields(batchId, this.catalog.state(batchId).target) };
+          { ...counts, ...this.#originFields(batchId, this.catalog.state(batchId).target, nodes) };
       },
     });
   }
@@ -138,7 +139,9 @@ export class BatchResults {
   async list(filter: Request<"batches">): Promise<ReplyOf<"batches">> {
     const list = this.catalog.newest(filter);
     const known = list.batches.map((batch) =>
-      batch.counts ? { ...batch, ...this.#originFields(batch.batchId, batch.target) } : batch
+      batch.counts
+        ? { ...batch, ...this.#originFields(batch.batchId, batch.target, filter.nodes) }
+        : batch
     );
     const counted = await this.#origins.withCounts(known, filter.nodes);
     // A sample may have left out the members that the target selects.
@@ -295,11 +298,16 @@ export class BatchResults {
     return { ...state, left: unlessEmpty(left), ...this.#gaps(batchId, state.target) };
   }
 
-  /** What only the origin can add to a batch in the list, beside its counts. */
-  #originFields(batchId: BatchId, target: Target): Omit<OriginCounts, "batchId"> {
+  /** What only the origin can add to a batch in the list, beside its counts. Like those, `ranOn` covers only `nodes`. */
+  #originFields(
+    batchId: BatchId,
+    target: Target,
+    nodes?: readonly string[],
+  ): Omit<OriginCounts, "batchId"> {
     const started = (this.#options.batches.progress(batchId)?.entries() ?? [].values())
       .filter(([, { state }]) => state === "done" || state === "running")
-      .map(([name]) => name).take(RAN_ON_MAX_LENGTH + 1).toArray();
+      .map(([name]) => name).filter((name) => nodes === undefined || matchesNames(nodes, name))
+      .take(RAN_ON_MAX_LENGTH + 1).toArray();
     const ranOn = started.length > RAN_ON_MAX_LENGTH ? "" : foldNames(started).join(", ");
     const isShort = ranOn !== "" && ranOn.length <= RAN_ON_MAX_LENGTH;
     return { ...this.#gaps(batchId, target), ...isShort && { ranOn } };

@@ -119,7 +119,7 @@ export interface BatchInfo extends BatchState {
   readonly origin: string;
   /** A summary of its body. */
   readonly summary: BodySummary;
-  /** The members that have started it, as a list in words; absent if they are many, or not known. */
+  /** The selected members that have started it, in words; absent if they are many, or not known. */
   readonly ranOn?: string;
   /** Numbers of members by progress; absent if its origin is another node that did not answer. */
   readonly counts?: VerdictCounts & {
